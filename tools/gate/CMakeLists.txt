@@ -28,12 +28,13 @@ add_library(qo_gate STATIC
     batches.c callers.c cluster.c consumers.c counts.c health.c ids.c login.c machines.c metrics.c orders.c
     resources.c routes.c session.c waiting.c
     feed/addresses.c feed/filters.c feed/follow.c feed/index.c feed/match.c feed/removal.c feed/search.c
-    feed/source.c feed/stream.c feed/streams.c feed/window.c
+    feed/source.c feed/sse.c feed/stream.c feed/streams.c feed/window.c
     http/etags.c http/exchange.c http/headers.c http/named.c http/openapi.c http/origins.c http/params.c http/problems.c http/rates.c
     http/https.c http/read_json.c http/route.c http/server.c http/url.c
     oidc/actor.c oidc/base64url.c oidc/claims.c oidc/fetch.c oidc/flow.c oidc/keys.c oidc/oidc.c oidc/provider.c
     oidc/settings.c oidc/user.c
     page/page.c
+    watch/shelf.c watch/watch.c
     webhooks/calls.c webhooks/lease.c webhooks/post.c webhooks/subscriber.c
     webhooks/targets.c webhooks/webhooks.c)
 target_include_directories(qo_gate

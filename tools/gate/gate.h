@@ -1,7 +1,7 @@
 /*
  * gate: the state that all requests of the HTTP gateway share.
  *
- * Threads: main waits for signals and runs periodic tasks once a second. Up to GATE_THREADS_MAX
+ * Threads: main waits for signals and runs the periodic tasks. Up to GATE_THREADS_MAX
  * threads of libmicrohttpd serve connections. The gateway calls the cluster through several
  * libquorder clients, each with its own thread. There is one client for ordinary calls, one for
  * each token in use, one for the feed, one for webhooks, and up to GATE_WAITING_CLIENTS_MAX for
@@ -16,6 +16,7 @@
 #include <stdatomic.h>
 
 #include "common/bytes.h"
+#include "feed/addresses.h"
 #include "limits.h"
 #include "quorder.h"
 #include "tools/monitor.h"
@@ -28,6 +29,7 @@ struct rates;
 struct route;
 struct streams;
 struct waiting;
+struct watches;
 struct webhooks;
 
 struct gate {
@@ -54,6 +56,8 @@ struct gate {
 
     struct rates *rates; /* Counts requests per HTTP client; NULL if there is no rate limit. */
     uint32_t address_streams_max;
+    pthread_mutex_t addresses_mutex;
+    struct addresses addresses;
     _Atomic uint64_t bodies_bytes; /* Size of all request bodies that are being read. */
     _Atomic uint64_t seen_seq;     /* The highest seq passed to gate_note_event(). */
     _Atomic uint64_t seen_epoch;   /* The epoch to which `seen_seq` belongs. */
@@ -63,6 +67,7 @@ struct gate {
 
     struct webhooks *webhooks; /* NULL if this gateway delivers no webhooks. */
     struct streams *streams;
+    struct watches *watches;
     struct cluster *cluster;
     struct machines *machines;
     char *openapi;     /* The document of /openapi.json. */

@@ -88,6 +88,17 @@
 #define GATE_LINGER_MS 60000      /* How long the window is kept without streams. */
 #define GATE_TOKEN_LINGER_MS 5000 /* The same for a token; browsers reconnect after 3 s. */
 
+/* -- Watches (watch/watch.h) ----------------------------------------------------------------- */
+#define GATE_TICK_MS 100 /* The main thread starts reads at this interval. */
+/* Between two reads of a resource. A change must arrive within a second; the rest of that second is
+ * left for the tick, the read and the network. */
+#define GATE_WATCH_ROUND_MS 400
+/* Resources that all streams watch together, counted once for each token. They cost up to 256 calls
+ * in each round. A stream that would exceed the limit gets status 503. */
+#define GATE_WATCH_ARTICLES_MAX 65536u
+#define GATE_WATCH_READS_MAX 4u  /* Calls in progress for one token and kind. */
+#define GATE_WATCH_READ_MS 1000u /* Time for a node to answer, before the call is repeated. */
+
 /* -- Tokens and logins ----------------------------------------------------------------------- */
 #define GATE_CALLERS_MAX 256u     /* Accepted tokens in use, one thread each. An estimate. */
 #define GATE_CHECKS_MAX 256u      /* Tokens that wait for the verdict of a node, one thread each. */

@@ -31,6 +31,7 @@
 #include "tools/options.h"
 #include "tools/target.h"
 #include "waiting.h"
+#include "watch/watch.h"
 #include "webhooks/webhooks.h"
 
 #define LISTEN_DEFAULT "127.0.0.1:7480"
@@ -86,7 +87,7 @@ static const struct option_spec specs[] = {
      "limit for each valid token or user, or else each address;\nmore requests get status 429 "
      "(default: no limit)"},
     {KEY_STREAMS, 0, "streams-per-address", "N",
-     "limit of open feeds for each client address; more get\nstatus 429 (default: no limit)"},
+     "limit of open streams for each client address; more get\nstatus 429 (default: no limit)"},
     {KEY_THREADS, 0, "threads", "N",
      "threads for connections, 1 to 4 (default: half the processors)"},
     {KEY_CERT_FILE, 0, "cert-file", "FILE",
@@ -352,21 +353,28 @@ threads_default(void)
 
 /* -- Running --------------------------------------------------------------------------------- */
 
-/* Runs the periodic tasks once a second until a signal arrives. */
+static void
+tick_each_second(struct gate *gate)
+{
+    streams_tick(gate->streams);
+    callers_tick(gate->callers);
+    oidc_tick(gate->oidc);
+    if (gate->cert_file != NULL) {
+        https_tick();
+    }
+}
+
+/* Runs the periodic tasks until a signal arrives. */
 static void
 wait_for_signal(struct gate *gate, const sigset_t *signals)
 {
-    const struct timespec second = {.tv_sec = 1};
-    int received = 0;
-    do {
-        received = sigtimedwait(signals, NULL, &second);
-        streams_tick(gate->streams);
-        callers_tick(gate->callers);
-        oidc_tick(gate->oidc);
-        if (gate->cert_file != NULL) {
-            https_tick();
+    const struct timespec tick = {.tv_nsec = GATE_TICK_MS * 1000000L};
+    for (uint64_t ticks = 1; sigtimedwait(signals, NULL, &tick) <= 0; ticks++) {
+        watches_tick(gate->watches);
+        if (ticks % (1000 / GATE_TICK_MS) == 0) {
+            tick_each_second(gate);
         }
-    } while (received <= 0);
+    }
 }
 
 /* Waits until all HTTP requests are answered, `within_ms` has passed, or a signal arrives. */
@@ -391,6 +399,7 @@ stop_gate(struct gate *gate, struct MHD_Daemon *daemon, const sigset_t *signals)
     server_stop_listening(daemon);
     cluster_end(gate->cluster);
     streams_end(gate->streams);
+    watches_end(gate->watches);
     finish_requests(gate, signals, GATE_DRAIN_MS);
     oidc_end(gate->oidc);
     pthread_rwlock_wrlock(&gate->open_lock);
@@ -491,6 +500,8 @@ free_gate(struct gate *gate)
     waiting_free(gate->waiting);
     oidc_free(gate->oidc);
     streams_free(gate->streams);
+    watches_free(gate->watches);
+    addresses_free(&gate->addresses);
     callers_free(gate->callers);
     machines_free(gate->machines);
     rates_free(gate->rates);
@@ -513,7 +524,9 @@ serve_until_signal(struct gate *gate, const struct line *line)
     (void)mallopt(M_TRIM_THRESHOLD, GATE_HEAP_KEPT_BYTES);
     origin_set_own(gate);
     pthread_rwlock_init(&gate->open_lock, NULL);
+    pthread_mutex_init(&gate->addresses_mutex, NULL);
     gate->open = true;
+    gate->watches = watches_new(gate);
     gate->machines = machines_new();
     gate->rates = line->requests_per_s > 0 ? rates_new(line->requests_per_s) : NULL;
     gate->routes = routes;

@@ -12,6 +12,7 @@
 #include "http/route.h"
 #include "tools/monitor.h"
 #include "tools/text.h"
+#include "watch/watch.h"
 
 #define PREFIX "quorder_gate_"
 
@@ -200,11 +201,17 @@ write_webhooks(struct buf *out)
 static void
 write_gauges(struct gate *gate, struct buf *out)
 {
+    uint32_t watches = 0;
+    uint32_t articles = 0;
+    watches_count(gate->watches, &watches, &articles);
     monitor_describe(out, PREFIX, "requests_in_progress", "gauge",
                      "Requests without a complete response, except streams and long polls.");
     text_format(out, PREFIX "requests_in_progress %u\n", atomic_load(&gate->requests));
     monitor_describe(out, PREFIX, "streams", "gauge", "Open streams of server-sent events.");
     text_format(out, PREFIX "streams{type=\"feed\"} %u\n", streams_count(gate->streams));
+    text_format(out, PREFIX "streams{type=\"watch\"} %u\n", watches);
+    monitor_describe(out, PREFIX, "watched_resources", "gauge", "Resources that streams watch.");
+    text_format(out, PREFIX "watched_resources %u\n", articles);
 }
 
 void

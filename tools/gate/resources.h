@@ -9,4 +9,7 @@
  * is the only element of that list. */
 enum MHD_Result resource_answer(struct exchange *exchange);
 
+/* Answers GET /resources/{kind}: with a page of the list, or with a stream if `watch` is given. */
+enum MHD_Result resources_list(struct exchange *exchange);
+
 #endif

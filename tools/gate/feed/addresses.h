@@ -1,5 +1,5 @@
-/* addresses: counts the open feed streams of each client address. Thread: any, one at a time
- * (under the mutex of streams.c). A zeroed struct is empty. */
+/* addresses: counts the open streams of each client address. Thread: any, one at a time
+ * (under `gate->addresses_mutex`). A zeroed struct is empty. */
 #ifndef GATE_FEED_ADDRESSES_H
 #define GATE_FEED_ADDRESSES_H
 

@@ -4,9 +4,9 @@
 
 #include "common/assert.h"
 #include "common/clock.h"
-#include "http/rates.h"
 #include "oidc/user.h"
 #include "search.h"
+#include "sse.h"
 #include "streams_state.h"
 
 /* Parses an event id of the form `EPOCH-SEQ`. */
@@ -46,38 +46,6 @@ read_start(const struct exchange *exchange, uint64_t *epoch_out, uint64_t *seq_o
         *epoch_out = (uint64_t)json_integer_value(json_object_get(exchange->given, "epoch"));
     }
     return true;
-}
-
-static enum MHD_Result
-respond_stream(struct exchange *exchange, struct MHD_Response *response)
-{
-    QO_ASSERT(response != NULL);
-    (void)MHD_add_response_header(response, "Content-Type", "text/event-stream");
-    (void)MHD_add_response_header(response, "Cache-Control", "no-store");
-    (void)MHD_add_response_header(response, "X-Accel-Buffering", "no"); /* For nginx as a proxy. */
-    exchange_count(exchange, false);
-    return exchange_respond(exchange, MHD_HTTP_OK, response);
-}
-
-static ssize_t
-read_nothing(void *context, uint64_t position, char *buffer, size_t size)
-{
-    (void)context;
-    (void)position;
-    (void)buffer;
-    (void)size;
-    return MHD_CONTENT_READER_END_OF_STREAM;
-}
-
-/* Responds to HEAD. With chunked encoding, libmicrohttpd 0.9.75 would send the last chunk after the
- * headers, where clients expect the next response. So the connection is closed instead. */
-static enum MHD_Result
-respond_head(struct exchange *exchange)
-{
-    struct MHD_Response *response =
-        MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, QO_KIB(1u), read_nothing, NULL, NULL);
-    (void)MHD_set_response_options(response, MHD_RF_HTTP_1_0_COMPATIBLE_STRICT, MHD_RO_END);
-    return respond_stream(exchange, response);
 }
 
 /* Initializes a new filter that selects orders by the value of an attribute (`match`). `found`
@@ -147,14 +115,6 @@ make_stream(struct exchange *exchange, uint64_t epoch, uint64_t seq)
     return stream;
 }
 
-static uint64_t
-address_of(const struct exchange *exchange)
-{
-    const union MHD_ConnectionInfo *info =
-        MHD_get_connection_info(exchange->connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
-    return info != NULL ? rates_hash_address(info->client_addr) : 0;
-}
-
 /* Begins a stream after a node has accepted the filter and returned the end of the feed. If no node
  * has answered in time, the end and the epoch are unknown. The stream then begins only if the
  * client has given a start position, and no `match`. */
@@ -162,7 +122,6 @@ static enum MHD_Result
 begin_stream(struct exchange *exchange)
 {
     struct streams *streams = exchange->gate->streams;
-    uint64_t address = address_of(exchange);
     uint64_t epoch = 0;
     uint64_t seq = 0;
     (void)read_start(exchange, &epoch, &seq);
@@ -172,28 +131,19 @@ begin_stream(struct exchange *exchange)
         return exchange_failed(exchange);
     }
     if (exchange->is_head) {
-        return respond_head(exchange);
+        return sse_respond_head(exchange);
+    }
+    if (!sse_admit(exchange)) {
+        return sse_reject_address(exchange);
     }
     pthread_mutex_lock(&streams->mutex);
-    bool allowed = addresses_add(&streams->addresses, address, exchange->gate->address_streams_max);
-    struct stream *stream = allowed && !streams->ending ? make_stream(exchange, epoch, seq) : NULL;
-    if (stream != NULL) {
-        stream->address = address;
-    } else if (allowed) {
-        addresses_remove(&streams->addresses, address);
-    }
+    struct stream *stream = !streams->ending ? make_stream(exchange, epoch, seq) : NULL;
     pthread_mutex_unlock(&streams->mutex);
-    if (!allowed) {
-        return exchange_problem(exchange, MHD_HTTP_TOO_MANY_REQUESTS, "overloaded",
-                                "Your IP address has too many open feeds.", 10);
-    }
     if (stream == NULL) { /* Overload or shutdown. In both cases, the client should retry. */
         return exchange_problem(exchange, MHD_HTTP_SERVICE_UNAVAILABLE, "overloaded",
                                 "This gateway cannot open another feed now. Try again.", 10);
     }
-    return respond_stream(exchange,
-                          MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, QO_KIB(1u),
-                                                            stream_read, stream, stream_free));
+    return sse_respond(exchange, stream_read, stream, stream_free);
 }
 
 /* Asks a node for the current end of the feed. The same request validates the filter. */

@@ -331,7 +331,6 @@ stream_free(void *context)
     pthread_mutex_lock(&streams->mutex);
     drop_page(stream);
     filter_leave(&stream->source->filters, stream->filter);
-    addresses_remove(&streams->addresses, stream->address);
     QO_ASSERT(stream->source->streams_count > 0);
     stream->source->streams_count--;
     pthread_mutex_unlock(&streams->mutex);

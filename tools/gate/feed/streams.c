@@ -88,7 +88,6 @@ streams_free(struct streams *streams)
         source->feed = NULL; /* Closing its client has freed it. */
         source_free(source);
     }
-    addresses_free(&streams->addresses);
     pthread_mutex_destroy(&streams->mutex);
     mem_free(streams);
 }

@@ -7,7 +7,6 @@
 #ifndef GATE_FEED_STREAMS_STATE_H
 #define GATE_FEED_STREAMS_STATE_H
 
-#include "addresses.h"
 #include "source.h"
 #include "streams.h"
 
@@ -15,7 +14,6 @@ struct stream {
     struct streams *streams;
     struct MHD_Connection *connection;
     struct filter *filter;
-    uint64_t address; /* A hash of the client's address; see rates_hash_address(). */
     struct source *source;
     /* The stream may read the window from this event on. The earlier events of a caller's window
      * were selected by the rights that its token had then. */
@@ -47,7 +45,6 @@ struct streams {
     pthread_mutex_t mutex;
     struct qo_client *client; /* For the streams without a token. */
     struct list sources;
-    struct addresses addresses;
     struct stream *postponed; /* Suspended until the next tick, or until a page is freed. */
     struct stream *with_page; /* Streams that have received a page and still read it. */
     uint32_t pages_count;

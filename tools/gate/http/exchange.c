@@ -7,6 +7,7 @@
 #include "callers.h"
 #include "common/assert.h"
 #include "common/clock.h"
+#include "feed/sse.h"
 #include "gate.h"
 #include "headers.h"
 #include "metrics.h"
@@ -16,6 +17,7 @@
 #include "tools/json.h"
 #include "tools/print.h"
 #include "waiting.h"
+#include "watch/watch.h"
 
 enum qo_code
 gate_call(struct gate *gate, struct qo_client *client, const struct qo_request *request,
@@ -323,6 +325,8 @@ void
 exchange_free(struct exchange *exchange)
 {
     exchange_count(exchange, false);
+    watch_free(exchange->watch);
+    sse_release(exchange);
     caller_release(exchange->caller);
     mem_free(exchange->user);
     buf_free(&exchange->session);

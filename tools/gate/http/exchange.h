@@ -26,6 +26,7 @@ struct caller;
 struct gate;
 struct route;
 struct user;
+struct watch;
 struct exchange;
 
 /* A handler, which responds or makes another call. Its return value goes to libmicrohttpd, which
@@ -71,6 +72,10 @@ struct exchange {
     struct qo_result *result;
     enum qo_code refused;              /* Why libquorder did not accept the call, or QO_CODE_OK. */
     struct waiting_client *waits_with; /* The pooled client of a long poll (waiting.h). */
+
+    bool is_stream;      /* It counts for --streams-per-address (feed/sse.h). */
+    uint64_t address;    /* If so, a hash of the client's address. */
+    struct watch *watch; /* See watch/watch.h; or NULL. */
 
     struct exchange *next; /* Links requests that wait for the same thing. */
     exchange_fn searched;  /* Continues after search_orders(). */

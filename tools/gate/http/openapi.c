@@ -215,11 +215,16 @@ responses_of(const struct route *route)
                      : strcmp(route->type, "application/json") == 0
                          ? packed(json_pack("{s:s}", "type", "object"))
                          : packed(json_pack("{s:s}", "type", "string"));
-    return packed(
-        json_pack("{s:{s:s, s:{s:{s:o}}}, s:{s:s, s:{s:{s:{s:s}}}}}", status, "description",
-                  route->about, "content", is_schema ? "application/json" : route->type, "schema",
-                  schema, "default", "description", "The reason why the request failed.", "content",
-                  "application/problem+json", "schema", "$ref", "#/components/schemas/Problem"));
+    json_t *content = packed(
+        json_pack("{s:{s:o}}", is_schema ? "application/json" : route->type, "schema", schema));
+    if (route->can_stream) {
+        json_set(content, "text/event-stream",
+                 packed(json_pack("{s:{s:s}}", "schema", "type", "string")));
+    }
+    return packed(json_pack(
+        "{s:{s:s, s:o}, s:{s:s, s:{s:{s:{s:s}}}}}", status, "description", route->about, "content",
+        content, "default", "description", "The reason why the request failed.", "content",
+        "application/problem+json", "schema", "$ref", "#/components/schemas/Problem"));
 }
 
 /* -- The document ---------------------------------------------------------------------------- */

@@ -33,6 +33,7 @@ struct route {
     const struct wire_param *own;
     bool only_own;      /* Only `own` is accepted, not the parameters of the protocol method. */
     bool yaml;          /* The body is a definition in YAML. */
+    bool can_stream;    /* A parameter turns the response into server-sent events. */
     bool any_query;     /* The query is ignored. */
     bool ignores_token; /* It also works with an invalid token, and never uses a valid one. */
     bool unlimited;     /* The limit of --requests-per-second does not apply to this route. */

@@ -1,0 +1,78 @@
+/* See sse.h. Thread: that of the HTTP request. */
+#include "sse.h"
+
+#include "common/assert.h"
+#include "gate.h"
+#include "http/rates.h"
+
+bool
+sse_admit(struct exchange *exchange)
+{
+    struct gate *gate = exchange->gate;
+    const union MHD_ConnectionInfo *info =
+        MHD_get_connection_info(exchange->connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
+    exchange->address = info != NULL ? rates_hash_address(info->client_addr) : 0;
+    pthread_mutex_lock(&gate->addresses_mutex);
+    exchange->is_stream =
+        addresses_add(&gate->addresses, exchange->address, gate->address_streams_max);
+    pthread_mutex_unlock(&gate->addresses_mutex);
+    return exchange->is_stream;
+}
+
+enum MHD_Result
+sse_reject_address(struct exchange *exchange)
+{
+    return exchange_problem(exchange, MHD_HTTP_TOO_MANY_REQUESTS, "overloaded",
+                            "Your IP address has too many open feeds.", 10);
+}
+
+void
+sse_release(struct exchange *exchange)
+{
+    struct gate *gate = exchange->gate;
+    if (exchange->is_stream) {
+        pthread_mutex_lock(&gate->addresses_mutex);
+        addresses_remove(&gate->addresses, exchange->address);
+        pthread_mutex_unlock(&gate->addresses_mutex);
+    }
+}
+
+static enum MHD_Result
+respond_stream(struct exchange *exchange, struct MHD_Response *response)
+{
+    QO_ASSERT(response != NULL);
+    (void)MHD_add_response_header(response, "Content-Type", "text/event-stream");
+    (void)MHD_add_response_header(response, "Cache-Control", "no-store");
+    (void)MHD_add_response_header(response, "X-Accel-Buffering", "no"); /* For nginx as a proxy. */
+    exchange_count(exchange, false);
+    return exchange_respond(exchange, MHD_HTTP_OK, response);
+}
+
+enum MHD_Result
+sse_respond(struct exchange *exchange, MHD_ContentReaderCallback read, void *context,
+            MHD_ContentReaderFreeCallback end)
+{
+    return respond_stream(exchange, MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, QO_KIB(1u),
+                                                                      read, context, end));
+}
+
+static ssize_t
+read_nothing(void *context, uint64_t position, char *buffer, size_t size)
+{
+    (void)context;
+    (void)position;
+    (void)buffer;
+    (void)size;
+    return MHD_CONTENT_READER_END_OF_STREAM;
+}
+
+/* With chunked encoding, libmicrohttpd 0.9.75 would send the last chunk after the
+ * headers, where clients expect the next response. So the connection is closed instead. */
+enum MHD_Result
+sse_respond_head(struct exchange *exchange)
+{
+    struct MHD_Response *response =
+        MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, QO_KIB(1u), read_nothing, NULL, NULL);
+    (void)MHD_set_response_options(response, MHD_RF_HTTP_1_0_COMPATIBLE_STRICT, MHD_RO_END);
+    return respond_stream(exchange, response);
+}

@@ -11,6 +11,7 @@ import queue
 import subprocess
 import sys
 import threading
+import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests" / "integration"))
@@ -172,6 +173,35 @@ class Stream:
 
     def close(self):
         self.ending.set()
+
+
+class Watch:
+    """Reads the events `level` of one connection."""
+
+    def __init__(self, gate, path, **headers):
+        self.connection = gate.connect()
+        self.connection.request("GET", path, headers=headers)
+        self.response = self.connection.getresponse()
+        assert self.response.status == 200, Answer(self.response)
+
+    def next(self):
+        """Returns the name and the available amount of the next event, or None if the stream has ended."""
+        deadline = time.monotonic() + quorder.HANG
+        for line in self.response:
+            assert time.monotonic() < deadline, "only keep-alive messages arrive"
+            if line not in (b"\n", b": here\n"):
+                assert line == b"event: level\n", line
+                level = json.loads(self.response.readline().removeprefix(b"data: "))
+                assert list(level) == ["name", "available"], level
+                return level["name"], level["available"]
+        return None
+
+    def take(self, count):
+        return [self.next() for _ in range(count)]
+
+    def close(self):
+        self.response.close()
+        self.connection.close()
 
 
 def metrics_options(cluster):

@@ -24,6 +24,15 @@ from quorder import eventually
 
 RSA, CURVE, OTHER = Key("rsa"), Key("curve", "EC"), Key("other", "EC")
 CLIENT = ("--oidc-client-id", "page")
+SALE = """
+machine: sale
+version: 1
+initial: NEW
+attributes: {goods: {type: counts}}
+resources: {stock: goods}
+states: {NEW: {holds: [stock]}, SENT: {final: true}}
+events: {send: {from: NEW, to: SENT, spends: [stock]}}
+"""
 
 
 def setUpModule():
@@ -337,6 +346,29 @@ class Sharing(JwtTest):
         self.assertNotIn(b"too-late", stream.read())
         self.assertEqual(self.next_id(lasting), "too-late")
         self.check_invalid(ask(server, token, path="/feed"), "expired")
+
+    def test_a_watch_ends_with_its_right_its_token_or_its_jwt(self):
+        definition = company.cluster.directory / "sale.yaml"
+        definition.write_text(SALE)
+        company.ctl("machine", "put", definition)
+        tokens = {name: company.ctl("access", "put", name, "--may", "read").strip()
+                  for name in ("ex", "less")}
+        tokens |= {"brief": self.issuer.token(exp=time.time() + 500), "lasting": self.issuer.token()}
+        server, path = self.start(), "/resources/stock?watch=mug"
+        streams = {name: gate.Watch(server, path, Authorization=f"Bearer {token}")
+                   for name, token in tokens.items()}
+        for stream in streams.values():
+            self.addCleanup(stream.close)
+            self.assertEqual(stream.next(), ("mug", 0))
+        self.assertEqual(server.ask("GET", path).status, 401)
+        company.ctl("access", "remove", "ex")
+        company.ctl("access", "put", "less", "--may", "write")
+        self.set_clock(561)
+        put = ask(server, tokens["lasting"], "PUT", "/resources/stock/mug", {"capacity": 4})
+        self.assertEqual(put.status, 200, put)
+        self.assertEqual([stream.next() for stream in streams.values()], [None, None, None, ("mug", 4)])
+        self.assertEqual([ask(server, tokens[name], path=path).status for name in ("ex", "less", "brief")],
+                         [401, 403, 401])
 
     def test_invalid_tokens_displace_no_valid_one(self):
         server = self.start()

@@ -57,6 +57,7 @@ sse_respond(struct exchange *exchange, MHD_ContentReaderCallback read, void *con
 }
 
 static ssize_t
+/* NOLINTNEXTLINE(readability-non-const-parameter): the library dictates the signature. */
 read_nothing(void *context, uint64_t position, char *buffer, size_t size)
 {
     (void)context;

@@ -7,7 +7,7 @@ target_link_libraries(qo_gate_bearers PRIVATE qo_common qo_flags)
 set_target_properties(qo_gate_bearers PROPERTIES OUTPUT_NAME bearers)
 
 foreach(name jwt login access rest http feed browser support openapi many consumers customers tls webhooks
-        staff deliveries requests watch)
+        staff deliveries requests watch stock)
     add_test(NAME gate/${name} COMMAND "${QO_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py")
     set_tests_properties(gate/${name} PROPERTIES LABELS integration COST 50
         ENVIRONMENT "QUORDER_BUILD=${PROJECT_BINARY_DIR}")

@@ -2,7 +2,7 @@
 # inserted into the page. The script is the concatenation of the files in the list below, in that order.
 set(script "")
 foreach(part common session address cluster machines orders values order maps changes forget events refusals
-        resources consumers audit start)
+        resources stock consumers audit start)
     set(file page/script/${part}.js)
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${file})
     file(READ ${file} hex HEX)

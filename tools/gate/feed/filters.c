@@ -7,9 +7,14 @@
 #include "tools/json.h"
 
 static const struct {
-    const char *given; /* The parameter's name in the query string of the HTTP request. */
-    const char *asked; /* Its name in feed.read. */
-} kinds[] = {{"id", "ids"}, {"machine", "machines"}, {"state", "states"}, {"shard", "shards"}};
+    const char *given;  /* The parameter's name in the query string of the HTTP request. */
+    const char *asked;  /* Its name in feed.read. */
+    bool splits_orders; /* It can select some events of an order and omit others. */
+} kinds[] = {{"id", "ids", false},
+             {"machine", "machines", false},
+             {"state", "states", true},
+             {"shard", "shards", false},
+             {"resource", "resources", true}};
 enum { KINDS = sizeof kinds / sizeof kinds[0] };
 
 /* Converts a list to a set: a JSON object whose keys are the list's elements as strings. */
@@ -55,10 +60,9 @@ filter_make_request(const json_t *wanted, uint32_t limit)
     for (size_t i = 0; i < KINDS; i++) {
         json_t *set = json_object_get(wanted, kinds[i].asked);
         /* If the filter has `match`, which selects orders by the value of an attribute, the node
-         * must not filter by state. An event that leads to an unwanted state may still change that
-         * attribute, and the gateway needs to see that change. */
-        bool is_hidden =
-            strcmp(kinds[i].asked, "states") == 0 && json_object_get(wanted, "match") != NULL;
+         * must send all events of an order. An unwanted event may still change that attribute, and
+         * the gateway needs to see that change. */
+        bool is_hidden = kinds[i].splits_orders && json_object_get(wanted, "match") != NULL;
         if (set != NULL && !is_hidden) {
             json_t *list = json_array();
             const char *name = NULL;
@@ -216,13 +220,25 @@ filter_fits_epoch(const struct filter *filter, uint64_t epoch)
     return filter->match == NULL || filter->epoch == epoch;
 }
 
+static bool
+has_resource(const json_t *set, const struct frame *frame)
+{
+    for (const char *one = frame->resources; *one != '\0'; one += strlen(one) + 1) {
+        if (json_object_get(set, one) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool
 filter_matches(const struct filter *filter, const struct frame *frame)
 {
-    const char *const names[KINDS] = {frame->id, frame->machine, frame->to, frame->shard};
+    const char *const names[KINDS] = {frame->id, frame->machine, frame->to, frame->shard, NULL};
     for (size_t i = 0; i < KINDS; i++) {
         const json_t *set = json_object_get(filter->wanted, kinds[i].asked);
-        if (set != NULL && json_object_get(set, names[i]) == NULL) {
+        if (set != NULL && (names[i] != NULL ? json_object_get(set, names[i]) == NULL
+                                             : !has_resource(set, frame))) {
             return false;
         }
     }

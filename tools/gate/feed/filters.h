@@ -1,8 +1,8 @@
 /*
  * filters: selects the events that a stream receives. A stream is an open HTTP request for the feed
- * (streams.h). A filter can list order ids, machines, states and shards. It can also have `match`,
- * such as `customer_id=c-7`, which selects the orders that have this value in this attribute
- * (match.h).
+ * (streams.h). A filter can list order ids, machines, states, shards and resources. It can also
+ * have `match`, such as `customer_id=c-7`, which selects the orders that have this value in this
+ * attribute (match.h).
  *
  * Streams with the same filter share one `struct filter`. For each event,
  * an index finds the filters that name its order or a value of its attributes. Only filters without
@@ -51,8 +51,8 @@ struct filters {
 };
 
 /* Converts the query parameters `given` to a JSON object that describes the filter. The optional
- * lists `id`, `machine`, `state` and `shard` become sets, and `match` and its form (search.h) are
- * unchanged. The caller releases the object with json_decref(). */
+ * lists `id`, `machine`, `state`, `shard` and `resource` become sets, and `match` and its form
+ * (search.h) are unchanged. The caller releases the object with json_decref(). */
 json_t *filter_read_query(const json_t *given);
 
 /* Returns a feed.read request for the events that the filter `wanted` selects. The caller releases

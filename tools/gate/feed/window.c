@@ -6,6 +6,7 @@
 
 #include "common/assert.h"
 #include "tools/print.h"
+#include "tools/results.h"
 
 const struct frame frame_hidden = {.id = ""};
 
@@ -19,11 +20,34 @@ copy_text(char **at, const char *text)
     return copy;
 }
 
+/* Appends the list for `frame->resources`. */
+static void
+list_resources(const struct qo_event *event, struct buf *out)
+{
+    struct qo_value value = {0};
+    json_t *levels = qo_event_value(event, "levels", &value) ? json_of_value(&value) : NULL;
+    const char *kind = NULL;
+    json_t *names = NULL;
+    json_object_foreach(levels, kind, names)
+    {
+        buf_append(out, kind, strlen(kind) + 1);
+        for (void *at = json_object_iter(names); at != NULL;
+             at = json_object_iter_next(names, at)) {
+            const char *name = json_object_iter_key(at);
+            buf_append(out, kind, strlen(kind));
+            buf_put_u8(out, '/');
+            buf_append(out, name, strlen(name) + 1);
+        }
+    }
+    buf_put_u8(out, 0);
+    json_decref(levels);
+}
+
 struct frame *
 frame_make(const struct qo_event *event)
 {
     char head[128], shard[12];
-    struct buf text = {0}, offsets = {0};
+    struct buf text = {0}, offsets = {0}, resources = {0};
     struct qo_value map = {0};
     (void)snprintf(shard, sizeof shard, "%u", event->shard);
     int head_size = snprintf(
@@ -35,8 +59,10 @@ frame_make(const struct qo_event *event)
         &text, bytes_make(map.raw, map.raw_size),
         (struct print_options){.times = time_keys_of("Event"), .offsets = &offsets});
     buf_append(&text, "\n\n", 2);
-    struct frame *frame = mem_alloc(sizeof *frame + offsets.size + text.size + strlen(event->id) +
-                                    strlen(event->machine) + strlen(event->to) + strlen(shard) + 4);
+    list_resources(event, &resources);
+    struct frame *frame =
+        mem_alloc(sizeof *frame + offsets.size + text.size + resources.size + strlen(event->id) +
+                  strlen(event->machine) + strlen(event->to) + strlen(shard) + 4);
     char *copy = (char *)frame->time_offsets + offsets.size, *rest = copy + text.size;
     *frame = (struct frame){
         .seq = event->seq,
@@ -48,9 +74,11 @@ frame_make(const struct qo_event *event)
         .to = copy_text(&rest, event->to),
         .shard = copy_text(&rest, shard),
     };
+    frame->resources = memcpy(rest, resources.data, resources.size);
     if (offsets.size > 0) {
         memcpy(frame->time_offsets, offsets.data, offsets.size);
     }
+    buf_free(&resources);
     buf_free(&offsets);
     buf_free(&text);
     return frame;

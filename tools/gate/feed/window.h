@@ -28,6 +28,9 @@ struct frame {
     uint32_t times_count;
     const char *text;
     const char *id, *machine, *to, *shard; /* Fields of the event that filters compare. */
+    /* Each kind and each `kind/name` in the event's `levels`, with a NUL after it. An empty string
+     * ends the list. */
+    const char *resources;
     uint32_t time_offsets[]; /* Where the times begin in `text`, for streams with `?times=iso`. */
 };
 

@@ -32,13 +32,13 @@ async function findHolders(kind, name) {
   return { holders: pages.flatMap(({ holders }) => holders), all: pages.every(({ all }) => all) };
 }
 
-function holdersList({ holders, all }, capacityButton) {
+function holdersList({ holders, all }, buttons) {
   return element('div', { className: 'inner' },
     holders.length > 0 && element('ul', {}, ...holders.map((one) => element('li', { className: 'pair' },
       element('span', {}, linkTo(one.id, one.machine), stateOf(one)), element('span', { className: 'number' }, one.amount > 1 && number(one.amount))))),
     holders.length === 0 && element('p', { className: 'soft small' }, 'No order holds it.'),
     !all && element('p', { className: 'soft small' }, `Among the latest ${number(HOLDERS_SEARCHED)} orders of each machine.`),
-    capacityButton);
+    element('div', { className: 'buttons' }, ...buttons));
 }
 
 function confirmCapacity(kind, one) {
@@ -64,10 +64,12 @@ async function resourceItem(kind, one) {
     drawResources().catch(showError);
   };
   const capacityButton = can('amend') && element('button', { type: 'button', className: 'quiet', onclick: () => confirmCapacity(kind, one) }, 'Set capacity…');
+  const articleButtons = isArticle(one) ? [element('button', { type: 'button', className: 'quiet',
+    onclick: () => showArticleHistory(kind, one.name).catch(showError) }, 'History'), bookButton(kind, one.name, 'quiet')] : [];
   return element('li', {}, element('button', { type: 'button', 'data-key': one.name, 'aria-expanded': String(isOpen), onclick: toggle },
     element('span', { className: 'pair' }, element('span', { className: 'cut' }, one.name),
       element('span', { className: `number small cut ${one.available === 0 ? 'scarce' : 'soft'}` }, free))),
-  isOpen && holdersList(await findHolders(kind, one.name), capacityButton));
+  isOpen && holdersList(await findHolders(kind, one.name), [...articleButtons, capacityButton]));
 }
 
 async function drawResources(more) {
@@ -81,7 +83,8 @@ async function drawResources(more) {
   select.value = kind;
   const query = new URLSearchParams({ limit: 100, ...(more && { cursor: resourcesCursor }) });
   const page = name ? { resources: [await callGateway(`/resources/${path(kind, name)}`)], cursor: null } : await callGateway(`/resources/${path(kind)}?${query}`);
-  const known = page.resources.filter((one) => !name || one.capacity > 0 || one.held > 0);
+  // An article without stock may still have a history, or get its first delivery.
+  const known = page.resources.filter((one) => !name || isArticle(one) || one.capacity > 0 || one.held > 0);
   const items = await Promise.all(known.map((one) => resourceItem(kind, one)));
   const list = $('#resources ul');
   resourcesCursor = page.cursor;

@@ -92,16 +92,9 @@ qo_call(struct qo_client *client, const struct qo_request *request)
 
 /* -- Feeds ------------------------------------------------------------------------------------- */
 
-struct qo_feed *
-qo_feed_open(struct qo_client *client, const struct qo_feed_options *options, qo_feed_fn callback,
-             void *context)
-{
-    return qo_feed_open_orders(client, options, NULL, 0, callback, context);
-}
-
-struct qo_feed *
-qo_feed_open_orders(struct qo_client *client, const struct qo_feed_options *options,
-                    const char *const *ids, size_t ids_count, qo_feed_fn callback, void *context)
+static struct qo_feed *
+open_feed(struct qo_client *client, const struct qo_feed_options *options, struct feed_lists lists,
+          qo_feed_fn callback, void *context)
 {
     static const struct qo_feed_options defaults;
     QO_PRE(client != NULL && callback != NULL);
@@ -109,7 +102,7 @@ qo_feed_open_orders(struct qo_client *client, const struct qo_feed_options *opti
         return NULL;
     }
     QO_PRE(!pthread_equal(pthread_self(), client->thread));
-    struct qo_feed *feed = feed_new(options == NULL ? &defaults : options, ids, ids_count);
+    struct qo_feed *feed = feed_new(options == NULL ? &defaults : options, lists);
     if (feed == NULL) {
         return NULL;
     }
@@ -121,6 +114,30 @@ qo_feed_open_orders(struct qo_client *client, const struct qo_feed_options *opti
         return NULL;
     }
     return feed;
+}
+
+struct qo_feed *
+qo_feed_open(struct qo_client *client, const struct qo_feed_options *options, qo_feed_fn callback,
+             void *context)
+{
+    return open_feed(client, options, (struct feed_lists){0}, callback, context);
+}
+
+struct qo_feed *
+qo_feed_open_orders(struct qo_client *client, const struct qo_feed_options *options,
+                    const char *const *ids, size_t ids_count, qo_feed_fn callback, void *context)
+{
+    struct feed_lists lists = {.ids = ids, .ids_count = ids_count};
+    return open_feed(client, options, lists, callback, context);
+}
+
+struct qo_feed *
+qo_feed_open_resources(struct qo_client *client, const struct qo_feed_options *options,
+                       const char *const *resources, size_t resources_count, qo_feed_fn callback,
+                       void *context)
+{
+    struct feed_lists lists = {.resources = resources, .resources_count = resources_count};
+    return open_feed(client, options, lists, callback, context);
 }
 
 void

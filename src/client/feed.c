@@ -51,14 +51,16 @@ copy_options(struct qo_feed *feed, const struct qo_feed_options *options)
 }
 
 struct qo_feed *
-feed_new(const struct qo_feed_options *options, const char *const *ids, size_t ids_count)
+feed_new(const struct qo_feed_options *options, struct feed_lists lists)
 {
     struct qo_feed *feed = mem_zalloc(sizeof *feed);
-    if (!copy_options(feed, options) || ids_count > QO_IDS_MAX) {
+    if (!copy_options(feed, options) || lists.ids_count > QO_IDS_MAX ||
+        lists.resources_count > QO_FILTER_NAMES_MAX) {
         feed_free(feed);
         return NULL;
     }
-    feed->request.orders = params_names(&feed->arena, ids, ids_count);
+    feed->request.orders = params_names(&feed->arena, lists.ids, lists.ids_count);
+    feed->request.resources = params_names(&feed->arena, lists.resources, lists.resources_count);
     return feed;
 }
 

@@ -72,10 +72,15 @@ struct qo_feed {
 
 void feeds_init(struct feeds *feeds, struct cluster *cluster, struct inbox *inbox);
 
-/* Creates a feed of the events of the orders in `ids`, or of all orders if `ids` is NULL. Returns
- * NULL if an option is invalid or there are too many ids. Thread: any. */
-struct qo_feed *feed_new(const struct qo_feed_options *options, const char *const *ids,
-                         size_t ids_count);
+/* The filters that `struct qo_filter` cannot hold, because its size is fixed. A list that is NULL
+ * selects all events. */
+struct feed_lists {
+    const char *const *ids, *const *resources;
+    size_t ids_count, resources_count;
+};
+
+/* Returns NULL if an option is invalid or a list is too long. Thread: any. */
+struct qo_feed *feed_new(const struct qo_feed_options *options, struct feed_lists lists);
 /* Thread: any. */
 void feed_free(struct qo_feed *feed);
 

@@ -35,6 +35,15 @@ events:
   refuse: {from: WANTED, to: GONE, requires: [reason]}
   leave: {from: OFFERED, to: GONE, when: actor = driver_id, then: [{order: payment, event: capture}]}
 """
+FERRY = """
+machine: ferry
+version: 1
+initial: BOOKED
+attributes: {bunks: {type: counts}}
+resources: {bunk: bunks}
+states: {BOOKED: {holds: [bunk]}, LEFT: {final: true}}
+events: {leave: {from: BOOKED, to: LEFT}}
+"""
 PAYMENT = """
 machine: payment
 version: 1
@@ -71,6 +80,18 @@ class Rules(integration.Test):
                 found = client.call("resource.get", kind="driver", names=["d-7", "d-9"],
                                     consistency="local", min_seq=offered.seq)
             self.assertEqual([one["held_by"] for one in found["resources"]], ["t-1", None])
+
+    def test_history_and_events_of_a_resource(self):
+        self.q.put_machine(FERRY)
+        self.q.put_resource("bunk", "top", 3)
+        first = self.q.create("f-0", "ferry")
+        self.q.create("f-1", "ferry", bunks={"top": 2})
+        history = self.q.resource_history("bunk", "top")
+        self.assertEqual([(one.id, one.event, one.held_change) for one in history],
+                         [("f-1", "create", 2), (None, "@put", 0)])
+        self.assertTrue(history.complete)
+        event = next(self.q.feed(from_seq=first.seq, resources=["bunk/top"]))
+        self.assertEqual(event.levels["bunk"]["top"]["held"], 2)
 
     def test_capacity_is_set_only_if_it_is_as_expected(self):
         self.assertEqual(self.q.put_resource("seat", "window", 2), {"capacity": 2, "held": 0})

@@ -47,6 +47,7 @@ STRUCTS = {
     "included": Struct("IncludedOrder"),
     "not_done": Struct("NotDone", types={"code": "Code"}),
     "Resource": Struct("Resource"),
+    "ResourceChange": Struct("ResourceChange"),
     "Counts": Struct("Counts"),
     "Refusal": Struct("Refusal", toggled="actor request_id", types={"code": "Code"}),
     "Forgot": Struct("Erasure", skipped="cursor", ints="forgotten waiting",

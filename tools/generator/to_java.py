@@ -23,7 +23,7 @@ RECORDS = {
     "Erasure": ["Forgot"], "Event": ["Event"], "FailedEvent": ["ParkedEvent"],
     "Machine": ["Machine", "MachinePut"], "Order": ["Order"], "OrderSnapshot": ["included"],
     "Receipt": ["Receipt"], "Refusal": ["Refusal"], "Resource": ["Resource"], "Retention": ["KeepStatus"],
-    "Status": ["Status"]}
+    "ResourceChange": ["ResourceChange"], "Status": ["Status"]}
 
 # The components with which each record was first released, and after each `|` those that a later release
 # added. Each of these constructors stays, and `equals` compares only the first group. In a record with

@@ -17,7 +17,7 @@ CLASSES = {
     "Receipt": ["Receipt"], "Order": ["Order"], "Event": ["Event"], "Counts": ["Counts"],
     "Refusal": ["Refusal"], "Resource": ["Resource"], "Machine": ["Machine", "MachinePut"],
     "Status": ["Status"], "Consumer": ["Consumer"], "FailedEvent": ["ParkedEvent"], "Erasure": ["Forgot"],
-    "Retention": ["KeepStatus"]}
+    "Retention": ["KeepStatus"], "ResourceChange": ["ResourceChange"]}
 IN_PYTHON = {"string": "str", "int": "int", "time": "int", "bool": "bool", "bin": "bytes", "choice": "Any"}
 
 # The following exceptions preserve the released classes of errors; a new error or key needs none.

@@ -71,6 +71,32 @@ func is(t *testing.T, err error, targets ...error) {
 	}
 }
 
+const ferry = `
+machine: ferry
+version: 1
+initial: BOOKED
+attributes: {bunks: {type: counts}}
+resources: {bunk: bunks}
+states: {BOOKED: {holds: [bunk]}, LEFT: {final: true}}
+events: {leave: {from: BOOKED, to: LEFT}}
+`
+
+func TestHistoryAndEventsOfAResource(t *testing.T) {
+	_, q := start(t)
+	must(q.PutMachine(ctx, ferry))
+	must(q.PutResource(ctx, "bunk", "top", 3))
+	must(q.Create(ctx, "f-0", "ferry", nil))
+	must(q.Create(ctx, "f-1", "ferry", map[string]any{"bunks": map[string]int{"top": 2}}))
+	changes := all(q.ResourceHistory(ctx, "bunk", "top", quorder.WithLimit(1)))
+	equal(t, len(changes), 2)
+	equal(t, changes[0].ID, "f-1")
+	equal(t, changes[1].CapacityChange, 3)
+	for event, err := range q.Feed(ctx, quorder.WithFromSeq(1), quorder.WithResources("bunk/top")) {
+		equal(t, must(event, err).Levels["bunk"]["top"], quorder.Level{Capacity: 3, Held: 2, HeldChange: 2})
+		break
+	}
+}
+
 func TestAttributesOfAllTypes(t *testing.T) {
 	node, q := start(t)
 	type parcel struct {

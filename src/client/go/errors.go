@@ -76,6 +76,9 @@ func (e *Error) Unwrap() error { return e.cause }
 // ErrIncomplete follows the last order of [Client.Orders] if orders may be missing.
 var ErrIncomplete = errors.New("quorder: orders may be missing, because an index is still being built")
 
+// ErrHistoryIncomplete follows the last change of [Client.ResourceHistory] if older ones are unknown.
+var ErrHistoryIncomplete = errors.New("quorder: older changes were removed, or precede cluster level 7")
+
 // failure returns an error that the client itself has detected.
 func failure(code Code, cause error, format string, args ...any) *Error {
 	return &Error{Outcome: ErrFailed, Code: code, Message: fmt.Sprintf(format, args...), Index: -1, cause: cause}

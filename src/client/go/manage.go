@@ -2,6 +2,7 @@ package quorder
 
 import (
 	"context"
+	"errors"
 	"iter"
 	"slices"
 )
@@ -51,6 +52,20 @@ func (c *Client) GetResources(ctx context.Context, kind string, names []string, 
 // Resources iterates over the resources of a kind that have a capacity or are held, sorted by name.
 func (c *Client) Resources(ctx context.Context, kind string, options ...Option) iter.Seq2[Resource, error] {
 	return list[Resource](ctx, c, "resource.list", "resources", newParams(options, Option{"kind", kind}))
+}
+
+// ResourceHistory iterates over the changes of a resource with counts, newest first. If older
+// changes are unknown, [ErrHistoryIncomplete] follows the last one. It needs cluster level 7.
+func (c *Client) ResourceHistory(ctx context.Context, kind, name string, options ...Option) iter.Seq2[ResourceChange, error] {
+	p := newParams(options, Option{"kind", kind}, Option{"name", name})
+	return func(yield func(ResourceChange, error) bool) {
+		list[ResourceChange](ctx, c, "resource.history", "changes", p)(func(change ResourceChange, err error) bool {
+			if errors.Is(err, ErrIncomplete) {
+				err = ErrHistoryIncomplete
+			}
+			return yield(change, err)
+		})
+	}
 }
 
 // Forget erases the personal attributes of an order and its history. A repeat is harmless. It

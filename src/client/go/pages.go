@@ -76,7 +76,8 @@ func list[T any](ctx context.Context, c *Client, method, key string, first param
 }
 
 // Feed iterates over the events of the cluster, without gaps or repeats, and waits for new ones
-// until ctx ends. It accepts [WithMachines], [WithStates], [WithIDs] and [WithShards].
+// until ctx ends. It accepts [WithMachines], [WithStates], [WithIDs], [WithShards] and
+// [WithResources].
 //
 // By default it starts with the first event after a node has answered the loop. To resume after a
 // restart, store event.Seq+1 and event.Epoch with the results, and pass them to [WithFromSeq] and

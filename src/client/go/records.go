@@ -275,6 +275,32 @@ type MachineVersions struct {
 	} `json:"versions"`
 }
 
+// ResourceChange is a change of a resource with counts, and its levels after the change.
+type ResourceChange struct {
+	// The number of the event; 0 for `@put`.
+	Seq int64 `json:"seq"`
+	// The time of the change; may be zero for `@put`.
+	At time.Time `json:"at"`
+	// The id of the order; empty for `@put`, and if the principal may not see the machine.
+	ID string `json:"id"`
+	// The name of the order's machine.
+	Machine string `json:"machine"`
+	// The event, or `@put` for calls of `resource.put`.
+	Event string `json:"event"`
+	// The `actor` of the event.
+	Actor string `json:"actor"`
+	// The `reason` of the event.
+	Reason string `json:"reason"`
+	// The number of units that exist.
+	Capacity int64 `json:"capacity"`
+	// The number of units that orders hold.
+	Held int64 `json:"held"`
+	// The change of `capacity`.
+	CapacityChange int64 `json:"capacity_change"`
+	// The change of `held`.
+	HeldChange int64 `json:"held_change"`
+}
+
 // Retention is the result of `keep.status`.
 type Retention struct {
 	// The machines.

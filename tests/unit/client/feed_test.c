@@ -402,6 +402,27 @@ leaves_a_node_that_is_cut_off(void **state)
 }
 
 static void
+sends_its_resources(void **state)
+{
+    static const char *const resources[] = {"stock/mug"};
+    (void)state;
+    world_open(1, (struct qo_options){0});
+    seen = (struct seen){0};
+    assert_null(qo_feed_open_resources(world.client, NULL, resources, QO_FILTER_NAMES_MAX + 1,
+                                       check_received_batch, NULL));
+    struct qo_feed *feed =
+        qo_feed_open_resources(world.client, NULL, resources, 1, check_received_batch, NULL);
+    struct arrival *arrival = peer_next();
+    const struct wire_names *sent = &arrival->request.resources;
+    assert_true(sent->present && sent->names.count == 1 && !arrival->request.orders.present);
+    assert_true(bytes_equal(sent->names.items[0], bytes_text("stock/mug")));
+    qo_feed_close(feed);
+    accept_subscription(arrival, EVENTS);
+    assert_int_equal(peer_next()->request.method, WIRE_FEED_UNSUBSCRIBE);
+    world_close_client();
+}
+
+static void
 sends_its_filter_and_rejects_an_invalid_one(void **state)
 {
     static const uint32_t shards[] = {0, 65, 255}, wrong[] = {256};
@@ -475,6 +496,7 @@ main(void)
         cmocka_unit_test(retries_after_a_temporary_error),
         cmocka_unit_test(leaves_a_node_that_is_cut_off),
         cmocka_unit_test(sends_its_filter_and_rejects_an_invalid_one),
+        cmocka_unit_test(sends_its_resources),
         cmocka_unit_test(limits_the_number_of_feeds),
     };
     return cmocka_run_group_tests_name("client/feed", tests, NULL, world_end);

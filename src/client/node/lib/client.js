@@ -207,6 +207,11 @@ class Client {
     return this.#listing('resource.list', { kind }, options, 'resources');
   }
 
+  /** @type {import('../index.js').Client['resourceHistory']} */
+  resourceHistory(kind, name, options = {}) {
+    return this.#listing('resource.history', { kind, name }, options, 'changes');
+  }
+
   // -- The feed --------------------------------------------------------------------------------------
 
   /** @type {import('../index.js').Client['feed']} */

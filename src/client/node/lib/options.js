@@ -46,6 +46,7 @@ const OPTIONS = {
   'resource.put': [...CALL, 'expectCapacity'],
   'resource.get': READ,
   'resource.list': PAGE,
+  'resource.history': PAGE,
   'feed.read': [...CALL, ...FILTER, 'limit', 'waitMs'],
   'feed.subscribe': [...FILTER, 'credit', 'node', 'signal'],
   'consumer.put': [

@@ -80,3 +80,15 @@ test('levels keep the names of resources, and select events', async () => {
     [seq, { seat: { row_one: { capacity: 3, held: 2, capacityChange: 0, heldChange: 2 } } }],
   ]);
 });
+
+test('the history of a resource is read in pages', async () => {
+  await q.putResource('seat', 'row_two', 3);
+  await q.create('t-6', 'trip');
+  await q.send('t-6', 'offer', { driver_id: 'd-6', seats: { row_two: 2 } });
+  const changes = [];
+  for await (const change of q.resourceHistory('seat', 'row_two', { limit: 1 })) {
+    changes.push([change.id, change.capacityChange, change.heldChange]);
+  }
+  assert.deepEqual(changes, [['t-6', 0, 2], [null, 3, 0]]);
+  assert.equal((await q.resourceHistory('seat', 'row_two')).complete, true);
+});

@@ -20,14 +20,14 @@ from .errors import (AlreadyExists, BadRequest, Closed, Failed, Forbidden, Insuf
                      RequestIdReused, ResourceTaken, Timeout, Unauthorized, Unavailable, UnknownMethod,
                      UnknownOutcome, Unreachable, VersionConflict, WrongCluster)
 from .records import (Consumer, Counts, Erasure, Event, FailedEvent, Machine, Order, Receipt, Record, Refusal,
-                      Resource, Retention, Status)
+                      Resource, ResourceChange, Retention, Status)
 
 __all__ = [
     "AlreadyExists", "AsyncClient", "BadRequest", "Client", "Closed", "Consumer", "Counts", "Erasure",
     "Event", "Failed", "FailedEvent", "Forbidden", "Insufficient", "Internal", "InvalidAttribute",
     "InvalidMachine", "InvalidTransition", "LocalOverloaded", "Machine", "NotFound", "NotLeader",
     "NotUnique", "Order", "Overloaded", "PositionLost", "ProtocolError", "QuorderError", "Receipt",
-    "Record", "Refusal", "Refused", "RequestIdReused", "Resource", "ResourceTaken", "Retention",
-    "Status", "Timeout", "Unauthorized", "Unavailable", "UnknownMethod", "UnknownOutcome",
+    "Record", "Refusal", "Refused", "RequestIdReused", "Resource", "ResourceChange", "ResourceTaken",
+    "Retention", "Status", "Timeout", "Unauthorized", "Unavailable", "UnknownMethod", "UnknownOutcome",
     "Unreachable", "VersionConflict", "WrongCluster",
 ]

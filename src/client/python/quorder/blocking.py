@@ -55,7 +55,7 @@ class Items(Iterator[T], Generic[T]):
 
     @property
     def complete(self) -> bool:
-        """False if items may be missing, because the cluster is still building an index."""
+        """False if items may be missing, because an index is still being built or a history ends early."""
         return self._pages.complete
 
     def __next__(self) -> T:
@@ -314,6 +314,7 @@ class Client:
     orders = _iterated(AsyncClient.orders)
     refusals = _iterated(AsyncClient.refusals)
     resources = _iterated(AsyncClient.resources)
+    resource_history = _iterated(AsyncClient.resource_history)
     feed = _iterated(AsyncClient.feed)
     failed_events = _iterated(AsyncClient.failed_events)
     forgotten = _iterated(AsyncClient.forgotten)

@@ -16,7 +16,7 @@ from .errors import Closed, InvalidAttribute, QuorderError
 from .methods import METHODS, UNKNOWN, add_request_ids, check_call, scoped_ids
 from .pages import Feed, History, Listing, Pages
 from .records import (Consumer, Counts, Erasure, Event, FailedEvent, Machine, Order, Receipt, Record, Refusal,
-                      Resource, Retention, Status)
+                      Resource, ResourceChange, Retention, Status)
 from .security import Security
 from .values import plain
 from .wire import Request
@@ -416,6 +416,13 @@ class AsyncClient:
         """Iterates over the resources of a kind that have a capacity or are held, sorted by name."""
         params = {"kind": kind, "consistency": consistency, "min_seq": min_seq}
         return Listing(partial(self._call, "resource.list"), params, "resources", Resource)
+
+    def resource_history(self, kind: str, name: str, /, *, consistency: Optional[str] = None,
+                         min_seq: Optional[int] = None) -> Pages[ResourceChange]:
+        """Iterates over the changes of a resource with counts, newest first. After the last one, the
+        iterator's `complete` is False if older changes are unknown. Needs cluster level 7."""
+        params = {"kind": kind, "name": name, "consistency": consistency, "min_seq": min_seq}
+        return Listing(partial(self._call, "resource.history"), params, "changes", ResourceChange)
 
     def feed(self, *, from_seq: Optional[int] = None, epoch: Optional[int] = None,
              machines: Optional[Sequence[str]] = None, states: Optional[Sequence[str]] = None,

@@ -31,7 +31,7 @@ class Pages(AsyncIterator[T], Generic[T]):
         self.params = params  # For the next page.
         self.items: Deque[T] = deque()
         self.is_last = False
-        self.complete = True  # False if items may be missing, because an index is still being built.
+        self.complete = True  # False while an index is being built, or if a history ends early.
 
     async def next_page(self) -> List[T]:
         """Requests a page. Sets `params` for the next page, or `is_last` if there is none."""

@@ -235,4 +235,20 @@ class Retention(Record):
 
     machines: List[Dict[str, Any]]  # The machines. Keys: machine, keep, first_seq, orders, complete.
     holds: List[Dict[str, Any]]  # The holds. Keys: name, seq, machine.
+
+
+class ResourceChange(Record):
+    """A change of a resource with counts, and its levels after the change."""
+
+    seq: Optional[int]  # The number of the event; None for `@put`.
+    at: Optional[int]  # The time of the change; may be None for `@put`.
+    id: Optional[str]  # The id of the order; None for `@put`, and if the principal may not see the machine.
+    machine: Optional[str]  # The name of the order's machine.
+    event: Optional[str]  # The event, or `@put` for calls of `resource.put`.
+    actor: Optional[str]  # The `actor` of the event.
+    reason: Optional[str]  # The `reason` of the event.
+    capacity: int  # The number of units that exist.
+    held: int  # The number of units that orders hold.
+    capacity_change: int  # The change of `capacity`.
+    held_change: int  # The change of `held`.
 # end

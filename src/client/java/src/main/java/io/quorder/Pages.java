@@ -65,7 +65,7 @@ public final class Pages<T> implements Iterable<T> {
 
   /**
    * Returns false if items of the pages so far may be missing, because an index is still being
-   * built.
+   * built or a history ends early.
    */
   public boolean isComplete() {
     return complete;

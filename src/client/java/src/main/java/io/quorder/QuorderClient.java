@@ -279,6 +279,22 @@ public final class QuorderClient implements AutoCloseable {
         page -> page.objects("resources", Resource::of));
   }
 
+  /** Iterates over the changes of a resource with counts, with the default options. */
+  public Pages<ResourceChange> resourceHistory(String kind, String name) {
+    return resourceHistory(kind, name, new ReadOptions());
+  }
+
+  /**
+   * Iterates over the changes of a resource with counts, newest first. After the last one, {@link
+   * Pages#isComplete} is false if older changes are unknown. Needs cluster level 7.
+   */
+  public Pages<ResourceChange> resourceHistory(String kind, String name, ReadOptions options) {
+    return Pages.listing(
+        loop,
+        options.command("resource.history").with("kind", kind).with("name", name),
+        page -> page.objects("changes", ResourceChange::of));
+  }
+
   /**
    * Iterates over the events of the cluster without a gap or a repeat, and waits for new ones. To
    * continue after a restart, store {@code seq() + 1} and {@code epoch()} of an event together with

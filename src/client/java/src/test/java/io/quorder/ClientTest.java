@@ -82,6 +82,28 @@ class ClientTest {
   }
 
   @Test
+  void readsTheHistoryAndTheEventsOfAResource() {
+    client.putMachine(
+        """
+        machine: ferry
+        version: 1
+        initial: BOOKED
+        attributes: {bunks: {type: counts}}
+        resources: {bunk: bunks}
+        states: {BOOKED: {holds: [bunk]}, LEFT: {final: true}}
+        events: {leave: {from: BOOKED, to: LEFT}}
+        """);
+    client.putResource("bunk", "top", 3);
+    client.create("f-0", "ferry");
+    client.create("f-1", "ferry", Map.of("bunks", Map.of("top", 2)));
+    Pages<ResourceChange> history = client.resourceHistory("bunk", "top");
+    assertEquals(List.of("create", "@put"), history.stream().map(ResourceChange::event).toList());
+    assertTrue(history.isComplete());
+    Event event = client.feed(new FeedOptions().fromSeq(1).resources("bunk/top")).iterator().next();
+    assertEquals(new Event.Level(3, 2, 0, 2), event.levels().get("bunk").get("top"));
+  }
+
+  @Test
   void theClockFiresTimeouts() {
     client.create("p", "parcel");
     Instant due = TestNode.DEFAULT_START.plus(Duration.ofMinutes(30));

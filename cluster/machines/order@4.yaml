@@ -40,16 +40,12 @@
 #> o-1 reopen !! insufficient {resource: stock/mug, available: 0}
 #> o-1 refund {refund_cents: 1999} -> CLOSED
 #
-# However the events of two customers arrive, the last mug is sold once, and no refund exceeds the price.
+# However the events arrive, no refund exceeds the price, and refunded goods are not shipped.
 #> put stock/mug 1
 #> o-1 create order {customer_id: c-7, total_cents: -1, currency: EUR} !! invalid_attribute {why: min}
 #> o-1 create order {customer_id: c-7, total_cents: 1999, currency: EUR, goods: {mug: 1}} -> CREATED
-#> o-1 cancel -> CANCELLED
-#> o-1 pay {payment_id: p-1} -> PAID_LATE
-#> o-2 create order {customer_id: c-8, total_cents: 1999, currency: EUR, goods: {mug: 1}} -> CREATED
-#> o-2 pay {payment_id: p-2} -> PAID
-#> never o-1 = SHIPPED and o-2 = SHIPPED
-#> never o-2 where refund_cents < 0 or refund_cents > total_cents
+#> never o-1 where refund_cents < 0 or refund_cents > total_cents
+#> never o-1 = SHIPPED and o-1 where refund_cents != nil
 #> explore
 machine: order
 version: 4

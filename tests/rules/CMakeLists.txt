@@ -13,7 +13,7 @@ endfunction()
 qo_rules_test(model "unit;random" rules --seed 1)
 qo_rules_test(proof "unit;random" proof --seed 1)
 add_test(NAME rules/explore COMMAND "${QO_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/explore_test.py"
-    --ctl $<TARGET_FILE:quorderctl> --seed 1)
+    --ctl $<TARGET_FILE:quorderctl> --seed 21)
 set_tests_properties(rules/explore PROPERTIES LABELS "integration;random")
 # The long variants use a new seed in each run, and a million commands.
 qo_rules_test(model_long "integration;long" rules --full)

@@ -512,6 +512,7 @@ engine_open(struct engine *engine, struct consensus *consensus, struct store *st
         .store = store,
         .cache_bytes = options->cache_bytes,
         .entries_max = options->queue_entries,
+        .bytes_max = options->queue_bytes,
         .executed = entry_executed,
         .context = engine,
     };

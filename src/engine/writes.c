@@ -65,7 +65,8 @@ engine_admit(const struct engine *engine, const struct engine_request *request, 
 {
     const struct writes *writes = engine->writes;
     uint64_t bytes = writes->pending.bytes + writes->in_flight_bytes;
-    uint64_t bytes_max = QO_PENDING_BYTES_MAX;
+    uint64_t bytes_max =
+        engine->options.queue_bytes != 0 ? engine->options.queue_bytes : QO_PENDING_BYTES_MAX;
     bool is_light = pending_is_light(&writes->pending, request, operations);
     bool many = !is_light && operations > 1 &&
                 writes->pending.operations + operations > QO_PENDING_BATCHED_MAX;

@@ -2,7 +2,7 @@
  * writes: packs commands into entries, and returns the results to their requests.
  *
  * Admission   A write is refused at once if the disk has less free space than its reserve, or if
- *             the commands that are waiting or in flight have reached QO_PENDING_BYTES_MAX. Writes
+ *             the commands that are waiting or in flight have reached option `queue_bytes`. Writes
  *             that create orders are already refused at QO_PENDING_CREATE_PERCENT of this limit. A
  *             request with several operations is also refused if more than QO_PENDING_BATCHED_MAX
  *             operations would then wait. A light write (pending.h) is exempt from this, and has

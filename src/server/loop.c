@@ -383,6 +383,7 @@ open_consensus(void)
         .client = dispatch_engine_client(&node),
         .worker = state_thread_worker(),
         .cache_bytes = node.options.cache_bytes,
+        .queue_bytes = node.options.queue_bytes,
     };
     engine_options.client.behind = on_behind;
     engine_options.client.flush = on_flush;

@@ -524,7 +524,7 @@ class Overload(quorder.Test):
     queues to fill."""
 
     machines = (quorder.TOGGLE, quorder.PARCEL)
-    flags = ("--election-ms", "8000")
+    flags = ("--election-ms", "8000", "--memory-bytes", str(2 << 30))
 
     def try_write(self, connection, method, params):
         """Sends a write. Returns the arguments for quorder.settled() if it was accepted, or None
@@ -571,6 +571,7 @@ class Overload(quorder.Test):
         self.assertIsNone(self.try_write(connection, "machine.put", {"source": quorder.TOGGLE}))
         print(f"accepted batches: {len(created)} with creations, {len(marked)} others", flush=True)
         self.assertAlmostEqual(len(created) / len(created + marked), 0.7, delta=0.04)
+        self.assertLess(len(created + marked), 60, "this budget has room for less than 64 MiB of writes")
         return between, created + marked
 
     def test_creations_are_rejected_first(self):

@@ -129,6 +129,9 @@ struct engine_options {
     /* The maximum number of committed entries in the queue of the state thread. 0 selects
      * QO_APPLY_QUEUE_ENTRIES_MAX. */
     uint32_t queue_entries;
+    /* The maximum size of these entries, and separately of the commands that are not executed yet.
+     * 0 selects QO_APPLY_QUEUE_BYTES_MAX and QO_PENDING_BYTES_MAX. */
+    uint64_t queue_bytes;
 };
 
 /* -- Start ------------------------------------------------------------------------------------- */

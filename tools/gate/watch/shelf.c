@@ -174,8 +174,9 @@ start_reading(struct shelf *shelf)
     reading->shelf = shelf;
     reading->number = ++shelf->reads_started;
     shelf->reads_pending++;
-    while (reading->count < QO_IDS_MAX && shelf->due.count > 0) {
-        struct article *article = LIST_ITEM(list_pop(&shelf->due), struct article, due_link);
+    struct list_link *link = NULL;
+    while (reading->count < QO_IDS_MAX && (link = list_pop(&shelf->due)) != NULL) {
+        struct article *article = LIST_ITEM(link, struct article, due_link);
         article->is_due = false;
         article->is_reading = true;
         reading->articles[reading->count++] = article;

@@ -170,7 +170,10 @@ const struct command commands[] = {
      "  #> o-1 create order {total_cents: 900} by eva -> CREATED\n"
      "  #> o-1 ship !! invalid_transition\n"
      "  #> wait 30m\n"
-     "  #> o-1 = CANCELLED\n",
+     "  #> o-1 = CANCELLED\n\n"
+     "A flow may state rules, and end by trying all sequences of events:\n\n"
+     "  #> never o-1 = CANCELLED and p-1 = CAPTURED\n"
+     "  #> explore\n",
      run_machine_test},
     {"machine", "generate", "FILE ...", 1, (int)QO_DEFINITIONS_MAX,
      OWN(KEY_ENCODING) | OWN(KEY_LANGUAGE) | OWN(KEY_OUT) | OWN(KEY_PACKAGE) | OWN(KEY_CHECK),

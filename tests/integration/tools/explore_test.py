@@ -182,7 +182,8 @@ class Explore(unittest.TestCase):
 
     def test_sequence_of_the_files_does_not_matter(self):
         source = machine("A: {}", "end: {from: A, to: Z, requires: [x]}", "x: {type: string}")
-        others = [f"#> c end {{x: {name}}} !! not_found\n" + machine("A: {}", END, name=name) for name in "vw"]
+        others = [f"#> c end {{x: {name}}} !! not_found\n" + machine("A: {}", END, name=name)
+                  for name in "vw"]
         for files in others, others[::-1]:
             flow = self.fails([NEW, "never o = Z", "explore"], source, *files, reason="never")
             self.assertEqual(flow[1:], ["o end {x: v} -> Z"])

@@ -21,7 +21,7 @@
 #include "consensus/consensus.h"
 #include "log/log_disk.h"
 
-enum { THREADS_OF_POOL = 8, THREADS_OF_DISK = 2, USED_BYTES = 4096 };
+enum { THREADS_OF_POOL = 8, THREADS_OF_DISK = LOG_LANES, USED_BYTES = 4096 };
 
 /* Signals that the process could get at any time. */
 static const int signals[] = {SIGTERM, SIGINT, SIGHUP, SIGALRM, SIGCHLD, SIGUSR1, SIGPROF};

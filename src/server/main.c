@@ -19,8 +19,10 @@
 #include "loop.h"
 #include "members/join.h"
 #include "process/address.h"
+#include "process/budget.h"
 #include "process/config.h"
 #include "process/log_time.h"
+#include "process/memory.h"
 #include "process/restart.h"
 #include "process/temporary.h"
 
@@ -271,6 +273,8 @@ run_check_config(int count, char **values)
         !config_read_files(&config, why)) {
         exit_with_reason(FATAL_CONFIG, why);
     }
+    uint64_t limit = memory_limit(), needed = budget_divide(&config.node, limit);
+    budget_warn(&config.node, needed, limit);
     (void)printf("%s is valid.\n", values[1]);
     return 0;
 }

@@ -113,6 +113,12 @@ budget_log(const struct node_options *options, uint64_t needed, uint64_t limit)
              options->memory_bytes, options->cache_bytes, options->block_cache_bytes,
              options->memtable_bytes, options->log_bytes_max, options->filter_bytes,
              options->queue_bytes, options->connection_bytes);
+    budget_warn(options, needed, limit);
+}
+
+void
+budget_warn(const struct node_options *options, uint64_t needed, uint64_t limit)
+{
     if (needed > options->memory_bytes || needed > limit) {
         log_line(LOG_WARN, "memory_too_small",
                  "needed_bytes=%" PRIu64 " memory_bytes=%" PRIu64 " limit_bytes=%" PRIu64

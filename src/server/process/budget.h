@@ -20,5 +20,7 @@ uint64_t budget_divide(struct node_options *options, uint64_t limit);
 
 /* Logs the result of budget_divide(), with a warning if the node may need more than it has. */
 void budget_log(const struct node_options *options, uint64_t needed, uint64_t limit);
+/* Logs only the warning of budget_log(). */
+void budget_warn(const struct node_options *options, uint64_t needed, uint64_t limit);
 
 #endif

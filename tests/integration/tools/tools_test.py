@@ -494,6 +494,10 @@ class Dev(quorder.Test):
         bad = self.cluster.directory / "bad.yaml"
         bad.touch()
         bad.chmod(0o644)  # Independent of the user's umask.
+        for cache, warns in (2**31, True), (2**20, False):
+            bad.write_text(f"data: /x\nmemory_bytes: {2**29}\ncache_bytes: {cache}\n")
+            done = self.quorderd("check-config", bad)
+            self.assertEqual((done.returncode, "memory_too_small" in done.stderr), (0, warns), done.stderr)
         for text, word in (("data: /x\nlog_levle: info\n", "log_levle"),
                            ("data: /x\nlog_bytes: many\n", "log_bytes"),
                            ("data: /x\nsecret_file: /nowhere/secret\n", "No such file"),

@@ -283,7 +283,8 @@ const struct command commands[] = {
      "becomes\n"
      "the orders ID-1, ID-2 and so on, with up to 256 articles each. Their machine has the name "
      "of\n"
-     "the kind, like the example machines/stock.yaml.\n",
+     "the kind, like the example machines/stock.yaml. After a failure, correct the rows that are\n"
+     "not booked, and send the whole file again with the same --id. --dry-run lists the changes.\n",
      run_resource_put},
     {"resource", "get", "KIND/NAME ...", 1, (int)QO_IDS_MAX, READS,
      "Show the capacity of resources, and how much of it is held.",
@@ -308,12 +309,14 @@ const struct command commands[] = {
      run_resource_history},
     {"feed", "tail", "", 0, 0,
      OWN(KEY_FROM_SEQ) | OWN(KEY_EPOCH) | OWN(KEY_MACHINE) | OWN(KEY_STATE) | OWN(KEY_ID) |
-         OWN(KEY_SHARD) | OWN(KEY_SKIP_IMPORTED) | OWN(KEY_LIMIT) | OWN(KEY_NO_FOLLOW),
+         OWN(KEY_SHARD) | OWN(KEY_SKIP_IMPORTED) | OWN(KEY_LIMIT) | OWN(KEY_NO_FOLLOW) |
+         OWN(KEY_RESOURCE),
      "Print events as they happen, until interrupted.",
      "  quorderctl feed tail\n"
      "  quorderctl feed tail --from-seq 1 --no-follow -o jsonl > events.jsonl\n"
      "  quorderctl feed tail -m order -s PAID -n 10\n"
-     "  quorderctl feed tail --id o-1 --id o-2\n",
+     "  quorderctl feed tail --id o-1 --id o-2\n"
+     "  quorderctl feed tail --resource stock/mug -o jsonl\n",
      run_feed_tail},
 
     /* -- Keeping data -- */
@@ -362,7 +365,11 @@ const struct command commands[] = {
     {"access", "off", "", 0, 0, 0, "Turn access control off.", "  quorderctl access off\n",
      run_access_off},
     {"audit", "list", "", 0, 0, 0, "List the changes that operators made.",
-     "  quorderctl audit list\n", run_audit_list},
+     "  quorderctl audit list\n"
+     "  quorderctl audit list --secret-file /etc/quorder/secret\n\n"
+     "Even while access control is off, this needs a token with the right `admin`, or the nodes'\n"
+     "secret. If the cluster has no secret, set `secret_file` on all nodes first.\n",
+     run_audit_list},
 
     /* -- The cluster -- */
     {"member", "list", "", 0, 0, 0, "List the members of the cluster.",

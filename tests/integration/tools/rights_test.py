@@ -147,6 +147,18 @@ class Operator(quorder.Test):
         self.ctl("resource put count.csv --kind stock --book counted --id march", token)
         self.assertIn("march-1", self.ctl("resource history stock/mug").stdout)
         self.ctl("order amend march-1 --reason hide", token, status=7)
+        # Without the right to read, the losses are not checked first.
+        self.write("goods.csv", rows := "name,capacity\n" + "".join(f"a-{i},1\n" for i in range(300)))
+        self.ctl("resource put goods.csv --kind stock --book received --id note", token)
+        lose = "resource put goods.csv --kind stock --book lost --id fire"
+        self.write("goods.csv", rows.replace("a-299,1", "a-299,11"))
+        self.assertRegex(self.ctl(lose, token, status=4).stderr,
+                         "capacity of `stock/a-299` is only 1.*\n256 of 300 .* line 258.\n.*the same --id")
+        self.write("goods.csv", rows.replace("a-0,1\n", ""))
+        self.assertIn("has booked nothing", self.ctl(lose, token, status=4).stderr)
+        self.write("goods.csv", rows)
+        self.ctl(lose + " --dry-run", token, status=7)
+        self.assertIn("44 booked, 256 booked before", self.ctl(lose, token).stdout)
 
     def test_revoke_old_keeps_the_newest_token(self):
         newest = json.loads(self.ctl("access put till -o json").stdout)["token"]

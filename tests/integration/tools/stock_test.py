@@ -194,25 +194,64 @@ class Stock(quorder.Test):
         for reason in "truck", "again":
             self.assertEqual(self.book(0, "received", "note", goods, "--reason", reason)[0],
                              {**sums, "booked": 0, "booked_before": 513})
-        # The first order of each of these files equals that of the booked one.
         for sort, other in (("received", {**goods, "b-512": 7}), ("received", {**goods, "more": 1}),
-                            ("received", dict(list(goods.items())[:256])), ("lost", goods)):
+                            ("received", dict(list(goods.items())[:300])), ("lost", goods)):
             err = self.book(4, sort, "note", other)[1]
             self.assertIn("The id 'note' was used for another file or booking", err)
             self.assertIn("has booked nothing", err)
         self.assertEqual(self.levels([*goods, "more"]), {**goods, "more": 0})
 
-    def test_a_partial_booking_reports_its_lines_and_can_continue(self):
+    def test_losses_are_checked_first_and_a_booking_can_continue(self):
         goods = {f"c-{i}": 1000 for i in range(300)}
-        self.book(0, "counted", "count", {**goods, "c-299": 0})
-        sums, err = self.book(4, "lost", "fire", goods)
-        self.assertEqual((sums["booked"], sums["error"]["code"]), (256, "insufficient"))
-        self.assertIn("256 of 300 articles are booked: those before line 258.", err)
-        self.assertEqual(self.levels(["c-255", "c-256"]), {"c-255": 0, "c-256": 1000})
-        self.book(0, "counted", "recount", {"c-299": 1000})
+        typo = {**goods, "c-299": 1001}
+        self.book(0, "counted", "count", goods)
+        for words in (), ("--dry-run",):
+            sums, err = self.book(4, "lost", "fire", typo, *words)
+            self.assertEqual([sums["booked"], *map(sums["error"].get, ("code", "resource", "available"))],
+                             [0, "insufficient", "stock/c-299", 1000])
+            self.assertIn("line 301: the loss is 1001, but the capacity is 1000.", err)
+            self.assertIn("The capacity of `stock/c-299` is only 1000", err)
+        self.assertEqual(self.levels(goods), goods)
+        # Booked losses are not checked against the capacities that they have lowered.
+        self.book(0, "lost", "fire", dict(list(goods.items())[:256]))
+        err = self.book(4, "lost", "fire", typo)[1]
+        self.assertRegex(err, "256 of 300 articles are booked: those before line 258.\n.*the same --id")
+        self.assertIn("'fire-1' differs from lines 2 to 257", self.book(4, "lost", "fire", {**goods, "c-0": 1})[1])
         self.assertEqual(self.book(0, "lost", "fire", goods)[0],
                          {"articles": 300, "orders": 2, "booked": 44, "booked_before": 256})
         self.assertEqual(set(self.levels(goods).values()), {0})
+
+    def test_a_dry_run_predicts_a_booking(self):
+        self.book(0, "counted", "d", {"d-1": 5, "d-2": 3})
+        for sort, changed in ("counted", ["d-1"]), ("received", ["d-1", "d-2"]), ("lost", ["d-1", "d-2"]):
+            booking = (0, sort, f"d-{sort}", {"d-1": 2, "d-2": 3})
+            before = self.levels(changed)
+            preview = self.book(*booking, "--dry-run")[0]
+            self.assertEqual(self.levels(changed), before)
+            changes = preview.pop("changes")
+            self.assertEqual(preview, {**self.book(*booking)[0], "dry_run": True})
+            self.assertEqual([(one["name"], one["capacity_before"], one["capacity"]) for one in changes],
+                             [(name, before[name], after) for name, after in self.levels(changed).items()])
+            self.assertEqual(self.book(*booking, "--dry-run")[0]["changes"], [])
+
+    def test_the_feed_of_a_resource(self):
+        for name, article in ("f", "f-a"), ("g", "f-b"), ("i", "f-a"):
+            self.book(0, "received", name, {article: 1})
+        for words, ids in (("--no-follow", ["f-1", "i-1"]), ("-n 2", ["f-1", "i-1"]),
+                           ("-n 1 --id g-1 --id i-1", ["i-1"])):
+            out = self.ctl(0, *f"feed tail --from-seq 1 -o jsonl --resource stock/f-a {words}".split())[0]
+            self.assertEqual([json.loads(line)["id"] for line in out.splitlines()], ids)
+
+    def test_forgetting_a_booking_reports_what_it_erases(self):
+        self.book(0, "received", "e", {"e": 1}, "--actor", "bob")
+        out, err = self.ctl(0, "order", "forget", "e-1", "--reason", "request")
+        self.assertRegex(out, "erased +the actor, reason and trace of each event")
+        self.assertIn("If attributes have personal data too", err)
+        self.assertNotIn("bob", self.ctl(0, "resource", "history", "stock/e")[0])
+        self.assertEqual(self.book(0, "received", "e", {"e": 1})[0]["booked_before"], 1)
+
+    def test_the_audit_log_needs_the_secret(self):
+        self.assertRegex(self.ctl(7, "audit", "list")[1], "add --secret-file .* If the cluster has no secret")
 
     def test_history(self):
         self.ctl(0, "resource", "put", "stock/h", "5")
@@ -241,7 +280,7 @@ class Stock(quorder.Test):
                        text="name,capacity\ntray/a,1\n")[1]
         self.assertIn("needs a machine 'tray'", err)
         for words in ("- --book lost", "- --book found --id x", "- --id x", "stock/a 1 --reason x",
-                      "stock/a 1 --book lost --id x", "- --book lost --id x --dry-run",
+                      "stock/a 1 --book lost --id x",
                       "- --book lost --id " + "x" * 122):
             self.ctl(2, "resource", "put", *words.split(), text="name,capacity\nstock/a,1\n")
 

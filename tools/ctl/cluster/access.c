@@ -31,6 +31,19 @@ static const struct table_column audit_columns[] = {
 };
 #define COUNT(columns) (uint32_t)(sizeof(columns) / sizeof(columns)[0])
 
+/* Like ctl_check_result(), but also explains how to get the right `admin` without a token. */
+static int
+check_admin_result(struct ctl *ctl, const struct qo_result *result)
+{
+    int status = ctl_check_result(ctl, result);
+    if (result != NULL && qo_result_code(result) == QO_CODE_UNAUTHORIZED && ctl->root == NULL) {
+        fprintf(stderr, "This command needs an administrator, even while access control is off. "
+                        "Without a token, add --secret-file with the nodes' secret. If the cluster "
+                        "has no secret, set `secret_file` on all nodes first.\n");
+    }
+    return status;
+}
+
 /* -- Principals ------------------------------------------------------------------------------ */
 
 /* Returns all principals, or NULL after an error. `enabled_out` gets whether access control is on,
@@ -43,7 +56,7 @@ fetch_principals(struct ctl *ctl, bool *enabled_out, int *status_out)
     (void)qo_request_set_integer(request, "limit", QO_LIMIT_MAX);
     for (bool more = true; more;) {
         struct qo_result *result = ctl_call(ctl, request);
-        *status_out = ctl_check_result(ctl, result);
+        *status_out = check_admin_result(ctl, result);
         more = *status_out == EXIT_OK && pages_continue(request, result);
         if (*status_out == EXIT_OK) {
             json_t *enabled = json_of_key(result, "enabled");
@@ -113,7 +126,7 @@ static int
 send_change(struct ctl *ctl, struct qo_request *request, const char *token)
 {
     struct qo_result *result = ctl_call(ctl, request);
-    int status = ctl_check_result(ctl, result);
+    int status = check_admin_result(ctl, result);
     if (status == EXIT_OK && token != NULL && ctl->format == FORMAT_TABLE) {
         fprintf(stderr, "The token, which is shown only now:\n");
         printf("%s\n", token);
@@ -325,7 +338,7 @@ run_audit_list(struct ctl *ctl)
     (void)qo_request_set_integer(request, "limit", QO_LIMIT_MAX);
     for (bool more = true; more && status == EXIT_OK;) {
         struct qo_result *result = ctl_call(ctl, request);
-        status = ctl_check_result(ctl, result);
+        status = check_admin_result(ctl, result);
         more = false;
         if (status == EXIT_OK) {
             json_t *records = json_of_key(result, "records"), *next = json_of_key(result, "next");

@@ -1,9 +1,12 @@
 /*
  * See bookings.h. Thread: main.
  *
- * The orders have the ids ID-1, ID-2 and so on, and are sent one after another. Their request id is
- * a hash of the whole booking. So a repeat continues where an earlier run stopped, and any other
- * file with the same ID fails at its first order, before it has changed anything.
+ * The orders have the ids ID-1, ID-2 and so on, and are sent one after another. The request id of
+ * each is a hash of its articles. So a repeat continues where an earlier run stopped, even if later
+ * rows were corrected. If a booked row differs, its order fails before a new one is sent.
+ *
+ * Before the first order, reads find the existing orders and the losses that would be refused. A
+ * principal without the right `read` skips these checks, and relies on the request ids.
  */
 #include "files/bookings.h"
 
@@ -18,6 +21,7 @@
 #include "output.h"
 #include "tools/json.h"
 #include "tools/results.h"
+#include "tools/text.h"
 
 enum {
     ID_SUFFIX_MAX = 7,  /* "-200000": a file has no more rows. */
@@ -25,6 +29,7 @@ enum {
     /* Leaves room for the attribute's name and the heads of two maps. */
     ARTICLES_BYTES_MAX = QO_ATTRIBUTES_MAX - 32,
     HASH_BYTES = 16,
+    REPORTED_MAX = 10, /* Lines with a loss that is too large. */
 };
 
 struct booking {
@@ -32,24 +37,39 @@ struct booking {
     const char *kind;
     const struct article *articles;
     uint32_t count;
-    char request_id[2 * HASH_BYTES + 1];
-    char order_id[QO_ID_MAX + 1]; /* The order that was sent last. */
-    uint32_t orders;              /* Orders that exist. */
+    struct {
+        char id[QO_ID_MAX + 1];
+        const struct article *articles;
+        uint32_t count;
+    } order;                   /* The order that is being checked or sent. */
+    uint32_t orders;           /* Orders that exist, or would after a dry run. */
     uint32_t booked, repeated; /* Articles that this run has booked, and that an earlier one has. */
-    json_t *error;             /* Why the last order has failed, or NULL. */
+    bool may_read;
+    json_t *changes; /* Rows for `change_columns`; empty without --dry-run. */
+    json_t *error;   /* Why the booking has failed, or NULL. */
 };
+
+static const struct table_column change_columns[] = {
+    {"NAME", "name", TABLE_PLAIN},      {"BEFORE", "capacity_before", TABLE_PLAIN},
+    {"AFTER", "capacity", TABLE_PLAIN}, {"+/-", "capacity_change", TABLE_PLAIN},
+    {"HELD", "held", TABLE_PLAIN},
+};
+enum { CHANGE_COLUMNS = sizeof change_columns / sizeof change_columns[0] };
+
+static bool
+is_sort(const struct ctl *ctl, const char *sort)
+{
+    return strcmp(ctl->book, sort) == 0;
+}
 
 bool
 bookings_check_options(const struct ctl *ctl)
 {
     const char *problem = NULL;
-    if (strcmp(ctl->book, "counted") != 0 && strcmp(ctl->book, "received") != 0 &&
-        strcmp(ctl->book, "lost") != 0) {
+    if (!is_sort(ctl, "counted") && !is_sort(ctl, "received") && !is_sort(ctl, "lost")) {
         problem = "--book must be counted, received or lost";
     } else if (ctl->ids_count != 1 || ctl->ids[0][0] == '\0') {
         problem = "--book needs one --id, such as the number of the delivery note";
-    } else if (ctl->dry_run) {
-        problem = "--book has no --dry-run";
     } else if (strlen(ctl->ids[0]) > QO_ID_MAX - ID_SUFFIX_MAX) {
         fprintf(stderr, "quorderctl: --id is longer than %u bytes.\n", QO_ID_MAX - ID_SUFFIX_MAX);
         return false;
@@ -63,154 +83,420 @@ bookings_check_options(const struct ctl *ctl)
 bool
 bookings_include(const struct ctl *ctl, int64_t quantity)
 {
-    return quantity > 0 || strcmp(ctl->book, "counted") == 0;
+    return quantity > 0 || is_sort(ctl, "counted");
+}
+
+/* -- Orders ---------------------------------------------------------------------------------- */
+
+/* Returns the index of the first article that is not booked. */
+static uint32_t
+count_done(const struct booking *booking)
+{
+    return booking->booked + booking->repeated;
+}
+
+/* Sets the id and the articles of the next order. */
+static void
+begin_order(struct booking *booking)
+{
+    const struct article *next = booking->articles + count_done(booking);
+    uint32_t left = booking->count - count_done(booking), count = 0;
+    for (size_t size = 0; count < left && count < QO_COUNTS_MAX; count++) {
+        size += strlen(next[count].name) + ARTICLE_BYTES;
+        if (size > ARTICLES_BYTES_MAX) {
+            break;
+        }
+    }
+    QO_ASSERT(count > 0);
+    booking->order.articles = next;
+    booking->order.count = count;
+    (void)snprintf(booking->order.id, sizeof booking->order.id, "%s-%u", booking->ctl->ids[0],
+                   booking->orders + 1);
+}
+
+/* Adds the articles of the order to `total`, which is `booked` or `repeated`. */
+static void
+end_order(struct booking *booking, uint32_t *total)
+{
+    *total += booking->order.count;
+    booking->orders++;
 }
 
 /* Later releases must compute the same hash, or they would not recognise a repeat. */
 static void
-make_request_id(struct booking *booking)
+make_request_id(const struct booking *booking, char out[2 * HASH_BYTES + 1])
 {
     struct buf all = {0};
     buf_put_bytes8(&all, bytes_text(booking->kind));
     buf_put_bytes8(&all, bytes_text(booking->ctl->book));
-    for (uint32_t i = 0; i < booking->count; i++) {
-        buf_put_bytes8(&all, bytes_text(booking->articles[i].name));
-        buf_put_le64(&all, (uint64_t)booking->articles[i].quantity);
+    for (uint32_t i = 0; i < booking->order.count; i++) {
+        buf_put_bytes8(&all, bytes_text(booking->order.articles[i].name));
+        buf_put_le64(&all, (uint64_t)booking->order.articles[i].quantity);
     }
     struct sha256 hash = hash_sha256(buf_bytes(&all));
-    hash_hex(bytes_make(hash.bytes, HASH_BYTES), booking->request_id);
+    hash_hex(bytes_make(hash.bytes, HASH_BYTES), out);
     buf_free(&all);
 }
 
-/* Returns the attributes of the next order, and the number of its articles in `count_out`. */
 static struct qo_attributes *
-make_attributes(const struct booking *booking, uint32_t *count_out)
+make_attributes(const struct booking *booking)
 {
     const char *names[QO_COUNTS_MAX];
     int64_t quantities[QO_COUNTS_MAX];
-    uint32_t count = 0;
-    size_t size = 0;
-    for (uint32_t i = booking->booked + booking->repeated;
-         i < booking->count && count < QO_COUNTS_MAX; i++) {
-        size += strlen(booking->articles[i].name) + ARTICLE_BYTES;
-        if (size > ARTICLES_BYTES_MAX) {
-            break;
-        }
-        names[count] = booking->articles[i].name;
-        quantities[count++] = booking->articles[i].quantity;
+    for (uint32_t i = 0; i < booking->order.count; i++) {
+        names[i] = booking->order.articles[i].name;
+        quantities[i] = booking->order.articles[i].quantity;
     }
-    QO_ASSERT(count > 0);
     struct qo_attributes *attributes = qo_attributes_new();
-    (void)qo_attributes_add_counts(attributes, booking->ctl->book, names, quantities, count);
-    *count_out = count;
+    (void)qo_attributes_add_counts(attributes, booking->ctl->book, names, quantities,
+                                   booking->order.count);
     return attributes;
 }
 
-/* Reports why the last order has failed, and how much of the file is booked. */
-static int
-report_failure(struct booking *booking, const struct qo_result *result, uint32_t count)
+/* -- Failures -------------------------------------------------------------------------------- */
+
+/* Reports how much of the file is booked, and how to continue without booking a row twice. */
+static void
+print_next_step(const struct booking *booking, enum qo_outcome outcome, enum qo_code code)
 {
-    enum qo_outcome outcome = qo_result_outcome(result);
-    struct qo_failure failure = *qo_result_failure(result);
-    char message[2 * QO_ID_MAX + 128];
-    if (failure.code == QO_CODE_ALREADY_EXISTS) {
-        (void)snprintf(message, sizeof message,
-                       "The id '%s' was used for another file or booking (order '%s'). Choose a "
-                       "new --id.",
-                       booking->ctl->ids[0], booking->order_id);
-        failure.message = message;
-    }
-    ctl_explain_failure(booking->ctl, outcome, &failure, NULL);
-    booking->error = json_of_failure(&failure);
-    if (failure.code == QO_CODE_NOT_FOUND) {
-        fprintf(stderr, "--book needs a machine '%s' like the example machines/stock.yaml.\n",
-                booking->kind);
-    }
-    uint32_t done = booking->booked + booking->repeated;
+    uint32_t done = count_done(booking);
     unsigned long long line = booking->articles[done].line;
     if (outcome == QO_OUTCOME_UNKNOWN) {
         fprintf(stderr,
                 "%u of %u articles are booked, and possibly %u more from line %llu on. Repeat the "
                 "command with the same --id to continue.\n",
-                done, booking->count, count, line);
-    } else if (done > 0) {
-        fprintf(stderr,
-                "%u of %u articles are booked: those before line %llu. Repeat the command to "
-                "continue, or book the rest from that line on with a new --id.\n",
-                done, booking->count, line);
-    } else {
+                done, booking->count, booking->order.count, line);
+        return;
+    }
+    if (booking->booked == 0) {
         fprintf(stderr, "This command has booked nothing.\n");
     }
+    if (done > 0) {
+        fprintf(stderr, "%u of %u articles are booked: those before line %llu.\n", done,
+                booking->count, line);
+    }
+    if (code == QO_CODE_ALREADY_EXISTS) {
+        fprintf(stderr,
+                "To see what is booked instead, run quorderctl order get for '%s' and the "
+                "following numbers.\nTo continue that booking, restore its rows and keep the --id. "
+                "Use a new --id only for quantities that were never booked.\n",
+                booking->order.id);
+    } else if (done > 0) {
+        fprintf(stderr, "To continue, leave these rows unchanged, and send the whole file again "
+                        "with the same --id.\n");
+    }
+}
+
+static int
+report_failure(struct booking *booking, enum qo_outcome outcome, struct qo_failure failure)
+{
+    struct buf message = {0};
+    if (failure.code == QO_CODE_ALREADY_EXISTS) {
+        text_format(&message,
+                    "The id '%s' was used for another file or booking: order '%s' differs from "
+                    "lines %llu to %llu.",
+                    booking->ctl->ids[0], booking->order.id,
+                    (unsigned long long)booking->order.articles[0].line,
+                    (unsigned long long)booking->order.articles[booking->order.count - 1].line);
+    } else if (failure.code == QO_CODE_INSUFFICIENT && failure.resource != NULL &&
+               is_sort(booking->ctl, "lost")) {
+        /* For `removes`, the error's `available` includes the pieces that orders hold. */
+        text_format(&message, "The capacity of `%s` is only %lld, which is less than the loss.",
+                    failure.resource, (long long)failure.available);
+    }
+    if (message.size > 0) {
+        buf_put_u8(&message, 0);
+        failure.message = (const char *)message.data;
+    }
+    ctl_explain_failure(booking->ctl, outcome, &failure, NULL);
+    booking->error = json_of_failure(&failure);
+    buf_free(&message);
+    if (failure.code == QO_CODE_NOT_FOUND) {
+        fprintf(stderr, "--book needs a machine '%s' like the example machines/stock.yaml.\n",
+                booking->kind);
+    }
+    print_next_step(booking, outcome, failure.code);
     return ctl_exit_status(outcome, failure.code);
 }
+
+/* Like ctl_check_result(), but also reports how much is booked. */
+static int
+check_booking_result(struct booking *booking, const struct qo_result *result)
+{
+    return result == NULL || qo_result_outcome(result) == QO_OUTCOME_OK
+               ? ctl_check_result(booking->ctl, result)
+               : report_failure(booking, qo_result_outcome(result), *qo_result_failure(result));
+}
+
+/* -- Checks before the first order ----------------------------------------------------------- */
+
+/* Like check_booking_result(), but a real run continues without the right to read. */
+static int
+check_read(struct booking *booking, const struct qo_result *result)
+{
+    if (result != NULL && qo_result_code(result) == QO_CODE_FORBIDDEN && !booking->ctl->dry_run) {
+        booking->may_read = false;
+        return EXIT_OK;
+    }
+    return check_booking_result(booking, result);
+}
+
+static int
+check_machine(struct booking *booking)
+{
+    struct qo_request request = {.method = QO_METHOD_MACHINE_GET, .machine = booking->kind};
+    struct qo_result *result = ctl_call(booking->ctl, &request);
+    int status = check_read(booking, result);
+    qo_result_free(result);
+    return status;
+}
+
+/* Reports whether the stored order has exactly the articles of the next order. */
+static bool
+has_same_articles(const struct booking *booking, const struct qo_order *stored)
+{
+    json_t *attributes = json_of_attributes(stored);
+    json_t *counts = json_object_get(attributes, booking->ctl->book);
+    bool is_same = strcmp(stored->machine, booking->kind) == 0 &&
+                   json_object_size(counts) == booking->order.count;
+    for (uint32_t i = 0; is_same && i < booking->order.count; i++) {
+        json_t *count = json_object_get(counts, booking->order.articles[i].name);
+        is_same = count != NULL && json_integer_value(count) == booking->order.articles[i].quantity;
+    }
+    json_decref(attributes);
+    return is_same;
+}
+
+/* Skips the orders that an earlier run has created. Fails if one of them has other articles. */
+static int
+skip_booked_orders(struct booking *booking)
+{
+    int status = EXIT_OK;
+    bool exists = true;
+    while (exists && status == EXIT_OK && count_done(booking) < booking->count) {
+        begin_order(booking);
+        struct qo_request request = {.method = QO_METHOD_GET, .id = booking->order.id};
+        struct qo_result *result = ctl_call(booking->ctl, &request);
+        size_t count = 0;
+        exists = result != NULL && qo_result_outcome(result) == QO_OUTCOME_OK;
+        const struct qo_order *stored = exists ? qo_result_orders(result, &count) : NULL;
+        if (exists && has_same_articles(booking, stored)) {
+            end_order(booking, &booking->repeated);
+        } else if (exists) {
+            status = report_failure(booking, QO_OUTCOME_REFUSED,
+                                    (struct qo_failure){.code = QO_CODE_ALREADY_EXISTS,
+                                                        .version = stored->version,
+                                                        .state = stored->state});
+        } else if (result == NULL || qo_result_code(result) != QO_CODE_NOT_FOUND) {
+            status = check_read(booking, result);
+        }
+        qo_result_free(result);
+    }
+    return status;
+}
+
+/* Appends the resources of the articles that are not booked to the list `resources`. */
+static int
+read_resources(struct booking *booking, json_t *resources)
+{
+    int status = EXIT_OK;
+    uint32_t next = count_done(booking);
+    while (next < booking->count && status == EXIT_OK && booking->may_read) {
+        const char *names[QO_IDS_MAX];
+        uint32_t count = 0;
+        while (next < booking->count && count < QO_IDS_MAX) {
+            names[count++] = booking->articles[next++].name;
+        }
+        struct qo_request *request = qo_request_new("resource.get", QO_EFFECT_NONE);
+        (void)qo_request_set_text(request, "kind", booking->kind);
+        (void)qo_request_set_texts(request, "names", names, count);
+        struct qo_result *result = ctl_call(booking->ctl, request);
+        status = check_read(booking, result);
+        if (status == EXIT_OK && booking->may_read) {
+            json_t *page = json_of_key(result, "resources");
+            (void)json_array_extend(resources, page);
+            json_decref(page);
+        }
+        qo_result_free(result);
+        qo_request_free(request);
+    }
+    return status;
+}
+
+static int64_t
+number_at(json_t *resources, size_t index, const char *key)
+{
+    return json_integer_value(json_object_get(json_array_get(resources, index), key));
+}
+
+/* Lists the losses that exceed their capacity, and fails as the first of them would. */
+static int
+check_losses(struct booking *booking, json_t *resources)
+{
+    const struct article *articles = booking->articles + count_done(booking);
+    char first[QO_NAME_MAX + QO_ID_MAX + 2];
+    struct qo_failure failure = {.code = QO_CODE_INSUFFICIENT, .resource = first};
+    uint32_t count = 0;
+    for (size_t i = 0; i < json_array_size(resources); i++) {
+        int64_t capacity = number_at(resources, i, "capacity");
+        if (articles[i].quantity <= capacity) {
+            continue;
+        }
+        if (count++ == 0) {
+            (void)snprintf(first, sizeof first, "%s/%s", booking->kind, articles[i].name);
+            failure.available = capacity;
+        }
+        if (count <= REPORTED_MAX) {
+            fprintf(stderr, "line %llu: the loss is %lld, but the capacity is %lld.\n",
+                    (unsigned long long)articles[i].line, (long long)articles[i].quantity,
+                    (long long)capacity);
+        }
+    }
+    if (count > REPORTED_MAX) {
+        fprintf(stderr, "In all, %u losses exceed their capacity.\n", count);
+    }
+    return count == 0 ? EXIT_OK : report_failure(booking, QO_OUTCOME_REFUSED, failure);
+}
+
+/* Adds the capacities that would change to `booking->changes`. */
+static void
+predict_changes(struct booking *booking, json_t *resources)
+{
+    const struct article *articles = booking->articles + count_done(booking);
+    for (size_t i = 0; i < json_array_size(resources); i++) {
+        int64_t before = number_at(resources, i, "capacity"), after = articles[i].quantity;
+        if (is_sort(booking->ctl, "lost")) {
+            after = before - after;
+        } else if (is_sort(booking->ctl, "received")) {
+            after = after < QO_COUNT_MAX - before ? before + after : QO_COUNT_MAX;
+        }
+        if (after != before) {
+            json_t *change = json_object();
+            json_set(change, "name", json_text(articles[i].name));
+            json_set(change, "capacity_before", json_integer(before));
+            json_set(change, "capacity", json_integer(after));
+            json_set(change, "capacity_change", json_integer(after - before));
+            json_set(change, "held", json_integer(number_at(resources, i, "held")));
+            json_add(booking->changes, change);
+        }
+    }
+}
+
+static int
+check_booking(struct booking *booking)
+{
+    bool is_loss = is_sort(booking->ctl, "lost");
+    json_t *resources = json_array();
+    int status = check_machine(booking);
+    if (status == EXIT_OK && booking->may_read) {
+        status = skip_booked_orders(booking);
+    }
+    if (status == EXIT_OK && (is_loss || booking->ctl->dry_run)) {
+        status = read_resources(booking, resources);
+    }
+    if (status == EXIT_OK && is_loss) {
+        status = check_losses(booking, resources);
+    }
+    if (status == EXIT_OK && booking->ctl->dry_run) {
+        predict_changes(booking, resources);
+    }
+    json_decref(resources);
+    return status;
+}
+
+/* -- Sending --------------------------------------------------------------------------------- */
 
 static int
 send_order(struct booking *booking)
 {
     struct ctl *ctl = booking->ctl;
-    uint32_t count = 0;
-    struct qo_attributes *attributes = make_attributes(booking, &count);
-    (void)snprintf(booking->order_id, sizeof booking->order_id, "%s-%u", ctl->ids[0],
-                   booking->orders + 1);
+    char request_id[2 * HASH_BYTES + 1];
+    make_request_id(booking, request_id);
+    struct qo_attributes *attributes = make_attributes(booking);
     struct qo_request request = {.method = QO_METHOD_CREATE,
-                                 .id = booking->order_id,
+                                 .id = booking->order.id,
                                  .machine = booking->kind,
                                  .attributes = attributes,
                                  .actor = ctl->actor,
                                  .reason = ctl->reason,
-                                 .request_id = booking->request_id};
+                                 .request_id = request_id};
     struct qo_result *result = ctl_call(ctl, &request);
     int status = EXIT_OK;
-    if (result == NULL) {
-        status = ctl_check_result(ctl, result);
-    } else if (qo_result_outcome(result) == QO_OUTCOME_OK) {
-        *(qo_result_receipt(result)->replayed ? &booking->repeated : &booking->booked) += count;
-    } else if (qo_result_code(result) == QO_CODE_REQUEST_ID_REUSED) {
-        booking->repeated += count; /* The same file, with another reason or actor. */
+    if (result != NULL && qo_result_outcome(result) == QO_OUTCOME_OK) {
+        end_order(booking,
+                  qo_result_receipt(result)->replayed ? &booking->repeated : &booking->booked);
+    } else if (result != NULL && qo_result_code(result) == QO_CODE_REQUEST_ID_REUSED) {
+        end_order(booking, &booking->repeated); /* The same rows, with another reason or actor. */
     } else {
-        status = report_failure(booking, result, count);
+        status = check_booking_result(booking, result);
     }
-    booking->orders += status == EXIT_OK ? 1 : 0;
     qo_result_free(result);
     qo_attributes_free(attributes);
     return status;
 }
 
 static void
+print_json_sums(const struct booking *booking)
+{
+    json_t *sums = json_object();
+    json_set(sums, "articles", json_natural(booking->count));
+    json_set(sums, "orders", json_natural(booking->orders));
+    json_set(sums, "booked", json_natural(booking->booked));
+    json_set(sums, "booked_before", json_natural(booking->repeated));
+    if (booking->ctl->dry_run) {
+        json_set(sums, "dry_run", json_true());
+        json_set(sums, "changes", json_incref(booking->changes));
+    }
+    if (booking->error != NULL) {
+        json_set(sums, "error", json_incref(booking->error));
+    }
+    ctl_print_json(booking->ctl, sums);
+    json_decref(sums);
+}
+
+static void
 print_sums(const struct booking *booking)
 {
     const struct ctl *ctl = booking->ctl;
-    if (ctl->format != FORMAT_TABLE) {
-        json_t *sums = json_object();
-        json_set(sums, "articles", json_natural(booking->count));
-        json_set(sums, "orders", json_natural(booking->orders));
-        json_set(sums, "booked", json_natural(booking->booked));
-        json_set(sums, "booked_before", json_natural(booking->repeated));
-        if (booking->error != NULL) {
-            json_set(sums, "error", json_incref(booking->error));
-        }
-        ctl_print_json(ctl, sums);
-        json_decref(sums);
-    } else if (booking->error == NULL) {
-        printf("%u article%s in %u order%s: %u booked, %u booked before%s\n", booking->count,
-               booking->count == 1 ? "" : "s", booking->orders, booking->orders == 1 ? "" : "s",
-               booking->booked, booking->repeated,
-               booking->booked == 0 ? "; nothing has changed" : "");
+    size_t changes = json_array_size(booking->changes);
+    if (changes > 0) {
+        ctl_print_rows(ctl, booking->changes, change_columns, CHANGE_COLUMNS);
+    }
+    printf("%u article%s in %u order%s: %u %s, %u booked before", booking->count,
+           booking->count == 1 ? "" : "s", booking->orders, booking->orders == 1 ? "" : "s",
+           booking->booked, ctl->dry_run ? "would be booked" : "booked", booking->repeated);
+    if (ctl->dry_run) {
+        printf("; %zu %s would change\n", changes, changes == 1 ? "capacity" : "capacities");
+    } else {
+        printf("%s\n", booking->booked == 0 ? "; nothing has changed" : "");
     }
 }
 
 int
 bookings_send(struct ctl *ctl, const char *kind, const struct article *articles, uint32_t count)
 {
-    struct booking booking = {.ctl = ctl, .kind = kind, .articles = articles, .count = count};
-    int status = EXIT_OK;
-    make_request_id(&booking);
-    while (status == EXIT_OK && booking.booked + booking.repeated < count) {
-        status = send_order(&booking);
+    struct booking booking = {.ctl = ctl,
+                              .kind = kind,
+                              .articles = articles,
+                              .count = count,
+                              .order.articles = articles,
+                              .may_read = true,
+                              .changes = json_array()};
+    int status = count > 0 ? check_booking(&booking) : EXIT_OK;
+    while (status == EXIT_OK && count_done(&booking) < count) {
+        begin_order(&booking);
+        if (ctl->dry_run) {
+            end_order(&booking, &booking.booked);
+        } else {
+            status = send_order(&booking);
+        }
     }
-    if (status == EXIT_OK || booking.error != NULL) {
+    if (ctl->format != FORMAT_TABLE && (status == EXIT_OK || booking.error != NULL)) {
+        print_json_sums(&booking);
+    } else if (status == EXIT_OK) {
         print_sums(&booking);
     }
+    json_decref(booking.changes);
     json_decref(booking.error);
     return status;
 }

@@ -401,7 +401,7 @@ book_rows(struct capacity_file *file)
     int status = EXIT_ERROR;
     if (file->refused.count > 0) {
         fprintf(stderr, "quorderctl: nothing was booked. Correct these rows, and send the whole "
-                        "file again.\n");
+                        "file again with the same --id.\n");
     } else {
         status = bookings_send(file->ctl, kind != NULL ? kind : "", articles, count);
     }

@@ -80,6 +80,17 @@ print_object(const struct ctl *ctl, json_t *event)
     free(text);
 }
 
+/* A subscription of libquorder filters by ids or by resources. With both, --id is applied here. */
+static bool
+matches_ids(const struct ctl *ctl, const char *id)
+{
+    bool matches = ctl->ids_count == 0 || ctl->resources_count == 0;
+    for (uint32_t i = 0; !matches && i < ctl->ids_count; i++) {
+        matches = strcmp(ctl->ids[i], id) == 0;
+    }
+    return matches;
+}
+
 /* Returns false if the limit is reached, or if the output cannot be written. */
 static bool
 print_feed_events(struct tail *tail, const struct qo_event *events, size_t count)
@@ -90,7 +101,8 @@ print_feed_events(struct tail *tail, const struct qo_event *events, size_t count
         if (ctl->limit > 0 && tail->printed == ctl->limit) {
             break;
         }
-        if (skips_imported && strcmp(events[i].event, "@import") == 0) {
+        if ((skips_imported && strcmp(events[i].event, "@import") == 0) ||
+            !matches_ids(ctl, events[i].id)) {
             continue;
         }
         json_t *event = json_of_event(&events[i]);
@@ -297,8 +309,11 @@ follow_feed(struct tail *tail)
     }
     print_header(ctl);
     struct qo_feed *feed =
-        qo_feed_open_orders(ctl->client, &options, ctl->ids_count > 0 ? ctl->ids : NULL,
-                            ctl->ids_count, handle_batch, tail);
+        ctl->resources_count > 0
+            ? qo_feed_open_resources(ctl->client, &options, ctl->resources, ctl->resources_count,
+                                     handle_batch, tail)
+            : qo_feed_open_orders(ctl->client, &options, ctl->ids_count > 0 ? ctl->ids : NULL,
+                                  ctl->ids_count, handle_batch, tail);
     if (feed == NULL) {
         fprintf(stderr, "quorderctl: the filter or the position of the feed is invalid.\n");
         return EXIT_USAGE;
@@ -372,6 +387,9 @@ make_feed_request(const struct ctl *ctl)
     }
     if (ctl->ids_count > 0) {
         (void)qo_request_set_texts(request, "ids", ctl->ids, ctl->ids_count);
+    }
+    if (ctl->resources_count > 0) {
+        (void)qo_request_set_texts(request, "resources", ctl->resources, ctl->resources_count);
     }
     if (ctl->shards_count > 0) {
         struct buf raw = {0};

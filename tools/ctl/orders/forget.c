@@ -218,16 +218,21 @@ forget_matches(struct ctl *ctl, struct sum *sum)
     return status;
 }
 
-/* Returns the names as one string for the table. */
+/* Returns the erased data as one string for the table. */
 static json_t *
-join_names(json_t *names)
+describe_erased(const struct sum *sum)
 {
+    json_t *names = sum->erased;
+    if (json_array_size(names) == 0) {
+        return json_text(sum->forgotten > 0 ? "the actor, reason and trace of each event"
+                                            : "no attributes");
+    }
     struct buf joined = {0};
     for (size_t i = 0; i < json_array_size(names); i++) {
         text_format(&joined, "%s%s", i == 0 ? "" : ", ",
                     json_string_value(json_array_get(names, i)));
     }
-    json_t *text = joined.size == 0 ? json_text("no attributes") : json_bytes(buf_bytes(&joined));
+    json_t *text = json_bytes(buf_bytes(&joined));
     buf_free(&joined);
     return text;
 }
@@ -241,7 +246,7 @@ print_sum(const struct ctl *ctl, const struct sum *sum)
     json_set(object, "waiting", json_integer(sum->waiting));
     json_set(object, "cursor", json_null());
     if (!sum->lacks_details) {
-        json_set(object, "erased", is_table ? join_names(sum->erased) : json_incref(sum->erased));
+        json_set(object, "erased", is_table ? describe_erased(sum) : json_incref(sum->erased));
         json_set(object, "personal", json_incref(sum->personal));
         json_set(object, "waiting_orders", json_incref(sum->waiting_orders));
         json_set(object, "dry_run", json_boolean(ctl->dry_run));
@@ -281,12 +286,14 @@ print_warnings(const struct ctl *ctl, const struct sum *sum)
                 ctl->spellings_count > 0 ? " with this spelling" : "");
     }
     if (sum->unmarked > 0) {
-        fprintf(stderr,
-                "Warning: no attribute of %lld %s is erased, because %s none as `personal`.\n"
-                "Add `personal: true` to these attributes in a new version of the definition, "
-                "run `quorderctl machine put`, and repeat this command.\n",
-                (long long)sum->unmarked, sum->unmarked == 1 ? "order" : "orders",
-                sum->unmarked == 1 ? "its machine marks" : "their machine marks");
+        fprintf(
+            stderr,
+            "Warning: no attribute of %lld %s is erased, because %s none as `personal`.\n"
+            "Actors, reasons and traces are erased without this mark. If attributes have "
+            "personal data too, add `personal: true` to them in a new version of the definition, "
+            "run `quorderctl machine put`, and repeat this command.\n",
+            (long long)sum->unmarked, sum->unmarked == 1 ? "order" : "orders",
+            sum->unmarked == 1 ? "its machine marks" : "their machine marks");
     } else if (sum->forgotten > 0 && json_array_size(sum->erased) == 0 && !sum->lacks_details) {
         fprintf(stderr, "Warning: no attribute is erased, because no `personal` attribute has a "
                         "value in the ended orders or in their history.\n");

@@ -30,7 +30,8 @@ check_error(char *error, const char *doing)
             doing, error);
     }
     if (error != NULL) {
-        qo_fatal(FATAL_STORAGE, "%s: %s", doing, error);
+        bool is_full = strstr(error, "No space left on device") != NULL;
+        qo_fatal(FATAL_STORAGE, "%s: %s%s", doing, is_full ? "the disk is full: " : "", error);
     }
 }
 

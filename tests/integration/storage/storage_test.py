@@ -129,7 +129,8 @@ class SmallDisks(Storage):
 
     def fill(self, n, leave):
         """Fills the disk of node n except for `leave` bytes, while the node writes to it too."""
-        with open(self.cluster.data(n) / "filler", "wb", buffering=0) as file:
+        self.occupy(n, SMALL // 10)  # Faster than writing, so that the load adds fewer events meanwhile.
+        with open(self.cluster.data(n) / "filler", "ab", buffering=0) as file:
             try:
                 while file.write(bytes(1 << 20)) > 0:
                     pass

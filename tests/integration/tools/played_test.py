@@ -146,6 +146,12 @@ class Played(quorder.Test):
         self.assertEqual(expected, {name: got.get(name) for name in expected})
 
 
+def only_prepares(steps):
+    """Such a flow sets the scene for `explore`, and shows nothing that the other flows do not."""
+    return all(step["kind"] == "put" or (step["method"] == "order.create" and not step["refused"])
+               for step in steps)
+
+
 def flows():
     """Yields a test class for each flow of each file. Older versions of a definition are only tested
     with QO_SCALE=full, because the latest version has the same flows."""
@@ -160,6 +166,8 @@ def flows():
         for flow in sorted({step["flow"] for step in steps}):
             name = re.sub(r"\W", "_", f"{path.stem}_{flow}")
             own = [step for step in steps if step["flow"] == flow]
+            if quorder.SCALE != "full" and only_prepares(own):
+                continue
             yield name, type(name, (Played,), {"machines": sources, "steps": own, "test": Played.flow})
 
 

@@ -96,6 +96,7 @@ probe_terms(struct bytes code, struct buf *constants)
         terms.has_now = terms.has_now || operation == EXPRESSION_NOW;
         terms.has_id = terms.has_id || operation == EXPRESSION_ID;
         terms.has_actor = terms.has_actor || operation == EXPRESSION_ACTOR;
+        terms.subtracts = terms.subtracts || operation == EXPRESSION_SUBTRACT;
         terms.only_adds = terms.only_adds && operation <= EXPRESSION_SUBTRACT;
     }
     buf_free(&unwanted);
@@ -140,6 +141,27 @@ probe_reads_actor(const struct machine *machine)
         reads = rule_reads_actor(&machine->definition, &machine->definition.rules[i]);
     }
     return reads;
+}
+
+void
+probe_each_assignment(const struct machine *machine, probe_assignment_fn *each, void *context)
+{
+    const struct definition *definition = &machine->definition;
+    for (uint32_t i = 0; i < definition->sets_count; i++) {
+        const struct definition_set *set = &definition->sets[i];
+        each(context,
+             &(struct probe_assignment){.target = definition->attributes[set->attribute].name,
+                                        .code = set->value});
+    }
+    for (uint32_t i = 0; i < definition->effects_count; i++) {
+        const struct definition_effect *effect = &definition->effects[i];
+        for (uint32_t n = 0; n < effect->withs_count; n++) {
+            const struct definition_with *with = &definition->withs[effect->withs + n];
+            each(context, &(struct probe_assignment){with->name, with->value,
+                                                     effect->creates ? BYTES_NONE : effect->name,
+                                                     effect->creates ? effect->name : BYTES_NONE});
+        }
+    }
 }
 
 /* -- Weights --------------------------------------------------------------------------------- */

@@ -225,7 +225,7 @@ rehearsal_order(struct rehearsal *rehearsal, struct bytes id, struct order_recor
                 const struct definition **definition_out)
 {
     buf_clear(&rehearsal->record);
-    if (!store_get_order(rehearsal->store, id, 0, &rehearsal->record)) {
+    if (id.size > QO_ID_MAX || !store_get_order(rehearsal->store, id, 0, &rehearsal->record)) {
         return false;
     }
     bool decodes = order_record_decode(buf_bytes(&rehearsal->record), record_out);

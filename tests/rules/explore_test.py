@@ -6,10 +6,12 @@
 Goal: `quorderctl machine test` finds the situations and failures that docs/build/explore.md defines, and
 shows each failure by a shortest flow, which passes.
 Method: search each scene with the plain model (model.py). Then give Quorder three flows: one that only counts
-situations, one that looks for traps, and one with a `never` rule.
+situations, one that looks for traps, and one with a `never` rule. In small scenes, also test rules
+on a value that `set` has copied.
 """
 
 import argparse
+import copy
 import itertools
 import json
 import pathlib
@@ -30,6 +32,8 @@ from model import SECOND, Operation, Order, Refused, World
 Words = dict[str, Any]
 BEGIN_US = 1767225600 * SECOND
 SITUATIONS_MAX = 250
+SMALL = 20  # A scene with at most this many situations has room for more values.
+GOAL = 40  # The constant in the rules on `twin`, the copy of `m`.
 INVALID = 4  # The exit status for a definition that does not compile.
 
 # The first lines of each flow, and the same for the model.
@@ -169,6 +173,7 @@ class Search:
         names = {name for node in conditions(machine) for name in named(node)}
         names |= {name for name, attribute in machine.attributes.items() if attribute.min is not None}
         names |= {timeout.at for state in machine.states.values() for timeout in state.timeouts if timeout.at}
+        names |= {"m", "twin"} if "twin" in machine.attributes else set()
         return names | {"code", "desk", "goods", "link", "kid", "tag"}
 
     def load(self, situation: Situation) -> None:
@@ -210,6 +215,7 @@ class Search:
         found: list[Any] = [*SAMPLES.get(name, []), *attribute.values]
         found += {"boolean": [False, True], "timestamp": [situation.now + 4 * SECOND]}.get(attribute.type, [])
         near: list[Any] = [attribute.min, attribute.max]
+        near += [GOAL] if name == "m" and "twin" in order.machine.attributes else []
         for node in conditions(order.machine):
             if name in named(node) and attribute.type == "integer":
                 near += [*constants(node), *(order.attributes.get(other) for other in named(node) - {name})]
@@ -313,6 +319,28 @@ def compare(found: Words, search: Search, expected: dict[str, Optional[int]]) ->
     return words[0]
 
 
+def check_traced(ctl: str, folder: pathlib.Path, trees: list[Words]) -> list[str]:
+    """Makes an entry require `m`, and copy it to an attribute that only rules read. Returns the verdicts."""
+    trees = copy.deepcopy(trees)
+    entries = [entry for entry in trees[0]["events"].values()
+               if not {"requires", "accepts", "roles"} & entry.keys()]
+    if not entries:
+        return []
+    trees[0]["attributes"] |= {"m": SENT["m"], "twin": SENT["m"]}
+    entries[0] |= {"requires": ["m"], "set": entries[0].get("set", {}) | {"twin": "m"}}
+    try:
+        search = Search(trees)
+    except Unsuitable:
+        return []
+    rules = {f"twin > {GOAL} and twin < {GOAL}": None,
+             f"twin = {GOAL}": search.first(lambda orders: orders["a"].attributes.get("twin") == GOAL)}
+    row = play(ctl, folder, trees, [[SAMPLES_LINE], *(
+        [*START, f"never a where {rule}", "explore allow-traps"] for rule in rules)])
+    assert row is not None and len(row["explorations"]) == len(rules), row
+    return ["traced " + compare(found, search, {"refused": search.refusal, "broken": steps})
+            for found, steps in zip(row["explorations"], rules.values())]
+
+
 def check_scene(ctl: str, folder: pathlib.Path, seed: int) -> list[str]:
     """Returns the verdicts of the scene's explorations."""
     random = Random(seed)
@@ -335,7 +363,7 @@ def check_scene(ctl: str, folder: pathlib.Path, seed: int) -> list[str]:
     if flows:
         pasted = play(ctl, folder, trees, list(map(list, flows)))
         assert pasted is not None and pasted["passed"] == len(flows), pasted
-    return verdicts
+    return verdicts + (check_traced(ctl, folder, trees) if len(search.situations) <= SMALL else [])
 
 
 def main() -> None:
@@ -353,7 +381,7 @@ def main() -> None:
                 print(*(path.read_text() for path in sorted(pathlib.Path(name).iterdir())), sep="---\n")
                 sys.exit(f"{error}\nRepeat with --seed {seed} --scenes 1")
     print(dict(verdicts))
-    if options.scenes >= 20 and len(verdicts) < 4:
+    if options.scenes >= 20 and not {"passed", "refused", "trapped", "broken"} <= verdicts.keys():
         sys.exit("the scenes do not have every verdict")
 
 

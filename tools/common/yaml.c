@@ -29,14 +29,14 @@ put_string(struct buf *out, const char *text)
 }
 
 /* Returns whether a string needs no quotes: it begins with a letter, does not end with a space, has
- * no syntax characters and is not a keyword of YAML. */
+ * no syntax characters and is not a keyword of YAML or of yaml_read(). */
 static bool
 is_plain(const char *text)
 {
     static const char allowed[] =
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-./ ";
     static const char *const words[] = {"true", "false", "yes", "no", "on",
-                                        "off",  "null",  "y",   "n"};
+                                        "off",  "null",  "nil", "y",  "n"};
     size_t size = strlen(text);
     if (strcspn(text, "0123456789_-./ ") == 0 || strspn(text, allowed) < size ||
         text[size - 1] == ' ') {

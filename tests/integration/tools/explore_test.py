@@ -70,7 +70,10 @@ class Explore(unittest.TestCase):
         row, err = self.play(1, lines, *sources)
         failure = row["failures"][-1]
         self.assertIn(reason, failure["why"])
-        self.assertEqual(err.splitlines(), [f"0.yaml:{failure['line']}: {failure['why']}", *failure["flow"]])
+        head = [f"0.yaml:{failure['line']}: {failure['why']}", *failure["flow"]]
+        self.assertEqual(err.splitlines()[:len(head)], head)
+        self.advice = err.splitlines()[len(head):]
+        self.assertTrue("trapped" in failure["why"] or not self.advice)
         for found in row.get("explorations", []):
             self.assertEqual((found["reason"], found["flow"]), (failure["why"], failure["flow"]))
         flow = [line.removeprefix("#> ") for line in failure["flow"]]
@@ -101,12 +104,25 @@ class Explore(unittest.TestCase):
                  (["never o where"], "the expression is missing"),
                  (["never o = A or o = B"], "unexpected 'or'"),
                  (["never o"], "`=` or `where` is missing"),
+                 (["never o=B"], "with spaces around it"),
+                 (["never o =B"], "with spaces around it"),
+                 (["never o where n > 0 and o = B"], "`where` must be the last part"),
+                 (["never o -> B"], "a rule has the form `never ID = STATE`"),
+                 (["never o -> B and p -> B"], "example: never o-1 = "),
+                 (["never o = B and p = A and o = Z"], "cannot be in B and Z at once"),
+                 (["never p = A", "explore 2"], "`p` had not appeared when the search stopped at its bound"),
+                 (["explore 2 p"], "`p` had not appeared when the search stopped at its bound"),
+                 (["explore 100,000"], "only digits"),
+                 (["explore allow_traps"], "did you mean `allow-traps`?"),
+                 (["", "explore"], "this flow has no order"),
+                 (["x" * 200 + " = A"], "expected A, got nil"),
+                 (['{id: ""} = nil'], "the order is missing"),
                  (["explore p"], "order `p` never appears"),
                  (["explore 0"], "the bound must be from 1 to"),
                  (["explore allow-traps o"], "unexpected 'o'"),
                  (["explore", "o = A"], "must be the last line"))
         row, _ = self.play(1, [line for lines, _ in wrong for line in (NEW, *lines, "")], LINE)
-        self.assertEqual((row["passed"], len(row["failures"])), (0, len(wrong)))
+        self.assertEqual((row["passed"], len(row["failures"])), (1, len(wrong)))  # NEW before `""`.
         for failure, (_, why) in zip(row["failures"], wrong):
             self.assertIn(why, failure["why"])
             self.assertNotIn("flow", failure)
@@ -153,6 +169,9 @@ class Explore(unittest.TestCase):
                  ("{type: integer}", "true", "x < -5", "-6"),
                  ("{type: number}", "x > 2.5", "x != nil", "3.5"),
                  ("{type: string}", 'x = "a: b"', "x != nil", '"a: b"'),
+                 ("{type: string}", 'x = "nil"', "x != nil", '"nil"'),
+                 ("{type: string}", 'x = "~"', "x != nil", '"~"'),
+                 ("{type: string}", 'x = "1e3"', "x != nil", '"1e3"'),
                  ("{type: string}", "x = id", "x != nil", "o"),
                  ("{type: string}", "x in tags", "x != nil", "t"),
                  ("{type: string}", "true", "x != nil", "x-1"),
@@ -180,6 +199,56 @@ class Explore(unittest.TestCase):
                           reason="never")
         self.assertEqual(flow[2:], ["o end {at: in 3d, x: 77} by eva -> Z"])
 
+    def test_values_are_traced_through_set(self):
+        """Each case has the assignments of two events, a rule, and the amount that breaks the rule."""
+        cases = (("sum: sum + x", "", "sum > total", 901), ("sum: x", "", "sum > 100", 101),
+                 ("total: total - x", "", "total < 0", 901), ("copy: x", "sum: copy", "sum = 77", 77))
+        names = "x", "sum", "total", "copy"
+        for first, second, rule, amount in cases:
+            source = machine("A: {}, B: {}", f"go: {{from: A, to: B, requires: [x], set: {{{first}}}}}, "
+                             f"end: {{from: B, to: Z, set: {{{second or 'copy: 0'}}}}}",
+                             ", ".join(f"{name}: {{type: integer}}" for name in names))
+            flow = self.fails(["o create m {total: 900} -> A", f"never o where {rule}", "explore"], source,
+                              reason=rule)
+            self.assertEqual(flow[1], f"o go {{x: {amount}}} -> B")
+
+    def test_traced_values_do_not_replace_the_unused_one(self):
+        source = machine("A: {}", "end: {from: A, to: Z, requires: [x], set: {sum: x}}",
+                         "x: {type: integer}, sum: {type: integer, max: 5}")
+        self.assertEqual(self.passes([NEW, "never o where sum > 100", "explore"], source), (2, True))
+
+    def test_values_are_traced_through_effects(self):
+        source = machine("A: {}", "end: {from: A, to: Z, requires: [x], "
+                         "then: [{order: other, event: end, with: {fee: x}}]}",
+                         "x: {type: integer}, other: {type: string}")
+        deposit = machine("A: {}", "end: {from: A, to: Z, requires: [fee], set: {kept: fee}, roles: []}",
+                          "fee: {type: integer}, kept: {type: integer}, cents: {type: integer}", name="d")
+        flow = self.fails(["p create d {cents: 500} -> A", "o create m {other: p} -> A",
+                           "never p where kept > cents", "explore"], source, deposit, reason="never")
+        self.assertEqual(flow[2:], ["o end {x: 501} -> Z"])
+
+    def test_names_of_resources_are_values(self):
+        source = machine("A: {}, B: {holds: [stock]}", "go: {from: A, to: B, requires: [goods]}, "
+                         "end: {from: B, to: Z}", "goods: {type: counts}", more="resources: {stock: goods}")
+        flow = self.fails(["put stock/mug 5", NEW, "never o = B", "explore"], source, reason="never")
+        self.assertEqual(flow[2:], ["o go {goods: {mug: 1}} -> B"])
+
+    def test_values_of_the_order_are_actors(self):
+        source = machine("A: {}", "end: {from: A, to: Z, when: actor = owner}", "owner: {type: string}")
+        for owner, written in ("eva", "eva"), ("Eva M", "{actor: Eva M}"), ("->", '{actor: "->"}'):
+            flow = self.fails([f'o create m {{owner: "{owner}"}} -> A', "never o = Z", "explore"], source,
+                              reason="never")
+            self.assertEqual(flow[1:], [f"o end by {written} -> Z"])
+
+    def test_ids_that_are_not_words(self):
+        source = machine("A: {}", "end: {from: A, to: Z, then: [{create: child, id: kid}]}",
+                         "kid: {type: string}")
+        child = TRAP.replace("machine: m", "machine: child")
+        for id_ in "wait", "a/b", "a b", "#1":
+            flow = self.fails([f'o create m {{kid: "{id_}"}} -> A', "explore"], source, child,
+                              reason="trapped", then=[f'{{id: "{id_}"}} = B'])
+            self.assertRegex(flow[-1], r"^\{id: .*\} go -> B$")
+
     def test_sequence_of_the_files_does_not_matter(self):
         source = machine("A: {}", "end: {from: A, to: Z, requires: [x]}", "x: {type: string}")
         others = [f"#> c end {{x: {name}}} !! not_found\n" + machine("A: {}", END, name=name)
@@ -201,6 +270,11 @@ class Explore(unittest.TestCase):
         self.assertEqual(self.passes([NEW, "explore"], source, CHILD), (3, True))
         flow = self.fails([NEW, "never o.kid.7 = Z", "explore o o.kid.7"], source, CHILD, reason="never")
         self.assertEqual(flow[1:], ["o end -> Z", "o.kid.2 end -> Z"])
+
+    def test_generated_id_may_mean_orders_in_two_states(self):
+        source = machine("A: {}", "go: {from: A, set: {kid: nil}, then: [{create: child, id: kid}]}, " + END,
+                         "kid: {type: string}")
+        self.fails([NEW, "never o.kid.2 = A and o.kid.2 = Z", "explore"], source, CHILD, reason="broken")
 
     def test_resources_are_shared_and_part_of_a_situation(self):
         source = machine("A: {}, B: {holds: [stock]}",
@@ -242,6 +316,10 @@ class Explore(unittest.TestCase):
     def test_trap(self):
         flow = self.fails([NEW, "explore"], TRAP, reason="order o is trapped: from B")
         self.assertEqual(flow, [NEW, "o go -> B"])
+        self.assertEqual(self.advice[0], "  never accepted: m out from B when n > 0")
+        self.assertIn("send it in any flow", self.advice[1])
+        self.assertEqual(self.play(1, [NEW, "explore"], TRAP)[0]["explorations"][0]["never_accepted"],
+                         [{"machine": "m", "event": "out", "from": ["B"], "when": "n > 0"}])
         # A rule is reported first, and a trap is found even if the search is not complete.
         self.fails([NEW, "never o = Z", "explore"], TRAP, reason="never o = Z")
         endless = TRAP.replace("go:", "up: {from: A, set: {n: n - 1}}, go:")
@@ -282,6 +360,21 @@ class Explore(unittest.TestCase):
                                                 "  never accepted: m go from A when n > 0",
                                                 "  optional effect refused: end, sent by m end: not_found"])
         self.assertEqual(self.play(0, lines, source, output="table")[0], out)
+
+    def test_rules_that_read_now_are_listed(self):
+        source = machine("A: {}", END, "due: {type: timestamp}")
+        lines = ["o create m {due: in 1h} -> A", "never o where due = nil", "never o where now > due",
+                 "explore"]
+        self.passes(lines, source)
+        self.assertEqual(self.found["rules_on_now"], [lines[2]])
+        self.assertIn(f"only at the times that the search visited: {lines[2]}\n",
+                      self.play(0, lines, source, output="table")[0])
+
+    def test_keep_applies_to_the_pasted_flow_but_not_to_the_search(self):
+        source = machine("A: {timeout: {after: 60d, event: go}}, B: {}",
+                         "go: {from: A, to: B, roles: []}, end: {from: [A, B], to: Z}", more="keep: 7d")
+        self.fails([NEW, "p create m -> A", "o end -> Z", "never o = Z and p = B", "explore"], source,
+                   reason="never", then=["o = nil"])
 
     def limit(self, lines, *sources):
         self.assertFalse(self.passes(lines, *sources)[1])

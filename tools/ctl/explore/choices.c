@@ -6,6 +6,8 @@
 
 #include "explore/values.h"
 #include "machine/outline.h"
+#include "tools/json.h"
+#include "wire/reader.h"
 
 /* The facts about one definition. */
 struct plan {
@@ -13,14 +15,17 @@ struct plan {
     struct choices *choices;
     struct value_sources *sources; /* By attribute. */
     bool *needs_actor;             /* By way. */
-    enum choices_clock *clocks;    /* By state. */
-    struct machine_sender sender;  /* A client with every role that the definition names. */
+    /* By attribute: a condition reads both the attribute and `actor`. */
+    bool has_actors[QO_DECLARED_ATTRIBUTES_MAX];
+    enum choices_clock *clocks;   /* By state. */
+    struct machine_sender sender; /* A client with every role that the definition names. */
 };
 
 struct choices {
     const struct samples *samples;
     struct plan *plans; /* By the number of the definition, as is `weights`. */
     struct probe_weights *weights;
+    uint32_t plans_count;
     struct arena arena;
     struct buf attributes;
 };
@@ -32,9 +37,11 @@ plan_condition(void *context, struct bytes code)
 {
     struct plan *plan = context;
     struct choices *choices = plan->choices;
+    const struct probe_terms terms = probe_terms(code, NULL);
     probe_weigh_code(code, &choices->weights[plan->definition->number]);
     for (uint16_t i = 0; i < machine_attribute_count(plan->definition->machine); i++) {
         values_add_condition(&plan->sources[i], code, choices->samples, &choices->arena);
+        plan->has_actors[i] = plan->has_actors[i] || (terms.has_actor && terms.reads[i]);
     }
 }
 
@@ -105,6 +112,103 @@ plan_definition(struct plan *plan, bool effects_read_actor)
     }
 }
 
+/* -- Values that reach a rule through `set` and `with` --------------------------------------- */
+
+/* An attribute from which the attribute that a rule reads is computed, or that attribute itself. */
+struct origin {
+    struct origin *next;
+    const struct plan *plan;
+    uint16_t attribute;
+    bool is_remote; /* An effect takes the value to the rule's order. */
+};
+
+/* A breadth-first search for the origins of one attribute of a rule. */
+struct trace {
+    struct bytes rule;
+    struct origin root;
+    const struct origin *current;
+    struct plan *writer; /* The definition whose assignments are being examined. */
+};
+
+/* Returns false if the origin is known already. */
+static bool
+add_origin(struct trace *trace, uint16_t attribute, bool is_remote)
+{
+    struct origin *last = NULL;
+    for (struct origin *one = &trace->root; one != NULL; one = one->next) {
+        if (one->plan == trace->writer && one->attribute == attribute &&
+            one->is_remote == is_remote) {
+            return false;
+        }
+        last = one;
+    }
+    last->next = arena_alloc(&trace->writer->choices->arena, sizeof *last);
+    *last->next = (struct origin){NULL, trace->writer, attribute, is_remote};
+    return true;
+}
+
+static void
+trace_assignment(void *context, const struct probe_assignment *assignment)
+{
+    struct trace *trace = context;
+    struct choices *choices = trace->writer->choices;
+    const struct origin *target = trace->current;
+    const struct machine *machine = target->plan->definition->machine;
+    bool is_effect = assignment->event.data != NULL || assignment->machine.data != NULL;
+    bool reaches = assignment->event.data != NULL
+                       ? machine_event_find(machine, assignment->event) >= 0
+                   : is_effect ? bytes_equal(assignment->machine, machine_name(machine))
+                               : trace->writer == target->plan;
+    if (!reaches ||
+        !bytes_equal(assignment->target, machine_attribute_name(machine, target->attribute))) {
+        return;
+    }
+    const struct probe_terms terms = probe_terms(assignment->code, NULL);
+    bool is_remote = is_effect || target->is_remote;
+    for (uint16_t i = 0; i < machine_attribute_count(trace->writer->definition->machine); i++) {
+        struct value_sources *sources = &trace->writer->sources[i];
+        if (terms.reads[i] && add_origin(trace, i, is_remote)) {
+            values_add_traced(sources, trace->rule, trace->root.attribute,
+                              is_remote ? trace->root.plan->definition->machine : NULL,
+                              choices->samples, &choices->arena);
+        }
+        /* `left - amount` changes its sign where `amount` passes `left`. */
+        if (terms.reads[i] && terms.subtracts) {
+            values_add_traced(sources, assignment->code, i, NULL, choices->samples,
+                              &choices->arena);
+        }
+    }
+}
+
+static void
+trace_attribute(const struct plan *plan, uint16_t attribute, struct bytes rule)
+{
+    struct choices *choices = plan->choices;
+    struct trace trace = {.rule = rule, .root = {.plan = plan, .attribute = attribute}};
+    for (trace.current = &trace.root; trace.current != NULL; trace.current = trace.current->next) {
+        for (uint32_t i = 0; i < choices->plans_count; i++) {
+            trace.writer = &choices->plans[i];
+            if (trace.writer->definition != NULL) {
+                probe_each_assignment(trace.writer->definition->machine, trace_assignment, &trace);
+            }
+        }
+    }
+}
+
+static void
+trace_rule(void *context, struct bytes code)
+{
+    const struct plan *plan = context;
+    const struct probe_terms terms = probe_terms(code, NULL);
+    for (uint16_t i = 0; i < machine_attribute_count(plan->definition->machine); i++) {
+        if (terms.reads[i]) {
+            trace_attribute(plan, i, code);
+        }
+    }
+}
+
+/* -- All definitions ------------------------------------------------------------------------- */
+
 struct choices *
 choices_open(struct rehearsal *rehearsal, const struct situation *start,
              const struct samples *samples, struct never_rules *rules)
@@ -113,6 +217,7 @@ choices_open(struct rehearsal *rehearsal, const struct situation *start,
     uint32_t count = registry_count(registry, REGISTRY_STATE);
     struct choices *choices = mem_zalloc(sizeof *choices);
     choices->samples = samples;
+    choices->plans_count = count;
     choices->plans = arena_zalloc(&choices->arena, count * sizeof *choices->plans);
     choices->weights = arena_zalloc(&choices->arena, count * sizeof *choices->weights);
     bool reads_actor = false;
@@ -130,6 +235,12 @@ choices_open(struct rehearsal *rehearsal, const struct situation *start,
             plan_definition(plan, reads_actor);
             never_each_code(rules, start, plan->definition, plan_condition, plan);
             probe_weigh_machine(plan->definition->machine, &choices->weights[i]);
+        }
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        struct plan *plan = &choices->plans[i];
+        if (plan->definition != NULL) {
+            never_each_code(rules, start, plan->definition, trace_rule, plan);
         }
     }
     return choices;
@@ -224,15 +335,42 @@ read_dials(const struct dials *dials, struct buf *out)
     return attributes_built(&builder);
 }
 
+/* Returns a new list of the actors of the flows, and of the order's values that a condition may
+ * compare with `actor`. */
+static json_t *
+list_actors(const struct plan *plan, const struct situation_order *order)
+{
+    const struct machine *machine = order->definition->machine;
+    json_t *actors = json_copy(plan->choices->samples->actors);
+    for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
+        struct attribute held;
+        if (!plan->has_actors[i] ||
+            !attributes_find(order->attributes, machine_attribute_name(machine, i), &held)) {
+            continue;
+        }
+        struct wire_reader reader = wire_reader_of(held.value);
+        struct wire_token token;
+        while (!wire_reader_done(&reader) && wire_next(&reader, &token)) {
+            if (token.kind == WIRE_STR && token.bytes.size > 0 &&
+                token.bytes.size <= QO_ACTOR_MAX) {
+                json_t *actor = json_bytes(token.bytes);
+                samples_add_once(actors, actor);
+                json_decref(actor);
+            }
+        }
+    }
+    return actors;
+}
+
 enum listing { LISTED_ALL, LISTED_SOME, LISTING_STOPPED };
 
 static enum listing
 list_way(struct choices *choices, const struct situation *situation,
-         const struct situation_order *order, uint32_t way, choices_fn *each, void *context)
+         const struct situation_order *order, uint32_t way, json_t *actors, choices_fn *each,
+         void *context)
 {
     const struct machine *machine = order->definition->machine;
     const struct plan *plan = &choices->plans[order->definition->number];
-    json_t *actors = plan->needs_actor[way] ? choices->samples->actors : NULL;
     struct trial_command command = {
         .id = order->id,
         .event = machine_event_name(machine, machine_way(machine, way).event),
@@ -261,13 +399,16 @@ choices_each(struct choices *choices, const struct situation *situation,
              const struct situation_order *order, choices_fn *each, void *context)
 {
     const struct machine *machine = order->definition->machine;
+    const struct plan *plan = &choices->plans[order->definition->number];
     const struct arena_mark mark = arena_mark(&choices->arena);
     enum listing listing = LISTED_ALL;
     bool is_whole = true;
     for (uint32_t way = 0; way < machine_ways_count(machine) && listing != LISTING_STOPPED; way++) {
         const struct machine_roles roles = machine_way_roles(machine, way);
         if (machine_way(machine, way).from == order->state && (!roles.given || roles.count > 0)) {
-            listing = list_way(choices, situation, order, way, each, context);
+            json_t *actors = plan->needs_actor[way] ? list_actors(plan, order) : NULL;
+            listing = list_way(choices, situation, order, way, actors, each, context);
+            json_decref(actors);
             is_whole = is_whole && listing == LISTED_ALL;
         }
     }

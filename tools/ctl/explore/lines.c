@@ -68,18 +68,34 @@ put_attributes(struct buf *line, const struct machine *machine, struct bytes att
     buf_free(&encoded);
 }
 
+/* Appends an id or an actor. If a flow would not read it as such a word, appends it in a map. */
+static void
+put_name(struct buf *line, const char *key, struct bytes name)
+{
+    json_t *map = json_object();
+    json_set(map, key, json_bytes(name));
+    if (flow_is_plain_name(json_string_value(json_object_get(map, key)), strcmp(key, "id") == 0)) {
+        buf_append(line, name.data, name.size);
+    } else {
+        yaml_put_line(line, map);
+    }
+    json_decref(map);
+}
+
 void
 lines_add_command(json_t *flow, const struct trial_command *command, const struct situation *after)
 {
     const struct situation_order *order = situation_find_id(after, command->id);
     const struct machine *machine = order->definition->machine;
     struct buf line = {0};
-    text_format(&line, "%.*s %.*s", BYTES_FORMAT(command->id), BYTES_FORMAT(command->event));
+    put_name(&line, "id", command->id);
+    text_format(&line, " %.*s", BYTES_FORMAT(command->event));
     if (attributes_count(command->attributes) > 0) {
         put_attributes(&line, machine, command->attributes, after->now);
     }
     if (command->actor.data != NULL) {
-        text_format(&line, " by %.*s", BYTES_FORMAT(command->actor));
+        text_format(&line, " by ");
+        put_name(&line, "actor", command->actor);
     }
     text_format(&line, " -> %.*s", BYTES_FORMAT(machine_state_name(machine, order->state)));
     lines_add_text(flow, buf_bytes(&line));

@@ -1,6 +1,7 @@
 /* See never.h. Thread: main. */
 #include "explore/never.h"
 
+#include "tools/json.h"
 #include "tools/text.h"
 
 struct never_part {
@@ -19,7 +20,11 @@ static struct bytes
 copy_member(struct never_rules *rules, json_t *object, const char *key)
 {
     const char *text = json_string_value(json_object_get(object, key));
-    return text != NULL ? arena_copy(&rules->arena, bytes_text(text)) : BYTES_NONE;
+    if (text == NULL) {
+        return BYTES_NONE;
+    }
+    size_t size = strlen(text); /* The copy ends with a NUL too. */
+    return bytes_make(arena_copy(&rules->arena, bytes_make(text, size + 1)).data, size);
 }
 
 void
@@ -77,10 +82,36 @@ compile_part(struct never_rules *rules, struct never_part *part,
         if (part->code.data == NULL) {
             text_format(blame_rule(rules, part, true), "invalid expression for machine %.*s: %s",
                         BYTES_FORMAT(machine_name(machine)), error.why);
+            if (strstr((const char *)part->where.data, " and ") != NULL) {
+                text_format(
+                    &rules->why,
+                    "; `where` must be the last part of a rule, so put `ID = STATE` before it");
+            }
             return false;
         }
     }
     part->definition = definition;
+    return true;
+}
+
+/* Returns false if a later part of the rule requires another state of the same order. A generated
+ * id can mean several orders, which may be in different states. */
+static bool
+check_one_state(struct never_rules *rules, const struct never_part *part,
+                const struct situation_order *order)
+{
+    for (const struct never_part *other = part; other != NULL && !order->is_generated;
+         other = other->rule.data == NULL ? other->next : NULL) {
+        if (other->state.data != NULL && bytes_equal(other->id, part->id) &&
+            !bytes_equal(other->state, part->state)) {
+            text_format(blame_rule(rules, part, true),
+                        "order `%.*s` cannot be in %.*s and %.*s at once, so the rule tests "
+                        "nothing; write one rule for each state",
+                        BYTES_FORMAT(part->id), BYTES_FORMAT(part->state),
+                        BYTES_FORMAT(other->state));
+            return false;
+        }
+    }
     return true;
 }
 
@@ -89,7 +120,8 @@ static bool
 test_part(struct never_rules *rules, struct never_part *part, const struct situation_order *order,
           int64_t now, bool *holds)
 {
-    if (part->definition != order->definition && !compile_part(rules, part, order->definition)) {
+    if (part->definition != order->definition &&
+        (!compile_part(rules, part, order->definition) || !check_one_state(rules, part, order))) {
         return false;
     }
     const struct arena_mark mark = arena_mark(&rules->arena);
@@ -150,18 +182,37 @@ never_check_rehearsal(struct never_rules *rules, struct rehearsal *rehearsal)
     return is_kept;
 }
 
+void
+never_explain_absence(struct buf *why, struct bytes id, bool is_cut_short)
+{
+    text_format(why, "order `%.*s` %s", BYTES_FORMAT(id),
+                is_cut_short ? "had not appeared when the search stopped at its bound"
+                             : "never appears");
+}
+
 bool
-never_check_orders(struct never_rules *rules)
+never_check_orders(struct never_rules *rules, bool is_cut_short)
 {
     for (const struct never_part *part = rules->first; part != NULL; part = part->next) {
         if (part->definition == NULL) {
-            text_format(blame_rule(rules, part, true),
-                        "order `%.*s` never appears, so the rule tests nothing",
-                        BYTES_FORMAT(part->id));
+            never_explain_absence(blame_rule(rules, part, true), part->id, is_cut_short);
+            text_format(&rules->why, ", so the rule tests nothing");
             return false;
         }
     }
     return true;
+}
+
+json_t *
+never_on_now(const struct never_rules *rules)
+{
+    json_t *list = json_array();
+    for (const struct never_part *part = rules->first; part != NULL; part = part->next) {
+        if (part->code.data != NULL && probe_terms(part->code, NULL).has_now) {
+            json_add(list, json_bytes(part->rule));
+        }
+    }
+    return list;
 }
 
 void

@@ -33,8 +33,13 @@ void never_free(struct never_rules *rules);
 /* Each of these returns false if a rule is broken or invalid. */
 bool never_check_rehearsal(struct never_rules *rules, struct rehearsal *rehearsal);
 bool never_check_situation(struct never_rules *rules, const struct situation *situation);
-/* Call it at the end of the flow: a rule is invalid if one of its orders has never appeared. */
-bool never_check_orders(struct never_rules *rules);
+/* Call it at the end of the flow: a rule is invalid if one of its orders has never appeared.
+ * `is_cut_short` is set after a search that has stopped at its bound. */
+bool never_check_orders(struct never_rules *rules, bool is_cut_short);
+/* Appends the message about an order that has not appeared. */
+void never_explain_absence(struct buf *why, struct bytes id, bool is_cut_short);
+/* Returns the lines of the rules that read `now`, as a list of strings. */
+json_t *never_on_now(const struct never_rules *rules);
 
 /* Calls `each` with the code of each expression that may apply to orders of the definition, in a
  * search that begins at `start`. */

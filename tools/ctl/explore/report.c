@@ -36,6 +36,23 @@ put_entry(struct buf *out, json_t *entry)
     text_format(out, "\n");
 }
 
+void
+report_unaccepted(json_t *result)
+{
+    json_t *entries = json_object_get(result, "never_accepted");
+    struct buf out = {0};
+    for (size_t i = 0; i < json_array_size(entries); i++) {
+        put_entry(&out, json_array_get(entries, i));
+    }
+    if (out.size > 0) {
+        fprintf(stderr,
+                "%.*s  if an entry needs a value or an actor that the search has not tried, send "
+                "it in any flow\n",
+                BYTES_FORMAT(buf_bytes(&out)));
+    }
+    buf_free(&out);
+}
+
 static void
 put_effect(struct buf *out, json_t *effect)
 {
@@ -51,6 +68,7 @@ put_search(struct buf *out, const char *path, json_t *result)
 {
     json_t *entries = json_object_get(result, "never_accepted");
     json_t *effects = json_object_get(result, "refused_effects");
+    json_t *rules = json_object_get(result, "rules_on_now");
     json_t *limit = json_object_get(result, "limit");
     json_int_t count = json_integer_value(json_object_get(result, "situations"));
     text_show(out, bytes_text(path));
@@ -66,6 +84,11 @@ put_search(struct buf *out, const char *path, json_t *result)
     }
     for (size_t i = 0; i < json_array_size(effects); i++) {
         put_effect(out, json_array_get(effects, i));
+    }
+    for (size_t i = 0; i < json_array_size(rules); i++) {
+        put_after(out, "  reads `now`, checked only at the times that the search visited: ",
+                  json_array_get(rules, i));
+        text_format(out, "\n");
     }
 }
 

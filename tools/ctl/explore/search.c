@@ -47,7 +47,7 @@ struct search {
 
     struct buf reason; /* Empty until the search fails. */
     json_t *flow;
-    bool has_flow;
+    bool has_flow, has_trap;
 };
 
 /* -- Failures -------------------------------------------------------------------------------- */
@@ -426,7 +426,20 @@ check_traps(struct search *search)
                     BYTES_FORMAT(order->id),
                     BYTES_FORMAT(machine_state_name(order->definition->machine, order->state)));
         write_path(search, trap);
+        search->has_trap = true;
     }
+}
+
+/* Returns advice for a word after `explore` that is not the id of an order. */
+static const char *
+advice_for_word(const char *word)
+{
+    if (strstr(word, "allow") != NULL || strstr(word, "traps") != NULL) {
+        return "; did you mean `allow-traps`?";
+    }
+    return word[0] >= '0' && word[0] <= '9'
+               ? "; a bound must be the first word and have only digits, as in `explore 100000`"
+               : "";
 }
 
 static bool
@@ -434,13 +447,20 @@ check_ids(struct search *search)
 {
     for (size_t i = 0; i < json_array_size(search->ids); i++) {
         if (!search->has_appeared[i]) {
-            text_format(&search->reason, "order `%.*s` never appears",
-                        BYTES_FORMAT(chosen_id(search, i)));
+            never_explain_absence(&search->reason, chosen_id(search, i), search->limit != NULL);
+            text_format(&search->reason, "%s",
+                        advice_for_word(json_string_value(json_array_get(search->ids, i))));
             return false;
         }
     }
-    if (!never_check_orders(search->rules)) {
+    if (!never_check_orders(search->rules, search->limit != NULL)) {
         buf_append(&search->reason, search->rules->why.data, search->rules->why.size);
+        return false;
+    }
+    if (search->start->orders_count == 0) {
+        text_format(&search->reason,
+                    "this flow has no order to explore; create one before `explore`, "
+                    "and begin every line between them with `#>`");
         return false;
     }
     return true;
@@ -456,8 +476,11 @@ json_of_search(const struct search *search, bool has_tried_all)
     if (search->limit != NULL) {
         json_set(result, "limit", json_text(search->limit));
     }
-    if (search->reason.size == 0) {
+    if (search->reason.size == 0 || search->has_trap) {
         json_set(result, "never_accepted", coverage_unused(&search->coverage));
+    }
+    if (search->reason.size == 0) {
+        json_set(result, "rules_on_now", never_on_now(search->rules));
         json_set(result, "refused_effects", coverage_refused(&search->coverage));
         return result;
     }

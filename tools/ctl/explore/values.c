@@ -3,6 +3,7 @@
 
 #include "common/level.h"
 #include "machine/outline.h"
+#include "machine/rules.h"
 #include "tools/json.h"
 #include "tools/text.h"
 #include "tools/times.h"
@@ -76,6 +77,25 @@ add_string(const struct adder *adder, struct bytes text)
     struct buf encoded = {0};
     wire_put_text(&encoded, text);
     add_buffer(adder, VALUE_TEXT, &encoded);
+}
+
+/* Adds a string, or a list or map with this one item. */
+static void
+add_name(const struct adder *adder, struct bytes name)
+{
+    struct buf encoded = {0};
+    if (adder->type == MACHINE_STRING || adder->type == MACHINE_ENUM) {
+        add_string(adder, name);
+    } else if (adder->type == MACHINE_LIST) {
+        wire_put_array(&encoded, 1);
+        wire_put_text(&encoded, name);
+        add_buffer(adder, VALUE_LIST, &encoded);
+    } else {
+        wire_put_map(&encoded, 1);
+        wire_put_text(&encoded, name);
+        wire_put_integer(&encoded, 1);
+        add_buffer(adder, VALUE_MAP, &encoded);
+    }
 }
 
 static void
@@ -195,6 +215,28 @@ add_samples(struct value_sources *sources, const struct samples *samples, struct
     buf_free(&name);
 }
 
+static struct value_sources *
+add_indirect_source(struct value_sources *sources, struct arena *arena)
+{
+    struct value_sources *added = arena_alloc(arena, sizeof *added);
+    *added = (struct value_sources){
+        .machine = sources->machine, .attribute = sources->attribute, .next = sources->next};
+    sources->next = added;
+    return added;
+}
+
+/* Adds one unit of each resource of the kind that a flow has put. */
+static void
+add_resources(struct value_sources *sources, struct bytes kind, const struct samples *samples,
+              struct arena *arena)
+{
+    const struct adder adder = make_adder(sources, &sources->constants, arena);
+    json_t *names = json_object_getn(samples->resources, (const char *)kind.data, kind.size);
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        add_name(&adder, bytes_text(json_string_value(json_array_get(names, i))));
+    }
+}
+
 static void
 add_bound(struct value_sources *sources, const struct adder *adder, uint16_t bounded,
           struct machine_bound bound)
@@ -229,6 +271,11 @@ values_find_sources(const struct machine *machine, uint16_t attribute,
         add_bound(&sources, &adder, i, machine_attribute_min(machine, i));
         add_bound(&sources, &adder, i, machine_attribute_max(machine, i));
     }
+    for (int32_t kind = -1;
+         !sources.has_samples && machine_names_resource(machine, attribute, &kind);) {
+        add_resources(add_indirect_source(&sources, arena),
+                      machine_kind_name(machine, (uint16_t)kind), samples, arena);
+    }
     return sources;
 }
 
@@ -248,17 +295,21 @@ add_durations(struct value_sources *sources, struct bytes constants, struct aren
     }
 }
 
-void
-values_add_condition(struct value_sources *sources, struct bytes code,
-                     const struct samples *samples, struct arena *arena)
+static const struct machine *
+machine_of_related(const struct value_sources *sources)
+{
+    return sources->related_machine != NULL ? sources->related_machine : sources->machine;
+}
+
+/* Adds the operands of an expression, except for the attribute `subject`. */
+static void
+add_operands(struct value_sources *sources, struct bytes code, uint16_t subject,
+             const struct samples *samples, struct arena *arena)
 {
     const struct adder adder = make_adder(sources, &sources->constants, arena);
-    const struct probe_terms terms = probe_terms(code, NULL);
-    if (!terms.reads[sources->attribute] && !terms.tests[sources->attribute]) {
-        return;
-    }
+    const struct machine *machine = machine_of_related(sources);
     struct buf constants = {0};
-    (void)probe_terms(code, &constants);
+    const struct probe_terms terms = probe_terms(code, &constants);
     struct wire_reader reader = wire_reader_of(buf_bytes(&constants));
     struct bytes constant;
     while (adder.type != MACHINE_TIMESTAMP && !wire_reader_done(&reader) &&
@@ -271,14 +322,33 @@ values_add_condition(struct value_sources *sources, struct bytes code,
     for (size_t i = 0; terms.has_actor && i < json_array_size(samples->actors); i++) {
         add_string(&adder, bytes_text(json_string_value(json_array_get(samples->actors, i))));
     }
-    for (uint16_t i = 0; i < machine_attribute_count(sources->machine); i++) {
-        bool is_time = machine_attribute_type(sources->machine, i) == MACHINE_TIMESTAMP;
+    for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
+        bool is_time = machine_attribute_type(machine, i) == MACHINE_TIMESTAMP;
         sources->is_related[i] =
-            sources->is_related[i] || (terms.reads[i] && i != sources->attribute &&
-                                       is_time == (adder.type == MACHINE_TIMESTAMP));
+            sources->is_related[i] ||
+            (terms.reads[i] && i != subject && is_time == (adder.type == MACHINE_TIMESTAMP));
     }
     sources->has_id = sources->has_id || terms.has_id;
     buf_free(&constants);
+}
+
+void
+values_add_condition(struct value_sources *sources, struct bytes code,
+                     const struct samples *samples, struct arena *arena)
+{
+    const struct probe_terms terms = probe_terms(code, NULL);
+    if (terms.reads[sources->attribute] || terms.tests[sources->attribute]) {
+        add_operands(sources, code, sources->attribute, samples, arena);
+    }
+}
+
+void
+values_add_traced(struct value_sources *sources, struct bytes code, uint16_t target,
+                  const struct machine *other, const struct samples *samples, struct arena *arena)
+{
+    struct value_sources *added = add_indirect_source(sources, arena);
+    added->related_machine = other;
+    add_operands(added, code, target, samples, arena);
 }
 
 /* -- The values for one order ---------------------------------------------------------------- */
@@ -287,26 +357,17 @@ values_add_condition(struct value_sources *sources, struct bytes code,
 static void
 add_invented(const struct adder *adder, int64_t now, uint32_t number)
 {
-    struct buf text = {0}, encoded = {0};
+    struct buf text = {0};
     text_format(&text, "%.*s-%u",
                 BYTES_FORMAT(machine_attribute_name(adder->machine, adder->attribute)), number);
-    if (adder->type == MACHINE_STRING) {
-        add_string(adder, buf_bytes(&text));
-    } else if (adder->type == MACHINE_TIMESTAMP) {
+    if (adder->type == MACHINE_TIMESTAMP) {
         add_sum(adder, now, number * HOUR_US);
     } else if (adder->type == MACHINE_INTEGER || adder->type == MACHINE_NUMBER) {
         struct machine_bound min = machine_attribute_min(adder->machine, adder->attribute);
         bool has_min = adder->type == MACHINE_INTEGER && min.given && min.attribute < 0;
         add_sum(adder, has_min ? min.integer : 0, number);
-    } else if (adder->type == MACHINE_LIST) {
-        wire_put_array(&encoded, 1);
-        wire_put_text(&encoded, buf_bytes(&text));
-        add_buffer(adder, VALUE_LIST, &encoded);
     } else {
-        wire_put_map(&encoded, 1);
-        wire_put_text(&encoded, buf_bytes(&text));
-        wire_put_integer(&encoded, 1);
-        add_buffer(adder, VALUE_MAP, &encoded);
+        add_name(adder, buf_bytes(&text));
     }
     buf_free(&text);
 }
@@ -340,6 +401,43 @@ add_unused(const struct adder *adder, const struct situation *situation)
     }
 }
 
+/* Adds the values of one source that depend on the situation. */
+static void
+add_present(const struct adder *adder, const struct value_sources *sources,
+            const struct situation *situation, const struct situation_order *order)
+{
+    const struct machine *machine = machine_of_related(sources);
+    for (uint32_t i = 0; i < sources->delays.count; i++) {
+        add_sum(adder, situation->now, value_integer(sources->delays.list[i].value));
+    }
+    for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
+        struct attribute held;
+        if (sources->is_related[i] &&
+            attributes_find(order->attributes, machine_attribute_name(machine, i), &held)) {
+            add_operand(adder, held.value);
+        }
+    }
+    if (sources->has_id) {
+        add_string(adder, order->id);
+    }
+}
+
+static void
+add_indirect(const struct adder *adder, const struct value_sources *sources,
+             const struct situation *situation, const struct situation_order *order)
+{
+    for (uint32_t i = 0; i < sources->constants.count; i++) {
+        add_encoded(adder, sources->constants.list[i].type, sources->constants.list[i].value);
+    }
+    for (uint32_t i = 0; i < situation->orders_count; i++) {
+        const struct situation_order *one = situation->orders[i];
+        if (sources->related_machine != NULL ? one->definition->machine == sources->related_machine
+                                             : one == order) {
+            add_present(adder, sources, situation, one);
+        }
+    }
+}
+
 struct values
 values_for_order(const struct value_sources *sources, const struct situation *situation,
                  const struct situation_order *order, struct arena *arena)
@@ -348,23 +446,14 @@ values_for_order(const struct value_sources *sources, const struct situation *si
     struct values values = sources->constants;
     values.capacity = values.count; /* The first addition copies the list. */
     const struct adder adder = make_adder(sources, &values, arena);
-    for (uint32_t i = 0; i < sources->delays.count; i++) {
-        add_sum(&adder, situation->now, value_integer(sources->delays.list[i].value));
-    }
-    for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
-        struct attribute held;
-        if (sources->is_related[i] &&
-            attributes_find(order->attributes, machine_attribute_name(machine, i), &held)) {
-            add_operand(&adder, held.value);
-        }
-    }
-    if (sources->has_id) {
-        add_string(&adder, order->id);
-    }
+    add_present(&adder, sources, situation, order);
     /* A string has no neighbours, so `code != "x"` needs another source of a different value. */
     bool needs_other = adder.type == MACHINE_STRING && !sources->has_samples;
     if (values.count == 0 || needs_other || machine_attribute_unique(machine, sources->attribute)) {
         add_unused(&adder, situation);
+    }
+    for (const struct value_sources *more = sources->next; more != NULL; more = more->next) {
+        add_indirect(&adder, more, situation, order);
     }
     return values;
 }

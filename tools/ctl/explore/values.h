@@ -25,6 +25,11 @@ struct value_sources {
     bool has_samples;
     bool has_id;                                 /* The order's id is a value. */
     bool is_related[QO_DECLARED_ATTRIBUTES_MAX]; /* The order's value of this attribute is one. */
+    /* Unless it is NULL, `is_related` means the attributes of all orders of this machine. */
+    const struct machine *related_machine;
+    /* A list of indirect sources. Their values may all be refused, so they are sent in addition to
+     * a made-up value. */
+    struct value_sources *next;
 };
 
 /* Returns the sources from the flows, the type and the bounds of the attribute. */
@@ -33,6 +38,11 @@ struct value_sources values_find_sources(const struct machine *machine, uint16_t
 /* Adds the operands of a condition, if it names the attribute. */
 void values_add_condition(struct value_sources *sources, struct bytes code,
                           const struct samples *samples, struct arena *arena);
+/* Adds the operands of an expression that reads `target`, which is computed from the attribute.
+ * `other` is the machine of the expression if it applies to another order, or else NULL. */
+void values_add_traced(struct value_sources *sources, struct bytes code, uint16_t target,
+                       const struct machine *other, const struct samples *samples,
+                       struct arena *arena);
 
 /* Returns the values for one order. The list is not empty, and does not have nil. */
 struct values values_for_order(const struct value_sources *sources,

@@ -170,16 +170,27 @@ is_map(const struct words *words)
     return words->next.size > 0 && words->next.data[0] == '{';
 }
 
+static bool
+is_sign(struct bytes word)
+{
+    return bytes_equal(word, bytes_text("=")) || bytes_equal(word, bytes_text("->")) ||
+           bytes_equal(word, bytes_text("!!"));
+}
+
+bool
+flow_is_plain_name(const char *name, bool is_id)
+{
+    return name[0] != '\0' && name[0] != '#' && strpbrk(name, " \t\n{") == NULL &&
+           !is_sign(bytes_text(name)) &&
+           !(is_id &&
+             (strchr(name, '/') != NULL || strcmp(name, "put") == 0 || strcmp(name, "wait") == 0));
+}
+
 /* Reads a word that is not a keyword, such as an id or a state. `what` names it in messages. */
 static bool
 read_flow_word(struct words *words, const char *what, struct bytes *word_out)
 {
-    static const char *const signs[] = {"=", "->", "!!"};
-    bool is_missing = words->next.size == 0 || is_map(words);
-    for (size_t i = 0; i < sizeof signs / sizeof signs[0]; i++) {
-        is_missing = is_missing || bytes_equal(words->next, bytes_text(signs[i]));
-    }
-    if (is_missing) {
+    if (words->next.size == 0 || is_map(words) || is_sign(words->next)) {
         return reject_flow_line(words, "%s is missing", what);
     }
     *word_out = words->next;
@@ -196,6 +207,22 @@ read_string(struct words *words, const char *what, json_t *params, const char *k
     }
     json_set(params, key, json_bytes(word));
     return true;
+}
+
+/* Reads an id or an actor: a word, or a map with only this key. */
+static bool
+read_name(struct words *words, const char *what, json_t *params, const char *key)
+{
+    char why[YAML_WHY_SIZE];
+    json_t *map = is_map(words) ? yaml_read(words->next, why) : NULL;
+    const char *name = json_string_value(json_object_get(map, key));
+    bool is_in_map = json_object_size(map) == 1 && name != NULL && name[0] != '\0';
+    if (is_in_map) {
+        json_set(params, key, json_text(name));
+        next_word(words);
+    }
+    json_decref(map);
+    return is_in_map || read_string(words, what, params, key);
 }
 
 static bool
@@ -291,12 +318,11 @@ read_resource(struct words *words, struct bytes resource, struct flow_step *step
 }
 
 static bool
-read_order_line(struct words *words, struct bytes id, struct flow_step *step)
+read_order_line(struct words *words, struct flow_step *step)
 {
     struct bytes state;
     words->form = FORM_ORDER;
     step->kind = FLOW_ORDER;
-    json_set(step->params, "id", json_bytes(id));
     if (skip_word(words, "nil")) {
         return check_line_end(words);
     }
@@ -325,15 +351,15 @@ read_result(struct words *words, struct flow_step *step)
 }
 
 static bool
-read_event_line(struct words *words, struct bytes id, struct flow_step *step)
+read_event_line(struct words *words, struct flow_step *step)
 {
     json_t *params = step->params;
     json_t *map = NULL;
     bool is_creation = skip_word(words, "create");
-    words->form = is_creation ? FORM_CREATE : FORM_EVENT;
+    bool is_like_rule = strcmp(json_string_value(json_object_get(params, "id")), "never") == 0;
+    words->form = is_creation ? FORM_CREATE : is_like_rule ? FORM_NEVER : FORM_EVENT;
     step->kind = FLOW_EVENT;
     step->method = is_creation ? "order.create" : "order.transition";
-    json_set(params, "id", json_bytes(id));
     if (!read_string(words, is_creation ? "the machine" : "the event", params,
                      is_creation ? "machine" : "event")) {
         return false;
@@ -353,7 +379,7 @@ read_event_line(struct words *words, struct bytes id, struct flow_step *step)
         }
         json_set(params, "first_of", map);
     }
-    if (skip_word(words, "by") && !read_string(words, "the actor", params, "actor")) {
+    if (skip_word(words, "by") && !read_name(words, "the actor", params, "actor")) {
         return false;
     }
     return read_result(words, step);
@@ -401,7 +427,10 @@ read_never(struct words *words, struct flow_step *step)
             return words->next.size > 0 || reject_flow_line(words, "the expression is missing");
         }
         if (!skip_word(words, "=")) {
-            return reject_flow_line(words, "`=` or `where` is missing after the order");
+            bool is_joined = strchr(json_string_value(json_object_get(part, "id")), '=') != NULL ||
+                             (words->next.size > 0 && words->next.data[0] == '=');
+            return reject_flow_line(words, is_joined ? "write one `=` with spaces around it"
+                                                     : "`=` or `where` is missing after the order");
         }
         if (!read_string(words, "the state", part, "state")) {
             return false;
@@ -474,7 +503,6 @@ begins_with_keyword(struct words words, const char *keyword)
 static bool
 read_line(struct words *words, struct flow_step *step)
 {
-    struct bytes subject;
     next_word(words);
     if (words->next.size == 0) {
         return true;
@@ -491,16 +519,15 @@ read_line(struct words *words, struct flow_step *step)
     if (skip_word(words, "wait")) {
         return read_wait(words, step);
     }
-    if (!read_flow_word(words, "the order", &subject)) {
-        return false;
+    const struct bytes subject = words->next;
+    if (is_map(words) || memchr(subject.data, '/', subject.size) == NULL) {
+        return read_name(words, "the order", step->params, "id") &&
+               (skip_word(words, "=") ? read_order_line(words, step)
+                                      : read_event_line(words, step));
     }
-    bool is_resource = memchr(subject.data, '/', subject.size) != NULL;
-    if (skip_word(words, "=")) {
-        return is_resource ? read_resource(words, subject, step)
-                           : read_order_line(words, subject, step);
-    }
-    return !is_resource
-               ? read_event_line(words, subject, step)
+    next_word(words);
+    return skip_word(words, "=")
+               ? read_resource(words, subject, step)
                : reject_flow_line(words, "the id of an order cannot contain a slash here: '%.*s'",
                                   BYTES_FORMAT(subject));
 }

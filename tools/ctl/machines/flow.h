@@ -72,4 +72,8 @@ enum { FLOW_WHY_SIZE = 512 };
 bool flow_read(struct bytes text, struct flow_step *step_out, char why[FLOW_WHY_SIZE]);
 void flow_free(struct flow_step *step);
 
+/* Reports whether an id, or else an actor, can be written as a word. Others must be written in a
+ * map, such as {id: "a b"} or {actor: "Eva Maria"}. */
+bool flow_is_plain_name(const char *name, bool is_id);
+
 #endif

@@ -351,10 +351,15 @@ run_event(struct flow_run *run, const struct flow_step *step, struct buf *why)
     if (!convert_attributes(run, step, why)) {
         return false;
     }
+    const char *id = json_string_value(json_object_get(step->params, "id"));
     if (send_step(run, step, &actual)) {
-        read_actual_order(run, json_string_value(json_object_get(step->params, "id")), &actual);
+        read_actual_order(run, id, &actual);
     }
     bool is_equal = compare_result(step, &actual, why);
+    if (!is_equal && strcmp(id, "never") == 0 && find_machine(run, step->params) == NULL) {
+        text_format(why, "; this line sends an event to the order `never`, but a rule has the form "
+                         "`never ID = STATE`");
+    }
     actual_free(&actual);
     return is_equal;
 }

@@ -114,6 +114,7 @@ run_search(struct playing *playing, const struct flow_step *step, uint32_t line)
     if (reason != NULL) {
         add_failure(playing, playing->rules.line != 0 ? playing->rules.line : line,
                     bytes_text(reason), json_object_get(result, "flow"));
+        report_unaccepted(result);
     }
 }
 
@@ -151,7 +152,7 @@ play_end(struct playing *playing)
     if (playing == NULL) {
         return;
     }
-    if (playing->is_ok && !never_check_orders(&playing->rules)) {
+    if (playing->is_ok && !never_check_orders(&playing->rules, false)) {
         add_failure_of_rule(playing);
     }
     playing->played->passed += playing->is_ok ? 1 : 0;

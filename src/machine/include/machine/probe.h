@@ -30,6 +30,7 @@ struct probe_terms {
     bool tests[QO_DECLARED_ATTRIBUTES_MAX]; /* By attribute: it is compared with nil. */
     bool has_now, has_id, has_actor;
     bool only_adds; /* It has no operators except + and -. */
+    bool subtracts;
     uint32_t reads_count;
 };
 /* Unless `constants` is NULL, appends each number and string in the code to it, as MessagePack. */
@@ -45,6 +46,15 @@ struct probe_way {
 struct probe_way probe_way(const struct machine *machine, uint32_t way);
 /* Whether any expression of the definition reads `actor`. */
 bool probe_reads_actor(const struct machine *machine);
+
+/* An item of `set`, or of `with` in an effect. */
+struct probe_assignment {
+    struct bytes target; /* The name of the attribute that gets the value. */
+    struct bytes code;
+    struct bytes event, machine; /* For `with`, one has data: the effect's event or new order. */
+};
+typedef void probe_assignment_fn(void *context, const struct probe_assignment *assignment);
+void probe_each_assignment(const struct machine *machine, probe_assignment_fn *each, void *context);
 
 /* How much of an attribute can influence the result of a command. */
 enum probe_weight { PROBE_NOTHING, PROBE_PRESENCE, PROBE_VALUE };

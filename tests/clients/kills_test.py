@@ -95,7 +95,7 @@ class Workers:
 
     def __init__(self, client, rng):
         self.client, self.rng = client, rng
-        self.started = 0
+        self.started = self.finished = 0
         self.began = asyncio.Event()  # Set whenever a command starts.
         # Number of commands that may start. allow() increases it before each kill, so that each kill hits
         # commands in progress.
@@ -116,6 +116,7 @@ class Workers:
             # Half of the commands with an unknown outcome are repeated with a longer timeout, to learn the
             # outcome.
             await self.ask(order, event, request_id=options["request_id"], timeout=60.0)
+        self.finished += 1
 
     async def ask(self, order, event, request_id, timeout):
         try:
@@ -221,7 +222,7 @@ class Kills(integration.Test):
             begin = time.monotonic()
             tasks = [asyncio.create_task(workers.work()) for _ in range(WORKERS)]
             await self.disturb(workers, consumer)
-            while len(workers.outcomes) < COMMANDS:
+            while workers.finished < COMMANDS:
                 done, _ = await asyncio.wait(tasks, timeout=0.01)
                 for task in done:
                     task.result()  # Workers end only with an exception.

@@ -35,7 +35,7 @@ struct sim_disk {
     struct sim_file files[SIM_FILES_MAX];
     struct log_io *queues[LOG_LANES][LOG_IO_MAX];
     unsigned counts[LOG_LANES];
-    unsigned hurries; /* Calls of hurry(). */
+    unsigned hurries;    /* Calls of hurry(). */
     int64_t crash_in;    /* Operations until the crash; negative if there is none. */
     bool crashed;        /* Operations have no effect until sim_restart(). */
     int error;           /* The error of the next write or submitted create, or 0. */

@@ -410,6 +410,16 @@ open_consensus(void)
     log_set_node(node.identity->node_id);
 }
 
+/* Members write the same rows, so with equal memtables they would all flush at the same moment, and
+ * a write would find no quorum of quiet disks. */
+static uint64_t
+staggered_memtable_bytes(void)
+{
+    enum { SIZES = 3, STEP_SHARE = 16 };
+    uint64_t bytes = node.options.memtable_bytes;
+    return bytes - bytes / STEP_SHARE * ((node.identity->node_id - 1) % SIZES);
+}
+
 static void
 open_store(void)
 {
@@ -422,7 +432,7 @@ open_store(void)
         .directory = store_directory,
         .shards = node.identity->shards,
         .block_cache_bytes = node.options.block_cache_bytes,
-        .memtable_bytes = node.options.memtable_bytes,
+        .memtable_bytes = staggered_memtable_bytes(),
         .filter_bytes = node.options.filter_bytes,
         .compaction_bytes_per_s = node.options.compaction_bytes_per_s,
         .fetchers = QO_FETCHERS_MAX,

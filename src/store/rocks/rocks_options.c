@@ -33,9 +33,11 @@ enum {
      * not delay the other compactions. RocksDB starts the second one only if files pile up. */
     BACKGROUND_JOBS = 3,
     RATE_BYTES_PER_S = 128 * MIB,
-    RATE_REFILL_US = 100 * 1000,
+    /* The log's appends wait behind the bytes of one refill, and behind those of one sync. So both
+     * are small: see decision 0014. */
+    RATE_REFILL_US = 2000,
+    SYNC_BYTES = MIB / 8,
     RATE_FAIRNESS = 10,
-    SYNC_BYTES = MIB,
     INFO_LOG_BYTES = 4 * MIB,
     INFO_LOGS = 2,
     INFO_LOG_LEVEL_WARN = 2,

@@ -227,11 +227,13 @@ has_room(const struct writes *writes, const struct batch *batch, const struct pe
 
 /* A light write cannot overtake entries that are in flight, so these must not take long. */
 static bool
-bulk_must_wait(const struct writes *writes, const struct batch *batch, int64_t now_us)
+bulk_must_wait(const struct writes *writes, const struct batch *batch,
+               const struct pending_part *part, int64_t now_us)
 {
-    return now_us < writes->bulk_limited_until_us &&
+    uint32_t bulk = writes->in_flight_bulk + batch->bulk_operations;
+    return bulk > 0 && now_us < writes->bulk_limited_until_us &&
            (batch->bulk_operations >= QO_BULK_ENTRY_OPERATIONS ||
-            writes->in_flight_bulk + batch->bulk_operations > QO_BULK_IN_FLIGHT_OPERATIONS);
+            bulk + part->operations > QO_BULK_IN_FLIGHT_OPERATIONS);
 }
 
 /* Moves waiting commands of one class into writes->entry. Returns false if the entry is full. */
@@ -241,8 +243,8 @@ collect_class(struct engine *engine, enum pending_class kind, struct batch *batc
 {
     struct writes *writes = engine->writes;
     struct pending_part part;
-    while (!(kind == PENDING_BULK && bulk_must_wait(writes, batch, now_us)) &&
-           pending_next(&writes->pending, kind, &part)) {
+    while (pending_next(&writes->pending, kind, &part) &&
+           !(kind == PENDING_BULK && bulk_must_wait(writes, batch, &part, now_us))) {
         struct engine_request *request = part.proposer.request;
         if (!has_room(writes, batch, &part)) {
             return false;

@@ -14,7 +14,7 @@
  *             entries, and no request waits for a timer.
  * Fairness    An entry takes light writes first, then bulk work. If that leaves no room for bulk
  *             work, the next entry takes it first, so neither class starves. While there are light
- *             writes, only about QO_BULK_IN_FLIGHT_OPERATIONS bulk operations are in flight.
+ *             writes, one batch or QO_BULK_IN_FLIGHT_OPERATIONS bulk operations are in flight.
  * Results     Entries are recognised by the name that this node gave them (node, incarnation,
  *             counter), and never by their log index, because another leader's entry may end up at
  *             that index. When this node stops leading, the outcome of its entries is open: the

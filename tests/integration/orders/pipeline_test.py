@@ -112,11 +112,11 @@ class Pipeline(quorder.Test):
         self.assertEqual(seqs, sorted(seqs))
         return sum(other < seq for other in seqs)
 
-    def test_light_write_waits_for_two_batches(self) -> None:
+    def test_light_write_waits_for_one_batch(self) -> None:
         def check(turn: int) -> int:
             leader = self.cluster.leader()
             return self.batches_before_light_write(leader, f"direct-{turn}", 6, self.cluster.others(leader))
-        self.assertLessEqual(self.cluster.repeat_after_elections(check), 2)
+        self.assertLessEqual(self.cluster.repeat_after_elections(check), 1)
 
     def test_few_writes_share_an_entry_under_load(self) -> None:
         def check(turn: int) -> set[int]:

@@ -162,11 +162,11 @@
 #define QO_LIGHT_OPERATIONS_MAX 16u
 #define QO_BULK_TURN_OPERATIONS 64u /* The share of a bulk connection in each round. */
 /* For QO_BULK_LIMITED_MS after a light write, no more bulk work is added to an entry that has
- * QO_BULK_ENTRY_OPERATIONS of it, or while more than QO_BULK_IN_FLIGHT_OPERATIONS are in flight.
- * Derived: one batch of the largest size is replicated while another one is executed. */
+ * QO_BULK_ENTRY_OPERATIONS of it, or if more than QO_BULK_IN_FLIGHT_OPERATIONS would be in flight.
+ * A larger batch goes alone. Measured: this many operations take about 10 ms. */
 #define QO_BULK_LIMITED_MS 10000u
 #define QO_BULK_ENTRY_OPERATIONS 384u
-#define QO_BULK_IN_FLIGHT_OPERATIONS QO_OPERATIONS_MAX
+#define QO_BULK_IN_FLIGHT_OPERATIONS 512u
 
 /* Bytes that were proposed but not executed yet, on the leader. At the limit, writes fail with the
  * error `overloaded`. Requests that create orders fail earlier, at QO_PENDING_CREATE_PERCENT of the

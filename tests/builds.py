@@ -54,13 +54,16 @@ class Build:
         if self.data.exists():
             self.local("stop")
 
-    def measure(self, tools, seconds, load):
-        """Runs the quorder-bench of the build `tools` against this cluster. Returns its report."""
+    def bench(self, tools, seconds, load):
+        """Returns the command that runs the quorder-bench of the build `tools` against this cluster."""
         endpoints = ",".join(f"127.0.0.1:{self.base_port + node}" for node in (1, 2, 3))
-        run = subprocess.run([tools.directory / "tools" / "bench" / "quorder-bench",
-                              "--endpoints", endpoints, "--data", self.data, "--quiet",
-                              "--output", "json", "--warmup", str(WARMUP_S),
-                              "--seconds", str(seconds), *load], stdout=subprocess.PIPE, check=False)
+        return [tools.directory / "tools" / "bench" / "quorder-bench", "--endpoints", endpoints,
+                "--data", self.data, "--quiet", "--output", "json", "--warmup", str(WARMUP_S),
+                "--seconds", str(seconds), *load]
+
+    def measure(self, tools, seconds, load):
+        """Runs bench(), and returns its report."""
+        run = subprocess.run(self.bench(tools, seconds, load), stdout=subprocess.PIPE, check=False)
         result = json.loads(run.stdout) if run.stdout else {}
         if run.returncode != 0 or result["errors"] > 0:
             sys.exit(f"{PROGRAM}: `quorder-bench {shlex.join(load)}` failed on {self.data}: "

@@ -90,7 +90,6 @@ if(NOT sanitized)
     qo_integration_tests(storage crash_lost_writes)
     qo_integration_classes(storage storage)
     qo_integration_tests(tools played root)
-    set_tests_properties(integration/played integration/storage/FullDisk PROPERTIES TIMEOUT 900)
 endif()
 
 # Other load changes the results of these tests: the measured offset of a clock, and the memory of a

@@ -210,6 +210,25 @@ class Feed(gate.GateTest):
             got = [stream.next()[2] for _ in events]
             self.assertEqual([(event["id"], event["version"]) for event in got], events)
 
+    def test_a_stream_that_is_behind_omits_events_with_another_value(self):
+        source = CALL.format(version=1, phone="true", tags="true").replace("machine: call", "machine: back")
+        self.assertEqual(self.gate.ask("PUT", "/machines", source).status, 200)
+        with self.cluster.client() as client:
+            seq = client.call("order.create", id="back-1", machine="back", attributes={"phone": "a"})["seq"]
+            query = f"?machine=back&match=phone=a&from_seq={seq + 1}"
+            live = gate.Stream(self.gate, query)
+            self.addCleanup(live.close)
+            self.assertTrue(live.opened.wait(60))
+            for change in ({"phone": "b"}, {}, {"phone": "a"}) * 9:
+                client.call("order.transition", id="back-1", event="edit", attributes=change)
+        while live.next()[2]["version"] < 28:
+            pass
+        behind = gate.Stream(self.gate, query)
+        self.addCleanup(behind.close)
+        # The gateway remembers the last eight periods with `b`, so the stream gets version 3.
+        versions = [version for version in range(2, 29) if version % 3 or version == 3]
+        self.assertEqual([behind.next()[2]["version"] for _ in versions], versions)
+
     def read_some(self, path, blocks, **headers):
         """Returns the first blocks of a stream. A block is an event or a comment, and ends with an
         empty line."""

@@ -73,6 +73,9 @@
 #define GATE_FILTER_IDS_ALL_MAX (1u << 20)
 /* Orders that one filter with `match` follows. If more orders match, it follows the newest ones. */
 #define GATE_MATCH_ORDERS_MAX 4096u
+/* The periods in which such an order had another value. A stream that is behind more of them also
+ * gets the order's events of the earlier periods. */
+#define GATE_MATCH_GAPS_MAX 8u
 #define GATE_INDEX_BUCKETS (1u << 16) /* Hash buckets of the index of filters (feed/index.h). */
 #define GATE_FILTER_NAMES_MAX 256u    /* Values in one list of a filter, as in libquorder. */
 /* The number of pages in memory. A page is a batch of events that a stream reads from a node if it

@@ -153,6 +153,20 @@ match_set(struct match *match, struct index *by_id, struct filter *filter, const
     index_add(by_id, json_object_iter_key(json_object_iter_at(match->orders, id)), filter);
 }
 
+/* Records that an order had another value between two events. A stream may not have passed these
+ * events yet when the order gets the wanted value again. */
+static void
+add_gap(struct match *match, const char *id, json_int_t left_seq, json_int_t returned_seq)
+{
+    json_t *seqs = json_object_get(match->orders, id);
+    if (json_array_size(seqs) == 2 + 2 * GATE_MATCH_GAPS_MAX) {
+        (void)json_array_remove(seqs, 2);
+        (void)json_array_remove(seqs, 2);
+    }
+    json_add(seqs, json_integer(left_seq));
+    json_add(seqs, json_integer(returned_seq));
+}
+
 void
 match_learn(struct match *match, struct index *by_id, struct filter *filter,
             const struct frame *frame, const json_t *attributes, uint64_t latest_seq)
@@ -173,6 +187,9 @@ match_learn(struct match *match, struct index *by_id, struct filter *filter,
     /* A stream that is behind may pass an old event (`is_past`). Such an event must not undo the
      * changes that later events have made to the match. */
     if (has_value) {
+        if (is_known && !is_past && last_seq < seq) {
+            add_gap(match, frame->id, last_seq, seq);
+        }
         json_int_t past_seq = last_seq > (json_int_t)known_seq ? last_seq : (json_int_t)known_seq;
         match_set(match, by_id, filter, frame->id, is_known && first_seq < seq ? first_seq : seq,
                   is_past ? past_seq : MATCH_LASTS);
@@ -187,5 +204,11 @@ bool
 match_has(const struct match *match, const struct frame *frame)
 {
     json_int_t seq = (json_int_t)frame->seq;
+    size_t count = json_array_size(json_object_get(match->orders, frame->id));
+    for (size_t place = 2; place < count; place += 2) {
+        if (seq_of(match, frame->id, place) < seq && seq < seq_of(match, frame->id, place + 1)) {
+            return false;
+        }
+    }
     return seq_of(match, frame->id, 0) <= seq && seq <= seq_of(match, frame->id, 1);
 }

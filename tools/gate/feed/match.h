@@ -24,8 +24,8 @@ struct match {
     uint8_t form; /* The form of the attribute's index (machine/match.h). */
     /* For each order id, the seqs of the first and the last event that belong to the match. The
      * first seq is 0 if the order comes from the cluster's list. The last seq is MATCH_LASTS as
-     * long as the order still has the value. Orders are stored in the sequence in which they were
-     * added. */
+     * long as the order still has the value. Further pairs of seqs enclose the gaps in which it had
+     * another value. Orders are stored in the sequence in which they were added. */
     json_t *orders;
     uint64_t known_seq; /* `orders` has all changes up to this event. */
 };

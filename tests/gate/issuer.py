@@ -84,15 +84,21 @@ class Handler(http.server.BaseHTTPRequestHandler):
         form = dict(urllib.parse.parse_qsl(self.rfile.read(int(self.headers["Content-Length"])).decode()))
         self.server.requests.append(self.path)
         self.server.answers.wait()
-        query, token = self.server.codes.pop(form["code"], ({}, None))
-        challenge = encode(hashlib.sha256(form["code_verifier"].encode()).digest())
+        self.server.forms.append(form)
+        tokens = self.redeem_code(form) if "code" in form else self.server.renewals.get(form["refresh_token"])
         if self.server.is_down:
             self.answer(503, {})
-        elif token and (challenge, form["redirect_uri"], form["client_id"]) == (
-                query["code_challenge"], query["redirect_uri"], query["client_id"]):
-            self.answer(200, {"access_token": token, "token_type": "Bearer"})
+        elif tokens:
+            self.answer(200, {**tokens, "token_type": "Bearer"})
         else:
             self.answer(400, {"error": "invalid_grant"})
+
+    def redeem_code(self, form):
+        query, tokens = self.server.codes.pop(form["code"], ({}, None))
+        challenge = encode(hashlib.sha256(form["code_verifier"].encode()).digest())
+        is_right = tokens and (challenge, form["redirect_uri"], form["client_id"]) == (
+            query["code_challenge"], query["redirect_uri"], query["client_id"])
+        return tokens if is_right else None
 
     def answer(self, status, body):
         data = json.dumps(body).encode()
@@ -106,7 +112,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 class Issuer(http.server.ThreadingHTTPServer):
-    """Publishes `keys`. It hangs while `answers` is cleared, and fails while `is_down` is set."""
+    """Publishes `keys`. It hangs while `answers` is cleared, and fails while `is_down` is set.
+    `renewals` has the answer to each refresh token, and `forms` the requests for tokens."""
 
     request_queue_size = 128
 
@@ -114,6 +121,7 @@ class Issuer(http.server.ThreadingHTTPServer):
         super().__init__(("127.0.0.1", 0), Handler)
         self.url = f"{'https' if certificate else 'http'}://127.0.0.1:{self.server_port}"
         self.keys, self.requests, self.codes, self.discovery, self.is_down = list(keys), [], {}, {}, False
+        self.renewals, self.forms = {}, []
         self.answers = threading.Event()
         self.answers.set()
         if certificate:
@@ -130,11 +138,11 @@ class Issuer(http.server.ThreadingHTTPServer):
                  "exp": int(time.time()) + 86400}
         return (key or self.keys[0]).sign({**usual, **claims}, **header or {})
 
-    def authorize(self, location, token):
+    def authorize(self, location, token, **others):
         """Acts as if a user had logged in at `location`. Returns the path of the callback."""
         query = dict(urllib.parse.parse_qsl(urllib.parse.urlsplit(location).query))
         code = secrets.token_hex(8) + "+/="
-        self.codes[code] = query, token
+        self.codes[code] = query, {"access_token": token, **others}
         answer = {"code": code, "state": query["state"], "iss": self.url, "session_state": "1"}
         return f"/login/callback?{urllib.parse.urlencode(answer)}"
 

@@ -24,6 +24,7 @@ from quorder import eventually
 
 RSA, CURVE, OTHER = Key("rsa"), Key("curve", "EC"), Key("other", "EC")
 CLIENT = ("--oidc-client-id", "page")
+LOGOUT_EVENT = "http://schemas.openid.net/event/backchannel-logout"
 SALE = """
 machine: sale
 version: 1
@@ -92,7 +93,8 @@ class Tokens(JwtTest):
         server, token, now = self.start(), self.issuer.token, time.time()
         for valid in (token(), token(header={"alg": "PS256"}), token(CURVE), token(CURVE, {"kid": None}),
                       token(aud=["billing", "quorder"]), token(exp=now - 30), token(nbf=now + 30),
-                      token(exp=1e300), token(tenant=2**64 - 1), self.token_of_size(8192)):
+                      token(exp=1e300), token(tenant=2**64 - 1), self.token_of_size(16384),
+                      token(header={"typ": "at+jwt"}, typ="Bearer", token_use="access", events=["sale"])):
             self.assertEqual(ask(server, valid).json.get("actor"), "u-1")
         self.assertEqual(ask(server, company.token("till")).json["principal"], "till")
         self.assertEqual(ask(server, "eyJ.not-a-jwt", path="/machines").headers["WWW-Authenticate"], "Bearer")
@@ -113,7 +115,12 @@ class Tokens(JwtTest):
             "`aud`": [token(aud="quorder2"), token(aud=["billing"]), token(aud=None), token(aud=[])],
             "`exp`": [token(exp=now - 90), token(exp=None), token(exp=str(int(now) + 99)), token(exp=-1e300)],
             "`nbf`": [token(nbf=now + 900), token(nbf="0")],
-            "actor": [token(sub=sub) for sub in (None, "", 7, "a\nb", "x" * 257)],
+            "actor": [token(sub=sub) for sub in (None, "", 7, "a\nb", "x" * 257, "timer")],
+            "an ID token": [token(typ="ID"), token(token_use="id")],
+            "a refresh token": [token(typ="Refresh"), token(typ="Offline")],
+            "a logout token": [token(typ="Logout"), token(events={LOGOUT_EVENT: {}})],
+            "not an access token": [token(header={"typ": name}) for name in (
+                "logout+jwt", "Application/Logout+JWT", "id_token+jwt", "secevent+jwt")],
             "signature of the JWT is wrong": [
                 f"{head}.{token(sub='boss').split('.')[1]}.{signature}", f"{head}.{claims}.{signature[:-8]}",
                 token(OTHER, {"kid": "curve"}), token(CURVE, {"kid": "rsa"}), token(narrow, {"alg": "PS256"}),
@@ -122,7 +129,7 @@ class Tokens(JwtTest):
                             token(OTHER, {"jwk": OTHER.jwk(), "jku": f"{foreign.url}/keys"})],
             "malformed": ["eyJ..", f"{head}.{claims}.", f"{head}.{encode([1])}.{signature}", "eyJ!.a.b",
                           f"{head}.{claims}.{signature}==", token(sub="a\0b")],
-            "too long": [self.token_of_size(8193)],
+            "too long": [self.token_of_size(16385)],
         }
         for reason, tokens in cases.items():
             for number, invalid in enumerate(tokens):
@@ -131,6 +138,12 @@ class Tokens(JwtTest):
         self.assertEqual(foreign.requests, [])
         self.assertEqual(ask(server, token(narrow)).status, 200)
         self.assertEqual(ask(server, token(exp=1), path="/").status, 200)
+
+    def test_the_audience_in_another_claim(self):
+        server, token = self.start("--oidc-audience-claim", "client_id"), self.issuer.token
+        self.assertEqual(ask(server, token(aud=None, client_id="quorder")).status, 200)
+        self.check_invalid(ask(server, token(client_id="billing")), "another audience")
+        self.check_invalid(ask(server, token()), "no audience")
 
     def test_maps(self):
         screen, till = company.file("screen"), company.file("till")
@@ -211,6 +224,12 @@ class Tokens(JwtTest):
                                  ([issuer, audience, "--oidc-map=groups=file"], "CLAIM:VALUE=FILE"),
                                  ([issuer, audience, "--oidc-map=a..b:c=file"], "CLAIM:VALUE=FILE"),
                                  ([issuer, audience, "--oidc-map=a:b=/missing"], "cannot read /missing"),
+                                 (["--oidc-audience-claim=a"], "need --oidc-issuer"),
+                                 ([issuer, audience, "--oidc-audience-claim="], "name of a claim"),
+                                 ([issuer, audience, "--oidc-param=a=b"], "needs --oidc-client-id"),
+                                 ([issuer, audience, *CLIENT, "--oidc-param=a&b=c"], "NAME=VALUE"),
+                                 ([issuer, audience, *CLIENT, "--oidc-param=state=1"], "cannot set `state`"),
+                                 ([issuer, audience, *CLIENT, *["--oidc-param=a=b"] * 17], "at most 16"),
                                  ([issuer, audience, *[f"--oidc-map=a:b={self.clock}"] * 65], "at most 64")):
             done = subprocess.run([quorder.BUILD / "tools" / "gate" / "quorder-gate", *options, *ending],
                                   capture_output=True, text=True, timeout=quorder.HANG, check=False)
@@ -414,7 +433,7 @@ class Logins(JwtTest):
 
     def test_any_gateway_finishes_a_login_and_accepts_its_session(self):
         first, second = self.start(*CLIENT), self.start(*CLIENT, port=11)
-        for token in self.issuer.token(name="Eva"), self.token_of_size(8192), self.token_of_size(3900):
+        for token in self.issuer.token(name="Eva"), self.token_of_size(16384), self.token_of_size(3900):
             callback, cookies = self.begin(first, "order/PAID/a%2Fb?show=consumers", token)
             answer = second.ask("GET", callback, Cookie=cookies)
             self.assertEqual(answer.headers["Location"], "/#order/PAID/a%2Fb?show=consumers")
@@ -424,7 +443,7 @@ class Logins(JwtTest):
             self.assertEqual(first.ask("GET", "/principal", Cookie=session).json["actor"], "u-1")
             leaving = first.ask("POST", "/logout", Cookie=session)
             self.assertEqual((cookies_of(leaving), len(leaving.headers.get_all("Set-Cookie"))),
-                             ("", session.count("=")))
+                             ("", session.count("=") + 1))  # The refresh token is removed too.
         order = {"machine": "bench"}
         foreign = first.ask("POST", "/orders", order, Cookie=session, Origin="https://a.example")
         self.assertEqual(foreign.status, 403)
@@ -482,6 +501,16 @@ class Logins(JwtTest):
         self.assertIn(b"too many logins", eventually(lambda: displaced(connections)).read())
         self.issuer.answers.set()
 
+    def test_further_parameters(self):
+        params = {"audience": "https://orders.example/?a=b&c", "resource": "urn:orders"}
+        server = self.start(*CLIENT, *(f"--oidc-param={name}={value}" for name, value in params.items()))
+        callback, cookies = self.begin(server)
+        query = dict(urllib.parse.parse_qsl(urllib.parse.urlsplit(self.location).query))
+        self.assertEqual(query, {**query, **params})
+        self.assertEqual(server.ask("GET", callback, Cookie=cookies).status, 302)
+        form = self.issuer.forms[-1]
+        self.assertEqual((form["resource"], form.get("audience")), ("urn:orders", None))
+
     def test_behind_a_proxy(self):
         server = self.start(*CLIENT, "--oidc-scope", "openid api://quorder/orders")
         proxy = {"X_Forwarded_Proto": "https", "X_Forwarded_Host": "orders.example"}
@@ -492,6 +521,63 @@ class Logins(JwtTest):
                                  "code_challenge_method": "S256"})
         answer = server.ask("GET", callback, Cookie=cookies, **proxy)
         self.assertIn("; Secure", answer.headers["Set-Cookie"])
+
+
+class Renewals(JwtTest):
+    def log_in(self, server, token, refresh_token):
+        started = server.ask("GET", "/login/start")
+        callback = self.issuer.authorize(started.headers["Location"], token, refresh_token=refresh_token)
+        return server.ask("GET", callback, Cookie=cookies_of(started))
+
+    def renew(self, server, cookies, **headers):
+        return server.ask("POST", "/login/renew", Cookie=cookies, **headers)
+
+    def test_any_gateway_renews_a_session(self):
+        first, second = self.start(*CLIENT), self.start(*CLIENT, port=11)
+        entered = self.log_in(first, self.issuer.token(exp=time.time() + 100), "r 1;ä=")
+        self.assertIn("; Path=/login/renew; SameSite=Strict", str(entered.headers))
+        self.set_clock(161)
+        self.check_invalid(first.ask("GET", "/principal", Cookie=cookies_of(entered)), "expired")
+        self.issuer.renewals = {
+            "r 1;ä=": {"access_token": self.issuer.token(name="Eva"), "refresh_token": "r-2"},
+            "r-2": {"access_token": self.issuer.token(name="Eva B.")}}
+        renewed = self.renew(second, cookies_of(entered))
+        self.assertEqual(renewed.status, 204, renewed)
+        self.assertEqual(self.issuer.forms[-1],
+                         {"grant_type": "refresh_token", "refresh_token": "r 1;ä=", "client_id": "page"})
+        self.assertEqual(first.ask("GET", "/principal", Cookie=cookies_of(renewed)).json["name"], "Eva")
+        again = self.renew(first, cookies_of(renewed))
+        self.assertNotIn("quorder_refresh", str(again.headers))  # The browser keeps `r-2`.
+        self.assertEqual(first.ask("GET", "/principal", Cookie=cookies_of(again)).json["name"], "Eva B.")
+
+    def test_the_longest_tokens(self):
+        server, token = self.start(*CLIENT), self.token_of_size(16384)
+        self.issuer.renewals = {"r" * 3900: {"access_token": token, "refresh_token": "s" * 3900},
+                                "s" * 3900: {"access_token": token, "refresh_token": "t" * 3901}}
+        answer = self.log_in(server, token, "r" * 3900)
+        for _ in range(2):
+            answer = self.renew(server, cookies_of(answer), User_Agent="x" * 4000)
+            self.assertEqual(server.ask("GET", "/principal", Cookie=cookies_of(answer)).status, 200)
+        self.assertIn("no refresh token", self.renew(server, cookies_of(answer)).json["detail"])
+        self.assertIn("a refresh token is too long", server.log.read_text())
+
+    def test_failed_renewals_name_the_cause(self):
+        server = self.start(*CLIENT)
+        cookies = cookies_of(self.log_in(server, self.issuer.token(), "r-1"))
+        self.assertEqual(self.renew(server, cookies, Origin="https://a.example").status, 403)
+        refused = self.renew(server, cookies)
+        self.assertEqual((refused.status, refused.json["detail"][-22:]), (401, "renewal: invalid_grant"))
+        self.issuer.renewals = {"r-1": {"access_token": self.issuer.token(aud="billing")}}
+        self.check_invalid(self.renew(server, cookies), "`aud`")
+        self.issuer.is_down = True
+        self.assertEqual(self.renew(server, cookies).status, 503)
+        self.assertEqual(self.renew(self.start(port=11), cookies).status, 404)
+
+    def test_a_refresh_token_does_not_outlive_its_session(self):
+        server = self.start(*CLIENT)
+        for answer in (server.ask("POST", "/logout"), self.log_in(server, self.issuer.token(), None),
+                       server.ask("POST", "/login", {"token": company.token("till")})):
+            self.assertRegex(str(answer.headers), "quorder_refresh=; Path=/login/renew;.*Max-Age=0")
 
 
 if __name__ == "__main__":

@@ -42,8 +42,19 @@ class Login(page.PageTest):
         cls.addClassCleanup(provider.kill)
         quorder.eventually(lambda: "listening" in log.read_text() or provider.poll(), what="the provider")
         assert provider.poll() is None, log.read_text()
-        cls.gate = cls.company.gate(f"http://localhost:{port}", "--oidc-client-id", "quorder-page")
+        cls.clock = cls.cluster.directory / "clock"
+        cls.clock.write_text("0000")
+        environment = {"LD_PRELOAD": quorder.preloaded("wrong_clock.so"), "QO_CLOCK_FILE": str(cls.clock)}
+        cls.gate = cls.company.gate(f"http://localhost:{port}", "--oidc-client-id", "quorder-page",
+                                    environment=environment)
         cls.browser = Browser()
+
+    def set_clock(self, seconds_ahead):
+        with self.clock.open("r+") as file:
+            file.write(f"{seconds_ahead:04}")
+
+    def setUp(self):
+        self.set_clock(0)
 
     def tearDown(self):
         """Requests without a login fail, and the browser reports that."""
@@ -80,6 +91,39 @@ class Login(page.PageTest):
         self.browser.type(self.company.token("till"))
         self.browser.press("Enter")
         self.see("till", "#user")
+
+    def begin_correction(self, account, order):
+        self.company.ctl("order", "create", order, "bench")
+        self.log_in(account, f"#bench//{order}")
+        self.see("History", "#detail")
+        self.click("#correct")
+        self.see("reason", "#ask")
+        self.browser.run("""{ const { elements } = document.querySelector('#ask form');
+            elements['reason for the correction'].value = 'typed before the end';
+            elements['state of the order'].value = 'B'; }""")
+
+    def test_a_session_is_renewed_behind_an_open_form(self):
+        self.begin_correction("eva", "r-1")
+        self.set_clock(200)
+        self.click("#ask button.main")
+        self.see("typed before the end", "#detail")
+        self.company.ctl("order", "create", "r-2", "bench")
+        self.see("r-2", "#feed")
+        self.assertEqual(self.browser.run("document.cookie + document.querySelector('#ask').open"), "false")
+
+    def test_a_form_outlasts_a_session_that_cannot_be_renewed(self):
+        self.begin_correction("guest", "r-3")
+        self.set_clock(200)
+        self.see("Log in again in a new tab", "#ask")
+        self.browser.picture(self.cluster.directory / "ended.png")
+        self.browser.call("Network.deleteCookies", name="quorder_token", url=self.url)
+        self.set_clock(0)  # Otherwise the next JWT would have expired too.
+        link = self.browser.run("document.querySelector('#ended a').href")
+        tab = self.browser.call("Target.createTarget", url=link, background=True)
+        self.addCleanup(self.browser.call, "Target.closeTarget", **tab)
+        quorder.eventually(lambda: not self.text("#ended"), what="the new session")
+        self.click("#ask button.main")
+        self.see("typed before the end", "#detail")
 
     def test_a_user_without_a_map_is_told_so(self):
         self.log_in("visitor", "")

@@ -15,6 +15,9 @@
 /* The buffer of a connection. It holds the request line, which may name 256 orders, the headers,
  * and the data that is being sent. */
 #define GATE_CONNECTION_BYTES QO_KIB(32u)
+/* The same with --oidc-client-id. The renewal of a session has its cookies in the buffer three
+ * times: in the request, in libmicrohttpd's parsed copy, and in the response. */
+#define GATE_LOGIN_CONNECTION_BYTES QO_KIB(80u)
 /* The socket send buffer, which fills if a client is slow. The kernel's default is several MiB. */
 #define GATE_UNSENT_BYTES QO_KIB(128u)
 /* A connection is closed after this time without a byte in either direction. Proxies keep an idle
@@ -107,13 +110,15 @@
 #define GATE_CHECKS_MAX 256u      /* Tokens that wait for the verdict of a node, one thread each. */
 #define GATE_CHECK_MS 5000u       /* Time for that verdict. */
 #define GATE_CALLER_IDLE_MS 60000 /* How long the client of an unused token stays open. */
-#define GATE_JWT_BYTES_MAX 8192u
-#define GATE_JWT_TOLERANCE_S                                                                       \
-    60                          /* How far the clocks of the provider and the gateway may differ.  \
-                                 */
-#define GATE_JWTS_CACHED 16384u /* Verified JWTs, of 600 bytes each. Others are verified again. */
-#define GATE_OIDC_MAPS_MAX 64u  /* Values of --oidc-map. */
-#define GATE_OIDC_KEYS_MAX 64u  /* Keys of the provider. Further ones are ignored. */
+/* Microsoft Entra ID lists up to 200 groups in a JWT, which then has about 11,000 bytes. */
+#define GATE_JWT_BYTES_MAX 16384u
+#define GATE_COOKIE_BYTES_MAX 3900u /* The value of one cookie, and so a refresh token. */
+/* How far the clocks of the provider and the gateway may differ. */
+#define GATE_JWT_TOLERANCE_S 60
+#define GATE_JWTS_CACHED 16384u  /* Verified JWTs, of 600 bytes each. Others are verified again. */
+#define GATE_OIDC_MAPS_MAX 64u   /* Values of --oidc-map. */
+#define GATE_OIDC_PARAMS_MAX 16u /* Values of --oidc-param. */
+#define GATE_OIDC_KEYS_MAX 64u   /* Keys of the provider. Further ones are ignored. */
 #define GATE_OIDC_ANSWER_MAX QO_MIB(1u) /* One answer of the provider. */
 #define GATE_OIDC_FETCH_MS 5000         /* Time for one request to the provider. */
 #define GATE_OIDC_POSTS_MAX 64u   /* Logins that wait for the provider. More get status 503. */

@@ -156,10 +156,8 @@ login_admit(struct exchange *exchange, exchange_fn then)
 enum MHD_Result
 login_get(struct exchange *exchange)
 {
-    const struct oidc *oidc = exchange->gate->oidc;
     json_t *answer = json_object();
-    json_set(answer, "provider",
-             json_boolean(oidc != NULL && oidc_settings(oidc)->client_id != NULL));
+    json_set(answer, "provider", json_boolean(oidc_has_login(exchange->gate->oidc)));
     json_set(answer, "session", json_boolean(exchange->token != NULL));
     return exchange_json(exchange, MHD_HTTP_OK, answer);
 }
@@ -179,6 +177,9 @@ respond_session(struct exchange *exchange, const char *token)
 {
     struct MHD_Response *response = session_make_response();
     session_write(exchange, response, token);
+    if (oidc_has_login(exchange->gate->oidc)) {
+        session_write_refresh_token(exchange, response, "");
+    }
     return exchange_respond(exchange, MHD_HTTP_NO_CONTENT, response);
 }
 

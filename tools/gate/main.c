@@ -55,11 +55,13 @@ enum {
     KEY_WEBHOOK_CA_FILE,
     KEY_OIDC_ISSUER,
     KEY_OIDC_AUDIENCE,
+    KEY_OIDC_AUDIENCE_CLAIM,
     KEY_OIDC_MAP,
     KEY_OIDC_ACTOR,
     KEY_OIDC_CA_FILE,
     KEY_OIDC_CLIENT_ID,
     KEY_OIDC_SCOPE,
+    KEY_OIDC_PARAM,
     KEY_ROUTES,
     KEY_HELP,
     KEY_V
@@ -112,6 +114,8 @@ static const struct option_spec specs[] = {
      "also trust these authorities for the receivers"},
     {KEY_OIDC_ISSUER, 0, "oidc-issuer", "URL", "accept JWTs of this OpenID Connect provider"},
     {KEY_OIDC_AUDIENCE, 0, "oidc-audience", "NAME", "the value that their claim `aud` must have"},
+    {KEY_OIDC_AUDIENCE_CLAIM, 0, "oidc-audience-claim", "CLAIM",
+     "check this claim instead of `aud`, such as client_id"},
     {KEY_OIDC_MAP, 0, "oidc-map", "CLAIM:VALUE=FILE",
      "a JWT with this claim has the rights of the token in\nFILE; repeatable, and the first that "
      "applies counts"},
@@ -122,6 +126,9 @@ static const struct option_spec specs[] = {
      "let the web page log in at the provider, as this client"},
     {KEY_OIDC_SCOPE, 0, "oidc-scope", "SCOPES",
      "what the page asks for (default: 'openid profile')"},
+    {KEY_OIDC_PARAM, 0, "oidc-param", "NAME=VALUE",
+     "add this parameter to the page's login, such as\naudience=https://orders.example; "
+     "repeatable"},
     {KEY_ROUTES, 0, "routes", NULL, "print the table of requests in Markdown"},
     {KEY_V, 'V', "version", NULL, "print the version"},
     {KEY_HELP, 'h', "help", NULL, "print this help"},
@@ -217,14 +224,19 @@ static bool
 read_oidc_option(struct oidc_settings *settings, int key, const char *value)
 {
     const char **const texts[] = {
-        [KEY_OIDC_ISSUER] = &settings->issuer,       [KEY_OIDC_AUDIENCE] = &settings->audience,
-        [KEY_OIDC_ACTOR] = &settings->actor,         [KEY_OIDC_CA_FILE] = &settings->ca_file,
-        [KEY_OIDC_CLIENT_ID] = &settings->client_id, [KEY_OIDC_SCOPE] = &settings->scope,
+        [KEY_OIDC_ISSUER] = &settings->issuer,
+        [KEY_OIDC_AUDIENCE] = &settings->audience,
+        [KEY_OIDC_ACTOR] = &settings->actor,
+        [KEY_OIDC_CA_FILE] = &settings->ca_file,
+        [KEY_OIDC_CLIENT_ID] = &settings->client_id,
+        [KEY_OIDC_SCOPE] = &settings->scope,
+        [KEY_OIDC_AUDIENCE_CLAIM] = &settings->audience_claim,
     };
     if ((size_t)key < sizeof texts / sizeof texts[0] && texts[key] != NULL) {
         *texts[key] = value;
     }
-    return key != KEY_OIDC_MAP || oidc_settings_add_map(settings, value);
+    return (key != KEY_OIDC_MAP || oidc_settings_add_map(settings, value)) &&
+           (key != KEY_OIDC_PARAM || oidc_settings_add_param(settings, value));
 }
 
 /* Applies one option. Returns EXIT_OK to continue, EXIT_USAGE if the option is invalid, or -1 if

@@ -14,6 +14,7 @@
 #include "orders.h"
 #include "page/page.h"
 #include "resources.h"
+#include "session.h"
 
 static const struct wire_param picture_params[] = {
     {.name = "direction",
@@ -402,6 +403,14 @@ const struct route routes[] = {
      .any_query = true,
      .type = "text/plain",
      .about = "Receive a browser from the identity provider, and set its cookie."},
+    {.method = "POST",
+     .path = SESSION_RENEW_PATH,
+     .name = "renewLogin",
+     .calls = CALLS_NOTHING,
+     .begin = flow_renew,
+     .status = MHD_HTTP_NO_CONTENT,
+     .type = "text/plain",
+     .about = "Get a new JWT for the cookie from the identity provider."},
     {.method = "POST",
      .path = "/logout",
      .name = "logOut",

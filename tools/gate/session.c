@@ -5,11 +5,15 @@
 
 #include "common/assert.h"
 #include "http/origins.h"
+#include "http/url.h"
 
-enum { PART_BYTES = 3900, PARTS = 3 };
+#define REFRESH_COOKIE "quorder_refresh"
+
+enum { PART_BYTES = GATE_COOKIE_BYTES_MAX, PARTS = 5 };
 static_assert(PARTS * PART_BYTES > GATE_JWT_BYTES_MAX, "the cookies must have room for any JWT");
 
-static const char *const names[PARTS] = {"quorder_token", "quorder_token_2", "quorder_token_3"};
+static const char *const names[PARTS] = {"quorder_token", "quorder_token_2", "quorder_token_3",
+                                         "quorder_token_4", "quorder_token_5"};
 
 static const char *
 find_part(const struct exchange *exchange, size_t index)
@@ -48,6 +52,33 @@ session_write(const struct exchange *exchange, struct MHD_Response *response, co
         follows = size == PART_BYTES;
         token += size;
     }
+}
+
+char *
+session_read_refresh_token(const struct exchange *exchange)
+{
+    const char *cookie =
+        MHD_lookup_connection_value(exchange->connection, MHD_COOKIE_KIND, REFRESH_COOKIE);
+    return cookie != NULL && cookie[0] != '\0' ? url_decode(bytes_text(cookie)) : NULL;
+}
+
+void
+session_write_refresh_token(const struct exchange *exchange, struct MHD_Response *response,
+                            const char *token)
+{
+    struct buf value = {0};
+    url_encode(&value, token);
+    if (value.size > GATE_COOKIE_BYTES_MAX) {
+        fprintf(stderr,
+                "quorder-gate: warning: a refresh token is too long for a cookie (limit %u bytes), "
+                "so its session cannot be renewed\n",
+                GATE_COOKIE_BYTES_MAX);
+        buf_clear(&value);
+    }
+    session_add_cookie(exchange, response, REFRESH_COOKIE,
+                       value.size > 0 ? buf_bytes(&value) : bytes_text(""),
+                       "Path=" SESSION_RENEW_PATH "; SameSite=Strict");
+    buf_free(&value);
 }
 
 struct MHD_Response *

@@ -1,7 +1,8 @@
 /*
  * session: the cookie in which a browser keeps its token, which is a Quorder token or a JWT.
  *
- * Scripts cannot read it. A browser drops cookies above 4,096 bytes, so a long JWT is split.
+ * Scripts cannot read it. A browser drops cookies above 4,096 bytes, so a long JWT is split. The
+ * provider's refresh token has its own cookie, which a browser sends only to SESSION_RENEW_PATH.
  *
  * Thread: that of the HTTP request.
  */
@@ -10,11 +11,19 @@
 
 #include "http/exchange.h"
 
+#define SESSION_RENEW_PATH "/login/renew"
+
 /* Returns the token in the request's cookies, or NULL. It lives as long as the exchange. */
 const char *session_read(struct exchange *exchange);
 /* Adds the cookies for a token to the response. An empty token removes the session. */
 void session_write(const struct exchange *exchange, struct MHD_Response *response,
                    const char *token);
+
+/* Returns the refresh token, which the caller releases with mem_free(), or NULL. */
+char *session_read_refresh_token(const struct exchange *exchange);
+/* An empty token removes the cookie. So does one that is too long, with a warning. */
+void session_write_refresh_token(const struct exchange *exchange, struct MHD_Response *response,
+                                 const char *token);
 
 /* Returns a response without a body, which caches do not store. */
 struct MHD_Response *session_make_response(void);

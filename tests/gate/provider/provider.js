@@ -1,5 +1,6 @@
 // A real OpenID Connect provider, which issues JWTs for Quorder: node provider.js PORT GATEWAY_URL
-// Every password is right.
+// Every password is right. A login's JWT lasts 100 s, and a renewed one an hour. The account `guest` gets no refresh
+// token. The others get a new one with each renewal, and lose their session if they use an old one.
 import { generateKeyPairSync } from 'node:crypto';
 import { createServer } from 'node:http';
 import process from 'node:process';
@@ -8,13 +9,17 @@ import { URLSearchParams } from 'node:url';
 import Provider from 'oidc-provider';
 
 const [port, gateway] = process.argv.slice(2);
-const users = { eva: { name: 'Eva <b>Example</b>', groups: ['support'] } };
+const users = { eva: { name: 'Eva <b>Example</b>', groups: ['support'] }, guest: { groups: ['support'] } };
 const key = generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey.export({ format: 'jwk' });
 
 const provider = new Provider(`http://localhost:${port}`, {
   jwks: { keys: [key] },
   cookies: { keys: ['test'] },
-  clients: [{ client_id: 'quorder-page', token_endpoint_auth_method: 'none', redirect_uris: [`${gateway}login/callback`] }],
+  clients: [{ client_id: 'quorder-page', token_endpoint_auth_method: 'none', redirect_uris: [`${gateway}login/callback`],
+    grant_types: ['authorization_code', 'refresh_token'] }],
+  issueRefreshToken: (context, client, code) => code.accountId !== 'guest',
+  rotateRefreshToken: true,
+  ttl: { AccessToken: ({ oidc }) => (oidc.params.grant_type === 'refresh_token' ? 3600 : 100) },
   extraTokenClaims: (context, token) => users[token.accountId],
   // The company trusts its own page, so the provider does not ask for consent.
   async loadExistingGrant({ oidc }) {

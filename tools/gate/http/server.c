@@ -28,6 +28,7 @@
 #include "login.h"
 #include "named.h"
 #include "oidc/actor.h"
+#include "oidc/oidc.h"
 #include "origins.h"
 #include "params.h"
 #include "rates.h"
@@ -399,6 +400,8 @@ server_start(struct gate *gate, uint32_t threads)
     /* Every request allocates blocks above 1 KiB, and malloc empties its fast bins for each of
      * them. So these bins cost more than they save. */
     (void)mallopt(M_MXFAST, 0);
+    size_t buffer_bytes =
+        oidc_has_login(gate->oidc) ? GATE_LOGIN_CONNECTION_BYTES : GATE_CONNECTION_BYTES;
     /* The server uses poll() and not epoll, for two reasons: epoll needs two more system calls to
      * suspend and resume a connection, and with epoll, libmicrohttpd 0.9.75 occasionally stops
      * reading a connection. The list for poll() is short even with many streams of server-sent
@@ -409,9 +412,8 @@ server_start(struct gate *gate, uint32_t threads)
         0, NULL, NULL, handle_request, gate, MHD_OPTION_EXTERNAL_LOGGER, ignore_log, NULL,
         MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_THREAD_POOL_SIZE, threads,
         MHD_OPTION_CONNECTION_LIMIT, connections_max(), MHD_OPTION_CONNECTION_MEMORY_LIMIT,
-        (size_t)GATE_CONNECTION_BYTES, MHD_OPTION_CONNECTION_TIMEOUT, GATE_SILENCE_S,
-        MHD_OPTION_UNESCAPE_CALLBACK, leave_encoded, NULL, MHD_OPTION_NOTIFY_COMPLETED, end_request,
-        NULL,
+        buffer_bytes, MHD_OPTION_CONNECTION_TIMEOUT, GATE_SILENCE_S, MHD_OPTION_UNESCAPE_CALLBACK,
+        leave_encoded, NULL, MHD_OPTION_NOTIFY_COMPLETED, end_request, NULL,
         /* For plain HTTP, the list ends here. */
         is_tls ? MHD_OPTION_HTTPS_PRIORITIES : MHD_OPTION_END, HTTPS_PRIORITIES,
         MHD_OPTION_HTTPS_CERT_CALLBACK2, https_choose_certificate, MHD_OPTION_END);

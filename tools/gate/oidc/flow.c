@@ -1,7 +1,7 @@
 /* See flow.h. Thread: that of the HTTP request; receive_tokens(): the fetcher's.
  *
  * During a login, `exchange->kept` has the contents of its cookie: `verifier`, `view` and
- * `redirect_uri`. The callback adds `answer` or `error`, from the provider. */
+ * `redirect_uri`. The callback, like a renewal, adds `answer` or `error`, from the provider. */
 #include "flow.h"
 
 #include <stdio.h>
@@ -13,6 +13,7 @@
 #include "common/hash.h"
 #include "http/origins.h"
 #include "http/params.h"
+#include "http/route.h"
 #include "http/url.h"
 #include "login.h"
 #include "oidc.h"
@@ -69,6 +70,20 @@ put_field(struct buf *out, const char *name, const char *value)
     url_encode(out, value);
 }
 
+/* Appends the values of --oidc-param that begin with `prefix`. */
+static void
+put_params(struct buf *out, const struct oidc_settings *settings, const char *prefix)
+{
+    for (uint32_t i = 0; i < settings->params_count; i++) {
+        const char *param = settings->params[i], *value = strchr(param, '=') + 1;
+        if (strncmp(param, prefix, strlen(prefix)) == 0) {
+            buf_put_u8(out, '&');
+            buf_append(out, param, (size_t)(value - param));
+            url_encode(out, value);
+        }
+    }
+}
+
 /* Takes ownership of `location`. */
 static enum MHD_Result
 redirect(struct exchange *exchange, struct MHD_Response *response, struct buf *location)
@@ -99,7 +114,7 @@ static enum MHD_Result
 with_provider(struct exchange *exchange, exchange_fn then)
 {
     const struct oidc *oidc = exchange->gate->oidc;
-    if (oidc == NULL || oidc_settings(oidc)->client_id == NULL) {
+    if (!oidc_has_login(oidc)) {
         return exchange_problem(exchange, MHD_HTTP_NOT_FOUND, "unknown_method",
                                 "This gateway has no --oidc-client-id.", 0);
     }
@@ -181,6 +196,7 @@ put_authorization_url(struct buf *out, const struct exchange *exchange, const ch
     put_field(out, "&state", state_of(exchange).text);
     put_field(out, "&code_challenge", challenge);
     put_field(out, "&code_challenge_method", "S256");
+    put_params(out, settings, "");
     free(challenge);
 }
 
@@ -226,6 +242,89 @@ flow_start(struct exchange *exchange)
     return with_provider(exchange, send_to_provider);
 }
 
+/* -- Fetching tokens ------------------------------------------------------------------------- */
+
+/* Returns a key of the provider's answer, or NULL. */
+static const char *
+answer_text(const struct exchange *exchange, const char *key)
+{
+    return json_string_value(json_object_get(json_object_get(exchange->kept, "answer"), key));
+}
+
+/* `answer` has the keys of an error of OAuth 2.0. */
+static enum MHD_Result
+reject_login(struct exchange *exchange, const json_t *answer)
+{
+    char why[512];
+    bool is_renewal = exchange->route->begin == flow_renew;
+    const char *error = json_string_value(json_object_get(answer, "error"));
+    const char *description = json_string_value(json_object_get(answer, "error_description"));
+    (void)snprintf(why, sizeof why, "The identity provider has refused the %s: %.64s%s%.360s",
+                   is_renewal ? "renewal" : "login",
+                   error != NULL ? error : "it gave no code or no access token",
+                   description != NULL ? ": " : "", description != NULL ? description : "");
+    return is_renewal ? exchange_problem(exchange, MHD_HTTP_UNAUTHORIZED, "unauthorized", why, 0)
+                      : exchange_problem(exchange, MHD_HTTP_FORBIDDEN, "forbidden", why, 0);
+}
+
+/* Continues with `then` if the provider has answered with a valid JWT, and otherwise responds. */
+static enum MHD_Result
+check_tokens(struct exchange *exchange, exchange_fn then)
+{
+    const json_t *answer = json_object_get(exchange->kept, "answer");
+    if (!json_is_object(answer)) {
+        char why[384];
+        (void)snprintf(why, sizeof why, "The identity provider does not respond: %.256s.",
+                       kept_text(exchange, "error"));
+        return reject_unavailable(exchange, why);
+    }
+    exchange->token = answer_text(exchange, "access_token");
+    if (exchange->token == NULL) {
+        return reject_login(exchange, answer);
+    }
+    if (!oidc_is_jwt(exchange->token)) {
+        exchange->invalid_jwt = "The identity provider's access token is not a JWT. Let it issue "
+                                "JWTs for the audience of this gateway; --oidc-param can name it.";
+        return login_refuse(exchange);
+    }
+    return login_verify(exchange, then);
+}
+
+static void
+receive_tokens(const struct fetched *fetched, void *context)
+{
+    struct exchange *exchange = context;
+    bool is_final = fetched->status < 500 && fetched->status != MHD_HTTP_TOO_MANY_REQUESTS;
+    /* A copy, because the request continues on another thread. */
+    json_t *answer = is_final ? json_deep_copy(fetched->json) : NULL;
+    json_set(exchange->kept, "answer", answer != NULL ? answer : json_null());
+    json_set(exchange->kept, "error", json_text(fetched->error));
+    exchange_resume(exchange);
+}
+
+/* Sends a grant to the provider, and continues with `then`. Takes ownership of `form`. */
+static enum MHD_Result
+fetch_tokens(struct exchange *exchange, struct buf *form, exchange_fn then)
+{
+    const struct oidc *oidc = exchange->gate->oidc;
+    json_t *endpoint = provider_url(oidc_provider(oidc), "token_endpoint");
+    if (endpoint == NULL) {
+        buf_free(form);
+        return reject_unknown_provider(exchange);
+    }
+    put_field(form, "&client_id", oidc_settings(oidc)->client_id);
+    put_params(form, oidc_settings(oidc), "resource="); /* RFC 8707, 2.2 */
+    buf_put_u8(form, 0);
+    exchange_suspend(exchange, then);
+    if (!fetcher_start(provider_fetcher(oidc_provider(oidc)), json_string_value(endpoint),
+                       (const char *)form->data, receive_tokens, exchange)) {
+        receive_tokens(&(struct fetched){.error = "too many logins are waiting for it"}, exchange);
+    }
+    buf_free(form);
+    json_decref(endpoint);
+    return MHD_YES;
+}
+
 /* -- Back from the provider ------------------------------------------------------------------ */
 
 /* Providers add parameters of their own, so the route accepts any query. Returns an object with the
@@ -260,25 +359,14 @@ read_login(struct exchange *exchange)
     return exchange->kept != NULL && strcmp(state_of(exchange).text, state) == 0;
 }
 
-/* `answer` has the keys of an error of OAuth 2.0. */
-static enum MHD_Result
-reject_login(struct exchange *exchange, const json_t *answer)
-{
-    char why[512];
-    const char *error = json_string_value(json_object_get(answer, "error"));
-    const char *description = json_string_value(json_object_get(answer, "error_description"));
-    (void)snprintf(why, sizeof why, "The identity provider has refused the login: %.64s%s%.360s",
-                   error != NULL ? error : "it gave no code or no access token",
-                   description != NULL ? ": " : "", description != NULL ? description : "");
-    return exchange_problem(exchange, MHD_HTTP_FORBIDDEN, "forbidden", why, 0);
-}
-
 static enum MHD_Result
 begin_session(struct exchange *exchange)
 {
     struct buf location = {0};
+    const char *refresh_token = answer_text(exchange, "refresh_token");
     struct MHD_Response *response = session_make_response();
     session_write(exchange, response, exchange->token);
+    session_write_refresh_token(exchange, response, refresh_token != NULL ? refresh_token : "");
     session_add_cookie(exchange, response, cookie_name_of(state_of(exchange).text).text,
                        bytes_text(""), COOKIE_SCOPE);
     buf_append(&location, "/#", 2);
@@ -287,55 +375,9 @@ begin_session(struct exchange *exchange)
 }
 
 static enum MHD_Result
-check_tokens(struct exchange *exchange)
+finish_login(struct exchange *exchange)
 {
-    const json_t *answer = json_object_get(exchange->kept, "answer");
-    if (!json_is_object(answer)) {
-        char why[384];
-        (void)snprintf(why, sizeof why, "The identity provider does not respond: %.256s.",
-                       kept_text(exchange, "error"));
-        return reject_unavailable(exchange, why);
-    }
-    exchange->token = json_string_value(json_object_get(answer, "access_token"));
-    if (exchange->token == NULL) {
-        return reject_login(exchange, answer);
-    }
-    if (!oidc_is_jwt(exchange->token)) {
-        exchange->invalid_jwt = "The identity provider's access token is not a JWT. Let it issue "
-                                "JWTs for the audience of this gateway.";
-        return login_refuse(exchange);
-    }
-    return login_verify(exchange, begin_session);
-}
-
-static void
-receive_tokens(const struct fetched *fetched, void *context)
-{
-    struct exchange *exchange = context;
-    /* A copy, because the request continues on another thread. */
-    json_t *answer = fetched->status < 500 ? json_deep_copy(fetched->json) : NULL;
-    json_set(exchange->kept, "answer", answer != NULL ? answer : json_null());
-    json_set(exchange->kept, "error", json_text(fetched->error));
-    exchange_resume(exchange);
-}
-
-static void
-fetch_tokens(struct exchange *exchange, const char *endpoint)
-{
-    const struct oidc *oidc = exchange->gate->oidc;
-    struct buf form = {0};
-    put_field(&form, "grant_type", "authorization_code");
-    put_field(&form, "&code", param_text(exchange, "code"));
-    put_field(&form, "&redirect_uri", kept_text(exchange, "redirect_uri"));
-    put_field(&form, "&client_id", oidc_settings(oidc)->client_id);
-    put_field(&form, "&code_verifier", kept_text(exchange, "verifier"));
-    buf_put_u8(&form, 0);
-    exchange_suspend(exchange, check_tokens);
-    if (!fetcher_start(provider_fetcher(oidc_provider(oidc)), endpoint, (const char *)form.data,
-                       receive_tokens, exchange)) {
-        receive_tokens(&(struct fetched){.error = "too many logins are waiting for it"}, exchange);
-    }
-    buf_free(&form);
+    return check_tokens(exchange, begin_session);
 }
 
 static enum MHD_Result
@@ -356,17 +398,59 @@ redeem_code(struct exchange *exchange)
     if (param_text(exchange, "code") == NULL || param_text(exchange, "error") != NULL) {
         return reject_login(exchange, exchange->given);
     }
-    json_t *endpoint = provider_url(oidc_provider(oidc), "token_endpoint");
-    if (endpoint == NULL) {
-        return reject_unknown_provider(exchange);
-    }
-    fetch_tokens(exchange, json_string_value(endpoint));
-    json_decref(endpoint);
-    return MHD_YES;
+    struct buf form = {0};
+    put_field(&form, "grant_type", "authorization_code");
+    put_field(&form, "&code", param_text(exchange, "code"));
+    put_field(&form, "&redirect_uri", kept_text(exchange, "redirect_uri"));
+    put_field(&form, "&code_verifier", kept_text(exchange, "verifier"));
+    return fetch_tokens(exchange, &form, finish_login);
 }
 
 enum MHD_Result
 flow_callback(struct exchange *exchange)
 {
     return with_provider(exchange, redeem_code);
+}
+
+/* -- Renewing a session ---------------------------------------------------------------------- */
+
+static enum MHD_Result
+continue_session(struct exchange *exchange)
+{
+    const char *refresh_token = answer_text(exchange, "refresh_token");
+    struct MHD_Response *response = session_make_response();
+    session_write(exchange, response, exchange->token);
+    /* Some providers replace a refresh token after each use. */
+    if (refresh_token != NULL) {
+        session_write_refresh_token(exchange, response, refresh_token);
+    }
+    return exchange_respond(exchange, MHD_HTTP_NO_CONTENT, response);
+}
+
+static enum MHD_Result
+finish_renewal(struct exchange *exchange)
+{
+    return check_tokens(exchange, continue_session);
+}
+
+static enum MHD_Result
+redeem_refresh_token(struct exchange *exchange)
+{
+    char *refresh_token = session_read_refresh_token(exchange);
+    if (refresh_token == NULL) {
+        return exchange_problem(exchange, MHD_HTTP_UNAUTHORIZED, "unauthorized",
+                                "This session has no refresh token. Log in again.", 0);
+    }
+    struct buf form = {0};
+    put_field(&form, "grant_type", "refresh_token");
+    put_field(&form, "&refresh_token", refresh_token);
+    mem_free(refresh_token);
+    exchange->kept = json_object();
+    return fetch_tokens(exchange, &form, finish_renewal);
+}
+
+enum MHD_Result
+flow_renew(struct exchange *exchange)
+{
+    return with_provider(exchange, redeem_refresh_token);
 }

@@ -2,6 +2,7 @@
 #include "keys.h"
 
 #include <cjose/cjose.h>
+#include <strings.h>
 
 #include "base64url.h"
 #include "limits.h"
@@ -141,6 +142,17 @@ verify_signature(const struct keys *keys, const json_t *header, const char *jwt,
     return is_known ? JWT_INVALID : JWT_UNKNOWN_KEY;
 }
 
+/* `typ` is a media type, whose prefix may be omitted (RFC 7515, 4.1.9). */
+static bool
+is_other_kind_of_token(const json_t *header)
+{
+    static const char prefix[] = "application/";
+    const char *type = text_of(header, "typ");
+    type += strncasecmp(type, prefix, sizeof prefix - 1) == 0 ? sizeof prefix - 1 : 0;
+    return strcasecmp(type, "logout+jwt") == 0 || strcasecmp(type, "id_token+jwt") == 0 ||
+           strcasecmp(type, "secevent+jwt") == 0;
+}
+
 /* Returns what is wrong with a header, or NULL. */
 static const char *
 check_header(const json_t *header)
@@ -148,6 +160,9 @@ check_header(const json_t *header)
     if (!member_is(header, "alg", "RS256") && !member_is(header, "alg", "PS256") &&
         !member_is(header, "alg", "ES256")) {
         return "The algorithm of the JWT (`alg`) must be RS256, PS256 or ES256.";
+    }
+    if (is_other_kind_of_token(header)) {
+        return "The JWT is not an access token (`typ`).";
     }
     return json_object_get(header, "crit") != NULL
                ? "The JWT requires extensions (`crit`) that the gateway does not know."

@@ -93,7 +93,7 @@ oidc_verify(struct oidc *oidc, const char *jwt, struct user *user_out, const cha
 {
     struct bytes text = bytes_text(jwt);
     if (text.size > GATE_JWT_BYTES_MAX) {
-        *why_out = "The JWT is too long (limit 8,192 bytes).";
+        *why_out = "The JWT is too long (limit 16,384 bytes).";
         return JWT_INVALID;
     }
     /* The generation is read first. If the keys change meanwhile, the entry is already outdated. */
@@ -224,6 +224,12 @@ oidc_free(struct oidc *oidc)
         pthread_mutex_destroy(&oidc->mutex);
         mem_free(oidc);
     }
+}
+
+bool
+oidc_has_login(const struct oidc *oidc)
+{
+    return oidc != NULL && oidc->settings->client_id != NULL;
 }
 
 const struct oidc_settings *

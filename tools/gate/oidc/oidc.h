@@ -33,6 +33,8 @@ enum jwt_verdict oidc_verify(struct oidc *oidc, const char *jwt, struct user *us
 /* Returns the caller that the user's map selects, or NULL. */
 struct caller *oidc_caller(const struct oidc *oidc, const struct user *user);
 
+/* Reports whether the page can log in at the provider. `oidc` may be NULL. */
+bool oidc_has_login(const struct oidc *oidc);
 const struct oidc_settings *oidc_settings(const struct oidc *oidc);
 struct provider *oidc_provider(const struct oidc *oidc);
 

@@ -30,6 +30,28 @@ read_time_us(const json_t *claim)
     return (int64_t)((seconds < 0 ? 0 : seconds > last_s ? last_s : seconds) * 1e6);
 }
 
+/* A provider signs its other tokens with the same keys, and often for the same audience. Returns
+ * NULL unless the claims mark the JWT as one of those. Keycloak sets `typ`, and Cognito
+ * `token_use`. `events` is from OpenID Connect Back-Channel Logout. */
+static const char *
+check_kind(const json_t *claims)
+{
+    const json_t *type = json_object_get(claims, "typ");
+    if (claim_has(type, bytes_text("ID")) ||
+        claim_has(json_object_get(claims, "token_use"), bytes_text("id"))) {
+        return "The JWT is an ID token. Send the access token.";
+    }
+    if (claim_has(type, bytes_text("Refresh")) || claim_has(type, bytes_text("Offline"))) {
+        return "The JWT is a refresh token. Send the access token.";
+    }
+    if (claim_has(type, bytes_text("Logout")) ||
+        json_object_get(json_object_get(claims, "events"),
+                        "http://schemas.openid.net/event/backchannel-logout") != NULL) {
+        return "The JWT is a logout token. Send the access token.";
+    }
+    return NULL;
+}
+
 static const char *
 check_claims(const struct oidc_settings *settings, const json_t *claims)
 {
@@ -38,8 +60,15 @@ check_claims(const struct oidc_settings *settings, const json_t *claims)
     if (issuer == NULL || strcmp(issuer, settings->issuer) != 0) {
         return "The JWT is from another issuer (`iss`).";
     }
-    if (!claim_has(json_object_get(claims, "aud"), bytes_text(settings->audience))) {
-        return "The JWT is for another audience (`aud`).";
+    if (check_kind(claims) != NULL) {
+        return check_kind(claims);
+    }
+    const json_t *audience = claim_at(claims, bytes_text(settings->audience_claim));
+    if (!claim_has(audience, bytes_text(settings->audience))) {
+        return audience != NULL ? "The JWT is for another audience (`aud`, or the claim of "
+                                  "--oidc-audience-claim)."
+                                : "The JWT has no audience (`aud`). If it is in another claim, "
+                                  "name that claim with --oidc-audience-claim.";
     }
     if (!json_is_number(json_object_get(claims, "exp"))) {
         return "The JWT has no valid time of expiry (`exp`).";
@@ -57,6 +86,9 @@ user_read(const struct oidc_settings *settings, const json_t *claims, struct use
         return why != NULL ? why
                            : "The JWT has no valid actor: `sub`, or the claim of --oidc-actor, "
                              "must have 1 to 256 bytes and no control character.";
+    }
+    if (strcmp(actor, "timer") == 0) {
+        return "The actor of the JWT is `timer`, which is reserved for timeouts.";
     }
     const char *subject = json_string_value(json_object_get(claims, "sub"));
     const char *name = NULL;

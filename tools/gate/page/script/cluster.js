@@ -4,6 +4,7 @@ const formatSize = (bytes) => (bytes >= 1e9 ? `${(bytes / 1e9).toFixed(0)} GB` :
 
 async function drawCluster() {
   const cluster = await callGateway('/cluster', { signal: AbortSignal.timeout(ANSWER_MS) });
+  noteValidSession();
   $('#members').classList.remove('unknown');
   if (Date.now() > errorUntil) {
     $('#away').hidden = cluster.leader !== null;

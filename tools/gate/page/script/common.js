@@ -35,7 +35,7 @@ class Problem extends Error {
   }
 }
 
-async function callGateway(path, options) {
+async function sendRequest(path, options) {
   let response;
   let text;
   try {
@@ -48,6 +48,10 @@ async function callGateway(path, options) {
   if (!response.ok) throw new Problem(response.status, body);
   return body;
 }
+
+/* Status 401 means that nothing was executed, so the request is safe to repeat with a renewed session. */
+const callGateway = (path, options) => sendRequest(path, options)
+  .catch((error) => renewAndRepeat(error, () => sendRequest(path, options)));
 
 const number = (value) => value.toLocaleString('en');
 const count = (value, one) => `${number(value)} ${one}${value === 1 ? '' : 's'}`;

@@ -40,13 +40,16 @@ function goToProvider() {
  * session has ended. */
 function logIn(reason) {
   const dialog = $('#ask');
-  if (dialog.open) return;
+  if (dialog.open) {
+    offerLoginInNewTab();
+    return;
+  }
   if (!login.provider) {
     askForToken();
     return;
   }
   const form = dialog.querySelector('form');
-  form.replaceChildren(element('h2', { id: 'ask-title' }, 'Log in'),
+  form.replaceChildren(element('h2', { id: 'ask-title', className: 'login' }, 'Log in'),
     element('p', { className: 'soft' }, reason ? `Your session has ended. ${reason}` : 'Use the account of your company.'),
     element('div', { className: 'buttons' }, element('button', { type: 'button', onclick: askForToken }, 'Use a token'),
       element('button', { className: 'main', autofocus: true }, 'Log in')));
@@ -57,19 +60,27 @@ function logIn(reason) {
   dialog.showModal();
 }
 
+/* A login in this tab would lose what the user has typed into the open dialog. All tabs share the cookie. */
+function offerLoginInNewTab() {
+  if ($('#ask .login') || $('#ended')) return;
+  const link = element('a', { href: login.provider ? '/login/start' : '/', target: '_blank' }, 'Log in again in a new tab');
+  $('#ask-title').after(element('p', { id: 'ended', className: 'say bad', role: 'alert' },
+    'Your session has ended. ', link, ', and then continue here.'));
+}
+
 function askForToken() {
   const dialog = $('#ask');
   const form = dialog.querySelector('form');
   const problem = element('p', { className: 'say bad', role: 'alert', hidden: true });
   const token = element('input', { type: 'password', required: true, autocomplete: 'current-password' });
-  form.replaceChildren(element('h2', { id: 'ask-title' }, 'Log in'),
+  form.replaceChildren(element('h2', { id: 'ask-title', className: 'login' }, 'Log in'),
     element('p', { className: 'soft' }, 'Only principals of this cluster may see its orders.'),
     element('label', {}, element('span', {}, 'Token'), token), problem,
     element('div', { className: 'buttons' }, element('button', { className: 'main' }, 'Log in')));
   form.onsubmit = async (event) => {
     event.preventDefault();
     try {
-      await callGateway('/login', { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify({ token: token.value }) });
+      await sendRequest('/login', { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify({ token: token.value }) });
       location.reload();
     } catch (error) {
       if (!(error instanceof Problem)) throw error;
@@ -82,8 +93,39 @@ function askForToken() {
 }
 
 async function logOut() {
-  await callGateway('/logout', { method: 'POST' });
+  await changeSession('/logout');
   location.reload();
+}
+
+// -- Renewing a session at the company's provider -----------------------------------------------
+
+let renewal = null;     // The pending renewal, which all requests share.
+let isRenewable = true; // False after a renewal has not helped, so that the page does not keep calling the provider.
+
+/* Tabs take turns, because a provider may end the session if a refresh token is used twice. Browsers offer locks only
+ * with HTTPS and on loopback. */
+function changeSession(path) {
+  const send = () => sendRequest(path, { method: 'POST' });
+  return navigator.locks ? navigator.locks.request('quorder-session', send) : send();
+}
+
+/* Returns the result of `repeat()` if a new JWT may avoid `error`. Otherwise throws `error`. */
+async function renewAndRepeat(error, repeat) {
+  if (error.status !== 401 || !login.provider || !login.session || !isRenewable) throw error;
+  try {
+    renewal ??= changeSession('/login/renew').finally(() => { renewal = null; });
+    await renewal;
+    return await repeat();
+  } catch (second) {
+    if (second.status !== 401) throw second;
+    isRenewable = false;
+    throw error;
+  }
+}
+
+function noteValidSession() {
+  isRenewable = true;
+  $('#ended')?.remove();
 }
 
 // -- Rights -------------------------------------------------------------------------------------

@@ -131,8 +131,11 @@ static void
 odd_claims_give_no_rights(void **state)
 {
     static const char *const names[] = {"iss", "aud", "exp", "nbf", "sub", "name", "realm"};
-    struct oidc_settings settings = {
-        .issuer = "issuer", .audience = "gate", .actor = "sub", .maps_count = 1};
+    struct oidc_settings settings = {.issuer = "issuer",
+                                     .audience = "gate",
+                                     .audience_claim = "aud",
+                                     .actor = "sub",
+                                     .maps_count = 1};
     assert_true(claim_map_parse("realm.roles:staff=file", &settings.maps[0]));
     (void)state;
     for (uint32_t round = 0; round < ROUNDS; round++) {

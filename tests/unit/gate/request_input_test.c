@@ -22,7 +22,7 @@
 #include "session.h"
 #include "tools/text.h"
 
-enum { ROUNDS = SEED_ROUNDS(5000), COOKIES = 3, COOKIE_BYTES_MAX = 4096 };
+enum { ROUNDS = SEED_ROUNDS(5000), COOKIES = 5, COOKIE_BYTES_MAX = 4096 };
 
 static uint64_t prng;
 static struct MHD_Daemon *server;
@@ -192,7 +192,8 @@ url_decode_agrees_with_libmicrohttpd(void **state)
 static void
 cookies_return_the_latest_token(void **state)
 {
-    static const size_t edges[] = {0, 1, 3899, 3900, 3901, 7799, 7800, 7801, GATE_JWT_BYTES_MAX};
+    static const size_t edges[] = {
+        0, 1, 3899, 3900, 3901, 7799, 7800, 7801, 15600, 15601, GATE_JWT_BYTES_MAX};
     static char token[GATE_JWT_BYTES_MAX + 1];
     (void)state;
     next_token = token;
@@ -248,7 +249,9 @@ main(void)
     prng = seed_init();
     jar = json_object();
     server = MHD_start_daemon(MHD_USE_NO_LISTEN_SOCKET, 0, NULL, NULL, handle, NULL,
-                              MHD_OPTION_UNESCAPE_CALLBACK, leave_encoded, NULL, MHD_OPTION_END);
+                              MHD_OPTION_UNESCAPE_CALLBACK, leave_encoded, NULL,
+                              MHD_OPTION_CONNECTION_MEMORY_LIMIT,
+                              (size_t)GATE_LOGIN_CONNECTION_BYTES, MHD_OPTION_END);
     int failed = cmocka_run_group_tests_name("gate/request_input", tests, NULL, NULL);
     MHD_stop_daemon(server);
     return failed;

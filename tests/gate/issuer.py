@@ -16,7 +16,7 @@ import threading
 import time
 import urllib.parse
 
-from cryptography.hazmat.primitives import hashes
+from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec, padding, rsa, utils
 
 import gate
@@ -45,6 +45,10 @@ class Key:
         public = ({"n": encode_number(numbers.n), "e": encode_number(numbers.e)} if self.kind == "RSA" else
                   {"crv": "P-256", "x": encode_number(numbers.x, 32), "y": encode_number(numbers.y, 32)})
         return {"kty": self.kind, "kid": self.kid, **public, **self.members}
+
+    def pem(self, form="SubjectPublicKeyInfo"):
+        return self.private.public_key().public_bytes(serialization.Encoding.PEM,
+                                                      serialization.PublicFormat[form]).decode()
 
     def signature(self, algorithm, data):
         if algorithm == "none":

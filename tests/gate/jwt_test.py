@@ -17,6 +17,8 @@ import time
 import unittest
 import urllib.parse
 
+from cryptography.hazmat.primitives import serialization
+
 import gate
 import quorder
 from issuer import Company, Issuer, Key, encode
@@ -51,6 +53,13 @@ def stop(server):
     assert status == 0 and not quorder.FAULTS.search(log), log
     assert "eyJ" not in log and company.token("support") not in log, f"a token is in the log: {log}"
     server.log.unlink()
+
+
+def run_gate(*options):
+    # Even if it accepted the options, the gateway would end before it calls the provider.
+    ending = ["--webhook-allow=https://*", "--webhook-key=/missing", "-e", company.cluster.address(1)]
+    return subprocess.run([quorder.BUILD / "tools" / "gate" / "quorder-gate", *options, *ending],
+                          capture_output=True, text=True, timeout=quorder.HANG, check=False)
 
 
 class JwtTest(unittest.TestCase):
@@ -213,10 +222,15 @@ class Tokens(JwtTest):
         self.assertIn(429, (ask(server, token).status for token in expired))
         self.assertEqual({ask(server, self.issuer.token(CURVE, sub=f"{n}")).status for n in range(30)}, {200})
 
+    def test_a_limit_for_each_minute(self):
+        server = self.start("--requests-per-minute", "1")
+        eventually(lambda: ask(server, self.issuer.token(sub=f"{time.time()}")).status == 200)
+        first, second = (ask(server, self.issuer.token()) for _ in range(2))
+        self.assertEqual((first.status, second.status), (200, 429))
+        self.assertGreater(int(second.headers["Retry-After"]), 1)
+
     def test_wrong_options(self):
         issuer, audience = "--oidc-issuer=https://127.0.0.1:1", "--oidc-audience=quorder"
-        # Even if it accepted the options, the gateway would end before it calls the provider.
-        ending = ["--webhook-allow=https://*", "--webhook-key=/missing", "-e", company.cluster.address(1)]
         for options, message in (([issuer], "needs --oidc-audience"), ([audience], "need --oidc-issuer"),
                                  (["--oidc-issuer=http://login.example", audience], "https://"),
                                  (["--oidc-issuer=http://127.0.0.1.example", audience], "https://"),
@@ -231,8 +245,7 @@ class Tokens(JwtTest):
                                  ([issuer, audience, *CLIENT, "--oidc-param=state=1"], "cannot set `state`"),
                                  ([issuer, audience, *CLIENT, *["--oidc-param=a=b"] * 17], "at most 16"),
                                  ([issuer, audience, *[f"--oidc-map=a:b={self.clock}"] * 65], "at most 64")):
-            done = subprocess.run([quorder.BUILD / "tools" / "gate" / "quorder-gate", *options, *ending],
-                                  capture_output=True, text=True, timeout=quorder.HANG, check=False)
+            done = run_gate(*options)
             self.assertEqual(done.returncode, 2)
             self.assertIn(message, done.stderr)
 
@@ -313,6 +326,66 @@ class Keys(JwtTest):
         self.assertEqual(ask(self.start(issuer=issuer), issuer.token()).status, 503)
         trusting = self.start("--oidc-ca-file", folder / "ca.pem", issuer=issuer, port=11)
         self.assertEqual(ask(trusting, issuer.token()).status, 200, trusting.log.read_text())
+
+
+class KeyFile(JwtTest):
+    def setUp(self):
+        super().setUp()
+        self.issuer.url = "our shop"
+        self.file = company.cluster.directory / "keys.pem"
+
+    def replace(self, text, encoding="utf-8"):
+        self.file.with_suffix(".new").write_bytes(text.encode(encoding))
+        self.file.with_suffix(".new").replace(self.file)
+
+    def test_formats(self):
+        self.replace(CURVE.pem())
+        server = self.start("--oidc-key-file", self.file)
+        self.assertEqual(ask(server, self.issuer.token(CURVE)).status, 200)
+        for key, text, encoding in (
+                (RSA, RSA.pem(), "utf-8"),
+                (OTHER, f"# 2027\n{CURVE.pem()}\n{OTHER.pem()}".replace("\n", "\r\n"), "utf-8-sig"),
+                (RSA, RSA.pem("PKCS1").strip(), "utf-16"),
+                (CURVE, json.dumps(CURVE.jwk()), "utf-8"),
+                (RSA, json.dumps({"keys": [OTHER.jwk(), RSA.jwk()]}), "utf-8-sig")):
+            self.check_invalid(ask(server, self.issuer.token(key)), "unknown key")
+            self.replace(text, encoding)
+            for kid in key.kid, None:
+                self.assertEqual(ask(server, self.issuer.token(key, {"kid": kid})).status, 200, text)
+        self.assertEqual(self.issuer.requests, [])
+
+    def test_a_certificate(self):
+        folder, key = company.cluster.directory / "signer", Key(None, "EC")
+        company.ctl("cert", "ca", folder)
+        company.ctl("cert", "make", folder, "shop", "127.0.0.1")
+        key.private = serialization.load_pem_private_key((folder / "shop.key").read_bytes(), None)
+        server = self.start("--oidc-key-file", folder / "shop.pem")
+        self.assertEqual(ask(server, self.issuer.token(key)).status, 200)
+
+    def test_only_a_valid_file_replaces_the_keys(self):
+        self.replace(RSA.pem())
+        server, token = self.start("--oidc-key-file", self.file), self.issuer.token(RSA)
+        for change, message in ((lambda: self.replace(CURVE.pem() + OTHER.pem()[:80]), "complete PEM"),
+                                (self.file.unlink, "No such file")):
+            change()
+            eventually(lambda text=message: text in server.log.read_text(), what=message)
+            self.assertEqual(ask(server, token).status, 200)
+        self.replace('{"keys": []}')
+        eventually(lambda: ask(server, token).status == 503, what="the end of the key")
+
+    def test_wrong_files(self):
+        private = RSA.private.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8,
+                                            serialization.NoEncryption()).decode()
+        for text, options, message in (
+                (private, (), "has a private key"), (json.dumps({**CURVE.jwk(), "d": "AA"}), (), "private key"),
+                ("", (), "neither complete PEM nor a JWK set"), ('{"keys": 1}', (), "nor a JWK set"),
+                (RSA.pem() + Key("weak", bits=1024).pem(), (), "2,048 bits"),
+                (CURVE.pem() * 65, (), "limit 64"), (" " * (1 << 20) + CURVE.pem(), (), "at most 1 MiB"),
+                (RSA.pem(), CLIENT, "omit --oidc-client-id")):
+            self.replace(text)
+            done = run_gate("--oidc-issuer=shop", "--oidc-audience=q", "--oidc-key-file", self.file, *options)
+            self.assertEqual(done.returncode, 2)
+            self.assertIn(message, done.stderr)
 
 
 class Sharing(JwtTest):

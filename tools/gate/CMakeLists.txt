@@ -31,8 +31,8 @@ add_library(qo_gate STATIC
     feed/source.c feed/sse.c feed/stream.c feed/streams.c feed/window.c
     http/etags.c http/exchange.c http/headers.c http/named.c http/openapi.c http/origins.c http/params.c http/problems.c http/rates.c
     http/https.c http/read_json.c http/route.c http/server.c http/url.c
-    oidc/actor.c oidc/base64url.c oidc/claims.c oidc/fetch.c oidc/flow.c oidc/keys.c oidc/oidc.c oidc/provider.c
-    oidc/settings.c oidc/user.c
+    oidc/actor.c oidc/base64url.c oidc/claims.c oidc/fetch.c oidc/flow.c oidc/key_file.c oidc/keys.c oidc/oidc.c
+    oidc/provider.c oidc/settings.c oidc/user.c
     page/page.c
     watch/shelf.c watch/watch.c
     webhooks/calls.c webhooks/lease.c webhooks/post.c webhooks/subscriber.c
@@ -43,7 +43,7 @@ target_compile_definitions(qo_gate PUBLIC QO_TOOLS_VERSION="${PROJECT_VERSION}")
 target_link_libraries(qo_gate
     PUBLIC qo_tools_monitor qo_tools_results qo_tools qo_machine qo_wire qo_common
            PkgConfig::JANSSON PkgConfig::MICROHTTPD PkgConfig::GNUTLS PkgConfig::CURL
-    PRIVATE qo_tools_pictures qo_tls PkgConfig::CJOSE Threads::Threads qo_flags)
+    PRIVATE qo_tools_pictures qo_tls PkgConfig::CJOSE PkgConfig::CRYPTO Threads::Threads qo_flags)
 
 add_executable(quorder-gate main.c)
 target_link_libraries(quorder-gate PRIVATE qo_gate qo_tls qo_flags)

@@ -10,7 +10,7 @@
 #include "common/clock.h"
 #include "common/hash.h"
 #include "gate.h"
-#include "limits.h"
+#include "gate_limits.h"
 #include "tools/endpoints.h"
 #include "waiting.h"
 

@@ -17,7 +17,7 @@
 
 #include "common/bytes.h"
 #include "feed/addresses.h"
-#include "limits.h"
+#include "gate_limits.h"
 #include "quorder.h"
 #include "tools/monitor.h"
 

@@ -43,6 +43,7 @@ enum {
     KEY_CLUSTER,
     KEY_ALLOW_ORIGIN,
     KEY_RATE,
+    KEY_MINUTE_RATE,
     KEY_STREAMS,
     KEY_THREADS,
     KEY_CERT_FILE,
@@ -59,6 +60,7 @@ enum {
     KEY_OIDC_MAP,
     KEY_OIDC_ACTOR,
     KEY_OIDC_CA_FILE,
+    KEY_OIDC_KEY_FILE,
     KEY_OIDC_CLIENT_ID,
     KEY_OIDC_SCOPE,
     KEY_OIDC_PARAM,
@@ -88,6 +90,8 @@ static const struct option_spec specs[] = {
     {KEY_RATE, 0, "requests-per-second", "N",
      "limit for each valid token or user, or else each address;\nmore requests get status 429 "
      "(default: no limit)"},
+    {KEY_MINUTE_RATE, 0, "requests-per-minute", "N",
+     "the same for a minute, which allows longer bursts"},
     {KEY_STREAMS, 0, "streams-per-address", "N",
      "limit of open streams for each client address; more get\nstatus 429 (default: no limit)"},
     {KEY_THREADS, 0, "threads", "N",
@@ -122,6 +126,9 @@ static const struct option_spec specs[] = {
     {KEY_OIDC_ACTOR, 0, "oidc-actor", "CLAIM",
      "the claim that is the actor of commands (default: sub)"},
     {KEY_OIDC_CA_FILE, 0, "oidc-ca-file", "FILE", "the authority of the provider's certificate"},
+    {KEY_OIDC_KEY_FILE, 0, "oidc-key-file", "FILE",
+     "verify JWTs with these public keys (PEM or JWK set),\nwithout a provider; the issuer is then "
+     "only a name"},
     {KEY_OIDC_CLIENT_ID, 0, "oidc-client-id", "ID",
      "let the web page log in at the provider, as this client"},
     {KEY_OIDC_SCOPE, 0, "oidc-scope", "SCOPES",
@@ -140,8 +147,8 @@ struct line {
     struct endpoints endpoints;
     const char *metrics_listen; /* host:port, or NULL. */
     uint32_t threads;
-    uint32_t requests_per_s; /* 0: no limit. */
-    const char *webhook_key; /* A file, or NULL. */
+    uint32_t requests_per_s, requests_per_minute; /* 0: no limit. */
+    const char *webhook_key;                      /* A file, or NULL. */
     struct targets targets;
     struct oidc_settings oidc;
 };
@@ -228,6 +235,7 @@ read_oidc_option(struct oidc_settings *settings, int key, const char *value)
         [KEY_OIDC_AUDIENCE] = &settings->audience,
         [KEY_OIDC_ACTOR] = &settings->actor,
         [KEY_OIDC_CA_FILE] = &settings->ca_file,
+        [KEY_OIDC_KEY_FILE] = &settings->key_file,
         [KEY_OIDC_CLIENT_ID] = &settings->client_id,
         [KEY_OIDC_SCOPE] = &settings->scope,
         [KEY_OIDC_AUDIENCE_CLAIM] = &settings->audience_claim,
@@ -271,6 +279,10 @@ read_option(struct gate *gate, struct line *line, int key, const char *value)
     case KEY_RATE:
         valid = parse_natural("--requests-per-second", value, 1, GATE_RATE_MAX, &number);
         line->requests_per_s = (uint32_t)number;
+        break;
+    case KEY_MINUTE_RATE:
+        valid = parse_natural("--requests-per-minute", value, 1, GATE_RATE_MAX, &number);
+        line->requests_per_minute = (uint32_t)number;
         break;
     case KEY_STREAMS:
         valid = parse_natural("--streams-per-address", value, 1, GATE_CONNECTIONS_MAX, &number);
@@ -540,7 +552,7 @@ serve_until_signal(struct gate *gate, const struct line *line)
     gate->open = true;
     gate->watches = watches_new(gate);
     gate->machines = machines_new();
-    gate->rates = line->requests_per_s > 0 ? rates_new(line->requests_per_s) : NULL;
+    gate->rates = rates_new(line->requests_per_s, line->requests_per_minute);
     gate->routes = routes;
     gate->openapi = openapi_make(routes);
     gate->page_policy = page_make_policy();

@@ -6,7 +6,7 @@
 
 #include "common/assert.h"
 #include "common/bytes.h"
-#include "limits.h"
+#include "gate_limits.h"
 #include "tools/endpoints.h"
 
 struct waiting_client {

@@ -14,7 +14,7 @@
 
 #include "callers.h"
 #include "common/bytes.h"
-#include "limits.h"
+#include "gate_limits.h"
 #include "waiting.h"
 
 /* Returns a socket that is bound to a free port and does not listen. */

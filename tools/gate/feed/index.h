@@ -11,7 +11,7 @@
 
 #include <stdint.h>
 
-#include "limits.h"
+#include "gate_limits.h"
 
 struct filter;
 

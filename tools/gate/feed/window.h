@@ -18,7 +18,7 @@
 
 #include "common/assert.h"
 #include "common/bytes.h"
-#include "limits.h"
+#include "gate_limits.h"
 #include "quorder.h"
 
 /* An event as browsers receive it: the lines `id:`, `event:` and `data:`. */

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "limits.h"
+#include "gate_limits.h"
 
 struct etags {
     bool any; /* `*` */

@@ -19,7 +19,7 @@
 
 #include "common/bytes.h"
 #include "etags.h"
-#include "limits.h"
+#include "gate_limits.h"
 #include "quorder.h"
 
 struct caller;

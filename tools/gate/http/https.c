@@ -6,7 +6,7 @@
 
 #include "common/assert.h"
 #include "common/clock.h"
-#include "limits.h"
+#include "gate_limits.h"
 #include "tls/issue.h"
 #include "tls/watch.h"
 

@@ -6,7 +6,7 @@
 
 #include "common/assert.h"
 #include "common/utf8.h"
-#include "limits.h"
+#include "gate_limits.h"
 #include "tools/json.h"
 #include "tools/results.h"
 

@@ -6,31 +6,40 @@
 
 #include "common/bytes.h"
 #include "common/hash.h"
-#include "limits.h"
+#include "gate_limits.h"
 
 enum { WAYS = 8, SECOND_US = 1000000 };
+enum { SECOND, MINUTE, PERIODS };
 
-/* A token bucket for one client, stored as a single timestamp, `until_us`. Each request moves it
- * forward by `share_us`: one second, divided by the allowed requests per second. A request is
- * rejected if it would move `until_us` more than one second into the future. An `until_us` in the
+static const int64_t periods_us[PERIODS] = {
+    [SECOND] = SECOND_US, [MINUTE] = INT64_C(60) * SECOND_US};
+
+/* A token bucket for one client and each period, stored as a single timestamp, `until_us`. Each
+ * request moves it forward by `share_us`: the period, divided by the allowed requests. A request is
+ * rejected if it would move `until_us` more than one period into the future. An `until_us` in the
  * past counts as the current time. Such an entry behaves like a new one, so replacing it loses
  * nothing. */
 struct entry {
     uint64_t client; /* A hash of its token or address. */
-    int64_t until_us;
+    int64_t until_us[PERIODS];
 };
 
 struct rates {
     pthread_mutex_t mutex;
-    int64_t share_us;
+    int64_t share_us[PERIODS]; /* 0: no limit. */
     struct entry entries[GATE_RATED_ADDRESSES];
 };
 
 struct rates *
-rates_new(uint32_t requests_per_s)
+rates_new(uint32_t requests_per_s, uint32_t requests_per_minute)
 {
+    if (requests_per_s == 0 && requests_per_minute == 0) {
+        return NULL;
+    }
     struct rates *rates = mem_zalloc(sizeof *rates);
-    rates->share_us = SECOND_US / requests_per_s;
+    rates->share_us[SECOND] = requests_per_s > 0 ? periods_us[SECOND] / requests_per_s : 0;
+    rates->share_us[MINUTE] =
+        requests_per_minute > 0 ? periods_us[MINUTE] / requests_per_minute : 0;
     pthread_mutex_init(&rates->mutex, NULL);
     return rates;
 }
@@ -59,6 +68,18 @@ rates_hash_address(const struct sockaddr *address)
     return hash_xxh64(bytes_make(ip, sizeof *ip));
 }
 
+static int64_t
+later(int64_t a_us, int64_t b_us)
+{
+    return a_us > b_us ? a_us : b_us;
+}
+
+static int64_t
+idle_from_us(const struct entry *entry)
+{
+    return later(entry->until_us[SECOND], entry->until_us[MINUTE]);
+}
+
 /* Returns the entry of a client. The hash `client` selects a group of WAYS entries, and the entry
  * can only be in this group. If the group does not have it, a new entry replaces the one with the
  * earliest `until_us`, whose client is most likely to be idle. */
@@ -71,7 +92,7 @@ find_entry(struct rates *rates, uint64_t client)
         if (entry->client == client) {
             return entry;
         }
-        oldest = entry->until_us < oldest->until_us ? entry : oldest;
+        oldest = idle_from_us(entry) < idle_from_us(oldest) ? entry : oldest;
     }
     *oldest = (struct entry){.client = client};
     return oldest;
@@ -82,11 +103,15 @@ rates_count(struct rates *rates, uint64_t client, int64_t now_us)
 {
     pthread_mutex_lock(&rates->mutex);
     struct entry *entry = find_entry(rates, client);
-    int64_t until_us = (entry->until_us > now_us ? entry->until_us : now_us) + rates->share_us;
-    bool allowed = until_us <= now_us + SECOND_US;
-    if (allowed) {
-        entry->until_us = until_us;
+    struct entry next = *entry;
+    int64_t wait_us = 0;
+    for (size_t i = 0; i < PERIODS; i++) {
+        next.until_us[i] = later(next.until_us[i], now_us) + rates->share_us[i];
+        wait_us = later(wait_us, next.until_us[i] - now_us - periods_us[i]);
+    }
+    if (wait_us == 0) {
+        *entry = next;
     }
     pthread_mutex_unlock(&rates->mutex);
-    return allowed ? 0 : (uint32_t)((until_us - now_us - 1) / SECOND_US);
+    return (uint32_t)((wait_us + SECOND_US - 1) / SECOND_US);
 }

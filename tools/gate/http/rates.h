@@ -1,8 +1,8 @@
 /*
- * rates: limits the requests per second of each client.
+ * rates: limits the requests per second and per minute of each client.
  *
  * A client is a confirmed token (callers.h), the subject of a JWT, or else an address. It may send
- * a whole second's allowance in one burst. An IPv6 client usually has a whole network of addresses,
+ * a whole period's allowance in one burst. An IPv6 client usually has a whole network of addresses,
  * so only the first 64 bits of its address count.
  *
  * Thread: any; there is one mutex.
@@ -18,7 +18,8 @@ struct rates;
 /* Returns a hash of a client's address, for rates_count(). */
 uint64_t rates_hash_address(const struct sockaddr *address);
 
-struct rates *rates_new(uint32_t requests_per_s);
+/* 0 means no limit. Returns NULL if both are 0. */
+struct rates *rates_new(uint32_t requests_per_s, uint32_t requests_per_minute);
 void rates_free(struct rates *rates);
 
 /* Counts a request. `client` is a hash of its token or address. Returns 0 if the request is

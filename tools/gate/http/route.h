@@ -36,7 +36,7 @@ struct route {
     bool can_stream;    /* A parameter turns the response into server-sent events. */
     bool any_query;     /* The query is ignored. */
     bool ignores_token; /* It also works with an invalid token, and never uses a valid one. */
-    bool unlimited;     /* The limit of --requests-per-second does not apply to this route. */
+    bool unlimited;     /* Rate limits do not apply to this route. */
 };
 
 /* Returns the route for an HTTP method and a URL-encoded path, or NULL if there is none. HEAD uses

@@ -12,7 +12,7 @@
 #include "common/assert.h"
 #include "common/bytes.h"
 #include "common/list.h"
-#include "limits.h"
+#include "gate_limits.h"
 
 struct fetch {
     struct list_link link;

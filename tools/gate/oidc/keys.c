@@ -5,7 +5,7 @@
 #include <strings.h>
 
 #include "base64url.h"
-#include "limits.h"
+#include "gate_limits.h"
 
 enum {
     RSA_BITS_MIN = 2048,   /* RFC 7518, 3.3 */
@@ -131,8 +131,8 @@ verify_signature(const struct keys *keys, const json_t *header, const char *jwt,
     for (uint32_t i = 0; i < keys_count(keys); i++) {
         const struct key *key = &keys->items[i];
         bool is_named = id[0] != '\0' && member_is(key->members, "kid", id);
-        if ((is_named || id[0] == '\0') && is_for_algorithm(key->members, algorithm) &&
-            is_signed_by(key, jwt)) {
+        bool may_fit = is_named || id[0] == '\0' || text_of(key->members, "kid")[0] == '\0';
+        if (may_fit && is_for_algorithm(key->members, algorithm) && is_signed_by(key, jwt)) {
             return JWT_VALID;
         }
         is_known = is_known || is_named;

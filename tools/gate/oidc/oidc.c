@@ -184,7 +184,7 @@ oidc_new(const struct oidc_settings *settings, struct callers *callers)
             first < i ? oidc->callers[first] : callers_add_file(callers, settings->maps[i].file);
         opened = oidc->callers[i] != NULL;
     }
-    oidc->provider = opened ? provider_new(settings->issuer, settings->ca_file) : NULL;
+    oidc->provider = opened ? provider_new(settings) : NULL;
     if (oidc->provider == NULL) {
         mem_free(oidc);
         return NULL;

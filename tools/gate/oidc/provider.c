@@ -6,7 +6,8 @@
 
 #include "common/clock.h"
 #include "common/log.h"
-#include "limits.h"
+#include "gate_limits.h"
+#include "key_file.h"
 
 enum { SECOND_US = 1000000 };
 
@@ -20,6 +21,7 @@ struct provider {
     struct keys *keys; /* NULL before the first refresh has succeeded. */
 
     pthread_mutex_t mutex; /* Protects the following fields. */
+    struct key_file file;  /* Its path is NULL without --oidc-key-file. */
     json_t *discovery;
     bool refreshing, failed;
     struct exchange *waiters;
@@ -28,6 +30,32 @@ struct provider {
 };
 
 /* -- Refreshing ------------------------------------------------------------------------------ */
+
+static void
+replace_keys(struct provider *provider, struct keys *keys)
+{
+    pthread_rwlock_wrlock(&provider->keys_lock);
+    keys_free(provider->keys);
+    provider->keys = keys;
+    provider->generation++;
+    pthread_rwlock_unlock(&provider->keys_lock);
+}
+
+/* The mutex is held. */
+static void
+check_file(struct provider *provider)
+{
+    char why[INPUT_WHY_SIZE];
+    struct keys *keys = key_file_check(&provider->file, why);
+    if (keys != NULL) {
+        fprintf(stderr, "quorder-gate: using the keys in %s: %u\n", provider->file.path,
+                keys_count(keys));
+        replace_keys(provider, keys);
+    } else if (why[0] != '\0') {
+        fprintf(stderr, "quorder-gate: warning: keeping the old keys: %s %s\n", provider->file.path,
+                why);
+    }
+}
 
 /* `error` is NULL after a success. */
 static void
@@ -61,11 +89,7 @@ receive_keys(const struct fetched *fetched, void *context)
         return;
     }
     bool is_empty = keys_count(keys) == 0;
-    pthread_rwlock_wrlock(&provider->keys_lock);
-    keys_free(provider->keys);
-    provider->keys = keys;
-    provider->generation++;
-    pthread_rwlock_unlock(&provider->keys_lock);
+    replace_keys(provider, keys);
     end_refresh(provider, "the keys",
                 is_empty ? "it has no key for ES256, or of 2,048 bits for RS256 or PS256" : NULL);
 }
@@ -128,9 +152,11 @@ void
 provider_tick(struct provider *provider)
 {
     pthread_mutex_lock(&provider->mutex);
-    if (!provider->refreshing &&
-        has_passed(provider->began_us,
-                   provider->failed ? GATE_OIDC_PAUSE_S : GATE_OIDC_REFRESH_S)) {
+    if (provider->file.path != NULL) {
+        check_file(provider);
+    } else if (!provider->refreshing &&
+               has_passed(provider->began_us,
+                          provider->failed ? GATE_OIDC_PAUSE_S : GATE_OIDC_REFRESH_S)) {
         begin_refresh(provider);
     }
     pthread_mutex_unlock(&provider->mutex);
@@ -140,7 +166,9 @@ enum MHD_Result
 provider_refresh(struct provider *provider, struct exchange *exchange, exchange_fn then)
 {
     pthread_mutex_lock(&provider->mutex);
-    if (!provider->refreshing && has_passed(provider->requested_us, GATE_OIDC_PAUSE_S)) {
+    if (provider->file.path != NULL) {
+        check_file(provider);
+    } else if (!provider->refreshing && has_passed(provider->requested_us, GATE_OIDC_PAUSE_S)) {
         begin_refresh(provider);
         provider->requested_us = provider->began_us;
     }
@@ -200,15 +228,17 @@ provider_fetcher(const struct provider *provider)
 /* -- Start and stop -------------------------------------------------------------------------- */
 
 struct provider *
-provider_new(const char *issuer, const char *ca_file)
+provider_new(const struct oidc_settings *settings)
 {
     static const char path[] = "/.well-known/openid-configuration";
-    struct fetcher *fetcher = fetcher_new(ca_file);
+    struct fetcher *fetcher = fetcher_new(settings->ca_file);
     if (fetcher == NULL) {
         return NULL;
     }
     struct provider *provider = mem_zalloc(sizeof *provider);
+    const char *issuer = settings->issuer;
     size_t size = strlen(issuer);
+    provider->file.path = settings->key_file;
     provider->issuer = issuer;
     provider->fetcher = fetcher;
     buf_append(&provider->discovery_url, issuer, issuer[size - 1] == '/' ? size - 1 : size);

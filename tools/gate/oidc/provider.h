@@ -2,7 +2,8 @@
  * provider: what the gateway knows about the identity provider: its addresses and its keys.
  *
  * A *refresh* fetches the discovery document, and then the keys that it names. These replace the
- * known keys. If a refresh fails, the known keys stay in use.
+ * known keys. If a refresh fails, the known keys stay in use. With --oidc-key-file, a refresh
+ * reads that file if it has changed, and the provider has no addresses.
  *
  * Thread: any; provider_new(), provider_tick(), provider_end() and provider_free(): main.
  */
@@ -12,13 +13,15 @@
 #include "fetch.h"
 #include "http/exchange.h"
 #include "keys.h"
+#include "settings.h"
 
 struct provider;
 
 /* Begins the first refresh, and does not wait for it. Returns NULL and sets errno if no thread can
  * be started. */
-struct provider *provider_new(const char *issuer, const char *ca_file);
-/* Refreshes every GATE_OIDC_REFRESH_S, or GATE_OIDC_PAUSE_S after a failure. */
+struct provider *provider_new(const struct oidc_settings *settings);
+/* Refreshes every GATE_OIDC_REFRESH_S, or GATE_OIDC_PAUSE_S after a failure. Checks a file with
+ * keys on every call. */
 void provider_tick(struct provider *provider);
 void provider_end(struct provider *provider);
 void provider_free(struct provider *provider);

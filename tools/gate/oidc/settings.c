@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "fetch.h"
+#include "key_file.h"
 
 static bool
 require(bool holds, const char *message)
@@ -75,6 +76,32 @@ oidc_settings_add_param(struct oidc_settings *settings, const char *text)
                    "--oidc-param needs NAME=VALUE, such as audience=https://orders.example");
 }
 
+static bool
+check_key_file(const struct oidc_settings *settings)
+{
+    char why[INPUT_WHY_SIZE];
+    struct key_file file = {.path = settings->key_file};
+    struct keys *keys = key_file_check(&file, why);
+    if (keys == NULL) {
+        fprintf(stderr, "quorder-gate: --oidc-key-file: %s %s\n", file.path, why);
+        return false;
+    }
+    keys_free(keys);
+    return require(settings->issuer[0] != '\0',
+                   "--oidc-issuer needs the value of `iss` in your JWTs") &&
+           require(settings->client_id == NULL && settings->ca_file == NULL,
+                   "with --oidc-key-file, the gateway calls no provider; omit --oidc-client-id and "
+                   "--oidc-ca-file");
+}
+
+static bool
+check_issuer_url(const char *issuer)
+{
+    return require(fetch_url_is_safe(issuer) && strpbrk(issuer, "?#") == NULL,
+                   "--oidc-issuer needs a URL that begins with https:// (or http:// on loopback), "
+                   "without a query");
+}
+
 bool
 oidc_settings_complete(struct oidc_settings *settings)
 {
@@ -82,7 +109,8 @@ oidc_settings_complete(struct oidc_settings *settings)
         return require(settings->audience == NULL && settings->audience_claim == NULL &&
                            settings->actor == NULL && settings->ca_file == NULL &&
                            settings->client_id == NULL && settings->scope == NULL &&
-                           settings->maps_count == 0 && settings->params_count == 0,
+                           settings->key_file == NULL && settings->maps_count == 0 &&
+                           settings->params_count == 0,
                        "the other options --oidc-* need --oidc-issuer");
     }
     if (settings->maps_count == 0) {
@@ -91,9 +119,8 @@ oidc_settings_complete(struct oidc_settings *settings)
     settings->audience_claim = settings->audience_claim != NULL ? settings->audience_claim : "aud";
     settings->actor = settings->actor != NULL ? settings->actor : "sub";
     settings->scope = settings->scope != NULL ? settings->scope : "openid profile";
-    return require(fetch_url_is_safe(settings->issuer) && strpbrk(settings->issuer, "?#") == NULL,
-                   "--oidc-issuer needs a URL that begins with https:// (or http:// on loopback), "
-                   "without a query") &&
+    return (settings->key_file != NULL ? check_key_file(settings)
+                                       : check_issuer_url(settings->issuer)) &&
            require(
                settings->audience != NULL && settings->audience[0] != '\0',
                "--oidc-issuer needs --oidc-audience, the value of `aud` in tokens for Quorder") &&

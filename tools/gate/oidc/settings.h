@@ -3,11 +3,11 @@
 #define GATE_OIDC_SETTINGS_H
 
 #include "claims.h"
-#include "limits.h"
+#include "gate_limits.h"
 
 /* An option that is not given is NULL. */
 struct oidc_settings {
-    const char *issuer, *audience, *audience_claim, *actor, *ca_file, *client_id, *scope;
+    const char *issuer, *audience, *audience_claim, *actor, *ca_file, *key_file, *client_id, *scope;
     struct claim_map maps[GATE_OIDC_MAPS_MAX];
     uint32_t maps_count;
     const char *params[GATE_OIDC_PARAMS_MAX]; /* Each is NAME=VALUE; NAME needs no encoding. */

@@ -15,7 +15,7 @@
 #include <stdint.h>
 #include <sys/socket.h>
 
-#include "limits.h"
+#include "gate_limits.h"
 
 enum { ORIGIN_SIZE = 300 }; /* A scheme, a host name of 253 bytes, a port and a NUL. */
 

@@ -1,4 +1,4 @@
-/* limits: all limits of the gateway, with their units and reasons. */
+/* gate_limits: all limits of the gateway, with their units and reasons. */
 #ifndef GATE_LIMITS_H
 #define GATE_LIMITS_H
 
@@ -50,7 +50,8 @@
 #define GATE_CHAIN_MAX 16u           /* Certificates in --cert-file. */
 #define GATE_ORIGINS_MAX 32u         /* Values of --allow-origin. */
 #define GATE_ETAGS_MAX 16u           /* Versions in one If-Match or If-None-Match. */
-#define GATE_RATE_MAX 100000u        /* The highest value of --requests-per-second. */
+/* The highest value of --requests-per-second and of --requests-per-minute. */
+#define GATE_RATE_MAX 100000u
 /* The number of tokens and addresses that the rate limiter tracks. If more are active, some counts
  * are lost, and those clients can exceed the limit. */
 #define GATE_RATED_ADDRESSES 65536u
@@ -119,7 +120,7 @@
 #define GATE_OIDC_MAPS_MAX 64u   /* Values of --oidc-map. */
 #define GATE_OIDC_PARAMS_MAX 16u /* Values of --oidc-param. */
 #define GATE_OIDC_KEYS_MAX 64u   /* Keys of the provider. Further ones are ignored. */
-#define GATE_OIDC_ANSWER_MAX QO_MIB(1u) /* One answer of the provider. */
+#define GATE_OIDC_ANSWER_MAX QO_MIB(1u) /* One answer of the provider, or a file with keys. */
 #define GATE_OIDC_FETCH_MS 5000         /* Time for one request to the provider. */
 #define GATE_OIDC_POSTS_MAX 64u   /* Logins that wait for the provider. More get status 503. */
 #define GATE_OIDC_REFRESH_S 3600  /* Between two fetches of the keys. */

@@ -16,9 +16,12 @@
 #> stock/mug = 7 free
 #> stock/tea = 0 free
 #
-# A booking is of one sort only.
+# A booking is of one sort only, and no event changes it.
+#> never b-1 where received != nil and (lost != nil or counted != nil)
 #> b-1 create stock {received: {mug: 1}, lost: {tea: 1}} !! invalid_attribute {attribute: lost}
 #> b-1 create stock !! invalid_attribute {attribute: counted, why: missing}
+#> b-1 create stock {received: {mug: 1}} -> BOOKED
+#> explore
 machine: stock
 version: 1
 description: A delivery, a loss or a count of articles

@@ -119,7 +119,8 @@ class Explore(unittest.TestCase):
                  (['{id: ""} = nil'], "the order is missing"),
                  (["explore p"], "order `p` never appears"),
                  (["explore 0"], "the bound must be from 1 to"),
-                 (["explore allow-traps o"], "unexpected 'o'"),
+                 (["explore allow-traps o"], "must be the last word"),
+                 (["p create other -> A"], "add the file of the machine `other`"),
                  (["explore", "o = A"], "must be the last line"))
         row, _ = self.play(1, [line for lines, _ in wrong for line in (NEW, *lines, "")], LINE)
         self.assertEqual((row["passed"], len(row["failures"])), (1, len(wrong)))  # NEW before `""`.
@@ -176,16 +177,23 @@ class Explore(unittest.TestCase):
                  ("{type: string}", "x in tags", "x != nil", "t"),
                  ("{type: string}", "true", "x != nil", "x-1"),
                  ("{type: list}", "true", "size(x) = 1", "[x-1]"),
+                 ("{type: list}", "true", '"vip" in x', "[vip]"),
+                 ("{type: list}", 'not "vip" in x', "x != nil", "[x-1]"),
                  ("{type: counts}", "true", "x != nil", "{x-1: 1}"),
+                 ("{type: counts}", "true", "sum(x) > 3", "{x: 4}"),
+                 ("{type: counts, min: 6}", "true", "x != nil", "{x: 6}"),
+                 ("{type: counts}", "true", "not x <= goods", "{mug: 3}"),
+                 ("{type: timestamp}", "x > start + 1h", "x != nil", "in 7201s"),
                  ("{type: timestamp}", "x > now + 2h", "x != nil", "in 7201s"),
                  ("{type: timestamp}", "x < now", "x != nil", '"2025-12-31T23:59:59Z"'))
         sources, lines = [], []
         for number, (attribute, when, rule, _) in enumerate(cases):
             sources.append(machine("A: {}", f"put: {{from: A, when: '{when}', requires: [x]}}, {END}",
                                    f"x: {attribute}, limit: {{type: integer, required: true}}, "
-                                   "tags: {type: list}", name=f"m{number}"))
-            lines += [f"o create m{number} {{limit: 90, tags: [t]}} -> A", f"never o where {rule}",
-                      "explore", ""]
+                                   "tags: {type: list}, goods: {type: counts}, start: {type: timestamp}",
+                                   name=f"m{number}"))
+            lines += [f"o create m{number} {{limit: 90, tags: [t], goods: {{mug: 2}}, start: in 1h}} -> A",
+                      f"never o where {rule}", "explore", ""]
         row, _ = self.play(1, lines, *sources)
         self.assertEqual([found["flow"][1:] for found in row["explorations"]],
                          [[f"#> o put {{x: {value}}} -> A"] for *_, value in cases])
@@ -198,6 +206,13 @@ class Explore(unittest.TestCase):
         flow = self.fails([NEW, "wait 1h", "never o where x * x > x + x + x", "explore"], source, other,
                           reason="never")
         self.assertEqual(flow[2:], ["o end {at: in 3d, x: 77} by eva -> Z"])
+
+    def test_a_compared_attribute_has_two_values(self):
+        cases = (("string", "{x: p-1}", 'x != "p-1"'), ("integer", "", "x > y"), ("timestamp", "", "x > y"))
+        for type_, first, rule in cases:
+            source = machine("A: {}", "end: {from: A, to: Z, requires: [x, y]}",
+                             f"x: {{type: {type_}}}, y: {{type: {type_}}}")
+            self.fails([f"o create m {first} -> A", f"never o where {rule}", "explore"], source, reason=rule)
 
     def test_values_are_traced_through_set(self):
         """Each case has the assignments of two events, a rule, and the amount that breaks the rule."""
@@ -239,6 +254,18 @@ class Explore(unittest.TestCase):
             flow = self.fails([f'o create m {{owner: "{owner}"}} -> A', "never o = Z", "explore"], source,
                               reason="never")
             self.assertEqual(flow[1:], [f"o end by {written} -> Z"])
+
+    def test_actor_of_an_earlier_step(self):
+        for other, actor in ("owner", "eva"), ('"boss"', "boss"):
+            source = machine("A: {}, B: {}", f"go: {{from: A, to: B, when: actor = {other}}}, "
+                             "end: {from: B, to: Z}", "owner: {type: string}")
+            flow = self.fails(["o create m {owner: eva} -> A", "never o = Z", "explore"], source,
+                              reason="never")
+            self.assertEqual(flow[1:], [f"o go by {actor} -> B", "o end -> Z"])
+
+    def test_no_client_is_the_timer(self):
+        source = machine("A: {}", 'end: {from: A, to: Z, when: actor = "timer"}')
+        self.assertEqual(self.passes([NEW, "explore allow-traps"], source), (1, True))
 
     def test_ids_that_are_not_words(self):
         source = machine("A: {}", "end: {from: A, to: Z, then: [{create: child, id: kid}]}",

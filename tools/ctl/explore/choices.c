@@ -17,6 +17,7 @@ struct plan {
     bool *needs_actor;             /* By way. */
     /* By attribute: a condition reads both the attribute and `actor`. */
     bool has_actors[QO_DECLARED_ATTRIBUTES_MAX];
+    struct buf actor_constants;   /* Of the conditions that read `actor`, as MessagePack. */
     enum choices_clock *clocks;   /* By state. */
     struct machine_sender sender; /* A client with every role that the definition names. */
 };
@@ -39,6 +40,9 @@ plan_condition(void *context, struct bytes code)
     struct choices *choices = plan->choices;
     const struct probe_terms terms = probe_terms(code, NULL);
     probe_weigh_code(code, &choices->weights[plan->definition->number]);
+    if (terms.has_actor) {
+        (void)probe_terms(code, &plan->actor_constants);
+    }
     for (uint16_t i = 0; i < machine_attribute_count(plan->definition->machine); i++) {
         values_add_condition(&plan->sources[i], code, choices->samples, &choices->arena);
         plan->has_actors[i] = plan->has_actors[i] || (terms.has_actor && terms.reads[i]);
@@ -249,6 +253,9 @@ choices_open(struct rehearsal *rehearsal, const struct situation *start,
 void
 choices_close(struct choices *choices)
 {
+    for (uint32_t i = 0; i < choices->plans_count; i++) {
+        buf_free(&choices->plans[i].actor_constants);
+    }
     arena_free(&choices->arena);
     buf_free(&choices->attributes);
     mem_free(choices);
@@ -335,8 +342,24 @@ read_dials(const struct dials *dials, struct buf *out)
     return attributes_built(&builder);
 }
 
-/* Returns a new list of the actors of the flows, and of the order's values that a condition may
- * compare with `actor`. */
+/* Adds the strings in MessagePack that a client could send as its actor. */
+static void
+add_actors(json_t *actors, struct bytes encoded)
+{
+    struct wire_reader reader = wire_reader_of(encoded);
+    struct wire_token token;
+    while (!wire_reader_done(&reader) && wire_next(&reader, &token)) {
+        if (token.kind == WIRE_STR && token.bytes.size > 0 && token.bytes.size <= QO_ACTOR_MAX &&
+            wire_is_text(token.bytes) && !bytes_equal(token.bytes, bytes_text("timer"))) {
+            json_t *actor = json_bytes(token.bytes);
+            samples_add_once(actors, actor);
+            json_decref(actor);
+        }
+    }
+}
+
+/* Returns a new list of the actors of the flows, and of the constants and the order's values that a
+ * condition may compare with `actor`. */
 static json_t *
 list_actors(const struct plan *plan, const struct situation_order *order)
 {
@@ -344,20 +367,13 @@ list_actors(const struct plan *plan, const struct situation_order *order)
     json_t *actors = json_copy(plan->choices->samples->actors);
     for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
         struct attribute held;
-        if (!plan->has_actors[i] ||
-            !attributes_find(order->attributes, machine_attribute_name(machine, i), &held)) {
-            continue;
+        if (plan->has_actors[i] &&
+            attributes_find(order->attributes, machine_attribute_name(machine, i), &held)) {
+            add_actors(actors, held.value);
         }
-        struct wire_reader reader = wire_reader_of(held.value);
-        struct wire_token token;
-        while (!wire_reader_done(&reader) && wire_next(&reader, &token)) {
-            if (token.kind == WIRE_STR && token.bytes.size > 0 &&
-                token.bytes.size <= QO_ACTOR_MAX) {
-                json_t *actor = json_bytes(token.bytes);
-                samples_add_once(actors, actor);
-                json_decref(actor);
-            }
-        }
+    }
+    if (plan->actor_constants.size > 0) {
+        add_actors(actors, buf_bytes(&plan->actor_constants));
     }
     return actors;
 }

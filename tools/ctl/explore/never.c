@@ -82,7 +82,8 @@ compile_part(struct never_rules *rules, struct never_part *part,
         if (part->code.data == NULL) {
             text_format(blame_rule(rules, part, true), "invalid expression for machine %.*s: %s",
                         BYTES_FORMAT(machine_name(machine)), error.why);
-            if (strstr((const char *)part->where.data, " and ") != NULL) {
+            const char *rest = strstr((const char *)part->where.data, " and ");
+            if (rest != NULL && (strstr(rest, " = ") != NULL || strstr(rest, " where ") != NULL)) {
                 text_format(
                     &rules->why,
                     "; `where` must be the last part of a rule, so put `ID = STATE` before it");

@@ -220,6 +220,7 @@ keep_command(struct arena *arena, const struct trial_command *command)
     struct trial_command *kept = arena_alloc(arena, sizeof *kept);
     *kept = *command;
     kept->attributes = arena_copy(arena, command->attributes);
+    kept->actor = arena_copy(arena, command->actor);
     return kept;
 }
 
@@ -505,9 +506,8 @@ search_run(struct rehearsal *rehearsal, const struct flow_step *step, struct nev
     search.has_appeared = arena_zalloc(&search.arena, json_array_size(search.ids) * sizeof(bool));
     search.start = situation_read(rehearsal, &search.arena);
     search.choices = choices_open(rehearsal, search.start, samples, rules);
-    bool has_tried_all = visit_all(&search);
-    if (has_tried_all && check_ids(&search) &&
-        !json_is_true(json_object_get(step->params, "allow_traps"))) {
+    bool has_tried_all = visit_all(&search) && check_ids(&search);
+    if (has_tried_all && !json_is_true(json_object_get(step->params, "allow_traps"))) {
         check_traps(&search);
     }
     if (search.shows_progress) {

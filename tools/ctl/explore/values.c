@@ -79,6 +79,47 @@ add_string(const struct adder *adder, struct bytes text)
     add_buffer(adder, VALUE_TEXT, &encoded);
 }
 
+static bool
+is_map_type(enum machine_type type)
+{
+    return type == MACHINE_COUNTS || type == MACHINE_AMOUNTS;
+}
+
+/* Adds a map with one item. */
+static void
+add_item(const struct adder *adder, struct bytes name, int64_t number)
+{
+    struct buf encoded = {0};
+    wire_put_map(&encoded, 1);
+    wire_put_text(&encoded, name);
+    wire_put_integer(&encoded, number);
+    add_buffer(adder, VALUE_MAP, &encoded);
+}
+
+/* Returns false if the map is empty. */
+static bool
+read_first_item(struct bytes map, struct wire_token *name_out, struct wire_token *number_out)
+{
+    struct wire_reader reader = wire_reader_of(map);
+    struct wire_token head;
+    return wire_next(&reader, &head) && head.count > 0 && wire_next(&reader, name_out) &&
+           wire_next(&reader, number_out);
+}
+
+/* Adds a map with this number. Its item has a name from the values so far, if there is one. */
+static void
+add_quantity(const struct adder *adder, int64_t quantity)
+{
+    struct wire_token name, number;
+    for (uint32_t i = 0; i < adder->values->count; i++) {
+        if (read_first_item(adder->values->list[i].value, &name, &number)) {
+            add_item(adder, name.bytes, quantity);
+            return;
+        }
+    }
+    add_item(adder, machine_attribute_name(adder->machine, adder->attribute), quantity);
+}
+
 /* Adds a string, or a list or map with this one item. */
 static void
 add_name(const struct adder *adder, struct bytes name)
@@ -91,10 +132,7 @@ add_name(const struct adder *adder, struct bytes name)
         wire_put_text(&encoded, name);
         add_buffer(adder, VALUE_LIST, &encoded);
     } else {
-        wire_put_map(&encoded, 1);
-        wire_put_text(&encoded, name);
-        wire_put_integer(&encoded, 1);
-        add_buffer(adder, VALUE_MAP, &encoded);
+        add_item(adder, name, 1);
     }
 }
 
@@ -117,10 +155,12 @@ add_sum(const struct adder *adder, int64_t base, int64_t step)
     }
     if (adder->type == MACHINE_NUMBER) {
         add_number(adder, (double)sum);
-        return;
+    } else if (is_map_type(adder->type)) {
+        add_quantity(adder, sum);
+    } else {
+        wire_put_integer(&encoded, sum);
+        add_buffer(adder, VALUE_INTEGER, &encoded);
     }
-    wire_put_integer(&encoded, sum);
-    add_buffer(adder, VALUE_INTEGER, &encoded);
 }
 
 static void
@@ -130,6 +170,18 @@ add_with_neighbours(const struct adder *adder, int64_t value)
     add_sum(adder, value, 0);
     add_sum(adder, value, -step);
     add_sum(adder, value, step);
+}
+
+/* Adds the map, and one that exceeds it. */
+static void
+add_map(const struct adder *adder, struct bytes map)
+{
+    struct wire_token name, number;
+    add_encoded(adder, VALUE_MAP, map);
+    if (read_first_item(map, &name, &number) && number.kind == WIRE_INTEGER &&
+        number.integer < INT64_MAX) {
+        add_item(adder, name.bytes, number.integer + 1);
+    }
 }
 
 /* Adds a value with which the attribute may be compared, or the strings of such a list. */
@@ -148,9 +200,9 @@ add_operand(const struct adder *adder, struct bytes encoded)
     } else if (token.kind == WIRE_FLOAT && token.number > -1e18 && token.number < 1e18) {
         add_with_neighbours(adder, (int64_t)token.number);
     } else if (token.kind == WIRE_STR) {
-        add_string(adder, token.bytes);
+        add_name(adder, token.bytes);
     } else if (token.kind == WIRE_MAP) {
-        add_encoded(adder, VALUE_MAP, encoded);
+        add_map(adder, encoded);
     } else if (token.kind == WIRE_ARRAY) {
         while (!wire_reader_done(&reader) && wire_next(&reader, &token)) {
             if (token.kind == WIRE_STR) {
@@ -281,9 +333,8 @@ values_find_sources(const struct machine *machine, uint16_t attribute,
 
 /* In a condition on a timestamp, constants are durations, as in `due_at > now + 2h`. */
 static void
-add_durations(struct value_sources *sources, struct bytes constants, struct arena *arena)
+add_durations(struct adder delays, struct bytes constants)
 {
-    const struct adder delays = make_adder(sources, &sources->delays, arena);
     struct wire_reader reader = wire_reader_of(constants);
     struct wire_token token;
     add_with_neighbours(&delays, 0);
@@ -317,8 +368,12 @@ add_operands(struct value_sources *sources, struct bytes code, uint16_t subject,
         add_operand(&adder, constant);
     }
     if (adder.type == MACHINE_TIMESTAMP && terms.has_now) {
-        add_durations(sources, buf_bytes(&constants), arena);
+        add_durations(make_adder(sources, &sources->delays, arena), buf_bytes(&constants));
     }
+    if (adder.type == MACHINE_TIMESTAMP && terms.reads_count > 1) {
+        add_durations(make_adder(sources, &sources->offsets, arena), buf_bytes(&constants));
+    }
+    sources->is_compared = sources->is_compared || terms.reads[subject];
     for (size_t i = 0; terms.has_actor && i < json_array_size(samples->actors); i++) {
         add_string(&adder, bytes_text(json_string_value(json_array_get(samples->actors, i))));
     }
@@ -415,6 +470,10 @@ add_present(const struct adder *adder, const struct value_sources *sources,
         if (sources->is_related[i] &&
             attributes_find(order->attributes, machine_attribute_name(machine, i), &held)) {
             add_operand(adder, held.value);
+            for (uint32_t n = 0; n < sources->offsets.count; n++) {
+                add_sum(adder, value_integer(held.value),
+                        value_integer(sources->offsets.list[n].value));
+            }
         }
     }
     if (sources->has_id) {
@@ -438,18 +497,28 @@ add_indirect(const struct adder *adder, const struct value_sources *sources,
     }
 }
 
+/* Reports whether a made-up value is needed besides the `count` values so far. */
+static bool
+needs_other(const struct value_sources *sources, enum machine_type type, uint32_t count)
+{
+    /* Names have no neighbours, so `code != "x"` needs another source of a different value. */
+    bool has_names = type == MACHINE_STRING || type == MACHINE_LIST || is_map_type(type);
+    return count == 0 || (has_names && !sources->has_samples) ||
+           machine_attribute_unique(sources->machine, sources->attribute);
+}
+
 struct values
 values_for_order(const struct value_sources *sources, const struct situation *situation,
                  const struct situation_order *order, struct arena *arena)
 {
-    const struct machine *machine = sources->machine;
     struct values values = sources->constants;
     values.capacity = values.count; /* The first addition copies the list. */
     const struct adder adder = make_adder(sources, &values, arena);
     add_present(&adder, sources, situation, order);
-    /* A string has no neighbours, so `code != "x"` needs another source of a different value. */
-    bool needs_other = adder.type == MACHINE_STRING && !sources->has_samples;
-    if (values.count == 0 || needs_other || machine_attribute_unique(machine, sources->attribute)) {
+    if (needs_other(sources, adder.type, values.count)) {
+        add_unused(&adder, situation);
+    }
+    if (values.count == 1 && sources->is_compared) { /* One value gives a condition one result. */
         add_unused(&adder, situation);
     }
     for (const struct value_sources *more = sources->next; more != NULL; more = more->next) {

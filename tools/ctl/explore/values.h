@@ -21,8 +21,10 @@ struct value_sources {
     const struct machine *machine;
     uint16_t attribute;
     struct values constants;
-    struct values delays; /* For a timestamp: integers that are added to the present time. */
+    struct values delays;  /* For a timestamp: integers that are added to the present time. */
+    struct values offsets; /* The same, but added to the order's related times. */
     bool has_samples;
+    bool is_compared;                            /* A condition or a rule reads the value. */
     bool has_id;                                 /* The order's id is a value. */
     bool is_related[QO_DECLARED_ATTRIBUTES_MAX]; /* The order's value of this attribute is one. */
     /* Unless it is NULL, `is_related` means the attributes of all orders of this machine. */

@@ -436,7 +436,8 @@ read_never(struct words *words, struct flow_step *step)
             return false;
         }
     } while (skip_word(words, "and"));
-    return check_line_end(words);
+    return skip_word(words, "or") ? reject_flow_line(words, "unexpected 'or': write two rules")
+                                  : check_line_end(words);
 }
 
 static bool
@@ -468,7 +469,8 @@ read_explore(struct words *words, struct flow_step *step)
     while (words->next.size > 0) {
         if (skip_word(words, "allow-traps")) {
             json_set(step->params, "allow_traps", json_true());
-            return check_line_end(words);
+            return words->next.size == 0 ||
+                   reject_flow_line(words, "`allow-traps` must be the last word");
         }
         if (!read_flow_word(words, "the order", &id)) {
             return false;

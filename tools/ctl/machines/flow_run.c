@@ -356,7 +356,10 @@ run_event(struct flow_run *run, const struct flow_step *step, struct buf *why)
         read_actual_order(run, id, &actual);
     }
     bool is_equal = compare_result(step, &actual, why);
-    if (!is_equal && strcmp(id, "never") == 0 && find_machine(run, step->params) == NULL) {
+    const char *machine = json_string_value(json_object_get(step->params, "machine"));
+    if (!is_equal && machine != NULL && find_machine(run, step->params) == NULL) {
+        text_format(why, "; add the file of the machine `%s` to the command", machine);
+    } else if (!is_equal && strcmp(id, "never") == 0 && find_machine(run, step->params) == NULL) {
         text_format(why, "; this line sends an event to the order `never`, but a rule has the form "
                          "`never ID = STATE`");
     }

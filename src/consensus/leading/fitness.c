@@ -91,8 +91,17 @@ fitness_init(struct fitness *fitness, const struct transport *transport, uint32_
 }
 
 void
+fitness_tick_is_late(struct fitness *fitness, uint64_t ms)
+{
+    uint64_t earlier_ms = fitness->lag_ms * 7 / 8;
+    ms = ms < QO_FITNESS_STALL_MS ? ms : QO_FITNESS_STALL_MS;
+    fitness->lag_ms = ms > earlier_ms ? ms : earlier_ms;
+}
+
+void
 fitness_appended(struct fitness *fitness, uint64_t ms)
 {
+    ms = ms > 2 * fitness->lag_ms ? ms - 2 * fitness->lag_ms : 0;
     fitness->appends_ms[fitness->appends_count % QO_FITNESS_APPENDS] =
         ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX;
     fitness->appends_count++;

@@ -46,6 +46,7 @@ struct fitness {
     uint32_t appends_ms[QO_FITNESS_APPENDS];
     uint64_t appends_count; /* Appends since the start. `appends_ms` has the latest ones. */
     uint32_t stall_ms;      /* Age of the append in progress; 0 below QO_FITNESS_STALL_MS. */
+    uint64_t lag_ms;        /* The longest recent delay of a tick. It decays with each tick. */
     struct fitness_member members[QO_MEMBERS_MAX]; /* The last note of each member. */
     uint64_t now_ms, next_ms;
 };
@@ -57,6 +58,11 @@ void fitness_init(struct fitness *fitness, const struct transport *transport, ui
 void fitness_appended(struct fitness *fitness, uint64_t ms);
 /* Call this before each tick with the age of the append in progress, or 0 if there is none. */
 void fitness_appending(struct fitness *fitness, uint64_t ms);
+
+/* Call this before each tick with its delay. A busy loop starts an append late,
+ * and notices its end late. That must not count as a slow disk, because the load would follow the
+ * leadership to the next member. */
+void fitness_tick_is_late(struct fitness *fitness, uint64_t ms);
 
 /* Handles a note from a member. Ignores other kinds and sizes. */
 void fitness_receive(struct fitness *fitness, uint32_t from, uint8_t kind, struct bytes body);

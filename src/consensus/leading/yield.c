@@ -31,8 +31,12 @@ update_fitness(struct consensus *consensus)
     for (unsigned i = 0; i < configuration->n; i++) {
         ids[i] = (uint32_t)configuration->servers[i].id;
     }
+    uint64_t now_ms = consensus->shim.ticked_ms;
+    uint64_t due_ms = consensus->fitness.now_ms + consensus->shim.heartbeat_ms;
+    fitness_tick_is_late(&consensus->fitness,
+                         consensus->fitness.now_ms != 0 && now_ms > due_ms ? now_ms - due_ms : 0);
     fitness_appending(&consensus->fitness, shim_appending_ms(&consensus->shim));
-    fitness_tick(&consensus->fitness, consensus->shim.ticked_ms, ids, configuration->n);
+    fitness_tick(&consensus->fitness, now_ms, ids, configuration->n);
 }
 
 /* The callback of consensus_transfer(). It does nothing, because transfer.c logs the outcome. */

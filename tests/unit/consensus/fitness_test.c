@@ -129,6 +129,20 @@ reports_low_disk_space(void **state)
 }
 
 static void
+does_not_blame_the_disk_for_a_busy_loop(void **state)
+{
+    (void)state;
+    fitness_tick_is_late(&members[1], 60);
+    run_rounds(2 * QO_FITNESS_SLOW_ROUNDS, 120, 1);
+    assert_true(all_agree(1, true));
+    for (unsigned i = 0; i < 10; i++) {
+        fitness_tick_is_late(&members[1], 0);
+    }
+    run_rounds(QO_FITNESS_SLOW_ROUNDS, 120, 1);
+    assert_true(all_agree(1, false));
+}
+
+static void
 distrusts_members_without_recent_notes(void **state)
 {
     static uint8_t shorter[FITNESS_BYTES - 1];
@@ -151,6 +165,7 @@ main(void)
         cmocka_unit_test_setup(is_not_slow_compared_with_very_fast_disks, begin),
         cmocka_unit_test_setup(an_append_that_does_not_end_counts, begin),
         cmocka_unit_test_setup(reports_low_disk_space, begin),
+        cmocka_unit_test_setup(does_not_blame_the_disk_for_a_busy_loop, begin),
         cmocka_unit_test_setup(distrusts_members_without_recent_notes, begin),
     };
     return cmocka_run_group_tests_name("consensus/fitness", tests, NULL, NULL);

@@ -135,6 +135,22 @@ list_members(const struct consensus_status *status, struct bytes addresses[QO_ME
     return count;
 }
 
+/* Without access control, every client has all rights, so only its name shows an operator. */
+static enum admission
+admission_of(struct node *node, const struct identity *identity, bool is_checked, struct bytes name)
+{
+    if (identity == NULL && is_checked) {
+        return ADMIT_STRANGER;
+    }
+    const struct principal *principal = guard_find_principal(node, identity);
+    bool is_operator =
+        identity == NULL
+            ? bytes_equal(name, bytes_text("quorderctl"))
+            : principal != NULL && (principal->rights & (RIGHT_OPERATE | RIGHT_ADMIN)) != 0;
+    principal_release(principal);
+    return is_operator ? ADMIT_OPERATOR : ADMIT_CLIENT;
+}
+
 static void
 answer_now(struct node *node, struct request *request, const struct wire_request *wire)
 {
@@ -151,7 +167,8 @@ answer_now(struct node *node, struct request *request, const struct wire_request
     const struct identity *identity = session_identity(node, request->session);
     bool is_checked = node->view->level >= LEVEL_5 && store_access_on(node->store);
     session_set_client_name(node, request->session, wire->client);
-    if (!session_admit(node, request->session, identity != NULL || !is_checked)) {
+    if (!session_admit(node, request->session,
+                       admission_of(node, identity, is_checked, wire->client))) {
         request_release(node, request);
         return;
     }

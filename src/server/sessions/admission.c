@@ -55,10 +55,12 @@ count_own_connections(const struct session *newcomer)
 
 /* Closes an idle connection of `largest`, if that account has far more than the newcomer. */
 static bool
-displace_idle(const struct session *newcomer, const struct account *largest)
+displace_idle(const struct session *newcomer, const struct account *largest,
+              enum admission admission)
 {
     struct sessions *sessions = newcomer->node->sessions;
-    if (largest->connections <= sessions->max / QO_CONNECTIONS_DISPLACED_SHARE ||
+    bool has_large_share = largest->connections > sessions->max / QO_CONNECTIONS_DISPLACED_SHARE;
+    if (admission == ADMIT_STRANGER || (admission == ADMIT_CLIENT && !has_large_share) ||
         largest->connections <= 2 * count_own_connections(newcomer)) {
         return false;
     }
@@ -90,7 +92,7 @@ sessions_are_full(const struct sessions *sessions)
 }
 
 bool
-session_admit(struct node *node, struct session_ref ref, bool may_displace)
+session_admit(struct node *node, struct session_ref ref, enum admission admission)
 {
     struct sessions *sessions = node->sessions;
     struct session *session = session_find(node, ref);
@@ -98,7 +100,7 @@ session_admit(struct node *node, struct session_ref ref, bool may_displace)
         return session != NULL;
     }
     if (sessions_are_full(sessions) &&
-        !(may_displace && displace_idle(session, accounts_largest(&sessions->accounts)))) {
+        !displace_idle(session, accounts_largest(&sessions->accounts), admission)) {
         sessions_log_full(sessions);
         session_close_now(session);
         return false;

@@ -91,7 +91,8 @@ handle_message(struct session *session, struct bytes message)
     session_identify_late(session);
     /* The handler of `hello` admits the client, once it knows the principal and the name. */
     if (session->spare && wire.method != WIRE_HELLO &&
-        !session_admit(node, ref_of_session(session), session->identity != NULL)) {
+        !session_admit(node, ref_of_session(session),
+                       session->identity != NULL ? ADMIT_CLIENT : ADMIT_STRANGER)) {
         return false;
     }
     if (session->msgids.count == 0) { /* Otherwise a write could overtake a pending one. */
@@ -161,7 +162,7 @@ handle_input(struct session *session)
     if (session->in.size == 0) {
         session->started_us = 0;
         /* The session must not keep the memory of a large message. */
-        if (session->in.capacity > (size_t)4 * READ_BYTES_MIN) {
+        if (session->in.capacity > (size_t)4 * READ_BYTES) {
             buf_free(&session->in);
         }
     }
@@ -241,14 +242,31 @@ session_stop_reading(struct session *session)
     }
 }
 
+/* libuv reads up to 32 times from one socket. Decoding that many batches would delay the other
+ * clients, and the log's completions, so that the disk would seem slow. After a halt, everything is
+ * read at once, because only then is it known to be old. */
+static bool
+has_had_its_turn(struct session *session)
+{
+    if (session->turn != session->node->sessions->turn) {
+        session->turn = session->node->sessions->turn;
+        session->turn_bytes = 0;
+    }
+    return session->turn_bytes >= QO_CONNECTION_TURN_BYTES && !node_was_halted(session->node);
+}
+
 static void
 provide_read_buffer(uv_handle_t *handle, size_t suggested, uv_buf_t *room_out)
 {
     /* All TLS sessions share this buffer: its contents are consumed before the next socket read. */
-    static char encrypted[READ_BYTES_MIN];
+    static char encrypted[READ_BYTES];
     struct session *session = handle->data;
     QO_ASSERT(session->reading);
     (void)suggested;
+    if (has_had_its_turn(session)) {
+        *room_out = uv_buf_init(NULL, 0); /* on_read() gets UV_ENOBUFS. */
+        return;
+    }
     if (session->tls != NULL) {
         *room_out = uv_buf_init(encrypted, sizeof encrypted);
         return;
@@ -256,8 +274,7 @@ provide_read_buffer(uv_handle_t *handle, size_t suggested, uv_buf_t *room_out)
     if (session->state != SESSION_OPEN) {
         buf_clear(&session->in);
     }
-    uint8_t *at = buf_reserve(&session->in, READ_BYTES_MIN);
-    *room_out = uv_buf_init((char *)at, (unsigned)(session->in.capacity - session->in.size));
+    *room_out = uv_buf_init((char *)buf_reserve(&session->in, READ_BYTES), READ_BYTES);
 }
 
 void
@@ -277,6 +294,9 @@ on_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *room)
 {
     struct session *session = stream->data;
     QO_ASSERT(session->reading && session->state != SESSION_FREE);
+    if (size == UV_ENOBUFS && room->len == 0) {
+        return;
+    }
     /* libuv reports an end of stream if the reset arrived together with the last bytes. */
     if (size == UV_EOF && session->state != SESSION_DRAINING && session_was_reset(session)) {
         size = UV_ECONNRESET;
@@ -305,6 +325,7 @@ on_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *room)
     }
     int64_t now_us = node_now_us(session->node);
     session->read_us = halted ? session->node->polled_us : now_us;
+    session->turn_bytes += (uint64_t)size;
     session->idle_us = now_us;
     if (session->started_us == 0) {
         session->started_us = session->read_us;

@@ -329,6 +329,7 @@ sessions_flush(struct node *node)
         session_resume_reading(session);
     }
     buffers_enforce(sessions);
+    sessions->turn++;
 }
 
 /* -- Functions for other parts of the node ----------------------------------------------------- */

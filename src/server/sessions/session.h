@@ -102,11 +102,16 @@ void sessions_listen(struct node *node, const char *address, void (*done)(const 
 /* The number of connections that are not closed yet. */
 uint32_t sessions_count(const struct node *node);
 
-/* Gives a spare session a regular place. If none is free and `may_displace` is set, closes the
- * longest idle connection of the account with the most connections (accounts.h). That account must
- * have more than twice as many as the new client, and more than 1/QO_CONNECTIONS_DISPLACED_SHARE of
- * all. If there is still no place, closes the session. Returns whether the session exists. */
-bool session_admit(struct node *node, struct session_ref ref, bool may_displace);
+enum admission {
+    ADMIT_STRANGER, /* Gets only a free place. */
+    ADMIT_CLIENT,   /* May displace an account with over 1/QO_CONNECTIONS_DISPLACED_SHARE of all. */
+    ADMIT_OPERATOR, /* May also displace a smaller account. */
+};
+
+/* Gives a spare session a regular place. If none is free, closes the longest idle connection of the
+ * account with the most connections (accounts.h). That account must have more than twice as many as
+ * the new client. If there is still no place, closes the session. Returns whether it exists. */
+bool session_admit(struct node *node, struct session_ref ref, enum admission admission);
 
 /* Describes a client as key=value pairs for a log line: its address and the name that it gave
  * itself. */

@@ -56,6 +56,8 @@ struct session {
     uint64_t unsent;      /* Bytes queued in libuv that the socket has not accepted yet. */
     struct buf last_word; /* The error that ends the session, sent after the last answer. */
 
+    uint64_t turn, turn_bytes; /* The bytes that were read in this iteration of the loop. */
+
     /* See buffers.h. */
     uint64_t buffered;   /* This session's part of `sessions->buffered`. */
     uint64_t written;    /* All bytes that were passed to libuv. */
@@ -118,6 +120,7 @@ struct sessions {
     uint32_t count;       /* Slots that are not free. */
     uint32_t spare_count; /* Spare sessions, including those that are ending. */
     uint32_t closing_count;
+    uint64_t turn;       /* Counts the iterations of the loop. */
     uint64_t buffered;   /* See buffers.h. */
     uint64_t overloaded; /* See sessions_overloaded(). */
     struct accounts accounts;
@@ -127,7 +130,7 @@ struct sessions {
 };
 
 /* Room for one read(2). Large, so that many pipelined requests need few calls. */
-enum { READ_BYTES_MIN = 64 * 1024 };
+enum { READ_BYTES = 64 * 1024 };
 /* Spare sessions are counted twice: one that is closed to make room for a newer one keeps its slot
  * until libuv has finished closing it. */
 enum { SLOTS_MAX = QO_CONNECTIONS_MAX + 2 * QO_CONNECTIONS_SPARE };

@@ -11,6 +11,7 @@ answer them like a client.
 import os
 import pathlib
 import socket
+import subprocess
 import sys
 import threading
 
@@ -134,6 +135,14 @@ class Port(quorder.Test):
                 self.assertEqual(len(clients), PLACES)
                 return clients
             clients.append(connection)
+
+    def test_operator_enters_a_node_that_many_small_clients_fill(self):
+        for number, connection in enumerate(self.fill()[1:]):
+            connection.call("hello", client=f"pod-{number // 3}")
+        with self.assertRaises(Gone):
+            self.connect().call("hello", client="another pod")
+        ctl = [quorder.BUILD / "tools" / "ctl" / "quorderctl", "-e", self.cluster.address(1)]
+        self.assertIn(b"pod-1", subprocess.check_output([*ctl, "cluster", "connections"]))
 
     def check_links_are_accepted(self, count):
         links = [self.connect() for _ in range(count)]

@@ -627,6 +627,28 @@ keeps_all_buffers_within_the_limit(void **state)
     (void)close(light_fd);
 }
 
+static void
+reads_a_limited_part_of_a_connection_in_each_iteration(void **state)
+{
+    static const uint8_t incomplete[QO_CONNECTION_TURN_BYTES + 1000] = {0x94, 0, 7, 0xdb, 0, 0x0e};
+    int fd, socket_fd, room = QO_MIB(1);
+    (void)state;
+    struct session *session = connect_idle(&fd);
+    assert_int_equal(uv_fileno((uv_handle_t *)&session->socket, &socket_fd), 0);
+    assert_int_equal(setsockopt(socket_fd, SOL_SOCKET, SO_RCVBUF, &room, sizeof room), 0);
+    assert_int_equal(write(fd, incomplete, sizeof incomplete), sizeof incomplete);
+    test.node.polled_us = INT64_MAX; /* However slow the host is, the node was not halted. */
+    while (session->in.size < QO_CONNECTION_TURN_BYTES) {
+        (void)uv_run(&test.node.loop, UV_RUN_ONCE);
+    }
+    size_t size = session->in.size;
+    assert_int_equal(write(fd, incomplete, 1), 1);
+    (void)uv_run(&test.node.loop, UV_RUN_ONCE); /* Only sessions_flush() ends an iteration. */
+    assert_int_equal(session->in.size, size);
+    run_until(session->in.size == sizeof incomplete + 1);
+    (void)close(fd);
+}
+
 /* -- Accounts ---------------------------------------------------------------------------------- */
 
 static void
@@ -688,6 +710,8 @@ main(void)
         cmocka_unit_test_teardown(closes_a_client_that_does_not_read, close_sessions),
         cmocka_unit_test_teardown(closes_stuck_clients_when_another_one_needs_room, close_sessions),
         cmocka_unit_test_teardown(keeps_all_buffers_within_the_limit, close_sessions),
+        cmocka_unit_test_teardown(reads_a_limited_part_of_a_connection_in_each_iteration,
+                                  close_sessions),
         cmocka_unit_test(limits_the_number_of_accounts),
         cmocka_unit_test_teardown(lists_only_the_busiest_sessions, close_sessions),
     };

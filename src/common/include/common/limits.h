@@ -409,6 +409,8 @@
 /* Replaces both limits of unsent bytes while the buffers of all connections are nearly full
  * (src/server/sessions/buffers.h). */
 #define QO_CONNECTION_TIGHT_BYTES_MAX QO_KIB(256u)
+/* After this much input, a connection waits for the next iteration of the loop. */
+#define QO_CONNECTION_TURN_BYTES QO_KIB(64u)
 /* A client that has neither read its answers nor continued its request for this time is stuck. */
 #define QO_CONNECTION_STUCK_MS 2000u
 /* A client may lose idle connections if it has more than this fraction of a full node's. */

@@ -371,7 +371,7 @@ class KeyFile(JwtTest):
             eventually(lambda text=message: text in server.log.read_text(), what=message)
             self.assertEqual(ask(server, token).status, 200)
         self.replace('{"keys": []}')
-        eventually(lambda: ask(server, token).status == 503, what="the end of the key")
+        eventually(lambda: ask(server, token).status == 401, what="the end of the key")
 
     def test_wrong_files(self):
         private = RSA.private.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8,

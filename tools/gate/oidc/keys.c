@@ -137,8 +137,9 @@ verify_signature(const struct keys *keys, const json_t *header, const char *jwt,
         }
         is_known = is_known || is_named;
     }
-    *why_out = is_known ? "The signature of the JWT is wrong."
-                        : "The signature of the JWT is from an unknown key (`kid`).";
+    *why_out = is_known        ? "The signature of the JWT is wrong."
+               : id[0] == '\0' ? "The signature of the JWT is from an unknown key."
+                               : "The signature of the JWT is from an unknown key (`kid`).";
     return is_known ? JWT_INVALID : JWT_UNKNOWN_KEY;
 }
 

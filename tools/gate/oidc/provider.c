@@ -198,7 +198,8 @@ bool
 provider_has_keys(struct provider *provider)
 {
     pthread_rwlock_rdlock(&provider->keys_lock);
-    bool has = keys_count(provider->keys) > 0;
+    /* A file without keys revokes them on purpose. */
+    bool has = keys_count(provider->keys) > 0 || provider->file.path != NULL;
     pthread_rwlock_unlock(&provider->keys_lock);
     return has;
 }

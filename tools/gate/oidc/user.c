@@ -85,7 +85,7 @@ user_read(const struct oidc_settings *settings, const json_t *claims, struct use
     if (why != NULL || actor == NULL) {
         return why != NULL ? why
                            : "The JWT has no valid actor: `sub`, or the claim of --oidc-actor, "
-                             "must have 1 to 256 bytes and no control character.";
+                             "must be a string of 1 to 256 bytes without control characters.";
     }
     if (strcmp(actor, "timer") == 0) {
         return "The actor of the JWT is `timer`, which is reserved for timeouts.";

@@ -243,7 +243,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "An order of the machine {{ $labels.machine }} has been in {{ $labels.state }} for {{ $value | humanizeDuration }}"
-          description: "`quorderctl order list {{ $labels.machine }} --state {{ $labels.state }}` shows the orders, oldest first. Send the missing event, or give the state a timeout."
+          description: "`quorderctl order list {{ $labels.machine }} --state {{ $labels.state }}` shows the orders, oldest first unless they were imported. Send the missing event, or give the state a timeout."
 
       - alert: QuorderFeedBehind
         expr: quorder_feed_lag_events > 100000

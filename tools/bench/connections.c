@@ -179,10 +179,8 @@ connection_finish_open(struct load *load, struct connection *connection)
         return;
     }
     connection->state = CONNECTION_OPEN;
-    if (load->token[0] != '\0') {
-        op_encode_hello(HELLO_ID, load->token, &connection->out);
-        connection->greets = true;
-    }
+    op_encode_hello(HELLO_ID, load->token, &connection->out);
+    connection->greets = true;
     connection_resume(load, connection);
 }
 

@@ -161,9 +161,13 @@ put_batch(const struct op_world *world, const struct op *op, struct buf *out)
 void
 op_encode_hello(uint32_t msgid, const char *token, struct buf *out)
 {
-    put_request_header(out, msgid, bytes_text("hello"), 1);
-    wire_put_key(out, "token");
-    wire_put_text(out, bytes_text(token));
+    put_request_header(out, msgid, bytes_text("hello"), token[0] != '\0' ? 2 : 1);
+    wire_put_key(out, "client");
+    wire_put_text(out, bytes_text("quorder-bench"));
+    if (token[0] != '\0') {
+        wire_put_key(out, "token");
+        wire_put_text(out, bytes_text(token));
+    }
 }
 
 void

@@ -75,7 +75,7 @@ op_groups(const struct op_world *world)
 
 /* Appends the request to `out`. */
 void op_encode(const struct op_world *world, const struct op *op, uint32_t msgid, struct buf *out);
-/* Appends a `hello` request with the token, which gives the connection its rights. */
+/* Appends a `hello` request with the program's name, and with the token unless it is empty. */
 void op_encode_hello(uint32_t msgid, const char *token, struct buf *out);
 
 enum op_outcome {

@@ -438,7 +438,8 @@ check_options(const struct ctl *ctl, const struct command *command)
 static bool
 check_limit(const struct ctl *ctl, const struct command *command)
 {
-    bool has_pages = command->run != run_feed_tail && ctl->exec == NULL;
+    bool has_pages = command->run != run_feed_tail && command->run != run_cluster_connections &&
+                     ctl->exec == NULL;
     bool is_valid = ctl->limit > 0 && (!has_pages || ctl->limit <= QO_LIMIT_MAX);
     if ((ctl->given & OWN(KEY_LIMIT)) == 0 || is_valid) {
         return true;

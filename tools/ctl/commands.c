@@ -407,7 +407,7 @@ const struct command commands[] = {
      "List the busiest connections of all members.",
      "  quorderctl cluster connections --limit 10\n\n"
      "The busiest connection of the last seconds comes first. Its numbers are totals\n"
-     "since it was opened.\n",
+     "since it was opened. Each member reports up to 100 connections.\n",
      run_cluster_connections},
     {"cluster", "upgrade", "", 0, 0, 0,
      "Enable the features of a new release. This cannot be undone.",

@@ -126,7 +126,10 @@ budget_warn(const struct node_options *options, uint64_t needed, uint64_t limit)
                  needed, options->memory_bytes, limit,
                  options->memory_bytes > limit
                      ? "memory_bytes exceeds the memory of this host or container; lower it"
-                     : "the settings may need more memory than memory_bytes; raise it, or remove "
-                       "cache_bytes, block_cache_bytes, memtable_bytes and log_bytes");
+                 : needed > limit
+                     ? "the settings may need more memory than this host or container has; lower "
+                       "cache_bytes, block_cache_bytes, memtable_bytes or log_bytes"
+                     : "the settings may need more memory than memory_bytes; raise it, or lower "
+                       "cache_bytes, block_cache_bytes, memtable_bytes or log_bytes");
     }
 }

@@ -165,6 +165,7 @@ claim_supply(struct apply *apply, const struct claim *claim, struct resource_rec
         if (count > record->capacity) {
             (void)refuse_claim(apply, claim, record, outcome);
             outcome->available = record->capacity;
+            outcome->field = "removes";
             return false;
         }
         record->capacity -= count;

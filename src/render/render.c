@@ -280,6 +280,8 @@ render_failure(const struct command_result *result, int operation, struct arena 
     } else if (outcome->error == QO_INVALID_ATTRIBUTE) {
         failure.why = bytes_text(machine_why_text(outcome->why));
         failure.message = sentence_of_attribute(outcome, arena);
+    } else if (outcome->error == QO_INSUFFICIENT && outcome->field != NULL) {
+        failure.field = bytes_text(outcome->field); /* Only for the message. */
     } else if (outcome->error == QO_INVALID_MACHINE) {
         failure.why = bytes_text(outcome->why_machine);
     } else if (outcome->error == QO_BAD_REQUEST) {

@@ -329,6 +329,10 @@ failure_sentence(const struct wire_failure *f, char *out, size_t size)
         return snprintf(out, size, "The resource `%.*s` is held by `%.*s`.",
                         SHOWN(f->resource, "?"), SHOWN(f->held_by, "?"));
     case QO_INSUFFICIENT:
+        if (f->field.size > 0) { /* `removes` may also take units that orders hold. */
+            return snprintf(out, size, "The capacity of `%.*s` is only %lld.",
+                            SHOWN(f->resource, "?"), (long long)f->available);
+        }
         if (f->available <= 0) {
             return snprintf(out, size, "`%.*s` is not available.", SHOWN(f->resource, "?"));
         }

@@ -259,12 +259,21 @@ static void
 check_kinds(struct warnings *warnings, const struct wire_texts *resources)
 {
     struct bytes last = BYTES_NONE;
+    bool has_pattern = false;
     for (uint32_t i = 0; i < resources->count; i++) {
+        const struct bytes item = resources->items[i];
+        has_pattern = has_pattern || memchr(item.data, '*', item.size) != NULL ||
+                      memchr(item.data, ',', item.size) != NULL;
         struct bytes kind = wire_resource_kind(resources->items[i]);
         if (last.data == NULL || !bytes_equal(kind, last)) {
-            check_name(warnings, "resources", "kind with counts", kind, find_countable_kind);
+            check_name(warnings, "resources", "countable kind", kind, find_countable_kind);
         }
         last = kind;
+    }
+    if (has_pattern && warnings->found->count < QO_CONSUMER_WARNINGS_MAX) {
+        add_warning(warnings->found,
+                    "In `resources`, `*` and `,` are part of a name. List each resource "
+                    "separately, or give only the kind to select all.");
     }
 }
 

@@ -246,7 +246,10 @@ class Scenarios(Shop):
                     self.assertEqual(connection.wait_notification()[1][0]["events"], page["events"])
         warnings = self.client.call("consumer.put", name="odd", resources=["desk", "stock/new"])["warnings"]
         self.assertEqual(warnings,
-                         ["`resources` names the kind with counts `desk`, which no definition has."])
+                         ["`resources` names the countable kind `desk`, which no definition has."])
+        for name, item in ("star", "stock/*"), ("comma", "stock/mug,stock/tea"):
+            [warning] = self.client.call("consumer.put", name=name, resources=[item])["warnings"]
+            self.assertIn("are part of a name", warning)
 
     def consume(self, name: str, from_seq: int, resources: list[str]) -> list[Map]:
         self.client.call("consumer.put", name=name, from_seq=from_seq, resources=resources)

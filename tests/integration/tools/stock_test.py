@@ -197,7 +197,7 @@ class Stock(quorder.Test):
         for sort, other in (("received", {**goods, "b-512": 7}), ("received", {**goods, "more": 1}),
                             ("received", dict(list(goods.items())[:300])), ("lost", goods)):
             err = self.book(4, sort, "note", other)[1]
-            self.assertIn("The id 'note' was used for another file or booking", err)
+            self.assertIn("The id 'note' was used for another file or order", err)
             self.assertIn("has booked nothing", err)
         self.assertEqual(self.levels([*goods, "more"]), {**goods, "more": 0})
 
@@ -216,10 +216,20 @@ class Stock(quorder.Test):
         self.book(0, "lost", "fire", dict(list(goods.items())[:256]))
         err = self.book(4, "lost", "fire", typo)[1]
         self.assertRegex(err, "256 of 300 articles are booked: those before line 258.\n.*the same --id")
-        self.assertIn("'fire-1' differs from lines 2 to 257", self.book(4, "lost", "fire", {**goods, "c-0": 1})[1])
+        self.assertIn("'fire-1' does not match the rows from line 2 on",
+                      self.book(4, "lost", "fire", {**goods, "c-0": 1})[1])
         self.assertEqual(self.book(0, "lost", "fire", goods)[0],
                          {"articles": 300, "orders": 2, "booked": 44, "booked_before": 256})
         self.assertEqual(set(self.levels(goods).values()), {0})
+
+    def test_an_amendment_does_not_change_what_was_booked(self):
+        self.book(0, "received", "typo", {"m-1": 10})
+        self.ctl(0, "order", "amend", "typo-1", "-a", "received=m-1=1", "--reason", "typo")
+        self.book(4, "received", "typo", {"m-1": 1})
+        self.assertEqual(self.book(0, "received", "typo", {"m-1": 10})[0]["booked_before"], 1)
+        self.assertIn("The capacity of `stock/m-1` is only 10.",
+                      self.ctl(4, "order", "create", "all", "stock", "-a", "lost=m-1=11")[1])
+        self.assertIn("adds 10 stock/m-1", self.ctl(0, "order", "history", "typo-1")[0])
 
     def test_a_dry_run_predicts_a_booking(self):
         self.book(0, "counted", "d", {"d-1": 5, "d-2": 3})

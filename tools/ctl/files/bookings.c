@@ -193,11 +193,10 @@ report_failure(struct booking *booking, enum qo_outcome outcome, struct qo_failu
     struct buf message = {0};
     if (failure.code == QO_CODE_ALREADY_EXISTS) {
         text_format(&message,
-                    "The id '%s' was used for another file or booking: order '%s' differs from "
-                    "lines %llu to %llu.",
+                    "The id '%s' was used for another file or order: '%s' does not match the "
+                    "rows from line %llu on.",
                     booking->ctl->ids[0], booking->order.id,
-                    (unsigned long long)booking->order.articles[0].line,
-                    (unsigned long long)booking->order.articles[booking->order.count - 1].line);
+                    (unsigned long long)booking->order.articles[0].line);
     } else if (failure.code == QO_CODE_INSUFFICIENT && failure.resource != NULL &&
                is_sort(booking->ctl, "lost")) {
         /* For `removes`, the error's `available` includes the pieces that orders hold. */
@@ -280,7 +279,10 @@ skip_booked_orders(struct booking *booking)
         size_t count = 0;
         exists = result != NULL && qo_result_outcome(result) == QO_OUTCOME_OK;
         const struct qo_order *stored = exists ? qo_result_orders(result, &count) : NULL;
-        if (exists && has_same_articles(booking, stored)) {
+        if (exists && stored->version > 1 && !booking->ctl->dry_run) {
+            /* An amendment may have changed its articles, but not its request id. */
+            booking->may_read = exists = false;
+        } else if (exists && has_same_articles(booking, stored)) {
             end_order(booking, &booking->repeated);
         } else if (exists) {
             status = report_failure(booking, QO_OUTCOME_REFUSED,

@@ -21,13 +21,18 @@ put_separator(struct buf *out)
     text_format(out, "%s", out->size > 0 ? "; " : "");
 }
 
-/* `change` is the change of the resource's available quantity. */
+/* `change` is the change of the resource's available quantity. `level` is the resource in the
+ * event's `levels`, or NULL. */
 static void
-put_resource(struct buf *out, const char *kind, const char *name, json_int_t change)
+put_resource(struct buf *out, const char *kind, const char *name, json_int_t change, json_t *level)
 {
     json_int_t count = change < 0 ? -change : change;
     put_separator(out);
-    text_format(out, "%s ", change < 0 ? "takes" : "frees");
+    if (level != NULL && json_integer_value(json_object_get(level, "held_change")) == 0) {
+        text_format(out, "%s ", change < 0 ? "removes" : "adds");
+    } else {
+        text_format(out, "%s ", change < 0 ? "takes" : "frees");
+    }
     if (count != 1) {
         text_format(out, "%" JSON_INTEGER_FORMAT " ", count);
     }
@@ -64,7 +69,9 @@ notes_set(json_t *event)
     {
         json_object_foreach(names, name, value)
         {
-            put_resource(&text, kind, name, json_integer_value(value));
+            json_t *levels = json_object_get(json_object_get(event, "levels"), kind);
+            put_resource(&text, kind, name, json_integer_value(value),
+                         json_object_get(levels, name));
         }
     }
     json_array_foreach(json_object_get(event, "not_done"), index, value)

@@ -122,7 +122,7 @@ struct outcome {
     uint64_t seq;
     uint32_t line, column;   /* invalid_machine */
     const char *why_machine; /* invalid_machine */
-    const char *field;       /* bad_request: the wrong parameter */
+    const char *field;       /* bad_request: the wrong parameter; insufficient: `removes` or NULL */
     uint64_t limit;          /* bad_request: the limit that `field` exceeds */
 };
 

@@ -40,7 +40,7 @@ function describeEnd({ cursor: next, complete }, isEmpty) {
   return next !== null ? '' : isEmpty ? 'Nothing has changed yet.' : 'This is the whole history.';
 }
 
-async function showArticleHistory(kind, name) {
+async function showArticleHistory(kind, name, news = '') {
   const address = `/resources/${path(kind, name)}`;
   const readPage = (next) => callGateway(`${address}/history?${new URLSearchParams({ limit: CHANGES_PAGE, ...(next && { cursor: next }) })}`);
   const [one, first] = await Promise.all([callGateway(address), readPage()]);
@@ -64,7 +64,7 @@ async function showArticleHistory(kind, name) {
   };
   addPage(first);
   const summary = element('p', { className: 'soft', tabIndex: -1 },
-    `Capacity ${number(one.capacity)}, held by orders ${number(one.held)}, free ${number(one.available)}.`);
+    `${news}Capacity ${number(one.capacity)}, held by orders ${number(one.held)}, free ${number(one.available)}.`);
   showDialog(`History of ${name}`, summary, table, note, closeButtons(older, bookButton(kind, name, '')));
   summary.focus();
 }
@@ -175,7 +175,8 @@ async function showBooking(kind, name) {
     button.disabled = true;
     try {
       await sendBooking(kind, name, readPending(kind, name)
-        ?? { id: `booking-${newRequestId().slice(0, 16)}`, sort: sort.value, pieces: pieces.value, reason: reason.value });
+        ?? { id: `${BOOKINGS[sort.value].title.toLowerCase()}-${newRequestId().slice(0, 16)}`,
+          sort: sort.value, pieces: pieces.value, reason: reason.value });
     } catch (error) {
       if (!(error instanceof Problem)) throw error;
       showOutcome(error);
@@ -183,6 +184,6 @@ async function showBooking(kind, name) {
     }
     $('#ask').close();
     drawView();
-    showArticleHistory(kind, name).catch(showError);
+    showArticleHistory(kind, name, sort.value === 'counted' ? 'Booked. A count is listed only if it changes the number. ' : 'Booked. ').catch(showError);
   };
 }

@@ -89,6 +89,9 @@ struct rocks *
 rocks_open(const char *directory, const struct rocks_options *options)
 {
     struct rocks_options chosen = *options;
+    if (chosen.memtable_bytes == 0) {
+        chosen.memtable_bytes = QO_MEMTABLE_BYTES_DEFAULT;
+    }
     if (rocks_holds_filters(directory, options->filter_bytes)) {
         chosen.filter_bytes = 0;
     }
@@ -97,12 +100,16 @@ rocks_open(const char *directory, const struct rocks_options *options)
     const rocksdb_options_t *given[FAMILIES];
     char *error = NULL;
     rocks->cache = rocks_cache(&chosen);
+    rocks->memtable_bytes = chosen.memtable_bytes;
     atomic_init(&rocks->room, options->checks_room ? ROOM_NOT_CHECKED : ROOM_ENOUGH);
     rocks->judge = options->filter;
     rocks->judge_context = options->filter_context;
     for (uint32_t family = 0; family < FAMILIES; family++) {
         families[family] = rocks_options_of((enum family)family, &chosen, rocks->cache);
         given[family] = families[family];
+    }
+    if (!options->read_only) {
+        rocks->limiter = limiter_open(families[FAMILY_META], options->compaction_bytes_per_s);
     }
     if (rocks->judge != NULL && !options->read_only) {
         rocks->filter =
@@ -156,6 +163,9 @@ rocks_close(struct rocks *rocks)
     }
     /* Flushes all families together, because no write-ahead log has the unflushed data. */
     rocksdb_close(rocks->db);
+    if (rocks->limiter != NULL) {
+        limiter_close(rocks->limiter);
+    }
     if (rocks->filter != NULL) {
         rocksdb_compactionfilter_destroy(rocks->filter);
     }
@@ -190,6 +200,22 @@ add_to_writebatch(const struct rocks *rocks, rocksdb_writebatch_t *to, const str
     }
 }
 
+/* RocksDB compacts only those flushed files together that overlap, and files of events normally do
+ * not. Each would wait for a compaction of its own, and stay as small as a memtable. So a few times
+ * in each memtable, a key after all events is deleted. The first compaction drops that marker. */
+static void
+overlap_event_files(struct rocks *rocks, rocksdb_writebatch_t *rows, uint64_t event_bytes)
+{
+    enum { MARKERS_PER_MEMTABLE = 2 };
+    uint64_t step = rocks->memtable_bytes / MARKERS_PER_MEMTABLE;
+    if (atomic_fetch_add(&rocks->event_bytes, event_bytes) % step + event_bytes >= step) {
+        struct key key = key_event(UINT64_MAX);
+        key.bytes[key.size++] = 0;
+        rocksdb_writebatch_delete_cf(rows, rocks->families[FAMILY_EVENTS], (const char *)key.bytes,
+                                     key.size);
+    }
+}
+
 void
 rocks_write(struct rocks *rocks, struct batch *batch)
 {
@@ -200,10 +226,13 @@ rocks_write(struct rocks *rocks, struct batch *batch)
     if (rows == NULL) {
         rows = rocksdb_writebatch_create();
     }
+    uint64_t event_bytes = 0;
     for (uint32_t i = 0; i < batch_count(batch); i++) {
         struct batch_row row = batch_row(batch, i);
         add_to_writebatch(rocks, rows, &row);
+        event_bytes += row.family == FAMILY_EVENTS ? row.value.size : 0;
     }
+    overlap_event_files(rocks, rows, event_bytes);
     /* Turns off RocksDB's performance counters, which would count each comparison of keys. */
     rocksdb_set_perf_level(rocksdb_disable);
     rocksdb_write(rocks->db, rocks->write, rows, &error);

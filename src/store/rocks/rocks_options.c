@@ -11,7 +11,6 @@
 #include "common/limits.h"
 #include "directories.h"
 
-/* Sizes and rates. The rate is an estimate of what a shared disk can spare. */
 enum {
     MIB = 1024 * 1024,
     MEMTABLE_META_MIB = 16,
@@ -27,17 +26,17 @@ enum {
     ORDERS_TIERS_MERGED_MIN = 4, /* In one compaction. */
     /* All tiers are merged when the newer ones together reach this share of the oldest. */
     ORDERS_NEWER_PERCENT = 100,
+    /* Flushed files of a family with levels at which writes are slowed, and stopped. RocksDB's
+     * defaults suit larger memtables: with ours, one long compaction would exceed them. */
+    FLUSHED_FILES_SLOWED = 64,
+    FLUSHED_FILES_STOPPED = 128,
     INDEX_FILES_PER_MEMTABLE = 4,
     INDEX_FILE_GROWTH = 2, /* From one level to the next. */
     /* One flush and two compactions. Merging all tiers of `orders` can take minutes, which must
      * not delay the other compactions. RocksDB starts the second one only if files pile up. */
     BACKGROUND_JOBS = 3,
-    RATE_BYTES_PER_S = 128 * MIB,
-    /* The log's appends wait behind the bytes of one refill, and behind those of one sync. So both
-     * are small: see decision 0014. */
-    RATE_REFILL_US = 2000,
+    /* The log's appends wait behind the bytes of one sync, so it is small: see decision 0014. */
     SYNC_BYTES = MIB / 8,
-    RATE_FAIRNESS = 10,
     INFO_LOG_BYTES = 4 * MIB,
     INFO_LOGS = 2,
     INFO_LOG_LEVEL_WARN = 2,
@@ -49,16 +48,13 @@ enum {
 };
 
 static void
-options_of_database(rocksdb_options_t *options, uint64_t bytes_per_s)
+options_of_database(rocksdb_options_t *options)
 {
-    rocksdb_ratelimiter_t *limiter = rocksdb_ratelimiter_create(
-        bytes_per_s == 0 ? RATE_BYTES_PER_S : (int64_t)bytes_per_s, RATE_REFILL_US, RATE_FAIRNESS);
     rocksdb_env_t *env = rocksdb_create_default_env();
     /* Compactions get low priority, flushes do not: writes stop if a flush takes too long. */
     rocksdb_env_lower_thread_pool_cpu_priority(env);
     rocksdb_env_lower_thread_pool_io_priority(env);
     rocksdb_options_set_env(options, env);
-    rocksdb_options_set_ratelimiter(options, limiter);
     rocksdb_options_set_create_if_missing(options, 1);
     rocksdb_options_set_create_missing_column_families(options, 1);
     rocksdb_options_set_paranoid_checks(options, 1);
@@ -75,8 +71,7 @@ options_of_database(rocksdb_options_t *options, uint64_t bytes_per_s)
     rocksdb_options_set_keep_log_file_num(options, INFO_LOGS);
     rocksdb_options_set_stats_dump_period_sec(options, 0);
     rocksdb_options_set_stats_persist_period_sec(options, 0);
-    rocksdb_env_destroy(env); /* The options keep references to `env` and `limiter`. */
-    rocksdb_ratelimiter_destroy(limiter);
+    rocksdb_env_destroy(env); /* The options keep a reference to it. */
 }
 
 /* The size of a memtable's Bloom filter, as a fraction of the size of the memtable. */
@@ -156,6 +151,8 @@ options_of_levels(rocksdb_options_t *options, enum family family, uint64_t memta
     /* Flushed files are compacted soon, so compressing them is not worth the time. */
     static const int compression[] = {rocksdb_no_compression, rocksdb_lz4_compression};
     rocksdb_options_set_level_compaction_dynamic_level_bytes(options, 1);
+    rocksdb_options_set_level0_slowdown_writes_trigger(options, FLUSHED_FILES_SLOWED);
+    rocksdb_options_set_level0_stop_writes_trigger(options, FLUSHED_FILES_STOPPED);
     rocksdb_options_set_compression(options, rocksdb_lz4_compression);
     rocksdb_options_set_compression_per_level(options, compression, 2);
     if (family == FAMILY_INDEX) {
@@ -347,12 +344,11 @@ rocksdb_options_t *
 rocks_options_of(enum family family, const struct rocks_options *given, rocksdb_cache_t *cache)
 {
     rocksdb_options_t *options = rocksdb_options_create();
-    uint64_t memtable_bytes =
-        given->memtable_bytes == 0 ? QO_MEMTABLE_BYTES_DEFAULT : given->memtable_bytes;
+    QO_PRE(given->memtable_bytes > 0);
     if (family == FAMILY_META) {
-        options_of_database(options, given->compaction_bytes_per_s);
+        options_of_database(options);
     }
-    options_of_family(options, family, given, memtable_bytes, cache);
+    options_of_family(options, family, given, given->memtable_bytes, cache);
     rocksdb_options_set_disable_auto_compactions(options,
                                                  family == FAMILY_ORDERS && given->checks_room);
     pin_formats(&options);

@@ -7,6 +7,7 @@
 
 #include <rocksdb/c.h>
 
+#include "limiter.h"
 #include "rocks.h"
 
 /* Orders are compacted only with ROOM_ENOUGH (store/room.h). */
@@ -19,11 +20,14 @@ struct rocks {
     rocksdb_t *db;
     rocksdb_column_family_handle_t *families[FAMILIES];
     rocksdb_cache_t *cache;
+    struct limiter *limiter;        /* NULL if the database is read-only. */
     rocksdb_readoptions_t *newest;  /* For reads without a snapshot. Constant. */
     rocksdb_readoptions_t *passing; /* For rocks_get_orders(). Constant. */
     rocksdb_writeoptions_t *write;  /* Disables the write-ahead log. Constant. */
     /* The batch of the last write, to reuse its memory; NULL while a thread uses it. */
     _Atomic(rocksdb_writebatch_t *) spare;
+    uint64_t memtable_bytes;
+    _Atomic uint64_t event_bytes;       /* Written to the family `events` since the start. */
     rocksdb_compactionfilter_t *filter; /* May be NULL. */
     rocks_filter_fn judge;
     void *judge_context;

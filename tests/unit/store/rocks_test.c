@@ -9,6 +9,7 @@
 #include "support/test.h"
 
 #include <pthread.h>
+#include <sched.h>
 
 #include "rocks/directories.h"
 #include "rocks/rocks_private.h"
@@ -195,6 +196,54 @@ a_crash_loses_at_most_48_mib_of_a_family(void **state)
     world_copy(directory, NULL);
 }
 
+/* Returns the most rows in a compacted file, and checks that none has a deletion marker. */
+static uint64_t
+most_compacted_rows(struct rocks *rocks)
+{
+    const rocksdb_livefiles_t *files = rocksdb_livefiles(rocks->db);
+    uint64_t most = 0;
+    for (int i = 0; i < rocksdb_livefiles_count(files); i++) {
+        size_t size = 0;
+        if (rocksdb_livefiles_level(files, i) > 0) {
+            uint64_t first =
+                get_be64((const uint8_t *)rocksdb_livefiles_smallestkey(files, i, &size));
+            uint64_t last =
+                get_be64((const uint8_t *)rocksdb_livefiles_largestkey(files, i, &size));
+            assert_int_not_equal(last, UINT64_MAX);
+            most = last - first + 1 > most ? last - first + 1 : most;
+        }
+    }
+    rocksdb_livefiles_destroy(files);
+    return most;
+}
+
+static void
+flushed_files_of_events_are_compacted_together(void **state)
+{
+    enum { ROW_BYTES = 4096, MEMTABLE_ROWS = 256 };
+    static const uint8_t row[ROW_BYTES];
+    const struct rocks_options small = {.shards = 1,
+                                        .memtable_bytes = (uint64_t)MEMTABLE_ROWS * ROW_BYTES};
+    char directory[256], path[300];
+    struct batch batch = {0};
+    (void)state;
+    world_directory(directory);
+    (void)snprintf(path, sizeof path, "%s/db", directory);
+    struct rocks *rocks = rocks_open(path, &small);
+    for (uint32_t seq = 1; seq <= 16 * MEMTABLE_ROWS; seq++) {
+        struct key key = key_event(seq);
+        batch_put(&batch, FAMILY_EVENTS, &key, bytes_make(row, ROW_BYTES));
+        rocks_write(rocks, &batch);
+    }
+    while (most_compacted_rows(rocks) == 0) {
+        sched_yield();
+    }
+    assert_in_range(most_compacted_rows(rocks), MEMTABLES_MAX * MEMTABLE_ROWS, 16 * MEMTABLE_ROWS);
+    batch_free(&batch);
+    rocks_close(rocks);
+    world_copy(directory, NULL);
+}
+
 enum { ORDERS = 40000 };
 
 static struct key
@@ -278,6 +327,7 @@ main(void)
         cmocka_unit_test(a_checkpoint_has_a_write_in_all_families_or_none),
         cmocka_unit_test(only_small_files_of_events_are_merged),
         cmocka_unit_test(a_crash_loses_at_most_48_mib_of_a_family),
+        cmocka_unit_test(flushed_files_of_events_are_compacted_together),
         cmocka_unit_test(filters_that_may_not_fit_are_in_the_block_cache),
     };
     return cmocka_run_group_tests_name("store/rocks", tests, NULL, NULL);

@@ -54,6 +54,7 @@ class Cluster:
             **os.environ, "QUORDER_BUILD": str(BUILD), "QUORDER_POINTER": str(self.data / "pointer"),
             "QUORDER_ENDPOINTS": ",".join(f"127.0.0.1:{PORT + n}" for n in range(1, nodes + 1))}
         self.events = self.loads = 0
+        self.longest_ms = 0.0  # Of a request in the last grow().
 
     def __enter__(self):
         self.data.mkdir(parents=True)
@@ -99,12 +100,13 @@ class Cluster:
         """Runs a full load until the cluster has executed `events`, or up to a second longer. Returns
         the events a second, and a node's CPU microseconds and written bytes for each event."""
         first, elapsed, cpu_us, written = self.events, 0, 0.0, 0.0
-        seconds = 1
+        seconds, self.longest_ms = 1, 0.0
         while True:
             report = json.loads(self.run(*self.bench(seconds)))
             assert report["errors"] == 0, report
             count = round(report["ops_per_s"] * seconds)
             self.events += count
+            self.longest_ms = max(self.longest_ms, report["max_us"] / 1000)
             elapsed += seconds
             cpu_us += report["nodes"][0]["cpu_us_per_op"] * count
             written += report["nodes"][0]["written_bytes_per_op"] * count

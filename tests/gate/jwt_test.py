@@ -377,7 +377,8 @@ class KeyFile(JwtTest):
         private = RSA.private.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8,
                                             serialization.NoEncryption()).decode()
         for text, options, message in (
-                (private, (), "has a private key"), (json.dumps({**CURVE.jwk(), "d": "AA"}), (), "private key"),
+                (private, (), "has a private key"),
+                (json.dumps({**CURVE.jwk(), "d": "AA"}), (), "private key"),
                 ("", (), "neither complete PEM nor a JWK set"), ('{"keys": 1}', (), "nor a JWK set"),
                 (RSA.pem() + Key("weak", bits=1024).pem(), (), "2,048 bits"),
                 (CURVE.pem() * 65, (), "limit 64"), (" " * (1 << 20) + CURVE.pem(), (), "at most 1 MiB"),

@@ -268,6 +268,15 @@ set_by_name(rocksdb_options_t **options, const char *settings)
     return true;
 }
 
+/* When tiers pile up, RocksDB "slows" writes to the rate of its limiter, which they never reach. So
+ * they would continue at full speed, and then stop for the rest of a long merge. */
+static void
+set_slowed_rate(rocksdb_options_t **options)
+{
+    bool is_known = set_by_name(options, "delayed_write_rate=8388608");
+    QO_ASSERT(is_known);
+}
+
 /* Members and backups exchange RocksDB's files, so all builds must write files that RocksDB 7.8
  * reads. These are the defaults of 7.8. Later versions have other defaults: 9.10 writes table
  * format 6, which 7.8 rejects. The functions above choose the compression and the filters. */
@@ -347,6 +356,7 @@ rocks_options_of(enum family family, const struct rocks_options *given, rocksdb_
     QO_PRE(given->memtable_bytes > 0);
     if (family == FAMILY_META) {
         options_of_database(options);
+        set_slowed_rate(&options);
     }
     options_of_family(options, family, given, given->memtable_bytes, cache);
     rocksdb_options_set_disable_auto_compactions(options,

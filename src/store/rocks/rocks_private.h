@@ -14,7 +14,7 @@
 enum room { ROOM_ENOUGH, ROOM_LACKING, ROOM_NOT_CHECKED };
 
 /* The number of tiers of `orders` at which RocksDB merges some, slows writes, and stops them. */
-enum { ORDERS_TIERS_MERGED = 12, ORDERS_TIERS_SLOWED = 48, ORDERS_TIERS_STOPPED = 64 };
+enum { ORDERS_TIERS_MERGED = 12, ORDERS_TIERS_SLOWED = 48, ORDERS_TIERS_STOPPED = 96 };
 
 struct rocks {
     rocksdb_t *db;

@@ -10,7 +10,7 @@
 #include "common/clock.h"
 
 enum {
-    DEFAULT_BYTES_PER_S = 128 * 1024 * 1024, /* An estimate of what a shared disk can spare. */
+    DEFAULT_BYTES_PER_S = 128 * 1024 * 1024, /* Guessed: the spare bandwidth of a shared disk. */
     /* The log's appends wait behind the bytes of one refill, so it is small: see decision 0014. */
     REFILL_US = 2000,
     FAIRNESS = 10,

@@ -153,7 +153,7 @@ class Flows(unittest.TestCase):
     def test_examples_of_the_language(self):
         """The examples can refer to each other, so all of them are tested together."""
         text = "".join((quorder.ROOT / "docs/reference" / page).read_text()
-                       for page in ("language.md", "rules.md"))
+                       for page in ("language.md", "rules.md", "expressions.md"))
         examples = re.findall(r"```yaml\n(.*?)```", text, re.S)
         self.assertGreater(len(examples), 1)
         _, err = self.play(0, *(self.file(name=f"{count}.yaml", machine=example)

@@ -1,6 +1,7 @@
 # One test for each runnable page of the manual. See README.md.
 set(docs "${PROJECT_SOURCE_DIR}/docs")
-file(GLOB pages CONFIGURE_DEPENDS RELATIVE "${docs}" "${docs}/start.md" "${docs}/build/*.md" "${docs}/recipes/*.md")
+file(GLOB pages CONFIGURE_DEPENDS RELATIVE "${docs}" "${docs}/start.md" "${docs}/build/*.md" "${docs}/recipes/*.md"
+    "${docs}/operate/first-cluster.md")
 foreach(page IN LISTS pages)
     file(STRINGS "${docs}/${page}" runs_relay REGEX "^\\$ quorder-relay ")
     if(runs_relay) # tests/relay runs these pages.

@@ -9,6 +9,7 @@ Method: run each page in one shell, in an empty folder, with a new node. README.
 import contextlib
 import os
 import pathlib
+import re
 import shlex
 import shutil
 import signal
@@ -19,11 +20,12 @@ import page
 import quorder
 from quorder import BUILD, ROOT
 
-PAGES = ("../README.md", "start.md", "build/*.md", "recipes/*.md")
+PAGES = ("../README.md", "start.md", "build/*.md", "recipes/*.md", "operate/first-cluster.md")
 PROGRAMS = ("src/server", "tools/ctl", "tools/gate", "tools/relay", "tools/replay", "tools/bench")
 QUICKSTART = "127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403"
 # Ports that pages use for a node, a gateway and an application, with their offsets in the test's range.
 PORTS = {7401: 1, 7480: 10, 8000: 11}
+HOSTS = ROOT / "tests" / "manual" / "hosts.bash"
 
 
 def localized(text, cluster):
@@ -31,12 +33,14 @@ def localized(text, cluster):
     text = text.replace(QUICKSTART, cluster.address(1))
     for port, offset in PORTS.items():
         text = text.replace(f"127.0.0.1:{port}", f"127.0.0.1:{cluster.base + offset}")
-    return text
+        text = re.sub(rf"(10\.0\.0\.[^\s:]+):{port}", rf"\1:{cluster.base + offset}", text)
+    return text.replace("10.0.0.", "127.0.1.")
 
 
 def script_of(steps, results):
     """Returns a script that writes the output and the status of command N to `N` and `N.status`."""
-    lines = []
+    uses_hosts = any("ssh root@" in step.text for step in steps)
+    lines = [f". {shlex.quote(str(HOSTS))} || exit"] if uses_hosts else []
     for number, step in enumerate(steps):
         if isinstance(step, page.File):
             lines.append(f"printf %s {shlex.quote(step.text)} >{shlex.quote(step.name)}")
@@ -63,7 +67,7 @@ def prepare(cluster):
     return folder, dict(environment, PATH=os.pathsep.join(map(str, path)),
                         QUORDER_ENDPOINTS=cluster.address(1),
                         PYTHONPATH=str(ROOT / "src" / "client" / "python"), PYTHONUNBUFFERED="1",
-                        no_proxy="127.0.0.1", LC_ALL="C.UTF-8", TZ="UTC")
+                        no_proxy="*", LC_ALL="C.UTF-8", TZ="UTC")
 
 
 def run(steps, cluster):
@@ -114,6 +118,8 @@ def check(path):
         cluster.end()
     if quorder.FAULTS.search(cluster.log(1).read_text(errors="replace")):
         faults.append(cluster.logs(60))
+    logs = (log.read_text(errors="replace") for log in cluster.directory.glob("hosts/*/*.log"))
+    faults += filter(quorder.FAULTS.search, logs)
     if faults:
         print(*faults, f"the files are in {cluster.directory}", sep="\n", flush=True)
     else:

@@ -2,7 +2,7 @@
 """
 Goal: systemd accepts cluster/quorderd.service, and a node works within the unit's limits.
 Method: check the unit with systemd-analyze. Then run the commands of the unit and of
-docs/operate/install.md with the paths of this test, and with those limits of the unit that can be set
+the manual (docs/operate) with the paths of this test, and with those limits of the unit that can be set
 without systemd.
 """
 
@@ -65,7 +65,7 @@ class Service(quorder.Test):
         shutil.copy(quorder.ROOT / "cluster" / "quorderd.yaml", self.place)
         config = self.place / "quorderd.yaml"
         config.write_text(config.read_text().replace("/var/lib/quorder", str(self.place)))
-        text = PAGE.read_text()
+        text = PAGE.with_name("first-cluster.md").read_text().replace("--id $1", "--id 1")
         for pattern in (r"runuser -u quorder -- \S+ init(?:.*\\\n)*.*",
                         r"runuser -u quorder -- \S+ check-config .*"):
             subprocess.run(self.adapted(re.search(pattern, text).group(0)), timeout=quorder.HANG,

@@ -1,0 +1,90 @@
+# Simulates the hosts of docs/operate/first-cluster.md, with the Debian package installed.
+# Each host is a folder below ../hosts. All programs run as the test's user.
+# shellcheck shell=bash
+
+export HOSTS=${PWD%/*}/hosts UNITS=$PWD/cluster
+
+# Moves the paths in standard input into the folder of the host.
+relocate() {
+    sed -E "s#/(etc|var/lib)/quorder#$HOST&#g"
+}
+
+select_host() {
+    export HOST=$HOSTS/${1#root@}
+    [[ -d $HOST ]] && return
+    mkdir -p "$HOST"/{etc/quorder,var/lib/quorder,users}
+    touch "$HOST/users/quorder"
+    relocate <"$UNITS/quorderd.yaml" >"$HOST/etc/quorder/quorderd.yaml"
+}
+
+# scp -q FILE ... root@HOST:
+scp() (
+    destination=${*: -1}
+    select_host "${destination%:}"
+    cp "${@:2:$#-2}" "$HOST"
+)
+
+# ssh root@HOST COMMAND ...
+ssh() (
+    select_host "$1"
+    cd "$HOST" && relocate | "${@:2}"
+)
+
+# The file users/NAME lists the files that this user owns.
+useradd() {
+    touch "$HOST/users/${*: -1}"
+}
+
+install() {
+    if [[ $1 == -o ]]; then
+        [[ -e $HOST/users/$2 ]] || { echo "install: invalid user '$2'" >&2; return 1; }
+        echo "${*: -1}" >>"$HOST/users/$2"
+        shift 2
+    fi
+    command install "$@"
+}
+
+# runuser -u USER -- COMMAND ...
+runuser() {
+    "${@:4}"
+}
+
+# Fails unless the user $1 could read each file that the settings $2 name.
+check_readable() {
+    local file
+    while read -r file; do
+        [[ $(stat -c %a "$file") == 644 ]] || grep -qsxF "$file" "$HOST/users/$1" ||
+            { echo "$1 cannot read $file" >&2; return 1; }
+    done < <(grep -v '^#' "$2" | grep -o "$HOST/etc/[^ ]*")
+}
+
+# Runs ExecStart of a shipped unit, with only the variables of its EnvironmentFile.
+start_unit() {
+    local unit file variables=()
+    unit=$(relocate <"$UNITS/$1.service")
+    file=$(sed -n 's/^EnvironmentFile=-//p' <<<"$unit")
+    [[ -z $file ]] || mapfile -t variables <"$file"
+    (
+        unset "${!QUORDER_@}"
+        exec env "${variables[@]}" sh -c "$(sed -n 's#^ExecStart=/usr/local/bin/#exec #p' <<<"$unit")"
+    ) </dev/null >>"$HOST/$1.log" 2>&1 &
+    echo $! >"$HOST/$1.pid"
+}
+
+# The node inherits a lock, which shows when it has ended.
+start_node() {
+    { flock 9 && start_unit quorderd; } 9>"$HOST/running"
+}
+
+systemctl() {
+    case "$*" in
+        "enable --now quorderd" | "start quorderd")
+            check_readable quorder "$HOST/etc/quorder/quorderd.yaml" && start_node ;;
+        "enable --now quorder-gate")
+            check_readable quorder-gate "$HOST/etc/quorder/gate" && start_unit quorder-gate ;;
+        "stop quorderd") kill "$(<"$HOST/quorderd.pid")" && flock "$HOST/running" true ;;
+        *) echo "systemctl $*: not supported by this test" >&2; return 1 ;;
+    esac
+}
+
+export -f relocate useradd install runuser check_readable start_unit start_node systemctl

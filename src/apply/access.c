@@ -299,7 +299,8 @@ caller_admitted(struct apply *apply, uint32_t number, const struct command *comm
         return refuse_caller(apply, number, QO_FORBIDDEN, RIGHT_IMPERSONATE, result);
     }
     apply->principal = principal;
-    apply->sender = (struct machine_sender){principal->roles, principal->roles_count};
+    apply->sender =
+        (struct machine_sender){principal->roles, principal->roles_count, command->as_owner};
     return true;
 }
 
@@ -326,6 +327,50 @@ machine_is_covered_by(const struct apply *apply, const struct cause *cause,
     outcome->error = QO_FORBIDDEN;
     outcome->what = "machine";
     return false;
+}
+
+/* -- Owners -------------------------------------------------------------------------------- */
+
+static const struct machine *
+latest_version(const struct apply *apply, const struct definition *definition)
+{
+    struct bytes name = machine_name(definition->machine);
+    return registry_find(apply->registry, REGISTRY_STATE, name, 0)->machine;
+}
+
+const struct machine_sender *
+sender_for_order(struct apply *apply, const struct definition *definition, struct bytes actor,
+                 struct owned_order order)
+{
+    /* A trial's principal has no roles, and its sender stands for all clients at once. */
+    if (apply->principal->roles_count == 0) {
+        return &apply->sender;
+    }
+    const struct machine *latest = latest_version(apply, definition);
+    uint32_t roles = owners_roles(latest, &apply->sender);
+    if (roles == 0) {
+        QO_ASSERT(!apply->sender.is_owner); /* caller_owns() was checked first. */
+        return &apply->sender;
+    }
+    struct machine_sender *sender = arena_alloc(&apply->scratch, sizeof *sender);
+    *sender = owners_limit_sender(latest, owners_select(latest, roles, actor, order),
+                                  &apply->sender, &apply->scratch);
+    return sender;
+}
+
+bool
+caller_owns(struct apply *apply, const struct operation *operation,
+            const struct prepared_operation *prepared)
+{
+    const struct principal *principal = apply->principal;
+    if (principal == NULL || !order_load(apply, operation->id, prepared, &apply->record)) {
+        return false;
+    }
+    const struct machine *latest = latest_version(apply, order_definition(apply, &apply->record));
+    const struct owned_order order = {operation->id, apply->record.attributes};
+    struct bytes actor = operation->actor.data != NULL ? operation->actor : principal->name;
+    return principal_covers(principal, machine_name(latest)) &&
+           owners_select(latest, owners_roles(latest, &apply->sender), actor, order) != 0;
 }
 
 /* -- Orders of other machines -------------------------------------------------------------- */

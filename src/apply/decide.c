@@ -21,11 +21,15 @@ static struct machine_command
 machine_input(struct apply *apply, const struct order_record *record, struct bytes brought,
               const struct cause *cause, const struct change *change)
 {
+    const struct owned_order order = {change->id,
+                                      record->version == 0 ? brought : record->attributes};
     return (struct machine_command){
         .state = record->state,
         .held = record->attributes,
         .brought = brought,
-        .sender = cause->limited && apply->principal != NULL ? &apply->sender : NULL,
+        .sender = cause->limited && apply->principal != NULL
+                      ? sender_for_order(apply, change->definition, cause->actor, order)
+                      : NULL,
         .id = change->id,
         .actor = cause->actor,
         .now = apply->applied.time,

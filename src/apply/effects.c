@@ -449,6 +449,30 @@ changes_write(struct apply *apply, struct changes *changes)
     QO_POST(apply->applied.seq + 1 == apply->next_seq); /* Every decided event is written. */
 }
 
+const struct tried_events *
+changes_preview(struct apply *apply, const struct changes *changes)
+{
+    struct tried_events *tried =
+        arena_zalloc(apply->results, sizeof *tried + changes->count * sizeof tried->items[0]);
+    tried->total = changes->count;
+    for (const struct change *change = changes->first; change != NULL; change = change->next) {
+        if (apply->principal == NULL ||
+            principal_covers(apply->principal, machine_name(change->definition->machine))) {
+            struct event_place place = apply->places[change->seq - apply->first_seq];
+            struct bytes encoded = bytes_make(apply->events.data + place.at, place.size);
+            struct tried_event *one = &tried->items[tried->count++];
+            one->definition = change->definition;
+            bool decoded =
+                event_record_decode(change->seq, arena_copy(apply->results, encoded), &one->event);
+            QO_ASSERT(decoded);
+            if (change->not_done != NULL) {
+                one->event.not_done = arena_copy(apply->results, encode_not_done(apply, change));
+            }
+        }
+    }
+    return tried;
+}
+
 bool
 transition_execute(struct apply *apply, struct changes *changes, const struct operation *operation,
                    struct cause *cause, const struct prepared_operation *prepared,

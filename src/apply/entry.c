@@ -110,6 +110,7 @@ static const struct field group_table[] = {
     FIELD(command, FLAG, atomic),           FIELD(command, BYTES8, request_id),
     FIELD(command, BYTES16, trace),         FIELD(command, CONTENT, content),
     FIELD(command, OPERATIONS, operations), FIELD(command, FLAG, dry_run),
+    FIELD(command, FLAG, as_owner),
 };
 static const struct field timer_table[] = {
     FIELD(command, BYTES8, timer_id),
@@ -240,7 +241,9 @@ group_valid(const struct command *command)
                       command->request_id.size >= 1 &&
                           command->request_id.size <= QO_REQUEST_ID_MAX) &&
            command->trace.size <= QO_TRACE_MAX &&
-           QO_IMPLIES(command->dry_run, command->request_id.data == NULL);
+           QO_IMPLIES(command->dry_run, command->request_id.data == NULL) &&
+           QO_IMPLIES(command->as_owner, !command->dry_run && command->operations_count == 1 &&
+                                             command->operations->kind == OPERATION_TRANSITION);
 }
 
 static bool

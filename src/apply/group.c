@@ -216,6 +216,9 @@ group_tried(struct apply *apply, const struct group *group)
         group->outcomes[i].record = arena_copy(apply->results, group->decided[i].record);
         trail_add(apply, group->number, i, TRAIL_TRIED, 0);
     }
+    if (group->command->operations->kind == OPERATION_TRANSITION) {
+        group->outcomes->tried = changes_preview(apply, &group->changes);
+    }
     events_drop(apply);
 }
 
@@ -283,6 +286,11 @@ group_run(struct apply *apply, uint32_t number, const struct prepared_command *p
     result->outcomes = group.outcomes;
     if (verdict == VERDICT_REPEAT) {
         group_repeated(apply, &group, result);
+    } else if (group.command->as_owner &&
+               !caller_owns(apply, group.command->operations, group.prepared)) {
+        /* A repeat comes first, because its own event may have given the order to another owner. */
+        group.outcomes[0] = (struct outcome){.error = QO_NOT_FOUND, .what = "order"};
+        group_refused(apply, &group, 0, result);
     } else if (verdict == VERDICT_REUSED) {
         refuse_reused_request_id(apply, seq, &group.outcomes[index]);
         group_refused(apply, &group, index, result);

@@ -30,6 +30,7 @@
 #include "apply/apply.h"
 #include "cache.h"
 #include "common/level.h"
+#include "machine/owners.h"
 #include "overlay.h"
 #include "pages.h"
 #include "store/index.h"
@@ -463,6 +464,8 @@ void changes_begin(struct apply *apply, struct changes *changes);
  * decisions of the command see it. */
 void changes_add(struct apply *apply, struct changes *changes, struct change *change, bool staged);
 void changes_write(struct apply *apply, struct changes *changes);
+/* Returns the events that changes_write() would write, in `apply->results`. */
+const struct tried_events *changes_preview(struct apply *apply, const struct changes *changes);
 /* Decides the effects of a change, and their own effects. Returns false and fills `outcome` if a
  * mandatory effect is refused. */
 bool effects_decide(struct apply *apply, struct changes *changes, struct change *change,
@@ -500,6 +503,14 @@ bool caller_admitted(struct apply *apply, uint32_t number, const struct command 
 /* Records the caller in the events of its command: as the actor, or as the principal if the command
  * names another actor. */
 void cause_set_caller(const struct caller *caller, struct cause *cause);
+/* Returns the roles of `apply->principal` that count for this order and this actor. */
+const struct machine_sender *sender_for_order(struct apply *apply,
+                                              const struct definition *definition,
+                                              struct bytes actor, struct owned_order order);
+/* Reports whether the operation's order exists, and its actor owns it in a role of the principal.
+ * Loads the order into `apply->record`. */
+bool caller_owns(struct apply *apply, const struct operation *operation,
+                 const struct prepared_operation *prepared);
 /* Fails the result of a group if outcome_conceal() hides one of its outcomes. A repeated request
  * then fails too. Changes neither the store nor the digest, so it applies at every level. */
 void result_conceal(const struct principal *principal, struct command_result *result);

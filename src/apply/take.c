@@ -193,7 +193,8 @@ take_allowed(const struct registry *registry, enum registry_view view,
         return false;
     }
     int32_t event = machine_event_find(latest->machine, take->event);
-    const struct machine_sender sender = {principal->roles, principal->roles_count};
+    const struct machine_sender sender = {principal->roles, principal->roles_count,
+                                          .is_owner = false};
     if (event < 0 ||
         machine_event_admits(latest->machine, take->state, (uint16_t)event, &sender, &refusal)) {
         return true;

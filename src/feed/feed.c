@@ -78,7 +78,9 @@ filter_accepts(struct reading *reading, const struct event_record *event,
     if (!match->known || match->definition != event->definition) {
         *match = compute_match(reading->filter, definition);
     }
-    return match->machine && (match->states[event->to / 64] >> (event->to % 64) & 1) != 0;
+    return match->machine && (match->states[event->to / 64] >> (event->to % 64) & 1) != 0 &&
+           (reading->filter->accepts == NULL ||
+            reading->filter->accepts(reading->filter->accepts_context, event));
 }
 
 static void
@@ -157,6 +159,7 @@ feed_read(struct store_view *view, const struct feed_filter *filter, feed_event_
     if (page.lost) {
         return page;
     }
+    page.next_seq = filter->skip_to > page.next_seq ? filter->skip_to : page.next_seq;
     if (page.next_seq > page.high_seq) {
         return page; /* The caller waits for new events. */
     }

@@ -175,3 +175,56 @@ feed_read_as_of(struct store_view *view, struct bytes id, int64_t at, struct are
     walk_end(&walk);
     return found ? FEED_PAST_FOUND : FEED_PAST_NO_ORDER;
 }
+
+/* Returns the seq of the order's first event from `seq` on, or UINT64_MAX. */
+static uint64_t
+walk_back_to_seq(struct walk *walk, uint64_t seq)
+{
+    uint64_t least = seq > walk->first ? seq : walk->first;
+    struct version_place at = {.version = walk->record.version, .seq = walk->record.seq};
+    if (at.seq < least) {
+        return UINT64_MAX;
+    }
+    while (at.seq > least && at.version > 1) {
+        walk_read(walk, at.seq, at.version);
+        uint64_t jump = at.version & (at.version - 1);
+        if (jump > 0 && walk->event.jump >= least) {
+            at = (struct version_place){.version = jump, .seq = walk->event.jump};
+        } else if (walk->event.prev >= least) {
+            at = (struct version_place){.version = at.version - 1, .seq = walk->event.prev};
+        } else {
+            break;
+        }
+    }
+    return at.seq;
+}
+
+uint64_t
+feed_next_of_order(struct store_view *view, struct bytes id, uint64_t seq)
+{
+    struct walk walk;
+    if (!walk_begin(&walk, view, id)) {
+        return UINT64_MAX;
+    }
+    uint64_t next = walk_back_to_seq(&walk, seq);
+    walk_end(&walk);
+    return next;
+}
+
+bool
+feed_attributes_after(struct store_view *view, const struct event_record *event,
+                      struct arena *arena, struct bytes *attributes_out)
+{
+    struct walk walk;
+    struct buf held = {0};
+    if (!walk_begin(&walk, view, event->id)) {
+        return false;
+    }
+    bool exists = walk_back_to_seq(&walk, event->seq) == event->seq;
+    bool is_past = exists && event->seq != walk.record.seq &&
+                   walk_fold(&walk, event->seq, event->version, &held);
+    *attributes_out = arena_copy(arena, is_past ? buf_bytes(&held) : walk.record.attributes);
+    buf_free(&held);
+    walk_end(&walk);
+    return exists;
+}

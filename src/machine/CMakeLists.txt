@@ -1,20 +1,21 @@
 qo_module(machine
     SOURCES
         compile.c machine.c outline.c probe.c
-        checks/check.c checks/check_event.c checks/check_timeout.c checks/fit.c checks/held.c
+        checks/check.c checks/check_event.c checks/check_owners.c checks/check_timeout.c checks/fit.c
+        checks/held.c
         checks/reach.c checks/warn.c checks/warn_others.c checks/warn_rules.c checks/warn_senders.c
         checks/warn_values.c
         decide/amend.c decide/counts.c decide/decide.c decide/decide_rules.c decide/effects.c
         decide/empty.c decide/evaluate.c decide/lists.c decide/match.c
-        decide/names.c decide/result.c decide/roles.c decide/uses.c
+        decide/names.c decide/owners.c decide/result.c decide/roles.c decide/uses.c
         decide/value.c
         language/additions.c language/code.c language/decode.c language/decode_rule.c language/definition.c
         language/diagram.c language/encode.c language/findings.c language/finish.c
         language/formula.c language/quantity.c language/read.c language/read_attribute.c
-        language/read_event.c language/read_resources.c language/read_rule.c language/read_state.c
+        language/read_event.c language/read_owners.c language/read_resources.c language/read_rule.c language/read_state.c
         language/read_values.c language/scalars.c language/term.c language/tree.c language/words.c
     HEADERS
-        include/machine/diagram.h include/machine/machine.h include/machine/outline.h
+        include/machine/diagram.h include/machine/machine.h include/machine/outline.h include/machine/owners.h
         include/machine/match.h include/machine/probe.h include/machine/rules.h include/machine/types.h
     USES_IN_HEADERS common
     USES wire

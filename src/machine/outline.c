@@ -309,6 +309,13 @@ bound_of(const struct definition_bound *bound)
                                   .number = bound->number};
 }
 
+struct bytes
+machine_attribute_money(const struct machine *machine, uint16_t attribute)
+{
+    QO_PRE(attribute < machine->definition.attributes_count);
+    return machine->definition.attributes[attribute].money;
+}
+
 struct machine_bound
 machine_attribute_min(const struct machine *machine, uint16_t attribute)
 {

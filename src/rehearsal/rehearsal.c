@@ -6,6 +6,7 @@
 #include "common/arena.h"
 #include "common/assert.h"
 #include "common/level.h"
+#include "common/right.h"
 #include "inside.h"
 #include "periods.h"
 #include "scratch.h"
@@ -86,19 +87,22 @@ rehearsal_apply(struct rehearsal *rehearsal)
 
 /* -- Steps --------------------------------------------------------------------------------- */
 
-const struct command_result *
-rehearsal_command(struct rehearsal *rehearsal, const struct command *command)
+/* Executes one entry, and returns the results of its commands. */
+static const struct command_result *
+execute_entry(struct rehearsal *rehearsal, const struct command *commands, uint32_t count)
 {
     rehearsal->index++;
     const struct entry_header header = {
         .name = {.node = 1, .incarnation = 1, .counter = rehearsal->index},
         .term = 1,
         .time = rehearsal->now,
-        .count = 1,
+        .count = count,
         .level = apply_applied(rehearsal->apply)->level,
     };
     entry_begin(&rehearsal->entry);
-    entry_add(&rehearsal->entry, command);
+    for (uint32_t i = 0; i < count; i++) {
+        entry_add(&rehearsal->entry, &commands[i]);
+    }
     entry_end(&rehearsal->entry, &header);
     /* The arena is reset only after the command was encoded, because the command may point into the
      * previous result. */
@@ -107,8 +111,38 @@ rehearsal_command(struct rehearsal *rehearsal, const struct command *command)
     apply_execute(rehearsal->apply, rehearsal->index, header.term, buf_bytes(&rehearsal->entry),
                   &rehearsal->arena, &results);
     apply_commit(rehearsal->apply);
-    QO_POST(!results.skipped && results.commands_count == 1);
-    return &results.commands[0];
+    QO_POST(!results.skipped && results.commands_count == count);
+    return results.commands;
+}
+
+const struct command_result *
+rehearsal_command(struct rehearsal *rehearsal, const struct command *command)
+{
+    return execute_entry(rehearsal, command, 1);
+}
+
+const struct command_result *
+rehearsal_do_as(struct rehearsal *rehearsal, const struct operation *operation, struct bytes role)
+{
+    struct buf roles = {0};
+    buf_put_bytes8(&roles, role);
+    struct operation alone = *operation;
+    const struct caller caller = {.principal = bytes_text("flow"), .right = RIGHT_WRITE};
+    const struct access put = {.change = ACCESS_PUT,
+                               .name = caller.principal,
+                               .has_rights = true,
+                               .rights = RIGHT_WRITE | RIGHT_IMPERSONATE,
+                               .roles = buf_bytes(&roles)};
+    const struct access on = {.change = ACCESS_SET, .on = true}, off = {.change = ACCESS_SET};
+    const struct command commands[] = {
+        {.kind = COMMAND_ACCESS, .access = &put},
+        {.kind = COMMAND_ACCESS, .access = &on},
+        {.kind = COMMAND_GROUP, .caller = &caller, .operations_count = 1, .operations = &alone},
+        {.kind = COMMAND_ACCESS, .access = &off},
+    };
+    const struct command_result *results = execute_entry(rehearsal, commands, 4);
+    buf_free(&roles);
+    return &results[2];
 }
 
 const struct command_result *

@@ -96,6 +96,15 @@
         "The number of orders to take; default: 1.")
 #define DRY_RUN                                                                                    \
     KEY("dry_run", TYPE(BOOLEAN), REQUEST(dry_run), "Return the changed order, but change nothing.")
+#define PREVIEW                                                                                    \
+    KEY("dry_run", TYPE(BOOLEAN), REQUEST(dry_run),                                                \
+        "Return a `preview`, but change nothing. Not in a batch.")
+#define OWNER                                                                                      \
+    KEY("owner", TEXT(1, QO_ACTOR_MAX), REQUEST(owner),                                            \
+        "Only the orders that this actor owns, and only the parts that it sees.")
+#define AS_OWNER                                                                                   \
+    KEY("as_owner", TYPE(BOOLEAN), REQUEST(as_owner),                                              \
+        "Use only the roles in which `actor` owns the order. Not in a batch.")
 #define CODES                                                                                      \
     KEY("codes", TYPE_TO(NAMES, 0, QO_FILTER_NAMES_MAX), REQUEST(codes),                           \
         "Only refusals with these error codes.")
@@ -446,8 +455,10 @@ wire_operation_params(enum wire_operation_kind kind)
     QO_PRE(kind == WIRE_CREATE || kind == WIRE_TRANSITION);
     struct wire_params params =
         methods[kind == WIRE_CREATE ? WIRE_ORDER_CREATE : WIRE_ORDER_TRANSITION].params;
-    return (struct wire_params){params.items, params.count - 2}; /* Without `trace` and
-                                                                    `timeout_ms`. */
+    while (!params.items[params.count - 1].of_operation) {
+        params.count--; /* The parameters of a whole request, such as `trace`, come last. */
+    }
+    return params;
 }
 
 bool

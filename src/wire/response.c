@@ -23,6 +23,7 @@ static const struct field receipt_fields[] = {
     F("epoch", NATURAL, epoch),
     F("replayed", BOOLEAN, replayed),
     FIELD_OR_NONE(wire_receipt, "chosen", FIELD_OBJECT, chosen),
+    FIELD_OR_NONE(wire_receipt, "preview", FIELD_OBJECT, preview),
 };
 #undef F
 #define F(key, kind, member) FIELD(wire_order, key, FIELD_##kind, member)
@@ -68,6 +69,7 @@ static const struct field event_fields[] = {
     FIELD_OR_NONE(wire_event, "principal", FIELD_TEXT, principal),
     FIELD_IF(wire_event, "attempt", FIELD_NATURAL_32, attempt, has_attempt, FIELD_OMITTED),
     FIELD_OR_NONE(wire_event, "order", FIELD_OBJECT, order),
+    FIELD_OR_NONE(wire_event, "owners", FIELD_OBJECT, owners),
 };
 #undef F
 #define F(key, kind, member) FIELD(wire_hello, key, FIELD_##kind, member)
@@ -330,7 +332,8 @@ void
 wire_put_hello(struct buf *buf, const struct wire_hello *hello)
 {
     bool names_members = hello->members_count > 0;
-    uint32_t more = 1u + names_members + hello->has_principal + (hello->grants != NULL ? 3 : 0);
+    uint32_t more = 1u + names_members + hello->has_principal + hello->has_owners_role +
+                    (hello->grants != NULL ? 3 : 0);
     wire_put_map(buf, sizeof hello_fields / sizeof hello_fields[0] + more);
     record_put_pairs(buf, ALL(hello_fields), hello);
     wire_put_key(buf, "limits");
@@ -341,6 +344,10 @@ wire_put_hello(struct buf *buf, const struct wire_hello *hello)
     }
     if (hello->grants != NULL) {
         wire_put_grants(buf, hello->grants);
+    }
+    if (hello->has_owners_role) {
+        wire_put_key(buf, "has_owners_role");
+        wire_put_boolean(buf, true);
     }
     if (names_members) {
         wire_put_key(buf, "members");

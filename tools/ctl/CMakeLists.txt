@@ -16,7 +16,7 @@ add_library(qo_ctl STATIC
     machines/cache.c machines/check.c machines/definitions.c machines/flow.c
     machines/flow_run.c machines/kept.c machines/machines.c machines/play.c machines/test.c
     orders/amend.c orders/amendment.c orders/amendments.c orders/batch.c orders/feed.c
-    orders/filters.c orders/forget.c orders/lists.c orders/notes.c orders/orders.c orders/refusals.c
+    orders/filters.c orders/forget.c orders/lists.c orders/notes.c orders/orders.c orders/preview.c orders/refusals.c
     orders/resources.c
     consumers/consumers.c consumers/put.c consumers/reasons.c consumers/since.c queue/consume.c
     queue/job.c queue/printed.c queue/signals.c queue/skipped.c queue/take.c)

@@ -20,8 +20,10 @@ const struct command commands[] = {
      "  quorderctl order create o-1 order ... --request-id 5f2c    safe to repeat\n",
      run_order_create},
     {"order", "transition", "ID EVENT", 2, 2,
-     EVENTS | OWN(KEY_EXPECT_VERSION) | OWN(KEY_EXPECT_STATE), "Send an event to an order.",
+     EVENTS | OWN(KEY_EXPECT_VERSION) | OWN(KEY_EXPECT_STATE) | OWN(KEY_DRY_RUN),
+     "Send an event to an order.",
      "  quorderctl order transition o-1 pay -a payment_id=p-1\n"
+     "  quorderctl order transition o-1 cancel --dry-run    show the changes, and make none\n"
      "  quorderctl order transition o-1 ship -a tracking_id=Z1 --expect-version 2 --actor anna\n"
      "  quorderctl order transition t-1 offer --first-of driver_id=d-7,d-3    the first free one\n",
      run_order_transition},

@@ -330,6 +330,17 @@ outline_of_ways(const struct machine *machine)
     return ways;
 }
 
+static void
+add_money(json_t *attribute, const struct machine *machine, struct bytes money)
+{
+    if (money.data != NULL) {
+        json_t *object = json_object();
+        json_set(object, machine_attribute_find(machine, money) >= 0 ? "attribute" : "currency",
+                 json_bytes(money));
+        json_set(attribute, "money", object);
+    }
+}
+
 static json_t *
 outline_of_attributes(const struct machine *machine)
 {
@@ -356,6 +367,10 @@ outline_of_attributes(const struct machine *machine)
         if (match_form(machine, i) == MATCH_LOOSE) {
             json_set(attribute, "loose", json_true());
         }
+        if (machine_attribute_personal(machine, i)) {
+            json_set(attribute, "personal", json_true());
+        }
+        add_money(attribute, machine, machine_attribute_money(machine, i));
         json_set(attribute, "values", values);
         json_add(attributes, attribute);
     }

@@ -23,6 +23,9 @@ enum MHD_Result
 order_answer_receipt(struct exchange *exchange)
 {
     const struct qo_receipt *receipt = qo_result_receipt(exchange->result);
+    if (json_is_true(json_object_get(exchange->given, "dry_run"))) {
+        return named_answer(exchange); /* Its seq and its version do not exist. */
+    }
     bool created = route_status(exchange->route) == MHD_HTTP_CREATED;
     struct buf location = {0};
     if (created) {

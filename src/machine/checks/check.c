@@ -158,6 +158,7 @@ draft_check(struct draft *draft)
     }
     /* After an error, many warnings would merely be its consequences. */
     if (draft->findings->errors_count == 0) {
+        check_owners(draft);
         warn_of_all(draft, held, reach);
     }
 }

@@ -35,6 +35,10 @@ void check_events(struct draft *draft, const struct attribute_set *held);
 void warn_of_events(struct draft *draft, const struct attribute_set *held,
                     const struct reach *reach);
 
+/* Reports entries by which an owner could reach the orders of other people (check_owners.c). The
+ * draft must have no errors. */
+void check_owners(struct draft *draft);
+
 /* Warns about `roles`, `actor` and the keywords for resources if they have no effect, or have one
  * only in some cases (warn_rules.c). */
 void warn_of_rules(struct draft *draft, const struct attribute_set *held);

@@ -249,6 +249,10 @@ machine_transition(const struct machine *machine, const struct machine_command *
         *refusal_out = (struct machine_refusal){.error = QO_INVALID_TRANSITION};
         return QO_INVALID_TRANSITION;
     }
+    if (command->sender != NULL && command->sender->is_owner &&
+        !roles_admit_owner(machine, edge, command, refusal_out)) {
+        return refusal_out->error;
+    }
     if (definition->rules_used) {
         return rules_transition(machine, command, edge, step_out, refusal_out);
     }

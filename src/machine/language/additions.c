@@ -1,5 +1,5 @@
 /* Encodes and decodes additions, the optional fields at the end of a compiled definition of format
- * 4 or 5 (definition.h). Each addition begins with a tag of one byte. The additions are sorted by
+ * 4 to 6 (definition.h). Each addition begins with a tag of one byte. The additions are sorted by
  * tag. Thread: any; pure. */
 #include "decode.h"
 #include "quantity.h"
@@ -10,16 +10,20 @@ enum addition {
     ADDITION_PERSONAL = 2,
     ADDITION_FORGET = 3,
     ADDITION_LOOSE = 4,
+    ADDITION_OWNERS = 5,
+    ADDITION_MONEY = 6,
 };
 
-/* Returns the attributes that are personal, or those with a loose index. */
+/* Returns the attributes that are personal, have a loose index, or are money. */
 static struct attribute_set
 marked_attributes(const struct definition *definition, enum addition tag)
 {
     struct attribute_set marked = {{0, 0}};
     for (uint16_t i = 0; i < definition->attributes_count; i++) {
         const struct definition_attribute *attribute = &definition->attributes[i];
-        if (tag == ADDITION_PERSONAL ? attribute->personal : attribute->loose) {
+        if (tag == ADDITION_PERSONAL ? attribute->personal
+            : tag == ADDITION_LOOSE  ? attribute->loose
+                                     : attribute->money.data != NULL) {
             set_add(&marked, i);
         }
     }
@@ -58,6 +62,31 @@ put_marked(struct buf *out, enum addition tag, const struct definition *definiti
     }
 }
 
+static void
+put_owners(struct buf *out, const struct definition *definition)
+{
+    if (definition->owners_count > 0) {
+        buf_put_u8(out, ADDITION_OWNERS);
+        buf_put_u8(out, definition->owners_count);
+    }
+    for (uint32_t i = 0; i < definition->owners_count; i++) {
+        buf_put_bytes8(out, definition->owners[i].role);
+        buf_put_u8(out, definition->owners[i].attribute);
+        encode_set(out, &definition->owners[i].sees, definition->attributes_count);
+    }
+}
+
+static void
+put_money(struct buf *out, const struct definition *definition)
+{
+    put_marked(out, ADDITION_MONEY, definition);
+    for (uint16_t i = 0; i < definition->attributes_count; i++) {
+        if (definition->attributes[i].money.data != NULL) {
+            buf_put_bytes8(out, definition->attributes[i].money);
+        }
+    }
+}
+
 void
 definition_put_additions(struct buf *out, const struct definition *definition)
 {
@@ -65,6 +94,8 @@ definition_put_additions(struct buf *out, const struct definition *definition)
     put_marked(out, ADDITION_PERSONAL, definition);
     put_period(out, ADDITION_FORGET, definition->forget);
     put_marked(out, ADDITION_LOOSE, definition);
+    put_owners(out, definition);
+    put_money(out, definition);
     buf_put_u8(out, ADDITION_END);
 }
 
@@ -77,10 +108,31 @@ get_marked(struct cursor *cursor, enum addition tag, struct definition *definiti
         struct definition_attribute *attribute = &definition->attributes[i];
         if (tag == ADDITION_PERSONAL) {
             attribute->personal = set_contains(&marked, i);
+        } else if (tag == ADDITION_MONEY && set_contains(&marked, i)) {
+            attribute->money = cursor_bytes8(cursor);
+            valid = (attribute->type == MACHINE_INTEGER || attribute->type == MACHINE_AMOUNTS) &&
+                    definition_is_currency(definition, attribute->money);
         } else if (set_contains(&marked, i)) {
             attribute->loose = true;
             valid = attribute->indexed && attribute->type == MACHINE_STRING;
         }
+    }
+    return valid;
+}
+
+static bool
+get_owners(struct cursor *cursor, struct definition *definition)
+{
+    uint8_t count = cursor_u8(cursor);
+    bool valid = count >= 1 && count <= MACHINE_OWNERS_MAX;
+    for (uint32_t i = 0; valid && i < count; i++) {
+        struct definition_owner *owner = &definition->owners[definition->owners_count++];
+        valid = decode_name(cursor, i == 0 ? BYTES_NONE : owner[-1].role, &owner->role);
+        owner->attribute = cursor_u8(cursor);
+        valid = valid && decode_set(cursor, definition->attributes_count, &owner->sees) &&
+                (owner->attribute == OWNER_IS_ID ||
+                 (owner->attribute < definition->attributes_count &&
+                  attribute_can_name_owner(&definition->attributes[owner->attribute])));
     }
     return valid;
 }
@@ -97,6 +149,9 @@ get_addition(struct cursor *cursor, uint8_t tag, struct definition *definition)
         return quantity_keep(definition->forget, &definition->forget_us) &&
                definition_has_personal(definition) &&
                (definition->keep_us == 0 || definition->forget_us < definition->keep_us);
+    case ADDITION_OWNERS:
+        return get_owners(cursor, definition);
+    case ADDITION_MONEY:
     case ADDITION_PERSONAL:
     case ADDITION_LOOSE:
         return get_marked(cursor, (enum addition)tag, definition);

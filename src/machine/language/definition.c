@@ -149,7 +149,10 @@ definition_uses_format_5(const struct definition *definition)
 bool
 definition_uses_format_6(const struct definition *definition)
 {
-    bool uses = false;
+    bool uses = definition->owners_count > 0;
+    for (uint16_t i = 0; i < definition->attributes_count; i++) {
+        uses = uses || definition->attributes[i].money.data != NULL;
+    }
     for (uint32_t i = 0; i < definition->supplies_count; i++) {
         uses = uses || definition->supplies[i].how != MACHINE_SUPPLIES;
     }
@@ -177,6 +180,45 @@ definition_sets(const struct definition *definition, const struct definition_rul
         set_add(&sets, definition->sets[i].attribute);
     }
     return sets;
+}
+
+struct attribute_set
+definition_targets(const struct definition *definition, const struct definition_rule *rule)
+{
+    struct attribute_set named = {{0, 0}};
+    for (uint32_t i = rule->effects; i < rule->effects + rule->effects_count; i++) {
+        set_add(&named, definition->effects[i].attribute);
+    }
+    struct attribute_set targets = set_without(named, definition_sets(definition, rule));
+    for (uint32_t i = rule->sets; i < rule->sets + rule->sets_count; i++) {
+        if (set_contains(&named, definition->sets[i].attribute)) {
+            targets = set_union(targets, code_copies(definition, definition->sets[i].value));
+        }
+    }
+    return targets;
+}
+
+int32_t
+definition_find_owner(const struct definition *definition, struct bytes role)
+{
+    return definition_find(definition->owners, definition->owners_count,
+                           sizeof definition->owners[0], role);
+}
+
+bool
+definition_is_currency(const struct definition *definition, struct bytes text)
+{
+    int32_t attribute = definition_find(definition->attributes, definition->attributes_count,
+                                        sizeof definition->attributes[0], text);
+    if (attribute >= 0) {
+        enum machine_type type = definition->attributes[attribute].type;
+        return type == MACHINE_STRING || type == MACHINE_ENUM;
+    }
+    bool is_code = text.size == 3;
+    for (size_t i = 0; is_code && i < text.size; i++) {
+        is_code = text.data[i] >= 'A' && text.data[i] <= 'Z';
+    }
+    return is_code;
 }
 
 int32_t

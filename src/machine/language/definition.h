@@ -60,8 +60,12 @@
  *   timeout   = at:u8 after_us:le64 event:le16, and if `at` is 1: attribute:u8
  *   addition  = … | 3:u8 forget:bytes8, as in the source | 4:u8 loose:set
  *
- * Format 6 has the layout of format 5. A definition has format 6 if it uses `removes` or `sets`.
- * They are listed with `supplies`, and add 64 or 128 to the number of the kind.
+ * Format 6 has the layout of format 5. A definition has format 6 if it uses `owners`, `money`,
+ * `removes` or `sets`. The last two are listed with `supplies`, and add 64 or 128 to the number of
+ * the kind.
+ *
+ *   addition  = … | 5:u8 count:u8 owner*, sorted | 6:u8 money:set currency:bytes8*, one for each
+ *   owner     = role:bytes8 attribute:u8 (255: the id) sees:set
  *
  * Thread: any. Memory: the definition owns its arrays; strings point into the source or the
  * compiled form.
@@ -168,6 +172,20 @@ struct definition_attribute {
     /* For an enum: the enum attributes that have no other values than this one. Not encoded. */
     struct attribute_set includes;
     struct definition_bound min, max;
+    struct bytes money; /* As in the source, or without data. */
+};
+
+static inline bool
+attribute_can_name_owner(const struct definition_attribute *attribute)
+{
+    return attribute->type == MACHINE_STRING && attribute->indexed && !attribute->loose;
+}
+
+enum { OWNER_IS_ID = UINT8_MAX };
+struct definition_owner {
+    struct bytes role; /* The first field, as definition_find() requires. */
+    uint8_t attribute; /* `is`: an attribute, or OWNER_IS_ID. */
+    struct attribute_set sees;
 };
 
 /* A kind of resource, such as stock or tables, that orders use or supply. */
@@ -275,6 +293,8 @@ struct definition {
     /* The same for `forget`, the period after which ended orders lose their personal data. */
     struct bytes forget;
     int64_t forget_us;
+    struct definition_owner owners[MACHINE_OWNERS_MAX]; /* Sorted by role. */
+    uint8_t owners_count;
     /* The result of definition_uses_rules(). If set, decide_rules.c decides commands. */
     bool rules_used;
     uint16_t initial;
@@ -323,7 +343,7 @@ bool definition_uses_format_3(const struct definition *definition);
  * expression that needs format 5 (code.h). */
 bool definition_uses_format_5(const struct definition *definition);
 
-/* Whether the definition has `removes` or `sets`. */
+/* Whether the definition has `owners`, `money`, `removes` or `sets`. */
 bool definition_uses_format_6(const struct definition *definition);
 
 /* The kinds that the rule lists under the keyword, one bit for each. */
@@ -341,6 +361,17 @@ bool definition_get_additions(struct cursor *cursor, struct definition *definiti
 /* The attributes that the rule sets, including those that it removes with nil. */
 struct attribute_set definition_sets(const struct definition *definition,
                                      const struct definition_rule *rule);
+
+/* The attributes whose values select the orders that the rule's effects reach, directly or through
+ * `set`. */
+struct attribute_set definition_targets(const struct definition *definition,
+                                        const struct definition_rule *rule);
+
+/* Returns the position of a role in `owners`, or -1. */
+int32_t definition_find_owner(const struct definition *definition, struct bytes role);
+
+/* Whether `text` is a valid value of `money`. */
+bool definition_is_currency(const struct definition *definition, struct bytes text);
 
 /* Whether the attribute is an enum that has the value. */
 bool definition_has_value(const struct definition *definition,

@@ -72,7 +72,7 @@ struct draft_edge {
 /* YAML nodes that are kept so that later errors can report their position; NULL if the source does
  * not have them. */
 struct draft_attribute {
-    struct pair min, max;
+    struct pair min, max, money;
 };
 struct draft_state {
     const struct node *timeout_key, *has, *holds;

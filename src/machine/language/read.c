@@ -14,12 +14,13 @@ enum {
     TOP_EVENTS,
     TOP_KEEP,
     TOP_FORGET,
+    TOP_OWNERS,
     TOP_WORDS
 };
 static const struct vocabulary top_vocabulary = {"a definition",
                                                  {"machine", "version", "description", "initial",
                                                   "acyclic", "attributes", "resources", "states",
-                                                  "events", "keep", "forget"}};
+                                                  "events", "keep", "forget", "owners"}};
 
 static void
 read_version(struct draft *draft, struct pair pair)
@@ -245,6 +246,8 @@ draft_read(struct draft *draft, const struct node *root)
     check_forget(draft, pairs[TOP_FORGET]);
     definition_compare_enums(&draft->definition);
     read_bounds(draft);
+    read_currencies(draft);
+    read_owners(draft, pairs[TOP_OWNERS]);
     read_resources(draft, pairs[TOP_RESOURCES]);
     for (uint16_t i = 0; i < draft->states.count; i++) {
         read_state(draft, draft->states.in_source[i]);

@@ -1,6 +1,6 @@
 /*
  * read: the functions with which draft_read() reads the parts of a definition. There is one file
- * for each top-level map: `attributes`, `resources`, `states` and `events`.
+ * for each top-level map: `attributes`, `owners`, `resources`, `states` and `events`.
  *
  * Every function adds an error for each wrong part, and then continues as if that part were missing
  * or correct.
@@ -65,6 +65,11 @@ void read_attribute(struct draft *draft, uint16_t attribute);
 
 /* Reads `min` and `max` of all attributes, whose types must have been read. */
 void read_bounds(struct draft *draft);
+/* The same for `money`. */
+void read_currencies(struct draft *draft);
+
+/* Reads `owners`. The attributes must have been read. */
+void read_owners(struct draft *draft, struct pair owners);
 
 /* Reads the kinds of resources: those under `resources`, and those that events list under
  * `supplies`, `removes` or `sets`. */

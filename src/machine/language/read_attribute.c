@@ -5,10 +5,11 @@
 
 enum { ATTRIBUTE_TYPE, ATTRIBUTE_REQUIRED, ATTRIBUTE_IMMUTABLE, ATTRIBUTE_UNIQUE };
 enum { ATTRIBUTE_INDEXED = ATTRIBUTE_UNIQUE + 1, ATTRIBUTE_VALUES, ATTRIBUTE_MIN, ATTRIBUTE_MAX };
-enum { ATTRIBUTE_PERSONAL = ATTRIBUTE_MAX + 1, ATTRIBUTE_WORDS };
-static const struct vocabulary attribute_vocabulary = {
-    "an attribute",
-    {"type", "required", "immutable", "unique", "indexed", "values", "min", "max", "personal"}};
+enum { ATTRIBUTE_PERSONAL = ATTRIBUTE_MAX + 1, ATTRIBUTE_MONEY, ATTRIBUTE_WORDS };
+static const struct vocabulary attribute_vocabulary = {"an attribute",
+                                                       {"type", "required", "immutable", "unique",
+                                                        "indexed", "values", "min", "max",
+                                                        "personal", "money"}};
 
 /* In the order of enum machine_type, which starts at 1. */
 static const char *const type_names[] = {"string", "integer", "number", "boolean", "timestamp",
@@ -114,6 +115,7 @@ read_attribute(struct draft *draft, uint16_t index)
     }
     draft->attribute_nodes[index].min = pairs[ATTRIBUTE_MIN];
     draft->attribute_nodes[index].max = pairs[ATTRIBUTE_MAX];
+    draft->attribute_nodes[index].money = pairs[ATTRIBUTE_MONEY];
 }
 
 /* -- `min` and `max` ------------------------------------------------------------------------- */
@@ -200,5 +202,35 @@ read_bounds(struct draft *draft)
         read_bound(draft, draft->attribute_nodes[index].min, index, &attribute->min);
         read_bound(draft, draft->attribute_nodes[index].max, index, &attribute->max);
         check_bounds_allow_values(draft, index);
+    }
+}
+
+/* -- `money` --------------------------------------------------------------------------------- */
+
+static void
+read_money(struct draft *draft, struct pair pair, struct definition_attribute *attribute)
+{
+    if (attribute->type != MACHINE_INTEGER && attribute->type != MACHINE_AMOUNTS) {
+        (void)DRAFT_ERROR(draft, pair.key,
+                          "`money` needs an integer or amounts, in minor units such as cents");
+    } else if (pair.value->kind != NODE_TEXT ||
+               !definition_is_currency(&draft->definition, pair.value->text)) {
+        (void)DRAFT_ERROR(draft, read_blame(pair),
+                          "`money` must be a currency code of three capital letters, such as EUR, "
+                          "or the name of a string or enum attribute that has one");
+    } else {
+        attribute->money = pair.value->text;
+    }
+}
+
+void
+read_currencies(struct draft *draft)
+{
+    for (uint16_t i = 0; i < draft->attributes.count; i++) {
+        uint16_t index = draft->attributes.in_source[i];
+        struct definition_attribute *attribute = &draft->definition.attributes[index];
+        if (draft->attribute_nodes[index].money.key != NULL && attribute->type != 0) {
+            read_money(draft, draft->attribute_nodes[index].money, attribute);
+        }
     }
 }

@@ -10,6 +10,7 @@
 #include "common/level.h"
 #include "common/limits.h"
 #include "common/log.h"
+#include "machine/owners.h"
 #include "process/build_version.h"
 #include "requests/guard.h"
 #include "requests/handler.h"
@@ -121,6 +122,30 @@ hello_identify(struct node *node, const char *name, struct offered_token *token)
 
 /* -- hello ------------------------------------------------------------------------------------- */
 
+/* `principal` may be NULL. */
+static bool
+has_owners_role(const struct node *node, const struct principal *principal)
+{
+    if (principal == NULL || principal->roles_count == 0) {
+        return false;
+    }
+    const struct registry *registry = store_registry(node->store);
+    const struct machine_sender sender = {principal->roles, principal->roles_count,
+                                          .is_owner = false};
+    for (uint32_t i = registry_count(registry, REGISTRY_PUBLISHED); i > 0; i--) {
+        const struct definition *one = registry_get(registry, REGISTRY_PUBLISHED, i - 1);
+        if (owners_roles(one->machine, &sender) == 0) {
+            continue;
+        }
+        struct bytes name = machine_name(one->machine);
+        if (owners_roles(registry_find(registry, REGISTRY_PUBLISHED, name, 0)->machine, &sender) !=
+            0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Lists the members that can answer clients. Omits spares: these are new members that have not
  * copied the cluster's data yet (members/joins.h). */
 static uint32_t
@@ -200,6 +225,7 @@ answer_now(struct node *node, struct request *request, const struct wire_request
         .has_principal = node->view->level >= LEVEL_5,
         .principal = identity == NULL ? BYTES_NONE : bytes_text(identity->name),
         .grants = is_checked ? &grants : NULL,
+        .has_owners_role = is_checked && has_owners_role(node, principal),
     };
     struct buf *out = request_result_begin(node, request);
     wire_put_hello(out, &hello);

@@ -2,6 +2,7 @@
 #include "feed/events.h"
 
 #include "common/assert.h"
+#include "orders/owned.h"
 #include "store/principals.h"
 
 /* Restricts `machines`, the machines whose events a feed request asks for, to those that the client
@@ -45,7 +46,7 @@ append_feed_events(struct reading *reading, struct wire_list *list, size_t bytes
                             *orders = &wire->orders;
     struct wire_texts covered = {machines->names.items, machines->names.count};
     bool limited = limit_machines(reading, &covered);
-    const struct feed_filter filter = {
+    struct feed_filter filter = {
         .from_seq = wire->from_seq,
         .limit = wire->limit,
         .shards = wire->shards.present ? shards : NULL,
@@ -60,6 +61,9 @@ append_feed_events(struct reading *reading, struct wire_list *list, size_t bytes
         .resources_count = wire->resources.names.count,
         .skip_imported = wire->skip_imported,
     };
+    if (wire->owner.data != NULL) {
+        owned_limit_feed(reading, &filter);
+    }
     struct event_sink sink = {reading, list, reading->out->size, bytes_max};
     struct feed_page page = feed_read(reading->view, &filter, reading_put_event, &sink);
     QO_ASSERT(page.next_seq >= wire->from_seq && page.given <= wire->limit);

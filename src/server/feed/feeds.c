@@ -99,6 +99,7 @@ copy_filter(struct node *node, const struct request *request, struct arena *aren
         .orders = copy_names(arena, &wire->orders),
         .resources = copy_names(arena, &wire->resources),
         .skip_imported = wire->skip_imported,
+        .owner = wire->owner.data == NULL ? BYTES_NONE : arena_copy(arena, wire->owner),
     };
 }
 

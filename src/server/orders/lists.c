@@ -3,7 +3,7 @@
  * The store lists the orders of each state by the seq of the event with which they entered it. Time
  * never goes back in the log, so the list is also sorted by the time at which the orders entered
  * the state. Imported orders are the exception: their time was supplied by the importer, and may be
- * earlier than their position suggests. If the request has the parameter `match`, orders are sorted
+ * earlier than their position suggests. If the request has `match` or `owner`, orders are sorted
  * by time of creation instead (matching.h). */
 #include <stdio.h>
 #include <string.h>
@@ -11,6 +11,7 @@
 #include "common/assert.h"
 #include "machine/machine.h"
 #include "orders/matching.h"
+#include "orders/owned.h"
 #include "requests/handler.h"
 #include "store/keep.h"
 
@@ -31,6 +32,14 @@ matching_cursor_read(struct bytes cursor, struct matching_place *place_out)
     return place_out->id.size >= 1 && place_out->id.size <= QO_ID_MAX;
 }
 
+static void
+write_place(struct matching_place place, char cursor[QO_CURSOR_MAX + 1])
+{
+    cursor_write((uint64_t)place.created_at, cursor);
+    size_t head = strlen(cursor);
+    (void)snprintf(cursor + head, QO_CURSOR_MAX + 1 - head, ".%.*s", BYTES_FORMAT(place.id));
+}
+
 /* Returns false if no orders are left to examine. */
 bool
 matching_cursor_write(const struct matching *matching, char cursor[QO_CURSOR_MAX + 1])
@@ -39,9 +48,7 @@ matching_cursor_write(const struct matching *matching, char cursor[QO_CURSOR_MAX
     if (!matching_place(matching, &place)) {
         return false;
     }
-    cursor_write((uint64_t)place.created_at, cursor);
-    size_t head = strlen(cursor);
-    (void)snprintf(cursor + head, QO_CURSOR_MAX + 1 - head, ".%.*s", BYTES_FORMAT(place.id));
+    write_place(place, cursor);
     return true;
 }
 
@@ -301,6 +308,49 @@ list_by_match(struct reading *reading, const struct store_listing *listing,
     matching_end(&matching);
 }
 
+/* -- By owner ---------------------------------------------------------------------------------- */
+
+/* Like append_matches(). */
+static bool
+append_owned(struct owned *owned, struct store_listing listing, struct wire_list *list,
+             char cursor[QO_CURSOR_MAX + 1])
+{
+    struct reading *reading = owned->reading;
+    struct order_record record;
+    struct bytes id;
+    listing.descending = false; /* It only describes a sieve. */
+    for (uint32_t looked = 1; owned_next(owned, &id, &record); looked++) {
+        if (match_passes(reading, &record)) {
+            if (list->count == reading->wire->limit || !reading_put_order(reading, id, &record)) {
+                return false;
+            }
+            wire_list_added(list);
+        }
+        write_place((struct matching_place){record.created_at, id}, cursor);
+        if (looked % QO_LIST_LOOK_MAX == 0 &&
+            (listing.states == NULL || !owned_narrow(owned, &listing))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void
+list_by_owner(struct reading *reading, const struct store_listing *listing,
+              const struct matching_place *from)
+{
+    char cursor[QO_CURSOR_MAX + 1] = "";
+    struct owned owned;
+    owned_begin(&owned, reading, reading->wire->machine, from);
+    wire_put_result(reading->out, reading->wire->msgid);
+    struct wire_list list = wire_begin_list(reading->out, WIRE_LIST_MATCHES);
+    bool at_end = append_owned(&owned, *listing, &list, cursor);
+    wire_end_list(&list, (struct wire_page){.cursor = at_end ? BYTES_NONE : bytes_text(cursor),
+                                            .complete = owned.complete,
+                                            .applied_seq = reading->applied_seq});
+    owned_end(&owned);
+}
+
 /* -- order.list -------------------------------------------------------------------------------- */
 
 static void
@@ -310,14 +360,18 @@ read_list(struct reading *reading)
     int32_t machine = registry_machine(reading->registry, REGISTRY_PUBLISHED, wire->machine);
     struct store_listing listing = {.machine = (uint16_t)machine, .descending = wire->descending};
     struct matching_place place = {.id = BYTES_NONE};
+    bool has_owner = wire->owner.data != NULL;
     if (wire->cursor.data != NULL &&
-        !(wire->match.data != NULL ? matching_cursor_read(wire->cursor, &place)
-                                   : cursor_read(wire->cursor, &listing.behind_seq))) {
+        !(wire->match.data != NULL || has_owner ? matching_cursor_read(wire->cursor, &place)
+                                                : cursor_read(wire->cursor, &listing.behind_seq))) {
         reading_fail_field(reading, "cursor", "`cursor` must come from an order.list response.");
     } else if (machine < 0) {
         reading_fail_not_found(reading, "machine");
-    } else if (!reading_admits(reading, wire->machine) || !find_states(reading, &listing)) {
+    } else if ((!has_owner && !reading_admits(reading, wire->machine)) ||
+               !find_states(reading, &listing)) {
         return;
+    } else if (has_owner) {
+        list_by_owner(reading, &listing, &place);
     } else if (wire->match.data != NULL) {
         list_by_match(reading, &listing, &place);
     } else if (wire->attribute.data != NULL) {

@@ -38,6 +38,16 @@ find_index(const struct matching *matching, const struct attribute *wanted, bool
     return NULL;
 }
 
+const struct machine_index *
+matching_find_index(struct reading *reading, uint16_t machine, const struct attribute *wanted)
+{
+    const struct matching matching = {
+        .reading = reading,
+        .indexes = registry_indexes(reading->registry, REGISTRY_PUBLISHED, machine)};
+    bool has_items = false;
+    return find_index(&matching, wanted, &has_items);
+}
+
 /* Counts the orders that an index selects, up to CANDIDATES_MAX. */
 static uint32_t
 count_candidates(const struct reading *reading, const struct store_indexed *lead)

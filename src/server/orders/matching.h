@@ -38,6 +38,10 @@ struct matching {
     bool complete;  /* False while the index is still being filled and may miss orders. */
 };
 
+/* Returns the index that finds the wanted value in this read's snapshot, or NULL. */
+const struct machine_index *matching_find_index(struct reading *reading, uint16_t machine,
+                                                const struct attribute *wanted);
+
 /* Starts after the position `from`, whose id is borrowed until matching_end(). If an attribute in
  * `match` cannot be used for the search, writes an error response and returns false. */
 bool matching_begin(struct matching *matching, struct reading *reading, uint16_t machine,

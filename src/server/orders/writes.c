@@ -2,10 +2,35 @@
 #include "orders/writes.h"
 
 #include "common/assert.h"
+#include "common/hash.h"
 #include "common/limits.h"
+#include "orders/preview.h"
 #include "requests/handler.h"
 #include "requests/writes.h"
+#include "sessions/identity.h"
 #include "wire/response.h"
+#include "wire/writer.h"
+
+/* Returns the request id that the cluster stores for an owner's command. Owners choose their
+ * request ids freely. Without this, one could use up the id that a service or another owner sends
+ * next. */
+static struct bytes
+owners_request_id(const struct identity *identity, const struct wire_operation *operation,
+                  struct arena *arena)
+{
+    enum { HASH_SIZE = 24 };
+    char id[sizeof "owner-" + 2 * HASH_SIZE] = "owner-";
+    static_assert(sizeof id <= QO_REQUEST_ID_MAX, "the result is a valid request id");
+    struct buf parts = {0};
+    wire_put_text(&parts, identity != NULL ? bytes_text(identity->name) : BYTES_NONE);
+    wire_put_text(&parts, operation->actor);
+    wire_put_text(&parts, operation->id);
+    wire_put_text(&parts, operation->request_id);
+    struct sha256 hash = hash_sha256(buf_bytes(&parts));
+    buf_free(&parts);
+    hash_hex(bytes_make(hash.bytes, HASH_SIZE), id + strlen(id));
+    return arena_copy(arena, bytes_text(id));
+}
 
 /* Writes each operation as a command of its own. */
 static void
@@ -21,12 +46,16 @@ write_operations(struct node *node, struct request *request, const struct wire_r
         commands[i] = (struct command){
             .kind = COMMAND_GROUP,
             .dry_run = wire->dry_run,
+            .as_owner = wire->as_owner,
             .request_id = wire->dry_run ? BYTES_NONE : wire->operations[i].request_id,
             .trace = wire->trace,
             .operations_count = 1,
             .operations = &operations[i],
         };
         memcpy(&commands[i].content, &wire->operations[i].content, sizeof commands[i].content);
+    }
+    if (wire->as_owner && commands->request_id.data != NULL) {
+        commands->request_id = owners_request_id(request->identity, wire->operations, &node->arena);
     }
     write_commands(node, request, commands, count);
 }
@@ -52,10 +81,12 @@ operation_decided(struct node *node, struct request *request, const struct comma
         return;
     }
     struct buf *out = request_result_begin(node, request);
-    if (result->dry_run) {
+    if (result->dry_run && request->method == WIRE_ORDER_AMEND) {
         orders_append_outcome(out, result->outcomes, &node->arena);
     } else {
         struct wire_receipt receipt = render_receipt(&result->outcomes->receipt);
+        receipt.preview =
+            result->dry_run ? preview_render(result->outcomes, &node->arena) : BYTES_NONE;
         wire_put_receipt(out, &receipt);
     }
     request_answer_end(node, request);

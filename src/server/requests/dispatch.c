@@ -142,6 +142,9 @@ route(struct node *node, struct request *request, const struct wire_request *wir
     if (wire_method_recorded(wire->method)) {
         records_note_target(request, wire);
     }
+    if (wire->owner.data != NULL && !guard_admits_owner(node, request, wire)) {
+        return;
+    }
     if (wire->class == WIRE_CLASS_LOCAL && !guard_admits(node, request, wire)) {
         return;
     }

@@ -175,9 +175,44 @@ reject(struct node *node, struct request *request, const struct denial *denial)
     request_fail(node, request, &failure);
 }
 
+/* Returns the reason why `owner` or `as_owner` cannot apply to the request, or NULL. */
+static const char *
+find_owner_conflict(struct node *node, const struct wire_request *wire)
+{
+    if (!is_checked(node, RIGHT_READ)) {
+        return "Owners need access control: run `quorderctl access on`.";
+    }
+    if (wire->has_as_of || wire->match.data != NULL || wire->attribute.data != NULL ||
+        wire->resources.present) {
+        return "`owner` cannot be combined with `as_of`, `attribute`, `match` or `resources`.";
+    }
+    if (wire->as_owner && (wire->dry_run || wire->operations->first_of.data != NULL ||
+                           wire->operations->since != 0)) {
+        return "`as_owner` cannot be combined with `dry_run`, `first_of` or `since`.";
+    }
+    return NULL;
+}
+
+bool
+guard_admits_owner(struct node *node, struct request *request, const struct wire_request *wire)
+{
+    const char *conflict = find_owner_conflict(node, wire);
+    if (conflict != NULL) {
+        const struct wire_failure failure = {.error = QO_BAD_REQUEST,
+                                             .field =
+                                                 bytes_text(wire->as_owner ? "as_owner" : "owner"),
+                                             .message = bytes_text(conflict)};
+        request_refuse(node, request, &failure);
+    }
+    return conflict == NULL;
+}
+
 bool
 guard_admits(struct node *node, struct request *request, const struct wire_request *wire)
 {
+    if (wire->as_owner && !guard_admits_owner(node, request, wire)) {
+        return false;
+    }
     /* A dry run returns the whole order, and leaves no audit record. */
     uint32_t more_rights = (wire->dry_run ? RIGHT_READ : 0) |
                            (names_other_actor(request->identity, wire) ? RIGHT_IMPERSONATE : 0);

@@ -93,7 +93,8 @@ read_job_new(struct node *node, struct request *request, size_t bytes)
 struct read_job *
 read_job_copy(struct node *node, struct request *request, const struct wire_request *wire)
 {
-    bool is_plain_get = wire->method == WIRE_ORDER_GET && !wire->has_as_of;
+    bool is_plain_get =
+        wire->method == WIRE_ORDER_GET && !wire->has_as_of && wire->owner.data == NULL;
     struct read_job *job =
         (is_plain_get ? take_job : read_job_new)(node, request, wire->encoded.size);
     if (job != NULL) {

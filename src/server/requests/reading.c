@@ -12,6 +12,7 @@
 #include "common/thread.h"
 #include "machine/machine.h"
 #include "render/render.h"
+#include "requests/owner_view.h"
 #include "store/principals.h"
 
 /* Memory that a reader uses again for each job. A job's own memory would be allocated by the reader
@@ -20,6 +21,7 @@ static _Thread_local struct {
     struct wire_request get; /* For jobs with `is_plain_get`. Its other fields stay zero. */
     struct buf record;
     struct arena rendered; /* Holds the lists of the order that was rendered last. */
+    struct arena limited;  /* Holds the owners, or the visible attributes, of the last event. */
     struct buf maps;       /* Holds the maps of the event that was rendered last. */
 } scratch;
 
@@ -144,6 +146,14 @@ reading_admits_order(struct reading *reading, struct bytes id)
 {
     struct order_record record;
     const struct principal *principal = reading->job->principal;
+    if (reading->wire->owner.data != NULL) {
+        bool is_own =
+            get_named_record(reading, id, &record) && owner_view_owns(reading, id, &record);
+        if (!is_own) {
+            reading_fail_not_found(reading, "order");
+        }
+        return is_own;
+    }
     if (principal == NULL || principal->machines_count == 0 ||
         !get_named_record(reading, id, &record)) {
         return true;
@@ -187,8 +197,12 @@ reading_render_order(const struct reading *reading, struct bytes id,
                      const struct order_record *record)
 {
     arena_reset(&scratch.rendered);
-    return render_order(id, record, reading_definition(reading, record->definition),
-                        &scratch.rendered);
+    struct wire_order order = render_order(
+        id, record, reading_definition(reading, record->definition), &scratch.rendered);
+    if (reading->wire->owner.data != NULL) {
+        owner_view_limit_order(reading, record, &order, &scratch.rendered);
+    }
+    return order;
 }
 
 bool
@@ -236,7 +250,16 @@ struct wire_event
 reading_render_event(const struct reading *reading, const struct event_record *event,
                      const struct definition *definition)
 {
-    return render_event(event, definition, reading_definition(reading, event->left), &scratch.maps);
+    struct wire_event rendered =
+        render_event(event, definition, reading_definition(reading, event->left), &scratch.maps);
+    arena_reset(&scratch.limited);
+    if (reading->wire->owner.data != NULL) {
+        owner_view_limit_event(reading, &rendered, &scratch.limited);
+    } else if (reading->wire->method == WIRE_FEED_SUBSCRIBE) {
+        rendered.owners =
+            owner_view_list_owners(reading, event, rendered.machine, &scratch.limited);
+    }
+    return rendered;
 }
 
 bool

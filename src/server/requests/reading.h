@@ -15,6 +15,12 @@
  * include a cursor. */
 enum { READING_END_ROOM = WIRE_LIST_END_MAX + QO_CURSOR_MAX };
 
+/* Some owner's roles of a machine (machine/owners.h). */
+struct ownership {
+    const struct machine *latest;
+    uint32_t roles;
+};
+
 struct reading {
     struct read_job *job;
     struct store *store;
@@ -23,7 +29,8 @@ struct reading {
     const struct wire_request *wire;
     struct buf *out;
     uint64_t applied_seq;
-    struct buf record; /* The record that was read last. */
+    struct buf record;          /* The record that was read last. */
+    struct ownership ownership; /* With `owner`: see owner_view_owns() in requests/owner_view.h. */
 };
 
 /* Calls the job's `run`, if it has one. */
@@ -44,7 +51,8 @@ void reading_fail_attribute(struct reading *reading, const struct wire_failure *
 bool reading_covers(const struct reading *reading, struct bytes machine);
 /* Like reading_covers(), but if the client may not see them, replaces the response by an error. */
 bool reading_admits(struct reading *reading, struct bytes machine);
-/* Like reading_admits(), for the machine of an order. Returns true if the order does not exist. */
+/* Like reading_admits(), for the machine of an order. Returns true if the order does not exist.
+ * With `owner`, every order except its own ones is `not_found`. */
 bool reading_admits_order(struct reading *reading, struct bytes id);
 
 /* Returns the machine definition with this number, which a stored record refers to. Ends the

@@ -89,8 +89,8 @@ every_parameter_is_valid(void **state)
     }
 }
 
-/* An operation of a batch has `op` and the parameters of its method, except `trace` and
- * `timeout_ms`. */
+/* An operation of a batch has `op` and the parameters of its method, except `trace`,
+ * `timeout_ms`, `dry_run` and `as_owner`. */
 static void
 operations_have_the_parameters_of_their_method(void **state)
 {
@@ -101,7 +101,7 @@ operations_have_the_parameters_of_their_method(void **state)
         struct wire_params operation =
             wire_operation_params(creates ? WIRE_CREATE : WIRE_TRANSITION);
         check_params("an operation", operation);
-        assert_int_equal(operation.count, method.count - 1);
+        assert_int_equal(operation.count, method.count - (creates ? 1 : 3));
         assert_string_equal(operation.items[0].name, "op");
         assert_ptr_equal(&operation.items[1], &method.items[0]);
     }

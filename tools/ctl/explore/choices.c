@@ -70,7 +70,7 @@ sender_with_all_roles(const struct machine *machine, struct arena *arena)
         }
     }
     qsort(roles, count, sizeof *roles, compare_roles);
-    return (struct machine_sender){roles, count};
+    return (struct machine_sender){roles, count, .is_owner = false};
 }
 
 /* Examines the ways of one event out of one state, which begin at `first`. They are examined

@@ -10,6 +10,7 @@
 #include "tools/times.h"
 #include "tools/values.h"
 #include "tools/yaml.h"
+#include "wire/reader.h"
 
 /* -- Finding lines --------------------------------------------------------------------------- */
 
@@ -351,6 +352,17 @@ read_result(struct words *words, struct flow_step *step)
 }
 
 static bool
+read_role(struct words *words, struct flow_step *step)
+{
+    struct bytes role;
+    if (!read_flow_word(words, "the role", &role)) {
+        return false;
+    }
+    (void)snprintf(step->role, sizeof step->role, "%.*s", BYTES_FORMAT(role));
+    return wire_is_name(role) || reject_flow_line(words, "`as` needs the name of one role");
+}
+
+static bool
 read_event_line(struct words *words, struct flow_step *step)
 {
     json_t *params = step->params;
@@ -380,6 +392,9 @@ read_event_line(struct words *words, struct flow_step *step)
         json_set(params, "first_of", map);
     }
     if (skip_word(words, "by") && !read_name(words, "the actor", params, "actor")) {
+        return false;
+    }
+    if (skip_word(words, "as") && !read_role(words, step)) {
         return false;
     }
     return read_result(words, step);

@@ -18,6 +18,7 @@
 #include <stdint.h>
 
 #include "common/bytes.h"
+#include "common/limits.h"
 
 /* -- Finding lines --------------------------------------------------------------------------- */
 
@@ -59,6 +60,7 @@ struct flow_step {
     const char *method;
     json_t *params;
     int64_t number;
+    char role[QO_NAME_MAX + 1]; /* FLOW_EVENT: the role after `as`. If empty, no role is needed. */
 
     /* The expected result of FLOW_EVENT and FLOW_ORDER. */
     bool is_refused;

@@ -182,7 +182,7 @@ convert_failure(const struct wire_failure *failure)
 /* Decodes and executes the request in `message`. If it fails, returns false and fills
  * `failure_out`, which is valid until the next step. */
 static bool
-decide_message(struct flow_run *run, struct wire_failure *failure_out)
+decide_message(struct flow_run *run, const char *role, struct wire_failure *failure_out)
 {
     struct wire_request request;
     struct wire_refusal refusal;
@@ -197,7 +197,8 @@ decide_message(struct flow_run *run, struct wire_failure *failure_out)
         result = rehearsal_command(run->rehearsal, &command);
     } else {
         const struct operation operation = render_operation(&request.operations[0]);
-        result = rehearsal_do(run->rehearsal, &operation);
+        result = role[0] == '\0' ? rehearsal_do(run->rehearsal, &operation)
+                                 : rehearsal_do_as(run->rehearsal, &operation, bytes_text(role));
     }
     if (result->failed) {
         *failure_out = render_failure(result, RENDER_ALONE, &run->arena);
@@ -219,7 +220,7 @@ send_step(struct flow_run *run, const struct flow_step *step, struct actual *act
     wire_put_array(&run->message, 1);
     bool is_encoded = json_to_messagepack(step->params, &run->message);
     QO_ASSERT(is_encoded); /* flow_read() limits the nesting. */
-    if (decide_message(run, &failure)) {
+    if (decide_message(run, step->role, &failure)) {
         return true;
     }
     json_t *error = convert_failure(&failure);

@@ -11,6 +11,7 @@
 #include "failures.h"
 #include "machines/cache.h"
 #include "orders/notes.h"
+#include "orders/preview.h"
 #include "output.h"
 #include "pages.h"
 #include "tools/json.h"
@@ -118,6 +119,9 @@ run_order_create(struct ctl *ctl)
 int
 run_order_transition(struct ctl *ctl)
 {
+    if (ctl->dry_run) {
+        return preview_transition(ctl);
+    }
     struct qo_request request = {.method = QO_METHOD_TRANSITION,
                                  .id = ctl->arguments[0],
                                  .event = ctl->arguments[1],

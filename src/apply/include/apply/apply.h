@@ -64,6 +64,15 @@ enum forget_progress {
     FORGET_DONE = 3,
 };
 
+/* The events that the dry run of a transition would have written: its own, then its effects. */
+struct tried_events {
+    uint32_t total, count; /* `items` omits the machines that the client may not use. */
+    struct tried_event {
+        const struct definition *definition;
+        struct event_record event;
+    } items[];
+};
+
 /* The result of one operation, or of a command without operations, such as a definition or a timer.
  * Most fields correspond to the fields of errors in the protocol. If the comment of a field names
  * error codes or commands, the field is valid only for those. */
@@ -114,8 +123,9 @@ struct outcome {
     /* If `order` is set, `of` is the definition of the order that refused the effect, and `origin`
      * is the definition of the order that the operation addressed. Otherwise NULL. */
     const struct definition *origin;
-    int64_t capacity, held; /* COMMAND_RESOURCE, also with version_conflict */
-    struct bytes record;    /* COMMAND_TAKE, dry run: the order after the command */
+    int64_t capacity, held;           /* COMMAND_RESOURCE, also with version_conflict */
+    struct bytes record;              /* COMMAND_TAKE, dry run: the order after the command */
+    const struct tried_events *tried; /* dry run of a transition */
     /* For request_id_reused, the seq of the event that has the id. For COMMAND_KEEP, the seq after
      * which the hold protects events from removal (struct keep). For position_lost, the lowest seq
      * from which all events still exist. */

@@ -205,6 +205,9 @@ struct command {
     /* COMMAND_GROUP, LEVEL_4: the command is decided and answered, but writes nothing. A dry run
      * has no request id. */
     bool dry_run;
+    /* COMMAND_GROUP with one transition, LEVEL_7: only the roles in which the actor owns the order
+     * count (machine/owners.h). */
+    bool as_owner;
     struct bytes request_id; /* data NULL: none */
     struct bytes trace;      /* data NULL: none */
     struct content_digest content;

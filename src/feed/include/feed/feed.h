@@ -52,6 +52,10 @@ struct feed_filter {
     size_t resources_count;
     bool skip_imported; /* Skips the events with which orders were imported. */
     bool skip_removed;  /* Skips removed events, instead of reporting them as lost. */
+    /* If not NULL, decides about each event that all other filters accept. */
+    bool (*accepts)(void *context, const struct event_record *event);
+    void *accepts_context;
+    uint64_t skip_to; /* The caller knows that no earlier event is accepted. May be 0. */
 };
 
 struct feed_page {
@@ -108,6 +112,13 @@ enum feed_past {
  * (store_view_applied()->time). Otherwise, later entries could add events from before `at`. */
 enum feed_past feed_read_as_of(struct store_view *view, struct bytes id, int64_t at,
                                struct arena *arena, struct order_record *order_out);
+
+/* Returns the seq of the order's first existing event from `seq` on, or UINT64_MAX. */
+uint64_t feed_next_of_order(struct store_view *view, struct bytes id, uint64_t seq);
+/* Finds all attributes that an order had after one of its events. If that needs removed events,
+ * finds the present attributes instead. Returns false if the order was removed. */
+bool feed_attributes_after(struct store_view *view, const struct event_record *event,
+                           struct arena *arena, struct bytes *attributes_out);
 
 /* Checks that an order's record and events agree wherever they store the same information. This
  * covers the chain of hashes over the events, consecutive versions, the links `prev` and `jump` to

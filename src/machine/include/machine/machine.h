@@ -261,6 +261,7 @@ struct machine_step {
 struct machine_sender {
     const struct bytes *roles; /* Sorted. */
     uint32_t roles_count;
+    bool is_owner; /* Entries without `roles` are closed to it (machine/owners.h). */
 };
 
 struct machine_command {

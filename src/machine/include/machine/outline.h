@@ -87,6 +87,9 @@ struct bytes machine_description(const struct machine *machine);
 uint32_t machine_enum_count(const struct machine *machine, uint16_t attribute);
 struct bytes machine_enum_value(const struct machine *machine, uint16_t attribute, uint32_t value);
 
+/* `money` of an attribute: the name of an attribute, or else a currency code. May have no data. */
+struct bytes machine_attribute_money(const struct machine *machine, uint16_t attribute);
+
 /* `min` or `max` of an attribute. */
 struct machine_bound {
     bool given;

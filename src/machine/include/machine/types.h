@@ -52,4 +52,7 @@ struct machine_findings {
  * these numbers. */
 enum machine_supply { MACHINE_SUPPLIES = 0, MACHINE_REMOVES = 1, MACHINE_SETS = 2 };
 
+/* The keys under `owners`. A set of them is a bit mask, and an event lists all its owners. */
+enum { MACHINE_OWNERS_MAX = 16 };
+
 #endif

@@ -55,6 +55,10 @@ const struct definition *rehearsal_machine(const struct rehearsal *rehearsal, st
 /* Executes one creation or transition. */
 const struct command_result *rehearsal_do(struct rehearsal *rehearsal,
                                           const struct operation *operation);
+/* The same with access control, for a client that has only this role, which must be a valid name.
+ * The client's principal is named `flow`. */
+const struct command_result *rehearsal_do_as(struct rehearsal *rehearsal,
+                                             const struct operation *operation, struct bytes role);
 /* Executes any command of the log, such as a group of operations. */
 const struct command_result *rehearsal_command(struct rehearsal *rehearsal,
                                                const struct command *command);

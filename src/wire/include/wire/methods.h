@@ -80,17 +80,18 @@ enum wire_repeat {
     X(WIRE_ORDER_TRANSITION, "order.transition", WRITE, ORDER_REQUEST, 1, WRITE, SILENT,           \
       OPERATION_PARAMS({ACTOR}, {ATTRIBUTES}, {EVENT, REQUIRED}, {EXPECT_STATE}, {EXPECT_VERSION}, \
                        {FIRST_OF, FROM_LEVEL(4)}, {OPERATION_ID, REQUIRED}, {REASON},              \
-                       {REQUEST_ID}, {SINCE, FROM_LEVEL(4)}))                                      \
+                       {REQUEST_ID}, {SINCE, FROM_LEVEL(4)}, {PREVIEW, FROM_LEVEL(7)},             \
+                       {AS_OWNER, FROM_LEVEL(7)}))                                                 \
     X(WIRE_ORDER_GET, "order.get", LINEARIZABLE, NONE, 1, READ, SILENT,                            \
-      PARAMS({ID, REQUIRED}, {AS_OF}, READ))                                                       \
+      PARAMS({ID, REQUIRED}, {AS_OF}, {OWNER, FROM_LEVEL(7)}, READ))                               \
     X(WIRE_ORDER_GET_MANY, "order.get_many", LINEARIZABLE, NONE, 1, READ, SILENT,                  \
       PARAMS({IDS, REQUIRED}, READ))                                                               \
     X(WIRE_ORDER_HISTORY, "order.history", LINEARIZABLE, NONE, 1, READ, SILENT,                    \
-      PARAMS({ID, REQUIRED}, {FROM_VERSION}, {LIMIT}, {DESCENDING}, READ))                         \
+      PARAMS({ID, REQUIRED}, {FROM_VERSION}, {LIMIT}, {DESCENDING}, {OWNER, FROM_LEVEL(7)}, READ)) \
     X(WIRE_ORDER_LIST, "order.list", LINEARIZABLE, NONE, 1, READ, SILENT,                          \
       PARAMS({MACHINE, REQUIRED}, {STATE}, {STATES, FROM_LEVEL(4)}, {ENTERED_BEFORE},              \
              {ENTERED_AFTER, FROM_LEVEL(4)}, {ATTRIBUTE}, {VALUE}, {MATCH, FROM_LEVEL(4)},         \
-             {DESCENDING, FROM_LEVEL(4)}, {LIMIT}, {CURSOR}, READ))                                \
+             {DESCENDING, FROM_LEVEL(4)}, {LIMIT}, {CURSOR}, {OWNER, FROM_LEVEL(7)}, READ))        \
     X(WIRE_ORDER_COUNT, "order.count", LINEARIZABLE, NONE, 4, READ, SILENT,                        \
       PARAMS({MACHINE, REQUIRED}, {MATCH}, READ))                                                  \
     X(WIRE_ORDER_TAKE, "order.take", WRITE, NONE, 4, WRITE, SILENT,                                \
@@ -110,7 +111,8 @@ enum wire_repeat {
       PARAMS({ATOMIC, REQUIRED}, {OPERATIONS, REQUIRED}, {BATCH_REQUEST_ID}))                      \
     X(WIRE_FEED_READ, "feed.read", LOCAL, NONE, 1, READ, SILENT,                                   \
       PARAMS({FROM_SEQ}, {LIMIT}, {WAIT_MS}, {EPOCH}, {SHARDS}, {MACHINES}, {ENTERED_STATES},      \
-             {ORDERS, FROM_LEVEL(4)}, {SKIP_IMPORTED, FROM_LEVEL(5)}, {RESOURCES, FROM_LEVEL(7)})) \
+             {ORDERS, FROM_LEVEL(4)}, {SKIP_IMPORTED, FROM_LEVEL(5)}, {RESOURCES, FROM_LEVEL(7)},  \
+             {OWNER, FROM_LEVEL(7)}))                                                              \
     X(WIRE_FEED_SUBSCRIBE, "feed.subscribe", LOCAL, NONE, 1, READ, SILENT,                         \
       PARAMS({FROM_SEQ}, {EPOCH}, {SHARDS}, {MACHINES}, {ENTERED_STATES}, {ORDERS, FROM_LEVEL(4)}, \
              {SKIP_IMPORTED, FROM_LEVEL(5)}, {RESOURCES, FROM_LEVEL(7)}, {CREDIT, REQUIRED}))      \

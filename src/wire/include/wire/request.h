@@ -141,7 +141,9 @@ struct wire_request {
     /* order.list, order.count, order.take, order.forget: the attributes that an order must have, as
      * a canonical list without nil values. */
     struct bytes match;
-    bool dry_run;            /* order.amend */
+    struct bytes owner;      /* order.get, order.history, order.list, feed.read */
+    bool as_owner;           /* order.transition */
+    bool dry_run;            /* order.amend, order.forget, order.transition */
     bool skip_imported;      /* feeds */
     uint32_t take_limit;     /* order.take; the default if missing. */
     struct wire_names codes; /* order.refusals */

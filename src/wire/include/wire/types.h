@@ -31,6 +31,7 @@ struct wire_receipt {
     /* The value that the cluster chose among those that the request offered in `first_of`, as a
      * MessagePack object. If BYTES_NONE, the key is omitted. */
     struct bytes chosen;
+    struct bytes preview; /* Only after a dry run: a MessagePack map. */
 };
 
 /* A borrowed list of strings. */
@@ -91,6 +92,7 @@ struct wire_event {
     uint32_t attempt;
     /* Only for a consumer with `include`: a MessagePack map (wire_put_included()), or nil. */
     struct bytes order;
+    struct bytes owners; /* Only for a subscription of a principal with an owner's role: a map. */
 };
 
 /* The result of consumer.take. A lease reserves events for one worker until the time `until`. If
@@ -265,6 +267,7 @@ struct wire_hello {
     struct bytes principal;    /* BYTES_NONE if the connection has no principal. */
     /* NULL if access control is off; the keys are then omitted. */
     const struct wire_grants *grants;
+    bool has_owners_role; /* If false, the key is omitted. */
     /* The key `limits` has no field here: the encoder takes the values from common/limits.h. */
 };
 

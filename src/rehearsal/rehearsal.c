@@ -87,9 +87,8 @@ rehearsal_apply(struct rehearsal *rehearsal)
 
 /* -- Steps --------------------------------------------------------------------------------- */
 
-/* Executes one entry, and returns the results of its commands. */
-static const struct command_result *
-execute_entry(struct rehearsal *rehearsal, const struct command *commands, uint32_t count)
+const struct command_result *
+rehearsal_entry(struct rehearsal *rehearsal, const struct command *commands, uint32_t count)
 {
     rehearsal->index++;
     const struct entry_header header = {
@@ -118,7 +117,7 @@ execute_entry(struct rehearsal *rehearsal, const struct command *commands, uint3
 const struct command_result *
 rehearsal_command(struct rehearsal *rehearsal, const struct command *command)
 {
-    return execute_entry(rehearsal, command, 1);
+    return rehearsal_entry(rehearsal, command, 1);
 }
 
 const struct command_result *
@@ -140,7 +139,7 @@ rehearsal_do_as(struct rehearsal *rehearsal, const struct operation *operation, 
         {.kind = COMMAND_GROUP, .caller = &caller, .operations_count = 1, .operations = &alone},
         {.kind = COMMAND_ACCESS, .access = &off},
     };
-    const struct command_result *results = execute_entry(rehearsal, commands, 4);
+    const struct command_result *results = rehearsal_entry(rehearsal, commands, 4);
     buf_free(&roles);
     return &results[2];
 }

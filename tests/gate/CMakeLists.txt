@@ -6,7 +6,8 @@ add_executable(qo_gate_bearers bearers.c keepalive.c)
 target_link_libraries(qo_gate_bearers PRIVATE qo_common qo_flags)
 set_target_properties(qo_gate_bearers PROPERTIES OUTPUT_NAME bearers)
 
-foreach(name jwt login access rest http feed browser support openapi many consumers customers tls webhooks
+foreach(name owners markers dry_run
+        jwt login access rest http feed browser support openapi many consumers customers tls webhooks
         staff deliveries requests watch stock)
     add_test(NAME gate/${name} COMMAND "${QO_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py")
     set_tests_properties(gate/${name} PROPERTIES LABELS integration COST 50

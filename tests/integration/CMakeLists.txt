@@ -74,6 +74,7 @@ qo_integration_tests(orders
     access amend bytes consumers errors feed find forget keep once pipeline race reads replay reserve
     notifications resources takes timers)
 qo_integration_tests(orders language stock_history temporary)
+qo_integration_tests(tools owners_language)
 qo_integration_tests(members
     addresses authorities changes copies deposed dropped halt join levels members moved peers pending port
     rebuild recover repair restart rolling secret tls tls_update update)

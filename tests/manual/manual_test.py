@@ -23,8 +23,8 @@ from quorder import BUILD, ROOT
 PAGES = ("../README.md", "start.md", "build/*.md", "recipes/*.md", "operate/first-cluster.md")
 PROGRAMS = ("src/server", "tools/ctl", "tools/gate", "tools/relay", "tools/replay", "tools/bench")
 QUICKSTART = "127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403"
-# Ports that pages use for a node, a gateway and an application, with their offsets in the test's range.
-PORTS = {7401: 1, 7480: 10, 8000: 11}
+# Ports that pages use for nodes, a gateway and an application, with their offsets in the test's range.
+PORTS = {7401: 1, 7411: 12, 7480: 10, 8000: 11}
 HOSTS = ROOT / "tests" / "manual" / "hosts.bash"
 
 
@@ -33,6 +33,7 @@ def localized(text, cluster):
     text = text.replace(QUICKSTART, cluster.address(1))
     for port, offset in PORTS.items():
         text = text.replace(f"127.0.0.1:{port}", f"127.0.0.1:{cluster.base + offset}")
+        text = text.replace(f"http.server {port}", f"http.server {cluster.base + offset}")
         text = re.sub(rf"(10\.0\.0\.[^\s:]+):{port}", rf"\1:{cluster.base + offset}", text)
     return text.replace("10.0.0.", "127.0.1.")
 
@@ -106,6 +107,8 @@ def check(path):
     """Runs a page and prints its faults. Returns whether it has none."""
     steps = page.steps_of(path.read_text())
     faults = [] if any(isinstance(step, page.Command) for step in steps) else [f"{path}: no commands"]
+    if path.name == "tracking-page.md":
+        steps.append(page.Command(0, f"python3 {shlex.quote(str(HOSTS.with_name('tracking_page.py')))}"))
     cluster = quorder.Cluster(f"manual-{path.stem}", nodes=1)
     try:
         for command, output, status in run(steps, cluster):

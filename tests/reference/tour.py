@@ -85,6 +85,7 @@ class Tour:
         self.show("resource.list", kind="stock")
         self.show("resource.history", kind="stock", name="mug")
         self.call("order.amend", id="o-2", reason="a test", state="PAID", dry_run=True)
+        self.call("order.transition", id="o-2", event="cancel", dry_run=True)
         self.show("order.amend", id="o-2", reason="wrong customer", attributes={"customer": "c-8"},
                   request_id="ticket-4711")
         self.fail("invalid_transition", "order.transition", id="o-2", event="pack", actor="packer-1")

@@ -12,6 +12,7 @@ function(qo_rules_test name labels script)
 endfunction()
 qo_rules_test(model "unit;random" rules --seed 1)
 qo_rules_test(proof "unit;random" proof --seed 1)
+qo_rules_test(owners "unit;random" owners --seed 1)
 add_test(NAME rules/explore COMMAND "${QO_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/explore_test.py"
     --ctl $<TARGET_FILE:quorderctl> --seed 21)
 set_tests_properties(rules/explore PROPERTIES LABELS "integration;random")

@@ -13,6 +13,8 @@
  *   machine   `source`: adds it to the log
  *   group     `operations` (`id`, `machine` or `event`, `machine_version`, `attributes`,
  *             `first_of`, `actor`, `expect_version`, `expect_state`), `atomic`, `request_id`
+ *   entry     `commands`: groups in one log entry, with access control. Each also has `as_owner`,
+ *             and the sorted `roles` of its client. The result lists their error codes.
  *   put       `kind`, `name`, `capacity`, `expect_capacity`
  *   wait      `us`: time passes, and timeouts that are due expire
  *
@@ -533,23 +535,80 @@ operation_of(struct stage *stage, const json_t *item, struct operation *operatio
            attributes_of(stage, item, "first_of", &operation_out->first_of);
 }
 
-static json_t *
-do_group(struct stage *stage, const json_t *line)
+static bool
+group_of(struct stage *stage, const json_t *line, struct command *command_out)
 {
     const json_t *all = json_object_get(line, "operations");
     const uint32_t count = (uint32_t)json_array_size(all);
     struct operation *operations = arena_zalloc(&stage->step, count * sizeof *operations);
     for (uint32_t i = 0; i < count; i++) {
         if (!operation_of(stage, json_array_get(all, i), &operations[i])) {
-            return refused("malformed");
+            return false;
         }
     }
-    struct command command = {.kind = COMMAND_GROUP,
-                              .atomic = json_is_true(json_object_get(line, "atomic")),
-                              .request_id = text_of(line, "request_id"),
-                              .operations_count = count,
-                              .operations = operations};
-    seal(&command);
+    *command_out = (struct command){.kind = COMMAND_GROUP,
+                                    .as_owner = json_is_true(json_object_get(line, "as_owner")),
+                                    .atomic = json_is_true(json_object_get(line, "atomic")),
+                                    .request_id = text_of(line, "request_id"),
+                                    .operations_count = count,
+                                    .operations = operations};
+    seal(command_out);
+    return true;
+}
+
+static const struct access *
+client_of(struct stage *stage, const json_t *group)
+{
+    const json_t *names = json_object_get(group, "roles");
+    struct buf roles = {0};
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        buf_put_bytes8(&roles, bytes_of(json_array_get(names, i)));
+    }
+    struct access *put = arena_alloc(&stage->step, sizeof *put);
+    *put = (struct access){.change = ACCESS_PUT,
+                           .name = bytes_text("client"),
+                           .has_rights = true,
+                           .rights = RIGHT_WRITE | RIGHT_IMPERSONATE,
+                           .roles = roles.size == 0 ? bytes_text("")
+                                                    : arena_copy(&stage->step, buf_bytes(&roles))};
+    buf_free(&roles);
+    return put;
+}
+
+static json_t *
+do_entry(struct stage *stage, const json_t *line)
+{
+    const json_t *groups = json_object_get(line, "commands");
+    const uint32_t count = 1 + 2 * (uint32_t)json_array_size(groups);
+    const struct access on = {.change = ACCESS_SET, .on = true};
+    const struct caller caller = {.principal = bytes_text("client"), .right = RIGHT_WRITE};
+    struct command *commands = arena_alloc(&stage->step, count * sizeof *commands);
+    commands[0] = (struct command){.kind = COMMAND_ACCESS, .access = &on};
+    for (uint32_t i = 2; i < count; i += 2) {
+        const json_t *group = json_array_get(groups, i / 2 - 1);
+        commands[i - 1] =
+            (struct command){.kind = COMMAND_ACCESS, .access = client_of(stage, group)};
+        if (!group_of(stage, group, &commands[i])) {
+            return refused("malformed");
+        }
+        commands[i].caller = &caller;
+    }
+    const struct command_result *results = rehearsal_entry(stage->rehearsal, commands, count);
+    json_t *codes = json_array();
+    for (uint32_t i = 2; i < count; i += 2) {
+        json_add(codes,
+                 json_text(results[i].failed ? error_code(results[i].outcomes->error) : NULL));
+    }
+    return codes;
+}
+
+static json_t *
+do_group(struct stage *stage, const json_t *line)
+{
+    struct command command;
+    if (!group_of(stage, line, &command)) {
+        return refused("malformed");
+    }
     const struct command_result *result = rehearsal_command(stage->rehearsal, &command);
     return result->failed ? show_failure(result) : show_receipts(result);
 }
@@ -647,6 +706,8 @@ perform(struct stage *stage, const json_t *line)
         result = do_put(stage, line);
     } else if (strcmp(what, "group") == 0) {
         result = do_group(stage, line);
+    } else if (strcmp(what, "entry") == 0) {
+        result = do_entry(stage, line);
     } else if (strcmp(what, "wait") == 0) {
         result = do_wait(stage, line);
     } else {

@@ -5,10 +5,6 @@
 #include "tools/print.h"
 
 /* clang-format off */
-static const struct time_key of_receipt[] = {
-    {"at", NULL},
-    {NULL, NULL},
-};
 static const struct time_key part_deadline[] = {
     {"at", NULL},
     {NULL, NULL},
@@ -22,6 +18,16 @@ static const struct time_key of_order[] = {
 };
 static const struct time_key of_event[] = {
     {"at", NULL},
+    {NULL, NULL},
+};
+static const struct time_key of_preview[] = {
+    {"order", of_order},
+    {"events", of_event},
+    {NULL, NULL},
+};
+static const struct time_key of_receipt[] = {
+    {"at", NULL},
+    {"preview", of_preview},
     {NULL, NULL},
 };
 static const struct time_key of_ping[] = {
@@ -43,6 +49,7 @@ static const struct time_key of_taken[] = {
 };
 static const struct time_key of_amended[] = {
     {"at", NULL},
+    {"preview", of_preview},
     {"created_at", NULL},
     {"updated_at", NULL},
     {"entered_at", NULL},
@@ -149,12 +156,36 @@ static const struct time_key of_advanced[] = {
     {"at", NULL},
     {NULL, NULL},
 };
+static const struct time_key of_own_order[] = {
+    {"created_at", NULL},
+    {"updated_at", NULL},
+    {"entered_at", NULL},
+    {"deadline", part_deadline},
+    {NULL, NULL},
+};
+static const struct time_key of_own_orders[] = {
+    {"orders", of_own_order},
+    {NULL, NULL},
+};
+static const struct time_key of_own_event[] = {
+    {"at", NULL},
+    {NULL, NULL},
+};
+static const struct time_key of_own_history[] = {
+    {"events", of_own_event},
+    {NULL, NULL},
+};
+static const struct time_key of_own_receipt[] = {
+    {"at", NULL},
+    {NULL, NULL},
+};
 
 static const struct time_key types[] = {
-    {"Receipt", of_receipt},
     {"deadline", part_deadline},
     {"Order", of_order},
     {"Event", of_event},
+    {"Preview", of_preview},
+    {"Receipt", of_receipt},
     {"Ping", of_ping},
     {"outcome", part_outcome},
     {"Results", of_results},
@@ -184,6 +215,11 @@ static const struct time_key types[] = {
     {"Audit", of_audit},
     {"Backup", of_backup},
     {"Advanced", of_advanced},
+    {"OwnOrder", of_own_order},
+    {"OwnOrders", of_own_orders},
+    {"OwnEvent", of_own_event},
+    {"OwnHistory", of_own_history},
+    {"OwnReceipt", of_own_receipt},
 };
 /* clang-format on */
 

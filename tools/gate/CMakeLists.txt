@@ -33,6 +33,7 @@ add_library(qo_gate STATIC
     http/https.c http/read_json.c http/route.c http/server.c http/url.c
     oidc/actor.c oidc/base64url.c oidc/claims.c oidc/fetch.c oidc/flow.c oidc/key_file.c oidc/keys.c oidc/oidc.c
     oidc/provider.c oidc/settings.c oidc/user.c
+    owners/admit.c owners/answers.c owners/errors.c owners/routes.c owners/settings.c
     page/page.c
     watch/shelf.c watch/watch.c
     webhooks/calls.c webhooks/lease.c webhooks/post.c webhooks/subscriber.c

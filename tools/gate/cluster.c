@@ -229,7 +229,8 @@ sample_anonymously(struct cluster *cluster)
     if (code == QO_CODE_OK || code == QO_CODE_UNAUTHORIZED) {
         atomic_store(&cluster->gate->access_on, code == QO_CODE_UNAUTHORIZED);
     }
-    if (code == QO_CODE_OK && !cluster->warned && origin_trusts_any_name(cluster->gate)) {
+    if (code == QO_CODE_OK && !cluster->warned && !cluster->gate->for_owners &&
+        origin_trusts_any_name(cluster->gate)) {
         cluster->warned = true;
         fprintf(stderr,
                 "quorder-gate: warning: the cluster has no access control, so everyone who can "

@@ -32,6 +32,12 @@ struct waiting;
 struct watches;
 struct webhooks;
 
+/* The last answer of a node about the principal of one --oidc-map (owners/admit.h). */
+struct roles_check {
+    _Atomic int64_t at_us; /* 0 before the first answer. */
+    _Atomic bool has_owners_role;
+};
+
 struct gate {
     const char *listen; /* host:port, as given. */
     const char *origins[GATE_ORIGINS_MAX];
@@ -39,6 +45,9 @@ struct gate {
     char own_origin[QO_ADDRESS_MAX + 9];
     _Atomic bool access_on; /* The cluster had access control when a node last answered. */
     const char *cert_file, *key_file; /* Both are NULL for plain HTTP. */
+    bool for_owners;                  /* --owners: see owners/routes.h. */
+    json_t *public_kinds;             /* --public-resources, as the keys of an object; or NULL. */
+    struct roles_check roles_checks[GATE_OIDC_MAPS_MAX];
 
     struct qo_client *client;
     struct waiting *waiting; /* Clients for long polls (`wait_ms`) that have no token. */

@@ -128,6 +128,14 @@
 #define GATE_LOGIN_S 900u         /* Time for a user to log in at the provider. */
 #define GATE_LOGIN_VIEW_MAX 2048u /* Bytes of the view to which a login returns. */
 
+/* -- Owners ---------------------------------------------------------------------------------- */
+/* The defaults with --owners, for each owner or address. */
+#define GATE_OWNER_REQUESTS_PER_MINUTE 600u
+#define GATE_OWNER_STREAMS 20u
+/* Without --owners: how long the gateway trusts a node's answer that the principal of a JWT has no
+ * owner's role. It only saves a call for each request of a busy gateway. */
+#define GATE_ROLES_FRESH_MS 10
+
 /* -- Webhooks -------------------------------------------------------------------------------- */
 #define GATE_WEBHOOK_ORIGINS_MAX 64u        /* Values of --webhook-allow. */
 #define GATE_WEBHOOK_MS 15000               /* Time for a request and its response. */

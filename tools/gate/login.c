@@ -11,6 +11,7 @@
 #include "http/params.h"
 #include "http/route.h"
 #include "oidc/oidc.h"
+#include "owners/admit.h"
 #include "session.h"
 #include "tools/json.h"
 #include "tools/results.h"
@@ -25,7 +26,8 @@ read_token(struct exchange *exchange)
         MHD_lookup_connection_value(exchange->connection, MHD_HEADER_KIND, "Authorization");
     const char *token = header != NULL && strncasecmp(header, scheme, sizeof scheme - 1) == 0
                             ? header + sizeof scheme - 1 + strspn(header + sizeof scheme - 1, " ")
-                            : session_read(exchange);
+                        : exchange->gate->for_owners ? owner_read_token(exchange)
+                                                     : session_read(exchange);
     return token != NULL && token[0] != '\0' ? token : NULL;
 }
 
@@ -36,10 +38,21 @@ has_jwt(const struct exchange *exchange)
 }
 
 static bool
+takes_token(const struct route *route)
+{
+    return route->calls != CALLS_NOTHING && !route->ignores_token;
+}
+
+static bool
 uses_token(const struct exchange *exchange)
 {
-    return exchange->token != NULL && exchange->route->calls != CALLS_NOTHING &&
-           !exchange->route->ignores_token;
+    return exchange->token != NULL && takes_token(exchange->route);
+}
+
+static bool
+lacks_owner(const struct exchange *exchange)
+{
+    return exchange->gate->for_owners && takes_token(exchange->route) && !has_jwt(exchange);
 }
 
 static void
@@ -67,6 +80,10 @@ login_identify(struct exchange *exchange)
 uint64_t
 login_hash(const struct exchange *exchange)
 {
+    if (exchange->gate->for_owners) { /* A customer and a seller may have the same id. */
+        const struct user *user = exchange->user;
+        return user != NULL ? ~hash_xxh64(bytes_text(user->actor)) + user->map : 0;
+    }
     if (has_jwt(exchange) || exchange->token == NULL) {
         return exchange->user != NULL ? exchange->user->subject : 0;
     }
@@ -77,6 +94,9 @@ login_hash(const struct exchange *exchange)
 bool
 login_is_refused(const struct exchange *exchange)
 {
+    if (lacks_owner(exchange)) {
+        return atomic_load(&exchange->gate->access_on);
+    }
     if (!uses_token(exchange) || exchange->needs_key) {
         return false;
     }
@@ -135,12 +155,18 @@ static enum MHD_Result
 admit_user(struct exchange *exchange)
 {
     exchange->caller = caller_retain(oidc_caller(exchange->gate->oidc, exchange->user));
-    return exchange->caller != NULL ? exchange->admitted(exchange) : login_refuse(exchange);
+    if (exchange->caller == NULL) {
+        return login_refuse(exchange);
+    }
+    return exchange->gate->for_owners ? exchange->admitted(exchange) : owner_exclude(exchange);
 }
 
 enum MHD_Result
 login_admit(struct exchange *exchange, exchange_fn then)
 {
+    if (lacks_owner(exchange)) {
+        return owner_refuse_anonymous(exchange);
+    }
     if (!uses_token(exchange)) {
         return then(exchange);
     }

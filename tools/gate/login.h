@@ -13,7 +13,8 @@
 
 /* Reads the token of a request, and verifies it if it is a JWT. Never waits. */
 void login_identify(struct exchange *exchange);
-/* Returns a hash of the subject of a valid JWT, or of a confirmed token. Otherwise returns 0. */
+/* Returns a hash of the subject of a valid JWT, or of a confirmed token. Otherwise returns 0.
+ * With --owners, the hash identifies the owner. */
 uint64_t login_hash(const struct exchange *exchange);
 
 /* Reports whether the request must be refused because of its token, as far as login_identify()

@@ -24,6 +24,8 @@
 #include "machines.h"
 #include "metrics.h"
 #include "oidc/oidc.h"
+#include "owners/routes.h"
+#include "owners/settings.h"
 #include "page/page.h"
 #include "routes.h"
 #include "tls/context.h"
@@ -64,6 +66,8 @@ enum {
     KEY_OIDC_CLIENT_ID,
     KEY_OIDC_SCOPE,
     KEY_OIDC_PARAM,
+    KEY_OWNERS,
+    KEY_PUBLIC_RESOURCES,
     KEY_ROUTES,
     KEY_HELP,
     KEY_V
@@ -91,9 +95,10 @@ static const struct option_spec specs[] = {
      "limit for each valid token or user, or else each address;\nmore requests get status 429 "
      "(default: no limit)"},
     {KEY_MINUTE_RATE, 0, "requests-per-minute", "N",
-     "the same for a minute, which allows longer bursts"},
+     "the same for a minute, which allows longer bursts\n(default: no limit; with --owners 600)"},
     {KEY_STREAMS, 0, "streams-per-address", "N",
-     "limit of open streams for each client address; more get\nstatus 429 (default: no limit)"},
+     "limit of open streams for each client address or owner; more\nget status 429 (default: no "
+     "limit; with --owners 20)"},
     {KEY_THREADS, 0, "threads", "N",
      "threads for connections, 1 to 4 (default: half the processors)"},
     {KEY_CERT_FILE, 0, "cert-file", "FILE",
@@ -136,6 +141,11 @@ static const struct option_spec specs[] = {
     {KEY_OIDC_PARAM, 0, "oidc-param", "NAME=VALUE",
      "add this parameter to the page's login, such as\naudience=https://orders.example; "
      "repeatable"},
+    {KEY_OWNERS, 0, "owners", NULL,
+     "serve only the owners of orders, such as customers, and show\neach only its own; needs the "
+     "--oidc options"},
+    {KEY_PUBLIC_RESOURCES, 0, "public-resources", "KIND,...",
+     "with --owners: let everyone watch the available amounts\nof these kinds of resources"},
     {KEY_ROUTES, 0, "routes", NULL, "print the table of requests in Markdown"},
     {KEY_V, 'V', "version", NULL, "print the version"},
     {KEY_HELP, 'h', "help", NULL, "print this help"},
@@ -149,6 +159,7 @@ struct line {
     uint32_t threads;
     uint32_t requests_per_s, requests_per_minute; /* 0: no limit. */
     const char *webhook_key;                      /* A file, or NULL. */
+    bool prints_routes;
     struct targets targets;
     struct oidc_settings oidc;
 };
@@ -247,6 +258,17 @@ read_oidc_option(struct oidc_settings *settings, int key, const char *value)
            (key != KEY_OIDC_PARAM || oidc_settings_add_param(settings, value));
 }
 
+/* Returns false if the option is invalid. Ignores options of other kinds. */
+static bool
+read_owners_option(struct gate *gate, int key, const char *value)
+{
+    if (key == KEY_OWNERS) {
+        gate->for_owners = true;
+        gate->routes = owner_routes;
+    }
+    return key != KEY_PUBLIC_RESOURCES || owner_settings_add_kinds(gate, value);
+}
+
 /* Applies one option. Returns EXIT_OK to continue, EXIT_USAGE if the option is invalid, or -1 if
  * the program should exit with success, as after --help. */
 static int
@@ -262,8 +284,8 @@ read_option(struct gate *gate, struct line *line, int key, const char *value)
         printf("quorder-gate " QO_TOOLS_VERSION "\n");
         return -1;
     case KEY_ROUTES:
-        routes_print(routes);
-        return -1;
+        line->prints_routes = true;
+        break;
     case KEY_LISTEN:
         valid = read_address("--listen", value, &gate->listen);
         break;
@@ -308,8 +330,8 @@ read_option(struct gate *gate, struct line *line, int key, const char *value)
         options_use_tls(3, value);
         break;
     default:
-        valid = valid && read_webhook_option(line, key, value) &&
-                read_oidc_option(&line->oidc, key, value);
+        valid = valid && read_owners_option(gate, key, value) &&
+                read_webhook_option(line, key, value) && read_oidc_option(&line->oidc, key, value);
         break;
     }
     return valid ? EXIT_OK : EXIT_USAGE;
@@ -355,12 +377,23 @@ read_line(struct gate *gate, struct line *line, int argc, char **argv)
             return status;
         }
     }
+    if (line->prints_routes) {
+        routes_print(gate->routes);
+        return -1;
+    }
     if (options.rest < argc) {
         fprintf(stderr, "quorder-gate: unexpected argument '%s'; see --help\n", argv[options.rest]);
         return EXIT_USAGE;
     }
-    if (!choose_certificate(gate) || !oidc_settings_complete(&line->oidc)) {
+    if (!choose_certificate(gate) || !oidc_settings_complete(&line->oidc) ||
+        !owner_settings_check(gate, &line->oidc)) {
         return EXIT_USAGE;
+    }
+    if (gate->for_owners && line->requests_per_minute == 0) {
+        line->requests_per_minute = GATE_OWNER_REQUESTS_PER_MINUTE;
+    }
+    if (gate->for_owners && gate->address_streams_max == UINT32_MAX) {
+        gate->address_streams_max = GATE_OWNER_STREAMS;
     }
     bool given = line->endpoints.count > 0;
     given = given || endpoints_parse(NULL, &line->endpoints);
@@ -529,6 +562,7 @@ free_gate(struct gate *gate)
     callers_free(gate->callers);
     machines_free(gate->machines);
     rates_free(gate->rates);
+    json_decref(gate->public_kinds);
     free(gate->openapi);
     mem_free(gate->page_policy);
 }
@@ -553,8 +587,7 @@ serve_until_signal(struct gate *gate, const struct line *line)
     gate->watches = watches_new(gate);
     gate->machines = machines_new();
     gate->rates = rates_new(line->requests_per_s, line->requests_per_minute);
-    gate->routes = routes;
-    gate->openapi = openapi_make(routes);
+    gate->openapi = openapi_make(gate->routes);
     gate->page_policy = page_make_policy();
     if (!target_identify("quorder-gate", &line->endpoints) ||
         !open_clients(gate, &line->endpoints) || !open_webhooks(gate, line) ||
@@ -576,7 +609,8 @@ serve_until_signal(struct gate *gate, const struct line *line)
 int
 main(int argc, char **argv)
 {
-    static struct gate gate = {.listen = LISTEN_DEFAULT, .address_streams_max = UINT32_MAX};
+    static struct gate gate = {
+        .listen = LISTEN_DEFAULT, .address_streams_max = UINT32_MAX, .routes = routes};
     static struct line line;
     line.threads = threads_default();
     int status = read_line(&gate, &line, argc, argv);

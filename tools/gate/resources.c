@@ -9,6 +9,17 @@
 #include "watch/watch.h"
 #include "wire/reader.h"
 
+const struct wire_param resources_watch_params[] = {
+    {.name = "watch",
+     .type = WIRE_TYPE_NAMES,
+     .about = "Up to 256 names, comma-separated or repeated. The response is then a stream of "
+              "server-sent events `level`, each with `name` and `available`."},
+    {.name = "watch_name",
+     .type = WIRE_TYPE_IDS,
+     .about = "Like `watch`, but a comma is part of the name."},
+    {.name = NULL},
+};
+
 enum MHD_Result
 resource_answer(struct exchange *exchange)
 {
@@ -49,11 +60,17 @@ check_watch(const struct exchange *exchange, struct param_error *error)
            param_fail(error, "kind", "`kind` is too long (limit %u bytes).", QO_NAME_MAX);
 }
 
+bool
+resources_are_watched(const struct exchange *exchange)
+{
+    return json_object_get(exchange->given, "watch") != NULL ||
+           json_object_get(exchange->given, "watch_name") != NULL;
+}
+
 enum MHD_Result
 resources_list(struct exchange *exchange)
 {
-    if (json_object_get(exchange->given, "watch") == NULL &&
-        json_object_get(exchange->given, "watch_name") == NULL) {
+    if (!resources_are_watched(exchange)) {
         return named_call(exchange);
     }
     struct param_error error = {"", ""};

@@ -4,6 +4,11 @@
 #define GATE_RESOURCES_H
 
 #include "http/exchange.h"
+#include "wire/methods.h"
+
+/* The parameters that turn a list into a watch, and a test whether the request has one. */
+extern const struct wire_param resources_watch_params[];
+bool resources_are_watched(const struct exchange *exchange);
 
 /* Answers GET /resources/{kind}/{name}. The cluster's resource.get returns a list, and the response
  * is the only element of that list. */

@@ -54,17 +54,6 @@ static const struct wire_param feed_params[] = {
     {.name = NULL},
 };
 
-static const struct wire_param watch_params[] = {
-    {.name = "watch",
-     .type = WIRE_TYPE_NAMES,
-     .about = "Up to 256 names, comma-separated or repeated. The response is then a stream of "
-              "server-sent events `level`, each with `name` and `available`."},
-    {.name = "watch_name",
-     .type = WIRE_TYPE_IDS,
-     .about = "Like `watch`, but a comma is part of the name."},
-    {.name = NULL},
-};
-
 static const struct wire_param login_params[] = {
     {.name = "token",
      .type = WIRE_TYPE_TEXT,
@@ -225,7 +214,7 @@ const struct route routes[] = {
      .name = "listResources",
      .calls = WIRE_RESOURCE_LIST,
      .begin = resources_list,
-     .own = watch_params,
+     .own = resources_watch_params,
      .can_stream = true,
      .type = "Resources",
      .about = "List the resources of a kind by name, or watch their available amounts."},

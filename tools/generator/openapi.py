@@ -70,7 +70,8 @@ def dump(value: Any, indent: str) -> str:
 
 def schemas(description: Description) -> str:
     """Returns the schemas of the routes' responses, and those to which tools/gate/http/openapi.c refers."""
-    used = set(re.findall(r'\.type = "([A-Z]\w+)"', (GATE / "routes.c").read_text()))
+    tables = "".join(path.read_text() for path in (GATE / "routes.c", GATE / "owners" / "routes.c"))
+    used = set(re.findall(r'\.type = "([A-Z]\w+)"', tables))
     used |= {"Attributes", "FirstOf", "Failure", "Problem"}
     return dump({record.name: of_record(description, record) for record in description.reachable(used)
                  if record.name[0].isupper()}, "") + "\n"

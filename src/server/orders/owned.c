@@ -118,7 +118,8 @@ next_candidate(struct owned *owned)
         }
     }
     for (uint32_t i = 0; i < owned->count && first != NULL; i++) {
-        owned->sources[i].is_used = bytes_equal(owned->sources[i].id, place.id);
+        struct owned_source *source = &owned->sources[i];
+        source->is_used = source->id.data != NULL && bytes_equal(source->id, place.id);
     }
     return first;
 }
@@ -220,7 +221,10 @@ owned_limit_feed(struct reading *reading, struct feed_filter *filter)
 {
     filter->accepts = is_own_event;
     filter->accepts_context = reading;
-    if (filter->machines != NULL && filter->machines_count == 0) {
+    if (filter->machines == NULL) {
+        return;
+    }
+    if (filter->machines_count == 0) {
         filter->skip_to = reading->applied_seq + 1;
     } else if (filter->machines_count == 1 && filter->from_seq <= reading->applied_seq) {
         skip_other_events(reading, filter);

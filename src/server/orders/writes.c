@@ -18,8 +18,8 @@ static struct bytes
 owners_request_id(const struct identity *identity, const struct wire_operation *operation,
                   struct arena *arena)
 {
-    enum { HASH_SIZE = 24 };
-    char id[sizeof "owner-" + 2 * HASH_SIZE] = "owner-";
+    enum { DIGITS = 48 };
+    char id[sizeof "owner-" + DIGITS] = "owner-";
     static_assert(sizeof id <= QO_REQUEST_ID_MAX, "the result is a valid request id");
     struct buf parts = {0};
     wire_put_text(&parts, identity != NULL ? bytes_text(identity->name) : BYTES_NONE);
@@ -28,7 +28,7 @@ owners_request_id(const struct identity *identity, const struct wire_operation *
     wire_put_text(&parts, operation->request_id);
     struct sha256 hash = hash_sha256(buf_bytes(&parts));
     buf_free(&parts);
-    hash_hex(bytes_make(hash.bytes, HASH_SIZE), id + strlen(id));
+    hash_hex(bytes_make(hash.bytes, DIGITS / 2), id + strlen(id));
     return arena_copy(arena, bytes_text(id));
 }
 

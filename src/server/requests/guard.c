@@ -146,7 +146,9 @@ check_read(struct node *node, const struct identity *identity, enum wire_method 
 bool
 guard_admits_events(struct node *node, const struct identity *identity, struct read_job *job)
 {
-    return check_read(node, identity, WIRE_FEED_SUBSCRIBE, job).error == QO_OK;
+    bool is_admitted = check_read(node, identity, WIRE_FEED_SUBSCRIBE, job).error == QO_OK;
+    job->unchecked = job->principal == NULL ? guard_find_principal(node, identity) : NULL;
+    return is_admitted;
 }
 
 bool

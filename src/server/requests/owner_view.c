@@ -17,7 +17,8 @@ sender_of(const struct principal *principal)
 struct ownership
 owner_view_client_roles(const struct reading *reading, struct bytes machine)
 {
-    const struct principal *principal = reading->job->principal;
+    const struct read_job *job = reading->job;
+    const struct principal *principal = job->principal != NULL ? job->principal : job->unchecked;
     bool may_own =
         principal != NULL && principal->roles_count > 0 && principal_covers(principal, machine);
     const struct definition *latest =

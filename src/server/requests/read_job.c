@@ -115,7 +115,8 @@ read_job_free(struct node *node, struct read_job *job)
     jobs->count--;
     jobs->bytes -= job->bytes;
     principal_release(job->principal);
-    job->principal = NULL;
+    principal_release(job->unchecked);
+    job->principal = job->unchecked = NULL;
     arena_reset(&job->arena);
     buf_clear(&job->message);
     buf_clear(&job->out);

@@ -31,6 +31,9 @@ struct read_job {
     /* The authenticated client (guard.h). The read may see only the machines to which this client
      * has access. If NULL, it may see all machines. */
     const struct principal *principal;
+    /* A subscription's principal while access control is off. Events still name their owners then,
+     * so that the streams of owners skip none. */
+    const struct principal *unchecked;
     /* This is a local read, and the node is still catching up after a restart. So data that is not
      * found may exist nevertheless. */
     bool may_lack_entries;

@@ -48,6 +48,16 @@ class StockUpdate(updates.Updates):
                 self.call("order.transition", id=order, event=event)
         self.cluster.digests()
 
+    def check_other_features_of_level_7(self) -> None:
+        second = SALE.replace("version: 1", "version: 2")
+        for source in (second + "owners: {guest: {is: id}}",
+                       second.replace("attributes: {", "attributes: {total: {type: integer, money: EUR}, ")):
+            self.assertEqual(self.refused(209, self.call, "machine.put", source=source)["reason"], "level")
+        for method, params in (("order.transition", {"event": "ship", "dry_run": True}),
+                               ("order.transition", {"event": "ship", "as_owner": True}),
+                               ("order.get", {"owner": "c-1"})):
+            self.assertEqual(self.refused(100, self.call, method, id="s-3", **params)["reason"], "level")
+
     def test_upgrade(self) -> None:
         self.restart_with(1, BUILD)
         self.work_at_level_6()
@@ -56,6 +66,7 @@ class StockUpdate(updates.Updates):
         self.assertEqual(self.refused(101, self.history, "stock", "mug")["reason"], "level")
         self.refused(100, self.call, "feed.read", resources=["stock"])
         self.refused(100, self.call, "consumer.put", name="alert", resources=["stock"])
+        self.check_other_features_of_level_7()
         eventually(self.upgrade, what="an upgrade of the level")
 
         self.assertEqual(self.history("stock", "mug"), ([], False))

@@ -43,6 +43,9 @@ filter_read_query(const json_t *given)
             json_set(wanted, kinds[i].asked, make_set(list));
         }
     }
+    if (json_object_get(given, "owner") != NULL) {
+        json_set(wanted, "owner", json_copy(json_object_get(given, "owner")));
+    }
     if (json_object_get(given, "match") != NULL) {
         json_set(wanted, "match", json_incref(json_object_get(given, "match")));
     }
@@ -57,6 +60,10 @@ filter_make_request(const json_t *wanted, uint32_t limit)
 {
     struct qo_request *request = qo_request_new("feed.read", QO_EFFECT_NONE);
     (void)qo_request_set_integer(request, "limit", limit);
+    const char *owner = json_string_value(json_object_get(wanted, "owner"));
+    if (owner != NULL) {
+        (void)qo_request_set_text(request, "owner", owner);
+    }
     for (size_t i = 0; i < KINDS; i++) {
         json_t *set = json_object_get(wanted, kinds[i].asked);
         /* If the filter has `match`, which selects orders by the value of an attribute, the node
@@ -91,15 +98,15 @@ ids_of(const struct filter *filter)
 }
 
 static bool
-has_ids_or_match(const struct filter *filter)
+is_named(const struct filter *filter)
 {
-    return ids_of(filter) != NULL || filter->match != NULL;
+    return ids_of(filter) != NULL || filter->match != NULL || filter->owner != NULL;
 }
 
 static struct list *
 list_of(struct filters *filters, const struct filter *filter)
 {
-    return has_ids_or_match(filter) ? &filters->named : &filters->general;
+    return is_named(filter) ? &filters->named : &filters->general;
 }
 
 static void
@@ -109,7 +116,11 @@ add_filter(struct filters *filters, struct filter *filter)
     json_t *value = NULL;
     list_prepend(list_of(filters, filter), &filter->link);
     index_add(&filters->by_key, filter->key, filter);
-    filters->general_count += has_ids_or_match(filter) ? 0 : 1;
+    filters->general_count += is_named(filter) ? 0 : 1;
+    if (filter->owner != NULL) {
+        index_add(&filters->by_owner, filter->owner, filter);
+        return;
+    }
     if (filter->match != NULL) {
         index_add(&filters->by_value, filter->match->key, filter);
         filters->forms_count[filter->match->form]++;
@@ -131,7 +142,11 @@ remove_filter(struct filters *filters, struct filter *filter)
     QO_ASSERT(filter->found_seq == 0);
     list_remove(list_of(filters, filter), &filter->link);
     index_remove(&filters->by_key, filter->key, filter);
-    filters->general_count -= has_ids_or_match(filter) ? 0 : 1;
+    filters->general_count -= is_named(filter) ? 0 : 1;
+    if (filter->owner != NULL) {
+        index_remove(&filters->by_owner, filter->owner, filter);
+        return;
+    }
     if (filter->match != NULL) {
         index_remove(&filters->by_value, filter->match->key, filter);
         filters->forms_count[filter->match->form]--;
@@ -190,6 +205,7 @@ filter_join(struct filters *filters, const json_t *given, uint64_t epoch)
     } else {
         filter = mem_zalloc(sizeof *filter);
         *filter = (struct filter){.key = key, .wanted = wanted, .epoch = epoch};
+        filter->owner = json_string_value(json_object_get(wanted, "owner"));
         if (match != NULL) {
             uint8_t form = (uint8_t)json_integer_value(json_object_get(wanted, "form"));
             filter->match = match_new(machine_of(wanted), match, form);
@@ -235,6 +251,9 @@ bool
 filter_matches(const struct filter *filter, const struct frame *frame)
 {
     const char *const names[KINDS] = {frame->id, frame->machine, frame->to, frame->shard, NULL};
+    if (filter->owner != NULL && frame_text_for(frame, filter->owner) == NULL) {
+        return false;
+    }
     for (size_t i = 0; i < KINDS; i++) {
         const json_t *set = json_object_get(filter->wanted, kinds[i].asked);
         if (set != NULL && (names[i] != NULL ? json_object_get(set, names[i]) == NULL
@@ -339,6 +358,12 @@ filters_find(struct filters *filters, const struct frame *frame, uint64_t epoch)
     const struct index_entry *entry = index_find(&filters->by_id, frame->id);
     for (; entry != NULL; entry = index_next(entry)) {
         compare_event(filters, entry->filter, frame);
+    }
+    for (const char *owner = frame->owners; *owner != '\0'; owner = frame_next_owner(owner)) {
+        for (entry = index_find(&filters->by_owner, owner); entry != NULL;
+             entry = index_next(entry)) {
+            compare_event(filters, entry->filter, frame);
+        }
     }
     LIST_EACH (struct filter, filter, &filters->general, link) {
         compare_event(filters, filter, frame);

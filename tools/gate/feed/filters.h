@@ -30,6 +30,7 @@ struct filter {
     json_t *wanted;      /* See filter_read_query(). */
     char *key;           /* `wanted` and `epoch` as a string, by which filters are compared. */
     struct match *match; /* NULL without `match`. */
+    const char *owner;   /* In `wanted`. NULL unless the gateway is for owners. */
     /* With `match`, the epoch in which its orders were searched; otherwise 0. A restore begins a
      * new epoch, which has other orders and reuses sequence numbers, so it needs a new filter. */
     uint64_t epoch;
@@ -40,19 +41,19 @@ struct filter {
 
 /* All filters in use. A zeroed struct is empty. */
 struct filters {
-    struct list named;   /* Filters with `id` or `match`. `by_id` finds them. */
+    struct list named;   /* Filters with `id`, `match` or an owner. An index finds them. */
     struct list general; /* All other filters. */
     uint32_t general_count;
     struct filter *found; /* Filters whose `found_seq` is not 0. */
-    struct index by_key, by_id, by_value;
+    struct index by_key, by_id, by_value, by_owner;
     uint32_t forms_count[MATCH_FORMS]; /* The filters in `by_value`, by the form of their match. */
     /* The position of the latest event that filters_find() has received. */
     uint64_t epoch, latest_seq;
 };
 
 /* Converts the query parameters `given` to a JSON object that describes the filter. The optional
- * lists `id`, `machine`, `state`, `shard` and `resource` become sets, and `match` and its form
- * (search.h) are unchanged. The caller releases the object with json_decref(). */
+ * lists `id`, `machine`, `state`, `shard` and `resource` become sets, and `owner`, `match` and its
+ * form (search.h) are unchanged. The caller releases the object with json_decref(). */
 json_t *filter_read_query(const json_t *given);
 
 /* Returns a feed.read request for the events that the filter `wanted` selects. The caller releases

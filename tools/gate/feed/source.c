@@ -90,7 +90,9 @@ static void
 add_events(struct source *source, const struct qo_feed_batch *batch)
 {
     for (size_t i = 0; i < batch->events_count; i++) {
-        struct frame *frame = frame_make(&batch->events[i]);
+        struct frame *frame = source->streams->gate->for_owners
+                                  ? frame_make_owned(&batch->events[i], NULL)
+                                  : frame_make(&batch->events[i]);
         if (strcmp(batch->events[i].event, "@forget") == 0) {
             window_erase(&source->window, frame->id);
         }
@@ -134,7 +136,9 @@ receive_events(const struct qo_feed_batch *batch, void *context)
 void
 source_open_feed(struct source *source, uint64_t high_seq, uint64_t epoch)
 {
-    uint64_t first_seq = high_seq < GATE_WINDOW_BEHIND ? 1 : high_seq - GATE_WINDOW_BEHIND + 1;
+    /* Owners read past events from a node, because they may have lost the order since. */
+    uint64_t behind = source->streams->gate->for_owners ? 0 : GATE_WINDOW_BEHIND;
+    uint64_t first_seq = high_seq < behind ? 1 : high_seq - behind + 1;
     if (source->kept_seq > first_seq && source->kept_seq <= high_seq + 1) {
         first_seq = source->kept_seq;
     }

@@ -4,6 +4,7 @@
 #include "common/assert.h"
 #include "gate.h"
 #include "http/rates.h"
+#include "login.h"
 
 bool
 sse_admit(struct exchange *exchange)
@@ -11,7 +12,10 @@ sse_admit(struct exchange *exchange)
     struct gate *gate = exchange->gate;
     const union MHD_ConnectionInfo *info =
         MHD_get_connection_info(exchange->connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
-    exchange->address = info != NULL ? rates_hash_address(info->client_addr) : 0;
+    bool is_owner = gate->for_owners && exchange->user != NULL;
+    exchange->address = is_owner       ? login_hash(exchange)
+                        : info != NULL ? rates_hash_address(info->client_addr)
+                                       : 0;
     pthread_mutex_lock(&gate->addresses_mutex);
     exchange->is_stream =
         addresses_add(&gate->addresses, exchange->address, gate->address_streams_max);

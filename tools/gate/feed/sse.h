@@ -5,8 +5,8 @@
 
 #include "http/exchange.h"
 
-/* Counts a stream for the client's address, until sse_release(). Returns false if the address has
- * reached --streams-per-address; then respond with sse_reject_address(). */
+/* Counts a stream for the client's address, or for its owner, until sse_release(). Returns false if
+ * the address has reached --streams-per-address; then respond with sse_reject_address(). */
 bool sse_admit(struct exchange *exchange);
 enum MHD_Result sse_reject_address(struct exchange *exchange);
 /* Does nothing for a request that was not admitted. */

@@ -35,7 +35,9 @@ is_in_window(const struct stream *stream)
 bool
 stream_has_expired(const struct stream *stream)
 {
-    return stream->ends_us != 0 && clock_wall_us() >= stream->ends_us;
+    /* A gateway for owners serves nothing while access control is off. */
+    return (stream->ends_us != 0 && clock_wall_us() >= stream->ends_us) ||
+           (stream->filter->owner != NULL && !atomic_load(&stream->streams->gate->access_on));
 }
 
 /* -- Writing --------------------------------------------------------------------------------- */
@@ -78,6 +80,11 @@ put_rest(struct stream *stream, struct room *room)
 static void
 put_frame(struct stream *stream, struct room *room, const struct frame *frame)
 {
+    if (stream->filter->owner != NULL) {
+        const char *text = frame_text_for(frame, stream->filter->owner);
+        put_text(stream, room, text, strlen(text));
+        return;
+    }
     const char *rest = frame->text;
     for (uint32_t i = 0; stream->iso && i < frame->times_count; i++) {
         const char *number = frame->text + frame->time_offsets[i];
@@ -113,7 +120,8 @@ put_alive(struct stream *stream, struct room *room)
 static void
 put_lost(struct stream *stream, struct room *room, const struct qo_failure *failure)
 {
-    json_t *details = json_of_failure(failure);
+    json_t *details = stream->filter->owner != NULL ? json_pack("{s:s}", "code", "position_lost")
+                                                    : json_of_failure(failure);
     char *data = json_dumps(details, JSON_COMPACT);
     char head[96];
     uint64_t first = failure->first_seq > 0 ? failure->first_seq : 1;
@@ -226,7 +234,9 @@ put_page(struct stream *stream, struct room *room)
     }
     const struct qo_event *events = qo_result_events(stream->page, &count);
     while (room->left > 0 && stream->page_next < count) {
-        struct frame *frame = frame_make(&events[stream->page_next++]);
+        const struct qo_event *event = &events[stream->page_next++];
+        const char *owner = stream->filter->owner;
+        struct frame *frame = owner != NULL ? frame_make_owned(event, owner) : frame_make(event);
         struct filters *filters = &stream->source->filters;
         if (stream->filter->match != NULL) { /* The cluster cannot filter events by `match`. */
             bool is_updated = stream->filter->epoch == filters->epoch;

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "common/assert.h"
+#include "owners/answers.h"
 #include "tools/print.h"
 #include "tools/results.h"
 
@@ -73,6 +74,7 @@ frame_make(const struct qo_event *event)
         .machine = copy_text(&rest, event->machine),
         .to = copy_text(&rest, event->to),
         .shard = copy_text(&rest, shard),
+        .owners = "",
     };
     frame->resources = memcpy(rest, resources.data, resources.size);
     if (offsets.size > 0) {
@@ -82,6 +84,57 @@ frame_make(const struct qo_event *event)
     buf_free(&offsets);
     buf_free(&text);
     return frame;
+}
+
+static void
+add_owner(struct buf *list, const struct qo_event *event, const char *owner, const json_t *visible)
+{
+    buf_append(list, owner, strlen(owner) + 1);
+    owner_put_event(list, event, visible);
+    buf_put_u8(list, 0);
+}
+
+struct frame *
+frame_make_owned(const struct qo_event *event, const char *owner)
+{
+    struct buf list = {0};
+    struct qo_value value = {0};
+    json_t *owners = qo_event_value(event, "owners", &value) ? json_of_value(&value) : NULL;
+    for (void *at = json_object_iter(owners); at != NULL; at = json_object_iter_next(owners, at)) {
+        add_owner(&list, event, json_object_iter_key(at), json_object_iter_value(at));
+    }
+    json_decref(owners);
+    if (owner != NULL) {
+        add_owner(&list, event, owner, NULL);
+    }
+    buf_put_u8(&list, 0);
+    struct frame *frame =
+        mem_alloc(sizeof *frame + list.size + strlen(event->id) + strlen(event->machine) + 2);
+    char *rest = (char *)frame->time_offsets + list.size;
+    *frame = (struct frame){.seq = event->seq, .size = (uint32_t)list.size};
+    frame->owners = memcpy(frame->time_offsets, list.data, list.size);
+    frame->id = copy_text(&rest, event->id);
+    frame->machine = copy_text(&rest, event->machine);
+    buf_free(&list);
+    return frame;
+}
+
+const char *
+frame_next_owner(const char *owner)
+{
+    const char *text = owner + strlen(owner) + 1;
+    return text + strlen(text) + 1;
+}
+
+const char *
+frame_text_for(const struct frame *frame, const char *owner)
+{
+    for (const char *one = frame->owners; *one != '\0'; one = frame_next_owner(one)) {
+        if (strcmp(one, owner) == 0) {
+            return one + strlen(one) + 1;
+        }
+    }
+    return NULL;
 }
 
 json_t *

@@ -24,13 +24,16 @@
 /* An event as browsers receive it: the lines `id:`, `event:` and `data:`. */
 struct frame {
     uint64_t seq;
-    uint32_t size; /* The length of `text`, in bytes. */
+    uint32_t size; /* The length of `text` or `owners`, in bytes. */
     uint32_t times_count;
     const char *text;
     const char *id, *machine, *to, *shard; /* Fields of the event that filters compare. */
     /* Each kind and each `kind/name` in the event's `levels`, with a NUL after it. An empty string
      * ends the list. */
     const char *resources;
+    /* In a gateway for owners, this replaces `text`: for each owner of the order, its id and then
+     * its server-sent event, both with a NUL after them. An empty id ends the list. */
+    const char *owners;
     uint32_t time_offsets[]; /* Where the times begin in `text`, for streams with `?times=iso`. */
 };
 
@@ -39,6 +42,12 @@ extern const struct frame frame_hidden;
 
 /* Returns a frame, which the caller releases with mem_free(). */
 struct frame *frame_make(const struct qo_event *event);
+/* The same for a gateway for owners. `owner` is that of the read, or NULL for a subscription. */
+struct frame *frame_make_owned(const struct qo_event *event, const char *owner);
+/* Returns the id that follows `owner` in `frame->owners`. */
+const char *frame_next_owner(const char *owner);
+/* Returns the server-sent event for an owner, or NULL if the order is not its own. */
+const char *frame_text_for(const struct frame *frame, const char *owner);
 /* Returns the attributes that the event changed. The caller releases them with json_decref(). */
 json_t *frame_read_attributes(const struct frame *frame);
 

@@ -11,6 +11,7 @@
 #include "gate.h"
 #include "headers.h"
 #include "metrics.h"
+#include "owners/errors.h"
 #include "params.h"
 #include "problems.h"
 #include "route.h"
@@ -276,19 +277,23 @@ enum MHD_Result
 exchange_respond_problem(struct exchange *exchange, unsigned status, json_t *problem,
                          unsigned retry_after_s)
 {
+    struct problem shown = {status, retry_after_s, problem};
+    if (exchange->gate->for_owners) {
+        owner_limit_problem(exchange, &shown);
+    }
     struct MHD_Response *response =
-        make_response(print_tree(exchange, problem), "application/problem+json");
-    if (status == MHD_HTTP_UNAUTHORIZED) {
+        make_response(print_tree(exchange, shown.json), "application/problem+json");
+    if (shown.status == MHD_HTTP_UNAUTHORIZED) {
         (void)MHD_add_response_header(
             response, "WWW-Authenticate",
             exchange->invalid_jwt != NULL ? "Bearer error=\"invalid_token\"" : "Bearer");
     }
-    if (retry_after_s > 0) {
+    if (shown.retry_after_s > 0) {
         char seconds[16];
-        (void)snprintf(seconds, sizeof seconds, "%u", retry_after_s);
+        (void)snprintf(seconds, sizeof seconds, "%u", shown.retry_after_s);
         (void)MHD_add_response_header(response, "Retry-After", seconds);
     }
-    return exchange_respond(exchange, status, response);
+    return exchange_respond(exchange, shown.status, response);
 }
 
 enum MHD_Result

@@ -52,7 +52,7 @@ struct exchange {
 
     /* See login.h. */
     const char *token;              /* NULL if the request has none. */
-    struct buf session;             /* The token, if it is in several cookies. */
+    struct buf session;             /* The token, if it is in several cookies or in the query. */
     struct user *user;              /* The user of a valid JWT, or NULL. */
     const char *invalid_jwt;        /* Why the JWT is invalid, or NULL. */
     bool needs_key;                 /* It may become valid with new keys. */
@@ -74,7 +74,7 @@ struct exchange {
     struct waiting_client *waits_with; /* The pooled client of a long poll (waiting.h). */
 
     bool is_stream;      /* It counts for --streams-per-address (feed/sse.h). */
-    uint64_t address;    /* If so, a hash of the client's address. */
+    uint64_t address;    /* If so, a hash of the client's address, or of the owner. */
     struct watch *watch; /* See watch/watch.h; or NULL. */
 
     struct exchange *next; /* Links requests that wait for the same thing. */
@@ -112,7 +112,8 @@ enum MHD_Result exchange_text(struct exchange *exchange, const char *type, const
 enum MHD_Result exchange_respond(struct exchange *exchange, unsigned status,
                                  struct MHD_Response *response);
 
-/* Responds with an error as JSON (problems.h), and takes ownership of `problem`. */
+/* Responds with an error as JSON (problems.h), and takes ownership of `problem`. A gateway for
+ * owners replaces each message (owners/errors.h), so its callers may pass NULL as `why` below. */
 enum MHD_Result exchange_respond_problem(struct exchange *exchange, unsigned status,
                                          json_t *problem, unsigned retry_after_s);
 /* Responds with status 400 to an invalid request. `field` may be NULL. */

@@ -135,14 +135,20 @@ put_link(struct buf *out, const struct exchange *exchange, const char *cursor)
 enum MHD_Result
 named_answer(struct exchange *exchange)
 {
+    return named_answer_page(exchange, bytes_of_result(exchange->result));
+}
+
+enum MHD_Result
+named_answer_page(struct exchange *exchange, struct bytes page)
+{
     struct buf link = {0};
     struct qo_value cursor = {0};
     if (qo_result_value(exchange->result, "cursor", &cursor) && cursor.text != NULL) {
         put_link(&link, exchange, cursor.text);
     }
     enum MHD_Result queued =
-        exchange_versioned(exchange, MHD_HTTP_OK, bytes_of_result(exchange->result), 0,
-                           cursor.text != NULL ? "Link" : NULL, (const char *)link.data);
+        exchange_versioned(exchange, MHD_HTTP_OK, page, 0, cursor.text != NULL ? "Link" : NULL,
+                           (const char *)link.data);
     buf_free(&link);
     return queued;
 }

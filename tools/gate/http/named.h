@@ -16,6 +16,8 @@ enum MHD_Result named_call(struct exchange *exchange);
 /* Answers with those keys of the result that the route's schema contains. If there is a next page,
  * the Link header contains its URL. */
 enum MHD_Result named_answer(struct exchange *exchange);
+/* The same with another body, in MessagePack. */
+enum MHD_Result named_answer_page(struct exchange *exchange, struct bytes page);
 
 /* Answers with the only item of the list `key` in the result. */
 enum MHD_Result named_answer_item(struct exchange *exchange, const char *key);

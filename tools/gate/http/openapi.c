@@ -140,7 +140,7 @@ params_of(const struct route *route)
         add_param(list, route_times.name, "query", &route_times,
                   schema_of_param(&route_times, "query"), false);
     }
-    if (strcmp(route->type, "text/event-stream") == 0) {
+    if (route->calls == WIRE_FEED_SUBSCRIBE) {
         json_add(list, packed(json_pack("{s:s, s:s, s:s, s:{s:s}}", "name", "Last-Event-ID", "in",
                                         "header", "description",
                                         "Resume after this event; overrides `from_seq`.", "schema",
@@ -251,6 +251,25 @@ add_route(json_t *paths, const struct route *route)
     json_set(path, method, operation);
 }
 
+/* Copies the schemas to which `value` refers, directly or not, from `all` to `used`. */
+static void
+copy_used_schemas(json_t *value, const json_t *all, json_t *used)
+{
+    struct json_place place = {.container = value};
+    struct bytes key;
+    json_t *member = NULL;
+    const char *reference = json_string_value(json_object_get(value, "$ref"));
+    const char *name = reference != NULL ? strrchr(reference, '/') + 1 : NULL;
+    if (name != NULL && json_object_get(used, name) == NULL) {
+        json_set(used, name, json_incref(json_object_get(all, name)));
+        copy_used_schemas(json_object_get(all, name), all, used);
+    }
+    while ((json_is_object(value) || json_is_array(value)) &&
+           (member = json_next(&place, &key)) != NULL) {
+        copy_used_schemas(member, all, used);
+    }
+}
+
 char *
 openapi_make(const struct route *routes)
 {
@@ -261,13 +280,16 @@ openapi_make(const struct route *routes)
     for (const struct route *route = routes; route->path != NULL; route++) {
         add_route(paths, route);
     }
+    json_t *schemas = json_object();
+    copy_used_schemas(paths, all_schemas, schemas);
+    json_decref(all_schemas);
     json_t *document = packed(json_pack(
         "{s:s, s:{s:s, s:s, s:s, s:{s:s, s:s}}, s:[{s:s}], s:o, s:{s:o}}", "openapi", "3.1.0",
         "info", "title", "Quorder", "version", QO_TOOLS_VERSION, "description",
         "Orders over HTTP. Times are microseconds since 1970, in UTC. In a request a time "
         "may also be a string such as 2026-12-24T18:00:00Z.",
         "license", "name", "Apache-2.0", "identifier", "Apache-2.0", "servers", "url", "/", "paths",
-        paths, "components", "schemas", all_schemas));
+        paths, "components", "schemas", schemas));
     char *text = json_dumps(document, JSON_COMPACT);
     QO_ASSERT(text != NULL);
     json_decref(document);

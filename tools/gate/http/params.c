@@ -116,25 +116,12 @@ has_form(enum json_form form, json_t *value)
     return false;
 }
 
-static bool
-is_word(const char *words, const char *text)
-{
-    size_t size = strlen(text);
-    for (const char *at = words; at != NULL; at = strchr(at, ' ')) {
-        at += *at == ' ' ? 1 : 0;
-        if (strcspn(at, " ") == size && memcmp(at, text, size) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Checks a value against the limits of its parameter. */
 static bool
 check_limits(const struct wire_param *param, enum json_form form, json_t *value,
              struct param_error *error)
 {
-    if (param->words != NULL && !is_word(param->words, json_string_value(value))) {
+    if (param->words != NULL && !route_is_word(param->words, json_string_value(value))) {
         return param_fail(error, param->name, "`%s` must be one of: %s.", param->name,
                           param->words);
     }
@@ -232,7 +219,8 @@ find_argument(const struct route *route, const char *name)
     const struct wire_param *param =
         route_has_json_body(route) ? NULL : route_param_named(route, name);
     bool is_body = route->yaml && param != NULL && param->type == WIRE_TYPE_SOURCE;
-    return strcmp(name, route_times.name) == 0 ? &route_times : is_body ? NULL : param;
+    bool is_times = route->opens == NULL && strcmp(name, route_times.name) == 0;
+    return is_times ? &route_times : is_body ? NULL : param;
 }
 
 /* Reads one `name=value` of the query. */
@@ -459,6 +447,19 @@ params_read_object(json_t *given, json_t *object, struct wire_params params,
 }
 
 static bool
+check_opened(const struct route *route, json_t *object, struct param_error *error)
+{
+    void *at = route->opens != NULL ? json_object_iter(object) : NULL;
+    for (; at != NULL; at = json_object_iter_next(object, at)) {
+        const char *name = json_object_iter_key(at);
+        if (route_param_named(route, name) == NULL) {
+            return param_fail(error, name, "Unknown parameter `%.64s`.", name);
+        }
+    }
+    return true;
+}
+
+static bool
 read_body(struct exchange *exchange, struct param_error *error)
 {
     json_error_t problem;
@@ -484,7 +485,8 @@ read_body(struct exchange *exchange, struct param_error *error)
     } else if (!json_is_object(object)) {
         valid = param_fail(error, "body", "The body must be a JSON object.");
     } else {
-        valid = params_read_object(exchange->given, object, route_method_params(exchange->route),
+        valid = check_opened(exchange->route, object, error) &&
+                params_read_object(exchange->given, object, route_method_params(exchange->route),
                                    route_own_params(exchange->route), error);
     }
     json_decref(object);

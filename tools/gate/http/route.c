@@ -101,12 +101,32 @@ route_own_params(const struct route *route)
     return params;
 }
 
+bool
+route_is_word(const char *words, const char *text)
+{
+    size_t size = strlen(text);
+    for (const char *at = words; at != NULL; at = strchr(at, ' ')) {
+        at += *at == ' ' ? 1 : 0;
+        if (strcspn(at, " ") == size && memcmp(at, text, size) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 const struct wire_param *
 route_param(const struct route *route, uint32_t index)
 {
     struct wire_params params = route_method_params(route);
     uint32_t count = route->only_own ? 0 : params.count;
-    if (index < count) {
+    if (route->opens != NULL) {
+        count = 0;
+        for (uint32_t i = 0; i < params.count; i++) {
+            if (route_is_word(route->opens, params.items[i].name) && count++ == index) {
+                return &params.items[i];
+            }
+        }
+    } else if (index < count) {
         return &params.items[index];
     }
     struct wire_params own = route_own_params(route);
@@ -183,7 +203,8 @@ route_answers_json(const struct route *route)
 bool
 route_has_times(const struct route *route)
 {
-    return route_answers_json(route) || strcmp(route->type, "text/event-stream") == 0;
+    return route->opens == NULL &&
+           (route_answers_json(route) || strcmp(route->type, "text/event-stream") == 0);
 }
 
 unsigned

@@ -31,6 +31,9 @@ struct route {
     const char *generated; /* A required parameter that the gateway makes if it is missing. */
     /* Parameters that the gateway handles itself. The list ends with an entry without a name. */
     const struct wire_param *own;
+    /* If not NULL, the only parameters of the protocol method that are accepted, separated by
+     * spaces. `times` is not accepted then either. */
+    const char *opens;
     bool only_own;      /* Only `own` is accepted, not the parameters of the protocol method. */
     bool yaml;          /* The body is a definition in YAML. */
     bool can_stream;    /* A parameter turns the response into server-sent events. */
@@ -61,6 +64,8 @@ const struct wire_param *route_param_named(const struct route *route, const char
  * `index` counts the placeholders from 0. */
 const struct wire_param *route_path_param(const struct route *route, uint32_t index);
 extern const struct wire_param route_times;
+/* Reports whether `text` is one of the words, which are separated by spaces. */
+bool route_is_word(const char *words, const char *text);
 
 bool route_is_in_path(const struct route *route, const struct wire_param *param);
 /* Reports whether a request must give the parameter. */

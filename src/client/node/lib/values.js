@@ -213,6 +213,7 @@ const KEYS_WITH_NAMES = new Set(['attributes', 'chosen', 'headers', 'limits', 'm
  */
 function depthOfNames(key, value) {
   if (key === 'levels') return 2;
+  if (key === 'owners') return 1;
   return KEYS_WITH_NAMES.has(key) || (key === 'resources' && !Array.isArray(value)) ? Infinity : 0;
 }
 

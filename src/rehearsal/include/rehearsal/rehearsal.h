@@ -63,6 +63,10 @@ const struct command_result *rehearsal_do_as(struct rehearsal *rehearsal,
 const struct command_result *rehearsal_command(struct rehearsal *rehearsal,
                                                const struct command *command);
 
+/* Executes several commands in one log entry, and returns the result of each. */
+const struct command_result *rehearsal_entry(struct rehearsal *rehearsal,
+                                             const struct command *commands, uint32_t count);
+
 /* Advances the clock by `us` microseconds. Fires each timeout at its time, the earliest first,
  * including timeouts that are set during this call. Returns false if more than
  * REHEARSAL_TIMEOUTS_MAX were due. The clock is then at the last timeout that fired. */

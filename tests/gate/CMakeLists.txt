@@ -8,7 +8,7 @@ set_target_properties(qo_gate_bearers PROPERTIES OUTPUT_NAME bearers)
 
 foreach(name owners markers dry_run
         jwt login access rest http feed browser support openapi many consumers customers tls webhooks
-        staff deliveries requests watch stock)
+        staff deliveries requests watch stock refund)
     add_test(NAME gate/${name} COMMAND "${QO_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py")
     set_tests_properties(gate/${name} PROPERTIES LABELS integration COST 50
         ENVIRONMENT "QUORDER_BUILD=${PROJECT_BINARY_DIR}")

@@ -69,15 +69,16 @@ class Page(page.PageTest):
         self.browser.look_at(f"{self.url}#order//asked")
         self.see("pay", "#events")
         self.click("#events button", "pay")
-        self.see("from CREATED to PAID", "#ask")
-        self.assertEqual(self.gate.ask("GET", "/orders/asked").json["version"], 1)
         self.browser.type("p-1")  # The field has the focus.
+        self.browser.press("Enter")
+        self.see("CREATED → PAID", "#preview")
+        self.assertEqual(self.gate.ask("GET", "/orders/asked").json["version"], 1)
         self.browser.press("Enter")
         self.see("In PAID", "#detail")
         order = self.gate.ask("GET", "/orders/asked").json
         self.assertEqual((order["state"], order["attributes"]["payment_id"]), ("PAID", "p-1"))
 
-    def test_a_confirmation_names_all_next_states(self):
+    def test_a_preview_names_the_state_that_the_conditions_select(self):
         put = self.gate.ask("PUT", "/machines", """
 machine: parcel
 version: 1
@@ -94,9 +95,12 @@ events:
         self.browser.look_at(f"{self.url}#parcel//entries")
         self.see("end", "#events")
         self.click("#events button", "end")
-        self.see("from GOES to BACK [tries > 2], or to DONE [else]", "#ask")
         self.assertEqual(self.browser.run("[...document.querySelectorAll('#ask input')].map((one) => "
-                                          "[one.name, one.required])"), [["note", False], ["who", False]])
+                                          "[one.name, one.required])"),
+                         [["note", False], ["who", False], ["reason for the event", False]])
+        self.fill(who="a neighbour")
+        self.click("#ask button", "Preview")
+        self.see("GOES → DONE", "#preview")
 
     def test_opens_with_the_latest_order(self):
         for machine, attributes in (("bench", {}), ("order", gate.SHOP)):

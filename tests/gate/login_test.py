@@ -81,7 +81,7 @@ class Login(page.PageTest):
         self.assertLessEqual(self.browser.run("document.documentElement.scrollWidth"), 360)
         self.browser.picture(self.cluster.directory / "phone.png")
         self.click("#events button", "go")
-        self.see("go", "#ask")
+        self.see("Send go", "#ask button.main")
         self.click("#ask button.main")
         self.see("by eva", "#detail")
         self.assertIn('"actor":"eva"', self.company.ctl("order", "history", "a/b 1", "-o", "jsonl"))

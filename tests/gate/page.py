@@ -30,6 +30,10 @@ class PageTest(gate.GateTest):
         except Loading:
             return ""
 
+    def texts(self, selector):
+        return self.browser.run(f"[...document.querySelectorAll({json.dumps(selector)})]"
+                                ".map((one) => one.textContent)")
+
     def see(self, text, within="body"):
         """Waits until the page shows a text."""
         try:
@@ -51,6 +55,12 @@ class PageTest(gate.GateTest):
         """Fills in the fields of a dialog."""
         for name, text in fields.items():
             self.browser.run(f"document.querySelector('#ask [name={name}]').value = {json.dumps(text)}")
+
+    def enter(self, selector, text):
+        """Replaces the text of a field by typing."""
+        self.browser.run(f"{{ const one = document.querySelector({json.dumps(selector)}); one.value = ''; "
+                         "one.focus(); }")
+        self.browser.type(text)
 
     def find(self, text):
         """Searches for orders, like a user who types and presses Enter."""

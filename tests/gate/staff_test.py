@@ -70,12 +70,6 @@ class Staff(page.PageTest):
         self.browser.look_at(f"{self.url}{view}", **screen)
         self.see(principal or "ann", "#user")
 
-    def enter(self, selector, text):
-        """Replaces the text of a field by typing."""
-        self.browser.run(f"{{ const one = document.querySelector({json.dumps(selector)}); one.value = ''; "
-                         "one.focus(); }")
-        self.browser.type(text)
-
     def table(self, name):
         return self.browser.run(f"[...document.querySelector('table[aria-label={name}]').rows]"
                                 ".map((row) => [...row.cells].map((cell) => cell.innerText))")
@@ -115,7 +109,9 @@ class Staff(page.PageTest):
         self.click("#new")
         self.see("Create order", "#ask")
         self.browser.type("new")  # The first field is the id.
-        self.fill(customer="c", prices='{"tea": 0}', payments='["p-1", "p-2"]')
+        self.fill(customer="c", payments='["p-1", "p-2"]')
+        self.enter("#ask .entry input", "tea")
+        self.enter("#ask .entry input:last-child", "0")
         self.browser.press("Enter")
         self.see("p-1, p-2", "#detail dl")
         self.see("“remind” follows automatically in 19 h", "#place")
@@ -158,7 +154,7 @@ class Staff(page.PageTest):
             self.create(order, customer, phone="1")
         for order in ("ended", "stranger"):
             self.ask("POST", f"/orders/{order}/events/cancel")
-        self.open("#shop//ended", "support")
+        self.open("#shop//ended?match=customer=eva", "support")
         self.see("Forget person", "#detail")
         self.click("#forget")
         self.see("Will be erased now in 1 ended order: phone.", "#ask")
@@ -166,6 +162,7 @@ class Staff(page.PageTest):
         self.see("Will wait: 1 live order. live (PLACED)", "#ask")
         self.assertIn("phone", self.attributes("ended"))
         self.enter("#ask [name=reason]", "asked by letter")
+        self.enter("#ask [name=orders]", "2")
         self.picture("forget")
         self.browser.press("Enter")
         self.see("Not completely forgotten yet", "#ask")
@@ -182,13 +179,14 @@ class Staff(page.PageTest):
         self.open("#shop//mine", "support")
         self.see("Forget person", "#detail")
         self.click("#forget")
-        self.select("#ask [name=scope]", "2")
+        self.select("#ask [name=scope]", "1")
         self.see("These spellings may belong to different persons", "#ask")
         self.see("similar (77-7)", "#ask")
         self.assertTrue(self.browser.run("document.querySelector('#ask button.danger').disabled"))
         self.click("#ask [name=spelling]")
         self.see("Will be erased now in 1 ended order: phone.", "#ask")
         self.enter("#ask [name=reason]", "asked by letter")
+        self.enter("#ask [name=orders]", "1")
         self.picture("spellings")
         self.browser.press("Enter")
         self.see("Erased in 1 ended order: phone.", "#ask")
@@ -302,7 +300,7 @@ class Staff(page.PageTest):
         self.create("phone", goods={"mug": 1}, address={"street": "1 Mill Lane", "city": "Leeds"},
                     items=[{f"column {n}": "wide" for n in range(12)}])
         for dark in (False, True):
-            self.open("", "support", width=360, height=640, dark=dark)
+            self.open("", width=360, height=640, dark=dark)
             self.see("column 11", "#detail")
             self.see("Node 1", "#members")
             self.see("Diagram", "#map")

@@ -42,15 +42,15 @@ function readAddress() {
   const differs = (...names) => names.some((name) => chosen[name] !== before[name]);
   if (differs('machine')) drawMachine().catch(showError);
   if (differs('machine', 'state', 'match', 'sort', 'time')) listOrders().catch(showError);
+  if (differs('machine', 'match', 'time')) countFiltered().catch(showError);
   if (differs('order')) {
     drawOrder().then(() => {
       // An order that the page has selected by itself must not move the search field off the screen.
       if (order && !first && matchMedia('(max-width: 680px)').matches) $('#order').scrollIntoView();
     }).catch(showError);
   }
-  markPicture();
+  drawCounts();
   markRows();
-  drawTabs();
   drawFilters();
   showView();
 }

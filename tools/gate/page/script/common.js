@@ -70,7 +70,9 @@ function printExact(key, value) {
 const jsonOf = (holder, key) => JSON.stringify(printExact.call(holder, key, holder[key]), printExact);
 const formatValue = (value) => (typeof value === 'string' ? value : JSON.stringify(value, printExact));
 
-const typeOf = (outline, attribute) => outline?.attributes.find(({ name }) => name === attribute)?.type;
+const attributeOf = (outline, name) => outline?.attributes.find((attribute) => attribute.name === name);
+const typeOf = (outline, name) => attributeOf(outline, name)?.type;
+const ownValue = (map, key) => (Object.hasOwn(map, key) ? map[key] : null);
 
 /* Formats a value for people: the counts {"mug": 2} become `2 mug`, ["a", "b"] becomes `a, b`, and {"city": "Leeds"}
  * becomes `city: Leeds`. `type` is the type of the attribute, if it is known. */
@@ -139,6 +141,13 @@ function showDialog(title, ...content) {
   form.onsubmit = null;
   if (dialog.open) form.querySelector('button').focus(); else dialog.showModal();
   return form;
+}
+
+const problemElement = () => element('p', { className: 'say bad whole', role: 'alert', hidden: true });
+
+function showProblem(problem, text) {
+  Object.assign(problem, { hidden: false, textContent: text });
+  problem.scrollIntoView({ block: 'nearest' });
 }
 
 /* Returns the last row of a dialog. */

@@ -3,9 +3,17 @@
 const FORGET_ORDERS_MAX = 1000; // A value that more orders have is unlikely to identify one person.
 const NAMED_ORDERS_MAX = 10;    // The maximum number of orders that the dialog names in one list.
 
-/* Returns the choices of the dialog: the order alone, or all orders that share an indexed value with it. */
+/* Reports whether the list is filtered by this value of the attribute. */
+function isSearched({ name, loose }, value) {
+  const plain = (text) => (loose ? text.toLowerCase().replace(/[^\p{L}\p{N}]/gu, '') : text);
+  return Boolean(chosen.match?.startsWith(`${name}=`)) && plain(chosen.match.slice(name.length + 1)) === plain(String(value));
+}
+
+/* Returns the choices of the dialog: the order alone, or all orders that share a personal or searched value with it.
+ * Other values, such as a seller, may be shared by the orders of many persons. */
 function forgetScopes({ id, machine, attributes }, outline) {
-  const shared = searchable(outline).filter(({ name, type }) => (type === 'string' || type === 'integer') && Object.hasOwn(attributes, name));
+  const shared = searchable(outline).filter(({ name, type }) => (type === 'string' || type === 'integer') && Object.hasOwn(attributes, name))
+    .filter((attribute) => attribute.personal || isSearched(attribute, attributes[attribute.name]));
   return [{ label: 'Only this order', selects: { id } }, ...shared.map(({ name }) => (
     { label: `All with ${name} ${attributes[name]}`, selects: { machine, match: { [name]: attributes[name] } } }))];
 }
@@ -56,68 +64,83 @@ function describeForgetting({ forgotten, waiting, erased, personal, waiting_orde
   ].filter(Boolean);
 }
 
+function forgetSelection({ scopes, scope, choices }) {
+  const spellings = [...choices.querySelectorAll('input:checked')].map(({ value }) => value);
+  return { ...scopes[scope.value].selects, ...(spellings.length > 0 && { spellings }) };
+}
+
+/* Asks the user to type the number of orders. With 0, nothing can be confirmed. */
+function expectOrders(dialog, expected) {
+  const { typed, button } = dialog;
+  typed.value = '';
+  typed.parentNode.hidden = expected === 0;
+  typed.previousSibling.textContent = `To confirm, type the number of orders (${expected})`;
+  typed.oninput = () => { button.disabled = expected === 0 || typed.value.trim() !== String(expected); };
+  typed.oninput();
+}
+
+async function previewForgetting(dialog) {
+  const { choices, preview, problem } = dialog;
+  const sum = noneForgotten();
+  dialog.latest = sum; // The results of earlier dry runs are ignored.
+  expectOrders(dialog, 0);
+  problem.hidden = true;
+  preview.replaceChildren(element('p', { className: 'soft' }, 'Checking what would be erased…'));
+  try {
+    const isComplete = await forgetOrders({ ...forgetSelection(dialog), reason: 'dry run', dry_run: true }, sum);
+    if (sum !== dialog.latest) return;
+    if (sum.spellings.length > 0) choices.replaceChildren(...spellingChoices(sum.spellings, () => previewForgetting(dialog)));
+    preview.replaceChildren(...(isComplete ? describeForgetting(sum, false)
+      : [element('p', {}, `More than ${count(FORGET_ORDERS_MAX, 'order')} match. To forget them, use \`quorderctl order forget\`.`)]));
+    if (isComplete) expectOrders(dialog, sum.forgotten + sum.waiting);
+  } catch (error) {
+    if (!(error instanceof Problem)) throw error;
+    if (sum !== dialog.latest) return;
+    preview.replaceChildren();
+    showProblem(problem, error.message);
+  }
+}
+
+async function sendForgetting(dialog) {
+  const { scope, reason, typed, problem, button } = dialog;
+  const sum = noneForgotten();
+  for (const control of [button, scope, typed]) control.disabled = true;
+  try {
+    await forgetOrders({ ...forgetSelection(dialog), reason: reason.value }, sum);
+    showDialog(sum.waiting > 0 ? 'Not completely forgotten yet' : sum.erased.length > 0 ? 'Forgotten' : 'No attribute was erased',
+      element('div', { className: 'whole', role: 'status' }, ...describeForgetting(sum, true)), closeButtons());
+  } catch (error) {
+    const done = sum.forgotten + sum.waiting > 0 ? ` So far: ${count(sum.forgotten, 'order')} forgotten, ${number(sum.waiting)} waiting.` : '';
+    showProblem(problem, `${isRejected(error) ? error.message : 'The outcome is unknown. Press the button again; a repeat is harmless.'}${done}`);
+    for (const control of [button, scope, typed]) control.disabled = false;
+  }
+  redraw();
+  relist();
+}
+
 function confirmForgetting(outline) {
   const scopes = forgetScopes(order, outline);
   const scope = element('select', { name: 'scope' }, ...scopes.map(({ label }, place) => element('option', { value: String(place) }, label)));
   const reason = element('input', { name: 'reason', required: true, autocomplete: 'off' });
+  const typed = element('input', { name: 'orders', inputMode: 'numeric', autocomplete: 'off' });
   const choices = element('div', { className: 'whole' });
   const preview = element('div', { className: 'whole', role: 'status' });
-  const problem = element('p', { className: 'say bad', role: 'alert', hidden: true });
+  const problem = problemElement();
   const button = element('button', { className: 'main danger' }, 'Forget');
+  const dialog = { scopes, scope, reason, typed, choices, preview, problem, button };
   const form = showDialog('Forget this person?', element('p', { className: 'soft' }, 'This erases personal data, and cannot be undone.'),
-    element('label', {}, element('span', {}, `Orders of “${order.machine}”`), scope), choices, preview,
-    element('label', {}, element('span', {}, 'Reason (stays in the history, so do not name the person)'), reason),
-    problem, closeButtons(button));
-  const showProblem = (error, text) => {
-    if (!(error instanceof Problem)) throw error;
-    problem.hidden = false;
-    problem.textContent = text;
-    problem.scrollIntoView({ block: 'nearest' });
-  };
-  const selection = () => {
-    const spellings = [...choices.querySelectorAll('input:checked')].map(({ value }) => value);
-    return { ...scopes[scope.value].selects, ...(spellings.length > 0 && { spellings }) };
-  };
-  let latest = null; // The sum of the latest dry run. The results of earlier ones are ignored.
-  const showPreview = () => {
-    const sum = noneForgotten();
-    latest = sum;
-    button.disabled = true;
-    problem.hidden = true;
-    preview.replaceChildren(element('p', { className: 'soft' }, 'Checking what would be erased…'));
-    forgetOrders({ ...selection(), reason: 'dry run', dry_run: true }, sum).then((isComplete) => {
-      if (sum !== latest) return;
-      if (sum.spellings.length > 0) choices.replaceChildren(...spellingChoices(sum.spellings, showPreview));
-      preview.replaceChildren(...(isComplete ? describeForgetting(sum, false)
-        : [element('p', {}, `More than ${count(FORGET_ORDERS_MAX, 'order')} match. To forget them, use \`quorderctl order forget\`.`)]));
-      button.disabled = !isComplete || sum.forgotten + sum.waiting === 0;
-    }, (error) => {
-      if (sum !== latest) return;
-      preview.replaceChildren();
-      showProblem(error, error.message);
-    });
-  };
+    element('label', {}, element('span', {}, `Orders of “${order.machine}”`), scope),
+    element('p', { className: 'soft small', hidden: scopes.length > 1 || searchable(outline).length === 0 },
+      'To forget all orders of a person, first search for the person, and open one of the orders found.'),
+    choices, preview, element('label', {}, element('span', {}, 'Reason (stays in the history, so do not name the person)'), reason),
+    element('label', {}, element('span'), typed), problem, closeButtons(button));
   scope.onchange = () => {
     choices.replaceChildren();
-    showPreview();
+    previewForgetting(dialog);
   };
-  form.onsubmit = async (event) => {
+  form.onsubmit = (event) => {
     event.preventDefault();
-    const sum = noneForgotten();
-    button.disabled = true;
-    scope.disabled = true;
-    try {
-      await forgetOrders({ ...selection(), reason: reason.value }, sum);
-      showDialog(sum.waiting > 0 ? 'Not completely forgotten yet' : sum.erased.length > 0 ? 'Forgotten' : 'No attribute was erased',
-        element('div', { className: 'whole', role: 'status' }, ...describeForgetting(sum, true)), closeButtons());
-    } catch (error) {
-      const done = sum.forgotten + sum.waiting > 0 ? ` So far: ${count(sum.forgotten, 'order')} forgotten, ${number(sum.waiting)} waiting.` : '';
-      showProblem(error, `${error.body?.applied === false ? error.message : 'The outcome is unknown. Press the button again; a repeat is harmless.'}${done}`);
-      button.disabled = false;
-      scope.disabled = false;
-    }
-    redraw();
-    relist();
+    sendForgetting(dialog);
   };
-  scope.onchange();
+  previewForgetting(dialog);
 }

@@ -20,7 +20,7 @@ function drawTabs() {
   replaceItems($('#machines'), ...names.map((name) => element('button', {
     type: 'button', 'aria-pressed': String(name === chosen.machine), 'data-key': name,
     onclick: () => choose({ machine: name, state: null, order: null }),
-  }, name, element('span', { className: 'soft number' }, ` ${number(total(name))}`))));
+  }, name, element('span', { className: 'soft number' }, ` ${name === chosen.machine && isFiltered() ? `${describeCount(null)} of ` : ''}${number(total(name))}`))));
   $('#new').hidden = !machines.has(chosen.machine) || !mayCreate(machines.get(chosen.machine).outline);
   const tabs = $('#machines');
   const tab = tabs.querySelector('[aria-pressed=true]');
@@ -37,20 +37,42 @@ async function countOrders(name) {
   });
 }
 
-const outlines = new Map(); // A cache, by machine and version. A stored version never changes.
+// A cache of requests, by machine and version. A stored version never changes.
+const outlines = new Map();
 
-/* Returns the outline of the machine version that an order uses. */
-async function outlineOf({ machine, machine_version: version }) {
+function readOutline(machine, version) {
   const key = `${machine}@${version}`;
-  if (!outlines.has(key)) outlines.set(key, (await callGateway(`/machines/${path(machine)}?version=${version}`)).outline);
+  if (!outlines.has(key)) {
+    outlines.set(key, callGateway(`/machines/${path(machine)}?version=${version}`).then(({ outline }) => outline));
+    outlines.get(key).catch(() => outlines.delete(key));
+  }
   return outlines.get(key);
+}
+
+async function latestOutline(name) {
+  const machine = machines.get(name) ?? {};
+  if (machine.outline === undefined) {
+    // The rows of a list share one request.
+    machine.request ??= callGateway(`/machines/${path(name)}`).finally(() => { machine.request = null; });
+    machine.outline = (await machine.request).outline;
+  }
+  return machine.outline;
+}
+
+/* Returns the outline of the machine version that an order or an event uses. Its attributes also get `money` and
+ * `personal` from the latest version, because both apply to older orders too. */
+async function outlineOf({ machine, machine_version: version }) {
+  const [own, latest] = await Promise.all([readOutline(machine, version), latestOutline(machine)]);
+  const complete = (attribute) => {
+    const { type, money, personal } = attributeOf(latest, attribute.name) ?? {};
+    return { personal, ...(type === attribute.type && { money }), ...attribute };
+  };
+  return own && { ...own, attributes: own.attributes.map(complete) };
 }
 
 /* Returns a map from each machine's name to the outline of its latest version. */
 async function findOutlines() {
-  await Promise.all([...machines].map(async ([name, machine]) => {
-    if (machine.outline === undefined) machine.outline = (await callGateway(`/machines/${path(name)}`)).outline;
-  }));
+  await Promise.all([...machines.keys()].map(latestOutline));
   return new Map([...machines].filter(([, { outline }]) => outline).map(([name, { outline }]) => [name, outline]));
 }
 
@@ -130,13 +152,12 @@ async function showDefinition(name, version) {
 /* Updates the number of orders in each state of the picture. Highlights the selected state, and the state of the
  * selected order. */
 function markPicture() {
-  const { states = {} } = machines.get(chosen.machine)?.counts || {};
   for (const state of document.querySelectorAll('#picture .state')) {
     const name = state.dataset.state;
-    const orders = states[name] || 0;
-    state.querySelector('.count').textContent = number(orders);
+    const orders = describeCount(name);
+    state.querySelector('.count').textContent = orders;
     state.setAttribute('aria-label', [...state.querySelectorAll('text')].map((text) => text.textContent).join(' '));
-    state.classList.toggle('none', orders === 0);
+    state.classList.toggle('none', orders === '0');
     state.classList.toggle('chosen', name === chosen.state);
     state.classList.toggle('here', !!chosen.order && order?.machine === chosen.machine && order?.state === name);
   }
@@ -154,6 +175,6 @@ const recount = throttle(async () => {
   const names = [...changed];
   changed.clear();
   await Promise.all(names.map(countOrders));
-  markPicture();
-  drawTabs();
+  if (names.includes(chosen.machine)) recountFiltered();
+  drawCounts();
 }, 400);

@@ -2,6 +2,7 @@
 // the user has not changed must be sent exactly as they were received.
 //
 // An editor is { nodes, read }. `read()` returns the JSON of the edited value, or null if the user has removed it.
+// `currency` is given only for money: see moneyEditor().
 
 const NUMBER_FIELD = { inputMode: 'decimal', pattern: '-?(0|[1-9]\\d*)(\\.\\d+)?([eE][+\\-]?\\d+)?', title: 'A number, such as 12 or 0.5' };
 
@@ -29,11 +30,12 @@ function valueControl(name, value, json) {
 }
 
 /* Returns an editor for `map[key]` that keeps the type of the value. `names` is the path from the attribute to `map`. */
-function valueEditor(map, key, names) {
+function valueEditor(map, key, names, currency) {
   const value = map[key];
   const place = [...names, key];
-  if (isMap(value) && Object.keys(value).length > 0) return entriesEditor(value, place, []);
+  if (isMap(value) && Object.keys(value).length > 0) return nestedEditor(value, place);
   const json = jsonOf(map, key);
+  if (currency) return labelled(key, moneyEditor(element('input', { name: place.join('.') }), json, currency));
   const control = valueControl(place.join('.'), value, json);
   const before = control.value;
   const isInteger = (text) => /^-?\d+$/.test(text);
@@ -44,43 +46,56 @@ function valueEditor(map, key, names) {
     if (value === null || typeof value === 'string') return JSON.stringify(text);
     return isNumber(value) && !isInteger(json) && isInteger(text) ? `${text}.0` : text;
   };
-  return { nodes: [element('label', {}, element('span', { className: 'whole' }, place.slice(1).join(' › ')), control)], read };
+  return labelled(place.slice(1).join(' › '), { nodes: [control], read });
 }
 
-/* Returns an editor for all values of a map. `added` has the editors of new entries, each with a function `key()`. */
-function entriesEditor(map, names, added) {
-  const editors = Object.keys(map).map((key) => ({ key: () => key, ...valueEditor(map, key, names) }));
-  const read = () => {
-    const entries = [...editors, ...added].map((one) => [one.key(), one.read()]).filter(([, json]) => json !== null);
-    return entries.length > 0 ? `{${entries.map(([key, json]) => `${JSON.stringify(key)}:${json}`).join(',')}}` : null;
-  };
-  return { nodes: editors.flatMap(({ nodes }) => nodes), read };
+/* Returns the JSON of a map, or null if it is empty. Each of the editors also has a function `key()`. */
+function readEntries(editors) {
+  const entries = editors.map((one) => [one.key(), one.read()]).filter(([, json]) => json !== null);
+  return entries.length > 0 ? `{${entries.map(([key, json]) => `${JSON.stringify(key)}:${json}`).join(',')}}` : null;
+}
+
+const entryEditors = (map, names, currency) => Object.keys(map).map((key) => ({ key: () => key, ...valueEditor(map, key, names, currency) }));
+
+function nestedEditor(map, names) {
+  const editors = entryEditors(map, names);
+  return { nodes: editors.flatMap(({ nodes }) => nodes), read: () => readEntries(editors) };
 }
 
 /* Returns an editor for a new entry. Its value is a string, or a number in counts and amounts. */
-function newEntryEditor(type, isTaken) {
+function newEntryEditor(type, isTaken, currency) {
   const key = element('input', { 'aria-label': 'Name of the new field', placeholder: 'name', autocomplete: 'off' });
-  const value = element('input', { 'aria-label': 'Value of the new field', placeholder: 'value', autocomplete: 'off', ...(type !== 'map' && NUMBER_FIELD) });
+  const value = element('input', { 'aria-label': 'Value of the new field', placeholder: { counts: 'quantity', amounts: 'amount' }[type] ?? 'value',
+    autocomplete: 'off', ...(type !== 'map' && !currency && NUMBER_FIELD) });
   const oninput = () => {
     key.required = value.value !== '';
     value.required = key.value !== '';
     key.setCustomValidity(key.value !== '' && isTaken(key.value) ? 'Another field has this name.' : '');
   };
-  return { nodes: [element('div', { className: 'entry', oninput }, key, value)], key: () => key.value,
-    read: () => (value.value === '' ? null : type === 'map' ? JSON.stringify(value.value) : value.value) };
+  const { nodes, read } = currency ? moneyEditor(value, null, currency)
+    : { nodes: [value], read: () => (value.value === '' ? null : type === 'map' ? JSON.stringify(value.value) : value.value) };
+  return { nodes: [element('div', { className: 'entry', oninput }, key, ...nodes)], key: () => key.value, read };
+}
+
+/* Returns an editor that groups the editors of a field's entries, and lets the user add entries. */
+function groupEditor({ attribute: { name, type }, needed }, editors, currency) {
+  const isTaken = (key) => editors.filter((one) => one.key() === key).length > 1;
+  const add = () => editors.push(newEntryEditor(type, isTaken, currency));
+  const onclick = ({ target }) => {
+    add();
+    target.before(...editors.at(-1).nodes);
+    target.previousSibling.firstChild.focus();
+  };
+  if (needed && editors.length === 0) add();
+  const group = element('fieldset', { name }, element('legend', {}, name), ...editors.flatMap(({ nodes }) => nodes),
+    element('button', { type: 'button', className: 'quiet', onclick }, type === 'map' ? 'Add a field' : 'Add an item'));
+  const read = () => {
+    const json = readEntries(editors);
+    if (needed && json === null) throw new InputError(group.querySelector('input, select, textarea'), `${name}: enter at least one ${type === 'map' ? 'value' : 'item'}.`);
+    return json;
+  };
+  return { nodes: [group], read };
 }
 
 /* Returns an editor for an attribute of the type map, counts or amounts. */
-function mapEditor({ name, type }, map) {
-  const added = [];
-  const { nodes, read } = entriesEditor(map, [name], added);
-  const isTaken = (key) => Object.hasOwn(map, key) || added.filter((one) => one.key() === key).length > 1;
-  const onclick = ({ target }) => {
-    const editor = newEntryEditor(type, isTaken);
-    added.push(editor);
-    target.before(...editor.nodes);
-    editor.nodes[0].firstChild.focus();
-  };
-  return { read, nodes: [element('fieldset', { name }, element('legend', {}, name), ...nodes,
-    element('button', { type: 'button', className: 'quiet', onclick }, type === 'map' ? 'Add a field' : 'Add an item'))] };
-}
+const mapEditor = (field, currency) => groupEditor(field, entryEditors(field.map, [field.attribute.name], currency), currency);

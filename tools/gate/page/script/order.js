@@ -1,6 +1,7 @@
 // Shows the selected order: its state, attributes, related orders and history.
 
 let order = null;
+let orderOutline = null;
 let eventNames = new Map(); // The labels of the order's latest events, by seq.
 
 /* Reports whether `quorderctl order import` has sent the event. Such an event has the time of the import, not the time
@@ -16,9 +17,9 @@ const eventLabel = (event) => (event.event === '@forget' && !Object.keys(event.a
 
 const VALUES_LENGTH_MAX = 160; // If the values of an event need more characters, they are folded.
 
-function eventValues(seq, facts, outline) {
+function eventValues(seq, facts, outline, values) {
   const id = `values-${seq}`; // A redraw finds the earlier element, and keeps it unfolded.
-  const lines = facts.map(([name, value]) => `${name}: ${value === null ? 'removed' : describeValue(value, typeOf(outline, name))}`);
+  const lines = facts.map(([name, value]) => `${name}: ${value === null ? 'removed' : describeAttribute(attributeOf(outline, name), value, values)}`);
   const text = lines.join(' · ');
   return text.length <= VALUES_LENGTH_MAX ? element('div', { className: 'soft small whole' }, text)
     : element('details', { id, className: 'soft small whole', open: Boolean($(`#${id}`)?.open) },
@@ -26,7 +27,7 @@ function eventValues(seq, facts, outline) {
       ...lines.map((line) => element('div', {}, line)));
 }
 
-function historyItem(event, outline) {
+function historyItem(event, outline, values) {
   const facts = Object.entries(event.attributes);
   const freed = Object.entries(event.resources || {}).flatMap(([kind, names]) =>
     Object.entries(names).map(([name, more]) => `${kind}/${name} ${more < 0 ? 'held' : 'released'}${Math.abs(more) === 1 ? '' : `: ${Math.abs(more)}`}`));
@@ -37,9 +38,18 @@ function historyItem(event, outline) {
     event.actor && element('div', { className: 'soft small whole' }, `by ${event.actor}`),
     event.cause && element('div', { className: 'soft small' }, 'caused by ', linkTo(event.cause.id)),
     event.reason && element('div', { className: 'small whole' }, `“${event.reason}”`),
-    facts.length > 0 && eventValues(event.seq, facts, outline),
+    facts.length > 0 && eventValues(event.seq, facts, outline, values),
     freed.length ? element('div', { className: 'soft small whole' }, freed.join(' · ')) : null,
     ...(event.not_done || []).map((effect) => element('div', { className: 'small whole' }, `${effect.event} was refused for `, linkTo(effect.order), `: ${effect.code}`)));
+}
+
+/* Returns the items for events, newest first. Money has the currency that the order had at the time of each event. */
+function historyItems(events, outline) {
+  let values = order.attributes;
+  return events.toReversed().map((event) => {
+    values = { ...values, ...event.attributes };
+    return historyItem(event, outline, values);
+  }).reverse();
 }
 
 function markOrder() {
@@ -137,11 +147,11 @@ function drawDetail(history, outline) {
     events.length > 0 && element('h3', {}, 'Next events'),
     element('div', { id: 'events' }, ...events.map((event) => element('button', { type: 'button', 'data-key': event, onclick: () => confirmEvent(event, outline) }, event))),
     attributes.length > 0 && element('h3', {}, 'Attributes'),
-    element('dl', {}, ...attributes.flatMap(([name, value]) => attributeElements(name, value, typeOf(outline, name), mentioned))),
+    element('dl', {}, ...attributes.flatMap(([name]) => attributeElements(name, order.attributes, outline, mentioned))),
     referring.length > 0 && element('h3', {}, 'Orders that refer to this one'),
     element('ul', { id: 'referring' }, ...referring.map(referringItem)),
     element('h3', {}, 'History'),
-    element('ol', { id: 'line' }, ...history.events.map((event) => historyItem(event, outline))),
+    element('ol', { id: 'line' }, ...historyItems(history.events, outline)),
     history.more && element('p', { className: 'soft small' }, 'Only the latest 100 events are shown.'),
     element('div', { id: 'rest', className: 'buttons' },
       element('button', { type: 'button', className: 'quiet', onclick: () => showDefinition(order.machine, order.machine_version).catch(showError) },
@@ -166,6 +176,7 @@ async function drawOrder() {
   if (id !== chosen.order) return undefined;
   if (order?.id !== id) $('#failures').replaceChildren();
   order = found;
+  orderOutline = outline;
   eventNames = new Map(history.events.map((event) => [event.seq, eventLabel(event)]));
   if (order.machine !== chosen.machine) choose({ machine: order.machine, state: null });
   refreshFailures();

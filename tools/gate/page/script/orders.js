@@ -41,6 +41,7 @@ function drawFilters() {
 
 function useFilters() {
   const [after, before] = [$('#range [name=after]'), $('#range [name=before]')];
+  $('#filters [name=state]').onchange = ({ target }) => choose({ state: target.value });
   $('#filters [name=sort]').onchange = ({ target }) => choose({ sort: target.value });
   $('#filters [name=time]').onchange = ({ target }) => choose({ time: target.value });
   for (const field of [after, before]) field.onchange = () => choose({ time: `${toUtc(after.value)}/${toUtc(before.value)}` });
@@ -110,14 +111,27 @@ function sortAttributes({ machine, attributes }) {
   return Object.entries(attributes).sort((a, b) => rank(a) - rank(b));
 }
 
-function listItem(one) {
-  const attributes = sortAttributes(one).map(([name, value]) => element('span', { className: 'cut' }, `${name} ${describeValue(value, typeOf(machines.get(one.machine)?.outline, name))}`));
+/* Returns the attribute with an order's total. Definitions do not mark it, so this is the integer with "total" in its
+ * name, or else the first that is money. */
+function totalAttribute({ attributes }, outline) {
+  const integers = (outline?.attributes ?? []).filter(({ type }) => type === 'integer');
+  const amounts = integers.filter(({ money }) => money);
+  const found = (amounts.length > 0 ? amounts : integers).find(({ name }) => /(?<!sub_?)total/i.test(name)) ?? amounts[0];
+  return found && Object.hasOwn(attributes, found.name) ? found : null;
+}
+
+function listItem(one, outline) {
+  const sum = totalAttribute(one, outline);
+  const describe = (name) => describeAttribute(attributeOf(outline, name), one.attributes[name], one.attributes);
+  const others = sortAttributes(one).filter(([name]) => name !== sum?.name && name !== sum?.money?.attribute)
+    .map(([name]) => element('span', { className: 'cut' }, `${name} ${describe(name)}`));
   return element('li', {}, element('button', { type: 'button', 'data-key': one.id,
     onclick: () => choose({ order: one.id }) },
   element('span', { className: 'pair' }, element('b', { className: 'cut' }, one.id),
-    element('span', { className: 'soft small' }, timeElement(one.entered_at))),
-  element('span', { className: 'pair small soft' }, element('span', { className: 'some' }, ...attributes),
-    chosen.state ? null : element('span', {}, one.state))));
+    sum && element('span', { className: 'number', title: sum.name },
+      !currencyOf(sum, one.attributes) && element('span', { className: 'soft small' }, `${sum.name} `), describe(sum.name))),
+  element('span', { className: 'pair small soft' }, element('span', { className: 'some' }, ...others),
+    element('span', {}, !chosen.state && `${one.state} · `, timeElement(one.entered_at)))));
 }
 
 /* Highlights the selected order. If the order belongs in the list but is not among the loaded rows, it is shown above
@@ -131,7 +145,7 @@ function markRows() {
   }
   const fits = order?.id === chosen.order && order?.machine === chosen.machine && !chosen.match && !chosen.time &&
     (!chosen.state || order?.state === chosen.state);
-  $('#apart').replaceChildren(...(order && fits && !found ? listItem(order).children : []));
+  $('#apart').replaceChildren(...(order && fits && !found ? listItem(order, orderOutline).children : []));
   $('#apart button')?.setAttribute('aria-current', 'true');
   setTabStop($('#orders ul'));
 }
@@ -163,9 +177,9 @@ async function listOrders(more) {
   const query = more ? listed : listQuery();
   listed = query;
   const page = await machineExists(machine) ? await readOrders(query, more ? cursor : null, ROWS) : { orders: [], cursor: null };
+  const rows = await Promise.all(page.orders.map(async (one) => listItem(one, await outlineOf(one))));
   if (query !== listed) return;
   cursor = page.cursor;
-  const rows = page.orders.map(listItem);
   const list = $('#orders ul');
   if (more) list.append(...rows); else replaceItems(list, ...rows);
   $('#orders-title').textContent = state ? `Orders in ${state}` : 'Orders';

@@ -1,6 +1,7 @@
 // Resources, such as the stock of goods, and the orders that hold them.
 
 const HOLDERS_SEARCHED = 1000; // The page searches this many orders of each machine for holders of a resource.
+const NAMES_SEARCHED = 1000;   // The page searches this many resources for a part of a name.
 let resourcesCursor = null;
 let openResource = null; // The name of the resource whose holders are shown.
 // The kind of resource that the user has chosen. If null, the page shows a kind that the selected machine uses.
@@ -65,11 +66,20 @@ async function resourceItem(kind, one) {
   };
   const capacityButton = can('amend') && element('button', { type: 'button', className: 'quiet', onclick: () => confirmCapacity(kind, one) }, 'Set capacity…');
   const articleButtons = isArticle(one) ? [element('button', { type: 'button', className: 'quiet',
-    onclick: () => showArticleHistory(kind, one.name).catch(showError) }, 'History'), bookButton(kind, one.name, 'quiet')] : [];
+    onclick: () => showArticleHistory(kind, one.name).catch(showError) }, 'History'), bookButton(kind, one.name, 'Book a count, loss or delivery…', 'quiet')] : [];
   return element('li', {}, element('button', { type: 'button', 'data-key': one.name, 'aria-expanded': String(isOpen), onclick: toggle },
     element('span', { className: 'pair' }, element('span', { className: 'cut' }, one.name),
       element('span', { className: `number small cut ${one.available === 0 ? 'scarce' : 'soft'}` }, free))),
   isOpen && holdersList(await findHolders(kind, one.name), [...articleButtons, capacityButton]));
+}
+
+/* Returns the resource with this name, and those whose names contain it. */
+async function findResources(kind, name) {
+  const [exact, { resources }] = await Promise.all([callGateway(`/resources/${path(kind, name)}`), callGateway(`/resources/${path(kind)}?limit=${NAMES_SEARCHED}`)]);
+  const similar = resources.filter((one) => one.name !== name && one.name.toLowerCase().includes(name.toLowerCase()));
+  if (exact.capacity > 0 || exact.held > 0) return [exact, ...similar];
+  // An article without stock may still have a history, or get its first delivery.
+  return isArticle(exact) ? [...similar, exact] : similar;
 }
 
 async function drawResources(more) {
@@ -82,10 +92,8 @@ async function drawResources(more) {
   if (select.options.length !== kinds.length) select.replaceChildren(...kinds.map((value) => element('option', { value }, value)));
   select.value = kind;
   const query = new URLSearchParams({ limit: 100, ...(more && { cursor: resourcesCursor }) });
-  const page = name ? { resources: [await callGateway(`/resources/${path(kind, name)}`)], cursor: null } : await callGateway(`/resources/${path(kind)}?${query}`);
-  // An article without stock may still have a history, or get its first delivery.
-  const known = page.resources.filter((one) => !name || isArticle(one) || one.capacity > 0 || one.held > 0);
-  const items = await Promise.all(known.map((one) => resourceItem(kind, one)));
+  const page = name ? { resources: await findResources(kind, name), cursor: null } : await callGateway(`/resources/${path(kind)}?${query}`);
+  const items = await Promise.all(page.resources.map((one) => resourceItem(kind, one)));
   const list = $('#resources ul');
   resourcesCursor = page.cursor;
   if (more) list.append(...items); else replaceItems(list, ...items);

@@ -21,11 +21,12 @@ async function start() {
     await readLogin();
     await readRights();
     $('#view-audit').hidden = !can('admin');
+    document.body.classList.toggle('operator', can('operate'));
     await findMachines();
     // During a rolling update, the cluster may not support the search for the newest order yet. In that case, no order
     // is selected.
     if (!chosen.machine && !location.hash) newest = await findNewest().catch(() => null);
-    if (chosen.machine) await Promise.all([listOrders(), drawOrder()]);
+    if (chosen.machine) await Promise.all([listOrders(), drawOrder(), countFiltered()]);
     else readAddress();
     if (!chosen.order) await drawOrder();
     await findViews();

@@ -65,16 +65,16 @@ async function showArticleHistory(kind, name, news = '') {
   addPage(first);
   const summary = element('p', { className: 'soft', tabIndex: -1 },
     `${news}Capacity ${number(one.capacity)}, held by orders ${number(one.held)}, free ${number(one.available)}.`);
-  showDialog(`History of ${name}`, summary, table, note, closeButtons(older, bookButton(kind, name, '')));
+  showDialog(`History of ${name}`, summary, table, note, closeButtons(older, bookButton(kind, name, 'Book…', '')));
   summary.focus();
 }
 
 // -- Booking ------------------------------------------------------------------------------------
 
-function bookButton(kind, name, className) {
+function bookButton(kind, name, label, className) {
   const isBooked = kind === 'stock' || machines.get(STOCK_MACHINE)?.outline?.resources.some((one) => one.kind === kind);
   return Boolean(isBooked) && can('write')
-    && element('button', { type: 'button', className, onclick: () => showBooking(kind, name).catch(showError) }, 'Book…');
+    && element('button', { type: 'button', className, onclick: () => showBooking(kind, name).catch(showError) }, label);
 }
 
 /* Returns the keys of BOOKINGS that the machine has for this kind. */

@@ -4,6 +4,16 @@ const COLUMNS_MAX = 32; // A list whose items have more different fields than th
 
 const stateOf = (one) => element('span', { className: 'soft' }, ` ${one.machine} · ${one.state}`);
 
+/* Formats a value of an attribute as one line. `values` are the attributes of the order, which may name the currency. */
+function describeAttribute(attribute, value, values) {
+  const currency = currencyOf(attribute, values);
+  return describeValue(currency ? withCurrency(value, currency) : value, attribute?.type);
+}
+
+/* Replaces minor units by text, in an integer or in amounts. */
+const withCurrency = (value, currency) => (isNumber(value) ? formatMoney(value, currency)
+  : isMap(value) ? Object.fromEntries(Object.entries(value).map(([name, units]) => [name, withCurrency(units, currency)])) : value);
+
 /* Returns the content that shows a value. If it is the id of an order, or a list of them, links to the orders.
  * `mentioned` maps ids to orders. */
 function valueContent(value, type, mentioned) {
@@ -14,19 +24,19 @@ function valueContent(value, type, mentioned) {
   });
 }
 
-/* Returns the titles and rows of the table that shows a value, or null if the value has no items. */
+/* Returns the titles, rows and column classes of the table that shows a value, or null if the value has no items. */
 function tabulate(value, type) {
   if ((type === 'counts' || type === 'amounts') && Object.keys(value).length > 0) {
-    return { titles: ['item', type === 'counts' ? 'quantity' : 'amount'], rows: Object.entries(value) };
+    return { titles: ['item', type === 'counts' ? 'quantity' : 'amount'], rows: Object.entries(value), looks: ['', 'number'] };
   }
   if (!Array.isArray(value) || !value.every(isMap)) return null;
   const titles = [...new Set(value.flatMap(Object.keys))];
   if (titles.length === 0 || titles.length > COLUMNS_MAX) return null;
-  return { titles, rows: value.map((item) => titles.map((title) => (Object.hasOwn(item, title) ? item[title] : null))) };
+  const rows = value.map((item) => titles.map((title) => ownValue(item, title)));
+  return { titles, rows, looks: titles.map((_, column) => (rows.every((row) => row[column] === null || isNumber(row[column])) ? 'number' : '')) };
 }
 
-function tableElement(name, { titles, rows }, mentioned) {
-  const looks = titles.map((_, column) => (rows.every((row) => row[column] === null || isNumber(row[column])) ? 'number' : ''));
+function tableElement(name, { titles, rows, looks }, mentioned) {
   const cell = (value, column) => element('td', { className: looks[column] }, ...(value === null ? [] : valueContent(value, 'map', mentioned)));
   return element('table', { 'aria-label': name },
     element('thead', {}, element('tr', {}, ...titles.map((title, column) => element('th', { scope: 'col', className: looks[column] }, title)))),
@@ -34,7 +44,10 @@ function tableElement(name, { titles, rows }, mentioned) {
 }
 
 /* Returns the `dt` and the `dd` of an attribute. */
-function attributeElements(name, value, type, mentioned) {
+function attributeElements(name, values, outline, mentioned) {
+  const type = typeOf(outline, name);
+  const currency = currencyOf(attributeOf(outline, name), values);
+  const value = currency ? withCurrency(values[name], currency) : values[name];
   const table = tabulate(value, type);
   if (table) return [element('dt', { className: 'items' }, name), element('dd', { className: 'items' }, tableElement(name, table, mentioned))];
   const lines = isMap(value) ? Object.entries(value).map(([key, part]) =>

@@ -1,0 +1,112 @@
+// The fields of a dialog, with an editor (see maps.js) for each. A field has these keys:
+//   attribute  an attribute of the outline. One marked `own` belongs only to the dialog, and is not sent.
+//   needed     the user must give a value
+//   text       the initial text, or `map` for a value that is edited entry by entry, or `items` to choose counts from
+
+/* An editor's `read()` throws this error if the user must correct `control`. */
+class InputError extends Error {
+  constructor(control, message) {
+    super(message);
+    this.control = control;
+  }
+}
+
+const fieldTitle = ({ attribute, needed, text }) => `${attribute.name}${needed || text !== undefined ? '' : ' (optional)'}`;
+
+/* Creates a form field for an attribute. `text` is the initial value of the field, if it has one. */
+function formField({ attribute, needed, text }) {
+  const common = { name: attribute.name, required: needed };
+  const isChoice = attribute.type === 'enum' || attribute.type === 'boolean';
+  const control = isChoice
+    ? element('select', common, element('option', { value: '' }, needed ? 'Select' : '–'),
+      ...(attribute.type === 'enum' ? attribute.values : ['true', 'false']).map((value) => element('option', { value }, value)))
+    : element(text?.includes('\n') ? 'textarea' : 'input', { ...common, autocomplete: 'off', ...(attribute.type === 'timestamp' && { type: 'datetime-local', step: text ? '0.001' : '60' }),
+      inputMode: attribute.type === 'integer' ? 'numeric' : attribute.type === 'number' ? 'decimal' : 'text',
+      placeholder: { list: '[…]', map: '{…}' }[attribute.type] || '' });
+  if (text !== undefined) control.value = text;
+  return element('label', {}, element('span', {}, fieldTitle({ attribute, needed, text })), control);
+}
+
+/* Converts the value of an attribute to the text of its field. */
+function valueToField({ type }, value) {
+  if (value === undefined || value === null) return '';
+  return type === 'timestamp' ? toLocal(Number(value) / 1000, 23) : formatValue(value);
+}
+
+/* Converts the text of a field to JSON of the attribute's type. A number keeps all its digits. */
+function fieldToJson(attribute, text) {
+  switch (attribute.type) {
+    case 'integer': case 'number': case 'boolean': case 'list': case 'map': case 'counts': case 'amounts':
+      try { JSON.parse(text); return text; } catch { return JSON.stringify(text); }
+    case 'timestamp': return String(new Date(text).getTime() * 1000);
+    default: return JSON.stringify(text);
+  }
+}
+
+const TYPES = { string: 'text', integer: 'a whole number', number: 'a number', boolean: 'true or false',
+  timestamp: 'a time', list: 'a list such as [1, "two"]', map: 'a map such as {"key": "value"}',
+  counts: 'a map of names to numbers such as {"mug": 2}',
+  amounts: 'a map of names to whole numbers of 0 or more such as {"mug": 950}' };
+
+/* Returns an editor for the amount in `control`. `units` is the JSON of the initial value, or null. The same dialog may
+ * change the currency, so `currency.code()` returns the present one, and `currency.watch()` registers a callback. An
+ * amount that the user has not edited keeps its minor units. */
+function moneyEditor(control, units, currency) {
+  const unit = element('span', { className: 'soft' });
+  let unedited = control.value;
+  currency.watch(() => {
+    unit.textContent = currency.code() ?? 'minor units';
+    if (units === null || control.value !== unedited) return;
+    unedited = formatAmount(units, currency.code());
+    control.value = unedited;
+  });
+  const read = () => {
+    if (control.value === unedited) return units;
+    if (control.value === '') return null;
+    const parsed = parseMoney(control.value, currency.code());
+    if (parsed.problem) throw new InputError(control, `${control.name || 'New item'}: ${parsed.problem}`);
+    return parsed.units;
+  };
+  Object.assign(control, { inputMode: 'decimal', autocomplete: 'off' });
+  return { nodes: [element('span', { className: 'money' }, control, unit)], read };
+}
+
+function labelled(title, { nodes, read }) {
+  return { nodes: [element('label', {}, element('span', { className: 'whole' }, title), ...nodes)], read };
+}
+
+function fieldEditor(field, currency) {
+  const { attribute, needed, text } = field;
+  if (field.items) return itemsEditor(field);
+  if (field.map) return mapEditor(field, currency);
+  if (currency) return labelled(fieldTitle(field), moneyEditor(element('input', { name: attribute.name, required: needed }), text || null, currency));
+  const label = formField(field);
+  return { nodes: [label], read: () => (label.lastChild.value === '' ? null : fieldToJson(attribute, label.lastChild.value)) };
+}
+
+/* Returns { node, read } for all fields. `values` are the order's attributes. `read()` returns a JSON object with the
+ * needed and the changed fields, and null for a field that was emptied. */
+function fieldsEditor(fields, values = {}) {
+  const watchers = [];
+  const refresh = () => watchers.forEach((watcher) => watcher());
+  const node = element('fieldset', { className: 'plain', oninput: refresh });
+  const currencyFor = (attribute) => attribute.money && {
+    code: () => {
+      const name = attribute.money.attribute;
+      const entered = name && node.elements.namedItem(name)?.value;
+      return currencyOf(attribute, entered ? { [name]: entered } : values);
+    },
+    watch: (watcher) => {
+      watchers.push(watcher);
+      watcher();
+    },
+  };
+  const editors = fields.map((field) => fieldEditor(field, currencyFor(field.attribute)));
+  const before = editors.map((editor, place) => (fields[place].needed ? null : editor.read()));
+  node.append(...editors.flatMap(({ nodes }) => nodes));
+  const read = () => `{${fields.flatMap(({ attribute }, place) => {
+    const json = editors[place].read();
+    return attribute.own || json === before[place] ? [] : [`${JSON.stringify(attribute.name)}:${json}`];
+  }).join(',')}}`;
+  return { node, read };
+}

@@ -1,0 +1,151 @@
+// The dialog that sends an event. Its button first requests a preview, and then sends exactly the previewed event. Each
+// dry run is an entry in the cluster's log, so typing does not start one.
+
+/* Returns the fields of an event, needed ones first. `ways` are its transitions from the order's state. */
+function eventFields(target, outline, ways) {
+  const isTaken = ({ name }) => ways.some((way) => way.requires.includes(name) || way.accepts.includes(name));
+  const field = (attribute) => ({
+    attribute,
+    needed: ways.every((way) => way.requires.includes(attribute.name)),
+    ...(attribute.type === 'counts' && { items: orderItems(target, outline, attribute) }),
+    ...(['map', 'amounts'].includes(attribute.type) && { map: ownValue(target.attributes, attribute.name) ?? {} }),
+  });
+  return (outline?.attributes ?? []).filter(isTaken).map(field).sort((a, b) => b.needed - a.needed);
+}
+
+/* Describes the states that an event can lead to, with their conditions. */
+function describeWays(ways, state) {
+  const places = new Map();
+  for (const { to, when: condition } of ways) places.set(to, places.has(to) || !condition ? '' : ` ${condition}`);
+  const there = [...places].filter(([to]) => to !== state).map(([to, condition]) => `to ${to}${condition}`);
+  return [there.length && `goes from ${state} ${there.join(', or ')}`, places.has(state) && `stays in ${state}${places.get(state)}`]
+    .filter(Boolean).join(', or ');
+}
+
+/* Names the order's state and its total, which the dialog hides on a small screen. */
+function describeTarget(target, outline) {
+  const sum = totalAttribute(target, outline);
+  return `The order is in ${target.state}${sum ? `, with ${sum.name} ${describeAttribute(sum, target.attributes[sum.name], target.attributes)}` : ''}.`;
+}
+
+class EventDialog {
+  previewed = null;  // { attributes, key } of the event that the button will send.
+  isUnknown = false; // An attempt to send the event may have succeeded, so it can only be repeated.
+  isStale = false;   // The order has changed since `target` was read.
+  summary = element('p', { className: 'soft' });
+  reason = element('input', { name: 'reason for the event', autocomplete: 'off', maxLength: 256 });
+  preview = element('div', { id: 'preview', className: 'whole', role: 'status' });
+  problem = problemElement();
+  // The second click of a double click must not confirm a preview that the user has not read.
+  button = element('button', { className: 'main', onclick: ({ detail }) => detail < 2 }, 'Preview');
+
+  constructor(target, event, outline) {
+    Object.assign(this, { target, event, outline });
+    this.fields = eventFields(target, outline, this.ways());
+    this.editor = fieldsEditor(this.fields, target.attributes);
+  }
+
+  ways() {
+    return (this.outline?.ways ?? []).filter(({ from, event }) => from === this.target.state && event === this.event);
+  }
+
+  show() {
+    this.summary.textContent = describeTarget(this.target, this.outline);
+    this.editor.node.addEventListener('input', () => this.dropPreview());
+    const onkeydown = ({ key, repeat: isHeld }) => !(key === 'Enter' && isHeld);
+    this.inputs = element('fieldset', { className: 'plain', onkeydown }, this.editor.node,
+      element('label', {}, element('span', {}, 'Reason for the history (optional)'), this.reason));
+    this.button.onkeydown = onkeydown;
+    this.form = showDialog(`Send “${this.event}” to ${this.target.id}?`, this.summary, this.inputs, this.preview, this.problem, closeButtons(this.button));
+    this.form.onsubmit = (event) => {
+      event.preventDefault();
+      this.advance();
+    };
+    if (this.fields.length === 0) this.advance();
+  }
+
+  dropPreview() {
+    this.previewed = null;
+    this.preview.replaceChildren();
+    this.problem.hidden = true;
+    this.button.textContent = 'Preview';
+  }
+
+  async advance() {
+    const focused = document.activeElement;
+    this.problem.hidden = true;
+    this.button.disabled = true;
+    const error = await (this.previewed ? this.send() : this.showPreview()).then(() => null, (thrown) => thrown);
+    if (!this.button.isConnected) return; // Another dialog has replaced this one.
+    this.button.disabled = false;
+    this.inputs.disabled = false;
+    if (!this.form.contains(document.activeElement)) focused.focus({ preventScroll: true });
+    if (error) this.showFailure(error);
+  }
+
+  post(body, headers) {
+    const { id, version } = this.target;
+    return callGateway(`/orders/${path(id)}/events/${path(this.event)}`,
+      { method: 'POST', headers: { ...changeHeaders(), 'If-Match': `"${version}"`, ...headers }, body });
+  }
+
+  async describeDryRun(attributes) {
+    try {
+      const { preview } = await this.post(`{"dry_run":true,"attributes":${attributes}}`);
+      return describePreview(preview.events, this.target);
+    } catch (error) {
+      // Nodes of older releases reject `dry_run`.
+      if ((error.status !== 400 || error.body.field === 'attributes') && error.body?.reason !== 'level') throw error;
+      const ways = describeWays(this.ways(), this.target.state);
+      return [element('p', {}, 'This cluster cannot show a preview yet.', ways && ` The order ${ways}.`)];
+    }
+  }
+
+  async showPreview() {
+    if (this.isStale) {
+      this.target = await callGateway(`/orders/${path(this.target.id)}`);
+      this.summary.textContent = describeTarget(this.target, this.outline);
+      this.isStale = false;
+    }
+    const attributes = this.editor.read();
+    const content = await this.describeDryRun(attributes);
+    if (attributes !== this.editor.read()) return; // The user has continued to type.
+    this.previewed = { attributes, key: newRequestId() };
+    this.preview.replaceChildren(...content);
+    this.preview.scrollIntoView({ block: 'nearest' });
+    this.button.textContent = `Send ${this.event}`;
+  }
+
+  async send() {
+    const { attributes, key } = this.previewed;
+    const reason = this.reason.value.trim();
+    this.inputs.disabled = true;
+    await this.post(`{${reason && `"reason":${JSON.stringify(reason)},`}"attributes":${attributes}}`, { 'Idempotency-Key': key });
+    if (this.button.isConnected) $('#ask').close();
+    redraw();
+  }
+
+  showFailure(error) {
+    // Only the machine's refusal shows that an earlier attempt had no effect either.
+    const isSettled = isRejected(error) && (!this.isUnknown || [409, 412, 422].includes(error.status));
+    this.isUnknown = this.previewed !== null && !isSettled;
+    this.inputs.disabled = this.isUnknown;
+    if (this.isUnknown) {
+      showProblem(this.problem, UNKNOWN_OUTCOME);
+      return;
+    }
+    this.isStale ||= error.body?.code === 'version_conflict';
+    this.dropPreview();
+    focusRejected(this.form, error);
+    showProblem(this.problem, isSettled ? this.describeRejection(error) : 'The preview has not arrived, and nothing was changed. Try again.');
+  }
+
+  describeRejection(error) {
+    const { code, when, order: other } = error.body ?? {};
+    if (code === 'version_conflict') return 'The order has changed in the meantime, so the event was not sent. Check a new preview.';
+    if (when && !other) return `Not possible: the rules allow “${this.event}” only if ${when}.`;
+    return `${code ? 'Not possible: ' : ''}${describeProblem(error, this.outline?.attributes ?? [])}`;
+  }
+}
+
+const confirmEvent = (event, outline) => new EventDialog(order, event, outline).show();

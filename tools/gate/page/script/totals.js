@@ -1,0 +1,57 @@
+// The numbers of orders that pass the list's filters: in total, and in each state.
+
+const COUNTED_MAX = 1000; // The cluster cannot count by time, so the page reads up to this many orders and counts them.
+
+let filtered = { key: null, counts: null };
+
+const isFiltered = () => Boolean(chosen.match) || timeRange(chosen.time).some(Boolean);
+const filterKey = () => JSON.stringify([chosen.machine, chosen.match, chosen.time]);
+
+async function countByListing() {
+  const query = listQuery();
+  query.delete('state');
+  const { orders, cursor: next } = await readOrders(query, null, COUNTED_MAX);
+  const states = Object.create(null);
+  for (const { state } of orders) states[state] = (states[state] ?? 0) + 1;
+  return { states, total: orders.length, complete: next === null };
+}
+
+async function countFiltered() {
+  const { machine, match, time } = chosen;
+  const key = filterKey();
+  if (!isFiltered() || !machines.has(machine)) return;
+  const counts = await (timeRange(time).some(Boolean) ? countByListing()
+    : callGateway(`/machines/${path(machine)}/counts?${new URLSearchParams({ match })}`));
+  if (key !== filterKey()) return;
+  filtered = { key, counts };
+  drawCounts();
+}
+
+// Counting with a filter reads orders, so it is repeated less often than recount().
+const recountFiltered = throttle(countFiltered, 3000);
+
+/* Formats the number of orders in a state, or with null in all states. A plus sign means that there may be more. */
+function describeCount(state) {
+  const counts = isFiltered() ? filtered.key === filterKey() && filtered.counts : machines.get(chosen.machine)?.counts;
+  if (!counts) return '…';
+  return `${number(state ? ownValue(counts.states, state) ?? 0 : counts.total)}${counts.complete === false ? '+' : ''}`;
+}
+
+/* Keeps the options if it can, because replacing them would disturb a user who has opened the menu. */
+function drawStates() {
+  const select = $('#filters [name=state]');
+  const states = [...new Set(['', ...Object.keys(machines.get(chosen.machine)?.counts?.states ?? {}), chosen.state ?? ''])];
+  select.length = states.length;
+  states.forEach((value, place) => {
+    const text = `${value || 'All states'} (${describeCount(value)})`;
+    if (select[place].text !== text) Object.assign(select[place], { value, text });
+  });
+  if (select.value !== (chosen.state ?? '')) select.value = chosen.state ?? '';
+}
+
+function drawCounts() {
+  $('#total').textContent = machines.has(chosen.machine) ? `${describeCount(chosen.state)} ${isFiltered() ? 'found' : 'in total'}` : '';
+  drawStates();
+  markPicture();
+  drawTabs();
+}

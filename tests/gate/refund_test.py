@@ -37,7 +37,7 @@ events:
     from: PAID
     requires: [parcel]
     when: parcel <= goods
-    set: {goods: goods - parcel, refunded: refunded + sum(parcel * prices)}
+    set: {goods: goods - parcel, refunded: refunded + sum(parcel * prices), payout: nil}
     supplies: {stock: parcel}
     then: [{create: payout, id: payout, with: {amount: sum(parcel * prices)}}]
   close: {from: PAID, to: CLOSED, then: [{order: payout, event: pay, optional: true}]}
@@ -75,7 +75,8 @@ class Refund(page.PageTest):
         cls.browser, cls.url = Browser(), f"http://{cls.gate.listen}/"
         cls.browser.call("Network.setCookie", name="quorder_token", value=cls.token, url=cls.url)
         shipped = [(gate.MACHINES / f"{name}.yaml").read_text()
-                   for name in ("order@4", "stock", "shop/notice", "shop/refund", "shop/purchase")]
+                   for name in ("shop/notice", "shop/refund", "shop/purchase", "stock", "order@2", "order@3",
+                                "order@4")]
         for source in *shipped, PAYOUT, SALE:
             cls.ask("PUT", "/machines", source, cls.company.administrator)
         cls.ask("POST", "/orders", {"machine": "stock", "attributes": {
@@ -84,7 +85,7 @@ class Refund(page.PageTest):
             cls.ask("POST", "/orders", {"id": order, "machine": "order", "attributes": {
                 **gate.SHOP, "total_cents": 5790, "goods": {"mug": 2}, "address": {"city": "Leeds"}}})
             cls.ask("POST", f"/orders/{order}/events/pay", {"attributes": {"payment_id": f"p-{order}"}})
-        with_money = shipped[0].replace("{type: integer,", "{type: integer, money: currency,")
+        with_money = shipped[-1].replace("{type: integer,", "{type: integer, money: currency,")
         cls.ask("PUT", "/machines", with_money.replace("version: 4", "version: 5"), cls.company.administrator)
 
     def tearDown(self):
@@ -183,7 +184,7 @@ class Refund(page.PageTest):
             self.assertEqual(self.text("#preview"), "")
             self.press("Preview")
             for text in (f"refunded\n{refunded}", "stock/north.mug\ncapacity", "Also creates the payout",
-                         "amount\n9.50 EUR"):
+                         "amount\n9.50 EUR", f"goods\nnorth.mug {4 - version} → {3 - version}"):
                 self.see(text, "#preview")
             self.enter("[name='reason for the event']", f"chipped, photo {version}")
             self.picture(f"refund-{width}")
@@ -219,6 +220,8 @@ class Refund(page.PageTest):
         self.click("[aria-label='One more north.mug']")
         self.press("Preview")
         self.see("9.50 EUR", "#preview")
+        self.assertFalse(self.browser.run("document.querySelector('#ask button.main').dispatchEvent("
+                                          "new MouseEvent('click', { detail: 2, cancelable: true }))"))
         self.ask("POST", "/orders/raced/events/refund", {"attributes": {"parcel": {"north.mug": 1}}})
         self.press("Send refund")
         self.see("The order has changed", "#ask")
@@ -271,7 +274,7 @@ class Refund(page.PageTest):
         self.enter("#resources input", "Kettle")
         self.browser.press("Enter")
         eventually(lambda: "mug" not in self.text("#resources ul"))
-        self.click("#resources li button")
+        self.click("#resources li button", "north.kettle")
         self.see("Book", "#resources .inner")
         self.picture("article")
         self.click("#resources .inner button", "Book")
@@ -299,6 +302,27 @@ class Refund(page.PageTest):
         self.press("Forget")
         self.see("Erased in 2 ended orders: email.", "#ask")
         self.assertIn("email", self.stored("west-2")["attributes"])
+
+    def test_forgets_a_customer_of_the_shipped_order(self):
+        self.ask("POST", "/orders", {"id": "o-3", "machine": "order", "attributes": {
+            **gate.SHOP, "customer_id": "c-9", "address": {"city": "Hull"}}})
+        for event in "cancel", "close":
+            self.ask("POST", f"/orders/o-3/events/{event}")
+        self.open("#order//o-3", "Forget")
+        self.see("first search for the person", "#ask")
+        self.click("#ask button", "Close")
+        self.find("c-9")
+        self.see("Select an order", "#place")
+        self.see("o-3", "#orders ul")
+        self.click("#orders ul button", "o-3")
+        self.see("Hull", "#detail")
+        self.click("#forget")
+        self.select("[name=scope]", "1")
+        self.see("Orders: o-3 (c-9)", "#ask")
+        self.enter("[name=reason]", "request 18")
+        self.enter("[name=orders]", "1")
+        self.press("Forget")
+        self.see("Erased in 1 ended order: address.", "#ask")
 
 
 if __name__ == "__main__":

@@ -56,6 +56,7 @@ function moneyEditor(control, units, currency) {
   let unedited = control.value;
   currency.watch(() => {
     unit.textContent = currency.code() ?? 'minor units';
+    if (control.name) control.placeholder = formatAmount(0, currency.code());
     if (units === null || control.value !== unedited) return;
     unedited = formatAmount(units, currency.code());
     control.value = unedited;

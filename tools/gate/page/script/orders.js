@@ -111,12 +111,14 @@ function sortAttributes({ machine, attributes }) {
   return Object.entries(attributes).sort((a, b) => rank(a) - rank(b));
 }
 
+const TOTAL_NAME = /(?<!sub_?)total/i;
+
 /* Returns the attribute with an order's total. Definitions do not mark it, so this is the integer with "total" in its
  * name, or else the first that is money. */
 function totalAttribute({ attributes }, outline) {
   const integers = (outline?.attributes ?? []).filter(({ type }) => type === 'integer');
   const amounts = integers.filter(({ money }) => money);
-  const found = (amounts.length > 0 ? amounts : integers).find(({ name }) => /(?<!sub_?)total/i.test(name)) ?? amounts[0];
+  const found = (amounts.length > 0 ? amounts : integers).find(({ name }) => TOTAL_NAME.test(name)) ?? amounts[0];
   return found && Object.hasOwn(attributes, found.name) ? found : null;
 }
 
@@ -129,7 +131,7 @@ function listItem(one, outline) {
     onclick: () => choose({ order: one.id }) },
   element('span', { className: 'pair' }, element('b', { className: 'cut' }, one.id),
     sum && element('span', { className: 'number', title: sum.name },
-      !currencyOf(sum, one.attributes) && element('span', { className: 'soft small' }, `${sum.name} `), describe(sum.name))),
+      !(currencyOf(sum, one.attributes) && TOTAL_NAME.test(sum.name)) && element('span', { className: 'soft small' }, `${sum.name} `), describe(sum.name))),
   element('span', { className: 'pair small soft' }, element('span', { className: 'some' }, ...others),
     element('span', {}, !chosen.state && `${one.state} · `, timeElement(one.entered_at)))));
 }

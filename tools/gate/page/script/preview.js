@@ -3,6 +3,11 @@
 const changeElements = (title, before, after, note) => [element('dt', {}, title),
   element('dd', {}, before !== null && `${before} → `, element('b', {}, after), note && element('span', { className: 'soft' }, ` (${note})`))];
 
+const numberChange = (label, before, after) => before !== after && element('div', {}, `${label} ${number(before)} → `, element('b', {}, number(after)));
+
+const itemChanges = (before, after) => Object.keys({ ...before, ...after })
+  .map((item) => numberChange(item, ownValue(before, item) ?? 0, ownValue(after, item) ?? 0));
+
 /* Returns the rows for the values that an event sets. `before` has the order's attributes. A value that stays the same
  * is listed too, because the user may have entered it. */
 function valueChanges(event, before, outline) {
@@ -13,6 +18,7 @@ function valueChanges(event, before, outline) {
     if (old === null && value === null) return [];
     const from = old === null ? null : describeAttribute(attribute, old, before);
     const to = value === null ? 'removed' : describeAttribute(attribute, value, after);
+    if (attribute?.type === 'counts' && old && value && from !== to) return [element('dt', {}, name), element('dd', {}, ...itemChanges(old, value))];
     const currency = currencyOf(attribute, after);
     const step = currency && currency === currencyOf(attribute, before) && isNumber(old) && isNumber(value) && BigInt(value) - BigInt(old);
     return changeElements(name, from === to ? null : from, to, step ? `${step > 0 ? '+' : ''}${formatMoney(step, currency)}` : null);
@@ -22,7 +28,7 @@ function valueChanges(event, before, outline) {
 function resourceChanges({ levels = {}, resources = {} }) {
   const byName = (kinds) => new Map(Object.entries(kinds).flatMap(([kind, names]) => Object.entries(names).map(([name, one]) => [`${kind}/${name}`, one])));
   const counted = byName(levels);
-  const line = (label, level, change) => change !== 0 && element('div', {}, `${label} ${number(level - change)} → `, element('b', {}, number(level)));
+  const line = (label, level, change) => numberChange(label, BigInt(level) - BigInt(change), BigInt(level));
   return [
     ...[...counted].flatMap(([name, level]) => [element('dt', {}, name),
       element('dd', {}, line('capacity', level.capacity, level.capacity_change), line('held', level.held, level.held_change))]),

@@ -25,7 +25,7 @@ function describeWays(ways, state) {
 /* Names the order's state and its total, which the dialog hides on a small screen. */
 function describeTarget(target, outline) {
   const sum = totalAttribute(target, outline);
-  return `The order is in ${target.state}${sum ? `, with ${sum.name} ${describeAttribute(sum, target.attributes[sum.name], target.attributes)}` : ''}.`;
+  return `In ${target.state}${sum ? ` · ${sum.name} ${describeAttribute(sum, target.attributes[sum.name], target.attributes)}` : ''}`;
 }
 
 class EventDialog {

@@ -81,6 +81,7 @@ class Login(page.PageTest):
         self.assertLessEqual(self.browser.run("document.documentElement.scrollWidth"), 360)
         self.browser.picture(self.cluster.directory / "phone.png")
         self.click("#events button", "go")
+        self.click("#ask button", "Preview")
         self.see("Send go", "#ask button.main")
         self.click("#ask button.main")
         self.see("by eva", "#detail")

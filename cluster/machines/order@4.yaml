@@ -54,7 +54,7 @@ initial: CREATED
 
 attributes:
   customer_id:   {type: string, required: true, immutable: true, indexed: true}
-  total_cents:   {type: integer, required: true, immutable: true, min: 0}
+  total_cents:   {type: integer, required: true, immutable: true, min: 0, money: currency}
   currency:      {type: enum, values: [BRL, CHF, EUR, GBP, USD], required: true, immutable: true}
   items:         {type: list}                       # lines of the shop, not interpreted here
   goods:         {type: counts, immutable: true}    # reserved from the stock: {mug: 2}
@@ -63,7 +63,7 @@ attributes:
   tracking_id:   {type: string, indexed: true}
   cancel_reason: {type: string, personal: true}     # free text
   return_reason: {type: enum, values: [DAMAGED, WRONG_ITEM, NOT_AS_DESCRIBED, CHANGED_MIND]}
-  refund_cents:  {type: integer, min: 0, max: total_cents}
+  refund_cents:  {type: integer, min: 0, max: total_cents, money: currency}
 
 resources:
   stock: goods

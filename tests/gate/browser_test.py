@@ -122,7 +122,7 @@ events:
         self.see("meal-0", "#orders ul")
         self.click("#new", "New order")
         self.see("Create order", "#ask")
-        self.fill(customer_id="c-7", restaurant_id="r-1", payment_id="p", items="[]", total_cents="19.99")
+        self.fill(customer_id="c-7", restaurant_id="r-1", payment_id="p", items="[]", total_cents="19.00")
         self.browser.run("document.querySelector('#ask [name=\"order id\"]').value = 'made-here'")
         self.click("#ask button", "Create order")
         self.see("`total_cents` must be a whole number.", "#ask")

@@ -3,7 +3,7 @@
 Goal: a new member of support refunds, counts stock and erases on the web page, reads and types money as
 usual, and sees the consequences of an event before it is sent.
 Method: one node with access control, and Chromium as a principal without `operate`. The machines are the
-shipped ones, a version of `order` with money, and a sale with partial refunds. To lose an answer or to
+shipped ones, and a sale with partial refunds. To lose an answer or to
 imitate an older node, the test replaces `fetch`. The screenshots stay in the test's directory below run/.
 """
 
@@ -56,7 +56,8 @@ INTERCEPT = """{
   window.fetch = async (path, options) => {
     const isDry = Boolean(options?.body?.includes('dry_run'));
     window.dryRuns += isDry;
-    if (isDry && window.isOld) return Response.json({ code: 'bad_request', applied: false }, { status: 400 });
+    const unknown = { code: 'bad_request', applied: false, field: 'dry_run' };
+    if (isDry && window.isOld) return Response.json(unknown, { status: 400 });
     const response = await real(path, options);
     if (options?.body && window.losesAnswers) throw new TypeError('lost');
     return response;
@@ -75,18 +76,16 @@ class Refund(page.PageTest):
         cls.browser, cls.url = Browser(), f"http://{cls.gate.listen}/"
         cls.browser.call("Network.setCookie", name="quorder_token", value=cls.token, url=cls.url)
         shipped = [(gate.MACHINES / f"{name}.yaml").read_text()
-                   for name in ("shop/notice", "shop/refund", "shop/purchase", "stock", "order@2", "order@3",
-                                "order@4")]
+                   for name in ("shop/notice", "shop/refund", "shop/purchase", "stock", "order@2", "order@3")]
         for source in *shipped, PAYOUT, SALE:
             cls.ask("PUT", "/machines", source, cls.company.administrator)
-        cls.ask("POST", "/orders", {"machine": "stock", "attributes": {
+        cls.ask("POST", "/orders", {"id": "first", "machine": "stock", "attributes": {
             "received": {"mug": 20, "north.mug": 10, "north.kettle": 5}}})
         for order in "o-1", "o-2":
             cls.ask("POST", "/orders", {"id": order, "machine": "order", "attributes": {
                 **gate.SHOP, "total_cents": 5790, "goods": {"mug": 2}, "address": {"city": "Leeds"}}})
             cls.ask("POST", f"/orders/{order}/events/pay", {"attributes": {"payment_id": f"p-{order}"}})
-        with_money = shipped[-1].replace("{type: integer,", "{type: integer, money: currency,")
-        cls.ask("PUT", "/machines", with_money.replace("version: 4", "version: 5"), cls.company.administrator)
+        cls.company.ctl("machine", "put", gate.MACHINES / "order@4.yaml")  # The first version with `money`.
 
     def tearDown(self):
         """The browser also complains about responses with an error status, which these tests provoke."""
@@ -204,7 +203,7 @@ class Refund(page.PageTest):
         self.open("#order//o-1", "cancel", width=390, dark=True)
         self.see("57.90 EUR", "#detail dl")
         self.enter("[name=cancel_reason]", "too late")
-        for typed, answer in ("1,250", "is ambiguous"), ("60", "is too high"), ("12,5", "12.50 EUR"):
+        for typed, answer in ("1,250", "is ambiguous"), ("12,5", "12.50 EUR"):
             self.enter("[name=refund_cents]", typed)
             self.press("Preview")
             self.see(answer, "#ask")
@@ -213,6 +212,27 @@ class Refund(page.PageTest):
         self.press("Send cancel")
         self.see("In CANCELLED", "#place")
         self.assertEqual(self.stored("o-1")["attributes"]["refund_cents"], 1250)
+
+    def test_explains_an_amount_that_is_too_high(self):
+        self.ask("POST", "/orders", {"id": "o-5", "machine": "order", "attributes": gate.SHOP})
+        self.ask("POST", "/orders/o-5/events/pay", {"attributes": {"payment_id": "p-5"}})
+        self.open("#order//o-5", "cancel")
+        self.enter("[name=cancel_reason]", "too late")
+        self.assertNotIn("refund_cents", self.text("#ask"))
+        self.enter("[name=refund_cents]", "60")
+        self.press("Preview")
+        self.see("is too high", "#ask")
+
+    def test_mentions_effects_that_the_user_may_not_see(self):
+        self.sell("limited")
+        token = self.company.ctl("access", "put", "sales", "--may", "read,write", "--machine", "sale").strip()
+        cookie = {"name": "quorder_token", "url": self.url}
+        self.browser.call("Network.setCookie", value=token, **cookie)
+        self.addCleanup(self.browser.call, "Network.setCookie", value=self.token, **cookie)
+        self.open("#sale//limited", "refund")
+        self.click("[aria-label='One more north.mug']")
+        self.press("Preview")
+        self.see("Also changes 1 order that cannot be shown", "#preview")
 
     def test_sends_only_the_previewed_event_and_only_once(self):
         self.sell("raced")
@@ -269,7 +289,12 @@ class Refund(page.PageTest):
         self.see("u-1.refund.3 refund · DUE", "#detail")
 
     def test_counts_an_article_found_by_a_part_of_its_name(self):
-        self.open("#order//o-2?show=resources")
+        self.ask("POST", "/orders", {"id": "o-4", "machine": "order", "attributes": {
+            **gate.SHOP, "goods": {"north.kettle": 5}}})
+        self.open("#stock//first")
+        self.click("#new")
+        self.see("Select the article", "#ask")
+        self.press("Show resources")
         self.see("mug", "#resources ul")
         self.enter("#resources input", "Kettle")
         self.browser.press("Enter")
@@ -282,6 +307,7 @@ class Refund(page.PageTest):
         self.fill(pieces="4", reason="stocktake")
         self.press("Book")
         self.see("Capacity 4,", "#ask")
+        self.see("Orders hold 1 more than exist.", "#ask")
 
     def test_forgets_only_by_personal_or_searched_values(self):
         for n, email in enumerate(("a@example.com", "a@example.com", "b@example.com")):

@@ -61,6 +61,9 @@ class StockUpdate(updates.Updates):
     def test_upgrade(self) -> None:
         self.restart_with(1, BUILD)
         self.work_at_level_6()
+        for n in self.cluster.all():  # The web page relies on this key, to send without a preview.
+            self.assertEqual(self.refused(100, self.cluster.at(n).call, "order.transition", id="s-3",
+                                          event="ship", dry_run=True)["field"], "dry_run")
         self.stop_and_update()
         self.assertEqual(self.refused(209, self.call, "machine.put", source=STOCK)["reason"], "level")
         self.assertEqual(self.refused(101, self.history, "stock", "mug")["reason"], "level")

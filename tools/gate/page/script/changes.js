@@ -80,6 +80,10 @@ async function confirmNewOrder() {
   const machine = chosen.machine;
   const { outline } = await callGateway(`/machines/${path(machine)}`); // The machine may have a new version since the page was opened.
   if (!outline) return;
+  if (machine === STOCK_MACHINE && bookingsOf(outline, 'stock').length > 0) {
+    showBookingHelp();
+    return;
+  }
   const needed = outline.attributes.filter((attribute) => attribute.required);
   const currencies = outline.attributes.filter(({ name, required }) => !required && needed.some(({ money }) => money?.attribute === name));
   const field = (attribute) => ({ attribute, needed: attribute.required, ...(['counts', 'amounts'].includes(attribute.type) && { map: {} }) });

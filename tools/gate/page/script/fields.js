@@ -80,9 +80,18 @@ function fieldEditor(field, currency) {
   const { attribute, needed, text } = field;
   if (field.items) return itemsEditor(field);
   if (field.map) return mapEditor(field, currency);
-  if (currency) return labelled(fieldTitle(field), moneyEditor(element('input', { name: attribute.name, required: needed }), text || null, currency));
+  if (currency) {
+    const title = fieldTitle(field).replace(/_cents\b/, ''); // The unit is next to the field, and is not cents.
+    return labelled(title, moneyEditor(element('input', { name: attribute.name, required: needed }), text || null, currency));
+  }
   const label = formField(field);
-  return { nodes: [label], read: () => (label.lastChild.value === '' ? null : fieldToJson(attribute, label.lastChild.value)) };
+  const control = label.lastChild;
+  const read = () => {
+    // The cluster would take 5.00 as 5, but a user who types it into a field for cents means 500.
+    if (attribute.type === 'integer' && /[.,]/.test(control.value)) throw new InputError(control, `\`${attribute.name}\` must be ${TYPES.integer}.`);
+    return control.value === '' ? null : fieldToJson(attribute, control.value);
+  };
+  return { nodes: [label], read };
 }
 
 /* Returns { node, read } for all fields. `values` are the order's attributes. `read()` returns a JSON object with the

@@ -58,9 +58,9 @@ function describeForgetting({ forgotten, waiting, erased, personal, waiting_orde
       erased.length > 0 ? `${erased.join(', ')}. This includes the history, with its actors and reasons.`
         : 'no attribute, only the actors and reasons in the history.'),
     waiting > 0 && element('p', {}, element('b', { className: 'warn' }, `${isDone ? 'Not erased yet' : 'Will wait'}: ${count(waiting, 'live order')}. `),
-      `${named}${waiting > NAMED_ORDERS_MAX ? ' and others' : ''}. A live order keeps all its data until it ends.`,
+      `${named}${waiting > NAMED_ORDERS_MAX ? ' and others' : ''}. A live order keeps all its data until it ends in a final state.`,
       personal.length > 0 && ` Then these attributes are erased: ${personal.join(', ')}.`),
-    element('p', { className: 'soft small' }, 'Other attributes, ids, orders of other machines, and copies outside Quorder remain.'),
+    element('p', { className: 'soft small' }, 'Other attributes, ids, orders of other machines, and copies outside Quorder remain. Repeat this for each machine that has the person’s data.'),
   ].filter(Boolean);
 }
 

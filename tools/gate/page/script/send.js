@@ -92,10 +92,11 @@ class EventDialog {
   async describeDryRun(attributes) {
     try {
       const { preview } = await this.post(`{"dry_run":true,"attributes":${attributes}}`);
-      return describePreview(preview.events, this.target);
+      const omitted = element('p', { className: 'warn' }, `Also changes ${count(preview.omitted, 'order')} that cannot be shown to you.`);
+      return [...await describePreview(preview.events, this.target), ...(preview.omitted > 0 ? [omitted] : [])];
     } catch (error) {
       // Nodes of older releases reject `dry_run`.
-      if ((error.status !== 400 || error.body.field === 'attributes') && error.body?.reason !== 'level') throw error;
+      if (error.body?.field !== 'dry_run') throw error;
       const ways = describeWays(this.ways(), this.target.state);
       return [element('p', {}, 'This cluster cannot show a preview yet.', ways && ` The order ${ways}.`)];
     }

@@ -65,7 +65,9 @@ async function showArticleHistory(kind, name, news = '') {
   addPage(first);
   const summary = element('p', { className: 'soft', tabIndex: -1 },
     `${news}Capacity ${number(one.capacity)}, held by orders ${number(one.held)}, free ${number(one.available)}.`);
-  showDialog(`History of ${name}`, summary, table, note, closeButtons(older, bookButton(kind, name, 'Book…', '')));
+  const shortage = element('p', { className: 'warn', hidden: one.held <= one.capacity },
+    `Orders hold ${number(BigInt(one.held) - BigInt(one.capacity))} more than exist.`);
+  showDialog(`History of ${name}`, summary, shortage, table, note, closeButtons(older, bookButton(kind, name, 'Book…', '')));
   summary.focus();
 }
 
@@ -75,6 +77,16 @@ function bookButton(kind, name, label, className) {
   const isBooked = kind === 'stock' || machines.get(STOCK_MACHINE)?.outline?.resources.some((one) => one.kind === kind);
   return Boolean(isBooked) && can('write')
     && element('button', { type: 'button', className, onclick: () => showBooking(kind, name).catch(showError) }, label);
+}
+
+function showBookingHelp() {
+  const onclick = () => {
+    $('#ask').close();
+    choose({ show: 'resources' });
+    $('#view-resources').scrollIntoView();
+  };
+  showDialog('Book a count, loss or delivery', element('p', {}, 'Select the article under “Resources”, and book it there.'),
+    closeButtons(element('button', { type: 'button', className: 'main', onclick }, 'Show resources')));
 }
 
 /* Returns the keys of BOOKINGS that the machine has for this kind. */

@@ -21,7 +21,7 @@ class Owners(market.MarketTest):
         for old, new in replacements:
             self.assertIn(old, source)
             source = source.replace(old, new, 1)
-        self.market.call("machine.put", source=source)
+        return str(self.market.call("machine.put", source=source).get("warnings"))
 
     def listed(self, who, query):
         """Follows the header Link, and returns the ids of all pages."""
@@ -123,7 +123,7 @@ class Owners(market.MarketTest):
             self.market.create(order, "old", customer=customer, address="Graz")
         stream = self.follow("ab", machine="old")
         self.assertEqual(self.get("ab", "/orders/v-1").status, 404)
-        self.put_version("old", 2)
+        self.assertIn("also applies to live orders", self.put_version("old", 2))
         self.assertEqual(self.listed("ab", "machine=old&limit=1"), ["v-1", "v-2"])
         chosen_target = {"attributes": {f"{MARKER}_bill": "b"}}
         self.assertEqual(self.send("ab", "v-1", "settle", chosen_target).status, 422)
@@ -134,6 +134,7 @@ class Owners(market.MarketTest):
         self.market.assign("v-1", address="Wien")
         self.assertEqual(self.expect(stream, "v-1 3")[0]["attributes"], {})
         self.assertEqual(self.get("ab", "/orders/v-1").json["attributes"], {})
+        self.assertIn("`guest` is no longer under `owners`", self.put_version("old", 4, ("guest:", "gest:")))
 
     def test_roles_change_and_other_gateways_refuse_owners(self):
         full = self.other_gate()
@@ -241,6 +242,15 @@ class Admission(market.MarketTest):
         self.assertEqual(stream.next()[::2], ("position_lost", {"code": "position_lost"}))
         self.expect(stream, "b-0 2")
         self.expect(self.follow("new driver", "&from_seq=1", machine="brief"), "b-1 1")
+
+    def test_a_wrong_setup_is_explained(self):
+        eventually(lambda: "staff.token: no machine lists a role" in self.gate.log.read_text())
+        self.assertNotIn("driver.token", self.gate.log.read_text())
+        self.assertIn("No --oidc-map", self.get("c unmapped", "/orders/x").json["detail"])
+        self.market.create("w-1", customer="w")
+        with self.assertRaisesRegex(AssertionError, "only if --actor owns the order"):
+            self.market.ctl("--token-file", self.market.file("customer"), "order", "transition", "w-1",
+                            "change")
 
     def test_wrong_options(self):
         for options, message in ((["--owners"], "needs --oidc-issuer"),

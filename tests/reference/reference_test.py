@@ -25,8 +25,8 @@ from pages import REFERENCE  # noqa: E402
 RARE_KEYS = {"member.fetched", "member.fetching", "member.fetch_rate"}
 # This key needs 1 MiB of consumers: see tests/gate/deliveries_test.py.
 RARE_KEYS.add("Consumers.cursor")
-# These keys need a principal with an owner's role: see tests/gate/owners_test.py.
-RARE_KEYS |= {"Event.owners", "Hello.has_owners_role"}
+# Only the notifications of a subscription have this key: see tests/gate/owners_test.py.
+RARE_KEYS.add("Event.owners")
 # This error needs a log that is long enough to be truncated.
 RARE_ERRORS = {("backup.log", "not_found")}
 

@@ -227,6 +227,10 @@ class Tour:
         self.show("access.remove", name="shop")
         self.show("audit.read", limit=2)
         self.call("audit.read")
+        source = (MACHINES / "payment.yaml").read_text().replace("version: 1", "version: 2")
+        self.call("machine.put", source=source + "owners: {guest: {is: id}}")
+        self.call("access.put", name="anna", roles=["guest"])
+        self.call("hello", token="a token")
 
     def testing(self) -> None:
         node = quorder.TemporaryNode("reference-clock")

@@ -102,6 +102,10 @@ find_advice(const struct ctl *ctl, const struct qo_failure *failure)
     if (failure->code == QO_CODE_FORBIDDEN && failure->needs == NULL) {
         return "Set --ca-file or QUORDER_CA_FILE to the authorities of the nodes' certificates.";
     }
+    if (failure->code == QO_CODE_FORBIDDEN && strcmp(failure->needs, "role") == 0) {
+        return "An administrator can change this with quorderctl access put. A role under `owners` "
+               "counts only if --actor owns the order.";
+    }
     if (is_out_of_disk(failure)) {
         return "Nothing was changed. Make room first: quorderctl cluster status names the members, "
                "quorderctl member list shows how much is free.";

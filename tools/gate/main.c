@@ -385,8 +385,9 @@ read_line(struct gate *gate, struct line *line, int argc, char **argv)
         fprintf(stderr, "quorder-gate: unexpected argument '%s'; see --help\n", argv[options.rest]);
         return EXIT_USAGE;
     }
-    if (!choose_certificate(gate) || !oidc_settings_complete(&line->oidc) ||
-        !owner_settings_check(gate, &line->oidc)) {
+    line->oidc.for_owners = gate->for_owners;
+    if (!choose_certificate(gate) || !owner_settings_check(gate, &line->oidc) ||
+        !oidc_settings_complete(&line->oidc)) {
         return EXIT_USAGE;
     }
     if (gate->for_owners && line->requests_per_minute == 0) {

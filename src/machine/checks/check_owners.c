@@ -1,4 +1,5 @@
-/* See parts.h: checks the attributes that owners may send. Thread: any. */
+/* See parts.h: checks the attributes that owners may send, and changes of `owners`. Thread: any. */
+#include "machine/machine.h"
 #include "parts.h"
 
 /* Returns the first owner's role that the rule names. It has no data if there is none. */
@@ -83,5 +84,25 @@ check_owners(struct draft *draft)
     }
     for (uint32_t i = 0; i < draft->rules_count; i++) {
         check_owners_entry(draft, i, &all_targets);
+    }
+}
+
+void
+warn_of_changed_owners(struct draft *draft, const struct definition *before)
+{
+    const struct definition *definition = &draft->definition;
+    for (uint32_t i = 0; i < before->owners_count; i++) {
+        if (definition_find_owner(definition, before->owners[i].role) < 0) {
+            (void)DRAFT_WARNING(draft, draft->version,
+                                "`%s` is no longer under `owners`, so this role now counts for all "
+                                "orders: add it again, or take it from its principals",
+                                QUOTE(before->owners[i].role));
+        }
+    }
+    if (before->owners_count == 0 && definition->owners_count > 0 &&
+        draft->others->live(draft->others->context, definition->name) > 0) {
+        (void)DRAFT_WARNING(draft, draft->version,
+                            "`owners` also applies to live orders, but these keep the events and "
+                            "`roles` of their version: check those, or migrate the orders");
     }
 }

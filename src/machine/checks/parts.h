@@ -38,6 +38,8 @@ void warn_of_events(struct draft *draft, const struct attribute_set *held,
 /* Reports entries by which an owner could reach the orders of other people (check_owners.c). The
  * draft must have no errors. */
 void check_owners(struct draft *draft);
+/* Warns if the owners of the finished draft differ from those of its previous version. */
+void warn_of_changed_owners(struct draft *draft, const struct definition *before);
 
 /* Warns about `roles`, `actor` and the keywords for resources if they have no effect, or have one
  * only in some cases (warn_rules.c). */

@@ -123,6 +123,9 @@ warn_of_senders(struct draft *draft)
     }
     /* The latest versions come first, because the number of warnings is limited. */
     const struct definition *before = find_previous(draft);
+    if (before != NULL) {
+        warn_of_changed_owners(draft, before);
+    }
     warn_of_versions(draft, before, true);
     warn_of_versions(draft, before, false);
 }

@@ -397,6 +397,9 @@ read_event_line(struct words *words, struct flow_step *step)
     if (skip_word(words, "as") && !read_role(words, step)) {
         return false;
     }
+    if (step->role[0] != '\0' && skip_word(words, "by")) {
+        return reject_flow_line(words, "`by` must come before `as`");
+    }
     return read_result(words, step);
 }
 

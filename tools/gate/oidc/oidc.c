@@ -153,6 +153,26 @@ find_problem(const struct qo_result *hello)
     return problem;
 }
 
+/* The same for a gateway with --owners, whose errors do not explain a wrong setup. */
+static const char *
+find_owners_problem(const struct qo_result *hello)
+{
+    struct qo_value unused;
+    json_t *rights = json_of_key(hello, "may");
+    const char *problem = find_problem(hello);
+    if (qo_result_code(hello) == QO_CODE_OK && !json_is_array(rights)) {
+        problem = "access control is off, so owners get status 503; run `quorderctl access on`";
+    } else if (problem == NULL && !claim_has(rights, bytes_text("read"))) {
+        problem =
+            "its principal does not have the right read, so its users cannot see their orders";
+    } else if (problem == NULL && !qo_result_value(hello, "has_owners_role", &unused)) {
+        problem =
+            "no machine lists a role of its principal under `owners`, so its users own no orders";
+    }
+    json_decref(rights);
+    return problem;
+}
+
 /* Returns false if no node has answered. */
 static bool
 check_token(const struct oidc *oidc, uint32_t index)
@@ -161,7 +181,9 @@ check_token(const struct oidc *oidc, uint32_t index)
     struct qo_result *hello = qo_call(caller_client(oidc->callers[index]), &request);
     enum qo_code code = qo_result_code(hello);
     bool answered = code == QO_CODE_OK || code == QO_CODE_UNAUTHORIZED;
-    const char *problem = answered ? find_problem(hello) : NULL;
+    const char *problem = !answered                    ? NULL
+                          : oidc->settings->for_owners ? find_owners_problem(hello)
+                                                       : find_problem(hello);
     if (problem != NULL) {
         fprintf(stderr, "quorder-gate: warning: --oidc-map with %s: %s\n",
                 oidc->settings->maps[index].file, problem);

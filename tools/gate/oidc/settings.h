@@ -12,6 +12,7 @@ struct oidc_settings {
     uint32_t maps_count;
     const char *params[GATE_OIDC_PARAMS_MAX]; /* Each is NAME=VALUE; NAME needs no encoding. */
     uint32_t params_count;
+    bool for_owners; /* --owners */
 };
 
 /* These functions return false after printing what is wrong. */

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "oidc/user.h"
 #include "tools/json.h"
 
 enum { UNSECURED_RETRY_S = 10 };
@@ -29,8 +30,15 @@ static const struct {
 };
 
 static const char *
-find_sentence(const char *code)
+find_sentence(const struct exchange *exchange, const char *code)
 {
+    if (exchange->invalid_jwt != NULL && strcmp(code, "unauthorized") == 0) {
+        return exchange->invalid_jwt;
+    }
+    if (exchange->user != NULL && exchange->user->map == USER_NO_MAP &&
+        strcmp(code, "forbidden") == 0) {
+        return "No --oidc-map applies to the JWT.";
+    }
     for (size_t i = 0; i < sizeof sentences / sizeof sentences[0]; i++) {
         if (strcmp(sentences[i].code, code) == 0) {
             return sentences[i].sentence;
@@ -61,9 +69,7 @@ limit_error(const struct exchange *exchange, unsigned status, const json_t *full
 {
     const char *code = text_at(full, "code");
     const char *attribute = text_at(full, "attribute");
-    bool explains_jwt = status == MHD_HTTP_UNAUTHORIZED && exchange->invalid_jwt != NULL;
-    json_t *error =
-        problem_make(status, code, explains_jwt ? exchange->invalid_jwt : find_sentence(code));
+    json_t *error = problem_make(status, code, find_sentence(exchange, code));
     json_set(error, "applied", json_incref(json_object_get(full, "applied")));
     /* With `order`, the attribute belongs to another order, which has refused an effect. */
     if (json_object_get(json_object_get(exchange->given, "attributes"), attribute) != NULL &&

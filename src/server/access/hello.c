@@ -225,7 +225,7 @@ answer_now(struct node *node, struct request *request, const struct wire_request
         .has_principal = node->view->level >= LEVEL_5,
         .principal = identity == NULL ? BYTES_NONE : bytes_text(identity->name),
         .grants = is_checked ? &grants : NULL,
-        .has_owners_role = is_checked && has_owners_role(node, principal),
+        .has_owners_role = has_owners_role(node, principal),
     };
     struct buf *out = request_result_begin(node, request);
     wire_put_hello(out, &hello);

@@ -90,15 +90,18 @@ apply_check(struct exchange *exchange)
     return exchange->admitted(exchange);
 }
 
-/* If no node answers, the last result stays in force, so that a stream can still reconnect. */
+/* If no node answers, the last result stays in force, so that a stream can still reconnect. It
+ * also stays if the node does not know the principal, because that node may only be far behind. */
 static enum MHD_Result
 renew_check(struct exchange *exchange)
 {
     struct roles_check *check = check_of(exchange);
-    struct qo_value unused;
+    struct qo_value value;
     if (exchange_succeeded(exchange)) {
-        atomic_store(&check->has_owners_role,
-                     qo_result_value(exchange->result, "has_owners_role", &unused));
+        if (qo_result_value(exchange->result, "principal", &value) && value.type == QO_TYPE_TEXT) {
+            atomic_store(&check->has_owners_role,
+                         qo_result_value(exchange->result, "has_owners_role", &value));
+        }
         atomic_store(&check->at_us, clock_monotonic_us());
     }
     if (atomic_load(&check->at_us) == 0) {

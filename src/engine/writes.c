@@ -399,8 +399,10 @@ writes_flush(struct engine *engine)
         consensus_is_transferring(engine->consensus) || !knows_time(engine)) {
         return;
     }
+    /* The simulator raises the limit to test long pipelines, which waiting would interrupt. */
+    bool never_waits = in_flight_max > QO_ENTRIES_IN_FLIGHT;
     while (has_commands(engine) && engine->view.ready && writes->in_flight < in_flight_max &&
-           is_worth_an_entry(writes)) {
+           (never_waits || is_worth_an_entry(writes))) {
         if (!propose_entry(engine)) {
             return;
         }

@@ -333,6 +333,16 @@ break_link(void *context)
     }
 }
 
+/* News of a link that network_renew_links() has replaced would break the new link at one end only.
+ * The other end would then wait for answers that were discarded. */
+static void
+break_link_unless_renewed(void *context)
+{
+    if (!links_renewed) {
+        break_link(context);
+    }
+}
+
 void
 network_renew_links(void)
 {
@@ -363,8 +373,8 @@ send_parcel(void *context, uint32_t to, uint8_t kind, struct bytes body)
     if (linked) {
         post_letter(from, to, note_make, &parcel);
         if (!links_renewed && chance_permille(5)) {
-            plan_news(to, from, break_link, 1000000);
-            plan_news(from, to, break_link, 1000000);
+            plan_news(to, from, break_link_unless_renewed, 1000000);
+            plan_news(from, to, break_link_unless_renewed, 1000000);
         }
     }
     return linked;

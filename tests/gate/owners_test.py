@@ -229,6 +229,17 @@ class Admission(market.MarketTest):
         self.market.assign("o-1")
         self.expect(stream, "o-1 2", "o-1 3")
 
+    def test_a_waiting_read_skips_no_event_when_access_control_ends(self):
+        seq = self.market.create("v-1", customer="v")["seq"]
+        with self.market.connect(self.market.token("customer")) as connection:
+            read = connection.send("feed.read", {"owner": "v", "from_seq": seq + 1, "wait_ms": 30_000})
+            connection.call("ping")
+            self.market.call("access.set", enabled=False)
+            self.addCleanup(self.market.call, "access.set", enabled=True)
+            self.market.assign("v-1")
+            with self.assertRaisesRegex(Refused, "need access control"):
+                connection.wait(read)
+
     def test_retention_and_a_reused_id(self):
         self.market.call("machine.put", source=TRIP.replace("machine: trip", "keep: 1s\nmachine: brief"))
         self.market.create("b-0", "brief", driver="old")

@@ -129,6 +129,7 @@ begin_request(struct node *node, struct request *request, const struct wire_requ
     request->method = wire->method;
     request->handler = node->handlers[wire->method];
     request->msgid = wire->msgid;
+    request->has_owner = wire->owner.data != NULL;
     request->core.write = wire->class == WIRE_CLASS_WRITE;
     audit_asked(node, request, wire);
 }
@@ -142,7 +143,7 @@ route(struct node *node, struct request *request, const struct wire_request *wir
     if (wire_method_recorded(wire->method)) {
         records_note_target(request, wire);
     }
-    if (wire->owner.data != NULL && !guard_admits_owner(node, request, wire)) {
+    if (request->has_owner && !guard_admits_owner(node, request, wire)) {
         return;
     }
     if (wire->class == WIRE_CLASS_LOCAL && !guard_admits(node, request, wire)) {

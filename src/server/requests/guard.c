@@ -177,12 +177,22 @@ reject(struct node *node, struct request *request, const struct denial *denial)
     request_fail(node, request, &failure);
 }
 
+static const char owners_need_access[] = "Owners need access control: run `quorderctl access on`.";
+
+static void
+reject_parameter(struct node *node, struct request *request, const char *name, const char *why)
+{
+    const struct wire_failure failure = {
+        .error = QO_BAD_REQUEST, .field = bytes_text(name), .message = bytes_text(why)};
+    request_fail(node, request, &failure);
+}
+
 /* Returns the reason why `owner` or `as_owner` cannot apply to the request, or NULL. */
 static const char *
 find_owner_conflict(struct node *node, const struct wire_request *wire)
 {
-    if (!is_checked(node, RIGHT_READ)) {
-        return "Owners need access control: run `quorderctl access on`.";
+    if (wire->as_owner && !is_checked(node, RIGHT_READ)) {
+        return owners_need_access;
     }
     if (wire->has_as_of || wire->match.data != NULL || wire->attribute.data != NULL ||
         wire->resources.present) {
@@ -200,11 +210,8 @@ guard_admits_owner(struct node *node, struct request *request, const struct wire
 {
     const char *conflict = find_owner_conflict(node, wire);
     if (conflict != NULL) {
-        const struct wire_failure failure = {.error = QO_BAD_REQUEST,
-                                             .field =
-                                                 bytes_text(wire->as_owner ? "as_owner" : "owner"),
-                                             .message = bytes_text(conflict)};
-        request_refuse(node, request, &failure);
+        reject_parameter(node, request, wire->as_owner ? "as_owner" : "owner", conflict);
+        request_release(node, request);
     }
     return conflict == NULL;
 }
@@ -226,19 +233,33 @@ guard_admits(struct node *node, struct request *request, const struct wire_reque
     return denial.error == QO_OK;
 }
 
+/* Returns whether access control was on when check_read() allowed the read. If not, an owner has no
+ * roles, and a read of the feed would skip its events. */
+static bool
+was_checked(struct node *node, const struct read_job *job)
+{
+    const struct identity *identity = job->request->identity;
+    return job->principal != NULL ||
+           (identity != NULL && identity->is_root && is_checked(node, RIGHT_READ));
+}
+
 bool
 guard_admits_read(struct node *node, struct read_job *job)
 {
     struct request *request = job->request;
     struct denial denial = check_read(node, request->identity, request->method, job);
-    if (denial.error != QO_OK) {
-        if (!request->core.answered) {
-            reject(node, request, &denial);
-        }
-        read_job_drop(node, job);
-        return false;
+    if (denial.error == QO_OK && (!request->has_owner || was_checked(node, job))) {
+        return true;
     }
-    return true;
+    if (!request->core.answered) {
+        if (denial.error != QO_OK) {
+            reject(node, request, &denial);
+        } else {
+            reject_parameter(node, request, "owner", owners_need_access);
+        }
+    }
+    read_job_drop(node, job);
+    return false;
 }
 
 bool

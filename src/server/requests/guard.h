@@ -38,7 +38,8 @@ bool guard_may_subscribe(struct node *node, const struct identity *identity);
 
 /* Returns true if the request is allowed. Otherwise answers and releases the request. */
 bool guard_admits(struct node *node, struct request *request, const struct wire_request *wire);
-/* The same for the parameter `owner` of a read. guard_admits() checks `as_owner` of a write. */
+/* The same for the parameters that a read combines with `owner`. It ignores this node's state,
+ * which may be behind. guard_admits() checks `as_owner` of a write. */
 bool guard_admits_owner(struct node *node, struct request *request,
                         const struct wire_request *wire);
 /* Like guard_admits(), for a read that is ready to start. For a linearizable read, the store must

@@ -29,6 +29,7 @@ struct request {
     bool names_connection; /* See struct arrival. */
     uint32_t operations;   /* At least 1, once the request counts for its session's usage. */
     bool may_wait;         /* It has `wait_ms`, so its duration is no measure of work. */
+    bool has_owner;        /* It is a read with `owner`. */
     enum wire_method method;
     const struct handler *handler; /* NULL until the request is decoded. */
     void *state;                   /* Private to the handler; may be NULL. */

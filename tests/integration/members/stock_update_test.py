@@ -56,7 +56,10 @@ class StockUpdate(updates.Updates):
         for method, params in (("order.transition", {"event": "ship", "dry_run": True}),
                                ("order.transition", {"event": "ship", "as_owner": True}),
                                ("order.get", {"owner": "c-1"})):
-            self.assertEqual(self.refused(100, self.call, method, id="s-3", **params)["reason"], "level")
+            for n in self.cluster.all():  # Followers must leave the answer to the leader.
+                with self.cluster.at(n) as client:
+                    details = self.refused(100, client.call, method, id="s-3", **params)
+                self.assertEqual(details.get("reason"), "level", (n, params))
 
     def test_upgrade(self) -> None:
         self.restart_with(1, BUILD)

@@ -162,8 +162,8 @@ class Company:
     PRINCIPALS = {"support": ("--may", "read,write,amend,impersonate"),
                   "screen": ("--may", "read", "--machine", "bench"), "till": ("--may", "read,write")}
 
-    def __init__(self, name):
-        self.cluster = quorder.Cluster(name, nodes=1, flags=quorder.CALM)
+    def __init__(self, name, nodes=1):
+        self.cluster = quorder.Cluster(name, nodes=nodes, flags=quorder.CALM)
         self.cluster.stop()
         secret = self.cluster.directory / "secret"
         secret.touch(mode=0o600)

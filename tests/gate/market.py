@@ -69,8 +69,8 @@ class Market(issuer.Company):
 
     PRINCIPALS = {}
 
-    def __init__(self, name):
-        super().__init__(name)
+    def __init__(self, name, nodes=1):
+        super().__init__(name, nodes)
         self.key = issuer.Key(None, "EC")
         self.key_file = self.cluster.directory / "shop.pem"
         self.key_file.write_text(self.key.pem())
@@ -114,11 +114,12 @@ class Market(issuer.Company):
 
 class MarketTest(gate.quorder.unittest.TestCase):
     maxDiff = None
+    nodes = 1
     options = ("--requests-per-minute", "100000", "--streams-per-address", "10000")
 
     @classmethod
     def setUpClass(cls):
-        cls.market = Market(cls.__name__.lower())
+        cls.market = Market(cls.__name__.lower(), cls.nodes)
         cls.addClassCleanup(cls.end_market)
         cls.gate = cls.market.open_gate("--owners", *cls.options)
         cls.addClassCleanup(cls.end_gate, cls.gate)
@@ -126,7 +127,8 @@ class MarketTest(gate.quorder.unittest.TestCase):
     @classmethod
     def end_market(cls):
         cls.market.cluster.end()
-        assert not gate.quorder.FAULTS.search(cls.market.cluster.log(1).read_text())
+        for n in cls.market.cluster.all():
+            assert not gate.quorder.FAULTS.search(cls.market.cluster.log(n).read_text())
 
     @staticmethod
     def end_gate(one):

@@ -1,8 +1,9 @@
 #!/usr/bin/python3
 """
 Goal: owners read, follow and change their own orders through a gateway with --owners, also across new
-owners, versions, roles, imports, erasure, retention and restarts. markers_test.py covers hidden values.
-Method: HTTP requests with JWTs, against a node with access control.
+owners, versions, roles, imports, erasure, retention, crashes and restores. markers_test.py covers hidden
+values.
+Method: HTTP requests with JWTs, against nodes with access control.
 """
 
 import subprocess
@@ -10,7 +11,7 @@ import subprocess
 import gate
 import market
 from market import MARKER, TRIP
-from quorder import Refused, eventually
+from quorder import BUILD, Refused, eventually
 
 OWNERS = TRIP[TRIP.index("owners:"):TRIP.index("resources:")]
 
@@ -270,6 +271,48 @@ class Admission(market.MarketTest):
             done = subprocess.run([self.gate.program, *options], capture_output=True, text=True, check=False)
             self.assertEqual(done.returncode, 2)
             self.assertIn(message, done.stderr)
+
+
+class Failover(market.MarketTest):
+    nodes = 3
+
+    def change(self, key):
+        return eventually(lambda: self.send("f", "f-1", "change", Idempotency_Key=key).json.get("version"))
+
+    def test_the_crash_of_the_leader(self):
+        cluster = self.market.cluster
+        self.market.create("f-1", customer="f")
+        cluster.caught_up()
+        stream = self.follow("f", "&from_seq=1")
+        self.assertEqual(self.change("before"), 2)
+        cluster.kill(cluster.leader())
+        self.assertEqual((self.change("after"), self.change("before")), (3, 2))
+        self.expect(stream, "f-1 1", "f-1 2", "f-1 3")
+        self.assertEqual(self.get("stranger", "/orders/f-1").status, 404)
+
+
+class Restore(market.MarketTest):
+    def test_a_restore_returns_an_order_to_its_earlier_owner(self):
+        cluster = self.market.cluster
+        backup, data = cluster.directory / "backup.qob", cluster.data(1)
+        self.market.create("r-1", driver="first")
+        self.market.ctl("backup", "create", backup)
+        first, second = self.follow("first driver"), self.follow("second driver")
+        self.market.assign("r-1", driver="second")
+        self.expect(second, "r-1 2")
+        cluster.kill(1)
+        data.rename(data.with_name("lost"))
+        subprocess.run([BUILD / "src/server/quorderd", "restore", "--from", backup, "--data", data,
+                        "--id", "1", f"--member=1={cluster.address(1)}"], check=True)
+        cluster.restart(1)
+        for stream in first, second:
+            self.assertEqual(stream.next()[0], "position_lost")
+        cluster.leader()
+        self.market.assign("r-1")
+        self.market.create("r-2", driver="second")
+        self.expect(first, "r-1 1", "r-1 2")
+        self.expect(second, "r-2 1")
+        self.assertEqual(self.get("second driver", "/orders/r-1").status, 404)
 
 
 if __name__ == "__main__":

@@ -187,6 +187,28 @@ class Find(quorder.Test):
             self.assertEqual(pushed, events)
 
 
+class Crash(quorder.Test):
+    nodes = 3
+    machines = (FIRST,)
+
+    def search(self):
+        return self.cluster.call(1, "order.list", machine="errand", match={"zone": 1}, consistency="local")
+
+    def test_a_new_index_is_complete_when_the_port_opens(self):
+        with self.cluster.client() as client:
+            client.call("order.create", id="e-1", machine="errand", attributes={"customer": "c", "zone": 1})
+            client.call("machine.put", source=SECOND)
+        self.cluster.caught_up()
+        eventually(lambda: self.search()["complete"], what="the new index")
+        index, file = self.cluster.status(1)["digest"]["index"], self.cluster.data(1) / "committed"
+        eventually(lambda: file.exists() and int.from_bytes(file.read_bytes()[4:], "little") >= index,
+                   what="the commit index in its file")
+        self.cluster.kill(1)
+        self.cluster.restart(1)
+        found = self.search()
+        self.assertEqual(([order["id"] for order in found["orders"]], found["complete"]), (["e-1"], True))
+
+
 class ManyOrders(quorder.Test):
     """The customer `big` has two OPEN orders, too many DONE ones, one OPEN, too many BUSY, and one OPEN."""
 

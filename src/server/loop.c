@@ -187,8 +187,8 @@ listen_when_ready(void)
 {
     if (listens_later != NULL &&
         engine_applied_index(node.engine) >= consensus_remembered_index(node.consensus)) {
-        /* The log does not restore the rows with which a new index was filled. One step does so in
-         * a small store; a large one must not delay the start. No sweep runs yet. */
+        /* After a crash, a new index may have to be filled again. One step completes a small
+         * index. Sweeps, which begin only after this, finish a large one. */
         (void)store_fill_indexes(node.store, QO_INDEX_EVENTS_MAX);
         sessions_listen(&node, listens_later, on_listening);
         listens_later = NULL;

@@ -44,8 +44,8 @@ bool guard_admits_owner(struct node *node, struct request *request,
                         const struct wire_request *wire);
 /* Like guard_admits(), for a read that is ready to start. For a linearizable read, the store must
  * have reached the read point. Also limits the read to the machines that the principal may access.
- * If the read is not allowed, frees the job too.
- */
+ * A read with `owner` is `bad_request` while access control is off. If the read is not allowed,
+ * frees the job too. */
 bool guard_admits_read(struct node *node, struct read_job *job);
 /* Returns whether a subscription of the identity may still get events. If so, limits `job`, which
  * reads these events, to the machines that the principal may access. `identity` may be NULL. */

@@ -15,9 +15,10 @@
 #define LEVEL_4 4u /* No cluster has level 2 or 3. */
 #define LEVEL_5 5u /* The release of commit 2556c6c0. */
 #define LEVEL_6 6u /* Release 0.2.0, commit 8028be82. */
-#define LEVEL_7 7u /* Release 0.3.0. */
+#define LEVEL_7 7u /* Release 0.3.0, commit 67f8a2dc. */
+#define LEVEL_8 8u /* Release 0.4.0. */
 
 /* The highest level that this build supports, which is the level of a new cluster. */
-#define LEVEL_NEWEST LEVEL_7
+#define LEVEL_NEWEST LEVEL_8
 
 #endif

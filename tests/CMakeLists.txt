@@ -57,6 +57,7 @@ function(qo_long_tests seconds)
 endfunction()
 
 # A mutant is a program with a deliberate mistake (`#if defined(QO_MUTANT_...)`), which a test must find.
+# The default build omits mutants, so their tests run only with `ctest -C thorough`, as the long tests do.
 add_custom_target(mutants)
 
 # Adds the program `target`: the objects and libraries of the program `original`, with the mistake in the
@@ -79,7 +80,7 @@ function(qo_unit_finds path mistake)
     string(TOLOWER "finds_${mistake}" name)
     qo_mutant(${original}_${name} ${original} ${mistake} ${ARGN})
     # Unlike WILL_FAIL, this accepts a failed assertion, and rejects a missing program.
-    add_test(NAME ${path}/${name}
+    add_test(NAME ${path}/${name} CONFIGURATIONS thorough
         COMMAND sh -c "test -x \"$0\" && ! QO_SEED=1 CMOCKA_TEST_ABORT=1 \"$0\""
             $<TARGET_FILE:${original}_${name}>)
     set_tests_properties(${path}/${name} PROPERTIES LABELS "mutant;QO_MUTANT_${mistake}")
@@ -89,8 +90,6 @@ endfunction()
 foreach(module common tls backup wire machine store apply render rehearsal feed consumers consensus/log consensus/links consensus rebuild engine client server tools gate)
     include(unit/${module}/tests.cmake OPTIONAL)
 endforeach()
-foreach(kind runner simulation integration clients generate rules gate relay reference manual monitoring compat packages cost)
-    if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${kind}/CMakeLists.txt")
-        add_subdirectory(${kind})
-    endif()
+foreach(folder simulation rules support system/clients bench)
+    add_subdirectory(${folder})
 endforeach()

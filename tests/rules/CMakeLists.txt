@@ -5,6 +5,8 @@ set_target_properties(qo_rules_stage PROPERTIES OUTPUT_NAME stage)
 target_link_libraries(qo_rules_stage PRIVATE
     qo_tools qo_rehearsal qo_apply qo_store qo_machine qo_wire qo_common qo_flags)
 
+set(QO_PYTHON "/usr/bin/python3" CACHE FILEPATH "The Python that has the modules msgpack and yaml")
+
 function(qo_rules_test name labels script)
     add_test(NAME rules/${name} COMMAND "${QO_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/${script}_test.py"
         --stage $<TARGET_FILE:qo_rules_stage> ${ARGN})
@@ -17,8 +19,8 @@ if("rules/owners" MATCHES "^(${QO_UNITS})$")
 endif()
 add_test(NAME rules/explore COMMAND "${QO_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/explore_test.py"
     --ctl $<TARGET_FILE:quorderctl> --seed 21)
-set_tests_properties(rules/explore PROPERTIES LABELS "integration;random")
+set_tests_properties(rules/explore PROPERTIES LABELS random)
 # The long variants use a new seed in each run, and a million commands.
-qo_rules_test(model_long "integration;long" rules --full)
-qo_rules_test(proof_long "integration;long" proof --full)
+qo_rules_test(model_long "random;long" rules --full CONFIGURATIONS thorough)
+qo_rules_test(proof_long "random;long" proof --full CONFIGURATIONS thorough)
 qo_long_tests(7200 rules/model_long rules/proof_long)

@@ -12,7 +12,7 @@ ports_first(void)
     static char line[16];
     if (reservation == NULL) {
         /* NOLINTNEXTLINE(cert-env33-c): the command is a constant. */
-        reservation = popen("exec \"" QO_SOURCE_DIR "/tests/support/ports.py\"", "re");
+        reservation = popen("exec \"" QO_SOURCE_DIR "/tests/harness/ports.py\"", "re");
         QO_CHECK("ports.py", reservation != NULL && fgets(line, sizeof line, reservation) != NULL);
     }
     return (uint16_t)strtoul(line, NULL, 10);

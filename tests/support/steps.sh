@@ -12,16 +12,22 @@
 logs=$PWD/run/tests
 # shellcheck disable=SC2034 # Both scripts use it.
 jobs=$(nproc)
-mode=default # default, quick, thorough, release or full
+mode=default # default, quick, all, thorough, release or full
 only=()      # The steps of --only.
 pattern=     # The argument of --test.
 script=      # tests/run or .ci/run
+closing_note= # Printed before the totals.
+no_tests=5 # The exit status of pytest if it has selected nothing.
 report_lines=40
+# The lines that a step shows: of ctest, pytest and cluster/packages, and every hundredth of ninja.
+progress='^ *[0-9]+\/[0-9]+ Test +#|^\[gw[0-9]+\] \[|^Installing [0-9]+ packages|^\[[0-9]+00\/[0-9]+\]'
 declare -A needs # For each step, the steps that must pass before it. It cannot need a later step.
 
 # cluster/local records the cluster that it started last in the file $QUORDER_POINTER. The tests use
 # their own file, so that the user's file stays unchanged.
 export QUORDER_POINTER=$logs/pointer
+# The tests build each client once for each value of QO_RUN.
+export QO_RUN=$$-$EPOCHSECONDS
 # Only root has these in its PATH.
 export PATH=$PATH:/usr/sbin:/sbin
 
@@ -50,7 +56,7 @@ read_options() { # script, its steps as one argument, options
     shift 2
     while (($# > 0)); do
         case $1 in
-        --quick | --thorough | --release | --full)
+        --quick | --all | --thorough | --release | --full)
             mode=${1#--}
             usage | grep -qe "$script $1" || refuse "no option $1; see $script --help"
             ;;
@@ -103,26 +109,43 @@ configure() { # preset, further options
 
 # Prints a pattern for the tests of a build that ctest's options select, and that match --test.
 select_tests() { # preset, options of ctest
-    ctest --test-dir "build/$1" -N --fixture-exclude-any '.*' "${@:2}" | sed -n 's/^ *Test *#[0-9]*: //p' |
+    ctest --test-dir "build/$1" -C thorough -N "${@:2}" | sed -n 's/^ *Test *#[0-9]*: //p' |
         grep -Ex -e "${pattern:-.*}" | paste -sd '|'
 }
 
-# Runs tests with the time limit of CMakeLists.txt, or with `time_limit` seconds if that is set.
+# Runs tests of ctest.
 run_tests() { # preset, number of parallel tests, options of ctest that select the tests
-    local names status most=$((16 << 20)) options=(${time_limit:+--timeout "$time_limit"})
+    local names most=$((16 << 20))
     names=$(select_tests "$1" "${@:3}")
     if [[ -z $names ]]; then
         echo "this step has no test ${pattern:+$pattern }in build/$1; it has:"
         pattern='' select_tests "$1" "${@:3}" | tr '|' ' ' | fold -sw 200
-        return 1
+        return $no_tests
     fi
-    # Without that step, ctest builds only the clients that the selected tests need.
-    [[ $1 == verified && -f $logs/build_clients.result ]] && options+=(--fixture-exclude-any '.*')
-    ctest --test-dir "build/$1" -j "$2" -R "^($names)\$" --output-junit "$logs/$current.xml" \
-        --no-label-summary --test-output-size-passed $most --test-output-size-failed $most "${options[@]}"
+    ctest --test-dir "build/$1" -C thorough -j "$2" -R "^($names)\$" --output-junit "$logs/$current.xml" \
+        --no-label-summary --test-output-size-passed $most --test-output-size-failed $most
+}
+
+# Runs the tests of pytest that belong to the current step.
+run_pytest() { # preset, number of parallel tests, further options of pytest
+    local status workers=$2
+    [[ $pattern != *::* ]] || workers=1
+    QUORDER_BUILD=build/$1 /usr/bin/python3 -u -m pytest tests -v -n "$workers" --step "$current" \
+        --match "$pattern" --junitxml "$logs/$current.pytest.xml" "${@:3}"
     status=$?
     ((status == 0)) || stop_abandoned_clusters
     return $status
+}
+
+# Like run_pytest, and then waits for run_tests in the background. With --test, only one needs to have tests.
+also_pytest() {
+    local other=$! first second
+    run_pytest "$@"
+    first=$?
+    wait "$other"
+    second=$?
+    ((first + second == 0)) ||
+        [[ -n $pattern && ($first$second == 0"$no_tests" || $first$second == "$no_tests"0) ]]
 }
 
 process_group() { # pid
@@ -146,12 +169,12 @@ step() { # name
     local current=$1 begin=$SECONDS status passed=0 failed=0 skipped=0
     local base=$logs/$1 repeat="$script --only $1"
     [[ $mode == default || $mode == quick ]] || repeat="$script --$mode --only $1"
-    rm -rf "${logs:?}/$1" "$base".{xml,report}
+    rm -rf "${logs:?}/$1" "$base".{xml,pytest.xml,report}
     echo "== $1"
     "step_$1" </dev/null 2>&1 | tee "$base.log" |
-        sed -unE "/^ *[0-9]+\/[0-9]+ Test +#|^Installing [0-9]+ packages/s/^ */$1: /p"
+        sed -unE "/$progress/s/^ *(\[gw[0-9]+\] )?/$1: /p"
     status=${PIPESTATUS[0]}
-    if [[ -f $base.xml ]]; then
+    if [[ -f $base.xml || -f $base.pytest.xml ]]; then
         read -r passed failed skipped < <(tests/support/results "$base" "$repeat") || failed=1
     fi
     if ((status != 0 && failed == 0)); then
@@ -215,7 +238,7 @@ print_slowest() {
 
 # Prints the failures, the table and the totals. Returns 1 if a test has failed or, in CI, was skipped.
 summarize() { # steps
-    local name passed failed skipped seconds all=(0 0 0) rows=() row='%-14s %-8s %6s %6s %7s %7s'
+    local name passed failed skipped seconds all=(0 0 0) rows=() row='%-16s %-8s %6s %6s %7s %7s'
     for name in "$@"; do
         # A step without a result was ended by a signal.
         read -r passed failed skipped seconds < <(cat "$logs/$name.result" 2>/dev/null || echo 0 1 0 0)
@@ -236,6 +259,7 @@ summarize() { # steps
         echo "CI must run every test, so a skipped test fails this run."
         status=1
     fi
+    [[ -z $closing_note ]] || echo "$closing_note"
     echo "${all[0]} passed, ${all[1]} failed, ${all[2]} skipped"
     return $status
 }

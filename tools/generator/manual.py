@@ -3,17 +3,13 @@
 from __future__ import annotations
 
 import pathlib
-import sys
 from typing import Any
 
 import operations
-from description import ROOT, Description
+from description import Description
 from pages import Pages
 from programs import output_of
-
-sys.path.append(str(ROOT / "tests" / "reference"))
-
-import tour  # noqa: E402
+from system.manual import tour
 
 
 class Manual:
@@ -27,8 +23,8 @@ class Manual:
         """Returns a message for each method that is missing from a place in which all must be."""
         methods = {one["name"] for one in self.tables["methods"]}
         places = {"src/wire/results.txt": set(self.description.methods),
-                  "the examples of tests/reference/tour.py": {one.method for one in self.answers
-                                                              if one.is_example},
+                  "the examples of tests/system/manual/tour.py": {one.method for one in self.answers
+                                                                  if one.is_example},
                   "the sections of docs/reference/methods/": set(self.pages.homes)}
         return [f"`{method}` is missing from {place if method in methods else 'WIRE_METHOD_MAP'}"
                 for place, found in places.items() for method in sorted(methods ^ found)]

@@ -9,7 +9,7 @@
 
 /* The reserve is the memory that no part counts: code, stacks, tables of a fixed size, the buffers
  * of compactions, links and backups, and free memory that malloc cannot return. It has a fixed
- * size, plus the fraction 1 / RESERVE_SHARE of the budget. Measured by tests/cost/memory. */
+ * size, plus the fraction 1 / RESERVE_SHARE of the budget. Measured by tests/bench/memory. */
 #define RESERVE_BYTES QO_MIB(96ull)
 enum { RESERVE_SHARE = 8 };
 

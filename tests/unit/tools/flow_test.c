@@ -3,7 +3,7 @@
  * line is read correctly, whatever characters its strings contain.
  *
  * Method: a file with flows; a table of lines with the requests that a client would send.
- * tests/integration/tools/flows_test.py has invalid lines, and runs flows.
+ * tests/system/tools/flows_test.py has invalid lines, and runs flows.
  */
 #include <stdlib.h>
 

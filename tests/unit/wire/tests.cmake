@@ -7,6 +7,3 @@ qo_unit_test(wire/protocol LINKS m)
 qo_unit_test(wire/request LINKS m)
 qo_unit_test(wire/response LINKS m)
 qo_unit_test(wire/rules LINKS m)
-
-add_executable(wire_benchmark unit/wire/benchmark.c)
-target_link_libraries(wire_benchmark PRIVATE qo_wire qo_common qo_flags)

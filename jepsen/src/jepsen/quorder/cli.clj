@@ -100,7 +100,7 @@
    [nil "--old FILE" "quorderd of an earlier release, for update"]
    [nil "--ctl FILE" "quorderctl on this host" :default (str build "/tools/ctl/quorderctl")]
    [nil "--libraries DIRECTORY" "Where lost_writes.so and wrong_clock.so are, for lost-writes and clock"
-    :default (str build "/tests/integration")]
+    :default (str build "/tests/support")]
    [nil "--flags WORDS" "More arguments for quorderd" :default ""]
    [nil "--concurrency NUMBER" "Number of clients; with an n, for each node"
     :default "4n", :validate [(partial re-find #"^\d+n?$") "must be an integer, optionally followed by n"]]

@@ -50,7 +50,7 @@ export class TestCluster {
   /** @param {string[]} flags options for the nodes */
   async start(...flags) {
     const more = flags.length > 0 ? ['--', ...flags] : [];
-    this.#reservation = spawn(`${root}tests/support/ports.py`).stdout;
+    this.#reservation = spawn(`${root}tests/harness/ports.py`).stdout;
     const [line] = await once(this.#reservation, 'data');
     this.#port = Number(line);
     await this.#local('start', '--base-port', `${this.#port}`, ...more);

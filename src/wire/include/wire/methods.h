@@ -12,10 +12,10 @@
  *   Level    If the method adds a command to the log or changes the result of one, require the next
  *            cluster level for it (common/level.h). A cluster reaches that level only after all
  *            members run the new release, so no member receives a command that it cannot execute.
- *            To test this, add a row to NEWER in tests/integration/members/levels_test.py.
+ *            To test this, add a row to NEWER in tests/release/levels_test.py.
  *   HTTP     Add a row to tools/gate/routes.c.
  *   Docs     Add a section to a page in docs/reference/methods/, and a call to
- *            tests/reference/tour.py. Build, and run tools/generator/update, which fills the
+ *            tests/system/manual/tour.py. Build, and run tools/generator/update, which fills the
  *            section and writes the schemas of OpenAPI and the clients' types.
  *   Clients  All clients can call any method by its name. If libquorder needs a struct for the
  *            result, add it in client/results/result.c. quorderctl has tools/ctl/commands.c.

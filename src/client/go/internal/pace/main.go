@@ -1,4 +1,4 @@
-// Pace prints the commands per second of one program, like tests/clients/pace.c for libquorder.
+// Pace prints the commands per second of one program, like tests/bench/clients/pace.c for libquorder.
 //
 //	pace ENDPOINTS CALLS SECONDS NAME
 //

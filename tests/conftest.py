@@ -1,0 +1,98 @@
+"""Connects pytest with the harness: selects and orders tests, provides their needs, and checks their
+processes. pyproject.toml describes the markers."""
+
+import os
+import re
+import shutil
+import unittest
+import uuid
+
+import pytest
+
+import harness
+from harness import forking, namespaces, needs, processes, settings
+
+failed = []  # The failed tests of this process, which runs one class.
+
+
+def pytest_addoption(parser):
+    parser.addoption("--step", help="run only the tests of this step of tests/run or .ci/run")
+    parser.addoption("--match", default="", help="run only tests whose id contains this regular expression")
+
+
+def pytest_configure(config):
+    config.pluginmanager.register(forking.ForkPerClass())
+    os.environ["QUORDER_BUILD"] = str(harness.BUILD)
+    os.environ["PATH"] += ":/usr/sbin:/sbin"  # Only root has these in its PATH.
+    os.environ.setdefault("QO_RUN", uuid.uuid4().hex)
+
+
+def has(item, marker):
+    return item.get_closest_marker(marker) is not None
+
+
+def arguments(item, marker):
+    return sorted({argument for one in item.iter_markers(marker) for argument in one.args})
+
+
+def steps_of(item):
+    if step := item.get_closest_marker("step"):
+        return step.args
+    return ("system", *(name for name in ("smoke", "tsan") if has(item, name)),
+            *(() if has(item, "no_asan") else ("asan",)))
+
+
+def pytest_collection_modifyitems(config, items):
+    step, pattern = config.getoption("step"), config.getoption("match")
+    items[:] = [item for item in items if (not step or step in steps_of(item))
+                and (pattern == item.nodeid or re.search(pattern, item.nodeid))]
+    items.sort(key=lambda item: (has(forking.unit(item), "alone"), not has(forking.unit(item), "slow")))
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_setup(item):
+    if failed and getattr(item.cls, "cluster", None):
+        pytest.skip(f"{failed[0]} has failed, and may have damaged the cluster")
+    for name in arguments(item, "needs"):
+        needs.provide(name)
+    if kinds := arguments(item, "namespaces"):
+        namespaces.enter(*kinds)
+
+
+@pytest.hookimpl(trylast=True)
+def pytest_runtest_call():
+    processes.check()
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_makereport(item):
+    report = (yield).get_result()
+    if report.failed:
+        failed.append(item.name)
+        report.sections += [(f"Files are in {one.directory}", one.logs()) for one in harness.Cluster.created]
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_teardown(nextitem):
+    outcome = yield
+    if nextitem is None and not failed and not outcome.excinfo:
+        for path in settings.directories:
+            shutil.rmtree(path, ignore_errors=True)
+
+
+@pytest.fixture(scope="module", autouse=True)
+def end_processes():
+    """Runs after each class, because each class has its own process."""
+    yield
+    try:
+        unittest.case.doModuleCleanups()  # pytest does not call these.
+    finally:
+        harness.Cluster.end_all()
+
+
+@pytest.fixture(scope="class", autouse=True)
+def report_class_cleanups(request):
+    """pytest 7 ignores the exceptions of the functions of addClassCleanup()."""
+    yield
+    for _, error, _ in getattr(request.cls, "tearDown_exceptions", ()):
+        raise error

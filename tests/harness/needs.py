@@ -1,0 +1,63 @@
+"""Provides the names in a marker `needs`: `go`, `java` and `node` are the clients with their compilers and
+packages. Any other name is a program in PATH."""
+
+import fcntl
+import functools
+import os
+import re
+import shutil
+import subprocess
+
+import pytest
+
+from harness import jvm, processes
+from harness.settings import BUILD, ROOT, SERVER
+
+GO, NODE = ROOT / "src/client/go", ROOT / "src/client/node"
+SUPPORT = ROOT / "tests/support"
+SKIPPED = 77
+NODE_SKIPS = re.compile(r"^[#\u2139] (?:skipped|todo) [1-9].*", re.M)
+
+
+def passes(*line, **options):
+    """Runs a program that is a test itself, and returns its output. It can skip the test with status 77."""
+    done = processes.run(line, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                         text=True, errors="replace", **options)
+    assert done.returncode in (0, SKIPPED), f"{line}: status {done.returncode}\n{done.stdout}"
+    if done.returncode == SKIPPED or NODE_SKIPS.search(done.stdout):
+        pytest.skip(done.stdout[-500:])
+    return done.stdout
+
+
+def once(build):
+    """Calls `build`, unless another process of this run has done so."""
+    with open(BUILD / f"{build.__name__}.stamp", "a+", encoding="ascii") as stamp:
+        fcntl.flock(stamp, fcntl.LOCK_EX)
+        stamp.seek(0)
+        if stamp.read() != os.environ["QO_RUN"]:
+            build()
+            stamp.truncate(0)
+            stamp.write(os.environ["QO_RUN"])
+
+
+def build_go():
+    passes("go", "build", "-o", f"{BUILD}/go/", "./internal/player", "./examples/shop", cwd=GO)
+
+
+def build_node():
+    # One of the packages compiles SQLite, which takes a minute with optimisation.
+    variables = dict(os.environ, CFLAGS="-O0 -w", CXXFLAGS="-O0 -w")
+    if shutil.which("ccache"):
+        variables.update(CC="ccache cc", CXX="ccache c++")
+    passes(SUPPORT / "with-node", SUPPORT / "npm-install", cwd=NODE, env=variables)
+
+
+@functools.cache
+def provide(name):
+    if name == "go":
+        settings = passes(SUPPORT / "with-go", "env")
+        os.environ.update(re.findall(r"^(PATH|GOROOT|GOFLAGS)=(.*)", settings, re.M), QUORDERD=str(SERVER))
+    if build := {"go": build_go, "java": jvm.build_java, "node": build_node}.get(name):
+        once(build)
+    elif not shutil.which(name):
+        pytest.skip(f"{name} is not installed; run cluster/packages test")

@@ -1,1 +1,0 @@
-../quorder.py

@@ -1,1 +1,0 @@
-../simulated_clock.py

@@ -1,1 +1,0 @@
-../integration/quorder.py

@@ -1,0 +1,51 @@
+"""
+Goal: released data opens, and programs that were written for a release keep working.
+Method: run the checks of tests/compat, which does not depend on the harness.
+"""
+
+import sys
+import unittest
+
+import pytest
+
+from harness import ROOT, jvm, needs
+
+COMPAT = ROOT / "tests/compat"
+
+pytestmark = [pytest.mark.no_asan, pytest.mark.slow]
+
+
+# The sets use the same fixed ports. This works because one worker runs all functions of a file.
+@pytest.mark.parametrize("name", sorted(path.name for path in (COMPAT / "data").iterdir()))
+def test_data(name):
+    needs.passes(sys.executable, COMPAT / "check-data", ROOT, name)
+
+
+def check_programs(part):
+    needs.passes(sys.executable, COMPAT / "check-programs", ROOT, part)
+
+
+@pytest.mark.alone  # These parts run each command once, with time limits that other load would exceed.
+class Levels(unittest.TestCase):
+    @pytest.mark.needs("node")
+    def test_level5(self):
+        check_programs("level5")
+
+    def test_level6(self):
+        check_programs("level6")
+
+
+class Programs(unittest.TestCase):
+    @pytest.mark.needs("node")
+    def test_scripts(self):
+        check_programs("scripts")
+
+    @pytest.mark.step("types")
+    @pytest.mark.needs("go")
+    def test_go(self):
+        check_programs("go")
+
+    @pytest.mark.step("java")
+    def test_java(self):
+        with jvm.repository_lock():
+            check_programs("java")

@@ -1,0 +1,178 @@
+"""
+Goal: the example backends of a shop lose no order, process none twice and leave none behind, although
+they have no code for failures of the cluster.
+Method: customers order more mugs than there are, and a payment provider sends each message twice, while
+the leader and a backend are killed.
+"""
+
+import collections
+import concurrent.futures
+import hashlib
+import hmac
+import http.client
+import itertools
+import json
+import os
+import sys
+import threading
+
+import harness
+from harness import BUILD, ROOT, eventually, jvm
+from system.clients import players
+
+SECRET = "secret"
+MACHINES = ROOT / "cluster" / "machines" / "shop"
+EXAMPLES = ROOT / "cluster" / "examples"
+MUGS = harness.scale(20, 60, 300)
+CUSTOMERS = MUGS + 5
+
+
+def definition(path):
+    """Returns the definition at `path` with a shorter timeout: the orders of a lost worker go to other
+    workers after three seconds, not after a minute."""
+    source = path.read_text()
+    assert source.count("after: 1m") == 1, path
+    return source.replace("after: 1m", "after: 3s")
+
+
+class Shop:
+    machines = [definition(path) for path in MACHINES.glob("*.yaml")]
+
+    def setUp(self):
+        self.processes = []
+        self.addCleanup(self.end)
+        # The cluster has reserved these ports.
+        self.ports = [self.cluster.base + 10 + number for number in range(len(self.backends))]
+        self.turns = itertools.cycle(self.ports)
+        self.processes = [self.start(number) for number in range(len(self.backends))]
+        self.await_backends()
+
+    def await_backends(self):
+        for port in self.ports:
+            eventually(lambda port=port: self.ask(port, "GET", "/orders/none"), what="the backend answers")
+
+    def output(self, number):
+        return self.cluster.directory / f"backend-{number}.log"
+
+    def start(self, number):
+        backend = self.backends[number]
+        environment = dict(os.environ, PAYMENT_SECRET=SECRET, PYTHONPATH=str(ROOT / "src/client/python"),
+                           QUORDER_ENDPOINTS=",".join(self.cluster.addresses()))
+        with open(self.output(number), "a", encoding="utf-8") as output:
+            return harness.Process([*backend, str(self.ports[number])], env=environment,
+                                   stdout=output, stderr=output)
+
+    def end(self):
+        for process in self.processes:
+            process.terminate()
+        for process in self.processes:
+            self.assertEqual(process.wait(harness.HANG), 0)
+
+    @staticmethod
+    def ask(port, method, path, body=None):
+        """Sends a request once. Returns the status and the body, or None if there is no answer."""
+        data = json.dumps(body).encode()
+        signature = hmac.new(SECRET.encode(), data, hashlib.sha256).hexdigest()
+        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=harness.HANG)
+        try:
+            connection.request(method, path, data, {"X-Signature": signature})
+            answer = connection.getresponse()
+            return answer.status, json.loads(answer.read())
+        except (OSError, http.client.HTTPException):
+            return None
+        finally:
+            connection.close()
+
+    def request(self, method, path, body=None):
+        """Sends a request to one backend after the other until the answer is not 503."""
+        def outcome():
+            answer = self.ask(next(self.turns), method, path, body)
+            return answer if answer and answer[0] != 503 else None
+        return eventually(outcome, what=f"{method} {path}")
+
+    def buy(self, customer):
+        """Returns whether the customer gets a mug."""
+        order = f"o-{customer}"
+        status, answer = self.request("PUT", f"/orders/{order}",
+                                      {"customer_id": customer, "goods": {"mug": 1}})
+        if status == 409:
+            self.assertEqual(answer["code"], "insufficient", answer)
+            return False
+        self.assertEqual((status, answer["total_cents"]), (200, 1999), answer)
+        self.pay(order, f"p-{customer}")
+        self.sold.release()
+        return True
+
+    def pay(self, order, payment):
+        for _ in range(2):
+            answer = self.request("POST", "/payments", {"order_id": order, "payment_id": payment})
+            self.assertEqual(answer, (200, {}))
+
+    def counts(self, machine):
+        with self.cluster.client(self.rng) as client:
+            states = client.call("order.count", machine=machine)["states"]
+        return {state: count for state, count in states.items() if count}
+
+    def test_leader_and_backend_are_killed(self):
+        self.sold = threading.Semaphore(0)
+        with self.cluster.client(self.rng) as client:
+            client.call("resource.put", kind="stock", name="mug", capacity=MUGS)
+        with concurrent.futures.ThreadPoolExecutor(8) as pool:
+            buyers = {f"c-{i}": pool.submit(self.buy, f"c-{i}") for i in range(CUSTOMERS)}
+            for _ in range(MUGS // 3):
+                self.assertTrue(self.sold.acquire(timeout=harness.HANG))
+            killed = self.cluster.leader()
+            self.processes[0].kill()
+            self.cluster.kill_at_once([killed])
+            self.processes[0].wait(harness.HANG)
+            self.processes[0] = self.start(0)
+            orders = {f"o-{customer}" for customer, buyer in buyers.items() if buyer.result()}
+        self.assertEqual(len(orders), MUGS)
+        self.await_backends()  # A backend that is still starting cannot handle SIGTERM yet.
+
+        self.pay(min(orders), "p-again")  # The order is already paid, so this payment must be refunded.
+
+        for machine, state, count in (("purchase", "SHIPPED", MUGS), ("notice", "SENT", MUGS),
+                                      ("refund", "PAID", 1)):
+            eventually(lambda m=machine, want={state: count}: self.counts(m) == want,
+                       what=f"{count} orders of {machine} in {state}")
+        # leader() returns after a new leader has executed all entries. So its feed is complete.
+        self.check_events(self.cluster.leader(self.cluster.others(killed)), orders)
+        self.check_messages(orders)
+        with self.cluster.client(self.rng) as client:
+            stock = client.call("resource.get", kind="stock", names=["mug"])["resources"][0]
+        self.assertEqual((stock["capacity"], stock["held"]), (0, 0))
+
+    def check_events(self, node, orders):
+        steps = collections.defaultdict(list)
+        for event in self.cluster.feed(node, machines=["purchase"]):
+            steps[event["id"]].append(event["event"])
+        self.assertEqual(steps.keys(), orders)
+        for order, events in steps.items():
+            # `pack` is repeated if its worker was killed, or did not receive the answer of the killed leader.
+            once = [event for event in events if event not in ("pack", "give_back")]
+            self.assertEqual(once, ["create", "pay", "ship"], order)
+
+    def check_messages(self, orders):
+        written = "".join(self.output(number).read_text() for number in range(len(self.backends)))
+        for order in orders:
+            self.assertIn(f"your order {order} is shipped", written)
+        self.assertIn("pay back p-again", written)
+
+
+class Python(Shop, players.Python):
+    backends = [(sys.executable, EXAMPLES / "shop.py")]
+
+
+class NodeAndPython(Shop, players.Node):
+    backends = [("node", EXAMPLES / "shop.js"), *Python.backends]
+
+
+class Go(Shop, players.Go):
+    backends = [(BUILD / "go/shop",)]
+
+
+class Java(Shop, players.Java):
+    def setUp(self):
+        self.backends = [jvm.java("Shop")]
+        super().setUp()

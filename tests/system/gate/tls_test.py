@@ -1,0 +1,113 @@
+"""
+Goal: quorder-gate serves HTTPS, and connects to nodes that require TLS.
+Method: run a node and a gateway with certificates from quorderctl, and send requests with Python's
+HTTPS client.
+"""
+
+import http.client
+import pathlib
+import shutil
+import ssl
+import tempfile
+import time
+
+import harness
+from harness import CTL, gate, pki
+
+
+class SecureGate(gate.Gate):
+    """A gateway whose clients trust one certificate authority."""
+
+    def __init__(self, cluster, authority, *options):
+        self.context = ssl.create_default_context(cafile=str(authority))
+        super().__init__(cluster, *options)
+
+    def connect(self, timeout=60):
+        return http.client.HTTPSConnection("127.0.0.1", self.port, timeout=timeout,
+                                           context=self.context)
+
+
+class Tls(harness.Test):
+    nodes = 1
+
+    @classmethod
+    def setUpClass(cls):
+        cls.directory = pathlib.Path(tempfile.mkdtemp())
+        cls.addClassCleanup(shutil.rmtree, cls.directory)
+        for words in (("ca", cls.directory), ("make", cls.directory, "node", "127.0.0.1"),
+                      ("make", cls.directory, "gate", "127.0.0.1", "gate.example")):
+            harness.run([CTL, "cert", *words], check=True, capture_output=True)
+        secret = cls.directory / "secret"
+        secret.touch(mode=0o600)
+        secret.write_text("a secret of the cluster\n")
+        cls.authority = cls.directory / "ca.pem"
+        cls.flags = ("--tls-cert-file", str(cls.directory / "node.pem"),
+                     "--tls-key-file", str(cls.directory / "node.key"),
+                     "--secret-file", str(secret), "--tls-required", "true")
+        harness.Connection.tls = ssl.create_default_context(cafile=str(cls.authority))
+        super().setUpClass()
+
+    def test_orders_over_https(self):
+        server = SecureGate(self.cluster, self.authority, "--ca-file", self.authority,
+                            "--cert-file", self.directory / "gate.pem",
+                            "--key-file", self.directory / "gate.key")
+        self.addCleanup(server.kill)
+        server.put_machines("order")
+        stream = gate.Stream(server, "?machine=order&from_seq=1")
+        self.addCleanup(stream.close)
+        created = server.ask("POST", "/orders", {"machine": "order", "attributes": gate.SHOP})
+        self.assertEqual(created.status, 201, created)
+        self.assertEqual(stream.next()[2]["id"], created.json["id"])
+        # The gateway's own web page may send requests. Its origin has the scheme https, so the same
+        # host with http is rejected.
+        for origin, status in ((f"https://{server.listen}", 200), (f"http://{server.listen}", 403)):
+            self.assertEqual(server.ask("GET", "/machines", Origin=origin).status, status, origin)
+        self.assertIn(f"https://{server.listen}/", server.log.read_text())
+        self.assertEqual(server.stop(), 0)
+
+    def start_gateway(self):
+        """Returns a gateway whose files are in `live`, and the certificates."""
+        files = pki.Pki(tempfile.mkdtemp(dir=self.directory))
+        files.issue("root", extensions=pki.AUTHORITY)
+        files.issue("issuing", "root", 10, pki.AUTHORITY)
+        files.issue("live", "root", 20, pki.HOST)
+        server = SecureGate(self.cluster, files.cert("root"), "--ca-file", self.authority,
+                            "--cert-file", files.cert("live"), "--key-file", files.key("live"))
+        self.addCleanup(server.kill)
+        return server, files
+
+    def test_a_renewed_certificate_needs_no_restart(self):
+        server, files = self.start_gateway()
+
+        def days_left():
+            name, value = server.ask("GET", "/metrics").text.splitlines()[-1].split()
+            self.assertEqual(name, "quorder_tls_certificate_expiry_seconds")
+            return round((int(value) - time.time()) / pki.DAY)
+
+        def served_name():
+            connection = server.connect()
+            connection.connect()
+            with connection.sock as secure:
+                return secure.getpeercert()["subject"][0][0][1]
+
+        files.issue("renewed", "issuing", 30, pki.HOST)
+        files.key("renewed").replace(files.key("live"))
+        harness.eventually(lambda: "is not the private key" in server.log.read_text(), what="a warning")
+        self.assertEqual((served_name(), days_left()), ("live", 20))
+        older = server.connect()
+        self.addCleanup(older.close)
+        older.connect()
+        files.join("live", "renewed", "issuing")
+        harness.eventually(lambda: served_name() == "renewed", what="the new certificate")
+        self.assertEqual(days_left(), 10)
+        older.request("GET", "/livez")
+        self.assertEqual(older.getresponse().status, 200)
+        self.assertEqual(server.stop(), 0)
+
+    def test_versions_of_tls(self):
+        server, _ = self.start_gateway()
+        for version, accepted in (("tls1", False), ("tls1_1", False), ("tls1_2", True), ("tls1_3", True)):
+            done = harness.run(["openssl", "s_client", "-connect", server.listen, f"-{version}",
+                                "-cipher", "ALL:@SECLEVEL=0"], input=b"", capture_output=True, check=False)
+            self.assertEqual(done.returncode == 0, accepted, version)
+        self.assertEqual(server.stop(), 0)

@@ -1,0 +1,859 @@
+"""
+Goal: `quorder-relay out --to postgres://` keeps the promises of docs/operate/postgres.md, and the queries of
+docs/recipes/reports.md are right.
+Method: compare the tables in a real PostgreSQL with a real cluster, also while processes are killed.
+"""
+
+import contextlib
+import hashlib
+import itertools
+import os
+import random
+import re
+import shutil
+import sys
+import threading
+import unittest
+from unittest import mock
+
+import pytest
+
+import harness
+from harness import BUILD, ROOT, relay
+from harness.relay import PROGRAM, eventually
+from system.manual import page, reader
+from system.relay import postgres
+from system.relay.postgres import check_agreement, read_cluster
+
+pytestmark = pytest.mark.step("brokers")
+
+SALE = """
+machine: sale
+version: 1
+initial: OPEN
+attributes:
+  address: {type: string, personal: true}
+  note:    {type: string}
+  extra:   {type: map}
+  goods:   {type: counts, immutable: true}
+  slip:    {type: string}
+resources: {stock: goods}
+states: {OPEN: {holds: [stock]}, PAID: {holds: [stock]}, SENT: {final: true}}
+events:
+  edit: {from: [OPEN, PAID], accepts: [address, note, extra]}
+  pay:  {from: OPEN, to: PAID, accepts: [note]}
+  send: {from: PAID, to: SENT, then: [{create: slip, id: slip, with: {about: id}}]}
+"""
+# PAID is final, so an amendment to this version ends an order without changing its state.
+SALE_2 = """
+machine: sale
+version: 2
+initial: OPEN
+attributes:
+  address: {type: string, personal: true}
+  note:    {type: string}
+  goods:   {type: counts, immutable: true}
+states: {OPEN: {}, PAID: {final: true}}
+events:
+  edit: {from: OPEN, accepts: [address, note]}
+  pay:  {from: OPEN, to: PAID, accepts: [note]}
+"""
+SLIP = """
+machine: slip
+version: 1
+initial: DUE
+attributes: {about: {type: string}}
+states: {DUE: {timeout: {after: 1ms, event: print}}, PRINTED: {final: true}}
+events: {print: {from: DUE, to: PRINTED}}
+"""
+RECIPE = ROOT / "docs/recipes/reports.md"
+LONG_AGO = 1_500_000_000_000_000
+
+server = None
+
+
+def setUpModule():
+    global server
+    server = postgres.Server()
+    unittest.addModuleCleanup(server.end)
+    server.create()
+
+
+def simple(name, version=1, more="", **attributes):
+    """Returns a definition. Each attribute is given as its type."""
+    declared = ", ".join(f'"{key}": {{type: {kind}}}' for key, kind in attributes.items())
+    return (f'machine: "{name}"\nversion: {version}\n{more}\ninitial: OPEN\nattributes: {{{declared}}}\n'
+            "states: {OPEN: {}, DONE: {final: true}}\nevents: {end: {from: OPEN, to: DONE}}\n")
+
+
+class Base(relay.Test):
+    machines = (SLIP, SALE, SALE_2)
+    numbers = itertools.count(1)
+    maxDiff = None
+
+    def setUp(self):
+        self.name = f"copy{next(self.numbers)}"  # The schema and the hold.
+        self.addCleanup(self.release)
+
+    def release(self):
+        with contextlib.suppress(harness.Refused):
+            self.call("keep.release", name=self.name)
+
+    def copy(self, *options, uri=None, **more):
+        return self.relay("out", self.name, "--to", uri or server.uri(), *options, **more)
+
+    def sql(self, text):
+        return server.run(text.replace("@.", f'"{self.name}".'))
+
+    def rows(self, text):
+        return server.rows(text.replace("@.", f'"{self.name}".'))
+
+    def sale(self, order, *events, **params):
+        self.create(order, "sale", machine_version=1, **params)
+        for event in events:
+            self.send(order, event)
+
+    def send(self, order, event, **params):
+        return self.call("order.transition", id=order, event=event, **params)["seq"]
+
+    def batch(self, operations, atomic=False):
+        return self.call("order.batch", atomic=atomic, operations=operations)
+
+    def hold(self):
+        return {hold["name"]: hold["seq"] for hold in self.call("keep.status")["holds"]}.get(self.name)
+
+    def last_seq(self):
+        """Returns the last seq, once no timeout is pending."""
+        def settled():
+            counted = self.call("order.count", machine="slip")
+            return "DUE" not in counted["states"] and counted
+        return eventually(settled)["applied_seq"]
+
+    def caught_up(self, database="shop"):
+        def check():
+            row = server.position(self.name, database)
+            end = (self.call("hello")["epoch"], self.last_seq())
+            return row and (row["epoch"], row["seq"]) == end and row
+        return eventually(check, what="the end of the feed in `position`")
+
+    def check_equal(self, database="shop"):
+        self.caught_up(database)
+        _, orders, events = server.tables(self.name, database)
+        wanted_orders, wanted_events = read_cluster(self.client)
+        self.assertEqual(sorted(orders), sorted(wanted_orders))
+        for order, wanted in wanted_orders.items():
+            self.assertEqual(orders[order], wanted)
+        for found, wanted in itertools.zip_longest(events, wanted_events):
+            self.assertEqual(found, wanted)
+
+    def columns(self, table):
+        return [(row["attname"], row["type"]) for row in self.rows(
+            f"""SELECT attname, format_type(atttypid, NULL) AS type FROM pg_attribute
+                WHERE attrelid = '@."{table}"'::regclass AND attnum > 0 ORDER BY attnum""")]
+
+    def trigger(self, when, body):
+        name = f"test{next(self.numbers)}"
+        self.sql(f"""CREATE FUNCTION @.{name}() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER
+                     SET lock_timeout = 0 AS $$BEGIN {body}; RETURN NULL; END$$;
+                     CREATE TRIGGER {name} {when} EXECUTE FUNCTION @.{name}()""")
+
+    def record_positions(self):
+        """Returns a function that lists the seq of each later commit."""
+        self.sql("CREATE TABLE @.commits (seq bigint)")
+        self.trigger("AFTER INSERT OR UPDATE ON @.position FOR EACH ROW",
+                     "INSERT INTO @.commits VALUES (NEW.seq)")
+        return lambda: {row["seq"] for row in self.rows("TABLE @.commits")}
+
+    def blocked_orders(self):
+        """Lets each insert into `orders` wait, without the relay's timeout."""
+        self.trigger("BEFORE INSERT ON @.orders", "PERFORM pg_advisory_xact_lock(1)")
+        return server.transaction("SELECT pg_advisory_xact_lock(1)")
+
+    def wait_until_blocked(self):
+        eventually(lambda: self.sql("SELECT 1 FROM pg_locks WHERE NOT granted"))
+
+    def empty_tables(self):
+        """Creates the tables, so that a test can add a trigger before the first copy."""
+        running = self.copy()
+        self.caught_up()
+        running.stop()
+        self.sql("TRUNCATE @.position, @.orders, @.events")
+        return running
+
+
+class Tables(Base):
+    def test_columns_and_position(self):
+        self.copy()
+        row = self.caught_up()
+        self.assertEqual(row["cluster"], self.call("hello")["cluster_id"])
+        self.sale("a-1", "pay")
+        self.assertGreater(self.caught_up()["written_at"], row["written_at"])
+        text, bigint, time, jsonb = "text", "bigint", "timestamp with time zone", "jsonb"
+        self.assertEqual(self.columns("position"),
+                         [("cluster", text), ("epoch", bigint), ("seq", bigint), ("written_at", time)])
+        self.assertEqual(self.columns("orders"), list(zip(
+            postgres.ORDER_KEYS, (text, text, bigint, text, "boolean", bigint, time, time, time, jsonb))))
+        self.assertEqual(self.columns("events"), [
+            ("epoch", bigint), ("seq", bigint), ("id", text), ("machine", text), ("version", bigint),
+            ("event", text), ("from_state", text), ("to_state", text), ("at", time), ("actor", text),
+            ("reason", text), ("attributes", jsonb), ("levels", jsonb)])
+        keys = self.sql("""SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE contype = 'p'
+                           AND conrelid IN ('@.orders'::regclass, '@.events'::regclass) ORDER BY 1""")
+        self.assertEqual(keys, "PRIMARY KEY (epoch, seq)\nPRIMARY KEY (id)")
+
+    def test_events_have_the_levels_of_stock(self):
+        self.call("resource.put", kind="stock", name="cup", capacity=5)
+        self.copy()
+        self.sale("l-1", "pay", "send", attributes={"goods": {"cup": 2}})
+        self.caught_up()
+        rows = self.rows("SELECT levels FROM @.events WHERE id = 'l-1' ORDER BY seq")
+        cups = [{"stock": {"cup": {"capacity": 5, "held": held, "capacity_change": 0, "held_change": change}}}
+                for held, change in ((2, 2), (0, -2))]
+        self.assertEqual([row["levels"] for row in rows], [cups[0], None, cups[1]])
+
+    def test_orders_follow_from_events(self):
+        """The relay gets the events one by one, and a second relay all in one page."""
+        self.call("resource.put", kind="stock", name="mug", capacity=5)
+        one_by_one = self.name
+        self.copy()
+        self.caught_up()
+        self.setUp()
+        at_once = self.copy()
+        self.caught_up()
+        at_once.stop()
+        values = {"note": "n", "extra": {"kept": None, "list": [None]}, "goods": {"mug": 1}}
+        steps = [
+            ("order.create", {"id": "b-1", "attributes": values}),
+            ("order.transition", {"id": "b-1", "event": "pay", "actor": "eva", "reason": "a\tb\n"}),
+            ("order.transition", {"id": "b-1", "event": "edit", "attributes": {"note": None}}),
+            ("order.create", {"id": "b-2", "state": "PAID", "since": LONG_AGO + 5, "created_at": 1}),
+            ("order.transition", {"id": "b-2", "event": "edit", "attributes": {"note": "imported"}}),
+            ("order.create", {"id": "b-3", "since": LONG_AGO}),
+            ("order.transition", {"id": "b-3", "event": "pay", "since": LONG_AGO + 7}),
+            ("order.amend", {"id": "b-3", "machine_version": 2, "reason": "ends it"}),
+            ("order.amend", {"id": "b-3", "attributes": {"note": "late"}, "reason": "stays"}),
+            ("order.amend", {"id": "b-3", "state": "OPEN", "reason": "revives it"}),
+            ("order.transition", {"id": "b-1", "event": "send"})]
+        at_once_name, self.name = self.name, one_by_one
+        for method, params in steps:
+            machine = {"machine": "sale", "machine_version": 1} if method == "order.create" else {}
+            self.call(method, **params, **machine)
+            self.check_equal()
+        self.name = at_once_name
+        at_once.start()
+        self.check_equal()
+
+    def test_any_value_in_any_usable_encoding(self):
+        server.run("CREATE DATABASE ascii OWNER relay ENCODING 'SQL_ASCII' TEMPLATE template0;"
+                   "CREATE DATABASE latin OWNER relay ENCODING 'LATIN1' TEMPLATE template0")
+        self.copy(uri=server.uri("latin")).fails("ENCODING 'UTF8'")
+        self.copy(uri=server.uri("ascii") + "?client_encoding=LATIN1")
+        self.caught_up("ascii")
+        odd = "'); DROP TABLE x; -- \"\\u0000\\ @. $1 {,} NULL \n\t\x7f\u202e\U0001f4e6"
+        deep = []
+        for _ in range(12):
+            deep = [deep]
+        extra = {odd.replace("\n\t", ""): odd, "": [{}, [], True, False], "deep": deep, "bytes": b"as text",
+                 "numbers": [2**63 - 1, -2**63, 0.1 + 0.2, 0.1 + 0.7, 19.99, 2.0, 5e-324, 1e15]}
+        self.sale("NULL", attributes={"note": "\n" * 16000})
+        self.sale("'\\\"{,} é", attributes={"note": odd, "extra": extra}, actor="", reason=odd)
+        for value in "\0", b"\xff", float("inf"), float("nan"), 2**63:  # jsonb would reject most of these.
+            self.refused(100, self.sale, "c-1", attributes={"extra": {"x": [value]}})
+        self.check_equal("ascii")
+        self.assertIn("0.7999999999999999, 19.99, 2.0,",
+                      server.run(f"SELECT attributes FROM {self.name}.orders WHERE id LIKE '%é'", "ascii"))
+
+    def test_transactions_end_with_steps(self):
+        running = self.copy()
+        self.caught_up()
+        running.stop()
+        positions = self.record_positions()
+        ends = set()
+        for first in range(0, 1530, 510):  # Steps of 510 and 1,020 events, in pages of 1,000.
+            ids = [f"d-{n}" for n in range(first, first + 510)]
+            for step in ({"op": "create", "machine": "sale", "machine_version": 1},
+                         {"op": "transition", "event": "pay"}, {"op": "transition", "event": "send"}):
+                last = self.batch([dict(step, id=order) for order in ids], atomic=True)["results"][-1]
+                ends.add(last["receipt"]["seq"] + (step.get("event") == "send"))
+        self.last_seq()
+        ends.update(event["seq"] for event in self.feed() if event["event"] == "print")
+        running.start()
+        self.check_equal()
+        self.assertGreater(len(positions()), 1)
+        self.assertLessEqual(positions(), ends)
+
+
+class Views(Base):
+    def test_types_and_versions(self):
+        kinds = {"s": "string", "i": "integer", "n": "number", "b": "boolean", "t": "timestamp", "l": "list",
+                 "m": "map", "c": "counts", "a": "amounts", "e": "enum, values: [X]"}
+        self.call("machine.put", source=simple("typed", **kinds))
+        values = {"s": "x", "i": -2**63, "n": 0.1, "b": True, "t": 2**62 + 1, "l": [1], "m": {"k": None},
+                  "c": {"mug": 1}, "a": {"mug": 0}, "e": "X"}
+        self.create("t-1", "typed", attributes=values)
+        self.create("t-2", "typed", attributes={"t": -2**63, "n": sys.float_info.max})
+        self.sale("other")
+        self.copy()
+        self.caught_up()
+        first = self.columns("typed_view")
+        self.assertEqual(first, self.columns("orders") + [
+            ("a", "jsonb"), ("b", "boolean"), ("c", "jsonb"), ("e", "text"), ("i", "bigint"), ("l", "jsonb"),
+            ("m", "jsonb"), ("n", "double precision"), ("s", "text"), ("t", "timestamp with time zone")])
+        self.sql(f"CREATE ROLE reader; GRANT USAGE ON SCHEMA {self.name} TO reader")
+        self.sql("""GRANT SELECT ON @.typed_view TO reader;
+                    CREATE VIEW @.mine AS SELECT * FROM @.typed_view;
+                    ALTER VIEW @.typed_view SET (security_barrier = true);
+                    CREATE INDEX by_s ON @.orders (@.as_text(attributes -> 's'))""")
+
+        changed = {"s": "integer", "i": "number", "n": "string", "b": "map", "t": "number", "l": "string"}
+        self.call("machine.put", source=simple("typed", 2, "", A="string", **changed))
+        eventually(lambda: self.columns("typed_view") == first + [("A", "text")])  # Without an event.
+        self.create("t-3", "typed", attributes={"s": 1, "i": 2.5, "n": "1", "b": {}, "t": 1e300, "l": "x"})
+        self.create("t-4", "typed", attributes={"i": 2.0, "t": -1.0})
+        self.create("t-5", "typed", attributes={"i": 2.0**63, "t": 0.5})
+        self.caught_up()
+        rows = self.rows("""SELECT s, i, n, b, (t AT TIME ZONE 'UTC')::text AS t, l, m, c, a, e
+                             FROM @.mine ORDER BY id""")
+        rows = [{name: value for name, value in row.items() if value is not None} for row in rows]
+        self.assertEqual(rows, [
+            dict(values, t="148108-07-06 14:00:27.387905"), {"n": sys.float_info.max}, {"l": "x"},
+            {"i": 2, "t": "1969-12-31 23:59:59.999999"}, {}])
+        self.assertEqual(self.sql("SELECT attributes -> 't' FROM @.mine WHERE id = 't-2'"), str(-2**63))
+        self.assertEqual(self.sql("""SELECT reloptions FROM pg_class WHERE oid = '@.typed_view'::regclass;
+                                     SET ROLE reader; SELECT id FROM @.typed_view WHERE s = 'x'"""),
+                         "{security_barrier=true}\nt-1")
+        self.assertIn("by_s", self.sql("""ALTER VIEW @.typed_view RESET (security_barrier);
+                                          SET enable_seqscan = off;
+                                          EXPLAIN SELECT id FROM @.typed_view WHERE s = 'x'"""))
+
+    def test_names(self):
+        def cut(name, kept):
+            return f"{name[:kept]}${hashlib.sha256(name.encode()).hexdigest()[:8]}"
+
+        long = "x" * 63
+        columns = {"state": "state$", "State": "State", "select": "select", "a.b:c-d": "a.b:c-d",
+                   "ctid": "ctid", long: long, long + "1": cut(long + "1", 54),
+                   long + "2": cut(long + "2", 54)}
+        views = {"Case": "Case_view", "case": "case_view", long[:58]: long[:58] + "_view",
+                 long + "1": cut(long + "1", 49) + "_view", long + "2": cut(long + "2", 49) + "_view"}
+        for machine in views:
+            self.call("machine.put", source=simple(machine, **dict.fromkeys(columns, "string")))
+            self.create(f"of-{machine}", machine, attributes={name: name for name in columns})
+        self.name = "Shop.1:" + long[:57]
+        self.copy()
+        self.addCleanup(self.call, "keep.release", name=self.name)
+        self.name = cut(self.name, 54)
+        self.caught_up()
+        for machine, view in views.items():
+            (row,) = self.rows(f'SELECT * FROM @."{view}"')
+            self.assertEqual((row["id"], row["state"]), (f"of-{machine}", "OPEN"))
+            self.assertEqual([row[column] for column in columns.values()], list(columns))
+
+    def test_blocked_view_does_not_stop_the_copy(self):
+        self.call("machine.put", source=simple("busy", a="string"))
+        running = self.copy()
+        self.caught_up()
+        self.sql("CREATE TABLE @.taken_view (x int)")
+        with server.transaction(f"SELECT FROM {self.name}.busy_view"):
+            self.call("machine.put", source=simple("busy", 2, a="string", b="string"))
+            self.call("machine.put", source=simple("taken", a="string"))
+            self.create("busy-1", "busy", attributes={"b": "new"})
+            self.caught_up()
+            running.says("'busy_view' yet, but the copy continues: another session holds a lock")
+            running.says("'taken_view' yet")
+        eventually(lambda: ("b", "text") in self.columns("busy_view"))
+
+    def test_objects_of_others_are_reported(self):
+        self.call("keep.hold", name=self.name)
+        running = self.copy()
+        running.says("and the relay will move it")
+        self.sale("kept")
+        self.caught_up()
+        self.sql("CREATE VIEW @.own_view AS SELECT * FROM @.orders WHERE machine = 'sale'")
+        self.call("machine.put", source=simple("own", a="string"))
+        running.says("another object has this name")
+        self.assertEqual(self.sql("SELECT count(*) FROM @.own_view WHERE id = 'kept'"), "1")
+        self.sql("ALTER VIEW @.own_view RENAME TO mine")
+        eventually(lambda: self.sql("SELECT to_regclass('@.own_view') IS NOT NULL") == "t")
+        self.assertIn(("a", "text"), self.columns("own_view"))
+
+    def test_too_many_attributes(self):
+        for version in range(1, 14):
+            self.call("machine.put",
+                      source=simple("wide", version, **{f"v{version}_{n:03}": "integer" for n in range(128)}))
+        self.create("wide-1", "wide", attributes={"v13_000": 1, "v13_127": 2})
+        self.copy().says("`v13_054` and later attributes are only in the column `attributes`")
+        self.caught_up()
+        self.assertEqual(len(self.columns("wide_view")), 1600)
+        self.assertEqual(self.sql("SELECT v13_000, attributes -> 'v13_127' FROM @.wide_view"), "1|2")
+
+
+class Outages(Base):
+    def test_login(self):
+        hidden = server.uri().replace(f":{server.password}", "")
+        passwords = self.file("pgpass", "*:*:*:relay:wrong-secret\n")
+        passwords.chmod(0o600)
+        with mock.patch.dict(os.environ, PGPASSFILE=str(passwords), PGDATABASE="shop"):
+            running = self.copy(uri=hidden.replace("postgres:", "postgresql:").removesuffix("/shop") +
+                                "?sslmode=disable&application_name=mine")
+        running.says("password authentication failed")
+        passwords.write_text(f"*:*:*:relay:{server.password}\n")
+        self.caught_up()
+        self.assertIn("mine", self.sql("SELECT application_name FROM pg_stat_activity"))
+        strict = self.copy(uri=server.uri() + "?sslmode=require")
+        strict.says("SSL was required")
+        self.assertNotRegex(running.log() + strict.log(), f"secret|{server.password}")
+
+    def test_command_line(self):
+        host = f"127.0.0.1:{server.port}"
+        without = BUILD / "tests/support/qo_relay_without_libpq"
+        for program, text, *line in (
+                (PROGRAM, "write '@' as %40", f"postgres://u:a@secret@{host}/d"),
+                (PROGRAM, "write '@' as %40", f"postgres://u:secret/secret@{host}/d"),
+                (PROGRAM, "invalid host or %XX", f"postgres://u:secret%zz@{host}/d"),
+                (PROGRAM, "unknown parameter", f"postgres://{host}/d?pasword=secret"),
+                (PROGRAM, "only for dir:", f"postgres://{host}/d", "--file-seconds", "1"),
+                (PROGRAM, "only for postgres://", f"dir:{self.cluster.directory}/files", "--start-over"),
+                (without, "built without libpq", f"postgres://u:secret@{host}/d")):
+            done = harness.run([program, "-e", self.cluster.address(1), "out", "n", "--to", *line],
+                               capture_output=True, text=True, check=False, timeout=harness.HANG)
+            self.assertEqual(done.returncode, 2, (line, done.stderr))
+            self.assertIn(text, done.stderr)
+            self.assertNotIn("secret", done.stdout + done.stderr)
+        self.assertNotIn(b"libpq", harness.run(["ldd", without], capture_output=True, check=True).stdout)
+
+    def test_waits_and_says_why(self):
+        running = self.copy(watched=True)
+        self.caught_up()
+        self.sql("ALTER TABLE @.orders ADD CONSTRAINT picky CHECK (id <> 'e-1')")
+        self.sale("e-1", attributes={"address": "Hill Road"})
+        running.says('violates check constraint "picky"')
+        self.assertRegex(running.get("/readyz")[1], "picky")
+        check_agreement(*server.tables(self.name))
+        with server.transaction(f"LOCK {self.name}.events IN SHARE MODE"):
+            self.sql("ALTER TABLE @.orders DROP CONSTRAINT picky")
+            running.says("another session holds a lock")
+        self.check_equal()
+        self.assertNotIn("Hill Road", running.log())
+        running.wait_until_ready()
+        self.assertEqual(running.metric("events_total"), self.last_seq())
+
+    def test_server_is_down_and_loses_commits(self):
+        running = self.copy()
+        self.caught_up()
+        self.sql("CHECKPOINT")
+        server.kill()
+        harness.run(["cp", "-a", "data", "earlier"], cwd=server.directory, check=True)
+        late = self.copy()
+        late.says("Connection refused")
+        late.stop()
+        server.start()
+        self.sale("f-1", "pay")
+        self.caught_up()
+        server.kill()
+        shutil.rmtree(server.directory / "data")
+        (server.directory / "earlier").rename(server.directory / "data")
+        server.start()
+        self.check_equal()  # Without a new event.
+        running.says("PostgreSQL is available")
+
+    def test_second_relay_waits(self):
+        first = self.copy()
+        self.caught_up()
+        second, third = self.copy(), self.copy("--start-over")
+        for waiting in second, third:
+            waiting.says("another relay writes to the schema")
+        held = self.hold()
+        self.sale("g-1")
+        self.caught_up()
+        third.stop()
+        self.assertEqual(self.hold(), held)
+        first.kill()
+        self.sale("g-2")
+        self.check_equal()
+        second.says("the other relay has ended")
+
+    def copy_with_clock(self):
+        """Returns a relay, and a function that lets a minute pass for it."""
+        minute = self.cluster.directory / f"minute-{self.name}"
+        with mock.patch.dict(os.environ, LD_PRELOAD=str(harness.preloaded("late_clock.so")),
+                             QO_MINUTE_FILE=str(minute),
+                             ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"):
+            return self.copy(), minute.touch
+
+    def test_statement_without_an_answer(self):
+        running, pass_minute = self.copy_with_clock()
+        seq = self.caught_up()["seq"]
+        with self.blocked_orders():
+            self.sale("r-1")
+            self.wait_until_blocked()
+            pass_minute()
+            running.says("a statement has not finished")
+            running.stop()
+        self.assertEqual(server.position(self.name)["seq"], seq)
+        running.start()
+        self.check_equal()
+
+    def test_hold_moves_each_minute_and_at_the_end(self):
+        running, pass_minute = self.copy_with_clock()
+        self.sale("h-1")
+        self.caught_up()
+        eventually(self.hold)
+        self.sale("h-2")
+        seq = self.caught_up()["seq"]
+        pass_minute()
+        eventually(lambda: self.hold() == seq)
+        self.sale("h-3")
+        running.stop()
+        self.assertEqual((self.hold(), server.position(self.name)["seq"]), (seq + 1, seq + 1))
+
+    def test_foreign_tables_and_holds(self):
+        self.sql(f"""CREATE SCHEMA {self.name} AUTHORIZATION relay; SET ROLE relay;
+                     CREATE TABLE @.orders AS SELECT 'mine' AS id""")
+        running = self.copy("--start-over")
+        running.says('relation "orders" already exists')
+        self.sql("ALTER TABLE @.orders RENAME TO position")
+        running.fails("is not from a relay")
+        self.assertEqual(self.sql("TABLE @.position; DROP TABLE @.position"), "mine")
+        self.call("keep.hold", name=self.name, machine="sale")
+        self.copy().fails("covers only one machine")
+
+    def test_tables_of_another_cluster(self):
+        self.sale("i-1")
+        running = self.copy()
+        self.caught_up()
+        running.stop()
+        other = harness.Cluster("other", nodes=1)
+        self.addCleanup(shutil.rmtree, other.directory)
+        self.addCleanup(other.end)
+        with other.client() as client:
+            client.call("machine.put", source=SLIP)
+            client.call("order.create", id="i-1", machine="slip")
+            for sql in "", "DELETE FROM @.position":  # Also during the first copy.
+                self.sql(sql)
+                before = server.tables(self.name)
+                wrong = relay.Relay(other, "out", self.name, "--to", server.uri(), "--start-over")
+                self.addCleanup(wrong.end)
+                wrong.fails("is a copy of the cluster")
+                self.assertEqual(server.tables(self.name), before)
+            self.assertEqual(client.call("keep.status")["holds"], [])
+
+    def test_rights(self):
+        token = self.principal("copier", "read")
+        self.sale("j-1")
+        self.turn_access_on()
+        self.copy(token_file=token).fails(f"cannot set the hold '{self.name}': forbidden")
+        self.principal("copier", "read", "operate")
+        self.copy(token_file=token).says("the first copy is complete")
+
+
+class FirstCopy(Base):
+    def test_changes_during_the_first_copy(self):
+        for first in 0, 1010:
+            self.batch([{"op": "create", "id": f"k-{n}", "machine": "sale", "actor": f"<{n}>",
+                         "attributes": {"address": f"<{n}>"}} for n in range(first, first + 1010)])
+        self.send("k-1", "pay")
+        self.send("k-2", "edit", attributes={"note": "old"})
+        running = self.empty_tables()
+        positions = self.record_positions()
+        with self.blocked_orders():
+            running.start()
+            self.wait_until_blocked()
+            # The events and the first page of orders have been read, but not the third page.
+            for _ in range(6):  # More than one transaction, after which the lists are still ahead.
+                self.batch([{"op": "transition", "id": "k-2017", "event": "edit"}] * 1000)
+            for order in "k-0", "k-2019":
+                self.send(order, "edit", attributes={"note": "new"})
+                self.send(order, "pay", attributes={"note": None})
+                self.call("order.forget", id=order, reason="request")
+            self.send("k-2", "edit", attributes={"note": None})
+            self.send("k-2018", "edit", attributes={"note": "new"})
+            self.sale("k-new", "pay", "send")
+            listed_seq = self.last_seq()
+            self.assertIn("<0>", server.dump(self.name))
+        self.check_equal()
+        self.assertNotRegex(server.dump(self.name), "<0>|<2019>")
+        self.assertEqual(positions(), {listed_seq})
+
+
+class Erasure(Base):
+    def test_erased_rows_equal_the_cluster(self):
+        self.copy()
+        self.call("machine.put", source=simple("late", a="string", b="string, personal: true").replace(
+            "OPEN: {}", "OPEN: {timeout: {after: 1ms, event: end}}"))
+        self.create("l-1", "late", attributes={"a": "secret", "b": "secret"}, actor="secret", reason="secret")
+        eventually(lambda: self.call("order.get", id="l-1")["final"])
+        self.check_equal()
+        self.call("order.forget", id="l-1", reason="secret", actor="secret")
+        self.check_equal()
+        self.call("machine.put", source=simple("late", 2, a="string, personal: true"))
+        self.call("order.forget", id="l-1", reason="again")
+        self.check_equal()
+        self.assertNotIn("secret", server.dump(self.name))
+        self.assertEqual(self.sql("SELECT actor FROM @.events WHERE id = 'l-1' AND event = 'end'"), "timer")
+
+    def test_without_personal(self):
+        self.call("machine.put", source=simple("shy", a="string", b="string, personal: true"))
+        params = {"attributes": {"a": "open", "b": "secret"}, "actor": "secret", "reason": "secret"}
+        self.create("m-1", "shy", **params)
+        self.copy("--without-personal")
+        self.caught_up()
+        self.create("m-2", "shy", **params)
+        self.sale("m-3", "pay", "send")
+        self.caught_up()
+        self.call("machine.put", source=simple("shy", 2, a="string, personal: true"))
+        self.call("order.amend", id="m-2", attributes={"a": "secret"}, reason="secret")
+        self.send("m-1", "end")
+        self.caught_up()
+        self.assertNotIn("secret", server.dump(self.name))
+        self.assertEqual(self.sql("SELECT id, attributes FROM @.shy_view ORDER BY id"),
+                         'm-1|{"a": "open"}\nm-2|{}')
+        self.assertEqual(self.sql("SELECT DISTINCT actor FROM @.events WHERE event = 'print'"), "timer")
+        self.call("order.forget", id="m-1", reason="request 7")
+        self.caught_up()
+        self.assertEqual([event for event in server.tables(self.name)[2] if event["id"] == "m-1"],
+                         [event for event in read_cluster(self.client)[1] if event["id"] == "m-1"])
+
+
+class Retention(Base):
+    make_cluster = harness.TemporaryNode
+    machines = (*Base.machines, simple("hour", more="keep: 1h", a="string, personal: true"),
+                simple("day", more="keep: 1d\nforget: 1h", a="string, personal: true"))
+
+    def first_seq(self, machine):
+        return self.call("keep.status", machine=machine)["machines"][0]["first_seq"]
+
+    def test_first_copy_has_all_that_remains(self):
+        for turn in range(3):
+            for machine in "sale", "day", "hour":
+                self.create(f"live-{machine}-{turn}", machine)
+                self.create(f"ended-{machine}-{turn}", machine)
+                self.send(f"ended-{machine}-{turn}", "pay" if machine == "sale" else "end")
+            self.cluster.advance(13 * 3600 if turn < 2 else 60)
+        self.assertLess(1, self.first_seq("day"))
+        self.assertLess(self.first_seq("day"), self.first_seq("hour"))
+        running = self.empty_tables()
+        self.assertEqual(re.findall("warning: the machine '(.*)'", running.log()), ["hour"])
+        wanted = read_cluster(self.client)
+        self.assertIn("live-hour-0", wanted[0])
+        with self.blocked_orders():
+            running.start()
+            self.wait_until_blocked()
+            running.restart()
+            self.cluster.advance(3 * 86400)
+            self.assertEqual(read_cluster(self.client), wanted)
+        self.caught_up()
+        self.assertEqual(server.tables(self.name)[1:], wanted)
+
+    def test_rows_stay_and_ids_return(self):
+        running = self.copy()
+        for order in "n-1", "n-2":
+            self.create(order, "hour", attributes={"a": "old"})
+            self.send(order, "end")
+        self.create("n-3", "day", attributes={"a": "secret"})
+        self.send("n-3", "end")
+        self.caught_up()
+        running.stop()
+        self.create("n-4", "hour")
+        self.send("n-4", "end")
+        self.cluster.advance(7200)
+        self.assertEqual([bool(order) for order in self.call("order.get_many", ids=["n-1", "n-4"])["orders"]],
+                         [False, True])
+        self.sale("n-1", attributes={"note": "new"})
+        running.start()
+        self.caught_up()
+        _, orders, events = server.tables(self.name)
+        self.assertEqual(orders["n-1"], read_cluster(self.client)[0]["n-1"])
+        self.assertEqual((orders["n-2"]["state"], orders["n-2"]["attributes"]), ("DONE", {"a": "old"}))
+        self.assertEqual([event["version"] for event in events if event["id"] == "n-1"], [1, 2, 1])
+        self.assertNotIn("secret", server.dump(self.name))  # Erased by `forget`.
+
+        running.stop()
+        again = self.copy("--start-over")  # No effect while the position is valid.
+        self.sale("n-5")
+        self.caught_up()
+        again.stop()
+        _, orders, events = server.tables(self.name)
+        self.assertIn("n-2", orders)
+
+        self.release()
+        self.sale("n-6")
+        self.create("n-7", "hour")
+        self.cluster.advance(7200)
+        running.start()
+        running.fails("retention has removed events after it; run the relay with --start-over")
+        again.start()
+        self.caught_up()
+        wanted_orders, remaining = read_cluster(self.client)
+        self.assertEqual(server.tables(self.name)[1:],
+                         (wanted_orders, events + [event for event in remaining if event not in events]))
+        self.assertEqual(self.sql("SELECT id FROM @.events WHERE id > 'n-5' AND id < 'o'"), "n-6")
+
+
+class Restore(Base):
+    def back_up(self):
+        self.backup = self.cluster.directory / f"backup-{next(self.numbers)}.tar"
+        harness.run([relay.QUORDERCTL, "-e", self.cluster.address(1), "backup", "create", self.backup],
+                    check=True, capture_output=True)
+
+    def restore(self, cluster_id=None):
+        old_id = self.call("hello")["cluster_id"]
+        description = self.cluster.directory / "cluster"
+        description.write_text(description.read_text().replace(old_id, cluster_id or old_id))
+        options = ["--cluster", cluster_id] if cluster_id else []
+        self.cluster.stop()
+        shutil.rmtree(self.cluster.data(1))
+        harness.run([relay.QUORDERD, "restore", "--from", self.backup, "--data", self.cluster.data(1),
+                     "--id", "1", f"--member=1={self.cluster.address(1)}", *options],
+                    check=True, capture_output=True)
+        self.cluster.start()
+        self.client.close()
+
+    def test_start_over(self):
+        self.call("machine.put", source=simple("grown", a="string"))
+        self.create("o-1", "sale", attributes={"address": "secret 1"}, actor="secret")
+        running = self.copy()
+        self.back_up()
+        self.send("o-1", "edit", attributes={"address": "secret 2"}, reason="secret")
+        self.call("machine.put", source=simple("grown", 2, a="string", lost="integer"))
+        self.create("o-2", "grown")
+        self.caught_up()
+        old = server.tables(self.name)
+        self.restore()
+        running.fails("the cluster was restored; run the relay with --start-over")
+        self.copy().fails("--start-over")
+        self.assertEqual(server.tables(self.name), old)
+
+        self.call("machine.put", source=simple("grown", 2, a="string", b="boolean"))
+        self.create("o-3", "grown", attributes={"b": True})
+        running = self.copy("--start-over")
+        self.caught_up()
+        orders, events = read_cluster(self.client)
+        self.assertEqual(server.tables(self.name)[1:], (orders, old[2] + events[1:]))
+        self.assertEqual(self.columns("grown_view")[10:],
+                         [("a", "text"), ("lost", "bigint"), ("b", "boolean")])
+        self.send("o-1", "pay")
+        self.call("order.forget", id="o-1", reason="request")
+        self.caught_up()
+        self.assertNotIn("secret", server.dump(self.name))
+
+        self.back_up()
+        self.restore("renamed")
+        running.fails("restored with a new id, start the relay again with --start-over")
+        self.copy().fails("the cluster was restored; run the relay with --start-over")
+        running.start()
+        self.assertEqual(self.caught_up()["cluster"], "renamed")
+        self.assertEqual(server.tables(self.name)[1], read_cluster(self.client)[0])
+
+
+class Load(threading.Thread):
+    """Sends random commands. Each personal value has the id of its order in angle brackets."""
+
+    def __init__(self, cluster, seed):
+        super().__init__(daemon=True)
+        self.rng = random.Random(seed)
+        self.client = cluster.client(self.rng)
+        self.ending = threading.Event()
+        self.created = self.accepted = 0
+        self.failure = None
+
+    def operation(self):
+        choose = self.rng.choice
+        if self.created < 5 or self.rng.random() < 0.25:
+            self.created += 1
+            order = f"p-{self.created}"
+            return {"op": "create", "id": order, "machine": "sale", "machine_version": 1,
+                    "actor": f"<{order}>", "attributes": {"address": f"<{order}>", "goods": {"mug": 1}},
+                    **choose([{}, {}, {"since": LONG_AGO}, {"state": "PAID", "since": 7}])}
+        order = self.recent()
+        values = {"note": choose([None, str(self.rng.random())]), "address": choose([None, f"<{order}> 2"]),
+                  "extra": choose([None, {"x": None, "y": [self.rng.random()]}])}
+        return {"op": "transition", "id": order, "reason": f"<{order}>", **choose([
+            {"event": "edit", "attributes": dict(self.rng.sample(sorted(values.items()), 2))},
+            {"event": "pay"}, {"event": "pay", "since": LONG_AGO + 1}, {"event": "send"}])}
+
+    def recent(self):
+        return f"p-{self.rng.randint(max(1, self.created - 40), max(1, self.created))}"
+
+    def command(self):
+        kind = self.rng.randrange(10)
+        if kind == 0:
+            return "order.forget", {"id": self.recent(), "reason": "request"}
+        if kind == 1:
+            return "order.amend", {"id": self.recent(), "reason": "ticket", "machine_version": 2,
+                                   "request_id": str(self.rng.random()),
+                                   "attributes": {"extra": None, "slip": None}}
+        count = self.rng.randint(1, 3 if kind < 5 else 12)
+        return "order.batch", {"atomic": kind < 5, "operations": [self.operation() for _ in range(count)]}
+
+    def run(self):
+        try:
+            while not self.ending.wait(0.005):
+                method, params = self.command()
+                with contextlib.suppress(harness.Refused):
+                    self.client.call(method, timeout_ms=500, **params)
+                    self.accepted += 1
+        except Exception as failure:
+            self.failure = failure
+
+    def continue_for(self, commands):
+        goal = self.accepted + commands
+        eventually(lambda: self.accepted >= goal or self.failure)
+        assert not self.failure, self.failure
+
+
+class Kills(Base):
+    nodes = 3
+
+    def test_tables_equal_the_cluster(self):
+        self.call("resource.put", kind="stock", name="mug", capacity=10**6)
+        load = Load(self.cluster, self.rng.random())
+        load.start()
+        self.addCleanup(load.ending.set)
+        load.continue_for(50)
+        running = self.copy()
+        for fault in (running.restart, server.restart, self.kill_leader) * harness.scale(1, 2, 20):
+            load.continue_for(self.rng.randrange(40))
+            fault()
+            seq = self.call("order.count", machine="sale")["applied_seq"]
+            eventually(lambda: (server.position(self.name) or {"seq": 0})["seq"] > seq)
+            check_agreement(*server.tables(self.name))
+        load.ending.set()
+        load.join()
+        self.assertIsNone(load.failure)
+        for order in self.call("order.forgotten", limit=1000, waiting=True)["orders"]:
+            self.call("order.forget", id=order, reason="request")  # Erases now those that have ended since.
+        self.check_equal()
+        erased = {event["id"] for event in self.feed() if event["event"] == "@forget"}
+        amended = {event["id"] for event in self.feed() if event["event"] == "@amend"}
+        dump = server.dump(self.name)
+        self.assertGreater(len(erased), 0)
+        self.assertGreater(len(amended), 0)
+        self.assertRegex(dump, r"<p-\d+>")
+        self.assertEqual([order for order in erased if f"<{order}>" in dump], [])
+
+
+class Reports(Base):
+    make_cluster = harness.TemporaryNode
+    machines = (SLIP, (ROOT / "cluster/machines/marketplace@3.yaml").read_text())
+
+    def test_page(self):
+        server.run("CREATE DATABASE reports")
+        with mock.patch.dict(os.environ, server.environment, PGDATABASE="reports",
+                             PATH=f"{server.programs}:{os.environ['PATH']}"):
+            reader.check(RECIPE)
+
+    def test_time_to_ship(self):
+        """The page cannot wait for hours, so its query also runs on a node whose clock the test moves."""
+        self.name = "shop"
+        for n in range(22):
+            self.create(f"q-{n}", "marketplace", attributes={"customer_id": "c"})
+            self.send(f"q-{n}", "approve", attributes={"approved_at": 1})
+        for n in range(21):
+            self.cluster.advance(3600)
+            self.send(f"q-{n}", "ship", attributes={"carrier_at": 1})
+        self.copy()
+        self.caught_up()
+        (query,) = [step.text for step in page.steps_of(RECIPE.read_text())
+                    if isinstance(step, page.File) and step.name == "shipping.sql"]
+        self.assertEqual(server.run(query), "21|11:00:00|20:00:00")

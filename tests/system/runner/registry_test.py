@@ -1,0 +1,46 @@
+"""
+Goal: each deliberate mistake in the source has a test, and a test that hangs cannot use up a run.
+Method: read the properties of all tests of the build QUORDER_BUILD from ctest.
+"""
+
+import json
+import pathlib
+import re
+import tempfile
+import unittest
+
+import pytest
+
+import harness
+from harness import BUILD, ROOT
+from system.clients import scenarios_test
+
+SECONDS_MAX = 300
+# The labels of tests that tests/run and .ci/run run only with an option.
+OPTIONAL = {"long", "thorough", "mutant"}
+
+
+def read_tests():
+    """Returns the properties of each test by its name."""
+    with tempfile.TemporaryDirectory() as folder:  # In the build, ctest would replace the log of this run.
+        pathlib.Path(folder, "CTestTestfile.cmake").write_text(f"subdirs([[{BUILD}]])", encoding="utf-8")
+        listed = json.loads(harness.output(["ctest", "-C", "thorough", "--show-only=json-v1"], cwd=folder))
+    return {test["name"]: {one["name"]: one["value"] for one in test["properties"]}
+            for test in listed["tests"] if "properties" in test}
+
+
+@pytest.mark.no_asan
+class Registry(unittest.TestCase):
+    def test_each_mistake_has_a_test(self):
+        mistakes = {name for folder in ("src", "tools") for path in (ROOT / folder).rglob("*.[ch]")
+                    for name in re.findall(r"QO_MUTANT_[A-Z0-9]\w*", path.read_text(errors="replace"))}
+        labels = [test.get("LABELS", []) for test in read_tests().values()]
+        tested = {label for own in labels if "mutant" in own for label in own if label.startswith("QO_")}
+        tested.add(scenarios_test.BelievingC.mistake)
+        self.assertEqual(mistakes, tested, "add a test with qo_unit_finds() or simulation_finds_mistake()")
+
+    def test_only_optional_tests_have_more_time(self):
+        self.assertIn(f"\nTimeOut: {SECONDS_MAX}\n", (BUILD / "DartConfiguration.tcl").read_text())
+        slow = [name for name, test in read_tests().items()
+                if test.get("TIMEOUT", 0) > SECONDS_MAX and OPTIONAL.isdisjoint(test.get("LABELS", []))]
+        self.assertEqual(slow, [], "remove the property TIMEOUT of these tests")

@@ -1,0 +1,95 @@
+"""Tests for processes_test.py. All but the first must fail, although they assert nothing."""
+
+import os
+import resource
+import signal
+import subprocess
+import threading
+import unittest
+
+import pytest
+
+import harness
+from harness import gate
+
+resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
+
+
+def append(path, line):
+    with open(path, "a", encoding="utf-8") as log:
+        print(line, file=log)
+
+
+class Sample(gate.GateTest):
+    nodes = 1
+    flags = machines = ()
+
+    def setUp(self):
+        print("directory", self.cluster.directory)
+
+    def end_node(self, n, number):
+        os.kill(self.cluster.pid(n), number)
+        harness.eventually(lambda: self.cluster.ended(n))
+
+
+class Announced(Sample):
+    def test(self):
+        self.cluster.kill(1)
+        self.cluster.restart(1)
+        self.gate.kill()
+
+
+class NodeAssertion(Sample):
+    def test(self):
+        append(self.cluster.log(1), "level=error event=assert_failed")
+        self.end_node(1, signal.SIGABRT)
+
+
+class FollowerCrash(Sample):
+    nodes = 3
+
+    def test(self):
+        self.end_node(self.cluster.others(self.cluster.leader())[0], signal.SIGSEGV)
+
+
+class ExitBeforeRestart(Sample):
+    def test(self):
+        self.end_node(1, signal.SIGTERM)
+        self.cluster.restart(1)
+
+
+class GatewayCrash(Sample):
+    def test(self):
+        self.gate.process.send_signal(signal.SIGSEGV)
+        self.gate.process.wait()
+
+
+class GatewayReport(Sample):
+    def test(self):
+        append(self.gate.log, "WARNING: ThreadSanitizer: data race")
+
+
+class DiscardedReport(unittest.TestCase):
+    def test(self):
+        harness.run(["sh", "-c", "echo runtime error: >&2"], stderr=subprocess.DEVNULL)
+
+
+class UnreadStatus(unittest.TestCase):
+    def test(self):
+        os.waitid(os.P_PID, harness.Process(["false"]).pid, os.WEXITED | os.WNOWAIT)
+
+
+class FailedCleanup(unittest.TestCase):
+    def test(self):
+        self.addClassCleanup(int, "not a number")
+
+
+class Exiting(unittest.TestCase):
+    def test(self):
+        os._exit(0)
+
+
+@pytest.mark.timeout(1)
+class Hanging(unittest.TestCase):
+    def test(self):
+        threading.Event().wait()

@@ -1,0 +1,76 @@
+"""
+Goal: the compiler accepts valid `owners` and `money`, and explains mistakes; flows test roles with `as`.
+Method: run `quorderctl machine check` and `machine test` on variants of one definition.
+"""
+
+import json
+import tempfile
+import unittest
+
+import harness
+
+SOURCE = """
+machine: trip
+version: 1
+initial: OPEN
+attributes:
+  customer: {type: string, indexed: true}
+  note: {type: string}
+  bill: {type: string}
+  total: {type: integer, money: EUR}
+  prices: {type: amounts, money: note}
+owners: {customer: {is: customer, sees: [note, total]}, guest: {is: id}}
+states: {OPEN: {}, DONE: {final: true}}
+events:
+  change: {from: OPEN, accepts: [note], roles: [customer]}
+  cancel: {from: OPEN, to: DONE, roles: [customer, support], then: [{order: bill, event: void}]}
+"""
+CREATE = "events:\n  create: {roles: [customer], then: [{order: bill, event: use}]"
+
+
+class Language(unittest.TestCase):
+    def machine(self, status, source, *words):
+        with tempfile.NamedTemporaryFile("w", suffix=".yaml") as file:
+            file.write(source)
+            file.flush()
+            return harness.ctl("machine", *words, file.name, status=status)
+
+    def test_errors(self):
+        many = ", ".join(f"r{n}: {{is: id}}" for n in range(16))
+        for old, new, message in (
+                ("is: customer", "is: note", "`indexed: true`"), ("is: customer", "is: client", "`client`"),
+                ("indexed: true", "indexed: loose", "`indexed: true`"), ("is: id", "is: [id]", "attribute"),
+                ("string, indexed", "list, indexed", "`type: string`"), ("{is: id}", "{}", "`is`"),
+                ("{is: id}", "id", "{is: customer_id"), ("[note, total]", "[colour]", "`colour`"),
+                ("guest:", "customer:", "`customer`"), ("guest: {is: id}", many, "at most 16"),
+                ("to: DONE,", "to: DONE, accepts: [bill],", "any id in `bill`"),
+                ("to: DONE,", "to: DONE, requires: [note], set: {bill: note},", "any id in `note`"),
+                ("events:", CREATE + "}", "any id in `bill`"),
+                ("money: EUR", "money: eur", "three capital"),
+                ("money: EUR", "money: total", "string or enum"),
+                ("integer, money", "number, money", "an integer or amounts")):
+            with self.subTest(new):
+                self.assertIn(message, self.machine(4, SOURCE.replace(old, new), "check").stderr)
+
+    def test_warnings(self):
+        for name, message in ("customer", "to another owner"), ("bill", "of a later event"):
+            self.assertIn(message, self.machine(0, SOURCE.replace("[note],", f"[{name}],"), "check").stderr)
+        safe = SOURCE.replace("events:", CREATE + ", accepts: [customer]}")
+        self.assertNotIn("the owner", self.machine(0, safe, "check").stderr)
+
+    def test_the_checksum_depends_on_the_meaning(self):
+        def checksum(old, new):
+            done = self.machine(0, SOURCE.replace(old, new), "check", "-o", "jsonl")
+            return json.loads(done.stdout)["checksum"]
+
+        sums = [checksum(*pair) for pair in (("", ""), ("note, total", "total, note"), (", total", ""),
+                                             ("guest", "visitor"), ("EUR", "CHF"))]
+        self.assertEqual((sums[0], len(set(sums))), (sums[1], 4))
+
+    def test_flows(self):
+        lines = ["t-1 create trip {customer: c-1} as support -> OPEN",
+                 "t-1 change by c-2 as customer !! forbidden {needs: role}", "t-1 change by c-2 -> OPEN",
+                 "t-1 change as customer !! forbidden", "t-1 change by c-1 as support !! forbidden",
+                 "t-1 change by c-1 as customer -> OPEN", "explore"]
+        self.machine(0, "".join(f"#> {line}\n" for line in lines) + SOURCE, "test")
+        self.assertIn("one role", self.machine(1, "#> t-1 change as a,b -> OPEN" + SOURCE, "test").stderr)

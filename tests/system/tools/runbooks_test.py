@@ -1,0 +1,293 @@
+"""
+Goal: the commands on each page of docs/operate/runbooks, and those for encrypted backups, work exactly as printed.
+Method: simulate the hosts of the pages, 10.0.0.1 to 10.0.0.4, in a network namespace and a mount
+namespace. Create the situation of each page, and run all its commands on the hosts that the page
+names.
+"""
+
+import os
+import re
+import secrets
+import shlex
+import shutil
+import signal
+import subprocess
+import textwrap
+import unittest
+
+import pytest
+
+import harness
+
+pytestmark = pytest.mark.namespaces("net", "mount")
+
+PAGES = harness.ROOT / "docs" / "operate" / "runbooks"
+NETWORK = "10.0.0"
+TOOLS = harness.ROOT / "tests" / "support" / "machine"
+LINES = 60  # Maximum length of a page.
+
+# Prepares the network and the mount points of the hosts. All of them disappear with this process.
+STAGE = """
+set -e
+mount --make-rprivate /
+ip link set lo up
+for n in 1 2 3 4; do ip address add 10.0.0.$n/24 dev lo; done
+mount -t tmpfs hosts /var/lib
+mkdir -p /var/lib/quorder /var/lib/etc
+cp -a /etc/. /var/lib/etc 2>/dev/null || true
+mount --bind /var/lib/etc /etc
+mkdir -p /etc/quorder
+mount -t tmpfs hosts /srv
+mkdir /srv/quorder
+"""
+
+# Runs commands with the directories of one host.
+ON_HOST = """
+set -e
+mount --bind "$MACHINE/data" /var/lib/quorder
+mount --bind "$MACHINE/settings" /etc/quorder
+mount --bind "$MACHINE/disk" /srv/quorder
+exec bash -e -c "$1"
+"""
+
+
+# systemd searches for the programs of a unit in fixed directories.
+VERIFY_UNITS = """
+mount -t tmpfs programs /usr/local/bin
+ln -s "$(type -p quorderctl)" /usr/local/bin/
+systemd-analyze verify /etc/systemd/system/quorder-backup.{service,timer}
+"""
+
+# The first state is final, so every order has ended as soon as it is created.
+CUSTOMERS = """
+machine: order
+version: 1
+initial: PAID
+attributes: {customer_id: {type: string, indexed: true, personal: true}}
+states: {PAID: {final: true}}
+events: {}
+"""
+
+
+def setUpModule():
+    harness.run(["bash", "-c", STAGE], check=True)
+
+
+def steps_of(page):
+    """Returns (host, commands) of each block of a page. The host is None if the commands
+    can run anywhere."""
+    steps = []
+    for before, block in re.findall(r"(.*?)^ *```\n(.*?)^ *```$", page, re.S | re.M):
+        places = re.findall(rf"On {re.escape(NETWORK)}\.(\d)", before)
+        steps.append((int(places[-1]) if places else None, textwrap.dedent(block)))
+    return steps
+
+
+@pytest.mark.no_asan
+class Runbooks(unittest.TestCase):
+    directory = None
+
+    def setUp(self):
+        name = self.id().rsplit(".", 1)[1]
+        self.directory = harness.directory(name)
+        builds = [str(harness.BUILD / place) for place in ("src/server", "tools/ctl")]
+        self.environment = dict(os.environ, PATH=":".join([str(TOOLS), *builds, os.environ["PATH"]]))
+        self.secret = secrets.token_hex(32)
+        for n in 1, 2, 3, 4:
+            self.create_host(n)
+        self.addCleanup(self.lose_all)
+        ((_, self.export),) = steps_of((PAGES / "README.md").read_text())
+        members = " ".join(f"--member {n}={NETWORK}.{n}:7401" for n in (1, 2, 3))
+        for n in 1, 2, 3:
+            self.run_on(n, f"quorderd init --data /var/lib/quorder/node --id {n} "
+                           f"--cluster orders-eu {members}; systemctl enable --now quorderd")
+        harness.eventually(self.is_healthy, what="a healthy cluster")
+
+    def host(self, n):
+        return self.directory / f"host-{n}"
+
+    def create_host(self, n):
+        for name in "data", "settings", "disk":
+            (self.host(n) / name).mkdir(parents=True)
+        settings = self.host(n) / "settings"
+        text = (harness.ROOT / "cluster" / "quorderd.yaml").read_text()
+        (settings / "quorderd.yaml").write_text(
+            text.replace("#secret_file:", "secret_file:"))
+        (settings / "secret").touch(mode=0o600)
+        (settings / "secret").write_text(self.secret)
+
+    def pid(self, n):
+        path = self.host(n) / "pid"
+        return int(path.read_text()) if path.exists() else None
+
+    def lose_all(self):
+        for n in 1, 2, 3, 4:
+            self.lose(n)
+
+    def lose(self, n):
+        """Kills the node of a host and deletes its directory."""
+        if self.pid(n) is not None:
+            try:
+                os.kill(self.pid(n), signal.SIGKILL)
+            except ProcessLookupError:
+                pass
+        shutil.rmtree(self.host(n) / "data" / "node", ignore_errors=True)
+
+    def call(self, line, **variables):
+        done = harness.run(line, env=dict(self.environment, **variables), text=True,
+                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=harness.HANG,
+                           check=False)
+        return done.returncode, done.stdout
+
+    def run_on(self, n, commands):
+        status, output = self.call(["unshare", "--mount", "bash", "-c", ON_HOST, "host", commands],
+                                   MACHINE=str(self.host(n)))
+        self.assertEqual(status, 0, f"on host {n}:\n{commands}\n{output}{self.logs()}")
+        return output
+
+    def anywhere(self, commands):
+        return self.call(["bash", "-e", "-c", self.export + commands])
+
+    def logs(self):
+        return "".join(f"\n-- {path}\n" + path.read_text(errors="replace")[-1500:]
+                       for path in sorted(self.directory.glob("host-*/log")))
+
+    def is_healthy(self):
+        return self.anywhere("quorderctl cluster status --check")[0] == 0
+
+    def members(self):
+        """Returns the ids of the voters, and those of the leaders."""
+        status, output = self.anywhere("quorderctl member list")
+        self.assertEqual(status, 0, output)
+        rows = [line.split() for line in output.splitlines()[1:]]
+        return [int(row[0]) for row in rows if row[2] == "voter"], [
+            int(row[0]) for row in rows if row[3] == "leader"]
+
+    def follow(self, name):
+        """Runs all commands of a page. Returns the output of each block."""
+        page = (PAGES / name).read_text()
+        self.assertLessEqual(len(page.splitlines()), LINES, name)
+        output = []
+        for n, commands in steps_of(page):
+            if n is not None:
+                output.append(self.run_on(n, commands))
+                continue
+            status, text = self.anywhere(commands)
+            self.assertEqual(status, 0, f"{commands}\n{text}{self.logs()}")
+            output.append(text)
+        return output
+
+    def test_replace_a_dead_machine(self):
+        self.lose(3)
+        harness.eventually(lambda: " unreachable" in self.anywhere("quorderctl member list")[1],
+                           what="an unreachable member")
+        output = self.follow("replace-a-dead-machine.md")
+        self.assertRegex(output[0], r"3 +10.0.0.3:7401 +voter +unreachable")
+        self.assertEqual(self.members()[0], [1, 2, 4])
+
+    def test_add_a_member(self):
+        output = self.follow("add-a-member.md")
+        self.assertIn("Member 4 votes", output[1])
+        self.assertEqual(self.members()[0], [1, 2, 3])
+        self.assertFalse((self.host(4) / "data" / "node").exists())
+
+    def test_move_the_leader(self):
+        def moved():
+            """Follows the page. Returns None if a member with a busy disk cannot become the leader in time.
+            Then the page is followed again."""
+            try:
+                return self.follow("move-the-leader.md")
+            except AssertionError as error:
+                if "become the leader" not in str(error):
+                    raise
+                return None
+
+        output = harness.eventually(moved, what="another leader")
+        self.assertIn("Member 2 (10.0.0.2:7401) leads now.", output[0])
+        self.assertNotEqual(self.members()[1], [2])
+
+    def test_restart_all_in_turn(self):
+        before = [self.pid(n) for n in (1, 2, 3)]
+        self.follow("restart-all-in-turn.md")
+        self.assertFalse(set(before) & {self.pid(n) for n in (1, 2, 3)})
+        harness.eventually(self.is_healthy, what="a healthy cluster")
+
+    def test_slow_disk(self):
+        self.follow("slow-disk.md")
+        self.assertTrue((self.host(2) / "disk" / "node").exists())
+
+    def test_no_majority(self):
+        self.lose(2)
+        self.lose(3)
+        self.follow("no-majority.md")
+        self.assertEqual(self.members(), ([1], [1]))
+
+    def test_back_up_and_restore(self):
+        machine = self.directory / "toggle.yaml"
+        machine.write_text(harness.TOGGLE)
+        status, output = self.anywhere(f"quorderctl machine put {shlex.quote(str(machine))}; "
+                                       "quorderctl order create o-1 toggle --request-id first")
+        self.assertEqual(status, 0, output)
+        page = (PAGES / "back-up-and-restore.md").read_text()
+        self.assertLessEqual(len(page.splitlines()), LINES)
+        (_, nightly), (_, rehearsal), (_, restore), (_, check) = steps_of(page)
+        self.assertRegex(self.run_on(4, nightly), r"(?s)\.tar.*The backup is intact")
+        self.run_on(4, VERIFY_UNITS)
+        self.assertIn("healthy: the only voter answers", self.run_on(4, rehearsal))
+        self.assertEqual([path.suffix for path in (self.host(4) / "disk").iterdir()], [".tar"])
+
+        for n in 1, 2:
+            self.lose(n)
+        self.run_on(3, "systemctl stop quorderd")
+        (backup,) = (self.host(4) / "disk").iterdir()
+        for n in 1, 2, 3:
+            shutil.copy(backup, self.host(n) / "data" / "backup.tar")
+            self.run_on(n, restore.replace("--id 1", f"--id {n}"))
+        harness.eventually(self.is_healthy, what="a healthy cluster")
+        self.assertEqual(self.anywhere(check)[0], 0)
+        status, output = self.anywhere("quorderctl order create o-1 toggle --request-id first")
+        self.assertRegex(output, r"replayed +true")
+
+    def test_encrypted_backups(self):
+        page = (PAGES.parent / "encryption.md").read_text().split("## Encrypted disks")[0]
+        (_, keys), (_, backup), (_, decrypt) = steps_of(page)
+        self.run_on(4, keys)
+        self.run_on(4, backup)
+        (encrypted,) = (self.host(4) / "disk").iterdir()
+        self.assertNotIn(b"orders-eu", encrypted.read_bytes())
+        self.assertIn("The backup is intact", self.run_on(4, decrypt))
+        self.assertIn(b"orders-eu", (self.host(4) / "disk" / "backup.tar").read_bytes())
+
+        encrypted.unlink()
+        self.lose_all()
+        self.run_on(4, f"({backup}) && exit 1; true")
+        self.assertEqual(list((self.host(4) / "disk").glob("*.age")), [], "a failed backup has its name")
+
+    def test_a_standby_survives_all_voters(self):
+        """Shows the distant copy of docs/operate/zones.md."""
+        join = steps_of((PAGES / "add-a-member.md").read_text())[0][1]
+        self.run_on(4, join.replace("--no-start", "--no-start --standby"))
+        harness.eventually(lambda: "joined" in (self.host(4) / "log").read_text(), what="a standby")
+        for n in 1, 2, 3:
+            self.lose(n)
+        for _, commands in steps_of((PAGES / "no-majority.md").read_text()):
+            self.run_on(4, commands.replace("10.0.0.1", "10.0.0.4"))
+        self.assertIn("healthy", self.run_on(4, "quorderctl -e 10.0.0.4:7401 cluster status --check"))
+
+    def test_forget_a_person(self):
+        machine = self.directory / "order.yaml"
+        machine.write_text(CUSTOMERS)
+        status, output = self.anywhere(f"quorderctl machine put {shlex.quote(str(machine))}; "
+                                       "quorderctl order create o-1 order -a customer_id=c-7")
+        self.assertEqual(status, 0, output)
+        self.follow("forget-a-person.md")
+        self.assertEqual(self.anywhere("cat /srv/quorder/forgotten.txt"), (0, "o-1\n"))
+
+    def test_all_pages_are_tested(self):
+        """Each page has a test, and README.md links to it."""
+        tests = {f"{name[5:].replace('_', '-')}.md" for name in dir(self) if name.startswith("test_")}
+        pages = {path.name for path in PAGES.glob("*.md")} - {"README.md"}
+        tests.add("replace-a-lost-volume.md")  # packages/kubernetes_test.py
+        self.assertLessEqual(pages, tests)
+        self.assertEqual(pages,
+                         set(re.findall(r"\]\(([\w-]+\.md)\)", (PAGES / "README.md").read_text())))

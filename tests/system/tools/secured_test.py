@@ -1,0 +1,99 @@
+"""
+Goal: cluster/local starts a cluster with a secret, TLS, access control and webhooks, and the commands that
+it and cluster/quickstart print work when they are pasted.
+Method: run the scripts, and give their printed lines to a new shell in another directory.
+"""
+
+import http.server
+import json
+import os
+import pathlib
+import queue
+import shutil
+import tempfile
+import threading
+import unittest
+
+import pytest
+
+import harness
+from harness import CTL
+
+BENCH = harness.ROOT / "cluster" / "machines" / "bench.yaml"
+
+
+class Hook(http.server.BaseHTTPRequestHandler):
+    bodies = queue.Queue()
+
+    def do_POST(self):
+        self.bodies.put(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
+        self.send_response(204)
+        self.end_headers()
+
+
+@pytest.mark.no_asan
+class Secured(unittest.TestCase):
+    def setUp(self):
+        self.directory = pathlib.Path(tempfile.mkdtemp())
+        self.addCleanup(shutil.rmtree, self.directory)
+        self.data = self.directory / "a cluster"
+        # The gateway listens at the base port plus 80.
+        self.base = harness.reserve_ports(81)
+        self.place = ("--data", self.data, "--base-port", str(self.base))
+        self.environment = {name: value for name, value in os.environ.items() if "QUORDER_" not in name}
+        self.environment["QUORDER_BUILD"] = str(harness.BUILD)
+        self.environment["QUORDER_POINTER"] = str(self.directory / "last")
+        self.addCleanup(self.call, harness.LOCAL, "stop")
+
+    def call(self, *words, status=0):
+        done = harness.run(words, env=self.environment, cwd=self.directory, capture_output=True, text=True,
+                           timeout=300, check=False)
+        self.assertEqual(done.returncode, status, f"{words}: {done.stdout}{done.stderr}")
+        return done.stdout if status == 0 else done.stderr
+
+    def paste(self, *lines, status=0):
+        return self.call("bash", "-ec", "\n".join(lines), status=status)
+
+    def test_all_features(self):
+        receiver = http.server.HTTPServer(("127.0.0.1", 0), Hook)
+        threading.Thread(target=receiver.serve_forever, daemon=True).start()
+        self.addCleanup(receiver.server_close)
+        self.addCleanup(receiver.shutdown)
+        origin = f"http://127.0.0.1:{receiver.server_port}"
+        printed = self.call(harness.LOCAL, "start", *self.place, "--tls", "--access",
+                            "--webhook-allow", origin)
+        exports = [line for line in printed.splitlines() if line.startswith("export ")]
+        self.paste(*exports, f"{CTL} machine put {BENCH}", f"{CTL} consumer put hook --url {origin}/",
+                   f"{CTL} order create first bench")
+        self.assertEqual(Hook.bodies.get(timeout=harness.HANG)["data"]["id"], "first")
+        self.call(harness.LOCAL, "stop")
+        printed = self.call(harness.LOCAL, "start", *self.place)  # The features are remembered.
+        self.assertEqual(printed.splitlines()[-3:], exports)
+        self.assertIn("requires TLS", self.paste(exports[0], f"{CTL} machine list", status=7))
+        self.paste(*exports[:2], f"{CTL} machine list", status=7)
+        self.assertIn(f"https://127.0.0.1:{self.base + 80}/", printed)
+        self.paste(*exports, 'curl -fsS --noproxy "*" --cacert "$QUORDER_CA_FILE" '
+                   '--oauth2-bearer "$(<"$QUORDER_TOKEN_FILE")" '
+                   f"https://localhost:{self.base + 80}/orders/first")
+
+    def test_access_control_for_an_existing_cluster(self):
+        self.call(harness.LOCAL, "start", "--nodes", "1", *self.place)
+        self.assertIn("stop first", self.call(harness.LOCAL, "start", *self.place, "--access", status=1))
+        self.call(harness.LOCAL, "stop")
+        for _ in range(2):
+            printed = self.call(harness.LOCAL, "start", *self.place, "--access").splitlines()
+            self.paste(*printed[1:], f"{CTL} machine list")
+            self.paste(printed[1], f"{CTL} machine list", status=7)
+
+    def test_the_commands_of_the_quickstart(self):
+        quickstart = harness.ROOT / "cluster" / "quickstart"
+        printed = self.call(quickstart, *self.place)
+        trying, _, securing = printed.partition("Try these commands")[2].partition("To stop the cluster")
+        trying, securing = ([line for line in text.splitlines()[1:] if line.startswith("  ")]
+                            for text in (trying, securing))
+        self.assertIn("pay", self.paste(*trying))
+        self.assertEqual(len(securing), 3)
+        reading = [line for line in trying if " order " not in line or " history " in line]
+        self.assertIn("pay", self.paste(*securing, *reading))
+        self.paste(*reading, status=7)
+        self.assertIn("QUORDER_TOKEN_FILE", self.call(quickstart, *self.place, status=1))

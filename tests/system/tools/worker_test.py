@@ -1,0 +1,264 @@
+"""
+Goal: quorderctl lists and counts orders, and `order take` is a reliable worker. `order take` runs a
+program once for each order, the exit status of the program determines the next event, and no order is
+lost.
+Method: run the commands like a user, with small shell scripts as programs.
+"""
+
+import functools
+import json
+import os
+import pathlib
+import signal
+import subprocess
+import tempfile
+
+import harness
+from harness import CTL, eventually
+
+ORDER = """
+machine: meal
+version: 1
+initial: PLACED
+attributes:
+  guest: {type: string, required: true, indexed: true}
+  table: {type: integer, indexed: true}
+  tray:  {type: string}
+  bill:  {type: integer}
+states:
+  PLACED: {}
+  COOKED: {timeout: {after: 1h, event: forget}}
+  SERVED: {final: true}
+events:
+  cook:   {from: PLACED, to: COOKED}
+  serve:  {from: COOKED, to: SERVED, accepts: [tray]}
+  pay:    {from: COOKED, to: SERVED, requires: [bill]}
+  forget: {from: COOKED, to: PLACED}
+"""
+COOK = """#!/bin/sh
+read -r order
+echo "$order" >> "$KITCHEN"
+case $order in
+    *burnt*) exit 3 ;;
+    *slow*) touch "$KITCHEN.slow"; read -r _ < "$KITCHEN.go" ;;
+esac
+echo '{"tray": "t-1"}'
+"""
+
+
+class Worker(harness.Test):
+    nodes = 1
+    machines = (ORDER,)
+
+    def setUp(self):
+        held = tempfile.TemporaryDirectory()
+        self.addCleanup(held.cleanup)
+        self.kitchen = pathlib.Path(held.name) / "log"
+        os.mkfifo(f"{self.kitchen}.go")
+        self.cook = pathlib.Path(held.name) / "cook"
+        self.cook.write_text(COOK)
+        self.cook.chmod(0o755)
+        self.environment = dict(os.environ, KITCHEN=str(self.kitchen))
+        self.ctl = functools.partial(self.ctl, env=self.environment)
+
+    def start(self, *words):
+        return harness.Process([CTL, "-e", self.cluster.address(1), *words], text=True,
+                               env=self.environment, stdout=subprocess.PIPE,
+                               stderr=subprocess.PIPE)
+
+    def order(self, name, guest="eva", table=1):
+        self.ctl("order", "create", name, "meal", "-a", f"guest={guest}", "-a",
+                 f"table:={table}")
+
+    def state(self, name):
+        return self.cluster.call(1, "order.get", id=name)
+
+    def test_lists_and_counts(self):
+        self.order("l-1", "leo", 7)
+        self.order("l-2", "leo", 8)
+
+        def ids(*words):
+            page = json.loads(self.ctl("order", "list", "meal", "-o", "json", *words).output)
+            return [order["id"] for order in page["orders"]]
+
+        self.assertEqual(ids("--match", "guest=leo", "--newest"), ["l-2", "l-1"])
+        self.assertEqual(ids("--match", "guest=leo", "--match", "table=7"), ["l-1"])
+        self.assertEqual(ids("--match", "guest=leo", "--state", "COOKED", "--state", "SERVED"), [])
+        self.assertIn("whole number", self.ctl("order", "list", "meal", "--match", "table=x", status=2).output)
+        self.assertIn("indexed or unique attribute of `meal`: `guest`, `table`.",
+                      self.ctl("order", "list", "meal", "--match", "tray=x", status=1).output)
+        self.assertIn("not_unique", self.ctl("order", "refusals", "--code", "not_uniqe", status=1).output)
+        counts = json.loads(self.ctl("order", "count", "meal", "--match", "guest=leo", "-o",
+                                     "json").output)
+        self.assertEqual(counts, {"states": {"PLACED": 2}, "total": 2, "complete": True})
+        self.assertIn("PLACED", self.ctl("order", "count", "meal").output)
+
+    def test_runs_the_program_for_each_order(self):
+        self.order("w-1", "work")
+        self.order("burnt-1", "work")
+        out = self.ctl("order", "take", "meal", "PLACED", "cook", "--match", "guest=work",
+                       "--exec", str(self.cook), "--done", "serve", "--failed", "forget", "-n", "2", status=1).output
+        self.assertIn("w-1 serve SERVED", out)
+        self.assertIn("ended with status 3", out)
+        self.assertEqual(self.state("w-1")["attributes"]["tray"], "t-1")
+        self.assertEqual(self.state("burnt-1")["state"], "PLACED")
+        given = [json.loads(line) for line in self.kitchen.read_text().splitlines()]
+        self.assertEqual([order["id"] for order in given], ["w-1", "burnt-1"])
+        self.assertEqual(given[0]["state"], "COOKED")
+
+    def test_escapes_control_characters_of_ids(self):
+        self.order("odd\u009b\u202e", guest="odd")
+        out = self.ctl("order", "take", "meal", "PLACED", "cook", "--match", "guest=odd", "--limit", "1",
+                       "--exec", "true", "--done", "serve").output
+        self.assertEqual(out, "odd\\u009b\\u202e serve SERVED\n")
+
+    def test_finds_the_result_in_the_output(self):
+        self.order("out-1", "chatty")
+        self.order("out-2", "chatty")
+        self.order("out-3", "chatty")
+
+        def take(output, status=0):
+            self.cook.write_text(f"#!/bin/sh\ncat <<'END'\n{output}\nEND\nexit {status}\n")
+            return self.ctl("order", "take", "meal", "PLACED", "cook", "--match",
+                            "guest=chatty", "--exec", str(self.cook), "--done", "serve", "-n", "1", status=status).output
+
+        out = take('hello\n{"tray": "t-3"}')
+        self.assertEqual(self.state("out-1")["attributes"]["tray"], "t-3")
+        self.assertIn("hello", out)
+        self.assertNotIn("t-3", out)
+        self.assertIn("resembles a result", take("{'tray': 't-4'}"))
+        self.assertNotIn("tray", self.state("out-2")["attributes"])
+        self.assertIn("no heat", take("no heat", status=1))
+
+    def test_continues_after_a_rejected_event(self):
+        for name in "cold-1", "cold-2":
+            self.order(name, "cold")
+        out = self.ctl("order", "take", "meal", "PLACED", "cook", "--match", "guest=cold",
+                       "--exec", str(self.cook), "--done", "pay", "-n", "2", status=4).output
+        self.assertIn("order 'cold-1' did not receive its event; 1 of 1 so far", out)
+        self.assertIn("order 'cold-2' did not receive its event; 2 of 2 so far", out)
+
+    def test_returns_an_order_if_its_event_is_rejected(self):
+        """The event requires an attribute that the program does not return."""
+        self.order("raw-1", "raw")
+        out = self.ctl("order", "take", "meal", "PLACED", "cook", "--match", "guest=raw",
+                       "--exec", "true", "--done", "pay", "--failed", "forget", "-n", "1", status=4).output
+        self.assertIn("`bill` is required", out)
+        self.assertIn("order 'raw-1': pay was refused; sending forget", out)
+        self.assertIn("raw-1 forget PLACED", out)
+        last = self.cluster.call(1, "order.history", id="raw-1")["events"][-1]
+        self.assertEqual(last["reason"], "pay was refused: invalid_attribute")
+
+    def test_ignores_an_order_that_another_worker_has_taken(self):
+        self.order("slow-2", "slow")
+        worker = self.start("order", "take", "meal", "PLACED", "cook", "--match", "guest=slow",
+                            "--exec", str(self.cook), "--done", "serve", "--failed", "forget",
+                            "-n", "1")
+        eventually(pathlib.Path(f"{self.kitchen}.slow").exists, what="the start of the program")
+        self.ctl("order", "transition", "slow-2", "forget")
+        self.ctl("order", "transition", "slow-2", "cook")
+        pathlib.Path(f"{self.kitchen}.go").write_text("\n", encoding="utf-8")
+        out, err = worker.communicate(timeout=harness.HANG)
+        self.assertEqual(worker.returncode, 4, out + err)
+        self.assertIn("did not receive its event", err)
+        self.assertEqual(self.state("slow-2")["state"], "COOKED")
+
+    def test_pauses_after_several_failures(self):
+        """A signal ends the pause. On a busy host, ending a worker can take longer than the pause, so one
+        success in five attempts is enough."""
+        self.assertTrue(any(self.signal_ends_pause(f"bad-{turn}") for turn in range(5)))
+
+    def signal_ends_pause(self, order):
+        """The program always fails. So the worker takes the order four times, after 0, 0, 1 and 3 seconds,
+        and then pauses for 4 seconds. Returns whether a signal ended this pause."""
+        self.order(order, order)
+        worker = self.start("order", "take", "meal", "PLACED", "cook", "--match", f"guest={order}",
+                            "--exec", "false", "--done", "serve", "--failed", "forget")
+        lines = iter(worker.stderr.readline, "")
+        self.assertIn("3 failures in sequence; taking the next order in 2 s",
+                      next(line for line in lines if "in sequence" in line))
+        self.assertIn("4 failures in sequence; taking the next order in 4 s",
+                      next(line for line in lines if "in sequence" in line))
+        worker.send_signal(signal.SIGTERM)
+        try:
+            worker.communicate(timeout=3)  # This is shorter than the worker's pause.
+        except subprocess.TimeoutExpired:
+            worker.communicate(timeout=harness.HANG)
+            return False
+        self.assertEqual(worker.returncode, 1)
+        return self.state(order)["version"] == 1 + 4 * 2
+
+    def test_finishes_the_current_order_after_sigterm(self):
+        self.order("slow-1", "slow")
+        worker = self.start("order", "take", "meal", "PLACED", "cook", "--match", "guest=slow",
+                            "--exec", str(self.cook), "--done", "serve")
+        eventually(pathlib.Path(f"{self.kitchen}.slow").exists, what="the start of the program")
+        worker.send_signal(signal.SIGTERM)
+        pathlib.Path(f"{self.kitchen}.go").write_text("\n", encoding="utf-8")
+        out, err = worker.communicate(timeout=harness.HANG)
+        self.assertEqual(worker.returncode, 0, out + err)
+        self.assertEqual(self.state("slow-1")["state"], "SERVED")
+
+    def test_sigterm_while_taking_the_next_order(self):
+        """The worker has printed a finished order, so it is taking the next one or waiting for it."""
+        names = [f"end-{number}" for number in range(15)]
+        for first, second, name in zip(names[0::3], names[1::3], names[2::3]):
+            self.order(first, "end")  # The previous worker may have served all earlier orders.
+            self.order(second, "end")
+            worker = self.start("order", "take", "meal", "PLACED", "cook", "--match", "guest=end",
+                                "--exec", "true", "--done", "serve")
+            self.assertIn("SERVED", worker.stdout.readline())
+            worker.send_signal(signal.SIGTERM)
+            self.order(name, "end")
+            out, err = worker.communicate(timeout=harness.HANG)
+            self.assertEqual(worker.returncode, 0, out + err)
+        self.assertLessEqual({self.state(name)["state"] for name in names}, {"PLACED", "SERVED"})
+
+    def test_program_is_killed_by_a_signal(self):
+        for name in "TERM", "PIPE":  # quorderctl itself ignores SIGPIPE.
+            self.order(f"k-{name}", "killed")
+            self.cook.write_text(f"#!/bin/sh\nkill -{name} $$\n")
+            self.assertIn(f"ended by signal {signal.Signals['SIG' + name]}",
+                          self.ctl("order", "take", "meal", "PLACED", "cook", "--match",
+                                   "guest=killed", "--exec", str(self.cook), "-n", "1", status=1).output)
+
+    def test_ends_without_orders(self):
+        self.assertEqual(self.ctl("order", "take", "meal", "PLACED", "cook", "--match",
+                                  "guest=absent", "--exec", str(self.cook), "--wait", "300ms").output, "")
+        self.ctl("order", "take", "meal", "PLACED", "cook", "--done", "serve", status=2)
+
+    def test_takes_no_order_with_wrong_arguments(self):
+        self.order("m-1", "mistyped")
+
+        def take(state, event, *words):
+            return self.ctl("order", "take", "meal", state, event, "--match", "guest=mistyped",
+                            *words, status=1).output
+
+        self.assertIn("did you mean `cook`", take("PLACED", "cok"))
+        self.assertIn("did you mean `PLACED`", take("PLACD", "cook"))
+        work = ("PLACED", "cook", "--exec")
+        self.assertIn("did you mean `serve`", take(*work, str(self.cook), "--done", "serv"))
+        self.assertIn("did you mean `forget`", take(*work, str(self.cook), "--failed", "forgt"))
+        self.assertIn("cannot run", take(*work, "/nowhere/cook"))
+        self.assertIn("cannot run", take(*work, "no-such-cook"))
+        self.assertEqual(self.state("m-1")["state"], "PLACED")
+
+    def test_returns_an_order_if_the_program_cannot_run(self):
+        self.order("n-1", "unreadable")
+        self.cook.write_text("#!/nowhere/sh\n")
+        out = self.ctl("order", "take", "meal", "PLACED", "cook", "--match", "guest=unreadable",
+                       "--exec", str(self.cook), "--failed", "forget", status=1).output
+        self.assertIn("n-1 forget PLACED", out)
+
+    def test_reports_why_orders_are_skipped(self):
+        self.order("p-1", "picky")
+
+        def take(state, event, *words):
+            return self.ctl("order", "take", "meal", state, event, "--match", "guest=picky",
+                            *words).output
+
+        self.assertIn("does not accept", take("PLACED", "serve"))
+        self.assertIn("does not accept `tray`", take("PLACED", "cook", "-a", "tray=t-1"))
+        self.assertIn("p-1", take("PLACED", "cook"))
+        self.assertIn("requires `bill`", take("COOKED", "pay"))
+        self.assertNotIn("skipped", take("SERVED", "pay"))

@@ -74,7 +74,8 @@ class DryRun(market.MarketTest):
         self.create("c-1")
         words = ("--token-file", self.market.file("customer"), "order", "transition", "c-1")
         options = ("--dry-run", "--actor", "c", "--expect-version", "1")
-        self.assertRegex(self.market.ctl(*words, "settle", *options).stdout, rf"c-1-bill .* OPEN +{MARKER}_CLOSED")
+        self.assertRegex(self.market.ctl(*words, "settle", *options).stdout,
+                         rf"c-1-bill .* OPEN +{MARKER}_CLOSED")
         receipt = json.loads(self.market.ctl(*words, "change", *options, "-a", "goods=mug=1", "--first-of",
                                              "slot=a,b", "-o", "json").stdout)
         self.assertEqual(receipt["preview"]["events"][0]["resources"],

@@ -226,7 +226,8 @@ class Refund(page.PageTest):
 
     def test_mentions_effects_that_the_user_may_not_see(self):
         self.sell("limited")
-        token = self.company.ctl("access", "put", "sales", "--may", "read,write", "--machine", "sale").stdout.strip()
+        token = self.company.ctl("access", "put", "sales", "--may", "read,write", "--machine",
+                                 "sale").stdout.strip()
         cookie = {"name": "quorder_token", "url": self.url}
         self.browser.call("Network.setCookie", value=token, **cookie)
         self.addCleanup(self.browser.call, "Network.setCookie", value=self.token, **cookie)

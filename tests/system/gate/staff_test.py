@@ -267,7 +267,8 @@ class Staff(page.PageTest):
             for text in texts:
                 self.see(text, "#consumers .inner")
             if name not in ("paused", "working"):  # The page prints times in the user's format.
-                status = " ".join(self.company.ctl("consumer", "status", name).stdout.replace("`", "").split())
+                status = " ".join(self.company.ctl("consumer", "status", name).stdout.replace("`",
+                                                                                              "").split())
                 self.assertIn(self.text("#consumers .say"), status)
             self.assertEqual(self.text("#consumers .say") == "", name == "working")
         self.picture("consumers")

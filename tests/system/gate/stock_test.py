@@ -203,7 +203,8 @@ class Stock(page.PageTest):
         self.create("private", "stock", lost={"pot": 1})
         harness.eventually(lambda: not self.ask("GET", "/resources/stock/pot/history").json["complete"],
                            what="the removal of events")
-        limited = self.company.ctl("access", "put", "seller", "--may", "read", "--machine", "sale").stdout.strip()
+        limited = self.company.ctl("access", "put", "seller", "--may", "read", "--machine",
+                                   "sale").stdout.strip()
         self.open_article("pot", "History", limited, width=390, dark=True)
         self.see("This history is not complete.", "#ask")
         self.assertEqual(self.rows()[0][0][0], "An order that you may not see")

@@ -172,7 +172,8 @@ class Forget(harness.Test):
         self.create(parcel)
         self.send(parcel, "deliver")
         self.client.call("order.forget", id=parcel, reason="request of May")
-        self.assertIn(parcel, self.ctl("order", "forgotten").stdout.split("\n"), "`order forget -` needs exact ids")
+        self.assertIn(parcel, self.ctl("order", "forgotten").stdout.split("\n"),
+                      "`order forget -` needs exact ids")
         self.assertIn(r'"x\u009b2j\u202e\\n"', self.ctl("order", "forgotten", "-o", "jsonl").stdout.lower())
         self.assertIn(r"x\u009b2J\u202e\\n", self.ctl_on_terminal("order", "forgotten").split())
 
@@ -298,11 +299,13 @@ class Report(harness.Test):
     def test_the_command_warns_if_it_erases_nothing(self):
         self.create("d-letter", "d", machine="letter", name="Ada")
         self.create("d-parcel", "d", name="Ada")
-        lines, warnings = self.run_forget("-", "--reason", "request", "-o", "json", lines="d-letter\nd-parcel\n")
+        lines, warnings = self.run_forget("-", "--reason", "request", "-o", "json",
+                                          lines="d-letter\nd-parcel\n")
         result = json.loads(" ".join(word for line in lines for word in line))
         self.assertEqual((result["forgotten"], result["erased"]), (2, ["name"]))
         self.assertIn("no attribute of 1 order is erased, because its machine marks none as `personal`", warnings)
-        self.assertIn("no order matches", self.run_forget("--machine", "parcel", "--match", "customer=x", "--dry-run")[1])
+        self.assertIn("no order matches",
+                      self.run_forget("--machine", "parcel", "--match", "customer=x", "--dry-run")[1])
 
 
 GUEST = """
@@ -425,10 +428,12 @@ class Spellings(harness.Test):
     def test_the_command(self):
         self.create("eva@x.org", "e-va@x.org")
         match = ("--match", "email=eva@x.org")
-        self.assertRegex(self.run_forget(*match, "--dry-run"), r"(?s)-001 .*e-va@x.org.*nothing would be erased")
+        self.assertRegex(self.run_forget(*match, "--dry-run"),
+                         r"(?s)-001 .*e-va@x.org.*nothing would be erased")
         self.assertRegex(self.run_forget(*match, "--reason", "request", status=1),
                          r"(?s)`eva@x.org`, `e-va@x.org`.*--spelling VALUE")
-        self.assertRegex(self.run_forget(*match, "--reason", "request", "--spelling", "eva@x.org"), "forgotten +1")
+        self.assertRegex(self.run_forget(*match, "--reason", "request", "--spelling", "eva@x.org"),
+                         "forgotten +1")
         self.assertEqual(self.left(), ["e-va@x.org"])
 
     def test_the_list_includes_waiting_orders(self):

@@ -105,7 +105,8 @@ class Language(harness.Test):
         line = ("order", "import", "-", "-m", self.name, "-e", self.cluster.address(1))
         self.assertEqual(harness.ctl(*line, input=table, status=None).returncode, 0)
         self.assertEqual(self.value("a", "prices"), {"gift": 0, "mug": 950})
-        self.assertIn("whole numbers", harness.ctl(*line, input="id,state,prices\nx,OPEN,mug=12.00\n", status=None).stderr)
+        self.assertIn("whole numbers",
+                      harness.ctl(*line, input="id,state,prices\nx,OPEN,mug=12.00\n", status=None).stderr)
 
     def test_every_match_uses_the_index(self):
         self.call("consumer.put", name="loose", machines=[self.name], match={"payments": "p-2"},
@@ -119,7 +120,8 @@ class Language(harness.Test):
         self.assertEqual([event["id"] for event in self.call("consumer.take", name="loose")["events"]],
                          [self.name + "b"])
         self.call("consumer.remove", name="loose")
-        listed = harness.ctl("order", "list", self.name, "--match", "payments=p-2", "-e", self.cluster.address(1), status=None)
+        listed = harness.ctl("order", "list", self.name, "--match", "payments=p-2", "-e",
+                             self.cluster.address(1), status=None)
         self.assertIn(self.name + "b", listed.stdout)
         self.refused(100, self.call, "order.list", machine=self.name, match={"payments": ["p-2"]})
         taken = self.call("order.take", machine=self.name, state="OPEN", event="cancel",
@@ -274,7 +276,8 @@ class Tools(unittest.TestCase):
     def test_released_definitions_keep_their_checksums(self):
         """Release 2556c6c0 has computed this list from the files of all releases."""
         lines = [line.split() for line in (ROOT / "tests/compat/checksums.txt").read_text().splitlines()]
-        rows = json.loads(harness.ctl("machine", "check", "-o", "json", *(ROOT / path for _, path in lines), status=None).stdout)
+        rows = json.loads(harness.ctl("machine", "check", "-o", "json", *(ROOT / path for _, path in lines),
+                                      status=None).stdout)
         self.assertEqual([row["checksum"] for row in rows], [checksum for checksum, _ in lines])
 
     def test_a_diagram_has_all_timeouts(self):
@@ -285,5 +288,6 @@ class Tools(unittest.TestCase):
 
     def test_a_personal_copy_in_another_order_is_reported(self):
         effect = "cancel: {then: [{create: sale, id: code, with: {note: phone}, optional: true}], "
-        warned = harness.ctl("machine", "check", "-", input=sale("sale", effect=("cancel: {", effect)), status=None).stderr
+        warned = harness.ctl("machine", "check", "-", input=sale("sale", effect=("cancel: {", effect)),
+                             status=None).stderr
         self.assertIn("`note` of machine `sale` gets the personal value of `phone`", warned)

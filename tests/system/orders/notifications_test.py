@@ -254,7 +254,8 @@ class OneNode(Base):
 
     def test_kept_values(self):
         kept = ("secret_version", "workers", "headers")
-        self.manage("put", "--url", URL, "--header", "X-Key:  a: b ", "--header", "x~y:", "--worker", "mailer")
+        self.manage("put", "--url", URL, "--header", "X-Key:  a: b ", "--header", "x~y:", "--worker",
+                    "mailer")
         self.act("put", url=URL, secret_version=5)
         for url in ("https://shop.example/v2", None, URL):
             self.act("put", url=url)
@@ -344,7 +345,8 @@ class OneNode(Base):
             eventually(lambda: self.listed("waiting") == [["eva"]], what="a waiting worker")
             self.assertRegex(self.manage("status"), "reason +It is blocked .* dead letter")
         self.act("put", url=URL)
-        eventually(lambda: "no gateway that allows its URL" in self.manage("status"), what="no waiting worker")
+        eventually(lambda: "no gateway that allows its URL" in self.manage("status"),
+                   what="no waiting worker")
         self.act("stop")
         self.assertRegex(self.manage("status"), "reason +It is stopped")
 

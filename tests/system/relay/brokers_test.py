@@ -185,7 +185,8 @@ class Common:
         self.assertEqual(list(self.failed("small")), large)
         self.assertEqual({order for order in self.received_orders("small") if order.startswith("big-")},
                          {*before, *after})
-        self.assertIn("1 of the events were ignored", self.ctl("consumer", "skip", "small", *large, edit).output)
+        self.assertIn("1 of the events were ignored",
+                      self.ctl("consumer", "skip", "small", *large, edit).output)
         self.check_delivery("small", [event for event in self.feed()[large[0] - 27:]
                                       if event["seq"] not in large])
         self.assertNotIn("PRECONDITION_FAILED", running.log())

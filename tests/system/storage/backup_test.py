@@ -232,7 +232,8 @@ class Backups(WithBackups):
             self.assertEqual(re.findall(r"quorderctl consumer start (.*)", restored.outputs[0]), ["erp", "mail"])
             self.assertNotIn("--secret-file", restored.outputs[0])
             check = ("-e", client.addresses[0], "cluster", "status", "--check")
-            harness.eventually(lambda: re.search(r"stopped since a restore.*: erp, mail\n", self.ctl(*check).stdout))
+            harness.eventually(lambda: re.search(r"stopped since a restore.*: erp, mail\n",
+                                                 self.ctl(*check).stdout))
             client.call("consumer.start", name="erp")
             harness.eventually(lambda: self.ctl(*check, "-o", "json").stderr.endswith(": mail.\n"))
             client.call("consumer.start", name="mail")

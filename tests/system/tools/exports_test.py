@@ -55,7 +55,8 @@ class Exports(harness.Test):
         Exports.imports += 1
         prefix = f"n{Exports.imports}-"
         with self.subTest(text=text[:200], options=options):
-            done = self.in_exports("order", "import", "-", "-m", "cart", "--state", "NEW", *shlex.split(options),
+            done = self.in_exports("order", "import", "-", "-m", "cart", "--state", "NEW",
+                                   *shlex.split(options),
                                    text=text.replace("@", prefix))
             orders = self.orders("cart")
             new = {name.removeprefix(prefix): orders[name]["attributes"]

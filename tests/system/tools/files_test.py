@@ -545,7 +545,8 @@ class Orders(Files):
         self.ctl("machine", "put", "-", input=STAIRS.encode())
         self.load(0, "id,state,next\nstep-1,LOW,step-2\nstep-2,LOW,\n", "-m", "stairs")
         for words in (("--dry-run",), ()):
-            out, _ = self.ctl("order", "send", "-", "--state", "MIDDLE", *words, input=b"id\nstep-1\nstep-2\n", status=1)
+            out, _ = self.ctl("order", "send", "-", "--state", "MIDDLE", *words,
+                              input=b"id\nstep-1\nstep-2\n", status=1)
             self.assertRegex(out, "2 rows: 1 .*moved, 0 .*, 1 refused")
         self.assertEqual(self.order("step-2")["state"], "MIDDLE")
 
@@ -553,7 +554,8 @@ class Orders(Files):
         self.ctl("machine", "put", "-", input=STAIRS.encode())
         self.load(0, "id\n" + "".join(f"big-{n}\n" for n in range(100)), "-m", "stairs", "--state", "LOW")
         table = "id,note\n" + "".join(f"big-{n},{'x' * 15000}\n" for n in range(100))
-        self.assertIn("100 moved", self.ctl("order", "send", "-", "--state", "MIDDLE", input=table.encode()).stdout)
+        self.assertIn("100 moved",
+                      self.ctl("order", "send", "-", "--state", "MIDDLE", input=table.encode()).stdout)
 
     def test_file_sends_events_whose_conditions_read_actor_and_id(self):
         self.ctl("machine", "put", "-", input=STAIRS.encode())
@@ -579,7 +581,8 @@ class Orders(Files):
         self.assertEqual(self.order("card")["attributes"]["cents"], 100)
         shelf = json.loads(self.ctl("resource", "get", "shelf/mug", "-o", "json").stdout)
         self.assertEqual(shelf["capacity"], 5)
-        events = self.ctl("feed", "tail", "--from-seq", "1", "--no-follow", "-m", "sale", "-o", "jsonl").stdout
+        events = self.ctl("feed", "tail", "--from-seq", "1", "--no-follow", "-m", "sale", "-o",
+                          "jsonl").stdout
         self.assertEqual([json.loads(line)["event"] for line in events.splitlines()], ["@import"] * 3)
         self.assertEqual(self.ctl("feed", "tail", "--from-seq", "1", "--no-follow", "-m", "sale",
                                   "--skip-imported", "-o", "jsonl").stdout, "")
@@ -787,7 +790,8 @@ class Orders(Files):
             orders = [json.loads(line)["id"] for line in out.splitlines()]
             self.assertEqual([order for order in orders if order.startswith("pick-")],
                              [f"pick-{i}" for i in found], words)
-        self.assertIn("has no state `PAYED`", self.ctl("order", "export", "shop", "--state", "PAYED", status=1).stderr)
+        self.assertIn("has no state `PAYED`",
+                      self.ctl("order", "export", "shop", "--state", "PAYED", status=1).stderr)
 
     def test_export_has_orders_that_change_their_state_meanwhile(self):
         self.ctl("machine", "put", "-", input=KIT.encode())

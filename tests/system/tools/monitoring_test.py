@@ -113,4 +113,5 @@ class Monitoring(harness.Test):
 @pytest.mark.no_asan
 @pytest.mark.needs("promtool")
 def test_alerts():
-    harness.run(["promtool", "test", "rules", harness.ROOT / "tests/system/tools/alerts_test.yml"], check=True)
+    harness.run(["promtool", "test", "rules", harness.ROOT / "tests/system/tools/alerts_test.yml"],
+                check=True)

@@ -250,7 +250,8 @@ class Stock(harness.Test):
         self.assertEqual(self.book(0, "received", "e", {"e": 1})[0]["booked_before"], 1)
 
     def test_the_audit_log_needs_the_secret(self):
-        self.assertRegex(self.ctl("audit", "list", status=7).stderr, "add --secret-file .* If the cluster has no secret")
+        self.assertRegex(self.ctl("audit", "list", status=7).stderr,
+                         "add --secret-file .* If the cluster has no secret")
 
     def test_history(self):
         self.ctl("resource", "put", "stock/h", "5")
@@ -272,7 +273,8 @@ class Stock(harness.Test):
         for row, problem in (("stock,*,1,", "cannot be booked"), ("tray,a,1,", "only the kind 'stock'"),
                              ("stock,a,1,0", "no `expect_capacity`"), ("stock,a,,", "capacity is missing")):
             err = self.ctl("resource", "put", "-", "--book", "received", "--id", "bad",
-                           input=f"kind,name,capacity,expect_capacity\nstock,good,1,\n{row}\n", status=1).stderr
+                           input=f"kind,name,capacity,expect_capacity\nstock,good,1,\n{row}\n",
+                           status=1).stderr
             self.assertRegex(err, f"line 3: .*{problem}.*\n.*nothing was booked")
         self.assertEqual(self.levels(["good"]), {"good": 0})
         err = self.ctl("resource", "put", "-", "--book", "lost", "--id", "x",

@@ -365,7 +365,7 @@ class Tools(harness.Test):
         for words in (), ("--atomic",):
             result = self.ctl("order", "batch", "-", *words,
                               input='{"op":"create","id":"r-4","machine":"order",'
-                                   '"attributes":{"currency":"EUR"}}\n', status=4)
+                                    '"attributes":{"currency":"EUR"}}\n', status=4)
             self.assertIn("The attributes `customer_id` and `total_cents` are missing", "".join(result))
 
     def test_result_of_a_batch_has_a_row_for_each_line(self):

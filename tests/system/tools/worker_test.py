@@ -84,7 +84,8 @@ class Worker(harness.Test):
         self.assertEqual(ids("--match", "guest=leo", "--newest"), ["l-2", "l-1"])
         self.assertEqual(ids("--match", "guest=leo", "--match", "table=7"), ["l-1"])
         self.assertEqual(ids("--match", "guest=leo", "--state", "COOKED", "--state", "SERVED"), [])
-        self.assertIn("whole number", self.ctl("order", "list", "meal", "--match", "table=x", status=2).output)
+        self.assertIn("whole number",
+                      self.ctl("order", "list", "meal", "--match", "table=x", status=2).output)
         self.assertIn("indexed or unique attribute of `meal`: `guest`, `table`.",
                       self.ctl("order", "list", "meal", "--match", "tray=x", status=1).output)
         self.assertIn("not_unique", self.ctl("order", "refusals", "--code", "not_uniqe", status=1).output)
@@ -97,7 +98,8 @@ class Worker(harness.Test):
         self.order("w-1", "work")
         self.order("burnt-1", "work")
         out = self.ctl("order", "take", "meal", "PLACED", "cook", "--match", "guest=work",
-                       "--exec", str(self.cook), "--done", "serve", "--failed", "forget", "-n", "2", status=1).output
+                       "--exec", str(self.cook), "--done", "serve", "--failed", "forget", "-n", "2",
+                       status=1).output
         self.assertIn("w-1 serve SERVED", out)
         self.assertIn("ended with status 3", out)
         self.assertEqual(self.state("w-1")["attributes"]["tray"], "t-1")
@@ -120,7 +122,8 @@ class Worker(harness.Test):
         def take(output, status=0):
             self.cook.write_text(f"#!/bin/sh\ncat <<'END'\n{output}\nEND\nexit {status}\n")
             return self.ctl("order", "take", "meal", "PLACED", "cook", "--match",
-                            "guest=chatty", "--exec", str(self.cook), "--done", "serve", "-n", "1", status=status).output
+                            "guest=chatty", "--exec", str(self.cook), "--done", "serve", "-n", "1",
+                            status=status).output
 
         out = take('hello\n{"tray": "t-3"}')
         self.assertEqual(self.state("out-1")["attributes"]["tray"], "t-3")

@@ -71,9 +71,8 @@ class Relay:
         self.start()
 
     def start(self):
-        with open(self.path, "a", encoding="utf-8") as log:
-            self.size_at_start = log.tell()
-            self.process = harness.Process(self.line, env=self.environment, stdout=log, stderr=log)
+        self.size_at_start = self.path.stat().st_size if self.path.exists() else 0
+        self.process = harness.Process(self.line, env=self.environment, log=self.path, server=True)
         self.running.add(self)
 
     def log(self):
@@ -107,6 +106,7 @@ class Relay:
         eventually(lambda: self.get("/readyz") == (200, "ok\n"), what="a ready relay")
 
     def fails(self, text, status=1):
+        self.process.expect_exit(status)
         assert self.process.wait(HANG) == status and text in self.log(), self.log()
 
     def stop(self):

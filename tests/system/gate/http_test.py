@@ -113,7 +113,7 @@ class Http(gate.GateTest):
     def test_more_members_than_this_release_knows(self):
         """A node of a later release may report more members than the gateway has room for."""
         with LaterNode(members=40) as node:
-            node.base = self.cluster.base
+            node.base, node.cleanups = self.cluster.base, self.cluster.cleanups
             one = gate.Gate(node, port=15)
             self.addCleanup(one.kill)
             answer = one.ask("GET", "/cluster")

@@ -99,7 +99,8 @@ def check(path):
     steps = page.steps_of(path.read_text())
     faults = [] if any(isinstance(step, page.Command) for step in steps) else [f"{path}: no commands"]
     if path.name == "tracking-page.md":
-        steps.append(page.Command(0, shlex.join([str(harness.PYTHON), "-m", "system.manual.tracking_page"])))
+        line = ["env", f"QUORDER_BUILD={BUILD}", str(harness.PYTHON), "-m", "system.manual.tracking_page"]
+        steps.append(page.Command(0, shlex.join(line)))
     cluster = harness.Cluster(f"manual-{path.stem}", nodes=1)
     try:
         for command, output, status in run(steps, cluster):

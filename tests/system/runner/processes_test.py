@@ -27,7 +27,7 @@ class Samples(unittest.TestCase):
         cls.problems, cls.directories = {}, {}
         for case in xml.etree.ElementTree.parse(report).iter("testcase"):
             name = case.get("classname").rsplit(".", 1)[1]
-            cls.problems.setdefault(name, []).extend(one.get("message") for one in case if one.get("message"))
+            cls.problems.setdefault(name, []).extend(one.text for one in case if one.get("message"))
             for path in re.findall(r"^directory (.*)", case.findtext("system-out", ""), re.M):
                 cls.directories[name] = path
                 cls.addClassCleanup(shutil.rmtree, path, ignore_errors=True)

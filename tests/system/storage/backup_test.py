@@ -86,9 +86,7 @@ class NewCluster:
                                  capture_output=True, text=True, timeout=harness.HANG, check=False)
             assert result.returncode == 0, result.stderr
             self.outputs.append(result.stdout)
-            with open(f"{data}.log", "a", encoding="utf-8") as log:
-                self.processes.append(harness.Process([QUORDERD, "--data", data], stdout=log,
-                                                      stderr=log, stdin=subprocess.DEVNULL))
+            self.processes.append(harness.Process([QUORDERD, "--data", data], log=f"{data}.log", server=True))
 
     def __enter__(self):
         return harness.eventually(self.client, what="a cluster that answers")

@@ -123,6 +123,8 @@ class Runbooks(unittest.TestCase):
     def lose_all(self):
         for n in 1, 2, 3, 4:
             self.lose(n)
+        for log in self.directory.glob("host-*/log"):  # The pages start these nodes, not the harness.
+            self.assertNotRegex(log.read_text(errors="replace"), harness.FAULTS)
 
     def lose(self, n):
         """Kills the node of a host and deletes its directory."""

@@ -255,7 +255,9 @@ command_execute(struct apply *apply, uint32_t number, const struct prepared_comm
         !caller_admitted(apply, number, command, result)) {
         return;
     }
+    assert_set_command(number + 1);
     command_decide(apply, number, prepared, result);
+    assert_set_command(0);
     if (command->caller != NULL && is_audited(command, result)) {
         audit_keep(apply, number, command, result);
     }

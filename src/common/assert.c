@@ -8,19 +8,46 @@
 
 #include "common/log.h"
 
-static _Thread_local unsigned long long log_index;
+static _Thread_local struct log_position position;
+static _Thread_local volatile struct log_position *position_mirror;
 
 void
 assert_set_log_index(unsigned long long index)
 {
-    log_index = index;
+    assert_set_command(0);
+    position.index = index;
+    if (position_mirror != NULL) {
+        position_mirror->index = index;
+    }
+}
+
+void
+assert_set_command(unsigned command)
+{
+    position.command = command;
+    if (position_mirror != NULL) {
+        position_mirror->command = command;
+    }
+}
+
+struct log_position
+assert_position(void)
+{
+    return position;
+}
+
+void
+assert_mirror_position(volatile struct log_position *mirror)
+{
+    position_mirror = mirror;
 }
 
 void
 assert_failed(const char *kind, const char *cond, const char *file, int line)
 {
-    log_line(LOG_ERROR, "assert_failed", "kind=%s condition=\"%s\" at=%s:%d log_index=%llu", kind,
-             cond, file, line, log_index);
+    log_line(LOG_ERROR, "assert_failed",
+             "kind=%s condition=\"%s\" at=%s:%d log_index=%llu command=%u", kind, cond, file, line,
+             position.index, position.command);
     abort();
 }
 
@@ -46,7 +73,7 @@ qo_fatal(enum fatal_reason reason, const char *format, ...)
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
     log_quote_string(text, quoted, sizeof quoted);
-    log_line(LOG_ERROR, "fatal", "reason=\"%s\" status=%d log_index=%llu why=%s",
-             fatal_reason_text(reason), (int)reason, log_index, quoted);
+    log_line(LOG_ERROR, "fatal", "reason=\"%s\" status=%d log_index=%llu command=%u why=%s",
+             fatal_reason_text(reason), (int)reason, position.index, position.command, quoted);
     _exit((int)reason);
 }

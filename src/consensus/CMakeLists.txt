@@ -16,8 +16,9 @@ qo_module(consensus
         raft/shim.c raft/shim_lead.c raft/shim_members.c raft/shim_receive.c raft/shim_send.c
         raft/shim_state.c raft/shim_write.c raft/snapshots.c
         start/committed.c start/discarded_state.c start/fetched_state.c start/identity.c start/install.c
-        start/install_steps.c start/node_directory.c start/reason.c start/recover.c start/restore.c
+        start/formers.c start/install_steps.c start/node_directory.c start/reason.c start/recover.c start/restore.c
     HEADERS include/consensus/consensus.h include/consensus/host.h include/consensus/parcels.h
+        include/consensus/recovery.h
     USES_IN_HEADERS common
     USES files log links
     LINKS PkgConfig::RAFT PkgConfig::UV Threads::Threads)

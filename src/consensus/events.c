@@ -118,6 +118,7 @@ events_listen(struct consensus *consensus)
         .gone = member_gone,
         .copied = copy_detected,
         .removed = roster_removed,
+        .recovered = roster_recovered,
     };
     transport->start(transport->context, &client);
 }

@@ -5,6 +5,7 @@
 
 #include "common/assert.h"
 #include "common/log.h"
+#include "consensus/recovery.h"
 #include "files/path.h"
 #include "files/trees.h"
 #include "links/incarnations.h"
@@ -12,6 +13,7 @@
 #include "log/log_disk.h"
 #include "members/address_book.h"
 #include "start/discarded_state.h"
+#include "start/formers.h"
 #include "start/install.h"
 #include "start/install_steps.h"
 #include "start/node_directory.h"
@@ -81,6 +83,7 @@ consensus_open(const struct consensus_options *given)
     };
     consensus_set_defaults(&options);
     node_directory_open(options.directory, &environment.identity);
+    recovery_check_directory(options.directory);
     roster_check_directory(options.directory);
     install_fetched_state(options.directory, &environment.identity);
     incarnations_open(&below->incarnations, options.directory);
@@ -89,6 +92,7 @@ consensus_open(const struct consensus_options *given)
         .id = environment.identity.node_id,
         .cluster_id = environment.identity.cluster_id,
         .origin = consensus_origin(&environment.identity),
+        .formers = formers_read(options.directory),
         .incarnation = environment.identity.incarnation,
         .incarnations = &below->incarnations,
         .secret = options.secret,

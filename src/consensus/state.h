@@ -222,6 +222,11 @@ void roster_set_addresses(struct consensus *consensus, const struct member_list 
 void roster_check_directory(const char *directory);
 /* Called when member `by` reports that this node was removed. `context` is the node. */
 void roster_removed(void *context, uint32_t by);
+/* Called when member `by` proves that it was recovered. Ends this process and all later ones. */
+void roster_recovered(void *context, uint32_t by);
+/* This file exists in the directory of a node that is no longer a member. If a recovery is the
+ * reason, it contains the survivor's id:le32. */
+#define REMOVED_FILE "removed"
 /* If this node was removed, records that on disk and notifies the client. Ends the process if the
  * client has no callback. Called on ticks and not at once, so that the answers of the previous loop
  * iteration can still be sent. */

@@ -518,7 +518,7 @@ engine_open(struct engine *engine, struct consensus *consensus, struct store *st
     };
     engine->executor = executor_open(&executor_options);
     engine->writes = writes_open(engine);
-    engine->timers = timers_open();
+    engine->timers = timers_open(&options->paused);
     engine->forgets = forgets_open();
     engine->keeping = keeping_open();
     engine->forward = forward_open(engine);

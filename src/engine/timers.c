@@ -5,6 +5,7 @@
 #include "common/limits.h"
 #include "mechanism.h"
 #include "parts.h"
+#include "pauses.h"
 
 struct timers {
     int64_t next_us;          /* When the next scan starts. */
@@ -12,6 +13,7 @@ struct timers {
     uint64_t inherited_index; /* Index of the last entry that earlier leaders have proposed. */
     /* Where the next scan starts. Reset when the leadership changes. */
     struct deadline_place place;
+    struct pauses pauses;
 
     /* `busy` is true during a scan, and until the timers that it has found are executed. The fields
      * below are valid during this time. */
@@ -21,6 +23,8 @@ struct timers {
     int64_t until;                    /* Deadlines up to this time are due. */
     int64_t floor; /* No entry that is executed after the start of the scan has an earlier time. */
     uint64_t floor_index; /* Such entries have a higher index. */
+    uint32_t epoch;       /* 0 until a recovered cluster has begun its new epoch. */
+    bool resumed; /* A pause has ended. Earlier scans have passed the deadline of its order. */
     struct host_work work;
     struct arena arena; /* Memory of `rows`. */
     uint32_t rows_count;
@@ -29,9 +33,11 @@ struct timers {
 };
 
 struct timers *
-timers_open(void)
+timers_open(const struct engine_paused *paused)
 {
-    return mem_zalloc(sizeof(struct timers));
+    struct timers *timers = mem_zalloc(sizeof *timers);
+    timers->pauses.orders = paused;
+    return timers;
 }
 
 void
@@ -77,9 +83,15 @@ run_scan(struct host_work *work)
     struct engine *engine = work->owner;
     struct timers *timers = engine->timers;
     arena_reset(&timers->arena);
+    timers->resumed =
+        timers->epoch != 0 && pauses_update(&timers->pauses, engine->store, timers->epoch);
+    if (timers->resumed) {
+        timers->from = (struct deadline_place){0};
+    }
     timers->rows_count =
         store_scan_deadlines(engine->store, timers->from, timers->until, &timers->arena,
                              timers->rows, QO_TIMERS_PER_ENTRY_MAX, &timers->next);
+    timers->rows_count = pauses_filter(&timers->pauses, timers->rows, timers->rows_count);
     drop_repeats(timers);
 }
 
@@ -121,6 +133,9 @@ scan_done(struct host_work *work)
     struct engine *engine = work->owner;
     struct timers *timers = engine->timers;
     QO_ASSERT(timers->busy);
+    if (timers->resumed) {
+        timers->place = timers->from;
+    }
     uint32_t count = timers->rows_count;
     if (count == 0 || !engine->view.ready || timers->busy_reign != timers->reign ||
         engine->disk_low) {
@@ -159,6 +174,7 @@ timers_tick(struct engine *engine)
     timers->busy_reign = timers->reign;
     timers->next_us = now_us + (int64_t)QO_TIMER_SCAN_MS * 1000;
     timers->from = timers->place;
+    timers->epoch = engine->identity->recovered ? 0 : engine->view.epoch;
     timers->floor = writes_time_floor(engine);
     /* A manual clock stays at `floor`, where stale rows could otherwise fill every scan. */
     timers->floor_index = engine->manual_clock != NULL ? engine->view.index : 0;

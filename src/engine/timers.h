@@ -26,7 +26,8 @@
 
 #include "engine/engine.h"
 
-struct timers *timers_open(void);
+/* `paused` is borrowed until the process ends. */
+struct timers *timers_open(const struct engine_paused *paused);
 void timers_tick(struct engine *engine);
 /* Called when a reign begins or ends. When a reign begins, the engine must already have received
  * all entries of earlier leaders, although it may not have executed them yet. */

@@ -37,11 +37,12 @@ static const char help_text[] =
     "      settings.\n"
     "  quorderd --data DIR [--config FILE] [--SETTING VALUE ...]\n"
     "      Run a node whose directory was created by init, join or restore.\n"
-    "  quorderd recover --data DIR [--look]\n"
-    "      Turn a surviving member into a cluster of one. Only for a cluster that has lost a\n"
-    "      majority of its members permanently. Data that only the lost members had is gone.\n"
-    "      --look only shows where the member's log ends. Recover the member with the highest\n"
-    "      term, and among equal terms the one with the highest entry.\n"
+    "  quorderd recover --data DIR [--cluster ID] [--until @ENTRY] [--look]\n"
+    "      Turn a stopped member into a cluster of one, after the loss of the majority, or if an\n"
+    "      entry stops every node. Data that only the other members had is gone, and they stop\n"
+    "      when they reach this one. --cluster gives the cluster a new id, so that clients can\n"
+    "      tell it from the old one. --until names the last log entry to keep.\n"
+    "      --look only shows where the log ends, and the commands that --until would drop.\n"
     "  quorderd rebuild --data DIR\n"
     "      Let a member replace its damaged store (exit status 13): at the next start it fetches\n"
     "      the state of another member.\n"
@@ -74,6 +75,8 @@ static const char settings_text[] =
     "  --tls-client-ca-file FILE  authorities (PEM) that verify certificates of clients\n"
     "  --tls-required BOOL   true: refuse plain connections; default false\n"
     "  --log-level LEVEL     debug, info (default), warn, error\n"
+    "  --pause-timeouts ORDER  as the leader, fire no timeout of this order until it is amended;\n"
+    "                        repeatable\n"
     "  --disk-reserve BYTES  reject writes when less disk is free; default: the smaller of 1 GiB\n"
     "                        and 5 %\n"
     "  --memory-bytes BYTES  memory of the node, from which the next four defaults derive;\n"
@@ -136,6 +139,7 @@ static const struct option options[] = {
     {"tls-client-ca-file", required_argument, NULL, 'S'},
     {"tls-required", required_argument, NULL, 'S'},
     {"log-level", required_argument, NULL, 'S'},
+    {"pause-timeouts", required_argument, NULL, 'S'},
     {"disk-reserve", required_argument, NULL, 'S'},
     {"memory-bytes", required_argument, NULL, 'S'},
     {"log-bytes", required_argument, NULL, 'S'},
@@ -232,9 +236,10 @@ set_cluster(struct arguments *arguments, const char *id)
 }
 
 static void
-set_until(struct restore_until *until, const char *text)
+set_until(struct arguments *arguments, const char *text)
 {
-    if (!restore_until_read(text, until)) {
+    arguments->has_until = true;
+    if (!restore_until_read(text, &arguments->until)) {
         arguments_reject("--until must be an event's number, a time like 2026-01-31T18:00:00Z, or "
                          "@ and the number of a log entry",
                          text);
@@ -279,6 +284,10 @@ check_dev_flags(struct arguments *arguments)
     }
     if (node->clock != 0 && !node->is_temporary) {
         arguments_reject("--clock needs --temporary", NULL);
+    }
+    if (node->clock != 0 && node->paused.count > 0) {
+        arguments_reject("--clock excludes --pause-timeouts: an advance waits for every timeout",
+                         NULL);
     }
     if (arguments->listen_any_port != NULL && !arguments->dev) {
         arguments_set(&arguments->config, "listen", arguments->listen_any_port); /* Rejects it. */
@@ -359,7 +368,7 @@ arguments_parse(struct arguments *arguments, int count, char **values)
             arguments->drop_tokens = true;
             break;
         case 'u':
-            set_until(&arguments->until, optarg);
+            set_until(arguments, optarg);
             break;
         case 'l':
             arguments->look = true;

@@ -29,6 +29,7 @@
 #include "orders/ages.h"
 #include "process/budget.h"
 #include "process/build_version.h"
+#include "process/crash.h"
 #include "process/memory.h"
 #include "process/restart.h"
 #include "process/shutdown.h"
@@ -69,6 +70,7 @@ static char store_directory[QO_PATH_MAX];
 static const char *listens_later; /* The address to listen on; NULL once the port is open. */
 static bool clock_advances;       /* A clock.advance is in progress. */
 static const char *prints_later;  /* The address to print on standard output, or NULL. */
+static uint64_t loaded_index;     /* The end of the log at the start. */
 
 /* -- Callbacks of the engine ------------------------------------------------------------------- */
 
@@ -243,6 +245,19 @@ after_waiting(uv_check_t *handle)
     end_iteration();
 }
 
+/* The loop executes some entries itself, but must not wait for a disk while it serves. So it
+ * records its position (crash.h) only for the entries that were in the log at the start. An entry
+ * that ends every process is among them. */
+static void
+start_engine(void)
+{
+    struct consensus_status log;
+    crash_record_thread();
+    engine_start(node.engine);
+    consensus_status(node.consensus, &log);
+    loaded_index = log.last_index;
+}
+
 static void
 on_tick(uv_timer_t *timer)
 {
@@ -266,6 +281,9 @@ on_tick(uv_timer_t *timer)
         cleans_tick(&node, now_us);
     }
     health_tick(&node);
+    if (engine_applied_index(node.engine) >= loaded_index) {
+        assert_mirror_position(NULL); /* See start_engine(). */
+    }
 }
 
 static uint64_t
@@ -387,6 +405,7 @@ open_consensus(void)
         .worker = state_thread_worker(),
         .cache_bytes = node.options.cache_bytes,
         .queue_bytes = node.options.queue_bytes,
+        .paused = node.options.paused,
     };
     engine_options.client.behind = on_behind;
     engine_options.client.flush = on_flush;
@@ -476,6 +495,7 @@ loop_run(const struct node_options *options)
     node.started_us = node_now_us(&node);
     node.polled_us = node.polled_last_us = node.started_us;
     open_consensus();
+    crash_open(options->directory);
     budget_log(&node.options, needed, limit);
     open_store();
     hello_check_secret(&node);
@@ -499,7 +519,7 @@ loop_run(const struct node_options *options)
     check_disk(NULL);
     start_handles();
     const char *own_address = own_address_find(&node);
-    engine_start(node.engine);
+    start_engine();
     log_execution();
     listens_later = options->listen != NULL ? options->listen : own_address;
     (void)uv_run(&node.loop, UV_RUN_DEFAULT);

@@ -2,7 +2,6 @@
  * becomes the loop. */
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,6 +24,7 @@
 #include "process/memory.h"
 #include "process/restart.h"
 #include "process/temporary.h"
+#include "recovery/recover.h"
 
 /* Prints the reason as a plain message instead of a log line, because no node runs yet. */
 static _Noreturn void
@@ -166,42 +166,34 @@ run_recover(int count, char **values)
 {
     struct arguments arguments;
     struct consensus_identity identity;
-    struct consensus_end end;
     char why[CONSENSUS_TEXT_MAX];
     arguments_parse(&arguments, count, values);
     const char *directory = arguments.config.node.directory;
     if (directory == NULL) {
         arguments_reject("recover needs --data", NULL);
     }
+    if (arguments.has_until && arguments.until.index == 0) {
+        arguments_reject("--until of recover must be @ and the last log entry to keep, such as @41",
+                         NULL);
+    }
     if (!consensus_read_identity(directory, &identity)) {
         (void)fprintf(stderr, "quorderd: %s is not a node directory\n", directory);
         return FATAL_DIRECTORY;
     }
-    if (!(arguments.look ? consensus_read_end(directory, &end, why)
-                         : consensus_recover(directory, &end, why))) {
+    memcpy(identity.cluster_id, arguments.identity.cluster_id, sizeof identity.cluster_id);
+    if (arguments.has_cluster && consensus_identity_fault(&identity, why) != NULL) {
+        arguments_reject(why, NULL);
+    }
+    const struct recover_options options = {
+        .directory = directory,
+        .cluster_id = arguments.has_cluster ? identity.cluster_id : NULL,
+        .until = arguments.until.index,
+        .look = arguments.look,
+    };
+    log_set_level(LOG_WARN);
+    if (!recover_member(&options, why)) {
         exit_with_reason(FATAL_DIRECTORY, why);
     }
-    (void)printf("The log of member %" PRIu32 " of cluster %s ends with entry %" PRIu64
-                 " of term %" PRIu64 ".\n",
-                 identity.node_id, identity.cluster_id, end.index, end.term);
-    if (arguments.look) {
-        (void)printf("Recover the member whose log ends with the highest term, and among equal "
-                     "terms with the highest entry.\n");
-        return 0;
-    }
-    bool alone = consensus_read_identity(directory, &identity); /* This is the only member now. */
-    QO_ASSERT(alone && identity.members_count == 1);
-    (void)printf(
-        "It is now a cluster of one with a new epoch. Data that only the lost members had is\n"
-        "gone. Readers of the feed get `position_lost` and must read it from the start.\n"
-        "All consumers and webhooks are stopped until you run: quorderctl consumer start NAME\n"
-        "\n"
-        "NEVER START THE OTHER MEMBERS OF THE OLD CLUSTER AGAIN: delete their node directories.\n"
-        "\n"
-        "Start this member with its usual settings, such as --config or --secret-file:\n"
-        "  quorderd --data %s ...\n"
-        "and add new members with: quorderd join --from %s ...\n",
-        directory, identity.members[0].address);
     return 0;
 }
 

@@ -49,7 +49,7 @@ identity_check(struct store *store, const struct store_options *options)
         if (cursor.failed) {
             qo_fatal(FATAL_CORRUPT, "store %s: its identity does not decode", store->directory);
         }
-        if (!bytes_equal(cluster_id, bytes_text(options->cluster_id))) {
+        if (!options->renames && !bytes_equal(cluster_id, bytes_text(options->cluster_id))) {
             qo_fatal(FATAL_DIRECTORY, "store %s belongs to cluster '%.*s', not to '%s'",
                      store->directory, BYTES_FORMAT(cluster_id), options->cluster_id);
         }
@@ -57,6 +57,9 @@ identity_check(struct store *store, const struct store_options *options)
             qo_fatal(FATAL_DIRECTORY,
                      "store %s has %u shards, not %u: the number cannot be changed",
                      store->directory, (unsigned)shards, (unsigned)options->shards);
+        }
+        if (options->renames) {
+            put_identity(store, options->cluster_id);
         }
     } else {
         struct applied_point applied;

@@ -20,6 +20,12 @@ assert_set_log_index(unsigned long long index)
 }
 
 void
+assert_set_command(unsigned command)
+{
+    (void)command;
+}
+
+void
 assert_failed(const char *kind, const char *cond, const char *file, int line)
 {
     if (story == NULL) {

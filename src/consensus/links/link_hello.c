@@ -173,6 +173,11 @@ hello_explain(enum hello_refusal reason, const struct hello *own, const struct h
     case REFUSED_REMOVED:
         WRITE_TEXT("member %u was removed from the cluster, as member %u reports", other, self);
         break;
+    case REFUSED_RECOVERED:
+        WRITE_TEXT("`quorderd recover` on member %u has replaced the cluster of member %u, whose "
+                   "directory may have writes that the new cluster does not have",
+                   self, other);
+        break;
     case REFUSED_PLAIN:
         WRITE_TEXT("member %u requires TLS, but member %u has no tls_cert_file", self, other);
         break;

@@ -8,6 +8,8 @@
  *
  * The version is always the first byte. The hello of another version may have another size.
  * A refusal consists of reason:u8 and an explanation for the log file, called its sentence.
+ * Releases before 0.4.0 must stop for `recovered` too, but do not know it. So it is sent as
+ * `removed`, with its own number as one more byte after the sentence.
  *
  * Thread: any. Only hello_random() has side effects.
  */
@@ -53,7 +55,8 @@ struct hello {
     X(REFUSED_COPY, 9, "copy")                                                                     \
     X(REFUSED_PLACE, 10, "place")                                                                  \
     X(REFUSED_REMOVED, 11, "removed")                                                              \
-    X(REFUSED_PLAIN, 12, "tls")
+    X(REFUSED_PLAIN, 12, "tls")                                                                    \
+    X(REFUSED_RECOVERED, 13, "recovered")
 
 enum hello_refusal {
     REFUSED_NOT = 0,

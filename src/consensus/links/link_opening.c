@@ -57,8 +57,11 @@ conn_refuse(struct conn *conn, enum hello_refusal reason)
     log_limited(refusal_lines(conn), LOG_WARN, "link_refused",
                 "by=%u member=%u reason=%s text=\"%s\"", conn->links->id, conn->theirs.from,
                 hello_refusal_name((uint8_t)reason), text);
-    buf_put_u8(&payload, (uint8_t)reason);
+    buf_put_u8(&payload, (uint8_t)(reason == REFUSED_RECOVERED ? REFUSED_REMOVED : reason));
     buf_append(&payload, text, strlen(text));
+    if (reason == REFUSED_RECOVERED) { /* See link_hello.h. */
+        buf_put_u8(&payload, REFUSED_RECOVERED);
+    }
     send_frame(conn, FRAME_REFUSAL, buf_bytes(&payload));
     link_stream_finish(conn->stream);
     conn->state = CONN_REFUSING;
@@ -66,14 +69,16 @@ conn_refuse(struct conn *conn, enum hello_refusal reason)
 }
 
 /* Notifies the user of this module if the refusal means that this node must stop, because the node
- * runs on a copy of a data directory or was removed from the cluster. The caller has checked that
+ * runs on a copy of a data directory or is no longer a member. The caller has checked that
  * the sender of the refusal is the process at a member's address, and that it knows the secret. */
 static void
 report_verdict(struct links *links, uint32_t by, uint8_t reason)
 {
     void (*report)(void *context, uint32_t by) = reason == REFUSED_COPY      ? links->client.copied
                                                  : reason == REFUSED_REMOVED ? links->client.removed
-                                                                             : NULL;
+                                                 : reason == REFUSED_RECOVERED
+                                                     ? links->client.recovered
+                                                     : NULL;
     if (report != NULL && !links->verdict_reported) {
         links->verdict_reported = true;
         report(links->client.context, by);
@@ -89,6 +94,10 @@ receive_refusal(struct conn *conn, struct bytes payload)
         return;
     }
     uint8_t reason = payload.data[0];
+    if (reason == REFUSED_REMOVED && payload.data[payload.size - 1] == REFUSED_RECOVERED) {
+        reason = REFUSED_RECOVERED;
+        payload.size--;
+    }
     hello_clean(bytes_make(payload.data + 1, payload.size - 1), text);
     log_limited(refusal_lines(conn), LOG_WARN, "link_refused",
                 "by=%u member=%u reason=%s text=\"%s\"", conn->peer != NULL ? conn->peer->id : 0,
@@ -171,6 +180,36 @@ choose_secret(struct conn *conn)
     conn->secret = conn->secret < links->secrets_count ? conn->secret : 0;
 }
 
+static bool
+is_of_former_cluster(const struct links *links, const struct hello *hello)
+{
+    for (uint32_t i = 0; i < links->formers.count; i++) {
+        const struct former_cluster *former = &links->formers.list[i];
+        if (former->origin == hello->origin && strcmp(former->cluster_id, hello->cluster_id) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Makes the hello for an accepted connection, and notes if the other side is no longer a member. */
+static void
+prepare_answer(struct conn *conn)
+{
+    const struct hello *theirs = &conn->theirs;
+    choose_secret(conn);
+    make_hello(conn, theirs->from);
+    if (is_of_former_cluster(conn->links, theirs)) {
+        conn->dismissal = REFUSED_RECOVERED;
+        conn->own.origin = theirs->origin;
+        memcpy(conn->own.cluster_id, theirs->cluster_id, sizeof conn->own.cluster_id);
+        hello_write(&conn->own, conn->own_bytes);
+    } else if (links_peer(conn->links, theirs->from) == NULL &&
+               was_removed(conn->links, theirs->from)) {
+        conn->dismissal = REFUSED_REMOVED;
+    }
+}
+
 /* Returns false if the connection was refused or closed. */
 static bool
 receive_hello(struct conn *conn, struct bytes bytes)
@@ -183,13 +222,13 @@ receive_hello(struct conn *conn, struct bytes bytes)
         return false;
     }
     if (!conn->dialled) {
-        choose_secret(conn);
-        make_hello(conn, conn->theirs.from);
+        prepare_answer(conn);
     }
-    struct peer *from = links_peer(conn->links, conn->theirs.from);
+    /* A member of a former cluster is not a peer, even if a new member has got the same id. */
+    bool dismissed = conn->dismissal != REFUSED_NOT;
+    struct peer *from = dismissed ? NULL : links_peer(conn->links, conn->theirs.from);
     bool known = from != NULL && (!conn->dialled || from == conn->peer);
-    conn->removed = from == NULL && !conn->dialled && was_removed(conn->links, conn->theirs.from);
-    enum hello_refusal reason = hello_check(&conn->own, &conn->theirs, known || conn->removed);
+    enum hello_refusal reason = hello_check(&conn->own, &conn->theirs, known || dismissed);
     if (reason == REFUSED_NOT && conn->links->tls_required &&
         link_stream_binding(conn->stream).size == 0) {
         reason = REFUSED_PLAIN;
@@ -198,7 +237,7 @@ receive_hello(struct conn *conn, struct bytes bytes)
         conn_refuse(conn, reason);
         return false;
     }
-    if (!check_incarnation(conn)) {
+    if (!dismissed && !check_incarnation(conn)) {
         return false;
     }
     memcpy(conn->their_bytes, bytes.data, HELLO_BYTES);
@@ -329,8 +368,8 @@ receive_proof(struct conn *conn, struct bytes payload)
         return;
     }
     conn->trusted = true;
-    if (conn->removed) {
-        conn_refuse_proved(conn, REFUSED_REMOVED);
+    if (conn->dismissal != REFUSED_NOT) {
+        conn_refuse_proved(conn, conn->dismissal);
     } else if (conn->dialled) {
         conn_admit(conn);
     } else {

@@ -63,7 +63,8 @@ struct conn {
     uint32_t secret; /* Index in `secrets` of the secret that this connection uses. */
     bool proved;     /* This side has sent its proof, so the decider may use the connection. */
     bool trusted;    /* The other side has proved that it knows the secret. */
-    bool removed;    /* The other side is a removed member. */
+    /* The refusal that follows the proofs if the other side is no longer a member. */
+    enum hello_refusal dismissal;
     /* The other side has closed the connection while it was in the state CONN_PLACE. The connection
      * is kept until the result of the dial is known. */
     bool ended;
@@ -129,6 +130,7 @@ struct links {
     bool tls_required;
     uint32_t silence_ms, opening_ms;
     uint64_t process, origin, incarnation;
+    struct former_clusters formers;
     struct incarnations *incarnations;
     uint64_t link_numbers; /* Number of the last link that this member opened as the decider. */
     uint64_t numbers;      /* Number of the last connection. */
@@ -136,7 +138,7 @@ struct links {
     uint64_t random;       /* For jitter. */
     bool started, closing;
     bool waits_for_port;   /* The port is not open yet, so this member does not dial. */
-    bool verdict_reported; /* The callback `copied` or `removed` of `client` was called. */
+    bool verdict_reported; /* `client` was notified that this node must stop. */
     struct transport_client client;
     struct peer peers[QO_MEMBERS_MAX];
     struct peer own;   /* This member, for link_own.c. */

@@ -440,6 +440,7 @@ links_open(const struct links_options *options)
     links->id = options->id;
     memcpy(links->cluster_id, options->cluster_id, cluster_bytes);
     links->origin = options->origin;
+    links->formers = options->formers;
     links->incarnation = options->incarnation;
     links->incarnations = options->incarnations;
     add_secret(links, options->secret);

@@ -132,8 +132,6 @@ update_links(struct consensus *consensus)
 
 /* -- Removal of this node ---------------------------------------------------------------------- */
 
-/* This file exists in the directory of a node that was removed. */
-static const char removed_name[] = "removed";
 static const uint32_t removed_magic = 0x314d5251; /* "QRM1" */
 
 static _Noreturn void
@@ -143,12 +141,40 @@ end_removed_node(void)
                             "again. Delete its directory; the host may join as a new member");
 }
 
+static _Noreturn void
+end_replaced_node(uint32_t survivor)
+{
+    qo_fatal(FATAL_REMOVED,
+             "`quorderd recover` on member %u has replaced this node's cluster. Nothing was "
+             "deleted, and this directory may have writes that the new cluster does not have. "
+             "Move it away, and let the host join as a new member "
+             "(docs/operate/runbooks/no-majority.md)",
+             survivor);
+}
+
 void
 roster_check_directory(const char *directory)
 {
-    if (tree_exists(directory, removed_name)) {
+    uint8_t file[CHECKED_BYTES_MAX];
+    struct bytes survivor;
+    if (checked_read(directory, REMOVED_FILE, removed_magic, file, &survivor) &&
+        survivor.size == 4) {
+        end_replaced_node(get_le32(survivor.data));
+    }
+    if (tree_exists(directory, REMOVED_FILE)) {
         end_removed_node();
     }
+}
+
+void
+roster_recovered(void *context, uint32_t by)
+{
+    const struct consensus *consensus = context;
+    uint8_t survivor[4];
+    put_le32(survivor, by);
+    checked_keep(consensus->environment.directory, REMOVED_FILE, removed_magic,
+                 bytes_make(survivor, sizeof survivor));
+    end_replaced_node(by);
 }
 
 /* Called when member `by` reports that this node was removed. Ignores the report if this node has
@@ -187,7 +213,7 @@ roster_handle_removal(struct consensus *consensus)
     }
     roster->removal_handled = true;
     if (consensus->environment.directory != NULL) {
-        checked_keep(consensus->environment.directory, removed_name, removed_magic, BYTES_NONE);
+        checked_keep(consensus->environment.directory, REMOVED_FILE, removed_magic, BYTES_NONE);
     }
     if (client->removed == NULL) {
         end_removed_node();

@@ -302,23 +302,17 @@ io_create(const struct log_disk *disk, const struct log_shape *shape,
 }
 
 bool
-io_recover(const struct log_disk *disk, const struct raft_configuration *members,
-           uint64_t *index_out, uint64_t *term_out, struct log_failure *failure_out)
+io_recover(struct log *log, uint64_t kept_index, const struct raft_configuration *members)
 {
-    const struct log_options options = {.disk = disk};
-    struct log *log = log_open(&options, failure_out);
-    if (log == NULL) {
-        return false;
-    }
     const struct log_loaded *loaded = log_loaded(log);
-    *index_out = loaded->first_index + loaded->count - 1;
-    *term_out = loaded->count > 0 ? loaded->entries[loaded->count - 1].term : loaded->snapshot_term;
+    log_truncate(log, kept_index + 1);
     /* The configuration gets the term of the last entry. libraft's own raft_uv backend writes term
      * 1 here. That would be wrong: Raft compares logs by the term of their last entry, so the log
      * of a member that was not recovered would count as newer than this one. */
-    bool written = members == NULL || append_configuration(log, members, *term_out);
-    log_free(log);
-    return written || fail_with(failure_out, FATAL_STORAGE, "cannot write the new configuration");
+    uint64_t term = kept_index > loaded->snapshot_index
+                        ? loaded->entries[kept_index - loaded->first_index].term
+                        : loaded->snapshot_term;
+    return append_configuration(log, members, term);
 }
 
 /* -- Snapshots --------------------------------------------------------------------------------- */

@@ -34,10 +34,9 @@ struct io;
 bool io_create(const struct log_disk *disk, const struct log_shape *shape,
                const struct raft_configuration *first, struct log_failure *failure_out);
 
-/* Returns the index and term of the last entry of a log that no node is using. Then appends
- * `members` as the new configuration, unless it is NULL. Blocks. */
-bool io_recover(const struct log_disk *disk, const struct raft_configuration *members,
-                uint64_t *index_out, uint64_t *term_out, struct log_failure *failure_out);
+/* Replaces the entries after `kept_index` by the configuration `members`, in one atomic write. The
+ * log must just have been opened. Blocks. Returns false if the disk fails or is full. */
+bool io_recover(struct log *log, uint64_t kept_index, const struct raft_configuration *members);
 
 struct io_options {
     struct log_options log;

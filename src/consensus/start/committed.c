@@ -12,11 +12,26 @@
 #include "state.h"
 
 static int
-open_file(const struct consensus *consensus, int flags)
+open_file(const char *directory, int flags)
 {
     char path[QO_PATH_MAX];
-    path_in(consensus->environment.directory, "committed", path);
+    path_in(directory, "committed", path);
     return open(path, flags | O_CLOEXEC, 0600);
+}
+
+/* Returns the index in the file, or 0 if the file is missing or damaged. */
+static uint64_t
+read_index(const char *directory)
+{
+    uint8_t bytes[COMMITTED_BYTES];
+    int file = open_file(directory, O_RDONLY);
+    if (file < 0) {
+        return 0;
+    }
+    bool valid = pread(file, bytes, sizeof bytes, 0) == (ssize_t)sizeof bytes &&
+                 get_le32(bytes) == hash_crc32c(bytes_make(bytes + 4, sizeof bytes - 4));
+    (void)close(file);
+    return valid ? get_le64(bytes + 4) : 0;
 }
 
 /* Reads the commit index that was saved in the file `committed` before the restart. Ignores the
@@ -24,22 +39,13 @@ open_file(const struct consensus *consensus, int flags)
 static void
 read_file(struct consensus *consensus)
 {
-    struct committed *committed = &consensus->committed;
-    uint8_t bytes[COMMITTED_BYTES];
-    int file = open_file(consensus, O_RDONLY);
-    if (file < 0) {
-        return;
+    uint64_t index = read_index(consensus->environment.directory);
+    uint64_t last = peek_last_index(&consensus->raft);
+    index = index < last ? index : last;
+    if (index > consensus->raft.last_applied && index > consensus->applied_index) {
+        consensus->committed.remembered = index;
+        consensus->committed_seen = index;
     }
-    if (pread(file, bytes, sizeof bytes, 0) == (ssize_t)sizeof bytes &&
-        get_le32(bytes) == hash_crc32c(bytes_make(bytes + 4, sizeof bytes - 4))) {
-        uint64_t index = get_le64(bytes + 4), last = peek_last_index(&consensus->raft);
-        index = index < last ? index : last;
-        if (index > consensus->raft.last_applied && index > consensus->applied_index) {
-            committed->remembered = index;
-            consensus->committed_seen = index;
-        }
-    }
-    (void)close(file);
 }
 
 /* Returns the index of the last command in the log that is not known to be committed, or 0. */
@@ -89,13 +95,28 @@ encode_index(struct committed *committed, uint64_t index)
     committed->written = index;
 }
 
+bool
+committed_lower(const char *directory, uint64_t index)
+{
+    struct committed lowered;
+    uint64_t stored = read_index(directory);
+    encode_index(&lowered, stored < index ? stored : index);
+    int file = open_file(directory, O_WRONLY | O_CREAT);
+    if (file < 0) {
+        return false;
+    }
+    bool written =
+        pwrite(file, lowered.bytes, COMMITTED_BYTES, 0) == COMMITTED_BYTES && fsync(file) == 0;
+    return close(file) == 0 && written;
+}
+
 /* Ignores errors: a full disk is reported elsewhere, and an outdated index in the file is safe. */
 static void
 write_file(struct consensus *consensus)
 {
     struct committed *committed = &consensus->committed;
     if (committed->file < 0) {
-        committed->file = open_file(consensus, O_WRONLY | O_CREAT);
+        committed->file = open_file(consensus->environment.directory, O_WRONLY | O_CREAT);
     }
     if (committed->file >= 0) {
         ssize_t written = pwrite(committed->file, committed->bytes, COMMITTED_BYTES, 0);

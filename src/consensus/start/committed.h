@@ -44,5 +44,8 @@ struct committed {
 void committed_start(struct consensus *consensus);
 /* Writes the index if it has grown. Called on every tick. */
 void committed_tick(struct consensus *consensus);
+/* Durably limits the index of a stopped node to `index`, because a recovery uses the later indexes
+ * for other entries. On failure, returns false and sets errno. */
+bool committed_lower(const char *directory, uint64_t index);
 
 #endif

@@ -1,7 +1,7 @@
 /*
  * identity: the node and the cluster that a directory belongs to. The file `identity` has all of
  * struct consensus_identity except `boot` (the number of starts), with a checksum
- * (files/checked.h). It is written when the directory is created, and again by consensus_recover().
+ * (files/checked.h). It is written when the directory is created, and again by recovery_finish().
  * Thread: any; blocks on disk.
  */
 #ifndef CONSENSUS_START_IDENTITY_H

@@ -1,19 +1,19 @@
-/*
- * See consensus/consensus.h: recovers a cluster from one surviving member after the majority was
- * lost. The result is a new cluster with a new epoch (include/PROTOCOL.md) and a new origin. The
- * origin is a number that must be equal for two members to connect, so old members that start again
- * cannot connect to the new cluster. Thread: main, except that consensus_finish_recovery() runs on
- * the loop. All functions block on the disk.
- */
+/* See consensus/recovery.h. Thread: main, except that consensus_finish_recovery() runs on the loop.
+ * All functions block on the disk. */
+#include "consensus/recovery.h"
+
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/random.h>
 
 #include "common/assert.h"
 #include "discarded_state.h"
 #include "fetched_state.h"
+#include "files/checked.h"
 #include "files/path.h"
 #include "files/trees.h"
+#include "formers.h"
 #include "identity.h"
 #include "log/log_disk.h"
 #include "members/address_book.h"
@@ -22,23 +22,11 @@
 #include "reason.h"
 #include "state.h"
 
-/* Reads where the log ends, and appends `members` as the new configuration unless it is NULL. */
-static bool
-read_or_extend_log(const char *directory, const struct raft_configuration *members,
-                   struct consensus_end *end_out, char *text_out)
-{
-    char path[QO_PATH_MAX];
-    struct log_failure failure = {0};
-    path_in(directory, "log", path);
-    struct log_disk_real *disk = log_disk_open(path, NULL);
-    if (disk == NULL) {
-        return write_reason(text_out, "cannot open %.300s: %s", path, strerror(errno));
-    }
-    bool done =
-        io_recover(log_disk_table(disk), members, &end_out->index, &end_out->term, &failure);
-    log_disk_close(disk, NULL, NULL);
-    return done || write_reason(text_out, "%.200s: %.280s", path, failure.text);
-}
+/* This file exists from recovery_begin() to the end of recovery_finish(). */
+static const char unfinished_name[] = "recovering";
+static const uint32_t unfinished_magic = 0x31435251; /* "QRC1" */
+
+/* -- Reading ----------------------------------------------------------------------------------- */
 
 /* Checks that the member's next start will use the present store and log. Otherwise that start
  * would replace or ignore the log, and with it the configuration that the recovery appends. */
@@ -60,12 +48,74 @@ is_state_in_place(const char *directory, char *text_out)
 }
 
 bool
-consensus_read_end(const char *directory, struct consensus_end *end_out, char *text_out)
+recovery_open(struct recovery *recovery, const char *directory, char *text_out)
 {
-    struct consensus_identity identity;
-    node_directory_open(directory, &identity); /* Ends the process if the node is running. */
-    return is_state_in_place(directory, text_out) &&
-           read_or_extend_log(directory, NULL, end_out, text_out);
+    char path[QO_PATH_MAX];
+    struct log_failure failure = {0};
+    *recovery = (struct recovery){.directory = directory};
+    node_directory_open(directory, &recovery->identity); /* Ends the process if the node runs. */
+    if (!is_state_in_place(directory, text_out)) {
+        return false;
+    }
+    path_in(directory, "log", path);
+    recovery->disk = log_disk_open(path, NULL);
+    if (recovery->disk == NULL) {
+        return write_reason(text_out, "cannot open %.300s: %s", path, strerror(errno));
+    }
+    const struct log_options options = {.disk = log_disk_table(recovery->disk)};
+    recovery->log = log_open(&options, &failure);
+    if (recovery->log == NULL) {
+        return write_reason(text_out, "%.200s: %.280s", path, failure.text);
+    }
+    const struct log_loaded *loaded = log_loaded(recovery->log);
+    recovery->snapshot_index = loaded->snapshot_index;
+    recovery->last_index = loaded->first_index + loaded->count - 1;
+    recovery->last_term =
+        loaded->count > 0 ? loaded->entries[loaded->count - 1].term : loaded->snapshot_term;
+    recovery->was_interrupted = tree_exists(directory, unfinished_name);
+    recovery->was_removed = tree_exists(directory, REMOVED_FILE);
+    return true;
+}
+
+void
+recovery_close(struct recovery *recovery)
+{
+    if (recovery->log != NULL) {
+        log_free(recovery->log);
+    }
+    if (recovery->disk != NULL) {
+        log_disk_close(recovery->disk, NULL, NULL);
+    }
+}
+
+struct bytes
+recovery_entry(const struct recovery *recovery, uint64_t index, uint64_t *term_out)
+{
+    QO_PRE(index > recovery->snapshot_index && index <= recovery->last_index);
+    const struct log_loaded *loaded = log_loaded(recovery->log);
+    const struct log_entry *entry = &loaded->entries[index - loaded->first_index];
+    *term_out = entry->term;
+    return entry->type == RAFT_COMMAND ? entry->data : BYTES_NONE;
+}
+
+/* -- Changing ---------------------------------------------------------------------------------- */
+
+static bool
+report_failed_write(const char *directory, char *text_out)
+{
+    return write_reason(text_out,
+                        "cannot write in %.300s: %s; correct that and repeat this command",
+                        directory, strerror(errno));
+}
+
+bool
+recovery_begin(const struct recovery *recovery, char *text_out)
+{
+    const char *directory = recovery->directory;
+    /* A removed member is not a survivor: its cluster has continued without it. */
+    return (checked_write(directory, unfinished_name, unfinished_magic, BYTES_NONE) &&
+            (recovery->was_removed || formers_add(directory, &recovery->identity))) ||
+           report_failed_write(directory, text_out);
 }
 
 /* Returns the highest id of any member so far, lost ones included: no id is ever used again. */
@@ -84,17 +134,23 @@ find_last_id(const char *directory, const struct consensus_identity *identity)
     return last;
 }
 
-bool
-consensus_recover(const char *directory, struct consensus_end *end_out, char *text_out)
+static bool
+remove_marker(const char *directory, const char *name)
 {
-    struct consensus_identity identity;
+    char path[QO_PATH_MAX];
+    path_in(directory, name, path);
+    return tree_remove(path) && checked_sync_directory(directory);
+}
+
+bool
+recovery_finish(const struct recovery *recovery, uint64_t kept_index, const char *cluster_id,
+                char *text_out)
+{
+    const char *directory = recovery->directory;
+    struct consensus_identity identity = recovery->identity;
     struct raft_configuration members;
-    node_directory_open(directory, &identity);
-    /* The new origin cannot be undone, so a missing or damaged log must be noticed first. */
-    if (!is_state_in_place(directory, text_out) ||
-        !read_or_extend_log(directory, NULL, end_out, text_out)) {
-        return false;
-    }
+    QO_PRE(kept_index >= recovery->snapshot_index && kept_index <= recovery->last_index);
+    (void)snprintf(identity.cluster_id, sizeof identity.cluster_id, "%s", cluster_id);
     identity.last_id = find_last_id(directory, &identity);
     identity.members[0] = *identity_self(&identity);
     identity.members_count = 1;
@@ -108,16 +164,34 @@ consensus_recover(const char *directory, struct consensus_end *end_out, char *te
     /* The identity, the file with this node's id and origin, is written before the log. After a
      * crash in between, no other member accepts this node, because its origin is new. If the log
      * came first, the node could lead alone under the origin of the old cluster. */
-    if (!node_directory_set_identity(directory, &identity)) {
-        return write_reason(text_out, "cannot write in %.300s: %s", directory, strerror(errno));
+    if (!node_directory_set_identity(directory, &identity) ||
+        !committed_lower(directory, kept_index)) {
+        return report_failed_write(directory, text_out);
     }
     identity_configuration(&identity, &members);
-    bool written = read_or_extend_log(directory, &members, end_out, text_out);
+    bool written = io_recover(recovery->log, kept_index, &members);
     raft_configuration_close(&members);
+    if (!written) {
+        return write_reason(
+            text_out, "cannot write the log in %.300s: check the disk and repeat this command",
+            directory);
+    }
     /* This log now defines the cluster, so the member has no reason to abstain. */
-    return written &&
-           (abstention_erase(directory) ||
-            write_reason(text_out, "cannot write in %.300s: %s", directory, strerror(errno)));
+    return (abstention_erase(directory) && remove_marker(directory, REMOVED_FILE) &&
+            remove_marker(directory, unfinished_name)) ||
+           report_failed_write(directory, text_out);
+}
+
+/* -- The next start ---------------------------------------------------------------------------- */
+
+void
+recovery_check_directory(const char *directory)
+{
+    if (tree_exists(directory, unfinished_name)) {
+        qo_fatal(FATAL_DIRECTORY,
+                 "`quorderd recover` was interrupted in %s: repeat it with the same options",
+                 directory);
+    }
 }
 
 void

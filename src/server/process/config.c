@@ -126,13 +126,27 @@ set_switch(bool *field, const char *name, const char *value, char *why_out)
     return true;
 }
 
+static bool
+add_paused_order(struct engine_paused *paused, const char *id, char *why_out)
+{
+    size_t size = strlen(id);
+    if (size == 0 || size > QO_ID_MAX || paused->count == QO_PAUSED_ORDERS_MAX) {
+        (void)snprintf(why_out, CONFIG_WHY_MAX,
+                       "pause_timeouts: must be at most %u order ids of 1 to %u bytes",
+                       QO_PAUSED_ORDERS_MAX, QO_ID_MAX);
+        return false;
+    }
+    memcpy(paused->ids[paused->count++], id, size + 1);
+    return true;
+}
+
 static void
 reject_name(const char *name, char *why_out)
 {
     static const char *const others[] = {
-        "data",          "listen",       "secret_file",        "old_secret_file",
-        "tls_cert_file", "tls_key_file", "tls_client_ca_file", "tls_required",
-        "log_level"};
+        "data",           "listen",       "secret_file",        "old_secret_file",
+        "tls_cert_file",  "tls_key_file", "tls_client_ca_file", "tls_required",
+        "pause_timeouts", "log_level"};
     struct nearest nearest = {.typed = bytes_text(name)};
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
         nearest_try(&nearest, bytes_text(others[i]));
@@ -149,7 +163,7 @@ reject_name(const char *name, char *why_out)
         why_out, CONFIG_WHY_MAX,
         "%.64s: unknown setting; the settings are data, listen, secret_file, "
         "old_secret_file, tls_cert_file, tls_key_file, tls_client_ca_file, tls_required, "
-        "log_level, "
+        "log_level, pause_timeouts, "
         "disk_reserve, memory_bytes, log_bytes, cache_bytes, block_cache_bytes, memtable_bytes, "
         "compaction_bytes_per_s, transfer_bytes_per_s, heartbeat_ms, election_ms",
         name);
@@ -185,6 +199,9 @@ config_set(struct config *config, const char *name, const char *value, char *why
     }
     if (strcmp(name, "tls_required") == 0) {
         return set_switch(&config->node.tls_required, name, value, why_out);
+    }
+    if (strcmp(name, "pause_timeouts") == 0) {
+        return add_paused_order(&config->node.paused, value, why_out);
     }
     if (strcmp(name, "log_level") == 0) {
         return set_log_level(config, value, why_out);
@@ -265,6 +282,27 @@ is_duplicate(yaml_document_t *document, const yaml_node_t *root, const yaml_node
     return false;
 }
 
+/* Applies the value of a setting. Only `pause_timeouts` can have a list. If the value has the wrong
+ * shape, returns false without changing `why_out`. */
+static bool
+apply_value(struct config *config, yaml_document_t *document, const char *name,
+            const yaml_node_t *value, char *why_out)
+{
+    if (value->type != YAML_SEQUENCE_NODE || strcmp(name, "pause_timeouts") != 0) {
+        return value->type == YAML_SCALAR_NODE &&
+               config_set(config, name, (const char *)value->data.scalar.value, why_out);
+    }
+    for (const yaml_node_item_t *at = value->data.sequence.items.start;
+         at < value->data.sequence.items.top; at++) {
+        const yaml_node_t *item = yaml_document_get_node(document, *at);
+        if (item->type != YAML_SCALAR_NODE ||
+            !config_set(config, name, (const char *)item->data.scalar.value, why_out)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Applies one `setting: value`, or adds a line about its mistake to `why_out`. Returns false if
  * `why_out` has no room for further mistakes. */
 static bool
@@ -276,12 +314,11 @@ apply_pair(struct config_file *config_file, yaml_document_t *document, const yam
     yaml_node_t *key = yaml_document_get_node(document, pair->key);
     yaml_node_t *value = yaml_document_get_node(document, pair->value);
     size_t at = byte_offset(config_file->text, &key->start_mark);
-    if (key->type == YAML_SCALAR_NODE && value->type == YAML_SCALAR_NODE) {
+    if (key->type == YAML_SCALAR_NODE) {
         const char *name = (const char *)key->data.scalar.value;
         if (is_duplicate(document, root, pair)) {
             (void)snprintf(why, sizeof why, "%.64s: is set twice", name);
-        } else if (config_set(config_file->config, name, (const char *)value->data.scalar.value,
-                              why)) {
+        } else if (apply_value(config_file->config, document, name, value, why)) {
             return true;
         }
     }

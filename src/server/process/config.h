@@ -10,6 +10,7 @@
  *   tls_client_ca_file: /etc/quorder/ca.pem   verifies certificates of clients
  *   tls_required: false         true: refuses plain connections
  *   log_level: info             debug, info, warn, error
+ *   pause_timeouts: [o-17]      orders whose timeouts wait for an amendment (engine/pauses.h)
  *   disk_reserve: 1073741824    bytes; with less free disk space, writes are rejected
  *   memory_bytes: 4294967296    the budget from which the next four settings derive (budget.h)
  *   log_bytes: 268435456        bytes of log between two snapshots

@@ -8,6 +8,7 @@
 
 #include "common/assert.h"
 #include "common/thread.h"
+#include "crash.h"
 
 /* Exactly one node runs in a process. */
 static struct {
@@ -48,6 +49,7 @@ state_thread_main(void *argument)
 {
     (void)argument;
     thread_declare(THREAD_STATE, "qo-state");
+    crash_record_thread();
     for (;;) {
         while (sem_wait(&state.work) != 0) {
             /* Interrupted by a signal. */

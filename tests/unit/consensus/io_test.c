@@ -320,16 +320,17 @@ static void
 writes_a_forced_configuration_in_the_last_term(void **state)
 {
     struct raft_configuration alone;
-    uint64_t index, term;
     (void)state;
     start();
     assert_int_equal(node->raft->set_term(node->raft, 9), 0);
     append(0, 2, 5, 'a', 64);
+    append(1, 2, 7, 'b', 64); /* The recovery drops these. */
     all_steps();
     end_process();
     configuration_of(1, &alone);
-    assert_true(io_recover(&node->disk.table, &alone, &index, &term, &node->failure));
-    assert_true(index == 3 && term == 5);
+    struct log *log = log_open(&(struct log_options){.disk = &node->disk.table}, &node->failure);
+    assert_true(io_recover(log, 3, &alone));
+    log_free(log);
     raft_configuration_close(&alone);
     restart();
     assert_true(node->count == 4 && node->term == 9);

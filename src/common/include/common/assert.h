@@ -31,8 +31,18 @@
  * Then calls abort(). */
 _Noreturn void assert_failed(const char *kind, const char *cond, const char *file, int line);
 
-/* Sets the index of the log entry that this thread executes, or 0. Failed assertions log it. */
+/* The place in the log that a thread executes. Failed assertions and fatal errors log it. */
+struct log_position {
+    unsigned long long index; /* 0 between entries. */
+    unsigned command;         /* Counted from 1. 0 before and after the entry's commands. */
+};
+
+/* Set and return the position of this thread. A new index resets the command. */
 void assert_set_log_index(unsigned long long index);
+void assert_set_command(unsigned command);
+struct log_position assert_position(void);
+/* Makes this thread also write each new position to `mirror`. NULL ends that. */
+void assert_mirror_position(volatile struct log_position *mirror);
 
 /* Errors that end a node, but are not bugs. The number is the exit status of quorderd.
  * docs/operate/troubleshooting.md explains each one. */

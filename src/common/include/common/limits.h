@@ -136,7 +136,9 @@
 #define QO_RING_CAPACITY_MAX (1u << 20)
 #define QO_SHARDS_DEFAULT 16u
 #define QO_SHARDS_MAX 256u /* Keys in the store have one byte for the shard. */
-#define QO_MEMBERS_MAX 9u  /* Guessed: five voters and four others. */
+/* Recoveries after which a survivor still recognizes the old members. */
+#define QO_FORMER_CLUSTERS_MAX 16u
+#define QO_MEMBERS_MAX 9u /* Guessed: five voters and four others. */
 
 /* Log entries. Measured: putting more than 256 commands into an entry hardly raises the
  * throughput. */
@@ -319,8 +321,9 @@
  * far that clock is from its own. It uses a measurement for at most this time, in which clocks
  * drift apart by about a millisecond. */
 #define QO_FORWARD_CLOCK_MS 10000u
-#define QO_TIMER_SCAN_MS 50u /* Between scans for expired deadlines. */
-#define QO_CURSOR_MAX 160u   /* Bytes of a pagination cursor: a time and an id. */
+#define QO_PAUSED_ORDERS_MAX 16u /* Orders in the setting `pause_timeouts`. */
+#define QO_TIMER_SCAN_MS 50u     /* Between scans for expired deadlines. */
+#define QO_CURSOR_MAX 160u       /* Bytes of a pagination cursor: a time and an id. */
 /* The sweep deletes stale rows from the lists of states (src/store/lists/sweep.h). It groups rows
  * into blocks, and has a counter of stale rows for each block. The three limits are guessed. The
  * first is the number of counters, which take 1 MiB and cover 2^29 rows. The second is the number

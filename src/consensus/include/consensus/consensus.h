@@ -64,7 +64,7 @@ struct consensus_member {
 };
 
 /* The node and the cluster that a directory belongs to. Written by consensus_init_directory().
- * Afterwards only `boot` changes, and the fields that consensus_recover() sets. */
+ * Afterwards only `boot` changes, and the fields that a recovery sets (recovery.h). */
 struct consensus_identity {
     char cluster_id[QO_CLUSTER_ID_MAX + 1]; /* [a-z0-9-], the same on every member. */
     uint32_t node_id;                       /* One of `members`. */
@@ -143,22 +143,6 @@ uint64_t consensus_origin(const struct consensus_identity *identity);
 
 /* -- Recovery and restore ---------------------------------------------------------------------- */
 
-/* The last entry of a log. */
-struct consensus_end {
-    uint64_t index, term;
-};
-
-/* Reads the index and term of the last entry in the log of a stopped member. On failure, returns
- * false and writes a message to `text_out`. Thread: main; blocks on disk. */
-bool consensus_read_end(const char *directory, struct consensus_end *end_out, char *text_out);
-
-/*
- * Turns a stopped member into a cluster of one, after the majority of its cluster is lost for good.
- * Entries that only other members had are lost. Those members must never start again: they would
- * continue the old cluster. Ends the process in the same cases as consensus_open(). Thread: main;
- * blocks on disk.
- */
-bool consensus_recover(const char *directory, struct consensus_end *end_out, char *text_out);
 /* Clears `recovered`. Call this once, when the new epoch is in the log. Blocks on disk. */
 void consensus_finish_recovery(struct consensus *consensus);
 

@@ -119,6 +119,12 @@ struct engine_worker {
     void (*wake_loop)(void *context);
 };
 
+/* Orders whose timeouts this node does not propose until they are amended (engine/pauses.h). */
+struct engine_paused {
+    uint32_t count;
+    char ids[QO_PAUSED_ORDERS_MAX][QO_ID_MAX + 1];
+};
+
 struct engine_options {
     struct engine_client client;
     struct engine_worker worker;
@@ -132,6 +138,7 @@ struct engine_options {
     /* The maximum size of these entries, and separately of the commands that are not executed yet.
      * 0 selects QO_APPLY_QUEUE_BYTES_MAX and QO_PENDING_BYTES_MAX. */
     uint64_t queue_bytes;
+    struct engine_paused paused;
 };
 
 /* -- Start ------------------------------------------------------------------------------------- */

@@ -40,8 +40,9 @@ struct store;
 
 struct store_options {
     const char *directory;
-    char cluster_id[65];        /* An existing store must have this id. A new store records it. */
-    uint32_t shards;            /* 1 to QO_SHARDS_MAX; cannot change later. */
+    char cluster_id[65]; /* An existing store must have this id. A new store records it. */
+    bool renames;        /* An existing store gets `cluster_id`, durably with the next flush. */
+    uint32_t shards;     /* 1 to QO_SHARDS_MAX; cannot change later. */
     uint64_t block_cache_bytes; /* 0: the default. */
     uint64_t memtable_bytes;    /* For each family except `meta`. 0 selects 16 MiB. */
     uint64_t filter_bytes; /* For the indexes and filters of the files of orders. 0: no limit. */

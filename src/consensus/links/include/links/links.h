@@ -55,6 +55,11 @@
  * reached the previous process of D's member, before a restart. A member that was removed from the
  * cluster is refused like a copy, but with the reason `removed`.
  *
+ * Recovery. The survivor of `quorderd recover` knows the ids and origins of its former clusters. If
+ * D belongs to one of them, the survivor answers as the member that it was there, exchanges the
+ * proofs, and refuses D with `recovered`, which ends D's node. Only a side that has dialled obeys
+ * such a refusal. So a recovered copy of a directory that runs at another address ends no node.
+ *
  * Own address. Each member also dials its own address, and logs a warning if that does not reach
  * the member itself. The address must work, because clients are redirected to it when the member is
  * the leader.
@@ -134,6 +139,15 @@ struct links;
 struct tls_stream;
 struct uv_loop_s;
 
+/* The clusters from which this member was recovered, oldest first. */
+struct former_clusters {
+    uint32_t count;
+    struct former_cluster {
+        uint64_t origin;
+        char cluster_id[QO_CLUSTER_ID_MAX + 1];
+    } list[QO_FORMER_CLUSTERS_MAX];
+};
+
 struct links_options {
     struct uv_loop_s *loop; /* Borrowed until links_close() is done. */
     uint32_t id;            /* This member's id, at least 1. */
@@ -141,6 +155,7 @@ struct links_options {
     /* Identifies the cluster's creation (consensus_origin()). Members connect only if their origins
      * are equal. */
     uint64_t origin;
+    struct former_clusters formers;
     uint64_t incarnation; /* Identifies this member's data directory. */
     /* The known directories of the other members. Borrowed. If NULL, any directory is accepted. */
     struct incarnations *incarnations;

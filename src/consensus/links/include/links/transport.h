@@ -43,10 +43,12 @@ struct transport_client {
     void (*gone)(void *context, uint32_t member);
     /* Member `by` has rejected this node, and has proved that it knows the cluster's secret.
      * `copied` means that this process is a duplicate: it runs on a copy of a member's data
-     * directory. `removed` means that this member was removed from the cluster. Only one of the two
-     * is called, and only once. */
+     * directory. `removed` means that this member was removed from the cluster. `recovered` means
+     * that `by` has replaced the whole cluster by a new one. Only one of them is called, and only
+     * once. */
     void (*copied)(void *context, uint32_t by);
     void (*removed)(void *context, uint32_t by);
+    void (*recovered)(void *context, uint32_t by);
 };
 
 struct transport {

@@ -25,6 +25,15 @@ if(CMAKE_C_FLAGS MATCHES "--coverage")
     target_link_options(quorderd PRIVATE -Wl,--wrap=_exit)
 endif()
 
+# fatal/quorderd: a node that certain entries stop.
+add_executable(qo_fatal_entry fatal_entry.c $<TARGET_OBJECTS:quorderd>)
+add_dependencies(qo_fatal_entry quorderd)
+get_target_property(server_libraries quorderd LINK_LIBRARIES)
+target_link_libraries(qo_fatal_entry PRIVATE ${server_libraries})
+target_link_options(qo_fatal_entry PRIVATE $<TARGET_PROPERTY:quorderd,LINK_OPTIONS>
+    -Wl,--wrap=store_put_event,--wrap=entry_next,--wrap=fsync)
+set_target_properties(qo_fatal_entry PROPERTIES OUTPUT_NAME quorderd RUNTIME_OUTPUT_DIRECTORY fatal)
+
 if(TARGET PkgConfig::LIBPQ)
     add_library(qo_late_clock MODULE late_clock.c)
     target_compile_definitions(qo_late_clock PRIVATE _GNU_SOURCE)

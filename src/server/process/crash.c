@@ -14,6 +14,7 @@
 
 enum { FAULTS = 4, LOGGING_S_MAX = 2 };
 
+static const char file_name[] = "executing";
 static const int faults[FAULTS] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL};
 static struct sigaction former_actions[FAULTS]; /* The defaults, or those of a sanitizer. */
 static struct log_position *mapped;             /* NULL if the file cannot be used. */
@@ -57,7 +58,7 @@ map_file(const char *directory)
     static const struct log_position nowhere;
     struct log_position last;
     char path[QO_PATH_MAX + 16];
-    (void)snprintf(path, sizeof path, "%s/executing", directory);
+    (void)snprintf(path, sizeof path, "%s/%s", directory, file_name);
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (fd < 0) {
         return;
@@ -84,6 +85,14 @@ crash_open(const char *directory)
     for (size_t i = 0; i < FAULTS; i++) {
         (void)sigaction(faults[i], &action, &former_actions[i]);
     }
+}
+
+void
+crash_forget(const char *directory)
+{
+    char path[QO_PATH_MAX + 16];
+    (void)snprintf(path, sizeof path, "%s/%s", directory, file_name);
+    (void)unlink(path);
 }
 
 void

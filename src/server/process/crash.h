@@ -20,4 +20,7 @@ void crash_open(const char *directory);
  * first write after the kernel has saved the page can wait for the disk. */
 void crash_record_thread(void);
 
+/* Removes the position of a stopped node, because a recovery uses its index for another entry. */
+void crash_forget(const char *directory);
+
 #endif

@@ -9,6 +9,7 @@
 
 #include "consensus/recovery.h"
 #include "dropped.h"
+#include "process/crash.h"
 #include "store/files.h"
 #include "store/store.h"
 
@@ -177,6 +178,9 @@ change_directory(const struct recovery *recovery, uint64_t kept, const char *clu
     /* An interrupted recovery may have given the store any id. */
     if (recovery->was_interrupted || strcmp(cluster_id, recovery->identity.cluster_id) != 0) {
         rename_store(recovery, cluster_id);
+    }
+    if (kept < recovery->last_index) {
+        crash_forget(recovery->directory);
     }
     return recovery_finish(recovery, kept, cluster_id, why_out);
 }

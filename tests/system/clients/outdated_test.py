@@ -31,6 +31,8 @@ class Outdated:
         self.cluster.kill_at_once(self.cluster.all())
         harness.run([SERVER, "recover", "--data", self.cluster.data(1)], check=True,
                     capture_output=True, timeout=harness.HANG)
+        # Without this file the old members continue, as if they could not reach the survivor.
+        (self.cluster.data(1) / "formers").unlink()
         self.cluster.restart(1)
         self.player = Player(self.player_line, self.cluster.addresses(), 5000, 30000)
         seq = self.ask(do="create", id="new-0", machine="toggle")["seq"]

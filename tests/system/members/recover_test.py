@@ -46,12 +46,10 @@ class Recover(Survivor):
             self.cluster.call(3, "feed.read", from_seq=5, epoch=before["epoch"])
         self.assertEqual(refused.exception.number, 210)
 
-        # If an old member is started by mistake, the recovered node rejects it.
-        self.cluster.restart(2)
-        harness.eventually(lambda: " reason=birth " in self.cluster.log(2).read_text(),
-                           what="the rejection of the old member")
-        self.assertIsNone(self.cluster.call(2, "hello")["leader"])
-        self.cluster.kill(2)
+        # An old member stops, even in a cluster without a secret.
+        old = harness.run([harness.SERVER, "--data", self.cluster.data(2)], capture_output=True, text=True,
+                          timeout=harness.HANG)
+        self.assertEqual(old.returncode, harness.REMOVED, old.stderr)
 
         self.cluster.run_joined(4, "join", "--listen", self.cluster.address(4), "--from",
                                 self.cluster.address(3))

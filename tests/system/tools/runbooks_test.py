@@ -68,6 +68,14 @@ states: {PAID: {final: true}}
 events: {}
 """
 
+EXPIRING = """
+machine: order
+version: 1
+initial: NEW
+states: {NEW: {timeout: {after: 1s, event: cancel}}, CANCELLED: {final: true}}
+events: {cancel: {from: NEW, to: CANCELLED}}
+"""
+
 
 def setUpModule():
     harness.run(["bash", "-c", STAGE], check=True)
@@ -91,6 +99,8 @@ class Runbooks(unittest.TestCase):
         name = self.id().rsplit(".", 1)[1]
         self.directory = harness.directory(name)
         builds = [str(harness.BUILD / place) for place in ("src/server", "tools/ctl")]
+        if name == "test_fatal_entry":
+            builds.insert(0, str(harness.BUILD / "tests/support/fatal"))
         self.environment = dict(os.environ, PATH=":".join([str(TOOLS), *builds, os.environ["PATH"]]))
         self.secret = secrets.token_hex(32)
         for n in 1, 2, 3, 4:
@@ -223,6 +233,41 @@ class Runbooks(unittest.TestCase):
         self.lose(3)
         self.follow("no-majority.md")
         self.assertEqual(self.members(), ([1], [1]))
+
+    def restart_ended_nodes(self):
+        """Does the work of `Restart=always`."""
+        for n in 1, 2, 3:
+            self.run_on(n, "grep -qs '^State:.[^ZX]' /proc/$(<\"$MACHINE/pid\")/status || "
+                           "systemctl restart quorderd")
+
+    def test_fatal_entry(self):
+        """The timeout of `fatal-kill` ends each node that executes it (support/fatal_entry.c)."""
+        def find_entry():
+            self.restart_ended_nodes()
+            named = re.findall(r"log_index=(\d+) command=(\d+)", self.run_on(1, find))
+            return len(named) >= 2 and named
+
+        def run(n, commands):
+            return self.run_on(n, self.export + commands.replace("@41", f"@{int(index) - 1}"))
+
+        page = (PAGES / "fatal-entry.md").read_text().replace("o-17", "fatal-kill")
+        self.assertLessEqual(len(page.splitlines()), LINES)
+        (_, find), (_, look), *steps, (_, join) = steps_of(page)
+        (self.host(4) / "disk" / "order.yaml").write_text(EXPIRING)
+        self.run_on(4, f"{self.export} quorderctl machine put /srv/quorder/order.yaml; "
+                       "quorderctl order create o-1 order --request-id first; "
+                       "quorderctl order create fatal-kill order || true")
+        ((index, command),) = set(harness.eventually(find_entry, what="the entry in the log"))
+        for n in 2, 3:
+            self.run_on(n, "systemctl stop quorderd")
+        self.assertRegex(run(1, look), rf'@{index} command={command} .* timeout order="fatal-kill"')
+        for n, commands in steps:
+            run(n or 4, commands)
+        for n in 2, 3:
+            run(n, join.replace("10.0.0.2", f"10.0.0.{n}"))
+        harness.eventually(lambda: self.is_healthy() and self.members()[0] == [1, 4, 5], what="three voters")
+        self.assertRegex(run(4, "quorderctl order create o-1 order --request-id first"), r"replayed +true")
+        self.assertIn("@amend", run(4, "quorderctl order history fatal-kill"))
 
     def test_back_up_and_restore(self):
         machine = self.directory / "toggle.yaml"

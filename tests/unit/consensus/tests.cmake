@@ -25,6 +25,7 @@ target_link_libraries(qo_rounds_testing INTERFACE qo_consensus qo_links PkgConfi
 qo_unit_test(consensus/rounds LINKS qo_rounds_testing)
 qo_unit_test(consensus/fitness LINKS qo_rounds_testing)
 qo_unit_test(consensus/committed LINKS qo_rounds_testing qo_log qo_files PkgConfig::UV)
+qo_unit_test(consensus/formers LINKS qo_rounds_testing qo_files)
 qo_unit_test(consensus/roster LINKS qo_rounds_testing qo_log qo_files PkgConfig::UV)
 
 # This test simulates the clocks, and receives the log lines.

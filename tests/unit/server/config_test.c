@@ -41,6 +41,11 @@ rejects_with_position_and_reason(void **state)
          "compaction_bytes_per_s: 1048576\ntransfer_bytes_per_s: 209715200\n"
          "heartbeat_ms: 20\nelection_ms: 200\n",
          NULL},
+        {"one paused order", "data: /d\npause_timeouts: o-1\n", NULL},
+        {"16 paused orders", "data: /d\npause_timeouts: [a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p]\n", NULL},
+        {"17 paused orders", "data: /d\npause_timeouts: [a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q]\n",
+         "at most 16 order ids"},
+        {"a nested list", "data: /d\npause_timeouts: [[a]]\n", "must have a single value"},
         {"no secret file", "data: /d\nsecret_file: ''\n", "secret_file: must have 1 to 4095 bytes"},
         {"an absent secret", "data: /d\nsecret_file: /nowhere/secret\n",
          "secret_file: /nowhere/secret: No such file"},

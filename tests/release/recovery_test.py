@@ -1,0 +1,33 @@
+"""
+Goal: members that still run the last release stop after a recovery too.
+Method: this build recovers one member of a cluster of the last release, while the other two run.
+"""
+
+import harness
+from release import updates
+
+pytestmark = updates.needs(updates.LAST)
+
+
+class OldMembers(updates.Updates):
+    release = updates.LAST
+    machines = (harness.TOGGLE,)
+    exit_statuses = (harness.REMOVED,)
+
+    @classmethod
+    def make_cluster(cls, *words):
+        return super().make_cluster(*words, options=("--secret",))
+
+    def test_stop_for_good(self):
+        self.cluster.digests()
+        self.cluster.kill(3)
+        harness.output([harness.SERVER, "recover", "--data", self.cluster.data(3), "--cluster", "new"])
+        self.cluster.run_joined(3, "--secret-file", self.cluster.directory / "secret")
+        for n in 1, 2:
+            self.assertEqual(self.cluster.processes[n].wait(harness.HANG), harness.REMOVED)
+        with self.cluster.at(3) as client:
+            client.call("order.create", id="o", machine="toggle", request_id="1")
+        self.cluster.kill(3)
+        for program in updates.old_build(self.release) / "src/server/quorderd", harness.SERVER:
+            done = harness.run([program, "--data", self.cluster.data(1)], timeout=harness.HANG)
+            self.assertEqual(done.returncode, harness.REMOVED)

@@ -15,12 +15,14 @@
 #include "common/assert.h"
 #include "store/store.h"
 
+/* NOLINTBEGIN(readability-identifier-naming): the linker chooses the names. */
 void __real_store_put_event(struct store *store, uint64_t seq, struct bytes encoded);
 void __wrap_store_put_event(struct store *store, uint64_t seq, struct bytes encoded);
 bool __real_entry_next(struct cursor *commands, struct arena *arena, struct command *command);
 bool __wrap_entry_next(struct cursor *commands, struct arena *arena, struct command *command);
 int __real_fsync(int fd);
 int __wrap_fsync(int fd);
+/* NOLINTEND(readability-identifier-naming) */
 
 static void
 end_node_for(struct bytes id)

@@ -44,6 +44,10 @@ def steps_of(item):
 
 def pytest_collection_modifyitems(config, items):
     step, pattern = config.getoption("step"), config.getoption("match")
+    scripts = "".join((harness.ROOT / name).read_text() for name in ("tests/run", ".ci/run"))
+    for name in {name for item in items for name in steps_of(item)}:
+        if f"\nstep_{name}()" not in scripts:
+            raise pytest.UsageError(f"a test names the step '{name}', which no script runs")
     items[:] = [item for item in items if (not step or step in steps_of(item))
                 and (pattern == item.nodeid or re.search(pattern, item.nodeid))]
     items.sort(key=lambda item: (has(forking.unit(item), "alone"), not has(forking.unit(item), "slow")))

@@ -85,7 +85,8 @@ class ForkPerClass:
     def serve(self, first):
         """Runs the tests that the parent sends. Also cleans up after Ctrl-C, or the end of the parent."""
         items = {item.nodeid: item for item in first.session.items}
-        signal.signal(signal.SIGTERM, signal.default_int_handler)
+        for number in signal.SIGINT, signal.SIGTERM:  # A background job begins with SIGINT ignored.
+            signal.signal(number, signal.default_int_handler)
         processes.prctl(processes.PR_SET_PDEATHSIG, signal.SIGTERM)
         atexit._clear()  # These handlers belong to the parent.
         with open(first.config.inipath, "rb") as lock, contextlib.ExitStack() as cleanups:

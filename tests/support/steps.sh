@@ -122,7 +122,9 @@ run_tests() { # preset, number of parallel tests, options of ctest that select t
         pattern='' select_tests "$1" "${@:3}" | tr '|' ' ' | fold -sw 200
         return $no_tests
     fi
-    ctest --test-dir "build/$1" -C thorough -j "$2" -R "^($names)\$" --output-junit "$logs/$current.xml" \
+    # A background job would ignore Ctrl-C.
+    env --default-signal=INT \
+        ctest --test-dir "build/$1" -C thorough -j "$2" -R "^($names)\$" --output-junit "$logs/$current.xml" \
         --no-label-summary --test-output-size-passed $most --test-output-size-failed $most
 }
 

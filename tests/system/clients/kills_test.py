@@ -18,6 +18,8 @@ import subprocess
 import sys
 import time
 
+import pytest
+
 import harness
 import quorder
 from harness import BUILD, ROOT, scale
@@ -275,6 +277,7 @@ class Python(Kills, players.Python):
         self.assertLess(found, 100)
 
 
+@pytest.mark.smoke
 class C(Kills, players.C):
     consumer_line = (BUILD / "tests/system/clients/consumer",)
 

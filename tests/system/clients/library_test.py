@@ -69,6 +69,7 @@ async def unanswered_batch(operations):
 
 
 @pytest.mark.no_asan
+@pytest.mark.smoke
 class Library(harness.Test):
     machines = (harness.TOGGLE, BOX)
     flags = harness.CALM

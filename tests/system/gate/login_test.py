@@ -27,6 +27,7 @@ def install():
 
 
 @pytest.mark.no_asan
+@pytest.mark.slow
 class Login(page.PageTest):
     @classmethod
     def setUpClass(cls):

@@ -5,6 +5,8 @@ values.
 Method: HTTP requests with JWTs, against nodes with access control.
 """
 
+import pytest
+
 import harness
 from harness import BUILD, Refused, eventually, gate
 from system.gate import market
@@ -13,6 +15,7 @@ from system.gate.market import MARKER, TRIP
 OWNERS = TRIP[TRIP.index("owners:"):TRIP.index("resources:")]
 
 
+@pytest.mark.smoke
 class Owners(market.MarketTest):
     def put_version(self, name, version, *replacements):
         source = TRIP.replace("machine: trip\nversion: 1", f"machine: {name}\nversion: {version}")

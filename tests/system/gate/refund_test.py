@@ -66,6 +66,7 @@ INTERCEPT = """{
 
 
 @pytest.mark.no_asan
+@pytest.mark.slow
 class Refund(page.PageTest):
     @classmethod
     def setUpClass(cls):

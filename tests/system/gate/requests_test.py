@@ -14,6 +14,8 @@ import re
 import socket
 import unittest
 
+import pytest
+
 import harness
 from harness import gate
 from system.gate import odd
@@ -362,6 +364,7 @@ class Requests:
         self.assertEqual(self.gate.ask("POST", "/logout", {"x": 1}).json["field"], "x")
 
 
+@pytest.mark.slow
 class WithoutAccessControl(Requests, unittest.TestCase):
     callers = [{}, {"Authorization": "Bearer unknown"}]
 

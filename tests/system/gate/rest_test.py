@@ -12,6 +12,8 @@ import threading
 import time
 import uuid
 
+import pytest
+
 import harness
 from harness import Client, eventually, gate
 
@@ -26,6 +28,7 @@ def curl(*words):
     return int(lines[0].split()[1]), headers, json.loads(body) if body else None
 
 
+@pytest.mark.slow
 class Rest(gate.GateTest):
     @classmethod
     def setUpClass(cls):
@@ -614,7 +617,7 @@ events:
     def test_without_nodes(self):
         """If a gateway reaches no node, it responds that the request was not applied."""
         class Nowhere:
-            base, directory = self.cluster.base, self.cluster.directory
+            base, directory, cleanups = self.cluster.base, self.cluster.directory, self.cluster.cleanups
 
             @staticmethod
             def addresses():

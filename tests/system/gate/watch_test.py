@@ -11,6 +11,8 @@ import socket
 import time
 import urllib.parse
 
+import pytest
+
 import harness
 from harness import CTL, eventually, gate
 
@@ -182,6 +184,7 @@ class Levels(WatchTest):
             self.assertIn(message, done.stderr)
 
 
+@pytest.mark.slow
 class Crowds(WatchTest):
     def tearDown(self):
         """Restarts the gateway, which would notice closed streams only at its next keep-alive message."""

@@ -17,6 +17,8 @@ import ssl
 import threading
 import time
 
+import pytest
+
 import harness
 from harness import CTL, gate
 
@@ -95,6 +97,7 @@ def example(language):
     return next(code for code in blocks if "hmac" in code.lower())
 
 
+@pytest.mark.smoke
 class Webhooks(gate.GateTest):
     @classmethod
     def setUpClass(cls):

@@ -14,6 +14,7 @@ from harness import CTL, pki
 
 
 @pytest.mark.no_asan
+@pytest.mark.smoke
 class Authorities(harness.Test):
     nodes = 1
 

@@ -9,6 +9,8 @@ import secrets
 import shutil
 import subprocess
 
+import pytest
+
 import harness
 from harness import SERVER
 
@@ -17,6 +19,7 @@ EVENTS = ("waits_for_state", "started", "rebuild", "state_fetched_from", "state_
           "starts_anew", "reborn", "log_loaded", "joined")
 
 
+@pytest.mark.smoke
 class Joins(harness.Test):
     machines = (harness.TOGGLE,)
     exit_statuses = (harness.REMOVED,)

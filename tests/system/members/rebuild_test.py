@@ -9,6 +9,8 @@ damage the log or the store of a member, or request a rebuild.
 import re
 import urllib.request
 
+import pytest
+
 import harness
 from harness import SERVER, Refused
 from system.members.short import LOG_BYTES, Short
@@ -70,6 +72,7 @@ class MissingEntries(Short):
         client.close()
 
 
+@pytest.mark.smoke
 class OnRequest(Short):
     def test_operator_requests_a_rebuild(self):
         client = self.cluster.client(self.rng)

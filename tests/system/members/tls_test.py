@@ -27,6 +27,7 @@ DAY = 24 * 3600
 
 
 @pytest.mark.no_asan
+@pytest.mark.slow
 class Tls(harness.Test):
     machines = (harness.TOGGLE,)
     exit_statuses = (harness.REMOVED,)

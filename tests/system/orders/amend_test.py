@@ -14,6 +14,8 @@ import socketserver
 import subprocess
 import threading
 
+import pytest
+
 import harness
 from harness import CTL, Refused, eventually, scale
 
@@ -40,6 +42,7 @@ LINE = ("order", "amend", "--machine", "crate", "--from-version", "1", "--to-ver
         "--state", "NEW=STORED", "-o", "json")
 
 
+@pytest.mark.smoke
 class Amend(harness.Test):
     nodes = 3
     machines = (FIRST, SECOND)

@@ -138,6 +138,7 @@ class Bystander(threading.Thread):
 
 
 @pytest.mark.slow_sanitized
+@pytest.mark.slow
 class Bytes(harness.Test):
     machines = (harness.TOGGLE, harness.PARCEL)
     flags = harness.CALM

@@ -9,6 +9,8 @@ import random
 import threading
 import time
 
+import pytest
+
 import harness
 from harness import HANG, Gone, Refused, eventually, scale, settled
 
@@ -83,6 +85,7 @@ class Worker(threading.Thread):
                          operations=operations)
 
 
+@pytest.mark.smoke
 class Consumers(harness.Test):
     machines = (PARCEL, COUNTER)
     flags = harness.CALM

@@ -88,6 +88,7 @@ class Subscriber(Reader):
 
 
 @pytest.mark.tsan
+@pytest.mark.smoke
 class Feed(harness.Test):
     machines = (harness.TOGGLE, harness.PARCEL)
 

@@ -39,6 +39,7 @@ ORDERS = scale(120, 300, 1000)
 
 
 @pytest.mark.no_asan
+@pytest.mark.smoke
 class Find(harness.Test):
     nodes = 1
     machines = (FIRST,)

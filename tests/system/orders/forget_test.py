@@ -452,6 +452,7 @@ class Spellings(harness.Test):
 
 
 @pytest.mark.no_asan
+@pytest.mark.smoke
 class Restore(harness.Test):
     """The commands of the runbook keep the list of forgotten orders, and apply it to an older backup."""
     nodes = 1

@@ -10,6 +10,8 @@ import contextlib
 import json
 import time
 
+import pytest
+
 import harness
 from harness import BUILD, HANG, Refused, eventually
 from system.orders.forget_test import files_with
@@ -158,6 +160,7 @@ class Keep(Notices):
         return max([hold["seq"] for hold in holds if hold["name"] == name], default=-1)
 
 
+@pytest.mark.smoke
 class Periods(Notices):
     """The meaning of periods and holds, on a node whose clock the test moves."""
     make_cluster = harness.TemporaryNode

@@ -14,6 +14,7 @@ from harness import Gone, Refused, scale, toggle_event
 
 
 @pytest.mark.tsan
+@pytest.mark.smoke
 class Once(harness.Test):
     machines = (harness.TOGGLE, harness.PARCEL)
 

@@ -13,6 +13,8 @@ import os
 import random
 import threading
 
+import pytest
+
 import harness
 from harness import BUILD, Gone, Refused, check_feed, scale
 from system.orders.feed_test import Reader
@@ -71,6 +73,7 @@ class Watcher(threading.Thread):
         self.client.close()
 
 
+@pytest.mark.slow
 class Replay(harness.Test):
     machines = (MACHINE,)
 

@@ -6,6 +6,8 @@ Method: create orders in a cluster with few resources. The digests (hashes) of t
 be equal.
 """
 
+import pytest
+
 import harness
 
 VISIT = """
@@ -43,6 +45,7 @@ events:
 """
 
 
+@pytest.mark.smoke
 class Resources(harness.Test):
     machines = (VISIT, PARTY)
 

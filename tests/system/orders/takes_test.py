@@ -10,6 +10,8 @@ import random
 import threading
 import time
 
+import pytest
+
 import harness
 from harness import Gone, Refused, eventually, scale
 
@@ -105,6 +107,7 @@ class Worker(threading.Thread):
                 raise
 
 
+@pytest.mark.smoke
 class Takes(harness.Test):
     machines = (JOB, SHORT, PARCEL)
     flags = harness.CALM

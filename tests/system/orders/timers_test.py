@@ -90,6 +90,7 @@ class Waiting(harness.Test):
 @pytest.mark.no_asan
 @pytest.mark.tsan
 @pytest.mark.slow_sanitized
+@pytest.mark.smoke
 class Deadlines(Waiting):
     make_cluster = harness.TemporaryNode
     nodes = 1

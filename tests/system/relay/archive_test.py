@@ -13,6 +13,8 @@ import signal
 import socket
 import subprocess
 
+import pytest
+
 import harness
 from harness import relay
 from harness.relay import PROGRAM, TRACE, archive_files, archived_seq, eventually, read_archive
@@ -200,6 +202,7 @@ class Files(Base):
             self.assertNotIn("secret", done.stderr)
 
 
+@pytest.mark.smoke
 class Size(Base):
     def test_file_ends_at_64_mib(self):
         running = self.archive("large", seconds=3600)

@@ -338,6 +338,7 @@ class Common:
         self.fail(f"{order} does not reach version {version}")
 
 
+@pytest.mark.slow
 class Kafka(Common, incoming.Kafka, relay.Test):
     make_broker = brokers.Kafka
     wrong_password = "Authentication failed"
@@ -382,6 +383,7 @@ class Kafka(Common, incoming.Kafka, relay.Test):
         self.assertNotIn("too large", running.log())
 
 
+@pytest.mark.slow
 class RabbitMQ(Common, incoming.RabbitMQ, relay.Test):
     make_broker = brokers.RabbitMQ
     wrong_password = "ACCESS_REFUSED"

@@ -29,6 +29,13 @@ class Cases(unittest.TestCase):
     def test_disk(self): pass
 unittest.main(verbosity=2)
 """
+CONFTEST = """
+def pytest_addoption(parser):
+    parser.addoption("--step")
+    parser.addoption("--match")
+def pytest_collection_modifyitems(config, items):
+    items[:] = [item for item in items if config.getoption("match") in item.nodeid]
+"""
 CTEST = """
 add_test(passes /usr/bin/python3 cases.py Cases.test_orders_are_skipped)
 add_test(skips_a_case /usr/bin/python3 cases.py)
@@ -41,10 +48,11 @@ add_test(is_not_built ./missing)
 SCRIPT = """
 set -uo pipefail
 source tests/support/steps.sh
-read_options run 'tests script' "$@"
+read_options run 'tests script both' "$@"
 step_tests() { run_tests small 2; }
 step_script() { return 77; }
-run_steps 'tests script' "${only[@]}"
+step_both() { run_tests small 1 & also_pytest small 0; }
+run_steps 'tests script both' "${only[@]}"
 """
 INTERRUPTED = """
 source tests/support/steps.sh
@@ -86,7 +94,12 @@ class Steps(InFolder):
             build.mkdir(parents=True)
             (build / "cases.py").write_text(CASES)
             (build / "CTestTestfile.cmake").write_text(CTEST)
-            (self.folder / "tests").symlink_to(TESTS)
+            tests = self.folder / "tests"
+            tests.mkdir()
+            (tests / "support").symlink_to(TESTS / "support")
+            (tests / "conftest.py").write_text(CONFTEST)
+            (tests / "a_test.py").write_text(CASES.replace("unittest.main(verbosity=2)",
+                                                           "def test_sum(): assert 1 + 1 == 3"))
         status, self.output = self.call("bash", "-c", SCRIPT, "run", "--only", *words, CI=ci)
         return status, self.output.splitlines()[-1]
 
@@ -102,6 +115,14 @@ class Steps(InFolder):
             self.assertEqual(self.steps(*words, ci="true"), (1, "0 passed, 0 failed, 1 skipped"))
         self.assertEqual(self.steps("tests", "--test", "passes", ci="true"),
                          (0, "1 passed, 0 failed, 0 skipped"))
+
+    def test_a_step_with_ctest_and_pytest(self):
+        self.assertEqual(self.steps("both"), (1, "2 passed, 3 failed, 4 skipped"))
+        self.assertIn("Repeat: run --only both --test tests/a_test.py::test_sum", self.output)
+        self.assertEqual(self.steps("both", "--test", "passes"), (0, "1 passed, 0 failed, 0 skipped"))
+        self.assertEqual(self.steps("both", "--test", "test_disk", ci="true"),
+                         (1, "0 passed, 0 failed, 1 skipped"))
+        self.assertEqual(self.steps("both", "--test", "nothing"), (1, "0 passed, 1 failed, 0 skipped"))
 
     def test_unknown_names_fail(self):
         self.assertEqual(self.steps("tests", "--test", "pass"), (1, "0 passed, 1 failed, 0 skipped"))
@@ -147,6 +168,11 @@ class Commands(InFolder):
         self.assertEqual(self.steps(".ci/run --full"), release)
         self.assertEqual(self.steps("tests/run --thorough"), tests + ["build_mutants", "mutants"])
         self.assertEqual(self.steps("tests/run --release", status=2), [])
+
+    def test_the_first_result_names_the_full_run(self):
+        self.assertEqual(self.steps("tests/run"),
+                         ["install", "build", "build_tests", "unit", "short_simulation", "smoke"])
+        self.assertIn("tests/run --all", self.call("tests/run", BROKEN="")[1].splitlines()[-2])
 
     def test_a_step_follows_the_builds_that_it_needs(self):
         self.assertEqual(self.steps("tests/run --quick"), ["install", "build", "build_tests", "unit"])

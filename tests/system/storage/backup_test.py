@@ -387,6 +387,7 @@ class Forgotten(WithBackups):
 
 
 @pytest.mark.no_asan
+@pytest.mark.slow
 class Interrupted(WithBackups):
     """The node that sends a backup stops or restarts during the transfer."""
 
@@ -507,6 +508,7 @@ def now():
 
 
 @pytest.mark.no_asan
+@pytest.mark.slow
 class Follows(WithBackups):
     """`backup follow` is killed repeatedly. Each time, the directory has all events that it
     claims to have, and the next run continues."""

@@ -15,6 +15,7 @@ BETWEEN = scale(200, 500, 1000)  # Minimum number of acknowledged writes between
 
 
 @pytest.mark.tsan
+@pytest.mark.smoke
 class Crash(harness.Test):
     machines = (harness.TOGGLE,)
     kills = KILLS

@@ -199,6 +199,7 @@ class RoomForCompaction(SmallDisks):
 
 
 @pytest.mark.no_asan
+@pytest.mark.slow
 class FullDisk(SmallDisks):
     def test_node_runs_again_when_there_is_room(self):
         self.start_walkers()

@@ -1,6 +1,6 @@
 # Checks that each alert of cluster/monitoring fires, that none of them fires in a healthy cluster, and
 # which ones fire in typical situations. To run it: promtool test rules alerts_test.yml
-rule_files: [../../cluster/monitoring/alerts.yml]
+rule_files: [../../../cluster/monitoring/alerts.yml]
 evaluation_interval: 30s
 
 tests:

@@ -12,6 +12,8 @@ import select
 import tempfile
 import unittest
 
+import pytest
+
 import harness
 from harness import CTL, ROOT
 
@@ -35,6 +37,7 @@ TRAP = machine("A: {}, B: {}", f"go: {{from: A, to: B}}, {END}, out: {{from: B, 
 CHILD = machine("A: {}", END, name="child")
 
 
+@pytest.mark.slow
 class Explore(unittest.TestCase):
     def setUp(self):
         held = tempfile.TemporaryDirectory()

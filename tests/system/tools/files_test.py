@@ -8,6 +8,8 @@ import json
 import shlex
 import subprocess
 
+import pytest
+
 import harness
 from harness import CTL
 
@@ -58,6 +60,7 @@ class Files(harness.Test):
                            "attributes": attributes}) + "\n"
 
 
+@pytest.mark.smoke
 class Batches(Files):
     def test_invalid_line_does_not_affect_others(self):
         self.create("one")
@@ -237,6 +240,7 @@ events:
 """
 
 
+@pytest.mark.slow
 class Orders(Files):
     machines = (SHOP,)
 

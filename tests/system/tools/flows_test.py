@@ -14,6 +14,7 @@ import subprocess
 import tempfile
 import unittest
 
+import pytest
 import yaml
 
 import harness
@@ -67,6 +68,7 @@ events:
 CREATE = "p-1 create parcel {key: a} -> SENT"
 
 
+@pytest.mark.slow
 class Flows(unittest.TestCase):
     def setUp(self):
         held = tempfile.TemporaryDirectory()

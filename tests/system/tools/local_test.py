@@ -28,6 +28,8 @@ def state(pid):
 
 @pytest.mark.no_asan
 class Local(harness.Test):
+    exit_statuses = (0, -signal.SIGKILL)  # These tests stop nodes without the harness.
+
     def local(self, status, *words, pointer=None):
         environment = dict(self.cluster.environment)
         if pointer:

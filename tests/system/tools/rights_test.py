@@ -191,7 +191,7 @@ class Operator(harness.Test):
     def test_too_many_holds_are_named(self):
         for n in range(16):
             self.enter(f"keep hold case-{n}")
-            self.addCleanup(self.ctl, f"keep release case-{n}")
+            self.addCleanup(self.enter, f"keep release case-{n}")
         self.assertIn("at most 16 holds", self.enter("keep hold one-more", status=1).stderr)
 
     def test_an_empty_token_file_is_named(self):

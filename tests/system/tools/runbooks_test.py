@@ -92,6 +92,7 @@ def steps_of(page):
 
 
 @pytest.mark.no_asan
+@pytest.mark.slow
 class Runbooks(unittest.TestCase):
     directory = None
 

@@ -297,8 +297,8 @@ class Retention(harness.Test):
             self.cluster.advance(2 * 86400)
             client.call("order.create", id="new", machine="stock", attributes={"received": {"mug": 1}})
         words = ("resource", "history", "stock/mug")
-        harness.eventually(lambda: "Earlier changes are missing" in Stock.ctl(0, *words, status=self).stderr)
-        self.assertIs(json.loads(Stock.ctl(0, *words, "-o", "json", status=self).stdout)["complete"], False)
+        harness.eventually(lambda: "Earlier changes are missing" in self.ctl(*words).stderr)
+        self.assertIs(json.loads(self.ctl(*words, "-o", "json").stdout)["complete"], False)
 
 
 class DryRuns(harness.Test):

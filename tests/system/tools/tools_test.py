@@ -11,6 +11,8 @@ import signal
 import subprocess
 import time
 
+import pytest
+
 import harness
 from harness import BUILD, CTL, SERVER
 
@@ -35,6 +37,7 @@ PORTER_WITH_A_CART = PORTER.replace("version: 1", "version: 2").replace(
     "states: {READY: {}", "resources: {cart: cart}\nstates: {READY: {holds: [cart]}")
 
 
+@pytest.mark.slow
 class Tools(harness.Test):
     machines = (harness.TOGGLE, harness.PARCEL)
     flags = harness.CALM

@@ -33,6 +33,13 @@ groups:
           summary: "No node accepts writes"
           description: "A majority of the members must run and reach each other. /readyz of each node returns the reason why it is not ready. If Prometheus has no targets for the job `quorder`, all nodes are down or its configuration is wrong."
 
+      - alert: QuorderStatesDiffer
+        expr: max by (job) (quorder_digest_differences) > 0
+        labels: {severity: page}
+        annotations:
+          summary: "Members have different states, so clients may have received wrong answers"
+          description: "`quorderctl cluster status` names the members. Rebuild the one that has stopped with status 14. If none has stopped, no majority agrees: start the members that are down."
+
       # QuorderNoLeader already reports an outage. The requests that failed during a short outage must
       # not page again after it has ended. Therefore this condition holds only while there is a leader,
       # and the window of rate() is shorter than `for`.

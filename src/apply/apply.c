@@ -10,6 +10,7 @@
 #include "common/level.h"
 #include "common/thread.h"
 #include "state.h"
+#include "store/forget.h"
 
 #define CACHE_BYTES_DEFAULT (UINT64_C(256) * 1024 * 1024)
 
@@ -29,6 +30,7 @@ apply_open(struct store *store, const struct apply_options *options)
     apply->refusals = store_last_refusal(store);
     apply->audits[AUDIT_GENERAL] = store_last_audit(store, AUDIT_GENERAL);
     apply->audits[AUDIT_CAPACITIES] = store_last_audit(store, AUDIT_CAPACITIES);
+    apply->digest_base = store_get_digest_base(store);
     store_get_members(store, &apply->members);
     store_get_keep(store, &apply->keep);
     if (apply->applied.level == 0) { /* A new store. */

@@ -95,8 +95,7 @@ change_write(struct apply *apply, const struct change *change)
     request_id_spill(apply, change);
     cache_put(apply->cache, change->id, change->hash, change->record);
 
-    struct digest *shard = &apply->applied.shards[change->shard];
-    *shard = hash_digest(*shard, bytes_make(change->chain.bytes, sizeof change->chain.bytes));
+    digest_add_change(apply, change);
     apply->applied.seq = change->seq;
     apply->counters.events++;
 }

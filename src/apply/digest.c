@@ -17,9 +17,18 @@
  * and a single outcome if it fails. The digest does not depend on the format in which the store
  * keeps data, with two exceptions: the values of TRAIL_CONSUMER and TRAIL_AUDITED are hashes of
  * stored rows.
+ *
+ * Each shard has a digest of the contents of its events, made from their chain hashes. After an
+ * erasure, it must not depend on the old hashes, which would confirm a guess of an erased value.
+ *   - From level 8 on, it is the XOR of the last chain hash of each order. An erasure replaces the
+ *     hash of its own order, so all differences in other data remain visible.
+ *   - Below level 8, it is a running hash that each erasure restarts. This hides the differences
+ *     that the members have not compared yet.
  */
 #include "common/assert.h"
+#include "common/level.h"
 #include "state.h"
+#include "store/forget.h"
 
 void
 trail_begin(struct apply *apply, uint64_t index)
@@ -52,6 +61,35 @@ trail_end(struct apply *apply)
 {
     QO_PRE(apply->trail.size > 0); /* trail_begin() was called. */
     apply->applied.digest = hash_digest(apply->applied.digest, buf_bytes(&apply->trail));
+}
+
+static void
+toggle_chain(struct digest *sum, const struct sha256 *chain)
+{
+    put_le64(sum->bytes, get_le64(sum->bytes) ^ get_le64(chain->bytes));
+    put_le64(sum->bytes + 8, get_le64(sum->bytes + 8) ^ get_le64(chain->bytes + 8));
+}
+
+void
+digest_add_change(struct apply *apply, const struct change *change)
+{
+    struct digest *shard = &apply->applied.shards[change->shard];
+    if (apply->applied.level < LEVEL_8) {
+        *shard = hash_digest(*shard, bytes_make(change->chain.bytes, sizeof change->chain.bytes));
+        return;
+    }
+    if (change->before_seq > apply->digest_base) {
+        toggle_chain(shard, &change->before);
+    }
+    toggle_chain(shard, &change->chain);
+}
+
+void
+digest_begin_sums(struct apply *apply)
+{
+    memset(apply->applied.shards, 0, sizeof apply->applied.shards);
+    apply->digest_base = apply->applied.seq;
+    store_put_digest_base(apply->store, apply->digest_base);
 }
 
 void

@@ -393,7 +393,8 @@ rewrite_event(struct apply *apply, const struct changes *changes, struct change 
         event.not_done = encode_not_done(apply, change);
     }
     place->at = apply->events.size;
-    change->chain = event_record_append(&event, chain_before(changes, change), &apply->events);
+    change->before = chain_before(changes, change);
+    change->chain = event_record_append(&event, change->before, &apply->events);
     apply->record.chain = change->chain;
     place->size = apply->events.size - place->at;
     buf_clear(&apply->encoded);

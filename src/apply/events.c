@@ -50,6 +50,9 @@ event_read(struct apply *apply, uint64_t seq, struct event_record *event_out)
 bool
 event_find(struct apply *apply, uint64_t seq, struct event_record *event)
 {
+    if (seq == 0 || seq > apply->applied.seq) {
+        return false; /* A client, or a leader with a wrong state, has named it. */
+    }
     /* A compaction can drop a removed event at any moment, so the event is read only once. A
      * missing event that no removal covers is corruption, which event_read() reports. */
     if (seq >= store_first_kept(apply->store, UINT16_MAX)) {
@@ -87,6 +90,29 @@ event_of_version(struct apply *apply, struct bytes id, const struct order_record
         at = event_record_near(event_out, version);
     }
     return false;
+}
+
+bool
+event_find_order(struct apply *apply, const struct event_record *event,
+                 struct order_record *record_out)
+{
+    uint8_t copy[QO_ID_MAX];
+    struct event_record own;
+    QO_PRE(event->id.size <= sizeof copy);
+    memcpy(copy, event->id.data, event->id.size); /* event_of_version() overwrites the original. */
+    struct bytes id = bytes_make(copy, event->id.size);
+    struct prepared_operation prepared = order_prepare(apply, id);
+    return order_peek(apply, id, &prepared, record_out) && event->version <= record_out->version &&
+           event_of_version(apply, id, record_out, event->version, &own) && own.seq == event->seq;
+}
+
+bool
+events_have_expired(struct apply *apply, uint64_t end, int64_t period_us)
+{
+    struct event_record last;
+    /* The time of a removed event is unknown. It may belong to a machine with another period. */
+    return period_us != 0 && end <= apply->applied.seq + 1 &&
+           (!event_find(apply, end - 1, &last) || last.at <= apply->applied.time - period_us);
 }
 
 void

@@ -229,10 +229,14 @@ add_forget_event(struct apply *apply, const struct forgetting *forgetting,
                                 .event = RECORD_FORGET,
                                 .operations = 1};
     erase_indexed(apply, forgetting, record->created_at, record->attributes, BYTES_NONE);
+    const struct sha256 erased_chain = record->chain;
     record->chain = chain;
     step_make_change(apply, record, &step, &cause, &change);
+    change.before = erased_chain; /* This hash must leave the shard's digest. */
     change_write(apply, &change);
-    digest_restart(apply, change.shard);
+    if (apply->applied.level < LEVEL_8) {
+        digest_restart(apply, change.shard);
+    }
     const struct store_forgotten forgotten = {.version = change.version,
                                               .seq = change.seq,
                                               .at = apply->applied.time,
@@ -456,6 +460,22 @@ forget_order_of_event(struct apply *apply, uint64_t seq, uint64_t *seq_out)
     return progress;
 }
 
+/* From level 8 on, each member checks the event, so that a wrong leader cannot erase an order of
+ * another machine, or one whose period has not ended. */
+static bool
+is_erasure_due(struct apply *apply, uint16_t machine, const struct keep *command)
+{
+    struct event_record event;
+    if (event_find(apply, command->from, &event) &&
+        registry_get(apply->registry, REGISTRY_STATE, event.definition)->machine_number !=
+            machine) {
+        return false;
+    }
+    const struct period period =
+        period_at(apply->registry, REGISTRY_STATE, machine, apply->applied.time, machine_forget);
+    return command->from < command->seq && events_have_expired(apply, command->seq, period.us);
+}
+
 uint64_t
 forget_by_time(struct apply *apply, const struct keep *command)
 {
@@ -463,7 +483,9 @@ forget_by_time(struct apply *apply, const struct keep *command)
         registry_find(apply->registry, REGISTRY_STATE, command->machine, 0);
     /* A new definition may have a longer period, and a new hold may cover the order. */
     if (latest == NULL || latest->number != command->definition ||
-        command->seq > forget_limit(&apply->keep, latest->machine_number)) {
+        command->seq > forget_limit(&apply->keep, latest->machine_number) ||
+        (apply->applied.level >= LEVEL_8 &&
+         !is_erasure_due(apply, latest->machine_number, command))) {
         return 0;
     }
     uint64_t seq = 0;
@@ -493,7 +515,8 @@ static void
 erase_orphan(struct apply *apply, uint64_t seq)
 {
     struct event_record event;
-    if (!event_find(apply, seq, &event)) {
+    if (!event_find(apply, seq, &event) ||
+        (apply->applied.level >= LEVEL_8 && event_find_order(apply, &event, &apply->record))) {
         return;
     }
     const struct definition *definition =

@@ -256,6 +256,16 @@ remove_ended(struct apply *apply, uint16_t machine, uint64_t from, uint64_t end)
     return blocked == 0 ? end : blocked;
 }
 
+/* From level 8 on, each member checks the age, so that a wrong leader cannot remove data early. */
+static bool
+is_removal_due(struct apply *apply, uint16_t machine, uint64_t end)
+{
+    return apply->applied.level < LEVEL_8 ||
+           events_have_expired(
+               apply, end,
+               keep_period(apply->registry, REGISTRY_STATE, machine, apply->applied.time));
+}
+
 static void
 remove_data(struct apply *apply, uint32_t number, const struct keep *command)
 {
@@ -268,7 +278,7 @@ remove_data(struct apply *apply, uint32_t number, const struct keep *command)
         first = keep_first(&apply->keep, machine);
         end = limit < end ? limit : end;
         end = apply->first_seq < end ? apply->first_seq : end;
-        if (end > first) {
+        if (end > first && is_removal_due(apply, machine, end)) {
             first = remove_ended(apply, machine, first, end);
             consumers_before_removal(apply, machine, command->from, first);
             keep_set_first(&apply->keep, machine, first);
@@ -278,13 +288,27 @@ remove_data(struct apply *apply, uint32_t number, const struct keep *command)
     trail_add(apply, number, 0, TRAIL_KEPT, first);
 }
 
+/* Reports whether all events that a KEEP_LOWER passes are kept, and so belong to other machines. A
+ * removed event must not count again, because it may be gone from the files. */
+static bool
+passes_only_kept(struct apply *apply, const struct keep *command)
+{
+    struct event_record event;
+    bool kept = command->seq - command->from <= QO_KEEP_LOWER_MAX;
+    for (uint64_t seq = command->from; kept && seq < command->seq; seq++) {
+        kept = event_find(apply, seq, &event);
+    }
+    return kept;
+}
+
 /* Executes KEEP_LOWER. Returns the new first kept seq, or 0 if it has not changed. */
 static uint64_t
 lower_first(struct apply *apply, const struct keep *command)
 {
     int32_t machine = registry_machine(apply->registry, REGISTRY_STATE, command->machine);
     if (machine < 0 || keep_first(&apply->keep, (uint16_t)machine) != command->seq ||
-        command->from == 0 || command->from >= command->seq) {
+        command->from == 0 || command->from >= command->seq ||
+        (apply->applied.level >= LEVEL_8 && !passes_only_kept(apply, command))) {
         return 0;
     }
     keep_lower_first(&apply->keep, (uint16_t)machine, command->from);

@@ -33,6 +33,9 @@ level_execute(struct apply *apply, uint32_t number, const struct command *comman
     if (applied->level == LEVEL_5 && command->level >= LEVEL_6) {
         forget_begin_repair(apply);
     }
+    if (applied->level < LEVEL_8 && command->level >= LEVEL_8) {
+        digest_begin_sums(apply);
+    }
     if (outcome->changed) {
         applied->level = command->level;
     }

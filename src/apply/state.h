@@ -112,6 +112,7 @@ struct change {
     struct bytes record; /* The order's new record, encoded. */
     /* The chain hashes (event_record_chain()) of the order's previous event and of this one. */
     struct sha256 before, chain;
+    uint64_t before_seq; /* The seq of the order's previous event, or 0. */
     /* The order enters a state, and gets a row in that state's list of orders. */
     bool entered;
     bool imported; /* The client has set the time at which the order entered the state. */
@@ -187,6 +188,8 @@ struct apply {
      * that have no capacity of their own. 0 means that the value has not been read from the store
      * yet. */
     int64_t *kind_capacities;
+    /* The last event before level 8. The digests of the shards cover only later ones (digest.c). */
+    uint64_t digest_base;
     /* The serial number of the last stored refusal. */
     uint64_t refusals;
     /* The serial number of the last stored audit record of each series. */
@@ -245,8 +248,15 @@ void event_read(struct apply *apply, uint64_t seq, struct event_record *event_ou
 bool event_of_version(struct apply *apply, struct bytes id, const struct order_record *record,
                       uint64_t version, struct event_record *event_out);
 /* Like event_read(), but for an event that may have been removed. Returns false if it was removed,
- * even if RocksDB's files still contain it. */
+ * even if RocksDB's files still contain it, or if it has never existed. */
 bool event_find(struct apply *apply, uint64_t seq, struct event_record *event_out);
+/* Reports whether the events before `end` exist, and the last one is at least `period_us` old. A
+ * period of 0 never ends. */
+bool events_have_expired(struct apply *apply, uint64_t end, int64_t period_us);
+/* Reports whether the event's order still exists, and reads its record. Another order may have
+ * taken the id of a removed one. Invalidates the strings of `event`. */
+bool event_find_order(struct apply *apply, const struct event_record *event,
+                      struct order_record *record_out);
 /* Drops the events of a command that was refused or was a dry run. */
 void events_drop(struct apply *apply);
 
@@ -566,10 +576,12 @@ void trail_refusal(struct apply *apply, uint32_t command, uint32_t operation,
                    const struct outcome *outcome);
 /* Adds the entry to the cluster's digest. */
 void trail_end(struct apply *apply);
-/* Replaces the digest of a shard with a hash of the latest seq. Called after personal data was
- * erased. The old digest depends on the old chain hashes of the events, so it could be used to
- * verify a guess of an erased value. */
+/* Adds an event to the digest of its shard. */
+void digest_add_change(struct apply *apply, const struct change *change);
+/* Below level 8, replaces the digest of a shard after personal data was erased. */
 void digest_restart(struct apply *apply, uint32_t shard);
+/* Call this when the cluster reaches level 8. */
+void digest_begin_sums(struct apply *apply);
 
 /* -- group.c ------------------------------------------------------------------------------- */
 

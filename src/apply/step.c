@@ -186,6 +186,7 @@ change_event(struct apply *apply, const struct order_record *record,
     struct event_place *place = event_next_place(apply);
     place->at = apply->events.size;
     change->before = record->chain;
+    change->before_seq = record->seq;
     change->chain = event_record_append(&event, record->chain, &apply->events);
     place->size = apply->events.size - place->at;
 }

@@ -11,7 +11,7 @@ qo_module(consensus
         leading/transfer.c leading/yield.c
         members/abstention.c members/address_book.c members/behind.c members/changes.c
         members/clocks.c members/digests.c members/levels.c members/news.c members/roster.c
-        members/without_log.c
+        members/verdict.c members/without_log.c
         raft/configuration.c raft/host_uv.c raft/io.c raft/io_manifest.c raft/peek.c raft/process.c
         raft/shim.c raft/shim_lead.c raft/shim_members.c raft/shim_receive.c raft/shim_send.c
         raft/shim_state.c raft/shim_write.c raft/snapshots.c

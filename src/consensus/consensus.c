@@ -256,7 +256,7 @@ consensus_propose(struct consensus *consensus, struct bytes entry)
 void
 consensus_executed(struct consensus *consensus, uint64_t index, const struct digest *digest)
 {
-    QO_PRE(thread_is(THREAD_LOOP) && index <= consensus->delivered_index);
+    QO_PRE(thread_is(THREAD_LOOP) && (index <= consensus->delivered_index || !consensus->started));
     digests_executed(&consensus->digests, index, digest);
 }
 

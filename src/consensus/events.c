@@ -7,6 +7,7 @@
 #include "common/thread.h"
 #include "consensus/parcels.h"
 #include "leading/failover.h"
+#include "members/verdict.h"
 #include "state.h"
 
 /* -- From other members ------------------------------------------------------------------------ */
@@ -128,11 +129,16 @@ events_listen(struct consensus *consensus)
 static void
 tick_parts(struct consensus *consensus)
 {
+    /* The verdict waits for a tick, so that the other members still receive this node's digest. */
+    if (consensus->digests.verdict.index != 0) {
+        verdict_end_process(consensus->environment.directory, &consensus->digests.verdict);
+    }
     roster_handle_removal(consensus);
     news_tick(consensus);
     yield_tick(consensus);
     rounds_tick(&consensus->rounds);
     clocks_tick(&consensus->clocks, consensus->ticked_ms);
+    digests_tick(&consensus->digests, consensus->ticked_ms);
     levels_tick(&consensus->levels, consensus->ticked_ms);
     committed_tick(consensus);
 }

@@ -19,6 +19,8 @@ enum note_kind {
     FITNESS_TELL = 17,   /* fitness.h: flags:u8 and the median duration of appends in ms:u64 */
     ABSTENTION_ASK = 18, /* abstention.h: the number of the question, u64 */
     ABSTENTION_END = 19, /* the same number, then the index of the leader's last entry, u64 each */
+    DIGESTS_AGREE = 24,  /* as DIGESTS_DIFFER, but for an equal digest */
+    DIGESTS_ASK = 25,    /* as DIGESTS_TELL, after a difference; causes no further questions */
 };
 
 #endif

@@ -12,6 +12,7 @@
 #include "links/links.h"
 #include "log/log_disk.h"
 #include "members/address_book.h"
+#include "members/verdict.h"
 #include "start/discarded_state.h"
 #include "start/formers.h"
 #include "start/install.h"
@@ -86,6 +87,7 @@ consensus_open(const struct consensus_options *given)
     recovery_check_directory(options.directory);
     roster_check_directory(options.directory);
     install_fetched_state(options.directory, &environment.identity);
+    verdict_check_directory(options.directory);
     incarnations_open(&below->incarnations, options.directory);
     const struct links_options links_options = {
         .loop = options.loop,

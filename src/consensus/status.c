@@ -37,6 +37,12 @@ consensus_level(const struct consensus *consensus, uint32_t *member_out)
     return levels_lowest(&consensus->levels, member_out);
 }
 
+bool
+consensus_is_disputed(const struct consensus *consensus, uint32_t except)
+{
+    return digests_are_disputed(&consensus->digests, except);
+}
+
 const struct histogram *
 consensus_appends(const struct consensus *consensus)
 {
@@ -58,6 +64,7 @@ fill_member_status(const struct consensus *consensus, const struct raft_server *
                                                : CONSENSUS_SPARE;
     out->known = self || progress != NULL;
     out->clock_known = clocks_off(&consensus->clocks, out->id, &out->clock_off_ms);
+    out->differs_at = digests_differs_at(&consensus->digests, out->id);
     if (self) {
         out->match_index = raft->last_stored;
         out->reachable = true;
@@ -107,6 +114,7 @@ consensus_status(const struct consensus *consensus, struct consensus_status *sta
         .leader_committed_index = consensus->shim.leader_commit,
         .term_begun = peek_term(raft, raft->commit_index) == raft->current_term,
         .delivered_index = consensus->delivered_index,
+        .digest_comparisons = consensus->digests.comparisons,
         .snapshot_index = raft->log.snapshot.last_index,
         .log_bytes = consensus->snapshots.bytes,
         .needs_rebuild = behind_now(consensus),

@@ -535,5 +535,9 @@ engine_start(struct engine *engine)
     struct store_members members;
     store_get_members(engine->store, &members);
     set_members(engine, &members);
+    if (point->entry_index != 0) {
+        const struct digest digest = apply_digest_at(point, store_shards(engine->store));
+        consensus_executed(engine->consensus, point->entry_index, &digest);
+    }
     consensus_start(engine->consensus, point->index, point->term);
 }

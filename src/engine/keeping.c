@@ -155,7 +155,8 @@ search_lowering(struct keeping *keeping, struct store_view *view, uint16_t machi
     if (!keeping->leads || keeping->level < LEVEL_6) {
         return false;
     }
-    (void)keep_find_last(view, machine, true, 1, &lower, &keeping->backlog_looks);
+    uint64_t lowest = first > QO_KEEP_LOWER_MAX ? first - QO_KEEP_LOWER_MAX : 1;
+    (void)keep_find_last(view, machine, true, lowest, &lower, &keeping->backlog_looks);
     if (lower == first) {
         return false;
     }
@@ -216,6 +217,9 @@ search_removal(struct keeping *keeping, struct store_view *view, uint16_t machin
     keeping->count = ended == 0 ? 1 : (ended + QO_KEEP_ORDERS_MAX - 1) / QO_KEEP_ORDERS_MAX;
     const struct definition *latest = latest_definition(registry, machine);
     QO_ASSERT(latest != NULL);
+    if (latest->at > keeping->until) {
+        return false; /* `period` does not include this definition. The next round will. */
+    }
     keeping->keep = (struct keep){.action = KEEP_REMOVE,
                                   .machine = machine_name(latest->machine),
                                   .has_seq = true,

@@ -38,10 +38,11 @@ enum rebuild_message {
 
 /* X(name, number, text in the receiver's log) */
 #define REBUILD_REFUSAL_MAP(X)                                                                     \
-    X(REFUSED_BUSY, 1, "busy")     /* The sender serves another receiver. */                       \
-    X(REFUSED_BEHIND, 2, "behind") /* The sender's own state is too old. */                        \
-    X(REFUSED_NOW, 3, "not now")   /* The members of the cluster are changing. */                  \
-    X(REFUSED_LOST, 4, "lost")     /* The sender has no such session (any more). */
+    X(REFUSED_BUSY, 1, "busy")         /* The sender serves another receiver. */                   \
+    X(REFUSED_BEHIND, 2, "behind")     /* The sender's own state is too old. */                    \
+    X(REFUSED_NOW, 3, "not now")       /* The members of the cluster are changing. */              \
+    X(REFUSED_LOST, 4, "lost")         /* The sender has no such session (any more). */            \
+    X(REFUSED_DISPUTED, 5, "disputed") /* No majority confirms the sender's digest. */
 
 enum rebuild_refusal {
 #define X(name, number, text) name = (number),

@@ -180,7 +180,7 @@ receiver_refused(struct receiver *receiver, uint32_t from, uint64_t session, str
     bool needs_sender = receiver->state == RECEIVER_ASKING || receiver->state == RECEIVER_LISTING ||
                         receiver->state == RECEIVER_FETCHING;
     if (is_current(receiver, from, session) && needs_sender) {
-        bool known = reason >= REFUSED_BUSY && reason <= REFUSED_LOST;
+        bool known = reason >= REFUSED_BUSY && reason <= REFUSED_DISPUTED;
         try_next_sender(receiver, known ? reasons[reason] : "unknown");
     }
 }

@@ -113,6 +113,11 @@ sender_asked(struct sender *sender, uint32_t from, uint64_t session, struct curs
         send_refusal(sender, from, session, REFUSED_BEHIND);
         return;
     }
+    /* A copy would count as a second witness, and could outvote the member that is right. */
+    if (consensus_is_disputed(sender->consensus, from)) {
+        send_refusal(sender, from, session, REFUSED_DISPUTED);
+        return;
+    }
     /* If the receiver asks again before it has read any part of its checkpoint, it gets the same
      * checkpoint. This happens, for example, if making the checkpoint took longer than the receiver
      * waited. */

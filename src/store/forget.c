@@ -304,6 +304,20 @@ store_get_repair(struct store *store, struct store_view *view, struct store_repa
     return found;
 }
 
+void
+store_put_digest_base(struct store *store, uint64_t seq)
+{
+    struct key key = key_meta(META_DIGEST_BASE);
+    batch_put_number(&store->batch, &key, seq);
+}
+
+uint64_t
+store_get_digest_base(struct store *store)
+{
+    struct key key = key_meta(META_DIGEST_BASE);
+    return row_get_number(store->rocks, NULL, &key);
+}
+
 /* -- All rows of a kind -------------------------------------------------------------------- */
 
 struct store_forgets {

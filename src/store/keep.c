@@ -393,7 +393,9 @@ end_of_events(struct store_view *view, uint16_t machine, bool missing_count, uin
         if (definition == NULL) {
             qo_fatal(FATAL_CORRUPT, "event %llu does not decode", (unsigned long long)seq);
         }
-        if (definition->machine_number == machine) {
+        if (definition->machine_number == machine ||
+            (missing_count &&
+             seq < keep_first(store_view_keep(view), definition->machine_number))) {
             found = seq + 1;
         } else if (missing_count && seq > expected) {
             found = seq;

@@ -125,6 +125,7 @@ static const struct field member_fields[] = {
     F_IF("fetched", fetched, fetches),
     F_IF("fetching", fetching, fetches),
     F_IF("fetch_rate", fetch_rate, fetches),
+    F_IF("differs_at", differs_at, differs),
 };
 #undef F
 #define F(key, kind, member) FIELD(wire_status, key, FIELD_##kind, member)

@@ -26,7 +26,7 @@
 
 enum { ORDERS = 100, TRANSITIONS = 10000, PER_ENTRY = 8, ID_SIZE = 16 };
 
-static const char keep_source[] = "keep: 1h\n";
+static const char keep_source[] = "keep: 1s\n";
 static const char source[] = "machine: bench\n"
                              "version: 1\n"
                              "initial: A\n"

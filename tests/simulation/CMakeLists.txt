@@ -39,7 +39,7 @@ add_library(qo_simulation OBJECT
     clients.c commands.c events.c fatal.c ground.c main.c member.c member_install.c run.c server.c
     story.c stream.c
     checks/acks.c checks/elections.c checks/model.c checks/roles.c checks/truth.c
-    faults/changes.c faults/network.c faults/scenes.c faults/weather.c
+    faults/changes.c faults/network.c faults/scenes.c faults/weather.c faults/wrong.c
     media/disk.c media/media.c media/media_care.c media/media_files.c
     node/connections.c node/real_node.c
     users/listeners.c users/takers.c users/user.c users/users.c users/workers.c)

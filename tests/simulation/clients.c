@@ -9,6 +9,7 @@
 #include "common/bytes.h"
 #include "common/level.h"
 #include "events.h"
+#include "faults/wrong.h"
 #include "feed/feed.h"
 #include "member.h"
 #include "story.h"
@@ -416,7 +417,7 @@ follow_feed(void *context)
 {
     struct consumer *consumer = context;
     consumer->member = 1 + (unsigned)chance_below(members_count());
-    if (member_up(consumer->member) &&
+    if (member_up(consumer->member) && consumer->member != wrong_member() &&
         member_stopped_until_us(consumer->member) <= events_now_us()) {
         member_run(consumer->member, read_feed_page, consumer);
     }

@@ -14,6 +14,7 @@
 #include "common/level.h"
 #include "common/limits.h"
 #include "faults/network.h"
+#include "faults/wrong.h"
 #include "ground.h"
 #include "media/media.h"
 #include "member_install.h"
@@ -34,7 +35,7 @@ struct shadow {
 
 struct member {
     unsigned id;
-    bool up, end_expected, flipped, abstains, lost, removed;
+    bool up, end_expected, flipped, abstains, lost, removed, discarded;
     uint64_t life;
     int64_t stopped_until_us;
     /* The member's monotonic clock showed `monotonic_us` at the simulated time `since_us`, and has
@@ -265,6 +266,21 @@ member_abstain(unsigned id, const char *why)
     members[id].abstains = true;
 }
 
+void
+member_discard_state(unsigned id)
+{
+    QO_PRE(!members[id].up);
+    story_add(id, "its state is discarded");
+    media_clear(id);
+    members[id].abstains = members[id].discarded = true;
+}
+
+void
+member_state_installed(unsigned id)
+{
+    members[id].discarded = false;
+}
+
 /* Opens the member's log. A damaged log fails the run, unless member_flip() has damaged it. Returns
  * NULL if the member continues without a log. */
 static struct io *
@@ -295,7 +311,7 @@ build_consensus(struct member *member, const struct consensus_options *given,
 {
     environment->host = ground_host(member->id);
     environment->transport = network_transport(member->id);
-    environment->io = open_log(member, environment->host);
+    environment->io = member->discarded ? NULL : open_log(member, environment->host);
     member->consensus = consensus_build(given, environment);
     member->consensus->shim.abstains = member->abstains && !options.rules->abstainer_votes;
 }
@@ -379,8 +395,9 @@ void
 member_fatal(enum fatal_reason reason, const char *text)
 {
     const struct member *member = &members[running];
-    EXPECT(member->end_expected && reason == FATAL_STORAGE, "member %u ended itself (%d): %s",
-           member->id, (int)reason, text);
+    EXPECT((member->end_expected && reason == FATAL_STORAGE) ||
+               (member->id == wrong_member() && reason == FATAL_DIGEST),
+           "member %u ended itself (%d): %s", member->id, (int)reason, text);
     (void)snprintf(last_words, sizeof last_words, "%s", text);
     longjmp(escape, 1);
 }

@@ -92,6 +92,10 @@ bool member_flipped(unsigned id);
 bool member_abstains(unsigned id);
 /* Makes the member abstain, because its log is damaged. `why` is written to the story. */
 void member_abstain(unsigned id, const char *why);
+/* Does the same as `quorderd rebuild` for a member that is down. The member then starts without its
+ * log until member_state_installed(). */
+void member_discard_state(unsigned id);
+void member_state_installed(unsigned id);
 /* Returns whether the member's log is lost: it is damaged in such a way that the member cannot
  * replace it, and so cannot start. */
 bool member_lost(unsigned id);

@@ -154,6 +154,7 @@ static void
 finish_install(void *context)
 {
     const struct member_install *of = context;
+    member_state_installed(of->id);
     story->counts.installs++;
     story_add(of->id, "installs a fetched state");
 }

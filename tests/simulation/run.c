@@ -19,6 +19,7 @@
 #include "common/hash.h"
 #include "events.h"
 #include "faults/weather.h"
+#include "faults/wrong.h"
 #include "leading/rounds.h"
 #include "log/log.h" /* In src/consensus, like leading/rounds.h. */
 #include "media/media.h"
@@ -214,6 +215,20 @@ check_states(void)
 }
 
 static void
+check_convergence(const struct climate *climate)
+{
+    int64_t end_us = events_now_us() + LEVEL_US;
+    while (!is_caught_up(climate) && events_now_us() < end_us) {
+        run_until(events_now_us() + 100000);
+    }
+    if (!is_caught_up(climate)) {
+        describe_all();
+        finding("not level %d s after everything was answered", LEVEL_US / 1000000);
+    }
+    check_states();
+}
+
+static void
 check_liveness(const struct climate *climate)
 {
     weather_mend();
@@ -245,16 +260,12 @@ check_liveness(const struct climate *climate)
         describe_all();
         finding("not live: %s, after %d s", users_work_left(), WORKED_US / 1000000);
     }
-    end_us = events_now_us() + LEVEL_US;
-    while (!is_caught_up(climate) && events_now_us() < end_us) {
-        run_until(events_now_us() + 100000);
-    }
-    if (!is_caught_up(climate)) {
-        describe_all();
-        finding("not level %d s after everything was answered", LEVEL_US / 1000000);
-    }
-    check_states();
+    check_convergence(climate);
     users_check_end(climate->clocks_jump);
+    if (chance_permille(300)) {
+        wrong_play();
+        check_convergence(climate);
+    }
 }
 
 /* Mixes the bits, so that consecutive seeds give unrelated results. */

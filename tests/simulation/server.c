@@ -13,6 +13,7 @@
 #include "common/level.h"
 #include "consensus/parcels.h"
 #include "engine/engine.h"
+#include "faults/wrong.h"
 #include "media/media.h"
 #include "member.h"
 #include "node/connections.h"
@@ -136,6 +137,11 @@ void
 __wrap_apply_execute(struct apply *apply, uint64_t index, uint64_t term, struct bytes entry,
                      struct arena *arena, struct apply_results *results_out)
 {
+    if (member_running() == wrong_member()) {
+        __real_apply_execute(apply, index, term, wrong_alter_entry(entry), arena, results_out);
+        wrong_hide_results(results_out);
+        return;
+    }
     __real_apply_execute(apply, index, term, entry, arena, results_out);
     truth_executed(member_running(), results_out, apply_applied(apply));
 }

@@ -21,7 +21,7 @@ struct story_counts {
     uint64_t fed, fired, replayed, terms, crashes, torn, snapshots, storage_failures;
     uint64_t flips, lost, no_room, hints, stuck, transfers;
     uint64_t changes; /* Successful membership changes. */
-    uint64_t abstained, installs;
+    uint64_t abstained, installs, wrong;
     /* Orders that takers have received, and events that workers and listeners have. */
     uint64_t taken, leased, heard;
 };

@@ -26,6 +26,7 @@ main(int count, char **words)
     QO_ASSERT(applied.index == 0);
     /* Entry 1 is the first configuration, which has no commands. */
     applied.index = applied.term = 1;
+    applied.epoch = 1; /* As in apply_open(). */
     applied.digest.bytes[0] ^= 1;
     store_commit(store, &applied);
     store_checkpoint(store, &applied);

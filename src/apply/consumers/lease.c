@@ -45,6 +45,37 @@ may_lease(const struct consumer *consumer, const struct consumer_command *comman
     return max == 0 || max >= consumer->apply->shards || count_leases(consumer) < max;
 }
 
+static bool
+is_move_possible(struct apply *apply, const struct consumer_move *move)
+{
+    struct event_record event;
+    return move->seq <= apply->applied.seq &&
+           (!event_find(apply, move->seq, &event) ||
+            (bytes_equal(event.id, move->id) && event.version == move->version));
+}
+
+/* Reports whether a leader with this member's state can have proposed the lease. A leader with a
+ * wrong state numbers its events differently, so its lease would skip events here. To keep leases
+ * cheap, only the last event is read. */
+static bool
+is_lease_possible(struct apply *apply, const struct consumer_command *command, uint64_t position)
+{
+    struct cursor events = cursor_of(command->events), moves = cursor_of(command->moves);
+    struct consumer_move move;
+    struct event_record last;
+    uint64_t seq = 0;
+    bool possible = command->next <= apply->applied.seq + 1 || command->next == position;
+    for (uint32_t i = 0; possible && i < command->events_count; i++) {
+        seq = consumer_seq_next(&events, seq);
+        possible = seq >= 1 && seq <= apply->applied.seq;
+    }
+    while (possible && consumer_move_next(&moves, &move)) {
+        possible = is_move_possible(apply, &move);
+    }
+    return possible && (command->events_count == command->parked ||
+                        !event_find(apply, seq, &last) || last.shard == command->shard);
+}
+
 static void
 note_request(const struct consumer *consumer, const struct consumer_command *command)
 {
@@ -66,6 +97,11 @@ consumer_lease(struct consumer *consumer, const struct consumer_command *command
     if (consumer->record.number != command->consumer || consumer->record.stopped.data != NULL ||
         shard.leased || shard.changes != command->changes ||
         (command->events_count > 0 && !may_lease(consumer, command))) {
+        return;
+    }
+    if (command->shard >= consumer->apply->shards ||
+        (consumer->apply->applied.level >= LEVEL_8 &&
+         !is_lease_possible(consumer->apply, command, shard.position))) {
         return;
     }
     while (consumer_move_next(&moves, &move)) {

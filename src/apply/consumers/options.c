@@ -25,23 +25,14 @@ consumer_filters_of(const struct consumer *consumer, struct bytes encoded)
     return filters;
 }
 
-/* Reports whether the event's order still exists and passes `match`. Another order may have taken
- * the id of a removed one. Its history then begins after the event. */
+/* Reports whether the event's order still exists and passes `match`. */
 static bool
 order_matches(struct apply *apply, const struct consumer_filters *filters,
               const struct event_record *event)
 {
-    uint8_t copy[QO_ID_MAX];
     struct order_record record;
-    struct event_record own;
-    const uint64_t seq = event->seq, version = event->version;
-    QO_PRE(event->id.size <= sizeof copy);
-    memcpy(copy, event->id.data, event->id.size); /* event_of_version() overwrites the original. */
-    struct bytes id = bytes_make(copy, event->id.size);
-    struct prepared_operation prepared = order_prepare(apply, id);
-    return order_peek(apply, id, &prepared, &record) && version <= record.version &&
-           consumer_matches(filters, apply->registry, REGISTRY_STATE, &record) &&
-           event_of_version(apply, id, &record, version, &own) && own.seq == seq;
+    return event_find_order(apply, event, &record) &&
+           consumer_matches(filters, apply->registry, REGISTRY_STATE, &record);
 }
 
 bool

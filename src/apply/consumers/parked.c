@@ -315,7 +315,7 @@ consumer_deliver_again(struct consumer *consumer, const struct consumer_filters 
     struct apply *apply = consumer->apply;
     struct event_record event;
     struct consumer_failed failed;
-    if (seq == 0 || seq > apply->applied.seq || !event_find(apply, seq, &event)) {
+    if (!event_find(apply, seq, &event)) {
         return false;
     }
     event.id = arena_copy(&apply->scratch, event.id);

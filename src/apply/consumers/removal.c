@@ -157,7 +157,7 @@ misses_event_of_order(const struct consumer *consumer, const struct consumer_fil
      * would then have set `resumes`. */
     for (uint64_t version = order->version + order->resumes; version <= record.version; version++) {
         struct event_record event;
-        bool exists = event_of_version(apply, id, &record, version, &event);
+        bool exists = version > 0 && event_of_version(apply, id, &record, version, &event);
         if (exists && event.seq >= end) {
             return false;
         }

@@ -454,6 +454,9 @@ type Member struct {
 	Fetching int64 `json:"fetching,omitempty"`
 	// The bytes that it fetches per second.
 	FetchRate int64 `json:"fetch_rate,omitempty"`
+	// While its state differs from that of the called node: a log entry after which their digests
+	// differ.
+	DiffersAt int64 `json:"differs_at,omitempty"`
 }
 
 // Digest is a hash of the results of the log.

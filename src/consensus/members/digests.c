@@ -15,54 +15,27 @@ is_equal(const struct digest *a, const struct digest *b)
     return memcmp(a->bytes, b->bytes, sizeof a->bytes) == 0;
 }
 
-static struct digests_mark *
-mark_at(struct digests *digests, uint64_t index)
+/* -- Members ----------------------------------------------------------------------------------- */
+
+/* Returns `members_count` if the member is unknown. */
+static uint32_t
+position_of(const struct digests *digests, uint32_t id)
 {
-    return &digests->marks[index / QO_DIGEST_ENTRIES % QO_DIGESTS_KEPT];
+    uint32_t position = 0;
+    while (position < digests->members_count && digests->members[position].id != id) {
+        position++;
+    }
+    return position;
 }
 
-static void
-send_mark(const struct digests *digests, uint32_t to, uint8_t kind, const struct digests_mark *mark)
+static uint32_t
+count_voters(const struct digests *digests)
 {
-    const struct transport *transport = digests->transport;
-    uint8_t body[NOTE_BYTES];
-    put_le64(body, mark->index);
-    memcpy(body + 8, mark->digest.bytes, sizeof mark->digest.bytes);
-    transport->note(transport->context, to, kind, bytes_make(body, sizeof body));
-}
-
-/* Called when another member's digest, `theirs`, differs from this node's. Ends the process if a
- * majority of the voters have sent that same digest. */
-static void
-end_process_if_wrong(const struct digests *digests, const struct digests_mark *mark,
-                     const struct digest *theirs)
-{
-    uint32_t voters = 0, agree = 0;
+    uint32_t voters = 0;
     for (uint32_t i = 0; i < digests->members_count; i++) {
-        bool agrees = mark->received[i] && is_equal(&mark->theirs[i], theirs);
-        voters += digests->members[i].votes ? 1 : 0;
-        agree += digests->members[i].votes && agrees ? 1 : 0;
+        voters += digests->members[i].votes;
     }
-    if (agree > voters / 2) {
-        qo_fatal(FATAL_DIGEST,
-                 "after entry %llu the state of this node differs from that of %u of %u voters, "
-                 "which agree. This node's state is wrong because of damaged memory or a defect of "
-                 "this program",
-                 (unsigned long long)mark->index, agree, voters);
-    }
-}
-
-/* After a restart a member may send a different digest than before. The last one counts. */
-static void
-remember_digest(const struct digests *digests, struct digests_mark *mark, uint32_t from,
-                const struct digest *theirs)
-{
-    for (uint32_t i = 0; i < digests->members_count; i++) {
-        if (digests->members[i].id == from) {
-            mark->received[i] = true;
-            mark->theirs[i] = *theirs;
-        }
-    }
+    return voters;
 }
 
 void
@@ -75,36 +48,101 @@ digests_init(struct digests *digests, const struct transport *transport, uint32_
 void
 digests_add(struct digests *digests, uint32_t id, bool votes)
 {
-    for (uint32_t i = 0; i < digests->members_count; i++) {
-        if (digests->members[i].id == id) {
-            digests->members[i].votes = votes;
-            return;
-        }
+    uint32_t position = position_of(digests, id);
+    QO_PRE(id != 0 && position < QO_MEMBERS_MAX);
+    if (position == digests->members_count) {
+        digests->members[digests->members_count++] = (struct digests_member){.id = id};
     }
-    QO_PRE(id != 0 && digests->members_count < QO_MEMBERS_MAX);
-    digests->members[digests->members_count] = (struct digests_member){.id = id, .votes = votes};
-    digests->members_count++;
+    digests->members[position].votes = votes;
 }
 
 /* In all arrays, the last member takes the position of the removed one. */
 void
 digests_remove(struct digests *digests, uint32_t id)
 {
-    uint32_t position = 0;
-    while (position < digests->members_count && digests->members[position].id != id) {
-        position++;
-    }
+    uint32_t position = position_of(digests, id);
     if (position == digests->members_count) {
         return;
     }
-    uint32_t last = digests->members_count - 1;
+    uint32_t last = --digests->members_count;
     digests->members[position] = digests->members[last];
-    digests->members_count = last;
     for (uint32_t i = 0; i < QO_DIGESTS_KEPT; i++) {
-        struct digests_mark *mark = &digests->marks[i];
-        mark->received[position] = mark->received[last];
-        mark->theirs[position] = mark->theirs[last];
-        mark->received[last] = false;
+        struct digests_dispute *dispute = &digests->disputes[i];
+        dispute->differs[position] = dispute->differs[last];
+        dispute->theirs[position] = dispute->theirs[last];
+        dispute->differs[last] = false;
+    }
+}
+
+uint64_t
+digests_differs_at(const struct digests *digests, uint32_t id)
+{
+    uint32_t position = position_of(digests, id);
+    return position < digests->members_count ? digests->members[position].differs_at : 0;
+}
+
+bool
+digests_are_disputed(const struct digests *digests, uint32_t except)
+{
+    uint64_t index = 0;
+    uint32_t agreeing = 0;
+    for (uint32_t i = 0; i < digests->members_count; i++) {
+        const struct digests_member *member = &digests->members[i];
+        if (member->votes && member->id != except && member->differs_at > index) {
+            index = member->differs_at;
+        }
+    }
+    for (uint32_t i = 0; i < digests->members_count; i++) {
+        const struct digests_member *member = &digests->members[i];
+        bool agrees = member->differs_at == 0 && member->agrees_at >= index;
+        agreeing += member->votes && (agrees || member->id == digests->self);
+    }
+    return index != 0 && agreeing <= count_voters(digests) / 2;
+}
+
+/* -- This node's digests ----------------------------------------------------------------------- */
+
+static struct digests_point *
+recent_slot(struct digests *digests, uint64_t index)
+{
+    return &digests->recent[index % QO_DIGESTS_RECENT];
+}
+
+static struct digests_point *
+mark_slot(struct digests *digests, uint64_t index)
+{
+    return &digests->marks[index / QO_DIGEST_ENTRIES % QO_DIGESTS_KEPT];
+}
+
+/* Returns NULL if this node does not know its digest after the entry. */
+static const struct digests_point *
+find_point(struct digests *digests, uint64_t index)
+{
+    const struct digests_point *point = recent_slot(digests, index);
+    if (point->index != index) {
+        point = mark_slot(digests, index);
+    }
+    return index != 0 && point->index == index ? point : NULL;
+}
+
+static void
+send_point(const struct digests *digests, uint32_t to, uint8_t kind,
+           const struct digests_point *point)
+{
+    const struct transport *transport = digests->transport;
+    uint8_t body[NOTE_BYTES];
+    put_le64(body, point->index);
+    memcpy(body + 8, point->digest.bytes, sizeof point->digest.bytes);
+    transport->note(transport->context, to, kind, bytes_make(body, sizeof body));
+}
+
+static void
+broadcast_point(const struct digests *digests, uint8_t kind, const struct digests_point *point)
+{
+    for (uint32_t i = 0; i < digests->members_count; i++) {
+        if (digests->members[i].id != digests->self) {
+            send_point(digests, digests->members[i].id, kind, point);
+        }
     }
 }
 
@@ -114,45 +152,107 @@ digests_executed(struct digests *digests, uint64_t index, const struct digest *d
     uint64_t before = digests->executed_index;
     QO_PRE(index > before);
     digests->executed_index = index;
-    /* Digests are compared each time the executed index reaches or passes a multiple of
-     * QO_DIGEST_ENTRIES. The first entry after a start is skipped: the index before it is unknown
-     * (`before` is 0). */
-    if (before == 0 || before / QO_DIGEST_ENTRIES == index / QO_DIGEST_ENTRIES) {
-        return;
+    struct digests_point *point = recent_slot(digests, index);
+    *point = (struct digests_point){index, *digest};
+    /* If `before` is 0, the previous entry is unknown, so this one need not be a mark. */
+    if (before != 0 && before / QO_DIGEST_ENTRIES != index / QO_DIGEST_ENTRIES) {
+        *mark_slot(digests, index) = *point;
+        broadcast_point(digests, DIGESTS_TELL, point);
     }
-    struct digests_mark *mark = mark_at(digests, index);
-    *mark = (struct digests_mark){.index = index, .digest = *digest};
-    for (uint32_t i = 0; i < digests->members_count; i++) {
-        if (digests->members[i].id != digests->self) {
-            send_mark(digests, digests->members[i].id, DIGESTS_TELL, mark);
+}
+
+void
+digests_tick(struct digests *digests, uint64_t now_ms)
+{
+    if (digests->executed_index != 0 && now_ms >= digests->next_ms) {
+        digests->next_ms = now_ms + QO_DIGEST_EVERY_MS;
+        broadcast_point(digests, DIGESTS_TELL, recent_slot(digests, digests->executed_index));
+    }
+}
+
+/* -- Comparisons ------------------------------------------------------------------------------- */
+
+static struct digests_dispute *
+find_dispute(struct digests *digests, uint64_t index)
+{
+    for (uint32_t i = 0; i < digests->disputes_count && i < QO_DIGESTS_KEPT; i++) {
+        if (digests->disputes[i].index == index) {
+            return &digests->disputes[i];
         }
+    }
+    return NULL;
+}
+
+/* After a restart or a rebuild, a member may send another digest than before. The last one counts.
+ */
+static void
+record_agreement(struct digests *digests, uint32_t position, uint64_t index)
+{
+    struct digests_member *member = &digests->members[position];
+    struct digests_dispute *dispute = find_dispute(digests, index);
+    if (dispute != NULL) {
+        dispute->differs[position] = false;
+    }
+    if (index > member->agrees_at) {
+        member->agrees_at = index;
+    }
+    if (index >= member->differs_at) {
+        member->differs_at = 0;
+    }
+}
+
+static void
+record_difference(struct digests *digests, uint32_t position, const struct digests_point *theirs)
+{
+    static struct log_limit limit;
+    struct digests_member *member = &digests->members[position];
+    log_limited(&limit, LOG_ERROR, "digest_differs", "member=%u index=%llu", member->id,
+                (unsigned long long)theirs->index);
+    if (member->differs_at == 0) {
+        member->differs_at = theirs->index;
+    }
+    struct digests_dispute *dispute = find_dispute(digests, theirs->index);
+    if (dispute == NULL) {
+        dispute = &digests->disputes[digests->disputes_count++ % QO_DIGESTS_KEPT];
+        *dispute = (struct digests_dispute){.index = theirs->index};
+    }
+    dispute->differs[position] = true;
+    dispute->theirs[position] = theirs->digest;
+    struct digests_verdict verdict = {.index = theirs->index, .voters = count_voters(digests)};
+    for (uint32_t i = 0; i < digests->members_count; i++) {
+        verdict.agreeing += digests->members[i].votes && dispute->differs[i] &&
+                            is_equal(&dispute->theirs[i], &theirs->digest);
+    }
+    if (verdict.agreeing > verdict.voters / 2) {
+        digests->verdict = verdict;
     }
 }
 
 void
 digests_receive(struct digests *digests, uint32_t from, uint8_t kind, struct bytes body)
 {
-    bool ours = kind == DIGESTS_TELL || kind == DIGESTS_DIFFER;
-    if (!ours || body.size != NOTE_BYTES) {
+    bool is_reply = kind == DIGESTS_DIFFER || kind == DIGESTS_AGREE;
+    if ((!is_reply && kind != DIGESTS_TELL && kind != DIGESTS_ASK) || body.size != NOTE_BYTES) {
         return;
     }
-    struct cursor cursor = cursor_of(body);
-    uint64_t index = cursor_le64(&cursor);
-    struct digests_mark *mark = mark_at(digests, index);
-    struct digest theirs;
-    memcpy(theirs.bytes, body.data + 8, sizeof theirs.bytes);
-    if (index == 0 || mark->index != index) {
+    struct digests_point theirs = {.index = get_le64(body.data)};
+    memcpy(theirs.digest.bytes, body.data + 8, sizeof theirs.digest.bytes);
+    const struct digests_point *own = find_point(digests, theirs.index);
+    uint32_t position = position_of(digests, from);
+    if (own == NULL || position == digests->members_count) {
         return;
     }
-    remember_digest(digests, mark, from, &theirs);
-    if (is_equal(&mark->digest, &theirs)) {
-        return;
+    bool agrees = is_equal(&own->digest, &theirs.digest);
+    digests->comparisons++;
+    if (agrees) {
+        record_agreement(digests, position, theirs.index);
+    } else {
+        record_difference(digests, position, &theirs);
     }
-    static struct log_limit limit;
-    log_limited(&limit, LOG_ERROR, "digest_differs", "member=%u index=%llu", from,
-                (unsigned long long)index);
-    end_process_if_wrong(digests, mark, &theirs);
-    if (kind == DIGESTS_TELL) {
-        send_mark(digests, from, DIGESTS_DIFFER, mark);
+    if (!is_reply) {
+        send_point(digests, from, agrees ? DIGESTS_AGREE : DIGESTS_DIFFER, own);
+    }
+    if (!agrees && kind == DIGESTS_TELL) {
+        broadcast_point(digests, DIGESTS_ASK, own);
     }
 }

@@ -17,6 +17,7 @@
 #include "identity.h"
 #include "log/log_disk.h"
 #include "members/address_book.h"
+#include "members/verdict.h"
 #include "node_directory.h"
 #include "raft/io.h"
 #include "reason.h"
@@ -39,6 +40,9 @@ is_state_in_place(const char *directory, char *text_out)
                             "%.300s/" READY_DIRECTORY " has a state that is not installed yet: "
                             "start the node to install it, stop it, and repeat this command",
                             directory);
+    }
+    if (!verdict_allows_recovery(directory, text_out)) {
+        return false;
     }
     return !discarded_state_exists(directory) ||
            write_reason(text_out,

@@ -310,6 +310,16 @@ sample_overdue(const struct metrics_sources *r)
     }
 }
 
+static uint32_t
+count_differences(const struct consensus_status *status)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < status->members_count; i++) {
+        count += status->members[i].differs_at != 0;
+    }
+    return count;
+}
+
 static void
 sample_clock_offset(const struct metrics_sources *r)
 {
@@ -422,6 +432,12 @@ sample_certificate_expiry(const struct metrics_sources *r)
     X("cache_misses_total", "counter",                                                             \
       "Orders that a command needed and had to read from the store.",                              \
       sample_integer(r, r->counts->cache_misses))                                                  \
+    X("digest_comparisons_total", "counter",                                                       \
+      "Digests of other members that this node has compared with its own.",                        \
+      sample_integer(r, r->log.digest_comparisons))                                                \
+    X("digest_differences", "gauge",                                                               \
+      "Members whose state differed from this node's at their last comparison.",                   \
+      sample_integer(r, count_differences(&r->log)))                                               \
     X("clock_offset_seconds", "gauge",                                                             \
       "How far this node's clock is ahead of the time that a majority's clocks have reached.",     \
       sample_clock_offset(r))                                                                      \

@@ -105,6 +105,8 @@ describe_member(struct node *node, const struct consensus_status *status,
         .lag = view.lag,
         .clock = member->clock_off_ms,
         .has_clock = member->clock_known,
+        .differs_at = (int64_t)member->differs_at,
+        .differs = member->differs_at != 0,
     };
     if (member->id == node->identity->node_id) {
         described.applied_index = (struct wire_known){true, engine_applied_index(node->engine)};

@@ -10,6 +10,7 @@
 #include "common/assert.h"
 #include "common/attributes.h"
 #include "common/level.h"
+#include "faults/wrong.h"
 #include "store/forget.h"
 #include "story.h"
 
@@ -57,7 +58,7 @@ static const char source_of_level_7[] =
     "  reopen: {from: PAID, to: NEW, set: {keys: keys - key - id}, removes: {stock: goods}}\n"
     "  finish: {from: PAID, to: DONE, spends: [stock]}\n"
     "  expire: {from: NEW, to: EXPIRED, supplies: {stock: goods}}\n";
-enum { REMINDER_US = 2000000, FORGET_US = 2000000 };
+enum { REMINDER_US = 2000000, FORGET_US = 2000000, KEEP_US = 3000000 };
 static bool uses_level_7; /* The run has this definition. */
 
 bool
@@ -632,14 +633,30 @@ awaits_forgetting(const struct order *order)
     return order->exists && !live(order) && events[order->seq - 1].event != EVENT_FORGET;
 }
 
+/* Reports whether the period of an event is over. Only a wrong leader may name another event. */
+static bool
+has_expired(uint64_t seq, int64_t period_us)
+{
+    bool expired = seq >= 1 && seq <= events_count && now >= events[seq - 1].at + period_us;
+    EXPECT(expired || wrong_has_begun(), "entry %llu names event %llu before its period is over",
+           (unsigned long long)index_now, (unsigned long long)seq);
+    return expired;
+}
+
 /* Forgets the order that has ended with the event `seq`, because its period is over. */
 static void
 forget_ended(uint64_t seq, size_t events_before)
 {
+    if (!has_expired(seq, FORGET_US)) {
+        return;
+    }
     uint32_t number = events[seq - 1].order;
     struct order *order = &orders[number];
-    EXPECT(!live(order) && seq == order->entered_seq && now >= events[seq - 1].at + FORGET_US,
-           "entry %llu forgets order %u too early", (unsigned long long)index_now, number);
+    if (live(order) || seq < order->entered_seq) {
+        EXPECT(wrong_has_begun(), "entry %llu forgets order %u too early",
+               (unsigned long long)index_now, number);
+        return;
+    }
     if (awaits_forgetting(order) && erase(number, events_before, true) == FORGET_CONTINUES &&
         !order->waits) {
         order->waits = true;
@@ -793,7 +810,7 @@ model_execute(uint64_t index, struct bytes entry)
         arena_reset(&arena);
     }
     remember_versions(events_before);
-    if (removes_to > first_kept) {
+    if (removes_to > first_kept && has_expired(removes_to - 1, KEEP_US)) {
         remove_before(removes_to);
     }
     expected.seq = events_count;

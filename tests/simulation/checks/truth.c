@@ -8,6 +8,7 @@
 #include "commands.h"
 #include "common/assert.h"
 #include "common/limits.h"
+#include "faults/wrong.h"
 #include "machine/machine.h"
 #include "member.h"
 #include "state.h"
@@ -395,6 +396,9 @@ void
 truth_executed(unsigned id, const struct apply_results *results,
                const struct applied_point *applied)
 {
+    if (id == wrong_member()) {
+        return;
+    }
     check_point(id, applied);
     if (results == NULL) {
         return;
@@ -463,7 +467,8 @@ truth_read(const struct truth_answer *answer, const struct truth_read *read)
                     : read->found && read->version == expected->version &&
                           read->seq == expected->seq && read->note == expected->note &&
                           bytes_equal(read->state, bytes_text(model_state_name(expected->state)));
-    EXPECT(same, "member %u: order %u as of entry %llu is version %llu seq %llu note %u %.*s",
+    EXPECT(same || answer->member == wrong_member(),
+           "member %u: order %u as of entry %llu is version %llu seq %llu note %u %.*s",
            answer->member, read->order, U(answer->index), U(read->version), U(read->seq),
            read->note, BYTES_FORMAT(read->state));
     story->counts.reads++;

@@ -8,6 +8,7 @@
 #include "common/assert.h"
 #include "common/bytes.h"
 #include "events.h"
+#include "faults/wrong.h"
 #include "ground.h"
 #include "message.h"
 #include "state.h" /* Of consensus. */
@@ -300,6 +301,9 @@ send_note(void *context, uint32_t to, uint8_t kind, struct bytes body)
 {
     const struct note note = {to, kind, body, false};
     QO_PRE(to >= 1 && to <= members_count() && kind != 0 && body.size <= QO_LINK_NOTE_BYTES_MAX);
+    if (kind == DIGESTS_TELL && wrong_loses_digests()) {
+        return;
+    }
     post_letter(id_of(context), to, note_make, &note);
 }
 

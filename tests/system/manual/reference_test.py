@@ -18,8 +18,8 @@ from description import ERRORS, RESULTS, ROOT, Description
 from manual import Manual
 from pages import REFERENCE
 
-# A member reports these keys only during the moments in which it fetches the state of another one.
-RARE_KEYS = {"member.fetched", "member.fetching", "member.fetch_rate"}
+# These keys appear only while a member fetches the state of another one, or has a different state.
+RARE_KEYS = {"member.fetched", "member.fetching", "member.fetch_rate", "member.differs_at"}
 # This key needs 1 MiB of consumers: see tests/system/gate/deliveries_test.py.
 RARE_KEYS.add("Consumers.cursor")
 # Only the notifications of a subscription have this key: see tests/system/gate/owners_test.py.

@@ -149,8 +149,7 @@ class WrongState(harness.Test):
             return any(" digest_differs " in line and f"member={of} " in line for line in lines)
 
         def write_until(what):
-            """Creates orders until `what()` is true. Members compare their digests every 128
-            entries. Each order is sent alone, so it is one entry."""
+            """Creates orders until `what()` is true."""
             nonlocal orders
             until = time.monotonic() + harness.HANG
             while not what():

@@ -14,6 +14,7 @@ tests:
       - {series: 'quorder_uptime_seconds{job="quorder", instance="a"}', values: '90000+30x60'}
       - {series: 'quorder_needs_rebuild{job="quorder", instance="a"}', values: '0x60'}
       - {series: 'quorder_disk_slow{job="quorder", instance="a"}', values: '0x60'}
+      - {series: 'quorder_digest_differences{job="quorder", instance="a"}', values: '0x60'}
       - {series: 'quorder_tls_certificate_expiry_seconds{job="quorder", instance="a"}', values: '2000000x60'}
       - {series: 'quorder_committed_index{job="quorder", instance="a"}', values: '9000+3000x60'}
       - {series: 'quorder_applied_index{job="quorder", instance="a"}', values: '8990+3000x60'}
@@ -49,6 +50,7 @@ tests:
       - {series: 'quorder_uptime_seconds{job="quorder", instance="a"}', values: '90000+30x60'}
       - {series: 'quorder_needs_rebuild{job="quorder", instance="b"}', values: '1x60'}
       - {series: 'quorder_disk_slow{job="quorder", instance="a"}', values: '1x60'}
+      - {series: 'quorder_digest_differences{job="quorder", instance="a"}', values: '1x60'}
       - {series: 'quorder_tls_certificate_expiry_seconds{job="quorder", instance="a"}', values: '1000000x60'}
       - {series: 'quorder_committed_index{job="quorder", instance="a"}', values: '9000+3000x60'}
       - {series: 'quorder_applied_index{job="quorder", instance="a"}', values: '10+3000x60'}
@@ -92,6 +94,7 @@ tests:
           - {labels: '{alertname="QuorderNodeDown"}', value: 1}
           - {labels: '{alertname="QuorderOverdue"}', value: 1}
           - {labels: '{alertname="QuorderSlow"}', value: 1}
+          - {labels: '{alertname="QuorderStatesDiffer"}', value: 1}
           - {labels: '{alertname="QuorderTimeAhead"}', value: 1}
           - {labels: '{alertname="QuorderTimersLate"}', value: 1}
           - {labels: '{alertname="QuorderUnclean"}', value: 1}

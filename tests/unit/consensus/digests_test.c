@@ -1,19 +1,17 @@
 /*
  * Goal: members compare digests, the hashes of their states after the same entry. If a member's
- *     digests differ from those of a majority, its process exits. No other member exits.
+ *     digests differ from those of a majority, it gets a verdict. No other member does.
  * Method: simulated members that consist only of a struct digests. The test delivers their notes,
  * which are messages between members. The test computes a digest from the entry's index and the
  * member's field `wrong`.
  */
 #include "support/test.h"
 
-#include <setjmp.h>
 #include <string.h>
 
-#include "common/assert.h"
 #include "members/digests.h"
 
-enum { MEMBERS = 5, NOTES_MAX = 64, EVERY = QO_DIGEST_ENTRIES };
+enum { MEMBERS = 5, NOTES_MAX = 256, EVERY = QO_DIGEST_ENTRIES };
 
 struct note {
     uint32_t from, to;
@@ -35,18 +33,7 @@ static struct {
     uint32_t count;
     struct note notes[NOTES_MAX];
     uint32_t notes_count, notes_sent;
-    jmp_buf end;
 } world;
-
-_Noreturn void __wrap_qo_fatal(enum fatal_reason reason, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-
-_Noreturn void
-__wrap_qo_fatal(enum fatal_reason reason, const char *format, ...)
-{
-    (void)format;
-    longjmp(world.end, (int)reason);
-}
 
 static void
 send_note(void *context, uint32_t to, uint8_t kind, struct bytes body)
@@ -103,20 +90,14 @@ execute_all(uint64_t index)
 static void
 deliver_notes(void)
 {
-    for (volatile uint32_t i = 0; i < world.notes_count; i++) {
+    for (uint32_t i = 0; i < world.notes_count; i++) {
         const struct note *note = &world.notes[i];
         struct member *to = &world.members[note->to];
         if (world.members[note->from].cut_off || to->cut_off || to->ended) {
             continue;
         }
-        int reason = setjmp(world.end);
-        if (reason == 0) {
-            digests_receive(&to->digests, note->from, note->kind,
-                            bytes_make(note->body, note->size));
-        } else {
-            assert_int_equal(reason, FATAL_DIGEST);
-            to->ended = true;
-        }
+        digests_receive(&to->digests, note->from, note->kind, bytes_make(note->body, note->size));
+        to->ended = to->digests.verdict.index != 0;
     }
     world.notes_count = 0;
 }
@@ -295,7 +276,7 @@ ignores_digests_that_it_cannot_compare(void **state)
     put_le64(body, EVERY);
     digests_receive(digests, 2, DIGESTS_DIFFER, bytes_make(body, 24));
     assert_int_equal(world.notes_sent, 0);
-    digests_receive(digests, 2, DIGESTS_TELL, bytes_make(body, 24));
+    digests_receive(digests, 2, DIGESTS_ASK, bytes_make(body, 24));
     assert_int_equal(world.notes_sent, 1);
 }
 
@@ -324,6 +305,81 @@ keeps_digests_when_another_member_is_removed(void **state)
     assert_true(world.members[1].ended);
 }
 
+static void
+tick_all(uint64_t now_ms)
+{
+    for (uint32_t id = 1; id <= world.count; id++) {
+        digests_tick(&world.members[id].digests, now_ms);
+    }
+    deliver_notes();
+}
+
+/* No two members are at the same entry, and none has reached a mark. */
+static void
+compares_each_second_wherever_the_members_are(void **state)
+{
+    (void)state;
+    for (uint32_t wrong = 1; wrong <= MEMBERS; wrong++) {
+        begin(MEMBERS, MEMBERS);
+        execute_all(1);
+        tick_all(0);
+        world.members[wrong].wrong = 1;
+        for (uint32_t id = 1; id <= MEMBERS; id++) {
+            for (uint64_t index = 2; index <= 10 * id; index++) {
+                execute(id, index);
+            }
+        }
+        tick_all(1000);
+        for (uint32_t id = 1; id <= MEMBERS; id++) {
+            assert_int_equal(world.members[id].ended, id == wrong);
+        }
+    }
+}
+
+static void
+compares_at_marks_if_a_member_is_far_behind(void **state)
+{
+    (void)state;
+    begin(3, 3);
+    world.members[3].wrong = 1;
+    for (uint64_t index = 1; index <= QO_DIGESTS_RECENT + 2 * EVERY; index++) {
+        execute(1, index);
+        execute(2, index);
+        deliver_notes();
+    }
+    execute(3, 1);
+    tick_all(0);
+    assert_false(world.members[3].ended);
+    execute(3, EVERY);
+    deliver_notes();
+    assert_true(world.members[3].ended);
+}
+
+static void
+reports_a_difference_until_the_member_agrees(void **state)
+{
+    const struct digests *first = &world.members[1].digests;
+    (void)state;
+    begin(3, 3);
+    execute_all(1);
+    tick_all(0);
+    world.members[2].wrong = 1;
+    world.members[3].cut_off = true;
+    execute_all(2);
+    tick_all(1000);
+    assert_int_equal(digests_differs_at(first, 2), 2);
+    assert_true(digests_are_disputed(first, 3));
+    assert_false(digests_are_disputed(first, 2));
+    world.members[3].cut_off = false;
+    tick_all(2000);
+    assert_int_equal(digests_differs_at(first, 2), 2);
+    assert_false(digests_are_disputed(first, 3));
+    start(2, 3);
+    execute(2, 2);
+    tick_all(3000);
+    assert_int_equal(digests_differs_at(first, 2), 0);
+}
+
 int
 main(void)
 {
@@ -336,6 +392,9 @@ main(void)
         cmocka_unit_test(compares_members_at_different_indexes),
         cmocka_unit_test(ignores_digests_that_it_cannot_compare),
         cmocka_unit_test(keeps_digests_when_another_member_is_removed),
+        cmocka_unit_test(compares_each_second_wherever_the_members_are),
+        cmocka_unit_test(compares_at_marks_if_a_member_is_far_behind),
+        cmocka_unit_test(reports_a_difference_until_the_member_agrees),
     };
     return cmocka_run_group_tests_name("consensus/digests", tests, NULL, NULL);
 }

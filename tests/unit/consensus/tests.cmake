@@ -32,9 +32,8 @@ qo_unit_test(consensus/roster LINKS qo_rounds_testing qo_log qo_files PkgConfig:
 qo_unit_test(consensus/clocks LINKS qo_rounds_testing)
 target_link_options(consensus_clocks_test PRIVATE -Wl,--wrap=log_line)
 
-# The members in this test have only digests. The test handles qo_fatal().
+# The members in this test have only digests.
 qo_unit_test(consensus/digests LINKS qo_rounds_testing)
-target_link_options(consensus_digests_test PRIVATE -Wl,--wrap=qo_fatal)
 
 qo_unit_test(consensus/accept LINKS qo_links PkgConfig::RAFT)
 

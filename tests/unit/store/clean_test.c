@@ -103,6 +103,7 @@ drops_removed_events_from_the_middle_of_a_run(void **state)
         operations[i].actor = bytes_text(actors[i]->text);
     }
     assert_false(submit_group(&world, operations, COUNT, NULL).failed);
+    world.time += INT64_C(11000000);
     for (uint32_t i = 0; i + 1 < COUNT; i++) {
         const struct keep keep = {
             .action = KEEP_REMOVE, .machine = bytes_text("visit"), .has_seq = true, .seq = i + 2};

@@ -79,9 +79,34 @@ the_summary_describes_the_members(void **state)
     }
 }
 
+static json_t *
+answer_of(int id, int index, const char *digest, int third_differs_at)
+{
+    return json_pack("{ss si si s{si ss} s[{si} {si} {si si}]}", "cluster_id", "c", "epoch", 1,
+                     "node_id", id, "digest", "index", index, "value", digest, "members", "id", 1,
+                     "id", 2, "id", 3, "differs_at", third_differs_at);
+}
+
+static void
+different_states_are_named_once(void **state)
+{
+    struct buf text = {0};
+    json_t *answers = json_pack("[ooo]", answer_of(1, 9, "aa", 0), answer_of(2, 9, "bb", 5),
+                                answer_of(3, 8, "cc", 0));
+    (void)state;
+    health_describe_differences(answers, &text);
+    buf_put_u8(&text, 0);
+    assert_string_equal((const char *)text.data,
+                        "; the digests of members 1 and 2 differ after entry 9"
+                        "; the digests of members 2 and 3 differ after entry 5");
+    json_decref(answers);
+    buf_free(&text);
+}
+
 int
 main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(the_summary_describes_the_members)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(the_summary_describes_the_members),
+                                       cmocka_unit_test(different_states_are_named_once)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

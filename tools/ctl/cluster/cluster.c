@@ -66,14 +66,31 @@ put_restored_consumers(struct ctl *ctl, struct buf *names)
     return count;
 }
 
+static void
+add_differences(json_t *answers, struct status *status)
+{
+    struct buf clauses = {0};
+    health_describe_differences(answers, &clauses);
+    if (clauses.size > 0) {
+        if (status->is_healthy) {
+            buf_clear(&status->health);
+            text_format(&status->health, "degraded: answers may be wrong");
+        }
+        buf_append(&status->health, clauses.data, clauses.size);
+        status->is_healthy = false;
+    }
+    buf_free(&clauses);
+}
+
 /* Stopped consumers do not make a cluster unhealthy, because a test restore must not start them. */
 static void
-describe_health(struct ctl *ctl, struct status *status)
+describe_health(struct ctl *ctl, json_t *answers, struct status *status)
 {
     struct buf names = {0};
     const char *leader = view_leader(status->newest);
     bool is_shown = ctl->format == FORMAT_TABLE || (ctl->given & OWN(KEY_CHECK)) != 0;
     status->is_healthy = health_describe(status->members, leader, &status->health);
+    add_differences(answers, status);
     status->has_warning = is_shown && leader != NULL && put_restored_consumers(ctl, &names) > 0;
     if (status->has_warning) {
         text_format(
@@ -177,7 +194,7 @@ run_cluster_status(struct ctl *ctl)
             status.members = view_merge(answers);
             json_set(first, "members_asked", status.members);
         }
-        describe_health(ctl, &status);
+        describe_health(ctl, answers, &status);
         print_status(ctl, &status);
         exit_status = (ctl->given & OWN(KEY_CHECK)) != 0 ? check_health(ctl, &status) : EXIT_OK;
         buf_free(&status.health);

@@ -1,6 +1,7 @@
 /* See health.h. Thread: any. */
 #include "cluster/health.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "tools/text.h"
@@ -144,4 +145,55 @@ health_describe(json_t *members, const char *leader, struct buf *out)
     }
     buf_free(&census.faults);
     return is_healthy;
+}
+
+/* -- Different states -------------------------------------------------------------------------- */
+
+static bool
+have_equal(json_t *a, json_t *b, const char *key)
+{
+    return json_equal(json_object_get(a, key), json_object_get(b, key)) != 0;
+}
+
+/* Returns an entry after which `member` differs from the node of `answer`, or 0. Releases before
+ * 0.4.0 report no differences, so the digests in the answers are compared too. */
+static json_int_t
+find_difference(json_t *answers, json_t *answer, json_t *member)
+{
+    size_t index = 0;
+    json_t *other = NULL, *digest = json_object_get(answer, "digest");
+    json_int_t entry = health_integer(member, "differs_at");
+    json_array_foreach(answers, index, other)
+    {
+        json_t *theirs = json_object_get(other, "digest");
+        if (entry == 0 && health_integer(other, "node_id") == health_integer(member, "id") &&
+            have_equal(answer, other, "cluster_id") && have_equal(answer, other, "epoch") &&
+            have_equal(digest, theirs, "index") && !have_equal(digest, theirs, "value")) {
+            entry = health_integer(digest, "index");
+        }
+    }
+    return entry;
+}
+
+void
+health_describe_differences(json_t *answers, struct buf *out)
+{
+    size_t index = 0, row = 0;
+    json_t *answer = NULL, *member = NULL, *named = json_object();
+    json_array_foreach(answers, index, answer)
+    {
+        json_array_foreach(json_object_get(answer, "members"), row, member)
+        {
+            long long a = health_integer(answer, "node_id"), b = health_integer(member, "id");
+            long long entry = find_difference(answers, answer, member);
+            char pair[48];
+            (void)snprintf(pair, sizeof pair, "%lld and %lld", a < b ? a : b, a < b ? b : a);
+            if (entry != 0 && json_object_get(named, pair) == NULL) {
+                (void)json_object_set_new(named, pair, json_true());
+                text_format(out, "; the digests of members %s differ after entry %lld", pair,
+                            entry);
+            }
+        }
+    }
+    json_decref(named);
 }

@@ -17,4 +17,8 @@
  * none. Returns whether the cluster is healthy. */
 bool health_describe(json_t *members, const char *leader, struct buf *out);
 
+/* Appends a clause for each pair of members whose states differ, each beginning with "; ".
+ * `answers` are answers to cluster.status. */
+void health_describe_differences(json_t *answers, struct buf *out);
+
 #endif

@@ -152,7 +152,7 @@ class Status(Record):
     epoch: int  # The epoch of the feed.
     shards: int  # The number of shards of the feed.
     # All members. Keys: id, address, role, state, applied_index, committed_index, lag, version, disk,
-    # disk_reserve, clock, fetched, fetching, fetch_rate.
+    # disk_reserve, clock, fetched, fetching, fetch_rate, differs_at.
     members: List[Dict[str, Any]]
     digest: Dict[str, Any]  # A hash of all results so far. Keys: index, value.
     store: Dict[str, int]  # Figures about the node's store. Their names may change between releases.

@@ -370,6 +370,8 @@
  * are guessed. */
 #define QO_KEEP_RECENT_MAX 16000000u
 #define QO_KEEP_BACKLOG_MAX 500000u
+/* Events that one KEEP_LOWER passes. From level 8 on, each member reads them all. */
+#define QO_KEEP_LOWER_MAX 4096u
 /* Files are compacted once this many events of a machine were removed. One compaction covers the
  * same number of events at most: some 100 MB. Guessed. */
 #define QO_CLEAN_EVENTS (1u << 18)
@@ -692,11 +694,14 @@ static_assert(QO_ENTRY_COMMANDS_MAX >= QO_ENTRY_OPERATIONS_MAX, "each operation 
 #define QO_ENDING_MS 1000u
 
 /* Comparing the digests (hashes) of the members' states (src/consensus/members/digests.h). */
-/* Entries between comparisons. With 3 members, each of them sends two notes of 24 bytes for a
- * comparison. */
+/* The longest time, and the most entries, between two digests that a member sends. Each costs a
+ * note of 24 bytes to every other member, and its reply. */
+#define QO_DIGEST_EVERY_MS 500u
 #define QO_DIGEST_ENTRIES 128u
-/* Digests that a member remembers to compare them with those of members that are behind. A member
- * that is further behind is compared when it has caught up. */
+/* For members that are behind, a member remembers the digests of its last QO_DIGESTS_RECENT
+ * entries, and QO_DIGESTS_KEPT digests that are QO_DIGEST_ENTRIES apart. A member that is further
+ * behind is compared when it has caught up. */
+#define QO_DIGESTS_RECENT 4096u
 #define QO_DIGESTS_KEPT 256u
 
 /* If a member has more committed entries than this left to execute, it lets other members start

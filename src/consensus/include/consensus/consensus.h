@@ -365,11 +365,14 @@ bool consensus_is_transferring(const struct consensus *consensus);
 void consensus_clean(struct consensus *consensus);
 bool consensus_is_clean(const struct consensus *consensus);
 
-/* Reports that the client has executed a delivered entry. Call this for each one, in order.
- * `digest` depends on all entries up to `index`, and is the same on all members. The members
- * compare their digests from time to time. A member that differs from a majority ends
- * (FATAL_DIGEST). */
+/* Reports that the client has executed a delivered entry. Call this for each one, in order, and
+ * before consensus_start() for the last entry in the stored state. `digest` depends on all entries
+ * up to `index`, and is the same on all members. A member whose digest differs from that of a
+ * majority ends (FATAL_DIGEST), and does not start again until its state is replaced. */
 void consensus_executed(struct consensus *consensus, uint64_t index, const struct digest *digest);
+/* Reports whether this node's state may be the wrong one: a voter other than `except` has another
+ * digest, and no majority has confirmed this node's. */
+bool consensus_is_disputed(const struct consensus *consensus, uint32_t except);
 
 /* Delivers waiting entries if the client has room again. Cheap enough for every loop iteration.
  * Does nothing before consensus_start() and inside a callback. */
@@ -557,6 +560,7 @@ struct consensus_member_status {
      * median of the voters' clocks. Followers report it too, not only the leader. */
     bool clock_known;
     int64_t clock_off_ms;
+    uint64_t differs_at; /* An entry after which its digest differs from this node's, or 0. */
 };
 
 struct consensus_status {
@@ -573,6 +577,7 @@ struct consensus_status {
     uint64_t leader_committed_index;
     bool term_begun; /* This node knows that an entry of the current term is committed. */
     uint64_t delivered_index;
+    uint64_t digest_comparisons;
     uint64_t snapshot_index;
     uint64_t log_bytes; /* Size of the entries delivered since that snapshot. */
     bool needs_rebuild; /* This node needs entries that the leader's log no longer has. */

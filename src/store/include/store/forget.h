@@ -74,6 +74,11 @@ void store_delete_forgotten(struct store *store, struct bytes id);
 void store_put_forget_mark(struct store *store, uint16_t machine,
                            const struct store_forget_mark *mark);
 
+/* The last event before the digests of the shards became sums that survive an erasure
+ * (apply/digest.c). It is 0 if it was never written. */
+void store_put_digest_base(struct store *store, uint64_t seq);
+uint64_t store_get_digest_base(struct store *store);
+
 /* Writes the row, or deletes it if no events are left. */
 void store_put_repair(struct store *store, const struct store_repair *repair);
 /* Returns false if there is nothing to repair. The state thread passes NULL as `view`, and reads

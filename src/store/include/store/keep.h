@@ -107,8 +107,8 @@ int64_t keep_find_oldest(struct store_view *view, uint16_t machine, uint64_t *fr
 /* Searches backwards for the machine's last event with a seq in [`from`, `*end`). Returns true and
  * sets `*end` to the seq after this event if there is one. Otherwise lowers `*end` past the events
  * that were examined: to `from`, unless `*looks` runs out. Subtracts the number of examined seqs
- * from `*looks`. If `missing_count` is set, an event that is no longer in the files counts as one
- * of the machine. Thread: the view's. */
+ * from `*looks`. If `missing_count` is set, each removed event counts as one of the machine.
+ * Thread: the view's. */
 bool keep_find_last(struct store_view *view, uint16_t machine, bool missing_count, uint64_t from,
                     uint64_t *end, uint64_t *looks);
 /* Counts the ended orders that would be deleted if `first` became the machine's first kept seq.

@@ -335,6 +335,8 @@ struct wire_member {
      * copied so far, the total bytes, and the bytes per second. */
     int64_t fetched, fetching, fetch_rate;
     bool fetches;
+    int64_t differs_at; /* If `differs`: an entry after which its digest differs from the node's. */
+    bool differs;
 };
 
 struct wire_store_size {

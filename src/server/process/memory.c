@@ -1,7 +1,6 @@
 /* See memory.h. Thread: main. */
 #include "memory.h"
 
-#include <errno.h>
 #include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,55 +9,80 @@
 
 #include "common/limits.h"
 
-/* Reads the memory limit from a cgroup v2 file, which contains a number or "max". Returns
- * UINT64_MAX if there is no limit. */
-static uint64_t
-read_limit(const char *path)
+/* A limit in a control group: the number that follows `key` at the start of a line of `file`. */
+struct limit_source {
+    const char *controller; /* As in /proc/self/cgroup: empty for cgroup v2. */
+    const char *file, *key;
+};
+
+static const struct limit_source sources[] = {
+    {"", "memory.max", ""},
+    {"", "memory.high", ""}, /* Above it, the kernel throttles the process. */
+    {"memory", "memory.limit_in_bytes", ""},
+    /* Includes the parents that a container cannot see. */
+    {"memory", "memory.stat", "hierarchical_memory_limit "},
+};
+
+/* Lowers `*limit` to the limit of one group. A missing file and "max" mean no limit. */
+static void
+apply_limit(const struct limit_source *source, const char *group, uint64_t *limit)
 {
-    char line[32];
-    uint64_t limit = UINT64_MAX;
+    char line[128], path[2 * QO_PATH_MAX];
+    size_t key_size = strlen(source->key);
+    (void)snprintf(path, sizeof path, "/sys/fs/cgroup%s%s%s/%s",
+                   source->controller[0] != '\0' ? "/" : "", source->controller, group,
+                   source->file);
     FILE *file = fopen(path, "re");
     if (file == NULL) {
-        return limit;
+        return;
     }
-    if (fgets(line, sizeof line, file) != NULL && line[0] >= '0' && line[0] <= '9') {
-        errno = 0;
-        unsigned long long value = strtoull(line, NULL, 10);
-        limit = errno == 0 && value > 0 ? value : UINT64_MAX;
-    }
-    (void)fclose(file);
-    return limit;
-}
-
-/* Returns the limit of this process's control group. Inside a container, this group appears as the
- * root of the tree of groups. */
-static uint64_t
-group_limit(void)
-{
-    char line[QO_PATH_MAX], path[2 * QO_PATH_MAX];
-    uint64_t limit = read_limit("/sys/fs/cgroup/memory.max");
-    FILE *file = fopen("/proc/self/cgroup", "re");
-    while (file != NULL && fgets(line, sizeof line, file) != NULL) {
-        line[strcspn(line, "\n")] = '\0';
-        if (strncmp(line, "0::/", 4) == 0) {
-            (void)snprintf(path, sizeof path, "/sys/fs/cgroup%s/memory.max", line + 3);
-            uint64_t own = read_limit(path);
-            limit = own < limit ? own : limit;
+    while (fgets(line, sizeof line, file) != NULL) {
+        if (strncmp(line, source->key, key_size) == 0) {
+            uint64_t value = strtoull(line + key_size, NULL, 10);
+            *limit = value > 0 && value < *limit ? value : *limit;
         }
     }
-    if (file != NULL) {
-        (void)fclose(file);
+    (void)fclose(file);
+}
+
+/* Writes the path of this process's group, or an empty string if it is unknown. */
+static void
+find_group(const char *controller, char group_out[QO_PATH_MAX])
+{
+    char line[QO_PATH_MAX];
+    group_out[0] = '\0';
+    FILE *file = fopen("/proc/self/cgroup", "re");
+    if (file == NULL) {
+        return;
     }
-    return limit;
+    while (fgets(line, sizeof line, file) != NULL) { /* ID:CONTROLLERS:PATH */
+        char *rest = line;
+        (void)strsep(&rest, ":");
+        char *names = strsep(&rest, ":");
+        while (rest != NULL && names != NULL) {
+            if (strcmp(strsep(&names, ","), controller) == 0) {
+                (void)snprintf(group_out, QO_PATH_MAX, "%.*s", (int)strcspn(rest, "\n"), rest);
+            }
+        }
+    }
+    (void)fclose(file);
 }
 
 uint64_t
 memory_limit(void)
 {
-    uint64_t physical = uv_get_total_memory(), group = group_limit();
-    uint64_t constrained = uv_get_constrained_memory(); /* The limit under cgroup v1. */
-    uint64_t limit = physical < group ? physical : group;
-    return constrained > 0 && constrained < limit ? constrained : limit;
+    uint64_t limit = uv_get_total_memory();
+    for (size_t i = 0; i < sizeof sources / sizeof sources[0]; i++) {
+        char group[QO_PATH_MAX];
+        find_group(sources[i].controller, group);
+        apply_limit(&sources[i], group, &limit);
+        /* The root counts too: inside a container, it is the container's group. */
+        for (char *slash = strrchr(group, '/'); slash != NULL; slash = strrchr(group, '/')) {
+            *slash = '\0';
+            apply_limit(&sources[i], group, &limit);
+        }
+    }
+    return limit;
 }
 
 /* By default, glibc gives nearly every thread its own malloc arena, whose free memory other threads

@@ -5,7 +5,8 @@
 
 #include <stdint.h>
 
-/* Returns the memory of the host, or the limit of the process's control group if that is lower. */
+/* Returns the memory of the host, or the lowest limit of the process's control group and its
+ * parents if that is lower. */
 uint64_t memory_limit(void);
 
 /* Limits the number of malloc arenas, so that threads reuse memory that other threads have freed.

@@ -37,4 +37,4 @@ endforeach()
 qo_unit_test(server/budget LINKS ${node})
 qo_unit_test(server/memory LINKS PkgConfig::UV)
 target_link_options(server_memory_test PRIVATE
-    -Wl,--wrap=uv_get_total_memory,--wrap=uv_get_constrained_memory,--wrap=fopen)
+    -Wl,--wrap=uv_get_total_memory,--wrap=fopen)

@@ -320,7 +320,11 @@ fill_with_events(struct store_view *view, struct batch *batch, struct buf *fille
     const struct machine_index *index = index_of(view->store, row->machine, row->attribute);
     struct buf encoded = {0};
     struct event_record event;
-    while (*budget > 0 && next <= last && view_next_event(events, &event)) {
+    while (*budget > 0 && next <= last) {
+        if (!view_next_event(events, &event)) {
+            next = last + 1; /* Retention has removed the remaining events. */
+            break;
+        }
         struct order_record record;
         bool has_rows = event.version == 1 &&
                         registry_get(view->store->registry, REGISTRY_PUBLISHED, event.definition)

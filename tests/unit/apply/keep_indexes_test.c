@@ -184,6 +184,29 @@ new_indexes_share_the_budget_of_one_call(void **state)
     world_close(&world);
 }
 
+#define SALE                                                                                       \
+    "machine: sale\ninitial: OPEN\nstates: {OPEN: {}, LOST: {final: true}}\n"                      \
+    "events: {lose: {from: OPEN, to: LOST}}\n"
+
+static void
+filling_ends_if_the_newest_events_were_removed(void **state)
+{
+    struct world world;
+    (void)state;
+    open_world(&world);
+    assert_true(world_define(&world, SALE "version: 1\n")->changed);
+    assert_applied(world_create(&world, "s", "sale", "", NULL));
+    assert_applied(world_create(&world, "o", "job", "size=1", NULL));
+    remove_all_events(&world);
+    drop_removed_events(&world);
+    assert_true(
+        world_define(&world, SALE "version: 2\nattributes: {a: {type: integer, indexed: true}}\n")
+            ->changed);
+    assert_true(store_fill_indexes(world.store, 100));
+    assert_false(store_fill_indexes(world.store, 100));
+    world_close(&world);
+}
+
 int
 main(void)
 {
@@ -191,6 +214,7 @@ main(void)
         cmocka_unit_test(leaves_no_index_row_of_an_order_that_is_removed_during_filling),
         cmocka_unit_test(corrects_the_index_row_of_a_value_that_changes_during_filling),
         cmocka_unit_test(new_indexes_share_the_budget_of_one_call),
+        cmocka_unit_test(filling_ends_if_the_newest_events_were_removed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -25,6 +25,7 @@
 #define HALF_MADE "new.tmp"
 #define FLUSHED "flushed.tmp"
 #define STOPPED "stopped.tmp"
+#define UPGRADED "upgraded.tmp"
 #define COPY "copy"
 
 void
@@ -63,8 +64,8 @@ checkpoint_prepare(const char *directory)
     remove_checkpoint_for(directory, STORE_FOR_MEMBER);
     remove_checkpoint_for(directory, STORE_FOR_BACKUP);
     /* While RocksDB creates a checkpoint, it adds .tmp to the checkpoint's name. */
-    static const char *const half_made[] = {HALF_MADE,      HALF_MADE ".tmp", FLUSHED,
-                                            FLUSHED ".tmp", STOPPED,          STOPPED ".tmp"};
+    static const char *const half_made[] = {HALF_MADE, HALF_MADE ".tmp", FLUSHED,  FLUSHED ".tmp",
+                                            STOPPED,   STOPPED ".tmp",   UPGRADED, UPGRADED ".tmp"};
     for (size_t i = 0; i < sizeof half_made / sizeof half_made[0]; i++) {
         checkpoint_path(name, path, half_made[i]);
         directory_remove(name);
@@ -179,6 +180,12 @@ void
 checkpoint_flush(struct store *store)
 {
     flush_by_checkpoint(store, FLUSHED);
+}
+
+void
+checkpoint_flush_upgrade(struct store *store)
+{
+    flush_by_checkpoint(store, UPGRADED);
 }
 
 void

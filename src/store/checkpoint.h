@@ -6,6 +6,7 @@
  *   <directory>/checkpoints/new.tmp      an unfinished checkpoint
  *   <directory>/checkpoints/flushed.tmp  the temporary checkpoint of checkpoint_flush()
  *   <directory>/checkpoints/stopped.tmp  the temporary checkpoint of store_flush()
+ *   <directory>/checkpoints/upgraded.tmp the temporary checkpoint of checkpoint_flush_upgrade()
  *   <directory>/given                    a copy for another member (store/files.h)
  *   <directory>/backup                   a copy for a backup
  *
@@ -36,5 +37,8 @@ void checkpoint_prepare(const char *directory);
 /* Makes all earlier writes to the store durable, by creating a checkpoint, which makes RocksDB
  * flush, and then removing it. */
 void checkpoint_flush(struct store *store);
+/* Makes a new level durable, so that an older release refuses the store even after a crash.
+ * Thread: state. */
+void checkpoint_flush_upgrade(struct store *store);
 
 #endif

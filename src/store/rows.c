@@ -85,7 +85,14 @@ row_get_applied(struct rocks *rocks, const struct rocks_snapshot *snapshot, uint
         struct bytes digest = cursor_bytes(&cursor, sizeof applied->digest);
         struct bytes digests = cursor_bytes(&cursor, shards * sizeof applied->shards[0]);
         applied->level = cursor_done(&cursor) ? LEVEL_1 : cursor_u8(&cursor);
-        bool is_known = cursor_done(&cursor) || cursor_u8(&cursor) == APPLIED_HAS_JOURNAL;
+        if (applied->level > LEVEL_NEWEST) {
+            qo_fatal(FATAL_LEVEL,
+                     "the store has level %u, but this release only supports level %u: install the "
+                     "newer release",
+                     applied->level, LEVEL_NEWEST);
+        }
+        bool is_known = (applied->level < LEVEL_8 || cursor_u8(&cursor) == APPLIED_CHECKS_LEVEL) &&
+                        (cursor_done(&cursor) || cursor_u8(&cursor) == APPLIED_HAS_JOURNAL);
         if (!is_known || !cursor_done(&cursor) || digest.data == NULL || digests.data == NULL) {
             qo_fatal(FATAL_CORRUPT, "store: the applied point does not decode");
         }

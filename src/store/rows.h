@@ -24,10 +24,10 @@ bool row_get_durable(struct rocks *rocks, enum family family, const struct key *
 uint64_t row_get_number(struct rocks *rocks, const struct rocks_snapshot *snapshot,
                         const struct key *key);
 
-enum { APPLIED_HAS_JOURNAL = 'J' }; /* See put_applied() in store.c. */
+enum { APPLIED_HAS_JOURNAL = 'J', APPLIED_CHECKS_LEVEL = 'L' }; /* See put_applied() in store.c. */
 
 /* Reads the applied point, up to which the store has executed the log. It is all zeros in a new
- * store. */
+ * store. Ends the process (FATAL_LEVEL) if the store has a level above LEVEL_NEWEST. */
 void row_get_applied(struct rocks *rocks, const struct rocks_snapshot *snapshot, uint32_t shards,
                      struct applied_point *applied_out);
 

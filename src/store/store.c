@@ -130,10 +130,11 @@ store_open(const struct store_options *options)
     store->fetchers = fetchers_open(store->rocks, options->fetchers);
 
     identity_check(store, options);
+    /* Checks the level before rows of a newer format can be mistaken for damage. */
+    row_get_applied(store->rocks, NULL, store->shards, &store->applied);
     store->registry = registry_open();
     registry_load(store);
     principals_open(store);
-    row_get_applied(store->rocks, NULL, store->shards, &store->applied);
     removal_open(store);
     repair_open(store);
     sweep_open(store);
@@ -341,8 +342,10 @@ store_put_definition(struct store *store, const struct definition *definition)
 
 /* Puts the row 'A' of the family `meta`. Its value is format:u8 index:le64 term:le64
  * entry_index:le64 seq:le64 time:le64 epoch:le32 digest:16, then a digest of 16 bytes for each
- * shard. If the level is above 1, level:u8 follows. If the store has a journal of resources, the
- * byte APPLIED_HAS_JOURNAL follows, so that releases that would ignore the journal do not start. */
+ * shard. If the level is above 1, level:u8 follows. From level 8 on, APPLIED_CHECKS_LEVEL follows,
+ * which stops the releases that do not compare the level with their own. If the store has a journal
+ * of resources, the byte APPLIED_HAS_JOURNAL follows, so that releases that would ignore the
+ * journal do not start. */
 static void
 put_applied(struct store *store, const struct applied_point *applied)
 {
@@ -360,6 +363,9 @@ put_applied(struct store *store, const struct applied_point *applied)
     buf_append(value, applied->shards, store->shards * sizeof applied->shards[0]);
     if (applied->level > LEVEL_1) {
         buf_put_u8(value, applied->level);
+    }
+    if (applied->level >= LEVEL_8) {
+        buf_put_u8(value, APPLIED_CHECKS_LEVEL);
     }
     if (resource_journal_exists(&store->journal)) {
         QO_ASSERT(applied->level >= LEVEL_6);
@@ -496,8 +502,14 @@ store_commit(struct store *store, const struct applied_point *applied)
     pthread_mutex_unlock(&store->repair.writing);
     store->counters.commits++;
     note_erasures(store, applied->time);
+    /* A new cluster needs no flush: an older release ends at the first entry of its log. */
+    bool is_upgrade = applied->level > store->applied.level && applied->level >= LEVEL_8 &&
+                      store->applied.entry_index != 0;
     copy_applied(&store->applied, applied, store->shards);
     sweep_committed(store);
+    if (is_upgrade) {
+        checkpoint_flush_upgrade(store);
+    }
 }
 
 /* -- Reading the newest committed state ---------------------------------------------------- */

@@ -1,6 +1,6 @@
 """
-Goal: below level 7, stock has no levels and no history, and this build stores the same events as the last
-release. After the upgrade, the history of an older article begins at its levels of that time.
+Goal: below level 7, stock has no levels and no history, and this build stores the same events as release
+0.2.0. After the upgrade, the history of an older article begins at its levels of that time.
 Method: members of both builds share a log and compare their digests. Then the cluster is upgraded.
 """
 
@@ -25,7 +25,7 @@ events:
 
 
 class StockUpdate(updates.Updates):
-    release = updates.LAST
+    release = "8028be82"
     machines = (SALE,)
 
     def call(self, method: str, **params: Any) -> Any:
@@ -90,4 +90,4 @@ class StockUpdate(updates.Updates):
         self.cluster.digests()
 
 
-pytestmark = updates.needs(updates.LAST)
+pytestmark = updates.needs(StockUpdate.release)

@@ -9,6 +9,7 @@
 
 #include "backup/archive.h"
 #include "common/assert.h"
+#include "common/level.h"
 #include "common/moment.h"
 #include "next_steps.h"
 #include "store/files.h"
@@ -241,6 +242,13 @@ open_backup(struct restore *restore)
         series_path(&restore->series, state->name, restore->archive);
     }
     if (!archive_read(restore->archive, ARCHIVE_SKIM, NULL, &restore->manifest, restore->why)) {
+        return false;
+    }
+    if (restore->manifest.level > LEVEL_NEWEST) {
+        (void)snprintf(restore->why, RESTORE_WHY_MAX,
+                       "the backup has level %" PRIu32 ", but this release only supports level %u: "
+                       "install the newer release",
+                       restore->manifest.level, LEVEL_NEWEST);
         return false;
     }
     return !is_too_late(&restore->manifest, restore->until) ||

@@ -13,6 +13,7 @@
 #include <sys/wait.h>
 
 #include "common/assert.h"
+#include "common/level.h"
 #include "common/log.h"
 #include "registry_private.h"
 #include "world.h"
@@ -243,6 +244,40 @@ rejects_the_directory_of_another_store(void **state)
     world_copy(directory, NULL);
 }
 
+/* Raises the level in a process that ends without closing the store. */
+static void
+upgrade_and_crash(const struct store_options *options, uint8_t level)
+{
+    int status;
+    pid_t child = fork();
+    assert_true(child >= 0);
+    if (child == 0) {
+        alarm(CHILD_SECONDS_MAX);
+        struct store *store = store_open(options);
+        store_commit(store,
+                     &(struct applied_point){.index = 1, .entry_index = 1, .level = LEVEL_7});
+        store_commit(store, &(struct applied_point){.index = 2, .entry_index = 2, .level = level});
+        _exit(0);
+    }
+    assert_int_equal(waitpid(child, &status, 0), child);
+    assert_int_equal(status, 0);
+}
+
+static void
+rejects_a_higher_level_even_after_a_crash(void **state)
+{
+    (void)state;
+    for (uint8_t level = LEVEL_NEWEST; level <= LEVEL_NEWEST + 1; level++) {
+        char directory[256];
+        world_directory(directory);
+        const struct store_options options = {
+            .directory = directory, .cluster_id = "test-cluster", .shards = WORLD_SHARDS};
+        upgrade_and_crash(&options, level);
+        assert_int_equal(status_of_opening(&options, 0), level > LEVEL_NEWEST ? FATAL_LEVEL : 0);
+        world_copy(directory, NULL);
+    }
+}
+
 static void
 a_damaged_file_ends_the_node(void **state)
 {
@@ -418,6 +453,7 @@ main(void)
         /* Tests that fork come first: a child process has none of the threads that RocksDB has
          * started in its parent. */
         cmocka_unit_test(rejects_the_directory_of_another_store),
+        cmocka_unit_test(rejects_a_higher_level_even_after_a_crash),
         cmocka_unit_test(a_damaged_file_ends_the_node),
         cmocka_unit_test(a_killed_process_leaves_whole_entries),
         cmocka_unit_test(agrees_with_a_model_also_after_a_restart),

@@ -34,6 +34,9 @@ class Levels(unittest.TestCase):
     def test_level6(self):
         check_programs("level6")
 
+    def test_level7(self):
+        check_programs("level7")
+
 
 class Programs(unittest.TestCase):
     @pytest.mark.needs("node")

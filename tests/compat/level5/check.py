@@ -11,7 +11,8 @@ from . import story
 from .story import answer_of, drain
 
 EXACT = "attributes", "states", "resources", "chosen"  # Maps whose keys are data, so no key may be added.
-OPTIONAL = "cause", "resources", "not_done", "principal"  # Keys that an event must not get afterwards.
+# Keys that an event must not get afterwards.
+OPTIONAL = "cause", "resources", "not_done", "principal", "levels"
 LOCAL = ("order.", "resource.", "consumer.")  # Reads that each node can answer from its own store.
 
 
@@ -92,7 +93,14 @@ class Store:
         # Its lag counts removed events until their rows are deleted.
         if consumer["stopped"] == "position_lost":
             return {key: value for key, value in consumer.items() if key not in ("lag", "oldest_at")}
-        return dict(consumer, stopped="restored", leases=[]) if self.is_restored else consumer
+        if not self.is_restored:
+            return consumer
+        return dict(consumer, stopped=self.reason(consumer["stopped"]), leases=[])
+
+    def reason(self, stored):
+        """Returns why a consumer is stopped. A restore stops all, and before level 7 also replaces their
+        reasons."""
+        return stored if not self.is_restored or (stored and self.expected["level"] >= 7) else "restored"
 
     def check_tokens(self, part):
         address = self.nodes.addresses[0]
@@ -173,7 +181,7 @@ class Store:
 
         recorded = self.expected["parts"][part]
         lease = recorded["lease"]
-        ask({"lease": None, "stopped": "restored" if self.is_restored else "new template"}, "take", "stopped")
+        ask({"lease": None, "stopped": self.reason("new template")}, "take", "stopped")
         for name in recorded["owed"] if self.is_restored else ["stopped"]:
             ask({}, "start", name)
         if self.is_restored:  # A restore ends all leases.

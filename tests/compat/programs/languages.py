@@ -4,6 +4,7 @@ Each program runs twice: with the code that `machine generate` wrote at the rele
 writes now. `languages.py go|java PROJECT` prints the names of a client, for RELEASE/go.txt and java.txt.
 """
 
+import json
 import os
 import pathlib
 import re
@@ -13,7 +14,9 @@ import sys
 import tempfile
 
 HERE = pathlib.Path(__file__).resolve().parent
-RELEASE = HERE / "0.2.0-8028be82"
+RELEASE = HERE / "0.2.0-8028be82"  # All generated code is for the machine of this release.
+# The releases that have generated code, each with its program in Python.
+GENERATED = {RELEASE: "client6.py", HERE / "0.3.0-67f8a2dc": "client7.py"}
 PATIENCE = 240  # Seconds. A first run downloads packages and fills the caches of the compilers.
 JVM = ("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")  # Short programs need less processor time with these.
 
@@ -90,13 +93,17 @@ class Languages:
         self.environment = build.environment(directory, QUORDERD=str(server), SERVER=str(build.server))
 
     def variants(self, language):
-        """Fills the folder `machines` with the old generated code, then with the new. Yields a name for each."""
+        """Fills the folder `machines` with the generated code of a release, then with the new. Yields the release
+        and a name for each."""
         folder = self.directory / "machines"
-        shutil.rmtree(folder, ignore_errors=True)
-        shutil.copytree(RELEASE / "generated" / language, folder)
-        yield f"{language}, code of the release"
-        run(self.build.ctl, "machine", "generate", RELEASE / "machine.yaml", "--language", language, "--out", folder)
-        yield f"{language}, code generated now"
+        generate = ("machine", "generate", RELEASE / "machine.yaml", "--language", language, "--out", folder)
+        for release in GENERATED:
+            shutil.rmtree(folder, ignore_errors=True)
+            shutil.copytree(release / "generated" / language, folder)
+            yield release, f"{language} of {release.name}, code of the release"
+            files = json.loads(run(self.build.ctl, *generate, "-o", "json"))
+            if any(file["status"] != "current" for file in files):
+                yield release, f"{language} of {release.name}, code generated now"
 
     def compare_names(self, language, names):
         for path in sorted(HERE.glob(f"*/{language}.txt")):
@@ -106,23 +113,25 @@ class Languages:
 
     def check_python(self):
         path = f"{self.build.project / 'src' / 'client' / 'python'}:{self.directory / 'machines'}"
-        for name in self.variants("python"):
-            self.run_client(self.results, name, sys.executable, "-B", HERE / "client6.py", RELEASE / "machine.yaml",
-                            env=dict(self.environment, PYTHONPATH=path))
+        for release, name in self.variants("python"):
+            self.run_client(self.results, name, sys.executable, "-B", HERE / GENERATED[release],
+                            RELEASE / "machine.yaml", env=dict(self.environment, PYTHONPATH=path))
 
     def check_node(self):
         """The directory must have the client in node_modules."""
         self.run_client(self.results, "Node.js, level 6", "node", "client6.mjs", "machine.yaml", cwd=self.directory,
                         env=self.environment)
+        run("node", "--input-type=commonjs", "-e", "require('quorder').Client.name + require('quorder/testing')"
+            ".startNode.name", cwd=self.directory)
 
     def check_typescript(self):
         own = self.build.project / "src" / "client" / "node" / "node_modules" / ".bin"
         compiler = shutil.which("tsc", path=f"{own}:{os.environ['PATH']}")
         if compiler is None:
             raise Missing("there is no `tsc` on the PATH or in src/client/node/node_modules")
-        shutil.copy(RELEASE / "typed.ts", self.directory)
         (self.directory / "package.json").write_text('{"type": "module"}')
-        for name in self.variants("typescript"):
+        for release, name in self.variants("typescript"):
+            shutil.copy(release / "typed.ts", self.directory)
             run(compiler, "--strict", "--skipLibCheck", "--target", "es2022", "--module", "nodenext", "typed.ts",
                 cwd=self.directory)
             self.run_client(self.results, name, "node", "typed.js", cwd=self.directory, env=self.environment)
@@ -130,7 +139,6 @@ class Languages:
     def check_go(self):
         need("go")
         client = self.build.project / "src" / "client" / "go"
-        shutil.copy(RELEASE / "go" / "program_test.go", self.directory)
         shutil.copy(client / "go.sum", self.directory)
         # The module has the client's version of Go and its dependencies. Its import path stays that of the release.
         module = (client / "go.mod").read_text().partition("\n")[2]
@@ -138,7 +146,8 @@ class Languages:
                                                f'replace quorder.example/quorder => "{client}"\n')
         run("go", "mod", "download", error=Missing, cwd=self.directory)
         self.compare_names("go", go_names(self.build.project))
-        for _ in self.variants("go"):
+        for release, _ in self.variants("go"):
+            shutil.copy(release / "go" / "program_test.go", self.directory)
             run("go", "test", "-count=1", "-vet=off", ".", cwd=self.directory, env=self.environment)
             self.results.count("client checks")
 
@@ -146,8 +155,8 @@ class Languages:
         path = java_build(self.build.project, self.directory)
         self.compare_names("java", java_names(self.directory))
         program = self.directory / "program"
-        for name in self.variants("java"):
-            javac(path, program, RELEASE / "java" / "Program.java", *(self.directory / "machines").glob("*.java"))
+        for release, name in self.variants("java"):
+            javac(path, program, release / "java" / "Program.java", *(self.directory / "machines").glob("*.java"))
             self.run_client(self.results, name, "java", *JVM, "-cp", f"{path}:{program}", "Program",
                             RELEASE / "machine.yaml", env=self.environment)
 

@@ -146,6 +146,7 @@ consensus_build(const struct consensus_options *given,
     digests_init(&consensus->digests, transport, id);
     levels_init(&consensus->levels, transport, id, options.level);
     fitness_init(&consensus->fitness, transport, id);
+    consensus->fitness.leads_last = options.leads_last;
     read_points_init(consensus);
     transfer_init(&consensus->transfer, &consensus->shim, &consensus->fitness);
     snapshots_init(consensus, options.log_bytes_max);

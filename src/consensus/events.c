@@ -68,7 +68,7 @@ member_linked(void *context, uint32_t member, bool up)
 {
     struct consensus *consensus = context;
     QO_PRE(thread_is(THREAD_LOOP) && is_other_member(consensus, member));
-    if (up && !consensus->without_log) {
+    if (up && !consensus->without_log && !consensus->fitness.leads_last) {
         failover_member_linked(&consensus->shim);
     }
     levels_linked(&consensus->levels, member, up);
@@ -81,13 +81,10 @@ static void
 member_gone(void *context, uint32_t member)
 {
     struct consensus *consensus = context;
-    const struct consensus_client *client = &consensus->client;
     QO_PRE(thread_is(THREAD_LOOP) && is_other_member(consensus, member));
     if (!consensus->without_log) {
-        /* Whether this node itself has a large backlog of committed entries to execute. */
-        bool behind = consensus->raft.last_applied >
-                      client->applied(client->context) + QO_FAILOVER_BEHIND_ENTRIES;
-        failover_member_gone(&consensus->shim, member, behind || consensus->shim.stands_last);
+        failover_member_gone(&consensus->shim, member,
+                             yield_has_backlog(consensus) || consensus->shim.stands_last);
     }
 }
 

@@ -48,6 +48,16 @@ struct change {
     int status;
 };
 
+/* Transfers that a leader starts because it should not lead. */
+struct yield {
+    uint64_t next_ms; /* No transfer starts before this time. */
+    /* Only for a leader with `leads_last`: */
+    uint32_t successor; /* The member that is being observed, or 0. */
+    uint64_t steady_ms; /* When that observation is complete. */
+    uint32_t turn;      /* Selects the next member to observe. */
+    uint32_t failures;  /* Failed transfers in a row. */
+};
+
 /* Members and their addresses, as reported by another member. */
 struct member_list {
     uint64_t at; /* The log index for which the list is valid, or 0 if there is no list. */
@@ -123,7 +133,7 @@ struct consensus {
     struct levels levels;
     struct transfer transfer;
     struct fitness fitness;
-    uint64_t yield_ms; /* Before this time, yield_tick() does not transfer the leadership again. */
+    struct yield yield;
     struct snapshots snapshots;
     struct change change;
     struct roster roster;
@@ -183,6 +193,8 @@ void read_points_init(struct consensus *consensus);
 /* Called on every tick. If this node leads although its disk is slow or nearly full, transfers the
  * leadership to a healthy member. */
 void yield_tick(struct consensus *consensus);
+/* Reports whether this node has a large backlog of committed entries to execute. */
+bool yield_has_backlog(const struct consensus *consensus);
 
 /* -- members/without_log.c --------------------------------------------------------------------- */
 

@@ -90,6 +90,7 @@ static const char settings_text[] =
     "                        member, default 52428800\n"
     "  --heartbeat-ms N      default 50\n"
     "  --election-ms N       default 500\n"
+    "  --leads-last BOOL     true: lead only if no other voter can; default false\n"
     "\n"
     "  --help, --version\n"
     "\n"
@@ -150,6 +151,7 @@ static const struct option options[] = {
     {"transfer-bytes-per-s", required_argument, NULL, 'S'},
     {"heartbeat-ms", required_argument, NULL, 'S'},
     {"election-ms", required_argument, NULL, 'S'},
+    {"leads-last", required_argument, NULL, 'S'},
     {NULL, 0, NULL, 0},
 };
 

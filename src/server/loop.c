@@ -423,6 +423,7 @@ open_consensus(void)
         .old_secret = node.options.old_secret,
         .tls = node.options.tls.cert != NULL,
         .tls_required = node.options.tls_required,
+        .leads_last = node.options.leads_last,
         .waits_for_port = true,
         .level = LEVEL_NEWEST,
         .client = engine_consensus_client(node.engine),

@@ -34,6 +34,7 @@ struct node_options {
                               * accepted. */
     struct tls_files tls;    /* `ca` verifies the certificates of clients. */
     bool tls_required;
+    bool leads_last;
     struct engine_paused paused;
     /* Writes are rejected if fewer bytes are free on the disk. UINT64_MAX selects the default: 5 %
      * of the disk, at most 1 GiB. */

@@ -451,7 +451,7 @@ wire_put_parked(struct buf *buf, const struct wire_parked *parked)
 static void
 put_connection(struct buf *buf, const struct wire_connection *connection)
 {
-    wire_put_map(buf, 12);
+    wire_put_map(buf, connection->version.data != NULL ? 13 : 12);
     put_natural(buf, "node_id", connection->node_id);
     put_text(buf, "address", connection->address);
     put_text(buf, "name", connection->name);
@@ -464,6 +464,9 @@ put_connection(struct buf *buf, const struct wire_connection *connection)
     put_natural(buf, "answer_bytes", connection->answer_bytes);
     put_natural(buf, "in_flight", connection->in_flight);
     put_natural(buf, "unread_bytes", connection->unread_bytes);
+    if (connection->version.data != NULL) {
+        put_text(buf, "version", connection->version);
+    }
 }
 
 void
@@ -481,6 +484,15 @@ wire_put_connections(struct buf *buf, const struct wire_connection *connections,
     for (uint32_t i = 0; i < missing_count; i++) {
         wire_put_natural(buf, missing[i]);
     }
+}
+
+void
+wire_put_older_tool(struct buf *buf, struct bytes name, struct bytes version, struct bytes address)
+{
+    wire_put_map(buf, 3);
+    put_text(buf, "name", name);
+    put_text(buf, "version", version);
+    put_text(buf, "address", address);
 }
 
 void

@@ -126,6 +126,7 @@ static const struct field member_fields[] = {
     F_IF("fetching", fetching, fetches),
     F_IF("fetch_rate", fetch_rate, fetches),
     F_IF("differs_at", differs_at, differs),
+    FIELD_IF(wire_member, "leads_last", FIELD_BOOLEAN, leads_last, leads_last, FIELD_OMITTED),
 };
 #undef F
 #define F(key, kind, member) FIELD(wire_status, key, FIELD_##kind, member)
@@ -139,6 +140,7 @@ static const struct field uptime_fields[] = {
     F("level", NATURAL_32, level),
     F("time_ahead_ms", NATURAL, time_ahead_ms),
     FIELD_OR_NONE(wire_status, "change", FIELD_OBJECT, change),
+    FIELD_OR_NONE(wire_status, "older_tools", FIELD_OBJECT, older_tools),
 };
 static const struct field digest_fields[] = {
     F("index", NATURAL, digest_index),

@@ -174,6 +174,13 @@ class GuardedUpdate(updates.Updates):
         self.raise_level()
         self.use_features()
         self.check_members(LEVEL)
+        self.check_that_only_operators_see_older_tools()
+
+    def check_that_only_operators_see_older_tools(self):
+        with harness.Connection(self.cluster.address(1), 15.0) as relay:
+            relay.call("hello", client="quorder-relay", token=TOKEN)
+            self.assertNotIn("older_tools", relay.call("cluster.status"))
+            self.assertEqual(len(self.cluster.call(1, "cluster.status")["older_tools"]), 1)
 
     def raise_level(self):
         self.assertEqual(eventually(self.upgrade), {"level": LEVEL, "changed": True})

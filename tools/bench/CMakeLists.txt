@@ -12,6 +12,6 @@ target_link_libraries(qo_bench
     PRIVATE qo_machine qo_tls PkgConfig::JANSSON Threads::Threads qo_flags)
 
 add_executable(quorder-bench main.c)
-target_compile_definitions(quorder-bench PRIVATE QO_TOOLS_VERSION="${PROJECT_VERSION}")
+target_compile_definitions(qo_bench PUBLIC QO_TOOLS_VERSION="${PROJECT_VERSION}")
 target_link_libraries(quorder-bench PRIVATE qo_bench qo_flags)
 install(TARGETS quorder-bench)

@@ -163,7 +163,7 @@ op_encode_hello(uint32_t msgid, const char *token, struct buf *out)
 {
     put_request_header(out, msgid, bytes_text("hello"), token[0] != '\0' ? 2 : 1);
     wire_put_key(out, "client");
-    wire_put_text(out, bytes_text("quorder-bench"));
+    wire_put_text(out, bytes_text("quorder-bench/" QO_TOOLS_VERSION));
     if (token[0] != '\0') {
         wire_put_key(out, "token");
         wire_put_text(out, bytes_text(token));

@@ -39,8 +39,10 @@ target_identify(const char *program, const struct endpoints *endpoints)
 {
     char listed[ENDPOINTS_MAX * ENDPOINT_SIZE];
     endpoints_text(endpoints, ",", listed, sizeof listed);
+    char name[QO_NAME_MAX + 1];
+    (void)snprintf(name, sizeof name, "%s/" QO_TOOLS_VERSION, program);
     const struct qo_options options = {
-        .endpoints = listed, .name = program, .token = "", .deadline_ms = IDENTIFY_MS};
+        .endpoints = listed, .name = name, .token = "", .deadline_ms = IDENTIFY_MS};
     struct qo_client *client = qo_client_open(&options);
     if (client == NULL) {
         return true; /* The service reports the reason when it opens its own client. */
@@ -97,7 +99,9 @@ target_open(const char *program, const struct endpoints *endpoints, uint32_t dea
         return NULL;
     }
     endpoints_text(endpoints, ",", listed, sizeof listed);
-    struct qo_options options = {.endpoints = listed, .name = program, .deadline_ms = deadline_ms};
+    char name[QO_NAME_MAX + 1];
+    (void)snprintf(name, sizeof name, "%s/" QO_TOOLS_VERSION, program);
+    struct qo_options options = {.endpoints = listed, .name = name, .deadline_ms = deadline_ms};
     struct qo_client *client = qo_client_open(&options);
     if (client == NULL) {
         fprintf(stderr, "%s: cannot open a client for %s: %s.\n", program, listed, strerror(errno));

@@ -4,7 +4,7 @@ add_library(qo_ctl STATIC
     arguments.c attributes.c calls.c certificates.c commands.c completion.c failures.c help.c hints.c known.c
     option_table.c output.c pages.c program.c repeat.c root.c
     cluster/access.c cluster/changes.c cluster/clean.c cluster/cluster.c cluster/health.c cluster/leader.c cluster/members.c
-    cluster/clock.c cluster/connections.c cluster/view.c
+    cluster/clock.c cluster/connections.c cluster/older_tools.c cluster/view.c
     diagrams/activity.c diagrams/diagram.c diagrams/labels.c diagrams/sketch.c diagrams/states.c
     diagrams/write.c
     explore/choices.c explore/coverage.c explore/graph.c explore/lines.c explore/never.c

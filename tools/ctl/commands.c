@@ -414,7 +414,8 @@ const struct command commands[] = {
     {"cluster", "upgrade", "", 0, 0, 0,
      "Enable the features of a new release. This cannot be undone.",
      "  quorderctl cluster upgrade\n\n"
-     "All members must run the new release. Afterwards none can return to the old one.\n",
+     "All members must run the new release. Afterwards none can return to the old one.\n"
+     "Warns of connected gateways and relays of older releases, as `cluster status` does.\n",
      run_cluster_upgrade},
     {"leader", "transfer", "[ID]", 0, 1, 0, "Transfer leadership to another member.",
      "  quorderctl leader transfer 2\n"

@@ -478,7 +478,7 @@ open_clients(struct gate *gate, const struct endpoints *endpoints)
     char listed[ENDPOINTS_MAX * ENDPOINT_SIZE];
     endpoints_text(endpoints, ",", listed, sizeof listed);
     struct qo_options options = {.endpoints = listed,
-                                 .name = "quorder-gate",
+                                 .name = "quorder-gate/" QO_TOOLS_VERSION,
                                  .token = "", /* Each caller has its own token. */
                                  .calls_max = GATE_CALLS_MAX,
                                  .deadline_ms = GATE_DEADLINE_MS};
@@ -512,7 +512,8 @@ open_webhooks(struct gate *gate, const struct line *line)
         return false;
     }
     endpoints_text(&line->endpoints, ",", listed, sizeof listed);
-    const struct qo_options options = {.endpoints = listed, .name = "quorder-gate webhooks"};
+    const struct qo_options options = {.endpoints = listed,
+                                       .name = "quorder-gate webhooks/" QO_TOOLS_VERSION};
     gate->webhooks = webhooks_new(&key, &line->targets, &options);
     if (gate->webhooks == NULL) {
         fprintf(stderr, "quorder-gate: cannot deliver webhooks: %s\n", strerror(errno));

@@ -70,6 +70,7 @@ STRUCTS = {
     "Status": Struct("Status", first="cluster_id node_id leader term epoch shards level",
                      ints="shards level"),
     "member": Struct("Member", first="id address role state lag version"),
+    "tool": Struct("OlderTool"),
     "change": Struct("MemberChange")}
 TEST_STRUCTS = {"Advanced": Struct("Advanced", ints="fired")}
 

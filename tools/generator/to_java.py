@@ -50,7 +50,8 @@ RELEASED = {
 RENAMED = {"final": "isFinal", "retry_ms": "retries", "uptime_s": "uptimeSeconds"}
 EXCEPTIONS = {"protocol": "InvalidAnswer", "timeout": "TimedOut"}
 OMITTED = {"cursor", "applied_seq"}  # These describe the call, not the record.
-AS_MAPS = {"hold", "kept", "member", "selected", "waiting", "warning"}  # Types that are lists of maps.
+# Types that are lists of maps.
+AS_MAPS = {"hold", "kept", "member", "selected", "tool", "waiting", "warning"}
 
 # A Java type, and the expression that reads the key `%s` from the Fields `from`.
 Reading = tuple[str, str]

@@ -314,8 +314,9 @@ open_client(struct program *program)
         return false;
     }
     endpoints_text(&program->endpoints, ",", listed, sizeof listed);
-    const struct qo_options options = {
-        .endpoints = listed, .name = "quorder-relay", .deadline_ms = RELAY_CALL_MS};
+    const struct qo_options options = {.endpoints = listed,
+                                       .name = "quorder-relay/" QO_TOOLS_VERSION,
+                                       .deadline_ms = RELAY_CALL_MS};
     program->relay.client = qo_client_open(&options);
     if (program->relay.client == NULL) {
         /* The endpoints were checked before, so EINVAL means that options for TLS are missing. */

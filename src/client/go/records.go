@@ -422,6 +422,19 @@ type Status struct {
 	TimeAheadMS int64 `json:"time_ahead_ms"`
 	// Only on the leader: the pending `member.change`.
 	Change *MemberChange `json:"change,omitempty"`
+	// Up to 32 gateways and relays of earlier releases that are connected to this node. Needs the right
+	// `operate`.
+	OlderTools []OlderTool `json:"older_tools,omitempty"`
+}
+
+// OlderTool is a gateway or relay. Those with the same release and host are listed once.
+type OlderTool struct {
+	// The program.
+	Name string `json:"name"`
+	// Its release; empty before 0.4.0.
+	Version string `json:"version"`
+	// The `host:port` of one of its connections.
+	Address string `json:"address"`
 }
 
 // Member is a member of the cluster. Values that the node does not know are zero.
@@ -457,6 +470,8 @@ type Member struct {
 	// While its state differs from that of the called node: a log entry after which their digests
 	// differ.
 	DiffersAt int64 `json:"differs_at,omitempty"`
+	// True if it leads only while no other voter can; otherwise missing.
+	LeadsLast bool `json:"leads_last,omitempty"`
 }
 
 // Digest is a hash of the results of the log.

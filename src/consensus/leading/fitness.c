@@ -78,7 +78,20 @@ static uint8_t
 own_flags(const struct fitness *fitness)
 {
     return (uint8_t)((fitness->disk_low ? FITNESS_DISK_LOW : 0) |
-                     (fitness->slow ? FITNESS_SLOW : 0));
+                     (fitness->slow ? FITNESS_SLOW : 0) |
+                     (fitness->leads_last ? FITNESS_LEADS_LAST : 0) |
+                     (fitness->catches_up ? FITNESS_CATCHES_UP : 0));
+}
+
+static const struct fitness_member *
+find_note(const struct fitness *fitness, uint32_t id)
+{
+    for (uint32_t i = 0; i < QO_MEMBERS_MAX; i++) {
+        if (fitness->members[i].id == id) {
+            return &fitness->members[i];
+        }
+    }
+    return NULL;
 }
 
 /* -- Interface --------------------------------------------------------------------------------- */
@@ -157,17 +170,20 @@ fitness_tick(struct fitness *fitness, uint64_t now_ms, const uint32_t *ids, uint
     }
 }
 
-bool
-fitness_good(const struct fitness *fitness, uint32_t id)
+uint8_t
+fitness_flags(const struct fitness *fitness, uint32_t id)
 {
-    if (id == fitness->self) {
-        return own_flags(fitness) == 0;
+    const struct fitness_member *member = find_note(fitness, id);
+    return id == fitness->self ? own_flags(fitness) : member != NULL ? member->flags : 0;
+}
+
+enum fitness_rank
+fitness_rank(const struct fitness *fitness, uint32_t id)
+{
+    const struct fitness_member *member = find_note(fitness, id);
+    if (id != fitness->self && (member == NULL || !is_fresh(fitness, member))) {
+        return RANK_UNKNOWN;
     }
-    for (uint32_t i = 0; i < QO_MEMBERS_MAX; i++) {
-        const struct fitness_member *member = &fitness->members[i];
-        if (member->id == id) {
-            return is_fresh(fitness, member) && member->flags == 0;
-        }
-    }
-    return false;
+    int flags = fitness_flags(fitness, id) & ~FITNESS_CATCHES_UP;
+    return flags == 0 ? RANK_GOOD : flags == FITNESS_LEADS_LAST ? RANK_LEADS_LAST : RANK_UNFIT;
 }

@@ -1,6 +1,7 @@
 /*
  * fitness: finds members that work, but would be bad leaders: their disk has less free space than a
  * node must keep in reserve, or their writes to the log take ten times as long as the others'.
+ * Members also report the setting `leads_last` in this way.
  *
  * How      Each member measures its last appends. Every QO_FITNESS_TELL_MS it compares their median
  *          with the medians that the others have sent, and sends its own result to them. If the
@@ -27,9 +28,13 @@
 #include "notes.h"
 
 /* Results are sent as notes (notes.h) in this format: flags (u8), duration of appends in ms
- * (le64). */
+ * (le64). Releases before 0.4.0 treat a member with any flag as unfit. */
 enum { FITNESS_BYTES = 9 };
-enum { FITNESS_DISK_LOW = 1, FITNESS_SLOW = 2 };
+enum { FITNESS_DISK_LOW = 1, FITNESS_SLOW = 2, FITNESS_LEADS_LAST = 4, FITNESS_CATCHES_UP = 8 };
+
+/* Members with a lower rank are better leaders. An unknown member that responds has usually just
+ * restarted, so a leader that must transfer prefers it to the later ranks. */
+enum fitness_rank { RANK_GOOD, RANK_UNKNOWN, RANK_LEADS_LAST, RANK_UNFIT };
 
 struct fitness_member {
     uint32_t id; /* 0 if the slot is free. */
@@ -41,7 +46,8 @@ struct fitness_member {
 struct fitness {
     const struct transport *transport;
     uint32_t self;
-    bool disk_low, slow;
+    bool disk_low, slow, leads_last;
+    bool catches_up; /* As a leader, this member could not serve yet. Does not affect its rank. */
     uint32_t rounds; /* Comparisons in a row whose result differs from `slow`. */
     uint32_t appends_ms[QO_FITNESS_APPENDS];
     uint64_t appends_count; /* Appends since the start. `appends_ms` has the latest ones. */
@@ -71,8 +77,9 @@ void fitness_receive(struct fitness *fitness, uint32_t from, uint8_t kind, struc
  * to the `count` members `ids`. */
 void fitness_tick(struct fitness *fitness, uint64_t now_ms, const uint32_t *ids, uint32_t count);
 
-/* Returns whether member `id` is fit to lead: it is neither slow nor short of disk space. If `id`
- * is another member, it must have reported this recently. */
-bool fitness_good(const struct fitness *fitness, uint32_t id);
+/* Returns RANK_UNKNOWN for another member that has not reported recently. */
+enum fitness_rank fitness_rank(const struct fitness *fitness, uint32_t id);
+/* Returns the flags that member `id` has reported last, or 0. */
+uint8_t fitness_flags(const struct fitness *fitness, uint32_t id);
 
 #endif

@@ -74,8 +74,8 @@ count_missing(const struct raft *raft, raft_id id)
     return progress == NULL || progress->match_index > last ? last : last - progress->match_index;
 }
 
-/* Returns the voter that is missing the fewest entries, or 0 if none responds. A member that should
- * not lead (fitness.h) is chosen only if there is no other. A voter that was already signalled but
+/* Returns the voter that is missing the fewest entries, or 0 if none responds. Only the
+ * voters with the best rank (fitness.h) are considered. A voter that was already signalled but
  * has started no election counts as missing one more entry, so that another voter wins a tie. */
 static raft_id
 choose_target(const struct transfer *transfer)
@@ -88,9 +88,9 @@ choose_target(const struct transfer *transfer)
         raft_id id = raft->configuration.servers[i].id;
         if (is_other_voter(raft, id) && is_responding(transfer, id)) {
             bool signalled = transfer->signalled_ms != 0 && id == transfer->target;
-            bool good = fitness == NULL || fitness_good(fitness, (uint32_t)id);
-            uint64_t entries =
-                count_missing(raft, id) + (signalled ? 1 : 0) + (good ? 0 : UINT64_MAX / 2);
+            uint64_t rank = fitness != NULL ? fitness_rank(fitness, (uint32_t)id) : RANK_GOOD;
+            uint64_t entries = count_missing(raft, id) + (signalled ? 1 : 0) +
+                               rank * (UINT64_MAX / (RANK_UNFIT + 1));
             best = entries < fewest ? id : best;
             fewest = entries < fewest ? entries : fewest;
         }
@@ -101,6 +101,21 @@ choose_target(const struct transfer *transfer)
 
 /* -- Phases ------------------------------------------------------------------------------------ */
 
+/* Under load, many entries are always on their way to a distant target. So this measures its lag
+ * in time, and reports whether it would catch up early in the next phase. */
+static bool
+has_short_lag(struct transfer *transfer)
+{
+    const struct raft *raft = shim_raft(transfer->shim);
+    raft_index last = peek_last_index(raft);
+    if (transfer->probe_index == 0 ||
+        transfer_time_ms(transfer) - transfer->probe_ms > QO_TRANSFER_HOLD_MS / 2) {
+        transfer->probe_index = last;
+        transfer->probe_ms = transfer_time_ms(transfer);
+    }
+    return last - count_missing(raft, transfer->target) >= transfer->probe_index;
+}
+
 static void
 wait_for_target(struct transfer *transfer)
 {
@@ -108,7 +123,8 @@ wait_for_target(struct transfer *transfer)
     transfer->target = transfer->wanted != 0 ? transfer->wanted : choose_target(transfer);
     if (transfer->target == 0 || !is_responding(transfer, transfer->target)) {
         end_transfer(transfer, raft->id, "it does not answer");
-    } else if (count_missing(raft, transfer->target) <= QO_PROPOSALS_MAX) {
+    } else if (count_missing(raft, transfer->target) <= QO_PROPOSALS_MAX ||
+               has_short_lag(transfer)) {
         enter_phase(transfer, TRANSFER_HOLD);
     } else if (phase_exceeds(transfer, QO_TRANSFER_FOLLOW_MS)) {
         end_transfer(transfer, raft->id, "its log is too far behind");
@@ -210,6 +226,14 @@ transfer_init(struct transfer *transfer, struct shim *shim, const struct fitness
     *transfer = (struct transfer){.shim = shim, .fitness = fitness};
 }
 
+bool
+transfer_is_caught_up(const struct transfer *transfer, raft_id id)
+{
+    const struct raft *raft = shim_raft(transfer->shim);
+    return is_other_voter(raft, id) && is_responding(transfer, id) &&
+           count_missing(raft, id) <= QO_FAILOVER_BEHIND_ENTRIES;
+}
+
 enum qo_error
 transfer_begin(struct transfer *transfer, raft_id id, consensus_transfer_cb callback, void *context)
 {
@@ -227,6 +251,7 @@ transfer_begin(struct transfer *transfer, raft_id id, consensus_transfer_cb call
         return QO_NOT_FOUND;
     }
     transfer->wanted = id;
+    transfer->probe_index = 0;
     transfer->target = target;
     transfer->term = raft->current_term;
     transfer->begun_ms = transfer_time_ms(transfer);

@@ -31,6 +31,8 @@ struct transfer {
     raft_term term;     /* This node's term when the transfer began. */
     raft_id wanted;     /* The requested target, or 0 for the most up-to-date voter. */
     raft_id target;
+    raft_index probe_index; /* The end of the log at `probe_ms`, or 0. */
+    raft_time probe_ms;
     raft_time signalled_ms; /* When the target was last told to start an election, or 0. */
     consensus_transfer_cb callback;
     void *context;
@@ -38,6 +40,9 @@ struct transfer {
 
 /* The pointers must stay valid until the process ends. */
 void transfer_init(struct transfer *transfer, struct shim *shim, const struct fitness *fitness);
+
+/* Reports whether `id` is another voter that responds to this leader and keeps up with its log. */
+bool transfer_is_caught_up(const struct transfer *transfer, raft_id id);
 
 /* See consensus_transfer(). */
 enum qo_error transfer_begin(struct transfer *transfer, raft_id id, consensus_transfer_cb callback,

@@ -1,6 +1,7 @@
-/* A member whose disk is slow or nearly full should not lead (fitness.h). If another voter is fit
- * to lead, such a member transfers its leadership, and starts elections later than the others.
- * state.h declares the functions. Thread: the loop. */
+/* A member should not lead if its disk is slow or nearly full, or if it has the setting
+ * `leads_last` (fitness.h). If another voter has a better rank, such a member transfers its
+ * leadership, and starts elections later than the others. It still starts them, because it may be
+ * the only voter that can win. state.h declares the functions. Thread: the loop. */
 #include "common/assert.h"
 #include "common/log.h"
 #include "common/thread.h"
@@ -8,18 +9,26 @@
 #include "raft/shim_parts.h"
 #include "state.h"
 
-/* Counts the other voters that are fit to lead. */
-static uint32_t
-count_better(const struct consensus *consensus)
+static bool
+has_other_voter(const struct consensus *consensus, enum fitness_rank rank)
 {
     const struct raft_configuration *configuration = &consensus->raft.configuration;
-    uint32_t better = 0;
     for (unsigned i = 0; i < configuration->n; i++) {
         const struct raft_server *server = &configuration->servers[i];
-        better += server->role == RAFT_VOTER && server->id != consensus->raft.id &&
-                  fitness_good(&consensus->fitness, (uint32_t)server->id);
+        if (server->role == RAFT_VOTER && server->id != consensus->raft.id &&
+            fitness_rank(&consensus->fitness, (uint32_t)server->id) == rank) {
+            return true;
+        }
     }
-    return better;
+    return false;
+}
+
+bool
+yield_has_backlog(const struct consensus *consensus)
+{
+    const struct consensus_client *client = &consensus->client;
+    return consensus->raft.last_applied >
+           client->applied(client->context) + QO_FAILOVER_BEHIND_ENTRIES;
 }
 
 static void
@@ -36,6 +45,7 @@ update_fitness(struct consensus *consensus)
     fitness_tick_is_late(&consensus->fitness,
                          consensus->fitness.now_ms != 0 && now_ms > due_ms ? now_ms - due_ms : 0);
     fitness_appending(&consensus->fitness, shim_appending_ms(&consensus->shim));
+    consensus->fitness.catches_up = consensus->shim.abstains || yield_has_backlog(consensus);
     fitness_tick(&consensus->fitness, now_ms, ids, configuration->n);
 }
 
@@ -48,25 +58,75 @@ ignore_outcome(void *context, uint32_t leader_id, const char *why)
     (void)why;
 }
 
+/* -- A leader with `leads_last` ---------------------------------------------------------------- */
+
+static bool
+can_succeed(const struct consensus *consensus, uint32_t id)
+{
+    return transfer_is_caught_up(&consensus->transfer, id) &&
+           fitness_rank(&consensus->fitness, id) == RANK_GOOD &&
+           (fitness_flags(&consensus->fitness, id) & FITNESS_CATCHES_UP) == 0;
+}
+
+/* Each attempt pauses the writes, so failed ones are repeated less and less often. */
+static void
+count_failure(void *context, uint32_t leader_id, const char *why)
+{
+    struct yield *yield = context;
+    (void)leader_id;
+    if (why == NULL) {
+        yield->failures = 0;
+    } else if (yield->failures < QO_YIELD_DOUBLINGS_MAX) {
+        yield->failures++;
+    }
+}
+
+/* This leader works, so it waits for a steady successor. Otherwise it would return the leadership
+ * to a member that has just transferred it in order to stop, or that keeps crashing. */
+static void
+yield_to_successor(struct consensus *consensus, uint64_t now_ms)
+{
+    const struct raft_configuration *configuration = &consensus->raft.configuration;
+    struct yield *yield = &consensus->yield;
+    if (!can_succeed(consensus, yield->successor)) {
+        yield->successor = (uint32_t)configuration->servers[yield->turn++ % configuration->n].id;
+        yield->steady_ms = now_ms + QO_YIELD_STEADY_MS;
+    } else if (now_ms >= yield->steady_ms && now_ms >= yield->next_ms &&
+               consensus_transfer(consensus, yield->successor, count_failure, yield) == QO_OK) {
+        yield->next_ms = now_ms + ((uint64_t)QO_YIELD_AGAIN_MS << yield->failures);
+        yield->successor = 0;
+    }
+}
+
+/* -- Interface --------------------------------------------------------------------------------- */
+
 void
 yield_tick(struct consensus *consensus)
 {
     update_fitness(consensus);
+    const struct fitness *fitness = &consensus->fitness;
+    struct yield *yield = &consensus->yield;
     uint64_t now_ms = consensus->shim.ticked_ms;
+    bool should_yield = consensus_should_yield(consensus);
+    /* When members start together, the election would begin before the first notes arrive. */
     consensus->shim.stands_last =
-        !fitness_good(&consensus->fitness, (uint32_t)consensus->raft.id) &&
-        count_better(consensus) > 0;
-    if (consensus->shim.stands_last && consensus_is_ready(consensus) &&
-        now_ms >= consensus->yield_ms &&
-        consensus_transfer(consensus, 0, ignore_outcome, NULL) == QO_OK) {
-        consensus->yield_ms = now_ms + QO_YIELD_AGAIN_MS;
+        should_yield || (fitness->leads_last && has_other_voter(consensus, RANK_UNKNOWN));
+    if (!should_yield || !consensus_is_ready(consensus)) {
+        yield->successor = 0;
+    } else if (fitness_rank(fitness, fitness->self) == RANK_LEADS_LAST) {
+        yield_to_successor(consensus, now_ms);
+    } else if (now_ms >= yield->next_ms &&
+               consensus_transfer(consensus, 0, ignore_outcome, NULL) == QO_OK) {
+        yield->next_ms = now_ms + QO_YIELD_AGAIN_MS;
     }
 }
 
 bool
 consensus_should_yield(const struct consensus *consensus)
 {
-    return consensus->shim.stands_last;
+    enum fitness_rank own = fitness_rank(&consensus->fitness, consensus->fitness.self);
+    return (own > RANK_GOOD && has_other_voter(consensus, RANK_GOOD)) ||
+           (own > RANK_LEADS_LAST && has_other_voter(consensus, RANK_LEADS_LAST));
 }
 
 void

@@ -17,6 +17,7 @@
 #include "requests/wait.h"
 #include "sessions/identity.h"
 #include "sessions/session.h"
+#include "sessions/tool.h"
 #include "store/principals.h"
 #include "wire/reader.h"
 #include "wire/response.h"
@@ -168,6 +169,7 @@ admission_of(struct node *node, const struct identity *identity, bool is_checked
         return ADMIT_STRANGER;
     }
     const struct principal *principal = guard_find_principal(node, identity);
+    (void)tool_split_version(&name);
     bool is_operator =
         identity == NULL
             ? bytes_equal(name, bytes_text("quorderctl"))

@@ -71,6 +71,26 @@ on_transferred(void *context, uint32_t leader_id, const char *why)
     }
 }
 
+/* Reports whether each possible target has `leads_last`, and would return the leadership to this
+ * node. `to` is 0 for any voter. */
+static bool
+would_return(struct node *node, uint32_t to)
+{
+    struct consensus_status status;
+    uint32_t targets = 0, last = 0;
+    consensus_status(node->consensus, &status);
+    for (uint32_t i = 0; i < status.members_count; i++) {
+        const struct consensus_member_status *member = &status.members[i];
+        if (member->id != node->identity->node_id && member->role == CONSENSUS_VOTER &&
+            member->reachable && (to == 0 || member->id == to)) {
+            targets++;
+            last += member->leads_last ? 1 : 0;
+        }
+    }
+    return targets > 0 && last == targets && !node->options.leads_last &&
+           !consensus_should_yield(node->consensus);
+}
+
 static void
 start_transfer(struct node *node, struct request *request, const struct wire_request *wire)
 {
@@ -83,6 +103,12 @@ start_transfer(struct node *node, struct request *request, const struct wire_req
         return;
     }
     uint32_t to = wire->has_to ? (uint32_t)wire->to : 0;
+    if (would_return(node, to)) {
+        reject_transfer(node, request, to,
+                        to != 0 ? "it has the setting `leads_last`"
+                                : "all that answer have the setting `leads_last`");
+        return;
+    }
     enum qo_error error = consensus_transfer(node->consensus, to, on_transferred, NULL);
     if (error == QO_OK) {
         QO_ASSERT(pending.request == NULL);

@@ -146,7 +146,7 @@ reject_name(const char *name, char *why_out)
     static const char *const others[] = {
         "data",           "listen",       "secret_file",        "old_secret_file",
         "tls_cert_file",  "tls_key_file", "tls_client_ca_file", "tls_required",
-        "pause_timeouts", "log_level"};
+        "pause_timeouts", "leads_last",   "log_level"};
     struct nearest nearest = {.typed = bytes_text(name)};
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
         nearest_try(&nearest, bytes_text(others[i]));
@@ -165,7 +165,7 @@ reject_name(const char *name, char *why_out)
         "old_secret_file, tls_cert_file, tls_key_file, tls_client_ca_file, tls_required, "
         "log_level, pause_timeouts, "
         "disk_reserve, memory_bytes, log_bytes, cache_bytes, block_cache_bytes, memtable_bytes, "
-        "compaction_bytes_per_s, transfer_bytes_per_s, heartbeat_ms, election_ms",
+        "compaction_bytes_per_s, transfer_bytes_per_s, heartbeat_ms, election_ms, leads_last",
         name);
 }
 
@@ -202,6 +202,9 @@ config_set(struct config *config, const char *name, const char *value, char *why
     }
     if (strcmp(name, "pause_timeouts") == 0) {
         return add_paused_order(&config->node.paused, value, why_out);
+    }
+    if (strcmp(name, "leads_last") == 0) {
+        return set_switch(&config->node.leads_last, name, value, why_out);
     }
     if (strcmp(name, "log_level") == 0) {
         return set_log_level(config, value, why_out);

@@ -21,6 +21,7 @@
  *   transfer_bytes_per_s: 52428800     limit for backups and for copying another member's state
  *   heartbeat_ms: 50
  *   election_ms: 500
+ *   leads_last: false           true: leads only if no other voter can
  *
  * Thread: main, before anything runs.
  */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "session_state.h"
+#include "tool.h"
 
 /* A session's load is the time that its operations have recently spent on this node. It is halved
  * every second. An operation that is still in flight counts with IN_FLIGHT_US. */
@@ -89,6 +90,7 @@ describe_activity(const struct session *session, int64_t now_us)
         .in_flight = session->pending_operations,
         .unread_bytes = session_unsent_bytes(session),
         .load_us = load_of(session),
+        .version = session->client_version,
     };
     (void)snprintf(activity.name, sizeof activity.name, "%s", session->client_name);
     (void)snprintf(activity.principal, sizeof activity.principal, "%s",
@@ -118,6 +120,38 @@ sessions_busiest(struct node *node, struct session_activity out[QO_CONNECTIONS_L
     }
     for (uint32_t i = 0; i < count; i++) {
         out[i] = describe_activity(busiest[i], now_us);
+    }
+    return count;
+}
+
+static struct bytes
+host_of(const char *address)
+{
+    const char *colon = strrchr(address, ':');
+    return bytes_make(address, colon != NULL ? (size_t)(colon - address) : strlen(address));
+}
+
+uint32_t
+sessions_older_tools(struct node *node, struct session_activity out[QO_OLDER_TOOLS_MAX])
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < node->sessions->slots_used && count < QO_OLDER_TOOLS_MAX; i++) {
+        const struct session *session = node->sessions->slots[i];
+        const char *program =
+            session->state == SESSION_OPEN
+                ? tool_older_program(session->client_name, session->client_version)
+                : NULL;
+        bool is_new = program != NULL;
+        for (uint32_t j = 0; is_new && j < count; j++) {
+            is_new = strcmp(out[j].name, program) != 0 ||
+                     out[j].version != session->client_version ||
+                     !bytes_equal(host_of(out[j].address), host_of(session->address));
+        }
+        if (is_new) {
+            out[count] = describe_activity(session, node_now_us(node));
+            (void)snprintf(out[count].name, sizeof out[count].name, "%s", program);
+            count++;
+        }
     }
     return count;
 }

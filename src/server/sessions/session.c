@@ -16,6 +16,7 @@
 #include "node.h"
 #include "session_state.h"
 #include "sessions/identity.h"
+#include "tool.h"
 #include "wire/cut.h"
 #include "wire/reader.h"
 #include "wire/response.h"
@@ -72,10 +73,12 @@ void
 session_set_client_name(struct node *node, struct session_ref ref, struct bytes name)
 {
     struct session *session = session_find(node, ref);
+    uint64_t version = tool_split_version(&name);
     struct bytes kept = wire_cut_text(name, SESSION_CLIENT_NAME_MAX);
     if (session != NULL) {
         (void)snprintf(session->client_name, sizeof session->client_name, "%.*s",
                        BYTES_FORMAT(kept));
+        session->client_version = version;
         session_update_account(session);
     }
 }

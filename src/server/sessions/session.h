@@ -190,10 +190,14 @@ struct session_activity {
     uint64_t in_flight; /* Operations. */
     uint64_t unread_bytes;
     uint64_t load_us; /* The time that its operations have spent here in the last seconds. */
+    uint64_t version; /* See tool.h. */
 };
 /* Describes the sessions with the highest load, highest first. Returns their number. */
 uint32_t sessions_busiest(struct node *node,
                           struct session_activity out[QO_CONNECTIONS_LISTED_MAX]);
+/* Describes one session for each program, version and host of the gateways and relays that are
+ * older than this node. `name` is the program. Returns their number. */
+uint32_t sessions_older_tools(struct node *node, struct session_activity out[QO_OLDER_TOOLS_MAX]);
 
 /* Frees the message id of a request that was answered. */
 void session_request_answered(struct node *node, struct session_ref ref, uint32_t msgid);

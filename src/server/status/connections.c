@@ -8,9 +8,13 @@
 #include "common/level.h"
 #include "common/log.h"
 #include "consensus/parcels.h"
+#include "requests/guard.h"
 #include "requests/handler.h"
 #include "sessions/session.h"
+#include "sessions/tool.h"
+#include "store/principals.h"
 #include "wire/response.h"
+#include "wire/writer.h"
 
 /* A report is ignored when this many newer ones are overdue. */
 enum { REPORTS_MISSED = 3 };
@@ -41,6 +45,7 @@ static const size_t number_offsets[] = {
     AT(age_us),           AT(idle_us),       AT(usage.requests),
     AT(usage.operations), AT(usage.time_us), AT(usage.answer_bytes),
     AT(in_flight),        AT(unread_bytes),  AT(load_us),
+    AT(version),
 };
 #undef AT
 enum { NUMBERS = sizeof number_offsets / sizeof number_offsets[0] };
@@ -73,11 +78,12 @@ read_connection(struct cursor *cursor, struct session_activity *connection)
     read_string(cursor, connection->principal, sizeof connection->principal);
     read_string(cursor, connection->address, sizeof connection->address);
     struct bytes numbers = cursor_bytes8(cursor);
-    if (cursor->failed || numbers.size < NUMBERS * sizeof(uint64_t)) {
+    if (cursor->failed) {
         return false;
     }
     for (size_t i = 0; i < NUMBERS; i++) {
-        uint64_t number = get_le64(numbers.data + i * sizeof number);
+        bool is_sent = (i + 1) * sizeof(uint64_t) <= numbers.size;
+        uint64_t number = is_sent ? get_le64(numbers.data + i * sizeof number) : 0;
         memcpy((char *)connection + number_offsets[i], &number, sizeof number);
     }
     return true;
@@ -234,7 +240,7 @@ connection_reports_tick(struct node *node, int64_t now_us)
 /* -- cluster.connections ----------------------------------------------------------------------- */
 
 static struct wire_connection
-describe_connection(const struct listed_connection *listed)
+describe_connection(const struct listed_connection *listed, struct arena *arena)
 {
     const struct session_activity *activity = listed->activity;
     return (struct wire_connection){
@@ -250,6 +256,7 @@ describe_connection(const struct listed_connection *listed)
         .answer_bytes = activity->usage.answer_bytes,
         .in_flight = activity->in_flight,
         .unread_bytes = activity->unread_bytes,
+        .version = tool_format_version(activity->version, arena_alloc(arena, TOOL_VERSION_SIZE)),
     };
 }
 
@@ -262,7 +269,7 @@ answer_connections(struct node *node, struct request *request, const struct wire
     struct wire_connection *connections =
         arena_alloc(&node->arena, (count + 1) * sizeof *connections);
     for (uint32_t i = 0; i < count; i++) {
-        connections[i] = describe_connection(&list.items[i]);
+        connections[i] = describe_connection(&list.items[i], &node->arena);
     }
     wire_put_connections(request_result_begin(node, request), connections, count, list.missing,
                          list.missing_count);
@@ -270,3 +277,34 @@ answer_connections(struct node *node, struct request *request, const struct wire
 }
 
 HANDLER(WIRE_CLUSTER_CONNECTIONS) = {.start = answer_connections};
+
+/* -- Older tools ------------------------------------------------------------------------------- */
+
+static bool
+may_see_connections(struct node *node, const struct request *request)
+{
+    const struct principal *principal =
+        guard_find_principal(node, session_identity(node, request->session));
+    bool is_operator =
+        principal != NULL && (principal->rights & (RIGHT_OPERATE | RIGHT_ADMIN)) != 0;
+    principal_release(principal);
+    return is_operator || !store_access_on(node->store);
+}
+
+struct bytes
+connections_older_tools(struct node *node, const struct request *request, struct buf *out)
+{
+    struct session_activity tools[QO_OLDER_TOOLS_MAX];
+    uint32_t count = may_see_connections(node, request) ? sessions_older_tools(node, tools) : 0;
+    if (count == 0) {
+        return BYTES_NONE;
+    }
+    wire_put_array(out, count);
+    for (uint32_t i = 0; i < count; i++) {
+        char version[TOOL_VERSION_SIZE];
+        wire_put_older_tool(out, bytes_text(tools[i].name),
+                            tool_format_version(tools[i].version, version),
+                            bytes_text(tools[i].address));
+    }
+    return buf_bytes(out);
+}

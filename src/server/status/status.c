@@ -7,6 +7,7 @@
 #include "requests/handler.h"
 #include "requests/readers.h"
 #include "requests/reading.h"
+#include "status/connections.h"
 #include "wire/response.h"
 
 enum { SIZES_MAX = 32 };
@@ -107,6 +108,7 @@ describe_member(struct node *node, const struct consensus_status *status,
         .has_clock = member->clock_known,
         .differs_at = (int64_t)member->differs_at,
         .differs = member->differs_at != 0,
+        .leads_last = member->leads_last,
     };
     if (member->id == node->identity->node_id) {
         described.applied_index = (struct wire_known){true, engine_applied_index(node->engine)};
@@ -142,7 +144,7 @@ answer_status(struct node *node, struct read_job *job)
         members[i] = describe_member(node, &status, &status.members[i]);
     }
     hash_hex(bytes_make(node->view->digest.bytes, sizeof node->view->digest.bytes), digest);
-    struct buf change = {0};
+    struct buf change = {0}, tools = {0};
     bool changes = members_describe_change(node, &change);
     const struct wire_status answer = {
         .cluster_id = bytes_text(node->identity->cluster_id),
@@ -161,11 +163,13 @@ answer_status(struct node *node, struct read_job *job)
         .time_ahead_ms = (uint64_t)engine_time_ahead_us(node->engine) / 1000,
         .uptime_s = (uint64_t)(node_now_us(node) - node->started_us) / 1000000,
         .change = changes ? buf_bytes(&change) : BYTES_NONE,
+        .older_tools = connections_older_tools(node, job->request, &tools),
     };
     struct buf *out = request_result_begin(node, job->request);
     wire_put_status(out, &answer);
     request_answer_end(node, job->request);
     buf_free(&change);
+    buf_free(&tools);
     read_job_drop(node, job);
 }
 

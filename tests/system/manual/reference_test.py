@@ -24,6 +24,9 @@ RARE_KEYS = {"member.fetched", "member.fetching", "member.fetch_rate", "member.d
 RARE_KEYS.add("Consumers.cursor")
 # Only the notifications of a subscription have this key: see tests/system/gate/owners_test.py.
 RARE_KEYS.add("Event.owners")
+# These need a setting or a tool: see leads_last_test.py and versions_test.py in tests/system/members.
+RARE_KEYS |= {"member.leads_last", "ClientConnection.version", "Status.older_tools", "tool.name",
+              "tool.version", "tool.address"}
 # This error needs a log that is long enough to be truncated.
 RARE_ERRORS = {("backup.log", "not_found")}
 

@@ -52,11 +52,17 @@ run_rounds(unsigned rounds, uint64_t first_ms, uint64_t others_ms)
 }
 
 static bool
+is_good(const struct fitness *fitness, uint32_t id)
+{
+    return fitness_rank(fitness, id) == RANK_GOOD;
+}
+
+static bool
 all_agree(uint32_t of, bool good)
 {
     unsigned agree = 0;
     for (uint32_t id = 1; id <= MEMBERS; id++) {
-        agree += fitness_good(&members[id], of) == good;
+        agree += is_good(&members[id], of) == good;
     }
     return agree == MEMBERS;
 }
@@ -147,13 +153,29 @@ distrusts_members_without_recent_notes(void **state)
 {
     static uint8_t shorter[FITNESS_BYTES - 1];
     (void)state;
-    assert_false(fitness_good(&members[1], 2));
+    assert_false(is_good(&members[1], 2));
     fitness_receive(&members[1], 2, FITNESS_TELL, bytes_make(shorter, sizeof shorter));
-    assert_false(fitness_good(&members[1], 2));
+    assert_false(is_good(&members[1], 2));
     run_rounds(1, 1, 1);
-    assert_true(fitness_good(&members[1], 2));
+    assert_true(is_good(&members[1], 2));
     fitness_tick(&members[1], now_ms + 5 * QO_FITNESS_TELL_MS, ids, 0);
-    assert_true(fitness_good(&members[1], 1) && !fitness_good(&members[1], 2));
+    assert_true(is_good(&members[1], 1) && !is_good(&members[1], 2));
+}
+
+static void
+leads_last_ranks_between_good_and_unfit(void **state)
+{
+    (void)state;
+    members[1].catches_up = true;
+    members[2].leads_last = true;
+    members[3].leads_last = members[3].disk_low = true;
+    run_rounds(2, 1, 1);
+    for (uint32_t id = 1; id <= MEMBERS; id++) {
+        assert_int_equal(fitness_rank(&members[id], 1), RANK_GOOD);
+        assert_int_equal(fitness_flags(&members[id], 1), FITNESS_CATCHES_UP);
+        assert_int_equal(fitness_rank(&members[id], 2), RANK_LEADS_LAST);
+        assert_int_equal(fitness_rank(&members[id], 3), RANK_UNFIT);
+    }
 }
 
 int
@@ -167,6 +189,7 @@ main(void)
         cmocka_unit_test_setup(reports_low_disk_space, begin),
         cmocka_unit_test_setup(does_not_blame_the_disk_for_a_busy_loop, begin),
         cmocka_unit_test_setup(distrusts_members_without_recent_notes, begin),
+        cmocka_unit_test_setup(leads_last_ranks_between_good_and_unfit, begin),
     };
     return cmocka_run_group_tests_name("consensus/fitness", tests, NULL, NULL);
 }

@@ -138,6 +138,27 @@ does_not_wait_for_the_disk_of_the_old_leader(void **state)
     }
 }
 
+/* The answers of the target take so long that it always seems to miss many entries. */
+static void
+transfers_to_a_distant_member_under_load(void **state)
+{
+    enum { LATENCY_MS = 100, STEP_MS = 20, BURST = QO_PROPOSALS_MAX + 1 };
+    (void)state;
+    start_cluster(3, &shim_rules_all);
+    raft_fixture_set_network_latency(&world->fixture, 2, LATENCY_MS);
+    assert_int_equal(transfer_begin(&transfer, 3, transfer_ended, NULL), QO_OK);
+    for (unsigned ms = 0; !transfer_holds(&transfer); ms += STEP_MS) {
+        assert_true(ms < QO_TRANSFER_HOLD_MS);
+        for (unsigned i = 0; i < BURST; i++) {
+            world_propose(world, 0, 'b');
+        }
+        transfer_settle(&transfer);
+        run_ms(STEP_MS);
+    }
+    assert_true(raft_fixture_step_until(&world->fixture, has_ended, NULL, 10000));
+    assert_true(outcome.why == NULL && leads(2));
+}
+
 static void
 rejects_members_that_cannot_lead(void **state)
 {
@@ -355,6 +376,7 @@ main(void)
         cmocka_unit_test(transfers_to_the_requested_member),
         cmocka_unit_test(transfers_to_the_member_that_misses_the_fewest_entries),
         cmocka_unit_test(does_not_wait_for_the_disk_of_the_old_leader),
+        cmocka_unit_test(transfers_to_a_distant_member_under_load),
         cmocka_unit_test(rejects_members_that_cannot_lead),
         cmocka_unit_test(continues_to_lead_if_the_target_cannot),
         cmocka_unit_test(continues_to_lead_if_the_target_loses_its_vote),

@@ -5,6 +5,7 @@
 #include "calls.h"
 #include "cluster/health.h"
 #include "cluster/members.h"
+#include "cluster/older_tools.h"
 #include "cluster/view.h"
 #include "commands.h"
 #include "common/clock.h"
@@ -165,7 +166,7 @@ print_status(const struct ctl *ctl, const struct status *status)
     putchar('\n');
     table_print(stdout, status->members, member_columns,
                 sizeof member_columns / sizeof member_columns[0]);
-    members_print_fetches(status->members);
+    members_print_notes(status->members);
 }
 
 /* Returns the exit status of --check. With JSON output, prints the problem to standard error. */
@@ -196,6 +197,7 @@ run_cluster_status(struct ctl *ctl)
         }
         describe_health(ctl, answers, &status);
         print_status(ctl, &status);
+        older_tools_print(answers);
         exit_status = (ctl->given & OWN(KEY_CHECK)) != 0 ? check_health(ctl, &status) : EXIT_OK;
         buf_free(&status.health);
         json_decref(answers);
@@ -286,6 +288,7 @@ run_cluster_upgrade(struct ctl *ctl)
     int status = ctl_check_result(ctl, result);
     if (status == EXIT_OK) {
         print_level(ctl, result);
+        older_tools_check(ctl);
     }
     qo_result_free(result);
     return status;

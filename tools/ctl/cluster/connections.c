@@ -14,7 +14,7 @@ static const struct table_column columns[] = {
     {"AGE", "age_us", TABLE_SPAN},           {"IDLE", "idle_us", TABLE_SPAN},
     {"REQUESTS", "requests", TABLE_PLAIN},   {"OPERATIONS", "operations", TABLE_PLAIN},
     {"TIME", "time_us", TABLE_SPAN},         {"IN FLIGHT", "in_flight", TABLE_PLAIN},
-    {"UNREAD", "unread_bytes", TABLE_PLAIN},
+    {"UNREAD", "unread_bytes", TABLE_PLAIN}, {"VERSION", "version", TABLE_PLAIN},
 };
 
 /* Adds the durations in microseconds, which TABLE_SPAN needs. */

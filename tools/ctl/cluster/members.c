@@ -132,7 +132,7 @@ members_describe_fetch(json_t *member, struct buf *out)
 }
 
 void
-members_print_fetches(json_t *members)
+members_print_notes(json_t *members)
 {
     size_t index = 0;
     json_t *member = NULL;
@@ -141,6 +141,10 @@ members_print_fetches(json_t *members)
         struct buf text = {0};
         if (members_describe_fetch(member, &text)) {
             printf("%.*s\n", BYTES_FORMAT(text));
+        }
+        if (json_is_true(json_object_get(member, "leads_last"))) {
+            printf("member %" PRId64 " leads only if no other voter can (leads_last)\n",
+                   member_integer(member, "id"));
         }
         buf_free(&text);
     }
@@ -164,6 +168,9 @@ select_keys(json_t *members)
         for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
             json_t *value = json_object_get(member, keys[i]);
             json_set(row, keys[i], value != NULL ? json_incref(value) : json_null());
+        }
+        if (json_is_true(json_object_get(member, "leads_last"))) {
+            json_set(row, "leads_last", json_true());
         }
         json_add(rows, row);
     }
@@ -204,7 +211,7 @@ print_members(json_t *members, json_t *rows)
     };
     format_rows(members, rows);
     table_print(stdout, rows, columns, sizeof columns / sizeof columns[0]);
-    members_print_fetches(members);
+    members_print_notes(members);
 }
 
 static void

@@ -24,7 +24,7 @@ json_t *members_fetch(struct ctl *ctl, bool quiet, int *status_out);
  * Returns false if the member is not fetching a snapshot from another member. */
 bool members_describe_fetch(json_t *member, struct buf *out);
 
-/* Prints the text of members_describe_fetch() for each member that is fetching a snapshot. */
-void members_print_fetches(json_t *members);
+/* Prints a line for each member that is fetching a snapshot, or has `leads_last`. */
+void members_print_notes(json_t *members);
 
 #endif

@@ -22,7 +22,8 @@ streams_resume_postponed(struct streams *streams, bool all)
 struct streams *
 streams_new(struct gate *gate, const char *endpoints)
 {
-    struct qo_options options = {.endpoints = endpoints, .name = "quorder-gate feed", .token = ""};
+    struct qo_options options = {
+        .endpoints = endpoints, .name = "quorder-gate feed/" QO_TOOLS_VERSION, .token = ""};
     struct qo_client *client = qo_client_open(&options);
     if (client == NULL) {
         return NULL;

@@ -152,7 +152,7 @@ class Status(Record):
     epoch: int  # The epoch of the feed.
     shards: int  # The number of shards of the feed.
     # All members. Keys: id, address, role, state, applied_index, committed_index, lag, version, disk,
-    # disk_reserve, clock, fetched, fetching, fetch_rate, differs_at.
+    # disk_reserve, clock, fetched, fetching, fetch_rate, differs_at, leads_last.
     members: List[Dict[str, Any]]
     digest: Dict[str, Any]  # A hash of all results so far. Keys: index, value.
     store: Dict[str, int]  # Figures about the node's store. Their names may change between releases.
@@ -164,7 +164,10 @@ class Status(Record):
     time_ahead_ms: int
     # Only on the leader: the pending `member.change`. Keys: action, id, address, client.
     change: Optional[Dict[str, Any]]
-    may_lack = frozenset({"change"})
+    # Up to 32 gateways and relays of earlier releases that are connected to this node. Needs the right
+    # `operate`. Keys: name, version, address.
+    older_tools: Optional[List[Dict[str, Any]]]
+    may_lack = frozenset({"change", "older_tools"})
 
 
 class Consumer(Record):

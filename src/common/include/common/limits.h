@@ -422,6 +422,7 @@
 #define QO_CONNECTIONS_DISPLACED_SHARE 16u
 #define QO_ACCOUNTS_MAX 256u           /* Principals and client names with metrics of their own. */
 #define QO_CONNECTIONS_LISTED_MAX 100u /* Of each member, in cluster.connections. */
+#define QO_OLDER_TOOLS_MAX 32u         /* Of each member, in cluster.status. */
 
 /* -- The client library ------------------------------------------------------------------------ */
 #define QO_ADDRESS_MAX 280u /* "host:port"; a DNS name has at most 253 bytes. */
@@ -685,6 +686,9 @@ static_assert(QO_ENTRY_COMMANDS_MAX >= QO_ENTRY_OPERATIONS_MAX, "each operation 
 #define QO_FITNESS_SLOW_ROUNDS 3u   /* Evaluations in a row until a disk counts as slow. */
 #define QO_FITNESS_QUICK_ROUNDS 20u /* Evaluations in a row until it is fast again. */
 #define QO_YIELD_AGAIN_MS 10000u    /* Between transfers that a leader starts itself. */
+/* A leader with `leads_last` doubles that time after each failed transfer, at most this often. */
+#define QO_YIELD_DOUBLINGS_MAX 5u
+#define QO_YIELD_STEADY_MS 2000u /* Its successor must have been able to lead for this time. */
 /* A member that should not lead waits this many extra election timeouts before it starts an
  * election, so that other members come first. */
 #define QO_STANDS_LAST_TIMEOUTS 2u

@@ -242,6 +242,7 @@ struct consensus_options {
     struct bytes old_secret;
     bool tls;                       /* Encrypt the links to members that accept TLS. */
     bool tls_required;              /* Reject members that do not use TLS. */
+    bool leads_last;                /* Lead only while no voter without this option can. */
     bool waits_for_port;            /* Do not dial before consensus_port_opened(). */
     struct consensus_client client; /* Copied. */
 };
@@ -348,9 +349,8 @@ bool consensus_transfer_was_signalled(const struct consensus *consensus);
 
 /* Records whether this node's disk is nearly full. Such a node lets other members lead. */
 void consensus_set_disk_low(struct consensus *consensus, bool low);
-/* Reports whether this node should not lead, because its disk is slow or nearly full, and another
- * voter is fit to lead. If so, and this node is the leader, it will soon transfer the leadership.
- */
+/* Reports whether another voter would be a better leader, because this node has `leads_last`, or
+ * its disk is slow or nearly full. If this node is the leader, it will transfer the leadership. */
 bool consensus_should_yield(const struct consensus *consensus);
 
 /* Returns whether consensus_propose() returns QO_UNAVAILABLE because of a transfer. The transfer
@@ -561,6 +561,7 @@ struct consensus_member_status {
     bool clock_known;
     int64_t clock_off_ms;
     uint64_t differs_at; /* An entry after which its digest differs from this node's, or 0. */
+    bool leads_last;     /* Its option, as last reported. */
 };
 
 struct consensus_status {

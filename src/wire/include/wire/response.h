@@ -58,6 +58,8 @@ void wire_put_piece_head(struct buf *buf, const struct wire_piece *piece);
 void wire_put_log(struct buf *buf, const struct wire_log *log);
 void wire_put_connections(struct buf *buf, const struct wire_connection *connections,
                           uint32_t count, const uint32_t *missing, uint32_t missing_count);
+void wire_put_older_tool(struct buf *buf, struct bytes name, struct bytes version,
+                         struct bytes address);
 void wire_put_upgrade(struct buf *buf, uint32_t level, bool changed);
 /* The result of order.forget. */
 struct wire_waiting {

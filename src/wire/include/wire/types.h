@@ -337,6 +337,7 @@ struct wire_member {
     bool fetches;
     int64_t differs_at; /* If `differs`: an entry after which its digest differs from the node's. */
     bool differs;
+    bool leads_last;
 };
 
 struct wire_store_size {
@@ -346,7 +347,7 @@ struct wire_store_size {
 
 struct wire_connection {
     uint32_t node_id;
-    struct bytes address, name, principal; /* The last two may be BYTES_NONE. */
+    struct bytes address, name, principal, version; /* The last three may be BYTES_NONE. */
     uint64_t age_ms, idle_ms, requests, operations, time_ms, answer_bytes, in_flight, unread_bytes;
 };
 
@@ -365,7 +366,8 @@ struct wire_status {
     uint64_t uptime_s;
     uint32_t level;
     uint64_t time_ahead_ms;
-    struct bytes change; /* The pending member.change as an encoded map, or BYTES_NONE. */
+    struct bytes change;      /* The pending member.change as an encoded map, or BYTES_NONE. */
+    struct bytes older_tools; /* An encoded list, or BYTES_NONE. */
 };
 
 /* Elements of the lists of keep.status. */

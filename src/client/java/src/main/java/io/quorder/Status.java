@@ -19,7 +19,7 @@ import java.util.Map;
  * @param members All members. Keys: {@code id}, {@code address}, {@code role}, {@code state},
  *     {@code applied_index}, {@code committed_index}, {@code lag}, {@code version}, {@code disk},
  *     {@code disk_reserve}, {@code clock}, {@code fetched}, {@code fetching}, {@code fetch_rate},
- *     {@code differs_at}.
+ *     {@code differs_at}, {@code leads_last}.
  * @param fields All keys, as the node sent them.
  */
 public record Status(
@@ -77,6 +77,15 @@ public record Status(
   public Change change() {
     Fields from = new Fields(fields);
     return from.object("change", Change::of);
+  }
+
+  /**
+   * Up to 32 gateways and relays of earlier releases that are connected to this node. Needs the
+   * right {@code operate}. Keys: {@code name}, {@code version}, {@code address}.
+   */
+  public List<Map<String, Object>> olderTools() {
+    Fields from = new Fields(fields);
+    return from.maps("older_tools");
   }
 
   /**

@@ -1,8 +1,8 @@
 /*
  * Executes 10,000 transitions of 100 orders with src/apply, 8 in each log entry. The machine has
  * only states, attributes and a timeout. Prints the bytes and rows that a transition writes.
- * tests/bench/transitions counts the CPU instructions per transition and compares them between git commits,
- * so the program must compile with every version of Quorder since the first release.
+ * tests/bench/transitions counts the CPU instructions per transition and compares them between git
+ * commits, so the program must compile with every version of Quorder since the first release.
  *
  *   transitions DIRECTORY [LEVEL [keep]]
  *

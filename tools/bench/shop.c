@@ -1,4 +1,4 @@
-/* See shop.h. tests/bench/postgres_shop/schema.sql does the same work in PostgreSQL. Thread: main. */
+/* See shop.h. tests/bench/postgres_shop does the same work in PostgreSQL. Thread: main. */
 #include "shop.h"
 
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /*
- * pace: prints the commands per second of one program that uses libquorder. tests/bench/clients-speed
- * runs it.
+ * pace: prints the commands per second of one program that uses libquorder.
+ * tests/bench/clients-speed runs it.
  *
  *     pace ENDPOINTS CALLS SECONDS NAME
  *

@@ -1,4 +1,4 @@
-// Injects a bug into the Node.js client, to check that tests/system/clients/scenarios_test.py detects it. With the
+// Injects a bug into the Node.js client, to check that scenarios_test.py detects it. With the
 // bug, the client treats every refusal as final, even if a node may still execute an earlier copy of the
 // request. That test runs the faulty client like this:
 //     node --import ./test/believing.js test/player.js ...

@@ -1,4 +1,4 @@
-// Measures how many commands per second one program achieves with this client, like tests/bench/clients/pace.c:
+// Measures the commands per second of one program with this client, like tests/bench/clients/pace.c:
 //     node pace.js ENDPOINTS CALLS SECONDS NAME
 // For SECONDS seconds, it moves CALLS orders back and forth between two states. Each order has one command in
 // flight at a time. The ids of the orders begin with NAME.

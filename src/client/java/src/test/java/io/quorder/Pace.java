@@ -6,7 +6,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Prints commands per second for tests/bench/clients-speed: {@code Pace ENDPOINTS CALLS SECONDS NAME}.
+ * Prints commands per second for tests/bench/clients-speed: {@code Pace ENDPOINTS CALLS SECONDS
+ * NAME}.
  *
  * <p>It switches CALLS orders between two states, each with one command in flight. The same load
  * runs for 10 s before the measurement, while the JVM compiles the code.

@@ -38,8 +38,9 @@ def arguments(item, marker):
 def steps_of(item):
     if step := item.get_closest_marker("step"):
         return step.args
-    return ("system", *(name for name in ("smoke", "tsan") if has(item, name)),
-            *(() if has(item, "no_asan") else ("asan",)))
+    runs = {"system": True, "smoke": has(item, "smoke") and not has(item, "needs"),
+            "asan": not has(item, "no_asan"), "tsan": has(item, "tsan")}
+    return [name for name in runs if runs[name]]
 
 
 def pytest_collection_modifyitems(config, items):

@@ -192,6 +192,7 @@ class Webhooks(gate.GateTest):
         self.hooks.ask("DELETE", "/consumers/metrics")
         harness.eventually(lambda: not counted(), what="no metrics of the removed consumer")
 
+    @pytest.mark.needs("node")
     def test_examples_for_receivers(self):
         secret = self.put()["secret"]
         self.create()

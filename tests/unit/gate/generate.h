@@ -66,7 +66,7 @@ generate_scalar(uint64_t *prng)
     case 2:
     case 3:
     case 4:
-        return json_integer((json_int_t)bits / (INT64_C(1) << seed_below(prng, 63)));
+        return json_integer((json_int_t)bits / ((json_int_t)1 << seed_below(prng, 63)));
     default:
         string = json_string(generate_text(prng, 3, &text));
         buf_free(&text);

@@ -104,6 +104,25 @@ a_key_with_an_odd_member_verifies_nothing(void **state)
 }
 
 static void
+only_the_end_of_a_number_can_be_padding(void **state)
+{
+    enum { CHARACTERS = 43 };
+    (void)state;
+    for (size_t at = 0; at <= CHARACTERS; at++) {
+        char number[CHARACTERS + 2] = "";
+        json_t *set = make_key_set();
+        json_t *key = json_array_get(json_object_get(set, "keys"), 0);
+        memcpy(number, json_string_value(json_object_get(key, "y")), CHARACTERS);
+        number[at] = '=';
+        json_set(key, "y", json_string(number));
+        struct keys *keys = keys_read(set);
+        assert_int_equal(keys_count(keys), at == CHARACTERS);
+        keys_free(keys);
+        json_decref(set);
+    }
+}
+
+static void
 objects_survive_base64url(void **state)
 {
     (void)state;
@@ -169,6 +188,7 @@ main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(damaged_jwts_are_rejected),
         cmocka_unit_test(a_key_with_an_odd_member_verifies_nothing),
+        cmocka_unit_test(only_the_end_of_a_number_can_be_padding),
         cmocka_unit_test(objects_survive_base64url),
         cmocka_unit_test(odd_claims_give_no_rights),
     };

@@ -50,14 +50,22 @@ is_for_algorithm(const json_t *key, const char *algorithm)
     return has_type && is_missing_or(key, "alg", algorithm) && is_missing_or(key, "use", "sig");
 }
 
+/* libcjose fails an assertion if base64 has a single character in the group before its padding. */
+static bool
+has_number(const json_t *key, const char *name)
+{
+    size_t size = strcspn(text_of(key, name), "=");
+    return size > 0 && size % 4 != 1;
+}
+
 /* libcjose gets only the public numbers, and only if they are complete. */
 static cjose_jwk_t *
 import_key(const json_t *key)
 {
     bool is_rsa = is_for_algorithm(key, "RS256") || is_for_algorithm(key, "PS256");
     const char *first = is_rsa ? "n" : "x", *second = is_rsa ? "e" : "y";
-    if ((!is_rsa && !is_for_algorithm(key, "ES256")) || text_of(key, first)[0] == '\0' ||
-        text_of(key, second)[0] == '\0') {
+    if ((!is_rsa && !is_for_algorithm(key, "ES256")) || !has_number(key, first) ||
+        !has_number(key, second)) {
         return NULL;
     }
     json_t *public = json_pack("{ss ss ss ss}", "kty", text_of(key, "kty"), "crv", "P-256", first,

@@ -158,6 +158,9 @@ void
 effects_collect(struct evaluation *evaluation, const struct definition_rule *rule,
                 const struct attribute_values *after, struct machine_step *step_out)
 {
+    if (rule->effects_count == 0) {
+        return; /* The definition may have no array of effects. */
+    }
     const struct definition_effect *written =
         evaluation->machine->definition.effects + rule->effects;
     uint32_t room = 0;

@@ -91,8 +91,11 @@
 (def disk "160m")
 (def disk-flags [:--cache-bytes 16777216])
 
-;; The smallest logs and memtables, so that nodes truncate their logs and write SST files during a run.
-(def small-flags [:--log-bytes 1048576 :--memtable-bytes 1048576])
+(defn- size-flags
+  "Selects the smallest logs and memtables, so that nodes truncate their logs and write SST files during a run. The
+  fault half-segments needs a large log, because a small one recycles its segments instead of creating new ones."
+  [faults]
+  [:--log-bytes (if (:half-segments faults) 268435456 1048576) :--memtable-bytes 1048576])
 
 (defn- move-to-small-disk! [node]
   (let [made (str (directory node) "/made")]
@@ -132,6 +135,21 @@
   (when (signal! (pidfile node) 0)
     (c/su (c/exec :touch (held node)))
     (Thread/sleep (long held-ms))))
+
+(defn- half-segment?
+  "Returns whether the node's Raft log has a half-prepared segment, which is shorter than the others."
+  [node]
+  (let [sizes (c/su (c/exec :bash :-c (str "stat -c %s " (data node) "/log/segment-* 2>/dev/null || true")))]
+    (< 1 (count (set (str/split-lines sizes))))))
+
+(def half-segment-wait-ms
+  "The longest time that a kill waits for a new segment. Without a majority, the log does not grow."
+  10000)
+
+(defn- await-half-segment! [node]
+  (let [deadline (+ (System/currentTimeMillis) half-segment-wait-ms)]
+    (while (and (< (System/currentTimeMillis) deadline) (signal! (pidfile node) 0) (not (half-segment? node)))
+      (Thread/sleep 20))))
 
 ;; `faults` is the value of --nemesis. `clocks` maps a node to the seconds that its clock is ahead. `joins` maps
 ;; each node that was wiped by `join!` to the nodes that it contacts in order to join the cluster again.
@@ -181,13 +199,16 @@
                         (binary node)
                         (when-let [others (get @joins node)] ; Ignored if the node is a member already.
                           [:join :--listen (address node) :--from (str/join "," (map address others))])
-                        :--data (data node) small-flags
+                        :--data (data node) (size-flags faults)
                         (when (:disk-full faults) disk-flags) flags)))
-  (kill! [_ _ node]
+  (kill! [_ test node]
+    (when (and test (:half-segments faults)) ; Only the nemesis passes a test.
+      (await-half-segment! node))
     (when (:lost-writes faults)
       (hold-writes! node))
     (if (signal! (pidfile node) "KILL")
-      (do (await-end! node) :killed)
+      (do (await-end! node)
+          (if (half-segment? node) :killed-with-half-segment :killed))
       :not-running))
 
   db/Pause

@@ -20,7 +20,8 @@
 
 (def faults
   "The values of --nemesis. The workload `restore` adds :restore."
-  #{:kill :pause :partition :one-way :ring :delay :lost-writes :damage :clock :disk-full :members :update})
+  #{:kill :pause :partition :one-way :ring :delay :lost-writes :half-segments :damage :clock :disk-full :members
+    :update})
 
 ;; Cuts in the network ----------------------------------------------------------------------------
 
@@ -68,7 +69,7 @@
 (defn- process-package [{:keys [nemesis] :as opts}]
   (nc/db-package
     (assoc opts
-           :faults (cond-> nemesis (:lost-writes nemesis) (conj :kill))
+           :faults (cond-> nemesis (some nemesis [:lost-writes :half-segments]) (conj :kill))
            :kill   {:targets (if (:lost-writes nemesis) ; Usually all: a surviving node would keep the writes.
                                [:one :all :all :all]
                                [:one :one :primaries :primaries :majority :all])}
@@ -140,7 +141,7 @@
 (defn package [{:keys [nemesis] :as opts}]
   (nc/compose-packages
     (cond-> []
-      (some nemesis [:kill :pause :lost-writes]) (conj (process-package opts))
+      (some nemesis [:kill :pause :lost-writes :half-segments]) (conj (process-package opts))
       (some nemesis [:partition :one-way :ring])       (conj (cut-package opts))
       (:disk-full nemesis)                       (conj (disk-package opts))
       (:delay nemesis)                           (conj (delay-package opts))
@@ -171,7 +172,8 @@
                      (mapcat (comp seq :value)))
         times   (fn [result] (count (filter #(= result (val %)) results)))
         dropped (->> results (filter #(= :packets-dropped (key %))) (map val) (filter pos?))]
-    {:kills           (times :killed)
+    {:kills           (+ (times :killed) (times :killed-with-half-segment))
+     :half-segments   (times :killed-with-half-segment)
      :store-restarts  (reduce + (map node-log/restarts-from-store (logs test)))
      :pauses          (times :paused)
      :cuts            (count dropped)
@@ -195,7 +197,7 @@
   {:kill [:kills :store-restarts], :pause [:pauses], :partition [:cuts], :one-way [:cuts], :ring [:cuts]
    :delay [:delays], :lost-writes [:log-bytes-lost :store-restarts], :damage [:damages]
    :clock [:wrong-clocks], :disk-full [:disks-low], :members [:joins]
-   :restore [:restores], :update [:upgrades]})
+   :restore [:restores], :update [:upgrades], :half-segments [:half-segments]})
 
 (defn checker
   "Counts the faults that really happened. The result is unknown if a requested fault did not happen or if

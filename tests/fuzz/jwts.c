@@ -1,5 +1,5 @@
 /* No token is valid without the private key, and any claims and key sets are read or rejected.
- * Headers and claims are also variants of their own, because base64 and the signature hide them
+ * Headers and claims are also separate variants, because base64 and the signature hide them
  * from a fuzzer. */
 #include <cjose/cjose.h>
 #include <stdlib.h>

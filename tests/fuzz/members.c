@@ -1,5 +1,5 @@
 /* The bytes from another member are rejected, or decoded to something that can be encoded again.
- * Each layer is a variant of its own, because a fuzzer cannot guess the checksums between them. */
+ * Each layer is a separate variant, because a fuzzer cannot guess the checksums between them. */
 #include "apply/entry.h"
 #include "common/arena.h"
 #include "fuzz.h"

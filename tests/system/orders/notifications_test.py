@@ -93,7 +93,6 @@ class Base(harness.Test):
         return self.run_ctl("consumer", verb, self.name, *words, status=status)
 
 
-@pytest.mark.no_asan
 class OneNode(Base):
     make_cluster = harness.TemporaryNode
     nodes = 1

@@ -1,0 +1,76 @@
+"""
+Goal: each benchmark in tests/bench still works.
+Method: run it at a tiny size. It must end normally and print figures, whose values mean nothing here.
+"""
+
+import os
+import shlex
+import subprocess
+import unittest
+
+import pytest
+
+import harness
+from harness import BUILD, ROOT
+
+FOLDER = ROOT / "tests" / "bench"
+MISSED_GOAL = 3  # An exit status.
+# The arguments of each program. A comma separates several runs.
+TINY = {
+    "away": "--mb 50 --runs 1 --rate 100 --seconds 2",
+    "clients-speed": "1 --calls 2 --rounds 1",
+    "cold": "1",
+    "compare": "HEAD --pairs 2 --seconds 1 --load '-c 1 -n 1 --orders 100' --data {data}",
+    "compare-shop": "--build {build} --rounds 1 --seconds 1",
+    "consumers": "",
+    "explore": "100",
+    "failover": "--times 2, --times 2 --silent, --times 2 --dropped",
+    "fairness": "0.1",
+    "gateway": "{build}/tools/gate/quorder-gate",
+    "growth": "--orders 10000,20000 --active 10000 --seconds 1 --data {data}",
+    "indexes": "1",
+    "jwt-speed": "1 1",
+    "levels": "--orders 1024 --events 100",
+    "memory": "--events 1000 --data {data}",
+    "owners-speed": "1 1",
+    "postgres-speed": "--short",
+    "relay-speed": "--short",
+    "reservations": "1",
+    "scrapes": "1",
+    "shop": "HEAD 1 5000",
+    "size": "--orders 1000 --data {data}",
+    "speed": "reads-during-writes backups",
+    "start": "2",
+    "tls": "1",
+    "transitions": "HEAD",
+    "volume": "find 2000, queue 20000, keep 2000",
+    "webhook-speed": "300",
+}
+
+
+@pytest.mark.no_asan
+class Listed(unittest.TestCase):
+    def test_each_benchmark_has_a_tiny_size(self):
+        programs = {path.name for path in FOLDER.iterdir() if path.is_file() and os.access(path, os.X_OK)}
+        self.assertEqual(programs, set(TINY), "list each program of tests/bench in TINY")
+
+
+@pytest.mark.step("benchmarks")
+class Tiny(unittest.TestCase):
+    def check(self, program, runs=""):
+        for arguments in runs.split(", "):
+            data = harness.directory(f"bench-{program.name}") / "data"
+            words = [word.format(build=BUILD, data=data) for word in shlex.split(arguments)]
+            done = harness.run([program, *words], cwd=ROOT, stdout=subprocess.PIPE, text=True,
+                               env={**os.environ, "QO_RUNS": "1", "QO_SECONDS": "1"})
+            print(done.stdout)
+            self.assertIn(done.returncode, (0, MISSED_GOAL))
+            self.assertRegex(done.stdout, r"\d")
+
+    def test_wire(self):
+        self.check(BUILD / "tests" / "bench" / "wire_benchmark")
+
+
+for each in TINY:
+    setattr(Tiny, f"test_{each.replace('-', '_')}",
+            lambda self, name=each: self.check(FOLDER / name, TINY[name]))

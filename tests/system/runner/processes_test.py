@@ -56,7 +56,7 @@ class Samples(unittest.TestCase):
         self.fails("GatewayReport", "quorder-gate.* reported:(?s:.*)ThreadSanitizer")
 
     def test_other_programs(self):
-        self.fails("DiscardedReport", "reported:\nruntime error:")
+        self.fails("DiscardedReport", "reported:\n.*runtime error:")
         self.fails("UnreadStatus", "ended unexpectedly with status 1")
 
     def test_a_failed_cleanup(self):

@@ -104,6 +104,15 @@ __wrap_consensus_prepare_install(const char *directory, struct bytes start)
     return true;
 }
 
+bool __wrap_consensus_is_disputed(const struct consensus *consensus, uint32_t except);
+bool
+__wrap_consensus_is_disputed(const struct consensus *consensus, uint32_t except)
+{
+    (void)consensus;
+    (void)except;
+    return false;
+}
+
 bool __wrap_consensus_abstain(struct consensus *consensus);
 bool
 __wrap_consensus_abstain(struct consensus *consensus)

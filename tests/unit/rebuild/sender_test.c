@@ -21,6 +21,7 @@ static struct {
     struct sender sender;
     struct consensus_status status;
     bool start_is_known;
+    uint32_t differing; /* The member that has another digest, or 0. */
     /* The last message that was sent. */
     uint32_t to;
     uint8_t kind;
@@ -58,6 +59,14 @@ __wrap_consensus_describe_start(const struct consensus *consensus, uint64_t inde
     assert_int_equal(term, test.world->applied.term);
     buf_append(out, "start", 5);
     return test.start_is_known;
+}
+
+bool __wrap_consensus_is_disputed(const struct consensus *consensus, uint32_t except);
+bool
+__wrap_consensus_is_disputed(const struct consensus *consensus, uint32_t except)
+{
+    (void)consensus;
+    return test.differing != 0 && test.differing != except;
 }
 
 bool __wrap_consensus_send_parcel(struct consensus *consensus, uint32_t to, uint8_t kind,
@@ -210,6 +219,16 @@ a_checkpoint_that_cannot_be_offered_is_removed(void **state)
 }
 
 static void
+a_disputed_state_is_refused(void **state)
+{
+    (void)state;
+    test.differing = OTHER;
+    ask(RECEIVER, 7, 1);
+    check_refusal(RECEIVER, 7, REFUSED_DISPUTED);
+    assert_int_equal(test.host.works_count, 0);
+}
+
+static void
 a_state_that_is_too_old_is_refused(void **state)
 {
     (void)state;
@@ -279,6 +298,7 @@ main(void)
         cmocka_unit_test_setup_teardown(a_member_fetches_a_state, open_store, close_store),
         cmocka_unit_test_setup_teardown(a_checkpoint_that_cannot_be_offered_is_removed, open_store,
                                         close_store),
+        cmocka_unit_test_setup_teardown(a_disputed_state_is_refused, open_store, close_store),
         cmocka_unit_test_setup_teardown(a_state_that_is_too_old_is_refused, open_store,
                                         close_store),
         cmocka_unit_test_setup_teardown(one_member_at_a_time, open_store, close_store),

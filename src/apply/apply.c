@@ -9,6 +9,7 @@
 #include "common/assert.h"
 #include "common/level.h"
 #include "common/thread.h"
+#include "cost.h"
 #include "state.h"
 #include "store/forget.h"
 
@@ -31,6 +32,7 @@ apply_open(struct store *store, const struct apply_options *options)
     apply->audits[AUDIT_GENERAL] = store_last_audit(store, AUDIT_GENERAL);
     apply->audits[AUDIT_CAPACITIES] = store_last_audit(store, AUDIT_CAPACITIES);
     apply->digest_base = store_get_digest_base(store);
+    apply->cuts = store_cuts(store);
     store_get_members(store, &apply->members);
     store_get_keep(store, &apply->keep);
     if (apply->applied.level == 0) { /* A new store. */
@@ -41,6 +43,19 @@ apply_open(struct store *store, const struct apply_options *options)
     return apply;
 }
 
+/* Frees the memory that grows with the cost of an entry. */
+static void
+free_entry_memory(struct apply *apply)
+{
+    arena_free(&apply->scratch);
+    overlay_free(&apply->unique);
+    overlay_free(&apply->consumer_rows);
+    overlay_free(&apply->group_resources);
+    overlay_free(&apply->group_unique);
+    buf_free(&apply->events);
+    buf_free(&apply->undo);
+}
+
 void
 apply_close(struct apply *apply)
 {
@@ -48,14 +63,9 @@ apply_close(struct apply *apply)
         return;
     }
     cache_close(apply->cache);
-    arena_free(&apply->scratch);
-    overlay_free(&apply->unique);
+    free_entry_memory(apply);
     overlay_free(&apply->spilled);
-    overlay_free(&apply->consumer_rows);
-    overlay_free(&apply->group_resources);
     overlay_free(&apply->group_orders);
-    overlay_free(&apply->group_unique);
-    buf_free(&apply->events);
     buf_free(&apply->trail);
     buf_free(&apply->fetched);
     buf_free(&apply->read_event);
@@ -63,7 +73,6 @@ apply_close(struct apply *apply)
     buf_free(&apply->encoded);
     buf_free(&apply->page);
     buf_free(&apply->resource);
-    buf_free(&apply->undo);
     buf_free(&apply->expected);
     keep_free(&apply->keep);
     mem_free(apply->fronts);
@@ -278,6 +287,7 @@ entry_begin_execution(struct apply *apply, struct arena *results)
     buf_clear(&apply->events);
     apply->members_changed = apply->removes = apply->has_missed = false;
     apply->erased = 0;
+    apply->cost_before = apply->cost.spent;
     apply->results = results;
     apply->effects = NULL;
     apply->lost_effects = NULL;
@@ -305,6 +315,36 @@ move_applied(struct apply *apply, uint64_t index, uint64_t term)
     apply->applied.term = term;
 }
 
+uint16_t
+apply_cut_tag(const struct apply *apply)
+{
+    /* A leader is never UINT16_MAX cuts behind: it has only a few entries left to execute. */
+    return apply->applied.level >= LEVEL_8 ? (uint16_t)(apply->cuts % UINT16_MAX + 1) : 0;
+}
+
+/* Executes the commands of an entry, up to a cut. */
+static void
+commands_execute(struct apply *apply, struct prepared_command *prepared,
+                 struct apply_results *results)
+{
+    const struct entry_header *header = &results->header;
+    prefetch(apply, prepared, header->count);
+    results->commands = arena_alloc(apply->results, header->count * sizeof results->commands[0]);
+    for (uint32_t i = 0; i < header->count && !has_last_event(apply); i++) {
+        if (cost_exceeds(apply, apply->cost_before, QO_ENTRY_COST_MAX) && header->cut_tag != 0) {
+            store_put_cuts(apply->store, ++apply->cuts);
+            trail_add(apply, i, 0, TRAIL_CUT, apply->cuts);
+            break;
+        }
+        expect_next_orders(apply, prepared, i, header->count);
+        command_execute(apply, i, &prepared[i], &results->commands[i]);
+        results->commands_count++;
+    }
+    if (apply->removes && !has_last_event(apply)) {
+        keep_remove(apply, prepared, results->commands_count);
+    }
+}
+
 void
 apply_execute(struct apply *apply, uint64_t index, uint64_t term, struct bytes entry,
               struct arena *arena, struct apply_results *results_out)
@@ -322,21 +362,13 @@ apply_execute(struct apply *apply, uint64_t index, uint64_t term, struct bytes e
     entry_begin_execution(apply, arena);
     struct entry_header *header = &results_out->header;
     struct prepared_command *prepared = entry_read(apply, index, entry, header);
-    prefetch(apply, prepared, header->count);
-
     if (header->time > apply->applied.time) {
         apply->applied.time = header->time;
     }
     apply->applied.entry_index = index;
     trail_begin(apply, index);
-    results_out->commands = arena_alloc(arena, header->count * sizeof results_out->commands[0]);
-    for (uint32_t i = 0; i < header->count && !has_last_event(apply); i++) {
-        expect_next_orders(apply, prepared, i, header->count);
-        command_execute(apply, i, &prepared[i], &results_out->commands[i]);
-        results_out->commands_count++;
-    }
-    if (apply->removes && !has_last_event(apply)) {
-        keep_remove(apply, prepared, header->count);
+    if (header->cut_tag == 0 || header->cut_tag == apply_cut_tag(apply)) {
+        commands_execute(apply, prepared, results_out);
     }
     trail_end(apply);
     results_out->effects = apply->effects;
@@ -349,7 +381,11 @@ apply_execute(struct apply *apply, uint64_t index, uint64_t term, struct bytes e
     move_applied(apply, index, term);
     results_out->events_count = apply->next_seq - apply->first_seq;
     apply->counters.entries++;
-    apply->counters.commands += header->count;
+    apply->counters.commands += results_out->commands_count;
+    apply->counters.cost = apply->cost.spent;
+    if (apply->cost.spent - apply->cost_before > UINT64_C(2) * QO_ENTRY_COST_MAX) {
+        free_entry_memory(apply); /* The store needs as much again for its write. */
+    }
     assert_set_log_index(0);
 }
 

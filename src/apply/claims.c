@@ -8,6 +8,7 @@
 #include "common/assert.h"
 #include "common/attributes.h"
 #include "common/level.h"
+#include "cost.h"
 #include "resource_history.h"
 #include "state.h"
 #include "wire/reader.h"
@@ -22,6 +23,7 @@ with_cluster_kinds(struct apply *apply, const struct definition *definition,
                    struct machine_uses uses)
 {
     struct machine_use *list = arena_alloc(&apply->scratch, uses.count * sizeof list[0]);
+    cost_add(apply, (uint64_t)COST_USE * uses.count);
     for (uint32_t i = 0; i < uses.count; i++) {
         list[i] = uses.list[i];
         list[i].kind = definition->kind_numbers[uses.list[i].kind];
@@ -204,6 +206,32 @@ add_resource_writes(struct apply *apply, struct change *change, struct bytes key
     }
 }
 
+static bool
+is_release(const struct claim *claim)
+{
+    return claim->after < claim->before && claim->supply == NULL;
+}
+
+static uint64_t
+resource_cost(struct bytes name, const struct resource_record *record)
+{
+    size_t names = name.size;
+    for (uint32_t i = 0; i < record->holders_count; i++) {
+        names += record->holders[i].size;
+    }
+    return COST_RESOURCE + COST_NAME_BYTE * names;
+}
+
+static void
+charge_claim(struct apply *apply, const struct claim *claim, const struct resource_record *record)
+{
+    uint64_t cost = resource_cost(claim->name, record);
+    cost_add(apply, cost);
+    if (apply->releases_freely && is_release(claim)) {
+        apply->cost.limit += cost;
+    }
+}
+
 /* Applies the claim to the resource, and fills the numbers of the zeroed `movement`. Returns false
  * and fills `outcome` if the order needs more units than before and too few are free. */
 static bool
@@ -213,6 +241,7 @@ claim_settle(struct apply *apply, const struct machine_step *step, const struct 
     const struct resource_kind kind = resource_kind(apply, claim->kind);
     struct bytes key = resource_key(apply, claim->kind, claim->name);
     struct resource_record record = resource_load(apply, key);
+    charge_claim(apply, claim, &record);
     if (kind.counts && apply->applied.level >= LEVEL_7) {
         resource_load_history(apply, key, &record);
     }
@@ -270,6 +299,27 @@ held_before(struct apply *apply, const struct order_record *record, const struct
                                                   &apply->scratch));
 }
 
+/* Refuses an event whose key `resources` would not fit into a message, unless the order ends. */
+static bool
+check_event_size(struct apply *apply, const struct machine_step *step, const struct change *change,
+                 struct outcome *outcome)
+{
+    /* The key has less than three times the size of the stored list. */
+    if (change->movements.size <= QO_EVENT_RESOURCES_MAX / 3 || apply->applied.level < LEVEL_8 ||
+        machine_state_final(change->definition->machine, step->to)) {
+        return true;
+    }
+    buf_clear(&apply->encoded);
+    movements_put(&apply->encoded, MOVEMENTS_RESOURCES, change->movements, apply->next_seq);
+    if (apply->encoded.size <= QO_EVENT_RESOURCES_MAX) {
+        return true;
+    }
+    outcome->error = QO_BAD_REQUEST;
+    outcome->field = "resources";
+    outcome->limit = QO_EVENT_RESOURCES_MAX;
+    return false;
+}
+
 static bool
 resources_decide(struct apply *apply, const struct order_record *record,
                  const struct machine_step *step, struct change *change, struct outcome *outcome)
@@ -292,7 +342,7 @@ resources_decide(struct apply *apply, const struct order_record *record,
     uint32_t room =
         2 * uses[USES_BEFORE].count + uses[USES_AFTER].count + 2 * uses[USES_SUPPLIED].count;
     change->resources = arena_alloc(arena, room * sizeof change->resources[0]);
-    bool settled = true;
+    bool settled = true, only_releases = true;
     while (settled && claim_next(apply, uses, at, &claim)) {
         if (claim.before == claim.after && claim.supply == NULL) {
             continue;
@@ -300,6 +350,7 @@ resources_decide(struct apply *apply, const struct order_record *record,
         struct movement movement = {.kind = registry_kind_at(apply->registry, claim.kind)->name,
                                     .name = claim.name};
         settled = claim_settle(apply, step, &claim, change, &movement, outcome);
+        only_releases = only_releases && is_release(&claim);
         if (movement.counts || movement.freed != 0) {
             movement_append(&movements, apply->next_seq, &movement, last_kind != claim.kind);
             last_kind = claim.kind;
@@ -308,7 +359,7 @@ resources_decide(struct apply *apply, const struct order_record *record,
     QO_ASSERT(change->resources_count <= room);
     change->movements = keep_movements(apply, &movements);
     buf_free(&movements);
-    return settled;
+    return settled && (only_releases || check_event_size(apply, step, change, outcome));
 }
 
 bool
@@ -352,12 +403,18 @@ claims_settled(struct apply *apply, const struct change *change, struct outcome 
 /* Returns the number of units of this resource that the order itself holds. `own` lists all
  * resources that the order holds. */
 static int64_t
-count_own(const struct machine_uses *own, uint16_t kind, struct bytes name)
+count_own(const struct apply *apply, const struct machine_uses *own, uint16_t kind,
+          struct bytes name)
 {
-    for (uint32_t i = 0; i < own->count; i++) {
-        if (own->list[i].kind == kind && bytes_equal(own->list[i].name, name)) {
-            return own->list[i].count;
+    const struct machine_use wanted = {.kind = kind, .name = name};
+    for (uint32_t from = 0, end = own->count; from < end;) {
+        uint32_t middle = from + (end - from) / 2;
+        int order = compare_uses(apply, &own->list[middle], &wanted);
+        if (order == 0) {
+            return own->list[middle].count;
         }
+        from = order < 0 ? middle + 1 : from;
+        end = order < 0 ? end : middle;
     }
     return 0;
 }
@@ -368,11 +425,12 @@ static bool
 is_resource_available(struct apply *apply, uint16_t kind, const struct machine_uses *own,
                       struct bytes name, int64_t count)
 {
-    if (name.size < 1 || name.size > QO_RESOURCE_NAME_MAX) {
+    if (name.size < 1 || name.size > QO_RESOURCE_NAME_MAX || cost_refuses_group(apply)) {
         return false;
     }
     struct bytes key = resource_key(apply, kind, name);
     struct resource_record resource = resource_load(apply, key);
+    cost_add(apply, resource_cost(name, &resource));
     if (apply->applied.level < LEVEL_5 && resource.held == 0 && !resource.has_own_capacity) {
         /* The resource has no row in the store. Older releases treat such a resource as available,
          * even if its capacity is 0 (the default once another machine has made the kind countable).
@@ -380,7 +438,7 @@ is_resource_available(struct apply *apply, uint16_t kind, const struct machine_u
          * this member must decide in the same way. */
         return true;
     }
-    return count <= free_capacity(&resource) + count_own(own, kind, name);
+    return count <= free_capacity(&resource) + count_own(apply, own, kind, name);
 }
 
 /* Reports whether all resources that the value names or counts are available. */
@@ -468,6 +526,7 @@ try_choice(struct apply *apply, const struct machine *machine, const struct oper
     struct machine_step step;
     struct machine_refusal refusal;
     command->brought = with_attribute(apply, operation->attributes, choice->name, value);
+    cost_add(apply, COST_ROW + command->brought.size + command->held.size);
     if (apply->applied.level < LEVEL_5) {
         return true;
     }

@@ -5,6 +5,7 @@
 #include "state.h"
 
 #include "common/assert.h"
+#include "cost.h"
 
 static bool
 refuse_for_state(enum qo_error error, const struct definition *definition,
@@ -35,7 +36,8 @@ machine_input(struct apply *apply, const struct order_record *record, struct byt
         .now = apply->applied.time,
         .timer = cause->timer,
         .version = record->version + 1,
-        .arena = &apply->scratch};
+        .arena = &apply->scratch,
+        .budget = &apply->cost};
 }
 
 static bool
@@ -196,6 +198,7 @@ decide_operation(struct apply *apply, const struct operation *operation, struct 
                  bool exists, struct order_record *record, struct outcome *outcome,
                  struct change *change)
 {
+    cost_add(apply, COST_ORDER + (exists ? record->attributes.size : 0));
     if (cause->since > apply->applied.time) {
         outcome->error = QO_BAD_REQUEST;
         outcome->field = "since";

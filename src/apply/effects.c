@@ -10,6 +10,7 @@
 
 #include "common/assert.h"
 #include "common/attributes.h"
+#include "cost.h"
 #include "state.h"
 #include "wire/reader.h"
 #include "wire/writer.h"
@@ -57,6 +58,7 @@ changes_begin(struct apply *apply, struct changes *changes)
     overlay_reset(&apply->group_resources);
     buf_clear(&apply->undo);
     apply->owes = false;
+    cost_begin_group(apply);
 }
 
 void
@@ -265,6 +267,7 @@ note_refused_effect(struct apply *apply, const struct cause *root, struct change
                                        outcome->error, NULL};
     parent->not_done = refused;
     parent->not_done_count++;
+    cost_add(apply, COST_EVENT + COST_NAME_BYTE * effect->order.size);
     if (is_loss(root, outcome)) {
         struct effect_loss *loss = arena_alloc(&apply->scratch, sizeof *loss);
         *loss =
@@ -292,7 +295,9 @@ run_effects(struct apply *apply, struct changes *changes, struct reach *reach,
             continue;
         }
         QO_ASSERT(own.error != QO_OK);
-        if (effect->optional) {
+        /* A client can split a group that costs too much, but a timeout must fire. */
+        bool is_too_costly = own.error == QO_BAD_REQUEST && own.limit == QO_GROUP_COST_MAX;
+        if (effect->optional && (!is_too_costly || reach->root->timer)) {
             undo_changes(apply, changes, &mark);
             changes->some_not_done = true;
             note_refused_effect(apply, reach->root, change, effect, &own);

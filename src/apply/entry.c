@@ -23,7 +23,7 @@ enum {
     FORMAT = 1,
     AT_FORMAT = 4,
     AT_LEVEL = 5,
-    AT_RESERVED = 6,
+    AT_CUT_TAG = 6,
     AT_LENGTH = 8,
     AT_CRC = 12,
     AT_NODE = 16,
@@ -523,7 +523,7 @@ entry_end(struct buf *buf, const struct entry_header *header)
     put_le32(buf->data, MAGIC);
     buf->data[AT_FORMAT] = FORMAT;
     buf->data[AT_LEVEL] = header->level == 0 ? LEVEL_1 : header->level;
-    put_le16(buf->data + AT_RESERVED, 0);
+    put_le16(buf->data + AT_CUT_TAG, header->cut_tag);
     put_le32(buf->data + AT_LENGTH, (uint32_t)length);
     put_le32(buf->data + AT_NODE, header->name.node);
     put_le32(buf->data + AT_COUNT, header->count);
@@ -559,6 +559,7 @@ entry_open(struct bytes entry, struct entry_header *header_out, struct cursor *c
         .time = (int64_t)get_le64(entry.data + AT_TIME),
         .count = get_le32(entry.data + AT_COUNT),
         .level = entry.data[AT_LEVEL],
+        .cut_tag = get_le16(entry.data + AT_CUT_TAG),
     };
     *commands_out = cursor_of(bytes_make(entry.data + HEADER_SIZE, length - HEADER_SIZE));
     return true;

@@ -20,6 +20,7 @@
 #include "common/assert.h"
 #include "common/attributes.h"
 #include "common/level.h"
+#include "cost.h"
 #include "machine/match.h"
 #include "state.h"
 
@@ -150,7 +151,9 @@ erase_event(struct apply *apply, const struct forgetting *forgetting,
 {
     struct event_record event;
     event_read(apply, seq, &event);
+    cost_add(apply, cost_of_stored_event(&event));
     if (record != NULL) {
+        cost_add(apply, indexes_cost(forgetting->definition, event.attributes, BYTES_NONE));
         erase_indexed(apply, forgetting, record->created_at, event.attributes, record->attributes);
     }
     if (!event.timer) {
@@ -166,14 +169,14 @@ erase_event(struct apply *apply, const struct forgetting *forgetting,
 }
 
 /* Erases the personal data from the events of `count` versions, starting at `next_version`. Skips
- * events that were already removed because of their age. Returns the new chain hash of the last
- * version. */
-static struct sha256
+ * events that were already removed because of their age. Returns the number of finished versions,
+ * which is lower if they are costly (cost.h). The zeroed `chain` receives the new chain hash of the
+ * last one. */
+static uint32_t
 erase_versions(struct apply *apply, const struct forgetting *forgetting,
-               const struct order_record *record, uint32_t count)
+               const struct order_record *record, uint32_t count, struct sha256 *chain)
 {
     uint64_t seqs[QO_FORGET_EVENTS_MAX], before = forgetting->next_version - 1;
-    struct sha256 chain = {{0}};
     struct event_record event;
     QO_PRE(count <= QO_FORGET_EVENTS_MAX && before + count <= record->version);
     uint32_t left = count;
@@ -184,15 +187,18 @@ erase_versions(struct apply *apply, const struct forgetting *forgetting,
         exists = event.prev != 0 && event_find(apply, event.prev, &event);
     }
     if (before > 0 && exists) {
-        chain = event.chain;
+        *chain = event.chain;
     }
     const struct failing_consumer *failing =
         apply->applied.level >= LEVEL_6 ? consumers_list_failing(apply) : NULL;
     for (uint32_t i = left; i < count; i++) {
-        erase_event(apply, forgetting, record, seqs[i], &chain);
+        erase_event(apply, forgetting, record, seqs[i], chain);
         consumers_erase_error(apply, failing, seqs[i]);
+        if (cost_exceeds(apply, apply->cost_before, QO_ENTRY_COST_MAX)) {
+            return i + 1;
+        }
     }
-    return chain;
+    return count;
 }
 
 /* -- The order ----------------------------------------------------------------------------- */
@@ -269,9 +275,11 @@ erase_order(struct apply *apply, struct forgetting *forgetting, struct order_rec
     if (is_outdated(forgetting)) {
         return FORGET_DONE;
     }
-    uint32_t count = left < room ? (uint32_t)left : room;
-    struct sha256 chain = erase_versions(apply, forgetting, record, count);
-    note_erased(apply, forgetting->id, count);
+    struct sha256 chain = {{0}};
+    uint32_t count =
+        erase_versions(apply, forgetting, record, left < room ? (uint32_t)left : room, &chain);
+    /* An unfinished order uses up the room, because later commands cannot see its new row. */
+    note_erased(apply, forgetting->id, count < left ? room : count);
     if (count < left) {
         const struct store_waiting waiting = {.next_version = forgetting->next_version + count,
                                               .actor = forgetting->actor,

@@ -5,6 +5,7 @@
 #include "apply/refusals.h"
 #include "common/assert.h"
 #include "common/level.h"
+#include "cost.h"
 
 /* Whether the request id of a group is new, repeats the same command, or belongs to another
  * command. */
@@ -29,6 +30,7 @@ struct group {
 static void
 receipt_of_event(struct apply *apply, const struct event_record *event, struct outcome *outcome)
 {
+    cost_add(apply, cost_of_stored_event(event));
     *outcome = (struct outcome){
         .error = QO_OK,
         .receipt = {.id = arena_copy(apply->results, event->id),
@@ -234,6 +236,7 @@ group_begin(struct apply *apply, struct group *group)
         group->fingerprint = request_fingerprint(group->command->request_id);
     }
     changes_begin(apply, &group->changes);
+    apply->releases_freely = apply->releases_freely && count == 1;
 }
 
 static void

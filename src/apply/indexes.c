@@ -2,8 +2,10 @@
  * Only indexes_write() changes the store; the other functions write scratch memory only. */
 #include "common/assert.h"
 #include "common/attributes.h"
+#include "cost.h"
 #include "machine/match.h"
 #include "state.h"
+#include "wire/reader.h"
 
 static struct bytes
 indexed_value(struct bytes attributes, struct bytes name)
@@ -14,20 +16,47 @@ indexed_value(struct bytes attributes, struct bytes name)
                : BYTES_NONE;
 }
 
+/* Returns how many rows an index has for a value at most. */
+static uint64_t
+count_rows(const struct machine_index *index, struct bytes value)
+{
+    if (value.data == NULL || (index->form & MATCH_ITEMS) == 0) {
+        return value.data != NULL;
+    }
+    struct wire_reader reader = wire_reader_of(value);
+    uint32_t items = wire_read_array(&reader);
+    return reader.failed                       ? 1
+           : items < MACHINE_INDEXED_ITEMS_MAX ? items
+                                               : MACHINE_INDEXED_ITEMS_MAX;
+}
+
+uint64_t
+indexes_cost(const struct definition *definition, struct bytes before, struct bytes after)
+{
+    const struct machine_indexes *indexes = definition->indexes;
+    uint32_t count = atomic_load_explicit(&indexes->count, memory_order_relaxed);
+    uint64_t cost = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct machine_index *index = &indexes->items[i];
+        struct bytes old = indexed_value(before, index->name);
+        struct bytes new = indexed_value(after, index->name);
+        if (!bytes_equal(old, new)) {
+            cost +=
+                COST_ROW * (count_rows(index, old) + count_rows(index, new)) + old.size + new.size;
+        }
+    }
+    return cost;
+}
+
 void
 indexes_decide(struct apply *apply, const struct order_record *record,
                const struct machine_step *step, struct change *change)
 {
-    const struct machine_indexes *indexes = change->definition->indexes;
-    uint32_t count = atomic_load_explicit(&indexes->count, memory_order_relaxed);
     struct bytes before = record->version > 0 ? record->attributes : BYTES_NONE;
-    change->reindexed = false;
+    uint64_t cost = indexes_cost(change->definition, before, step->held);
+    cost_add(apply, cost);
+    change->reindexed = cost > 0;
     change->created_at = record->created_at;
-    for (uint32_t i = 0; i < count && !change->reindexed; i++) {
-        struct bytes name = indexes->items[i].name;
-        change->reindexed =
-            !bytes_equal(indexed_value(before, name), indexed_value(step->held, name));
-    }
     if (change->reindexed) {
         change->attributes_before = arena_copy(&apply->scratch, before);
         change->attributes_after = arena_copy(&apply->scratch, step->held);

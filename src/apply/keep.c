@@ -6,7 +6,8 @@
  * command is executed, readers ignore events before this seq; the store deletes them from its files
  * later (store/keep.h). Ended orders are deleted at once with all their rows, because otherwise
  * every read of such a row would have to check whether its order was removed. A command deletes at
- * most QO_KEEP_ORDERS_MAX orders. If there are more, the leader proposes another command.
+ * most QO_KEEP_ORDERS_MAX orders, and fewer if they are costly (cost.h). If there are more, the
+ * leader proposes another command.
  *
  * Orders are deleted after all other commands of the entry. The store keeps the record of a deleted
  * order until the results of the entry are written. So if the order were deleted earlier, a later
@@ -14,6 +15,7 @@
 #include "apply/personal.h"
 #include "common/assert.h"
 #include "common/level.h"
+#include "cost.h"
 #include "state.h"
 #include "store/forget.h"
 
@@ -201,6 +203,8 @@ remove_order(struct apply *apply, const struct definition *definition, struct by
 {
     struct prepared_operation prepared = order_prepare(apply, id);
     QO_PRE(record->deadline == 0);
+    cost_add(apply, COST_ORDER + COST_ROW * record->version +
+                        indexes_cost(definition, record->attributes, BYTES_NONE));
     store_delete_indexes(apply->store, definition, id, record);
     request_ids_drop(apply, id, prepared.shard, record);
     remove_waiting(apply, id);
@@ -226,7 +230,8 @@ remove_ended(struct apply *apply, uint16_t machine, uint64_t from, uint64_t end)
     struct bytes id, encoded;
     uint32_t looked = 0;
     uint64_t blocked = 0; /* The next removal starts with the order that ended at this seq. */
-    while (looked < QO_KEEP_ORDERS_MAX && store_list_next(list, &id, &encoded)) {
+    uint64_t cost_before = apply->cost.spent;
+    while (store_list_next(list, &id, &encoded)) {
         bool decoded = order_record_decode(encoded, &record);
         QO_ASSERT(decoded);
         if (record.entered_seq >= end) {
@@ -248,8 +253,9 @@ remove_ended(struct apply *apply, uint16_t machine, uint64_t from, uint64_t end)
         if (ended && blocked == 0) {
             remove_order(apply, definition, id, &record);
         }
-        if (looked == QO_KEEP_ORDERS_MAX) {
+        if (looked == QO_KEEP_ORDERS_MAX || cost_exceeds(apply, cost_before, QO_ENTRY_COST_MAX)) {
             end = entered_seq + 1;
+            break;
         }
     }
     store_list_end(list);

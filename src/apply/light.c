@@ -12,7 +12,8 @@ is_command_light(struct apply *apply, const struct command *command)
 {
     struct bytes encoded;
     uint16_t uniques;
-    if (command->kind != COMMAND_GROUP || command->operations_count != 1) {
+    /* Dry runs fill no memtable, so their time must be measured (server/process/flusher.h). */
+    if (command->kind != COMMAND_GROUP || command->operations_count != 1 || command->dry_run) {
         return false;
     }
     const struct operation *operation = &command->operations[0];

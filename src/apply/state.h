@@ -194,8 +194,12 @@ struct apply {
     uint64_t refusals;
     /* The serial number of the last stored audit record of each series. */
     uint64_t audits[AUDIT_SERIES];
+    uint64_t cuts; /* The number of entries that were ever cut. */
+    /* The cost since the start (cost.h), and the cost above which the current group is refused. */
+    struct machine_budget cost;
 
     /* For the entry that is being executed. */
+    uint64_t cost_before;
     struct arena scratch;
     struct arena *results;
     const struct applied_effect *effects; /* See struct apply_results. */
@@ -229,6 +233,9 @@ struct apply {
     /* Earlier values of these overlays, for rolling them back: see effects.c. */
     struct buf undo;
     bool owes; /* An order has claimed a unique value that another one still has. */
+    /* Released resources do not count towards the limit of a group with a single operation. The
+     * client could not split it, and every order must be able to end. */
+    bool releases_freely;
 
     /* For the operation that is being decided. */
     struct order_record record;
@@ -420,6 +427,8 @@ struct bytes claims_chosen(struct apply *apply, const struct operation *operatio
  * the step, with version 0 for a creation. */
 void indexes_decide(struct apply *apply, const struct order_record *record,
                     const struct machine_step *step, struct change *change);
+/* Returns the cost (cost.h) of the index rows that differ between two lists of attributes. */
+uint64_t indexes_cost(const struct definition *definition, struct bytes before, struct bytes after);
 void indexes_write(struct apply *apply, const struct change *change);
 
 /* -- step.c -------------------------------------------------------------------------------- */
@@ -568,6 +577,7 @@ enum trail_code {
     /* Retention (store/keep.h). Value: after a removal, the first seq that the machine keeps; for a
      * new hold, the hold's seq; for a released hold, 0. */
     TRAIL_KEPT = 30,
+    TRAIL_CUT = 40, /* This command and the later ones are not executed. Value: all cuts so far. */
 };
 void trail_begin(struct apply *apply, uint64_t index);
 void trail_add(struct apply *apply, uint32_t command, uint32_t operation, uint32_t code,

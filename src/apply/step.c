@@ -7,6 +7,7 @@
 #include "common/assert.h"
 #include "common/attributes.h"
 #include "common/level.h"
+#include "cost.h"
 #include "timeouts.h"
 
 /* -- From the machine's decision to a change ----------------------------------------------- */
@@ -359,6 +360,12 @@ find_step(struct apply *apply, const struct operation *operation, struct machine
     if (decided != QO_OK && read_empty_list(apply, definition->machine, &refusal, command)) {
         decided = ask_machine(apply, operation, change, command, step, &refusal);
     }
+    if (cost_refuses_group(apply)) {
+        outcome->error = QO_BAD_REQUEST;
+        outcome->field = "cost";
+        outcome->limit = QO_GROUP_COST_MAX;
+        return false;
+    }
     if (decided == QO_INVALID_TRANSITION) {
         outcome->when = refusal.when;
         /* All members must store the refusal with the same bytes. Older releases omit the
@@ -401,6 +408,8 @@ step_decide(struct apply *apply, const struct operation *operation, struct machi
     if (operation->first_of.data != NULL) {
         outcome->receipt.chosen = claims_chosen(apply, operation, step.brought);
     }
+    cost_add(apply, COST_EVENT + COST_ATTRIBUTE_BYTE * (step.held.size + step.brought.size) +
+                        (uint64_t)COST_ROW * (change->uniques_count + step.effects_count));
     indexes_decide(apply, record, &step, change);
     make_change(apply, record, &step, cause, change);
     return true;

@@ -6,10 +6,12 @@
  * queue, these stale rows are the oldest ones. The store skips those that it knows to be stale. To
  * skip the others, the state thread remembers a seq for each queue, called its front. All orders
  * that entered the state up to this seq have left it, and orders that enter the state later get a
- * higher seq. A take looks at no more than QO_TAKE_LOOK_MAX orders. Stale rows do not count towards
- * this limit, so the result does not depend on sweeping and is the same on every member. */
+ * higher seq. A take looks at no more than QO_TAKE_LOOK_MAX orders, and its cost is limited
+ * (cost.h). Stale rows count towards neither limit, so the result does not depend on sweeping and
+ * is the same on every member. */
 #include "common/assert.h"
 #include "common/attributes.h"
+#include "cost.h"
 #include "state.h"
 
 /* Rows read at a time. */
@@ -23,6 +25,7 @@ struct taking {
     struct queue_front *front;
     bool front_empty; /* All orders in the rows so far have left the state. */
     uint32_t looked;
+    uint64_t cost_before;
     size_t bytes; /* Size of the records of the orders that were taken. */
 };
 
@@ -109,10 +112,11 @@ take_row(struct apply *apply, struct taking *taking, const struct store_listed *
         order_definition(apply, record)->state_numbers[record->state] == taking->state) {
         struct outcome *outcome = &taking->result->outcomes[taking->result->outcomes_count];
         taking->looked++;
-        bool taken = indexes_match(order_definition(apply, record)->indexes, QO_DEFINITIONS_MAX,
-                                   record->attributes, taking->take->match) &&
-                     send_take_event(apply, taking->take, taking->caller, row->id, &prepared,
-                                     &changes, outcome);
+        bool matches = indexes_match(order_definition(apply, record)->indexes, QO_DEFINITIONS_MAX,
+                                     record->attributes, taking->take->match);
+        cost_add(apply, matches ? 0 : COST_ORDER + record->attributes.size);
+        bool taken = matches && send_take_event(apply, taking->take, taking->caller, row->id,
+                                                &prepared, &changes, outcome);
         taking->result->outcomes_count += taken;
         taking->bytes += taken ? outcome->record.size : 0;
         leaves = taken && outcome->receipt.to != outcome->receipt.from;
@@ -127,9 +131,11 @@ take_row(struct apply *apply, struct taking *taking, const struct store_listed *
 }
 
 static bool
-may_continue(const struct taking *taking)
+may_continue(const struct apply *apply, const struct taking *taking)
 {
-    return taking->result->outcomes_count < taking->take->limit &&
+    uint64_t cost_max = taking->result->outcomes_count > 0 ? QO_ENTRY_COST_MAX : QO_GROUP_COST_MAX;
+    return !cost_exceeds(apply, taking->cost_before, cost_max) &&
+           taking->result->outcomes_count < taking->take->limit &&
            taking->looked < QO_TAKE_LOOK_MAX && taking->bytes < TAKEN_BYTES_MAX;
 }
 
@@ -139,11 +145,11 @@ take_from_front(struct apply *apply, struct taking *taking)
     struct store_listed rows[ROWS];
     uint64_t after = taking->front->empty_to;
     uint32_t count = ROWS;
-    while (count == ROWS && may_continue(taking)) {
+    while (count == ROWS && may_continue(apply, taking)) {
         const struct memory_mark before_rows = mark_memory(apply, taking);
         count = store_get_listed(apply->store, taking->machine, taking->state, after,
                                  &apply->scratch, rows, ROWS);
-        for (uint32_t i = 0; i < count && may_continue(taking); i++) {
+        for (uint32_t i = 0; i < count && may_continue(apply, taking); i++) {
             const struct memory_mark before_attempt = mark_memory(apply, taking);
             take_row(apply, taking, &rows[i]);
             release_unused_memory(apply, taking, &before_attempt);
@@ -232,7 +238,8 @@ take_execute(struct apply *apply, uint32_t number, const struct command *command
                             .state = (uint16_t)state,
                             .result = result,
                             .front = front_of_queue(apply, (uint16_t)machine, (uint16_t)state),
-                            .front_empty = true};
+                            .front_empty = true,
+                            .cost_before = apply->cost.spent};
     if (store_state_count(apply->store, taking.machine, taking.state) > 0) {
         take_from_front(apply, &taking);
     }

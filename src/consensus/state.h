@@ -32,7 +32,7 @@ struct snapshots {
     struct raft_fsm fsm;
     uint64_t bytes_max;
     uint64_t counted_index;  /* The last entry that is counted in the next two fields. */
-    uint64_t bytes, entries; /* Delivered since the last snapshot. */
+    uint64_t bytes, entries; /* Committed since the last snapshot. */
     uint64_t index;          /* The index of the snapshot in progress, or 0. */
     raft_time retry_ms;      /* After a failure, no snapshot starts before this time. */
 };

@@ -146,6 +146,7 @@ engine_fail(struct engine *engine, struct engine_request *request, enum qo_error
     if (request->answered) {
         return;
     }
+    error = request->begun ? QO_UNKNOWN_OUTCOME : error;
     bool soon = error == QO_UNAVAILABLE || error == QO_OVERLOADED;
     const struct engine_failure failure = {error, soon ? QO_RETRY_AFTER_MS : 0, NULL};
     engine->client.failed(engine->client.context, request, &failure);

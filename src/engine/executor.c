@@ -61,6 +61,7 @@ execute_item(struct executor *executor, struct item *item)
         .time = applied->time,
         .epoch = applied->epoch,
         .level = applied->level,
+        .cut_tag = apply_cut_tag(executor->apply),
         .results = &item->results,
         .digest = applied->digest,
         .whole = apply_digest(executor->apply),
@@ -319,4 +320,10 @@ executor_open(const struct executor_options *options)
     ring_init(&executor->to_state, executor->to_state_slots, QO_APPLY_QUEUE_ENTRIES_MAX);
     ring_init(&executor->to_loop, executor->to_loop_slots, QO_APPLY_QUEUE_ENTRIES_MAX);
     return executor;
+}
+
+uint16_t
+executor_first_cut_tag(const struct executor *executor)
+{
+    return apply_cut_tag(executor->apply);
 }

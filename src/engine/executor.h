@@ -37,6 +37,7 @@ struct executed {
     int64_t time;
     uint32_t epoch;
     uint8_t level;
+    uint16_t cut_tag; /* See apply_cut_tag(). */
     const struct apply_results *results;
     /* Running hashes with which members compare their states. `digest` covers the outcomes of all
      * commands. `whole` also covers all events (apply_digest()). */
@@ -58,6 +59,8 @@ struct executor_options {
 };
 
 struct executor *executor_open(const struct executor_options *options);
+/* Returns apply_cut_tag() of the stored state. Call it before the first entry is pushed. */
+uint16_t executor_first_cut_tag(const struct executor *executor);
 
 /* -- Entries ----------------------------------------------------------------------------------- */
 

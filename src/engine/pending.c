@@ -16,7 +16,8 @@ struct pending_queue {
      * to removed parts. */
     struct buf parts;
     size_t taken;
-    uint32_t credit; /* Operations that the queue may propose before its turn ends. */
+    uint32_t credit;         /* Operations that the queue may propose before its turn ends. */
+    enum pending_class kind; /* The list that has `link`, if the queue is not empty. */
     struct list_link link;
 };
 
@@ -24,6 +25,13 @@ uint32_t
 engine_queue_of(const struct engine_request *request)
 {
     return (request->origin.member * MEMBER_DISTANCE + request->connection) % QO_CONNECTION_QUEUES;
+}
+
+static struct pending_queue *
+queue_of(const struct pending *pending, struct proposer proposer)
+{
+    return &pending
+                ->queues[proposer.request != NULL ? engine_queue_of(proposer.request) : OWN_QUEUE];
 }
 
 void
@@ -75,6 +83,7 @@ pending_is_light(const struct pending *pending, const struct engine_request *req
 static void
 activate_queue(struct pending *pending, struct pending_queue *queue)
 {
+    queue->kind = PENDING_LIGHT;
     if (queue == &pending->queues[OWN_QUEUE]) {
         /* The command that sets the level of a new cluster must precede all requests. */
         queue->credit = UINT32_MAX;
@@ -90,8 +99,7 @@ pending_add(struct pending *pending, struct proposer proposer, const struct comm
             uint32_t count)
 {
     QO_PRE(count >= 1 && count <= QO_ENTRY_COMMANDS_MAX);
-    struct pending_queue *queue =
-        &pending->queues[proposer.request != NULL ? engine_queue_of(proposer.request) : OWN_QUEUE];
+    struct pending_queue *queue = queue_of(pending, proposer);
     struct pending_part part = {.proposer = proposer, .commands = count, .level = 1};
     size_t before = queue->parts.size;
     buf_append(&queue->parts, &part, sizeof part);
@@ -134,6 +142,14 @@ first_part(const struct pending_queue *queue)
     return part;
 }
 
+static void
+end_turn(struct pending *pending, struct pending_queue *queue)
+{
+    list_remove(&pending->turns[queue->kind], &queue->link);
+    queue->kind = PENDING_BULK;
+    list_append(&pending->turns[PENDING_BULK], &queue->link);
+}
+
 bool
 pending_next(struct pending *pending, enum pending_class kind, struct pending_part *part_out)
 {
@@ -144,8 +160,7 @@ pending_next(struct pending *pending, enum pending_class kind, struct pending_pa
             return true;
         }
         queue->credit += QO_BULK_TURN_OPERATIONS;
-        list_remove(&pending->turns[kind], &queue->link);
-        list_append(&pending->turns[PENDING_BULK], &queue->link);
+        end_turn(pending, queue);
     }
     return false;
 }
@@ -183,5 +198,71 @@ pending_take(struct pending *pending, enum pending_class kind, struct buf *out)
         queue->parts.size -= queue->taken;
         memmove(queue->parts.data, queue->parts.data + queue->taken, queue->parts.size);
         queue->taken = 0;
+    }
+}
+
+/* -- After a cut ------------------------------------------------------------------------------- */
+
+/* Removes the first `count` commands from a part. Returns the bytes of the others. */
+static const uint8_t *
+skip_commands(struct pending_part *part, const uint8_t *commands, uint32_t count)
+{
+    struct cursor cursor = cursor_of(bytes_make(commands, part->size));
+    struct arena arena = {0};
+    for (uint32_t i = 0; i < count; i++) {
+        struct command command;
+        bool decoded = entry_next(&cursor, &arena, &command);
+        QO_ASSERT(decoded);
+        part->operations -= operations_of(&command);
+    }
+    arena_free(&arena);
+    part->commands -= count;
+    part->size = (size_t)(cursor.end - cursor.at);
+    return cursor.at;
+}
+
+/* Returns `size` new bytes before the first part. Makes more room than that, because thousands of
+ * parts may follow. */
+static uint8_t *
+grow_front(struct pending_queue *queue, size_t size)
+{
+    if (queue->taken < size) {
+        size_t more = size + queue->parts.size / 4;
+        (void)buf_reserve(&queue->parts, more);
+        memmove(queue->parts.data + more, queue->parts.data, queue->parts.size);
+        queue->parts.size += more;
+        queue->taken += more;
+    }
+    queue->taken -= size;
+    return queue->parts.data + queue->taken;
+}
+
+void
+pending_put_back(struct pending *pending, struct pending_part part, const uint8_t *commands,
+                 uint32_t executed)
+{
+    QO_PRE(executed < part.commands);
+    struct pending_queue *queue = queue_of(pending, part.proposer);
+    commands = skip_commands(&part, commands, executed);
+    if (queue->parts.size > 0) {
+        list_remove(&pending->turns[queue->kind], &queue->link);
+    }
+    queue->kind = PENDING_LIGHT;
+    list_prepend(&pending->turns[PENDING_LIGHT], &queue->link);
+    queue->credit = part.proposer.request == NULL ? UINT32_MAX : queue->credit + part.operations;
+    uint8_t *front = grow_front(queue, sizeof part + part.size);
+    memcpy(front, &part, sizeof part);
+    memcpy(front + sizeof part, commands, part.size);
+    pending->count++;
+    pending->operations += part.operations;
+    pending->bytes += part.size;
+}
+
+void
+pending_postpone(struct pending *pending, struct proposer proposer)
+{
+    struct pending_queue *queue = queue_of(pending, proposer);
+    if (queue->parts.size > 0) {
+        end_turn(pending, queue);
     }
 }

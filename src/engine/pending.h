@@ -7,7 +7,7 @@
  * the packet scheduler FQ-CoDel (RFC 8290):
  *
  *   light   A queue that was empty starts here, and may propose QO_LIGHT_OPERATIONS_MAX operations.
- *           The engine's own queue is always the first light one.
+ *           The engine's own queue starts as the first light one.
  *   bulk    A queue with more work moves here until it is empty. Bulk queues take turns, and each
  *           turn adds QO_BULK_TURN_OPERATIONS to the queue's credit.
  *
@@ -33,7 +33,7 @@ struct proposer {
     own_done_fn done;               /* For the engine's own commands only. */
 };
 
-/* The commands of one proposer. They stay together in one entry. */
+/* The commands of one proposer. They are proposed in one entry. */
 struct pending_part {
     struct proposer proposer;
     size_t size; /* The size of the encoded commands. */
@@ -73,5 +73,12 @@ bool pending_next(struct pending *pending, enum pending_class kind, struct pendi
 /* Removes the part that pending_next() has just found. Appends its encoded commands to `out`,
  * unless that is NULL. */
 void pending_take(struct pending *pending, enum pending_class kind, struct buf *out);
+
+/* Puts a taken part back at the front of its queue, without its first `executed` commands, and
+ * gives the queue the next turn. `commands` are the bytes that pending_take() has appended. */
+void pending_put_back(struct pending *pending, struct pending_part part, const uint8_t *commands,
+                      uint32_t executed);
+/* Gives the proposer's queue the last turn. */
+void pending_postpone(struct pending *pending, struct proposer proposer);
 
 #endif

@@ -8,17 +8,18 @@
 #include "parts.h"
 #include "pending.h"
 
-/* The commands of one proposer (pending.h) in an entry. `first` and `count` also locate their
- * results among the results of the entry. */
+/* The commands of one proposer (pending.h) in an entry. */
 struct slot {
-    struct proposer proposer;
-    uint32_t first, count;
+    struct pending_part part;
+    uint32_t first; /* The number of the first command, and of its result. */
+    uint32_t at;    /* The position of the first command in the encoded entry. */
 };
 
 /* A proposed entry. */
 struct batch {
     uint64_t counter; /* The last part of the entry's unique name (struct entry_name). */
-    size_t bytes;
+    struct buf entry;
+    bool has_cut_tag;
     uint32_t operations, bulk_operations; /* The second is a part of the first. */
     /* Whether the outcome is open: this node stopped leading at `open_us`, and the next leader may
      * or may not commit the entry. */
@@ -43,7 +44,8 @@ struct writes {
     struct leader_clock clock;
     bool time_known; /* A majority of members have reported their clocks to this leader. */
     struct log_limit time_log;
-    struct buf entry; /* For propose_entry(). */
+    uint16_t cut_tag; /* apply_cut_tag() after the last executed entry. */
+    bool expects_cut; /* The last entry of this node was cut. */
 };
 
 struct writes *
@@ -53,6 +55,7 @@ writes_open(struct engine *engine)
     /* The high bits count the starts of this node, so that no counter is reused after a restart. */
     writes->counter = engine->identity->boot << 40;
     writes->batches_end = &writes->batches;
+    writes->cut_tag = executor_first_cut_tag(engine->executor);
     pending_open(&writes->pending);
     return writes;
 }
@@ -176,13 +179,17 @@ new_batch(struct writes *writes)
         writes->pool = batch->next;
     }
     struct slot *slots = batch->slots;
-    *batch = (struct batch){.slots = slots, .counter = writes->counter + 1};
+    struct buf entry = batch->entry;
+    *batch = (struct batch){.slots = slots, .entry = entry, .counter = writes->counter + 1};
     return batch;
 }
 
 static void
 recycle_batch(struct writes *writes, struct batch *batch)
 {
+    if (batch->entry.capacity > (size_t)2 * QO_ENTRY_BYTES_TARGET) {
+        buf_free(&batch->entry);
+    }
     batch->next = writes->pool;
     writes->pool = batch;
 }
@@ -202,7 +209,7 @@ may_propose(struct engine *engine, struct engine_request *request, int64_t now_u
 #endif
 }
 
-/* Adds a command that removes old data (keeping.h) to writes->entry. The command may delete
+/* Adds a command that removes old data (keeping.h) to batch->entry. The command may delete
  * QO_KEEP_ORDERS_MAX orders, which takes as long as that many operations. So it counts as that many
  * towards the entry's limit of operations. */
 static void
@@ -210,19 +217,20 @@ add_removal(struct engine *engine, struct batch *batch, struct entry_header *hea
 {
     const struct command removal = keeping_next_removal(engine);
     const struct proposer proposer = {.done = keeping_removal_executed};
-    entry_add(&engine->writes->entry, &removal);
-    batch->slots[batch->slots_count++] = (struct slot){proposer, 0, 1};
+    entry_add(&batch->entry, &removal);
+    batch->slots[batch->slots_count++] =
+        (struct slot){.part = {.proposer = proposer, .commands = 1}};
     header->count = 1;
     batch->operations = QO_KEEP_ORDERS_MAX;
 }
 
 static bool
-has_room(const struct writes *writes, const struct batch *batch, const struct pending_part *part)
+has_room(const struct batch *batch, const struct pending_part *part)
 {
     return batch->slots_count == 0 ||
-           (writes->entry.size < QO_ENTRY_BYTES_TARGET &&
+           (batch->entry.size < QO_ENTRY_BYTES_TARGET &&
             batch->operations + part->operations <= QO_ENTRY_OPERATIONS_MAX &&
-            writes->entry.size + part->size <= QO_REQUEST_ENTRY_BYTES_MAX);
+            batch->entry.size + part->size <= QO_REQUEST_ENTRY_BYTES_MAX);
 }
 
 /* A light write cannot overtake entries that are in flight, so these must not take long. */
@@ -236,7 +244,7 @@ bulk_must_wait(const struct writes *writes, const struct batch *batch,
             bulk + part->operations > QO_BULK_IN_FLIGHT_OPERATIONS);
 }
 
-/* Moves waiting commands of one class into writes->entry. Returns false if the entry is full. */
+/* Moves waiting commands of one class into batch->entry. Returns false if the entry is full. */
 static bool
 collect_class(struct engine *engine, enum pending_class kind, struct batch *batch,
               struct entry_header *header, int64_t now_us)
@@ -246,19 +254,18 @@ collect_class(struct engine *engine, enum pending_class kind, struct batch *batc
     while (pending_next(&writes->pending, kind, &part) &&
            !(kind == PENDING_BULK && bulk_must_wait(writes, batch, &part, now_us))) {
         struct engine_request *request = part.proposer.request;
-        if (!has_room(writes, batch, &part)) {
+        if (!has_room(batch, &part)) {
             return false;
         }
-        size_t before = writes->entry.size;
-        pending_take(&writes->pending, kind, &writes->entry);
+        size_t before = batch->entry.size;
+        pending_take(&writes->pending, kind, &batch->entry);
         if (request != NULL && !may_propose(engine, request, now_us)) {
-            writes->entry.size = before;
+            batch->entry.size = before;
             engine->client.done(engine->client.context, request);
             continue;
         }
         QO_ASSERT(header->count + part.commands <= QO_ENTRY_COMMANDS_MAX);
-        batch->slots[batch->slots_count++] =
-            (struct slot){part.proposer, header->count, part.commands};
+        batch->slots[batch->slots_count++] = (struct slot){part, header->count, (uint32_t)before};
         header->count += part.commands;
         header->level = part.level > header->level ? part.level : header->level;
         batch->operations += part.operations;
@@ -270,7 +277,7 @@ collect_class(struct engine *engine, enum pending_class kind, struct batch *batc
     return true;
 }
 
-/* Moves waiting commands into writes->entry, and fills the slots of `batch`. Also sets `count` and
+/* Moves waiting commands into batch->entry, and fills the slots of `batch`. Also sets `count` and
  * `level` in the header. */
 static void
 collect_commands(struct engine *engine, struct batch *batch, struct entry_header *header)
@@ -310,7 +317,7 @@ static void
 fail_batch(struct engine *engine, const struct batch *batch, enum qo_error error)
 {
     for (uint32_t i = 0; i < batch->slots_count; i++) {
-        fail_proposer(engine, &batch->slots[i].proposer, error);
+        fail_proposer(engine, &batch->slots[i].part.proposer, error);
     }
 }
 
@@ -321,11 +328,12 @@ propose_entry(struct engine *engine)
 {
     struct writes *writes = engine->writes;
     struct batch *batch = new_batch(writes);
-    buf_clear(&writes->entry);
-    entry_begin(&writes->entry);
+    buf_clear(&batch->entry);
+    entry_begin(&batch->entry);
     struct entry_header header = {
         .name = {engine->identity->node_id, engine->identity->incarnation, batch->counter},
         .term = engine->view.term,
+        .cut_tag = writes->cut_tag,
     };
     collect_commands(engine, batch, &header);
     if (header.count == 0) {
@@ -334,16 +342,16 @@ propose_entry(struct engine *engine)
     }
     writes->counter = batch->counter;
     header.time = writes_time(engine);
-    entry_end(&writes->entry, &header);
-    if (consensus_propose(engine->consensus, buf_bytes(&writes->entry)) != QO_OK) {
+    entry_end(&batch->entry, &header);
+    if (consensus_propose(engine->consensus, buf_bytes(&batch->entry)) != QO_OK) {
         fail_batch(engine, batch, QO_UNAVAILABLE);
         recycle_batch(writes, batch);
         return false;
     }
     histogram_add(&engine->counts.batches, &histogram_counts, header.count);
-    batch->bytes = writes->entry.size;
+    batch->has_cut_tag = header.cut_tag != 0;
     writes->in_flight++;
-    writes->in_flight_bytes += batch->bytes;
+    writes->in_flight_bytes += batch->entry.size;
     writes->in_flight_bulk += batch->bulk_operations;
     writes->in_flight_light += batch->operations - batch->bulk_operations;
     batch->next = NULL;
@@ -395,6 +403,7 @@ writes_flush(struct engine *engine)
     const struct writes *writes = engine->writes;
     uint32_t in_flight_max = engine->options.entries_in_flight;
     in_flight_max = in_flight_max == 0 ? QO_ENTRIES_IN_FLIGHT : in_flight_max;
+    in_flight_max = writes->expects_cut ? 1 : in_flight_max;
     if (!has_commands(engine) || !engine->view.ready ||
         consensus_is_transferring(engine->consensus) || !knows_time(engine)) {
         return;
@@ -420,9 +429,9 @@ remove_batch(struct writes *writes, struct batch **at)
         writes->batches_end = at;
     }
     if (!batch->open) {
-        QO_ASSERT(writes->in_flight > 0 && writes->in_flight_bytes >= batch->bytes);
+        QO_ASSERT(writes->in_flight > 0 && writes->in_flight_bytes >= batch->entry.size);
         writes->in_flight--;
-        writes->in_flight_bytes -= batch->bytes;
+        writes->in_flight_bytes -= batch->entry.size;
         writes->in_flight_bulk -= batch->bulk_operations;
         writes->in_flight_light -= batch->operations - batch->bulk_operations;
     }
@@ -441,48 +450,136 @@ remove_named(struct writes *writes, uint64_t counter)
     return *at == NULL ? NULL : remove_batch(writes, at);
 }
 
+/* Reports the results of the first `count` commands of a slot as its last ones. */
 static void
-answer_request(struct engine *engine, const struct slot *slot, const struct apply_results *results)
+finish_slot(struct engine *engine, const struct slot *slot, const struct apply_results *results,
+            uint32_t count)
 {
-    struct engine_request *request = slot->proposer.request;
+    struct engine_request *request = slot->part.proposer.request;
     uint32_t first = slot->first;
 #if defined(QO_MUTANT_RESULT_OF_ANOTHER)
     first = 0; /* Deliberate bug: every request receives the result of the entry's first one. */
 #endif
+    if (request == NULL) {
+        engine->own_executed++;
+        slot->part.proposer.done(engine, true);
+        return;
+    }
     if (engine_wanted(engine, request)) {
-        engine->client.decided(engine->client.context, request, results, first, slot->count);
+        engine->client.decided(engine->client.context, request, results, first, count);
         request->answered = true;
     }
     engine->client.done(engine->client.context, request);
 }
 
+/* Lets the commands of a slot wait again, except for the first `executed` ones. */
+static void
+put_slot_back(struct engine *engine, const struct batch *batch, const struct slot *slot,
+              uint32_t executed)
+{
+    const struct proposer *proposer = &slot->part.proposer;
+    /* Since an open batch, later writes of its connections may have reached another leader. A
+     * removal has no queue, and its next round repeats it. */
+    if (batch->open || proposer->done == keeping_removal_executed) {
+        fail_proposer(engine, proposer, QO_UNAVAILABLE);
+        return;
+    }
+    if (proposer->request != NULL) {
+        proposer->request->proposed = proposer->request->begun;
+    }
+    pending_put_back(&engine->writes->pending, slot->part, batch->entry.data + slot->at, executed);
+}
+
+/* Puts the commands of all entries in flight back, because they follow a cut. */
+static void
+put_batches_back(struct engine *engine)
+{
+    struct writes *writes = engine->writes;
+    struct batch *newest = NULL;
+    /* A new leader may have proposed entries before it executed the step to LEVEL_8. */
+    struct batch **at = &writes->batches;
+    while (*at != NULL && !(*at)->has_cut_tag) {
+        at = &(*at)->next;
+    }
+    while (*at != NULL) {
+        struct batch *batch = remove_batch(writes, at);
+        batch->next = newest;
+        newest = batch;
+    }
+    while (newest != NULL) {
+        struct batch *batch = newest;
+        newest = batch->next;
+        for (uint32_t i = batch->slots_count; i > 0; i--) {
+            put_slot_back(engine, batch, &batch->slots[i - 1], 0);
+        }
+        recycle_batch(writes, batch);
+    }
+}
+
+/* Reports the results before a cut within a slot. Returns whether the other commands are needed. */
+static bool
+report_progress(struct engine *engine, const struct slot *slot, const struct apply_results *results)
+{
+    struct engine_request *request = slot->part.proposer.request;
+    if (request != NULL) {
+        request->begun = engine_wanted(engine, request) &&
+                         engine->client.progressed(engine->client.context, request,
+                                                   &results->commands[slot->first],
+                                                   results->commands_count - slot->first);
+    }
+    return request == NULL || request->begun;
+}
+
+/* Puts the commands after a cut back. Only the slots that are finished remain in `batch`. */
+static void
+put_rest_back(struct engine *engine, struct batch *batch, const struct apply_results *results)
+{
+    QO_PRE(results->commands_count > 0);
+    const struct slot *slot = &batch->slots[batch->slots_count - 1];
+    for (; slot->first >= results->commands_count; slot--, batch->slots_count--) {
+        put_slot_back(engine, batch, slot, 0);
+    }
+    uint32_t executed = results->commands_count - slot->first;
+    if (executed < slot->part.commands && report_progress(engine, slot, results)) {
+        put_slot_back(engine, batch, slot, executed);
+        batch->slots_count--;
+    }
+    if (!batch->open) {
+        pending_postpone(&engine->writes->pending, slot->part.proposer);
+    }
+}
+
 void
 writes_executed(struct engine *engine, const struct executed *executed)
 {
+    struct writes *writes = engine->writes;
     const struct apply_results *results = executed->results;
     const struct entry_name *name = &results->header.name;
-    if (results->skipped || name->node != engine->identity->node_id ||
-        name->incarnation != engine->identity->incarnation) {
-        return;
+    bool is_own = !results->skipped && name->node == engine->identity->node_id &&
+                  name->incarnation == engine->identity->incarnation;
+    struct batch *batch = is_own ? remove_named(writes, name->counter) : NULL;
+    bool is_cut = writes->cut_tag != 0 && writes->cut_tag != executed->cut_tag;
+    writes->cut_tag = executed->cut_tag;
+    if (is_cut) {
+        put_batches_back(engine);
     }
-    struct batch *batch = remove_named(engine->writes, name->counter);
     if (batch == NULL) {
         return;
     }
+    writes->expects_cut = is_cut;
+    if (is_cut) {
+        put_rest_back(engine, batch, results);
+    }
     for (uint32_t i = 0; i < batch->slots_count; i++) {
         const struct slot *slot = &batch->slots[i];
-        QO_ASSERT(slot->first + slot->count <= results->commands_count);
-        if (slot->proposer.request != NULL) {
-            answer_request(engine, slot, results);
-        } else {
-            engine->own_executed++;
-            slot->proposer.done(engine, true);
-        }
+        QO_ASSERT(slot->first < results->commands_count);
+        uint32_t left = results->commands_count - slot->first;
+        finish_slot(engine, slot, results, left < slot->part.commands ? left : slot->part.commands);
     }
     orders_decided(engine, results);
     histogram_add(&engine->counts.answers, &histogram_us,
                   engine->host->monotonic_us(engine->host->context) - executed->committed_us);
-    recycle_batch(engine->writes, batch);
+    recycle_batch(writes, batch);
 }
 
 /* -- Leadership -------------------------------------------------------------------------------- */

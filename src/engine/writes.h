@@ -21,6 +21,10 @@
  *             next leader may or may not commit them. If an entry is executed after all, its
  *             requests receive the results. Otherwise they receive `unknown_outcome` after
  *             QO_UNKNOWN_GRACE_MS.
+ * Cuts        After a cut (apply/apply.h), all proposed commands that were not executed return to
+ *             their queues, and the queue that caused the cut gets the last turn. Until an entry
+ *             ends without a cut, only one is in flight. If a request fails after some of its
+ *             commands were executed, it receives `unknown_outcome`.
  *
  * Thread: loop.
  */

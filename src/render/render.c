@@ -141,6 +141,22 @@ render_movements(const struct event_record *event, struct buf *maps, struct wire
     if (levels > 0 && levels <= RENDER_LEVELS_MAX) {
         wire->levels = bytes_make(maps->data + resources, levels);
     }
+    wire->shortened = levels > RENDER_LEVELS_MAX;
+}
+
+void
+render_shorten_event(struct wire_event *event)
+{
+    enum { OTHER_KEYS_ROOM = 4096 }; /* Also for the message around the event. */
+    struct bytes *const optional[] = {&event->levels, &event->resources, &event->not_done};
+    size_t size = OTHER_KEYS_ROOM + event->attributes.size + event->order.size +
+                  event->owners.size + event->levels.size + event->resources.size +
+                  event->not_done.size;
+    for (size_t i = 0; i < sizeof optional / sizeof optional[0] && size > QO_MESSAGE_MAX; i++) {
+        size -= optional[i]->size;
+        *optional[i] = BYTES_NONE;
+        event->shortened = true;
+    }
 }
 
 struct wire_event
@@ -203,6 +219,12 @@ limit_sentence(const char *field)
            : strcmp(field, "then") == 0
                ? bytes_text(
                      "The event has too many effects on other orders, or two on the same order.")
+           : strcmp(field, "cost") == 0
+               ? bytes_text("The changes would cost more than 64 MiB in one atomic step: use fewer "
+                            "operations, effects or resources.")
+           : strcmp(field, "resources") == 0
+               ? bytes_text("The event's list of changed resources would exceed 768 KiB: change "
+                            "them in several events.")
            : strcmp(field, "since") == 0 ? bytes_text("`since` is in the future.")
            : strcmp(field, "created_at") == 0
                ? bytes_text("The order cannot enter its state before it was created.")
@@ -298,4 +320,6 @@ render_failure(const struct command_result *result, int operation, struct arena 
 
 static_assert(QO_ATTRIBUTES_MAX == 16384, "the limit is in a message above");
 static_assert(QO_CONSUMERS_MAX == 256 && QO_HOLDS_MAX == 16 && QO_PRINCIPALS_MAX == 1000,
+              "the limits are in messages above");
+static_assert(QO_GROUP_COST_MAX == 64u << 20 && QO_EVENT_RESOURCES_MAX == 768u << 10,
               "the limits are in messages above");

@@ -47,7 +47,7 @@ static const char help_text[] =
     "      Let a member replace its damaged store (exit status 13): at the next start it fetches\n"
     "      the state of another member.\n"
     "  quorderd restore --from PATH --data DIR --id N --member N=HOST:PORT ... [--cluster ID]\n"
-    "          [--until TIME|SEQ|@ENTRY] [--drop-tokens]\n"
+    "          [--until TIME|SEQ|@ENTRY] [--drop-tokens] [--memory-bytes BYTES]\n"
     "      Create a member of a new cluster from a backup (quorderctl backup). Run it once for\n"
     "      each member, on its host, with the same --member list. --until restores the state\n"
     "      after the events up to a time or an event, and needs a directory that was written by\n"
@@ -260,7 +260,9 @@ set_clock(struct node_options *node, const char *text)
 static void
 set_setting(struct arguments *arguments, const char *flag, const char *value)
 {
-    if (strcmp(flag, "data") != 0) {
+    if (strcmp(flag, "memory-bytes") == 0) {
+        arguments->has_memory_bytes = true;
+    } else if (strcmp(flag, "data") != 0) {
         arguments->setting = flag;
     }
     if (strcmp(flag, "listen") == 0) {

@@ -30,6 +30,7 @@
 #include "process/budget.h"
 #include "process/build_version.h"
 #include "process/crash.h"
+#include "process/flusher.h"
 #include "process/memory.h"
 #include "process/restart.h"
 #include "process/shutdown.h"
@@ -276,6 +277,7 @@ on_tick(uv_timer_t *timer)
     waiting_tick(&node, now_us);
     connection_reports_tick(&node, now_us);
     backups_tick(node.backups);
+    flusher_tick(&node);
     if (!clock_advances) { /* An advance would otherwise rewrite the files for each day. */
         takes_tick(&node);
         cleans_tick(&node, now_us);

@@ -80,9 +80,9 @@ run_init(int count, char **values)
         arguments_reject("init needs --data, --cluster, --id and --member for each first member",
                          NULL);
     }
-    if (arguments.setting != NULL) {
+    if (arguments.setting != NULL || arguments.has_memory_bytes) {
         arguments_reject("init does not store settings; pass this option when you start the node",
-                         arguments.setting);
+                         arguments.setting != NULL ? arguments.setting : "memory-bytes");
     }
     make_directory(arguments.config.node.directory, &arguments.identity);
     (void)printf("%s is member %u of cluster %s. Start it with\n  quorderd --data %s\n",
@@ -237,10 +237,12 @@ run_restore(int count, char **values)
     struct restore_options restore = {
         .from = arguments.from, .directory = directory, .identity = arguments.identity};
     restore.until = arguments.until;
+    restore.memory_bytes = arguments.config.node.memory_bytes;
     restore.drop_tokens = arguments.drop_tokens;
     restore.identity.shards = arguments.has_shards ? arguments.identity.shards : 0;
     check_parent(directory);
     log_set_level(LOG_WARN);
+    memory_share_arenas();
     if (!restore_member(&restore, why)) {
         exit_with_reason(FATAL_DIRECTORY, why);
     }

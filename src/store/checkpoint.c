@@ -26,6 +26,7 @@
 #define FLUSHED "flushed.tmp"
 #define STOPPED "stopped.tmp"
 #define UPGRADED "upgraded.tmp"
+#define EARLY "early.tmp"
 #define COPY "copy"
 
 void
@@ -65,7 +66,8 @@ checkpoint_prepare(const char *directory)
     remove_checkpoint_for(directory, STORE_FOR_BACKUP);
     /* While RocksDB creates a checkpoint, it adds .tmp to the checkpoint's name. */
     static const char *const half_made[] = {HALF_MADE, HALF_MADE ".tmp", FLUSHED,  FLUSHED ".tmp",
-                                            STOPPED,   STOPPED ".tmp",   UPGRADED, UPGRADED ".tmp"};
+                                            STOPPED,   STOPPED ".tmp",   UPGRADED, UPGRADED ".tmp",
+                                            EARLY,     EARLY ".tmp"};
     for (size_t i = 0; i < sizeof half_made / sizeof half_made[0]; i++) {
         checkpoint_path(name, path, half_made[i]);
         directory_remove(name);
@@ -195,6 +197,12 @@ store_flush(struct store *store)
 }
 
 void
+store_flush_early(struct store *store)
+{
+    flush_by_checkpoint(store, EARLY);
+}
+
+void
 store_checkpoint_for(struct store *store, enum store_receiver receiver,
                      struct applied_point *applied_out, char *path_out)
 {
@@ -213,7 +221,11 @@ struct store *
 store_open_copy(struct store *store, const char *cluster_id)
 {
     char directory[CHECKPOINT_PATH_MAX], database[CHECKPOINT_PATH_MAX];
-    struct store_options options = {.directory = directory, .shards = store->shards};
+    struct store_options options = {.directory = directory,
+                                    .shards = store->shards,
+                                    .block_cache_bytes = store->options.block_cache_bytes,
+                                    .memtable_bytes = store->options.memtable_bytes,
+                                    .filter_bytes = store->options.filter_bytes};
     (void)snprintf(options.cluster_id, sizeof options.cluster_id, "%s", cluster_id);
     checkpoint_path(directory, store->directory, COPY);
     checkpoint_path(database, directory, STORE_DATABASE);

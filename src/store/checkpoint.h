@@ -7,6 +7,7 @@
  *   <directory>/checkpoints/flushed.tmp  the temporary checkpoint of checkpoint_flush()
  *   <directory>/checkpoints/stopped.tmp  the temporary checkpoint of store_flush()
  *   <directory>/checkpoints/upgraded.tmp the temporary checkpoint of checkpoint_flush_upgrade()
+ *   <directory>/checkpoints/early.tmp    the temporary checkpoint of store_flush_early()
  *   <directory>/given                    a copy for another member (store/files.h)
  *   <directory>/backup                   a copy for a backup
  *

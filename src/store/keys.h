@@ -21,6 +21,7 @@
  *           'U' machine:be16 attribute:be16 1 SHA-256(value)        id (value over 128 bytes)
  *           'W' key                                                 a consumer (store/consumer.h)
  *   meta    'A'                                                     the applied point (store.c)
+ *           'C'                                                     count:le64 (store.c)
  *           'D'                                                     seq:le64 (apply/digest.c)
  *           'E'                                                     seq:le64 (rocks/clean.c)
  *           'E' block:be64                                          seq:le64 (rocks/clean.c)
@@ -130,6 +131,7 @@ struct key key_copy(struct bytes key);
 /* Single rows of `meta`. */
 enum meta_key {
     META_APPLIED = 'A',
+    META_CUTS = 'C', /* The number of log entries that were cut (apply/apply.h). */
     META_DIGEST_BASE = 'D',
     META_CLEAN = 'E', /* Data that order.forget erased up to this seq is in no file any more. */
     META_IDENTITY = 'I',

@@ -340,6 +340,20 @@ store_put_definition(struct store *store, const struct definition *definition)
     store->definitions_put = true;
 }
 
+void
+store_put_cuts(struct store *store, uint64_t cuts)
+{
+    struct key key = key_meta(META_CUTS);
+    batch_put_number(&store->batch, &key, cuts);
+}
+
+uint64_t
+store_cuts(struct store *store)
+{
+    struct key key = key_meta(META_CUTS);
+    return row_get_number(store->rocks, NULL, &key);
+}
+
 /* Puts the row 'A' of the family `meta`. Its value is format:u8 index:le64 term:le64
  * entry_index:le64 seq:le64 time:le64 epoch:le32 digest:16, then a digest of 16 bytes for each
  * shard. If the level is above 1, level:u8 follows. From level 8 on, APPLIED_CHECKS_LEVEL follows,

@@ -323,6 +323,10 @@ class Cluster:
         pages = (pathlib.Path("/proc") / str(self.pid(n)) / "statm").read_text().split()[1]
         return int(pages) * os.sysconf("SC_PAGE_SIZE")
 
+    def peak_rss(self, n):
+        status = (pathlib.Path("/proc") / str(self.pid(n)) / "status").read_text()
+        return int(re.search(r"VmHWM:\s*(\d+)", status)[1]) << 10
+
     def ask_http(self, n, path, method="GET", body=None):
         """Sends an HTTP request to node n. Returns the status and the body."""
         connection = http.client.HTTPConnection(self.address(n), timeout=HANG)

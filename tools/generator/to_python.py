@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import keyword
 import pathlib
+import textwrap
 from typing import Any
 
 import blocks
@@ -56,7 +57,8 @@ def python_class(description: Description, name: str) -> str:
     optional = ", ".join(f'"{key.name}"' for key in record.keys if key.optional)
     fields = [python_field(description, key) for key in record.keys if not keyword.iskeyword(key.name)]
     return (f"class {name}(Record):\n{docstring(record.about, '    ')}\n" + "".join(fields)
-            + (optional and f"    may_lack = frozenset({{{optional}}})\n"))
+            + (optional and textwrap.fill(f"    may_lack = frozenset({{{optional}}})", WIDTH,
+                                          subsequent_indent=" " * 26) + "\n"))
 
 
 def error_field(description: Description, key: Key) -> str:

@@ -1,6 +1,7 @@
 /* Reads and writes rows of consumers while an entry is executed: see consumers.h. Thread: state. */
 #include "common/assert.h"
 #include "consumers/consumers.h"
+#include "cost.h"
 
 static struct bytes
 key_bytes(const struct consumer_key *key)
@@ -12,13 +13,14 @@ struct bytes
 consumer_row_get(struct apply *apply, const struct consumer_key *key)
 {
     struct bytes value;
-    if (overlay_get(&apply->consumer_rows, key_bytes(key), &value)) {
-        return value;
+    if (!overlay_get(&apply->consumer_rows, key_bytes(key), &value)) {
+        buf_clear(&apply->encoded);
+        value = store_get_consumer_row(apply->store, key, &apply->encoded)
+                    ? arena_copy(&apply->scratch, buf_bytes(&apply->encoded))
+                    : BYTES_NONE;
     }
-    buf_clear(&apply->encoded);
-    return store_get_consumer_row(apply->store, key, &apply->encoded)
-               ? arena_copy(&apply->scratch, buf_bytes(&apply->encoded))
-               : BYTES_NONE;
+    cost_add(apply, COST_ROW + value.size);
+    return value;
 }
 
 /* Adds the row to the overlay, an in-memory map of written rows, so that later reads during the
@@ -33,6 +35,7 @@ note_written(struct apply *apply, const struct consumer_key *key, struct bytes v
         *written = (struct consumer_written){apply->consumer_written, copy};
         apply->consumer_written = written;
     }
+    cost_add(apply, COST_ROW + COST_ATTRIBUTE_BYTE * value.size);
     overlay_put(&apply->consumer_rows, copy, value);
     apply->consumer_digest = (apply->consumer_digest << 7 | apply->consumer_digest >> 57) ^
                              hash_xxh64(copy) ^ (value.data == NULL ? 0 : hash_xxh64(value));
@@ -60,6 +63,7 @@ list_row(struct apply *apply, struct consumer_listed ***end, struct bytes key, s
     struct consumer_listed *row = arena_alloc(&apply->scratch, sizeof *row);
     *row = (struct consumer_listed){NULL, arena_copy(&apply->scratch, key),
                                     arena_copy(&apply->scratch, value)};
+    cost_add(apply, COST_ROW + value.size);
     **end = row;
     *end = &row->next;
 }

@@ -118,6 +118,9 @@ type Event struct {
 	Resources map[string]map[string]int64 `json:"resources,omitempty"`
 	// The resources with counts whose capacity or held amount the event has changed.
 	Levels map[string]map[string]Level `json:"levels,omitempty"`
+	// True if `levels`, and possibly `resources` or `not_done`, were omitted so that the event fits
+	// into a message.
+	Shortened bool `json:"shortened,omitempty"`
 }
 
 // IncludedOrder is the present state of an event's order.

@@ -157,7 +157,8 @@ struct shim {
     bool abstains; /* Grants no votes and starts no elections (abstention.h). */
     /* This node starts elections later than the others, because it should not lead (fitness.h). */
     bool stands_last;
-    int inside; /* Number of calls into libraft or `below` on the stack. */
+    bool is_full; /* Accepts no entries until the log has room again (snapshots.c). */
+    int inside;   /* Number of calls into libraft or `below` on the stack. */
     bool settling;
 
     /* Rule clamp_acks: up to `verified_index`, this log is known to equal the log of the leader of

@@ -232,6 +232,9 @@ prepare_entries(struct shim *shim, struct raft_append_entries *message)
         shim->leader_commit = message->leader_commit;
     }
     skip_committed(shim, message);
+    if (shim->is_full && message->n_entries > 0) {
+        cut_entries(message, 0); /* The leader sends them again after a heartbeat. */
+    }
     spare_unstored(shim, message);
     spare_unsent(shim, message);
     shim_restore_committed(shim, message);

@@ -1,6 +1,6 @@
 /*
  * See state.h: snapshots keep the log within a limit of bytes and entries. When enough entries have
- * been delivered for execution, libraft may take a snapshot. The snapshot does not contain the
+ * been committed, libraft may take a snapshot. The snapshot does not contain the
  * state, only a manifest: the engine's description of a checkpoint of the store. The manifest is
  * wrapped in this format: magic, CRC-32C of the rest, applied index, size, manifest, zero padding
  * to a multiple of 8.
@@ -242,17 +242,38 @@ consensus_is_clean(const struct consensus *consensus)
 
 /* -- Deciding when ----------------------------------------------------------------------------- */
 
+/* libraft keeps the whole log in memory, and a snapshot must wait until its entries are executed.
+ * So a slow follower accepts no more entries once it has a backlog. It does so only while a
+ * snapshot is in progress, because that ends without further entries. */
+static void
+limit_backlog(struct consensus *consensus)
+{
+    struct snapshots *snapshots = &consensus->snapshots;
+    uint64_t backlog = snapshots->bytes_max / QO_LOG_BACKLOG_SHARE;
+    backlog = backlog > QO_LOG_BACKLOG_BYTES_MIN ? backlog : QO_LOG_BACKLOG_BYTES_MIN;
+    bool is_full = snapshots->index != 0 && consensus->raft.state != RAFT_LEADER &&
+                   (snapshots->bytes >= snapshots->bytes_max + backlog ||
+                    snapshots->entries >= 2 * entries_max(snapshots));
+    if (is_full && !consensus->shim.is_full) {
+        log_line(LOG_WARN, "log_full", "bytes=%llu entries=%llu text=\"%s\"",
+                 (unsigned long long)snapshots->bytes, (unsigned long long)snapshots->entries,
+                 "this member accepts no entries until its store has caught up");
+    }
+    consensus->shim.is_full = is_full;
+}
+
 void
 snapshots_consider(struct consensus *consensus)
 {
     struct snapshots *snapshots = &consensus->snapshots;
-    while (snapshots->counted_index < consensus->delivered_index) {
+    while (snapshots->counted_index < consensus->delivered_index ||
+           snapshots->counted_index < consensus->raft.last_applied) {
         const struct raft_entry *entry = peek_entry(&consensus->raft, snapshots->counted_index + 1);
         snapshots->bytes += entry == NULL ? 0 : entry_bytes(entry);
         snapshots->entries++;
         snapshots->counted_index++;
     }
-    QO_ASSERT(snapshots->counted_index >= consensus->delivered_index);
+    limit_backlog(consensus);
     const struct io *io = consensus->environment.io;
     bool enough = snapshots->bytes >= snapshots->bytes_max ||
                   snapshots->entries >= entries_max(snapshots) ||

@@ -453,6 +453,18 @@ run_one_of(struct evaluation *evaluation, struct operand x, struct bytes constan
     return boolean_operand(found);
 }
 
+/* Returns false if the command's budget is used up. */
+static bool
+spend_budget(const struct evaluation *evaluation, size_t bytes)
+{
+    struct machine_budget *budget = evaluation->command->budget;
+    if (budget == NULL) {
+        return true;
+    }
+    budget->spent += bytes;
+    return budget->spent <= budget->limit;
+}
+
 static struct operand
 run_code(struct evaluation *evaluation, struct bytes code)
 {
@@ -466,6 +478,9 @@ run_code(struct evaluation *evaluation, struct bytes code)
             continue;
         }
         struct operand b = pop(&stack);
+        if (!spend_budget(evaluation, b.encoded.size)) {
+            return fail_range(evaluation, MACHINE_MAX, FLAW_OVERFLOW);
+        }
         if (operation == EXPRESSION_NOT) {
             push(&stack, boolean_operand(!is_true(b)));
             continue;
@@ -477,6 +492,7 @@ run_code(struct evaluation *evaluation, struct bytes code)
             continue;
         }
         struct operand a = pop(&stack);
+        (void)spend_budget(evaluation, a.encoded.size);
         if (operation == EXPRESSION_ADD || operation == EXPRESSION_SUBTRACT) {
             push(&stack, sum_operands(evaluation, a, b, operation == EXPRESSION_SUBTRACT));
         } else if (operation == EXPRESSION_AND) {
@@ -490,7 +506,9 @@ run_code(struct evaluation *evaluation, struct bytes code)
         }
     }
     QO_POST(stack.count == 1);
-    return stack.items[0];
+    return spend_budget(evaluation, code.size + stack.items[0].encoded.size)
+               ? stack.items[0]
+               : fail_range(evaluation, MACHINE_MAX, FLAW_OVERFLOW);
 }
 
 /* Runs the code. If a result is out of range, the error for the client must name an attribute, so

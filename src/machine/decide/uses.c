@@ -18,10 +18,15 @@ count_resources(const struct attribute *attribute, struct names *names)
     return attribute->type == VALUE_MAP ? counts_begin(attribute->value).left : 1;
 }
 
+struct growing_uses {
+    struct machine_use *list;
+    uint32_t count, capacity;
+};
+
 /* Finds the attribute `name` in `attributes`, and appends its resources to `uses`. */
 static void
 add_uses(uint16_t kind, enum machine_supply how, struct bytes attributes, struct bytes name,
-         struct arena *arena, struct machine_uses *uses)
+         struct arena *arena, struct growing_uses *uses)
 {
     struct attribute attribute;
     if (!attributes_find(attributes, name, &attribute)) {
@@ -29,9 +34,13 @@ add_uses(uint16_t kind, enum machine_supply how, struct bytes attributes, struct
     }
     struct names names;
     uint32_t room = uses->count + count_resources(&attribute, &names);
-    struct machine_use *list = arena_alloc(arena, room * sizeof list[0]);
-    if (uses->count > 0) {
-        memcpy(list, uses->list, uses->count * sizeof list[0]);
+    struct machine_use *list = uses->list;
+    if (list == NULL || room > uses->capacity) {
+        uses->capacity += room;
+        list = arena_alloc(arena, uses->capacity * sizeof list[0]);
+        if (uses->list != NULL) {
+            memcpy(list, uses->list, uses->count * sizeof list[0]);
+        }
     }
     if (attribute.type == VALUE_MAP) {
         struct counts counts = counts_begin(attribute.value);
@@ -53,7 +62,7 @@ struct machine_uses
 machine_holds(const struct machine *machine, uint16_t state, struct bytes held, struct arena *arena)
 {
     const struct definition *definition = &machine->definition;
-    struct machine_uses uses = {NULL, 0};
+    struct growing_uses uses = {NULL, 0, 0};
     QO_PRE(state < definition->states_count);
     for (uint16_t i = 0; i < definition->kinds_count; i++) {
         if ((definition->states[state].holds >> i & 1) != 0) {
@@ -62,7 +71,7 @@ machine_holds(const struct machine *machine, uint16_t state, struct bytes held, 
                      &uses);
         }
     }
-    return uses;
+    return (struct machine_uses){uses.list, uses.count};
 }
 
 struct machine_uses
@@ -70,9 +79,9 @@ machine_supplies(const struct machine *machine, const struct machine_step *step,
                  struct arena *arena)
 {
     const struct definition *definition = &machine->definition;
-    struct machine_uses uses = {NULL, 0};
+    struct growing_uses uses = {NULL, 0, 0};
     if (step->rule == MACHINE_NO_RULE) {
-        return uses;
+        return (struct machine_uses){NULL, 0};
     }
     QO_PRE(step->rule < definition->rules_count);
     const struct definition_rule *rule = &definition->rules[step->rule];
@@ -81,7 +90,7 @@ machine_supplies(const struct machine *machine, const struct machine_step *step,
         add_uses(supply->kind, supply->how, step->held,
                  definition->attributes[supply->attribute].name, arena, &uses);
     }
-    return uses;
+    return (struct machine_uses){uses.list, uses.count};
 }
 
 bool

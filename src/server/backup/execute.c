@@ -52,6 +52,7 @@ struct execution {
     const struct series *series;
     struct restore_until until;
     struct store *store;
+    uint64_t cache_bytes;
     struct apply *apply;
     struct arena results;
     uint64_t epoch; /* That of the snapshot. */
@@ -82,7 +83,8 @@ has_event(const struct execution *execution)
 static bool
 execute_entries(struct execution *execution, char *why_out)
 {
-    const struct apply_options options = {.last_seq = execution->until.seq};
+    const struct apply_options options = {.cache_bytes = execution->cache_bytes,
+                                          .last_seq = execution->until.seq};
     execution->apply = apply_open(execution->store, &options);
     bool is_complete = has_event(execution) ||
                        series_walk(execution->series, execution->epoch, execution->index + 1,
@@ -111,6 +113,7 @@ look_ahead(struct execution *execution)
         .series = execution->series,
         .until = {.index = execution->digests->index},
         .store = store_open_copy(execution->store, execution->series->cluster_id),
+        .cache_bytes = execution->cache_bytes,
         .epoch = execution->epoch,
         .index = execution->index,
         .digests = execution->digests,
@@ -246,7 +249,7 @@ append_last_event(const struct execution *execution, char *why_out)
 
 bool
 execute_log(struct store *store, const struct series *series, struct restore_until until,
-            uint64_t *confirmed_seq_out, char *why_out)
+            uint64_t cache_bytes, uint64_t *confirmed_seq_out, char *why_out)
 {
     const struct applied_point *point = store_applied(store);
     struct buf digests = {0};
@@ -255,6 +258,7 @@ execute_log(struct store *store, const struct series *series, struct restore_unt
         .series = series,
         .until = until,
         .store = store,
+        .cache_bytes = cache_bytes,
         .epoch = point->epoch,
         .index = point->index,
         .digests = (const struct digest_record *)(const void *)digests.data,

@@ -32,6 +32,6 @@ bool restore_until_read(const char *text, struct restore_until *until_out);
  * after the restored ones. On failure returns false and writes the reason to `why_out`
  * (ARCHIVE_WHY_MAX bytes). */
 bool execute_log(struct store *store, const struct series *series, struct restore_until until,
-                 uint64_t *confirmed_seq_out, char *why_out);
+                 uint64_t cache_bytes, uint64_t *confirmed_seq_out, char *why_out);
 
 #endif

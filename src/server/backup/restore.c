@@ -12,6 +12,8 @@
 #include "common/level.h"
 #include "common/moment.h"
 #include "next_steps.h"
+#include "process/budget.h"
+#include "process/memory.h"
 #include "store/files.h"
 #include "store/index.h"
 #include "store/principals.h"
@@ -120,14 +122,21 @@ static bool
 restore_state(struct restore *restore)
 {
     const struct manifest *manifest = &restore->manifest;
-    struct store_options options = {.directory = restore->store, .shards = manifest->shards};
+    struct node_options budget = {.memory_bytes = restore->options->memory_bytes};
+    (void)budget_divide(&budget, memory_limit());
+    /* execute_log() may open a second store, so each gets half of a node's caches. */
+    struct store_options options = {.directory = restore->store,
+                                    .shards = manifest->shards,
+                                    .block_cache_bytes = budget.block_cache_bytes / 2,
+                                    .memtable_bytes = budget.memtable_bytes,
+                                    .filter_bytes = budget.filter_bytes / 2};
     (void)snprintf(options.cluster_id, sizeof options.cluster_id, "%s", manifest->cluster_id);
     struct store *store = store_open(&options);
     const struct applied_point *point = store_applied(store);
     bool right = point->index == manifest->index && point->seq == manifest->seq &&
                  memcmp(&point->digest, &manifest->digest, sizeof point->digest) == 0;
-    right = right ? execute_log(store, &restore->series, restore->until, &restore->confirmed_seq,
-                                restore->why)
+    right = right ? execute_log(store, &restore->series, restore->until, budget.cache_bytes / 2,
+                                &restore->confirmed_seq, restore->why)
                   : fail_restore(restore, "the state in the backup does not match its manifest");
     restore->point = *point;
     /* Searches that the original cluster answered completely must not miss orders now. */

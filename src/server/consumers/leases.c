@@ -185,6 +185,7 @@ append_chosen(void *context, const struct event_record *event, const struct defi
                                     &choosing->choice.options.include, event);
     /* A failed event or a lease may date from a time when the consumer had other `machines`. */
     choosing->uncovered |= !reading_covers(choosing->reading, rendered.machine);
+    render_shorten_event(&rendered);
     wire_put_event(out, &rendered);
     if (choosing->events_count > 0 && out->size > QO_MESSAGE_MAX - LEASED_ROOM) {
         out->size = before;

@@ -98,26 +98,81 @@ HANDLER(WIRE_ORDER_AMEND) = {.start = write_operations, .decided = operation_dec
 
 /* -- order.batch ------------------------------------------------------------------------------- */
 
-/* Answers with one item for each operation: its receipt, or the error of its command. */
+/* The room that a response keeps for each later item: a receipt, or an error without details. */
+enum { BATCH_ITEM_ROOM = 640 };
+
+/* Appends an error. Omits its long details if they would displace the remaining items. */
 static void
-batch_decided(struct node *node, struct request *request, const struct command_result *results,
-              uint32_t count)
+put_batch_error(struct wire_list *list, struct wire_failure failure, uint32_t remaining)
 {
-    struct buf *out = request_result_begin(node, request);
-    struct wire_list list = wire_begin_list(out, WIRE_LIST_BATCH);
+    struct buf *out = list->buf;
+    size_t before = out->size;
+    wire_put_batch_error(out, &failure);
+    if (out->size - list->opened + (size_t)remaining * BATCH_ITEM_ROOM > QO_MESSAGE_MAX) {
+        out->size = before;
+        failure.when = BYTES_NONE;
+        failure.allowed.count = failure.roles.count = 0;
+        wire_put_batch_error(out, &failure);
+    }
+    wire_list_added(list);
+}
+
+/* Appends one item for each operation: its receipt, or the error of its command. */
+static void
+put_batch_items(struct node *node, const struct request *request, struct wire_list *list,
+                const struct command_result *results, uint32_t count)
+{
     for (uint32_t i = 0; i < count; i++) {
         if (results[i].failed) {
-            struct wire_failure failure = render_failure(&results[i], (int)i, &node->arena);
-            wire_put_batch_error(out, &failure);
-            wire_list_added(&list);
+            put_batch_error(list, render_failure(&results[i], (int)list->count, &node->arena),
+                            request->operations - list->count);
             continue;
         }
         for (uint32_t k = 0; k < results[i].outcomes_count; k++) {
             struct wire_receipt receipt = render_receipt(&results[i].outcomes[k].receipt);
-            wire_put_batch_receipt(out, &receipt);
-            wire_list_added(&list);
+            wire_put_batch_receipt(list->buf, &receipt);
+            wire_list_added(list);
         }
     }
+}
+
+/* The state of a batch that takes several entries: the items of its response so far. */
+struct begun_batch {
+    struct buf items;
+    uint32_t count;
+};
+
+static void
+free_begun_batch(struct node *node, void *state)
+{
+    struct begun_batch *begun = state;
+    (void)node;
+    buf_free(&begun->items);
+    mem_free(begun);
+}
+
+static void
+batch_progressed(struct node *node, struct request *request, const struct command_result *results,
+                 uint32_t count)
+{
+    struct begun_batch *begun = request->state != NULL ? request->state : mem_zalloc(sizeof *begun);
+    struct wire_list list = {.buf = &begun->items, .count = begun->count};
+    put_batch_items(node, request, &list, results, count);
+    begun->count = list.count;
+    request->state = begun;
+}
+
+static void
+batch_decided(struct node *node, struct request *request, const struct command_result *results,
+              uint32_t count)
+{
+    const struct begun_batch *begun = request->state;
+    struct wire_list list = wire_begin_list(request_result_begin(node, request), WIRE_LIST_BATCH);
+    if (begun != NULL) {
+        buf_append(list.buf, begun->items.data, begun->items.size);
+        list.count = begun->count;
+    }
+    put_batch_items(node, request, &list, results, count);
     wire_end_list(&list, (struct wire_page){0});
     request_answer_end(node, request);
 }
@@ -152,4 +207,7 @@ write_batch(struct node *node, struct request *request, const struct wire_reques
     write_commands(node, request, &command, 1);
 }
 
-HANDLER(WIRE_ORDER_BATCH) = {.start = write_batch, .decided = batch_decided};
+HANDLER(WIRE_ORDER_BATCH) = {.start = write_batch,
+                             .decided = batch_decided,
+                             .progressed = batch_progressed,
+                             .free_state = free_begun_batch};

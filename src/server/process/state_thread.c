@@ -5,6 +5,7 @@
 #include <pthread.h>
 #include <semaphore.h>
 #include <stdatomic.h>
+#include <time.h>
 
 #include "common/assert.h"
 #include "common/thread.h"
@@ -79,4 +80,15 @@ state_thread_start(uv_loop_t *loop, struct engine *engine, void (*executed)(void
     QO_ASSERT(failed == 0);
     failed = pthread_create(&state.thread, NULL, state_thread_main, NULL);
     QO_ASSERT(failed == 0);
+}
+
+uint64_t
+state_thread_work_ms(void)
+{
+    clockid_t clock;
+    struct timespec used;
+    bool is_read =
+        pthread_getcpuclockid(state.thread, &clock) == 0 && clock_gettime(clock, &used) == 0;
+    QO_ASSERT(is_read);
+    return (uint64_t)used.tv_sec * 1000 + (uint64_t)used.tv_nsec / 1000000;
 }

@@ -18,4 +18,7 @@ struct engine_worker state_thread_worker(void);
  * their results are ready for engine_take_executed(). */
 void state_thread_start(uv_loop_t *loop, struct engine *engine, void (*executed)(void));
 
+/* Returns the processor time that the state thread has used. */
+uint64_t state_thread_work_ms(void);
+
 #endif

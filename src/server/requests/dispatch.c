@@ -300,6 +300,20 @@ on_decided(void *context, struct engine_request *core, const struct apply_result
     }
 }
 
+static bool
+on_progressed(void *context, struct engine_request *core, const struct command_result *results,
+              uint32_t count)
+{
+    struct node *node = context;
+    struct request *request = request_of(core);
+    if (request->handler->progressed == NULL) {
+        return false;
+    }
+    arena_reset(&node->arena);
+    request->handler->progressed(node, request, results, count);
+    return true;
+}
+
 static void
 on_failed(void *node, struct engine_request *core, const struct engine_failure *failure)
 {
@@ -355,6 +369,7 @@ dispatch_engine_client(struct node *node)
     return (struct engine_client){.context = node,
                                   .present = on_is_present,
                                   .decided = on_decided,
+                                  .progressed = on_progressed,
                                   .failed = on_failed,
                                   .done = on_done,
                                   .read = on_read_ready,

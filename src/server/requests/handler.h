@@ -41,6 +41,10 @@ struct handler {
     /* Replaces `put_result`, and also receives refusals. Must answer or renew the request. */
     void (*decided)(struct node *node, struct request *request,
                     const struct command_result *results, uint32_t count);
+    /* Receives the results before a cut (apply/apply.h); the remaining commands are then proposed
+     * again. Without this function they are dropped, and `decided` gets fewer results. */
+    void (*progressed)(struct node *node, struct request *request,
+                       const struct command_result *results, uint32_t count);
     /* Receives an error of the engine, such as a timeout. The default is request_fail_engine(). */
     void (*failed)(struct node *node, struct request *request,
                    const struct engine_failure *failure);

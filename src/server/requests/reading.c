@@ -271,8 +271,9 @@ reading_put_event(void *context, const struct event_record *event,
     size_t before = out->size;
     QO_ASSERT(before >= sink->start);
     struct wire_event rendered = reading_render_event(sink->reading, event, definition);
+    render_shorten_event(&rendered);
     wire_put_event(out, &rendered);
-    /* The first event is always added. It is far smaller than the maximum size of a message. */
+    /* The first event is always added. */
     if (sink->list->count > 0 && out->size - sink->start > sink->bytes_max) {
         out->size = before;
         return false;

@@ -5,6 +5,7 @@
 
 #include "common/assert.h"
 #include "common/limits.h"
+#include "common/log.h"
 #include "common/thread.h"
 #include "node.h"
 #include "requests/audit.h"
@@ -185,6 +186,23 @@ defer_answer(struct node *node, struct request *request)
     return deferred;
 }
 
+/* Handlers keep their answers within a message. If one does not, neither a client nor the link to
+ * another member could carry the answer, so an error replaces it. */
+static void
+replace_oversized_answer(struct requests *requests, struct request *request)
+{
+    static struct log_limit limit;
+    const struct wire_failure failure = {
+        .error = QO_INTERNAL,
+        .message = bytes_text("The request was executed, but its response exceeds 1 MiB.")};
+    log_limited(&limit, LOG_ERROR, "response_too_large", "method=%.*s bytes=%zu",
+                BYTES_FORMAT(wire_method_name(request->method)),
+                requests->out->size - requests->answer_at);
+    requests->out->size = requests->answer_at;
+    request->error = failure.error;
+    wire_put_error(requests->out, request->msgid, &failure);
+}
+
 void
 request_answer_end(struct node *node, struct request *request)
 {
@@ -192,6 +210,9 @@ request_answer_end(struct node *node, struct request *request)
     QO_PRE(requests->answering);
     QO_PRE(requests->out->size > requests->answer_at); /* The caller has appended a response. */
     requests->answering = false;
+    if (requests->out->size - requests->answer_at > QO_MESSAGE_MAX) {
+        replace_oversized_answer(requests, request);
+    }
     if (records_are_due(node, request) && defer_answer(node, request)) {
         return;
     }

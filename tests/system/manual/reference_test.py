@@ -24,6 +24,8 @@ RARE_KEYS = {"member.fetched", "member.fetching", "member.fetch_rate", "member.d
 RARE_KEYS.add("Consumers.cursor")
 # Only the notifications of a subscription have this key: see tests/system/gate/owners_test.py.
 RARE_KEYS.add("Event.owners")
+# This key needs thousands of resources: see tests/system/orders/costly_test.py.
+RARE_KEYS.add("Event.shortened")
 # These need a setting or a tool: see leads_last_test.py and versions_test.py in tests/system/members.
 RARE_KEYS |= {"member.leads_last", "ClientConnection.version", "Status.older_tools", "tool.name",
               "tool.version", "tool.address"}

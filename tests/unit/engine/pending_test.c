@@ -145,6 +145,34 @@ bulk_connections_get_equal_numbers_of_operations(void **state)
     pending_close(&pending);
 }
 
+static void
+the_rest_of_a_cut_request_precedes_only_its_own_connection(void **state)
+{
+    struct engine_request cut = {.connection = 1}, behind = cut, other = {.connection = 2};
+    struct pending pending;
+    struct pending_part part, rest;
+    struct buf entry = {0};
+    (void)state;
+    pending_open(&pending);
+    add_request(&pending, &cut, 5);
+    assert_true(pending_next(&pending, PENDING_LIGHT, &part));
+    pending_take(&pending, PENDING_LIGHT, &entry);
+    add_request(&pending, &behind, 1);
+    add_request(&pending, &other, 1);
+    pending_put_back(&pending, part, entry.data, 2);
+    pending_postpone(&pending, part.proposer);
+    assert_int_equal(pending.operations, 3 + 1 + 1);
+    assert_ptr_equal(take_request(&pending, PENDING_LIGHT), &other);
+    assert_true(pending_next(&pending, PENDING_BULK, &rest));
+    assert_int_equal(rest.commands, 3);
+    assert_int_equal(rest.size, part.size / 5 * 3);
+    assert_ptr_equal(take_request(&pending, PENDING_BULK), &cut);
+    assert_ptr_equal(take_request(&pending, PENDING_BULK), &behind);
+    assert_int_equal(pending.bytes, 0);
+    pending_close(&pending);
+    buf_free(&entry);
+}
+
 int
 main(void)
 {
@@ -154,6 +182,7 @@ main(void)
         cmocka_unit_test(a_consumer_command_counts_its_operations),
         cmocka_unit_test(light_requests_overtake_only_other_connections),
         cmocka_unit_test(bulk_connections_get_equal_numbers_of_operations),
+        cmocka_unit_test(the_rest_of_a_cut_request_precedes_only_its_own_connection),
     };
     return cmocka_run_group_tests_name("engine/pending", tests, NULL, NULL);
 }

@@ -63,8 +63,8 @@ restore_entry(struct world *world, struct operation operation, const struct comm
     apply_close(world->apply);
     /* The result is ignored. If `until` is beyond the last event, execute_log() reports an error,
      * but has still executed the whole log. */
-    (void)execute_log(world->store, &series, (struct restore_until){.seq = until}, &confirmed_seq,
-                      why);
+    (void)execute_log(world->store, &series, (struct restore_until){.seq = until}, 0,
+                      &confirmed_seq, why);
     world->apply = apply_open(world->store, &(struct apply_options){.cache_bytes = 1024 * 1024});
     series_close(&series);
 }

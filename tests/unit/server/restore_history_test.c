@@ -415,7 +415,7 @@ restore(struct restore_until until)
     assert_true(series_open(test.cluster.directory, &series, restored.why));
     world_open(&copy, 0);
     restored.succeeded =
-        execute_log(copy.store, &series, until, &restored.confirmed_seq, restored.why);
+        execute_log(copy.store, &series, until, 0, &restored.confirmed_seq, restored.why);
     restored.seq = store_applied(copy.store)->seq;
     if (restored.succeeded) {
         assert_prefix(copy.store);

@@ -80,6 +80,10 @@ notes_set(json_t *event)
         text_format(&text, "%s of %s not done: %s", get_string(value, "event"),
                     get_string(value, "order"), get_string(value, "code"));
     }
+    if (json_is_true(json_object_get(event, "shortened"))) {
+        put_separator(&text);
+        text_format(&text, "shortened: the event changed too many resources to show them all");
+    }
     bool has_notes = text.size > 0;
     if (has_notes) {
         json_set(event, "notes", json_bytes(buf_bytes(&text)));

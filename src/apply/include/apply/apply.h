@@ -10,6 +10,11 @@
  * order". In particular, a repeated request id is recognized before the order's version and state
  * are checked.
  *
+ * The cost of a command is known only once it is executed. So an entry is *cut* after the command
+ * with which it exceeds QO_ENTRY_COST_MAX: the remaining commands are not executed. Neither is any
+ * entry that was proposed without knowing of the cut, because it would overtake them. The leader
+ * proposes all these commands again (decision 0026).
+ *
  * Thread: state (in tests and in the simulator: the caller's).
  */
 #ifndef APPLY_APPLY_H
@@ -176,8 +181,8 @@ struct apply_results {
     struct entry_header header;
     bool skipped; /* The entry had already been executed, so there are no results. */
     uint64_t index;
-    uint64_t events_count; /* The number of seqs that the entry used. */
-    uint32_t commands_count;
+    uint64_t events_count;   /* The number of seqs that the entry used. */
+    uint32_t commands_count; /* The executed commands: after a cut, fewer than header.count. */
     struct command_result *commands;
     const struct applied_effect *effects; /* The effects of all commands, newest first. */
     const struct lost_effect *lost_effects;
@@ -257,6 +262,9 @@ void apply_advance(struct apply *apply, uint64_t index, uint64_t term);
  * entry's batch yet. Thread: state. */
 const struct applied_point *apply_applied(const struct apply *apply);
 
+/* Returns a number that changes with each cut, or 0 below LEVEL_8. Thread: state. */
+uint16_t apply_cut_tag(const struct apply *apply);
+
 /* Returns a hash over the outcomes of all commands and over all events. Members compare it to
  * detect that their states differ. Thread: state. */
 struct digest apply_digest(const struct apply *apply);
@@ -266,6 +274,7 @@ struct digest apply_digest_at(const struct applied_point *point, uint32_t shards
 struct apply_counters {
     uint64_t entries, commands, operations, events, refusals, repeats, timers_fired, timers_void;
     uint64_t cache_hits, cache_misses;
+    uint64_t cost;       /* See cost.h. */
     uint64_t capacities; /* Capacities that COMMAND_RESOURCE has changed. */
     uint64_t removed;    /* Ended orders that were deleted after their retention period. */
 };

@@ -7,7 +7,7 @@
  * such as LEVEL_4 below names the lowest level of the cluster (common/level.h) at which a command
  * or field is used. An optional field of type struct bytes is absent if its `data` is NULL.
  *
- *   header  magic:le32 format:u8 level:u8 reserved:le16 length:le32 crc:le32 node:le32 count:le32
+ *   header  magic:le32 format:u8 level:u8 cut_tag:le16 length:le32 crc:le32 node:le32 count:le32
  *           incarnation:le64 counter:le64 term:le64 time:le64
  *   length  the size of the entry before it is padded with zeros to a multiple of 8 bytes
  *   crc     CRC-32C over all other bytes of the entry, without the padding
@@ -40,6 +40,9 @@ struct entry_header {
     /* The level that a member must support to execute the entry. If it is 0, entry_end() writes
      * LEVEL_1. */
     uint8_t level;
+    /* LEVEL_8: the value of apply_cut_tag() that the proposer knew. If it is 0, the entry is always
+     * executed completely. */
+    uint16_t cut_tag;
 };
 
 enum operation_kind {

@@ -94,7 +94,11 @@ class Event(Record):
     # Only from a consumer with `include`: the order when the event was leased; None if it was removed. Keys:
     # state, version, attributes.
     order: Optional[Dict[str, Any]]
-    may_lack = frozenset({"cause", "resources", "levels", "not_done", "principal", "attempt", "order"})
+    # True if `levels`, and possibly `resources` or `not_done`, were omitted so that the event fits into a
+    # message.
+    shortened: Optional[bool]
+    may_lack = frozenset({"cause", "resources", "levels", "not_done", "principal", "attempt", "order",
+                          "shortened"})
 
 
 class Counts(Record):

@@ -110,6 +110,13 @@
 #define QO_EFFECTS_MAX 4u
 #define QO_EFFECTS_OF_OPERATION_MAX 16u
 #define QO_EVENTS_OF_COMMAND_MAX 1024u
+/* The cost (src/apply/cost.h) above which an atomic group is refused, and above which an entry is
+ * cut. Results depend on these and on the next limit, so only a new level may change them. Derived:
+ * their sum fits into the reserve of the smallest budget (src/server/process/budget.c). */
+#define QO_GROUP_COST_MAX QO_MIB(64u)
+#define QO_ENTRY_COST_MAX QO_MIB(16u)
+/* Bytes of the key `resources` of an event, which must fit into a message with the other keys. */
+#define QO_EVENT_RESOURCES_MAX QO_KIB(768u)
 #define QO_ERROR_MESSAGE_MAX 200u
 #define QO_FILTER_NAMES_MAX 4096u /* Names in one filter of a feed: enough for all definitions. */
 /* The error `invalid_transition` lists the events that the order's state allows. In the errors of a
@@ -150,8 +157,7 @@
  * then rejected. */
 #define QO_REQUEST_ENTRY_BYTES_MAX (QO_ENTRY_BYTES_MAX - QO_KIB(1u))
 #define QO_ENTRY_COMMANDS_MAX 1024u
-/* Operations in all commands of an entry. A small operation may write a large record, and members
- * keep all writes of an entry in memory until it is executed. */
+/* Operations in all commands of an entry. Members read all their orders in advance. */
 #define QO_ENTRY_OPERATIONS_MAX 1024u
 #define QO_ENTRIES_IN_FLIGHT 4u
 /* With this many light operations in flight, a further entry needs half as many. */
@@ -204,6 +210,9 @@
 /* The default of `memtable_bytes`, unless memory is short. After a crash, a node executes the
  * entries of at most three memtables again. Measured: one holds 55,000 events of shop orders. */
 #define QO_MEMTABLE_BYTES_DEFAULT QO_MIB(16ull)
+/* Processor time of the state thread after which the store is flushed, even if no memtable is full.
+ * It grows with `memtable_bytes` above the default. Derived: half of the 3 s for a start. */
+#define QO_UNFLUSHED_WORK_MS 1500u
 /* Records and hash table slots that the cache examines after each entry, to evict orders. */
 #define QO_CACHE_TRIM_STEPS 4096u
 #define QO_CACHE_OVER_SHARE 16u /* The cache may exceed its limit by 1/16. */
@@ -512,6 +521,10 @@ static_assert(QO_ENTRY_COMMANDS_MAX >= QO_ENTRY_OPERATIONS_MAX, "each operation 
 /* The number of entries between two snapshots. The same limit applies to the entries that stay in
  * the log although a snapshot covers them. Guessed: a starting node reads them in a second. */
 #define QO_LOG_ENTRIES_MAX 100000u
+/* While a follower waits for a snapshot, its log may exceed `log_bytes` by 1/QO_LOG_BACKLOG_SHARE,
+ * but at least by QO_LOG_BACKLOG_BYTES_MIN. Guessed: the writes during a normal snapshot fit. */
+#define QO_LOG_BACKLOG_SHARE 4u
+#define QO_LOG_BACKLOG_BYTES_MIN QO_MIB(16ull)
 /* The size of one AppendEntries message (guessed: a disk writes it in some 5 ms), and of all such
  * messages in flight to one member. */
 #define QO_APPEND_BYTES_MAX QO_MIB(4ull)

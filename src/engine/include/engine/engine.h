@@ -49,6 +49,7 @@ struct engine_request {
     uint32_t connection;
     bool write;
     bool proposed;  /* Its commands are in an entry that the log may contain. */
+    bool begun;     /* Some of its commands were executed before a cut (apply/apply.h). */
     bool forwarded; /* Sent to the leader. */
     bool answered;
     int64_t deadline_us; /* On the clock of engine_now_us(). */
@@ -79,6 +80,11 @@ struct engine_client {
      * command `first`. */
     void (*decided)(void *context, struct engine_request *request,
                     const struct apply_results *results, uint32_t first, uint32_t count);
+    /* Receives the results of a request's commands before a cut (apply/apply.h). If it returns
+     * true, the remaining commands are proposed again. Otherwise they are dropped, and decided()
+     * receives these same results. */
+    bool (*progressed)(void *context, struct engine_request *request,
+                       const struct command_result *results, uint32_t count);
     void (*failed)(void *context, struct engine_request *request,
                    const struct engine_failure *failure);
     /* Reports that the engine no longer uses a request that was passed to engine_write() or
@@ -253,7 +259,7 @@ bool engine_has_proposed(const struct engine *engine);
  * `failure_out`. `create` is true if the write creates orders. */
 bool engine_admit(const struct engine *engine, const struct engine_request *request, bool create,
                   uint32_t operations, struct engine_failure *failure_out);
-/* Queues a request and its commands (1 to QO_ENTRY_COMMANDS_MAX), which stay together in one entry.
+/* Queues a request and its commands (1 to QO_ENTRY_COMMANDS_MAX), which are proposed in one entry.
  * Returns false, and queues nothing, if the encoded commands are larger than
  * QO_REQUEST_ENTRY_BYTES_MAX. */
 bool engine_write(struct engine *engine, struct engine_request *request,

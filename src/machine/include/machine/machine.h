@@ -264,6 +264,12 @@ struct machine_sender {
     bool is_owner; /* Entries without `roles` are closed to it (machine/owners.h). */
 };
 
+/* Limits the work of expressions, which add the sizes of their code and values to `spent`. Once it
+ * exceeds `limit`, they all fail, and the caller must discard the decision. */
+struct machine_budget {
+    uint64_t spent, limit;
+};
+
 struct machine_command {
     /* The order's state, and the event that was sent. Not read for a creation. */
     uint16_t state, event;
@@ -275,8 +281,9 @@ struct machine_command {
     int64_t now;        /* The time of the log entry. */
     /* A timeout sent the command. A condition that cannot be computed then counts as false. */
     bool timer;
-    uint64_t version;    /* The version of the order after the command. */
-    struct arena *arena; /* For computed values; must live as long as the step. */
+    uint64_t version;              /* The version of the order after the command. */
+    struct arena *arena;           /* For computed values; must live as long as the step. */
+    struct machine_budget *budget; /* May be NULL. */
 };
 
 /*

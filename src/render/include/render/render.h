@@ -33,6 +33,8 @@ struct wire_event render_event(const struct event_record *event,
 /* An event has no key `levels` if it would be larger than this, so that it fits into a message.
  * That takes thousands of resources, and so many kinds. */
 enum { RENDER_LEVELS_MAX = 384 * 1024 };
+/* Omits further keys if the complete event is still too large for a message. */
+void render_shorten_event(struct wire_event *event);
 
 /* render_failure() returns the error of a failed command. Its parameter `operation` is RENDER_ALONE
  * for a single request, and RENDER_ATOMIC for an atomic order.batch, whose error names the failed

@@ -7,7 +7,7 @@
  * how far the log was executed). Orders are divided into a fixed number of shards by the hash of
  * their id. RocksDB keeps no write-ahead log, since the Raft log has all entries. After a crash,
  * entries that were not flushed are executed again from the log. All families are flushed together.
- * Only checkpoints, upgrades, store_flush() and store_close() force a flush.
+ * Only checkpoints, upgrades, store_flush*() and store_close() force a flush.
  *
  * The state thread writes one batch for each log entry, with all its results and the new applied
  * point. This batch is called the open batch until store_commit() writes it. In this module,
@@ -126,6 +126,8 @@ void store_put_page(struct store *store, struct bytes id, uint32_t shard, uint8_
                     struct bytes page);
 /* Writes a definition. registry_add() must have assigned its number. */
 void store_put_definition(struct store *store, const struct definition *definition);
+/* Writes the number of log entries that were ever cut (apply/apply.h). */
+void store_put_cuts(struct store *store, uint64_t cuts);
 /* Stores a refusal, the record of a refused operation, under `number`. Refusals are numbered
  * consecutively from 1. Only the newest QO_REFUSALS_MAX are kept, so each further one removes the
  * oldest. */
@@ -152,6 +154,7 @@ bool store_get_unique(struct store *store, uint16_t machine, uint16_t attribute,
                       struct buf *id_out);
 bool store_get_page(struct store *store, struct bytes id, uint32_t shard, uint8_t place,
                     struct buf *out);
+uint64_t store_cuts(struct store *store);
 /* Returns the number of the newest refusal, or 0 if there is none. */
 uint64_t store_last_refusal(struct store *store);
 /* Reads rows of a state's list, sorted by `entered_seq`: the seq of the event with which an order
@@ -288,6 +291,8 @@ void store_checkpoint(struct store *store, struct applied_point *applied_out);
 /* Makes the committed state durable, so that the next start does not execute its entries again.
  * Blocks on disk. Thread: any, one at a time. */
 void store_flush(struct store *store);
+/* Like store_flush(), and may run at the same time as that function. */
+void store_flush_early(struct store *store);
 /* Deletes stale list rows. Stops after about `rows_max` reads, each of an order's record or of a
  * run of list rows (src/store/lists/runs.h). Call it about once per second. Returns the number of
  * deleted rows. src/store/lists/sweep.h explains the method. Thread: any, one at a time; the state

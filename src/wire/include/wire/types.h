@@ -85,6 +85,7 @@ struct wire_event {
     struct bytes cause_id;
     uint64_t cause_seq;
     struct bytes resources, levels, not_done;
+    bool shortened; /* Some of these three were omitted for their size. */
     /* The authenticated client that sent the command. BYTES_NONE if there was none, or if it is the
      * same as `actor`. */
     struct bytes principal;

@@ -110,6 +110,15 @@ public record Event(
   }
 
   /**
+   * True if {@code levels}, and possibly {@code resources} or {@code not_done}, were omitted so
+   * that the event fits into a message.
+   */
+  public boolean shortened() {
+    Fields from = new Fields(fields);
+    return from.bool("shortened");
+  }
+
+  /**
    * An event of another order.
    *
    * @param id The id of that order.

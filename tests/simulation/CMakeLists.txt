@@ -39,7 +39,7 @@ add_library(qo_simulation OBJECT
     clients.c commands.c events.c fatal.c ground.c main.c member.c member_install.c run.c server.c
     story.c stream.c
     checks/acks.c checks/elections.c checks/model.c checks/roles.c checks/truth.c
-    faults/changes.c faults/network.c faults/scenes.c faults/weather.c faults/wrong.c
+    faults/changes.c faults/cuts.c faults/network.c faults/scenes.c faults/weather.c faults/wrong.c
     media/disk.c media/media.c media/media_care.c media/media_files.c
     node/connections.c node/real_node.c
     users/listeners.c users/takers.c users/user.c users/users.c users/workers.c)
@@ -53,7 +53,9 @@ target_link_libraries(qo_simulation PUBLIC
     qo_store_small # After everything that uses the store, and before the store with normal limits.
     qo_store qo_machine qo_test_support qo_common
     PkgConfig::RAFT PRIVATE qo_flags)
-target_link_options(qo_simulation PUBLIC -Wl,--wrap=apply_execute,--wrap=apply_advance,--wrap=node_now_us)
+target_link_options(qo_simulation PUBLIC -Wl,--wrap=apply_execute,--wrap=apply_advance,--wrap=node_now_us
+    -Wl,--wrap=group_execute,--wrap=timer_execute)
+set_source_files_properties(faults/cuts.c PROPERTIES INCLUDE_DIRECTORIES "${src}/apply")
 
 add_executable(quorder_simulation)
 target_link_libraries(quorder_simulation PRIVATE qo_simulation qo_flags)

@@ -18,6 +18,7 @@
 #include "commands.h"
 #include "common/hash.h"
 #include "events.h"
+#include "faults/cuts.h"
 #include "faults/weather.h"
 #include "faults/wrong.h"
 #include "leading/rounds.h"
@@ -262,7 +263,7 @@ check_liveness(const struct climate *climate)
     }
     check_convergence(climate);
     users_check_end(climate->clocks_jump);
-    if (chance_permille(300)) {
+    if (chance_permille(300) && !cuts_are_on()) { /* A cut would drop its wrong commands. */
         wrong_play();
         check_convergence(climate);
     }
@@ -299,6 +300,7 @@ run_seed(uint64_t seed, const struct run_options *given)
     members_create(members);
     weather_start(&climate);
     model_start(seed);
+    cuts_start(seed);
     if (model_needs_level_7(seed)) {
         clients_upgrade_first();
     }

@@ -13,6 +13,7 @@
 #include "common/level.h"
 #include "consensus/parcels.h"
 #include "engine/engine.h"
+#include "faults/cuts.h"
 #include "faults/wrong.h"
 #include "media/media.h"
 #include "member.h"
@@ -142,8 +143,11 @@ __wrap_apply_execute(struct apply *apply, uint64_t index, uint64_t term, struct 
         wrong_hide_results(results_out);
         return;
     }
+    uint64_t cost_before = apply_counters(apply).cost;
+    cuts_prepare(entry);
     __real_apply_execute(apply, index, term, entry, arena, results_out);
     truth_executed(member_running(), results_out, apply_applied(apply));
+    truth_charged(member_running(), index, apply_counters(apply).cost - cost_before);
 }
 
 void __real_apply_advance(struct apply *apply, uint64_t index, uint64_t term);

@@ -749,7 +749,7 @@ raise_level(const struct command *command, struct model_result *result)
 }
 
 struct model_entry
-model_execute(uint64_t index, struct bytes entry)
+model_execute(uint64_t index, struct bytes entry, uint32_t count)
 {
     static struct arena arena;
     struct model_entry expected = {0};
@@ -761,6 +761,7 @@ model_execute(uint64_t index, struct bytes entry)
     if (entry.data != NULL) {
         bool opened = entry_open(entry, &expected.header, &commands);
         EXPECT(opened, "entry %llu does not decode", (unsigned long long)index);
+        expected.header.count = count;
         now = expected.header.time > now ? expected.header.time : now;
         expected.results = mem_zalloc((expected.header.count + 1) * sizeof *expected.results);
         for (uint32_t i = 0; i < expected.header.count; i++) {

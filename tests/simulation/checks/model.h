@@ -115,9 +115,9 @@ struct model_entry {
     int64_t time;
 };
 
-/* Executes the entry at `index` and returns its expected results, which are never freed. `entry` is
- * BYTES_NONE for an internal entry of Raft, which has no commands. */
-struct model_entry model_execute(uint64_t index, struct bytes entry);
+/* Executes `count` commands of the entry at `index`, and returns their expected results, which are
+ * never freed. `entry` is BYTES_NONE for an internal entry of Raft, which has no commands. */
+struct model_entry model_execute(uint64_t index, struct bytes entry, uint32_t count);
 
 /* Returns the epoch, which identifies the feed of events. The cluster assigns it before the first
  * event, so all events have the same epoch. */

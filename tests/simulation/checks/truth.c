@@ -8,6 +8,7 @@
 #include "commands.h"
 #include "common/assert.h"
 #include "common/limits.h"
+#include "faults/cuts.h"
 #include "faults/wrong.h"
 #include "machine/machine.h"
 #include "member.h"
@@ -22,7 +23,8 @@ struct known {
     uint64_t term;
     uint32_t crc;
     struct model_entry expected;
-    bool executed;
+    bool executed, charged;
+    uint64_t cost;
     /* Hashes of the state and of its shards after this entry, from the first member that executed
      * it. */
     struct digest digest, shards;
@@ -171,7 +173,7 @@ check_time(unsigned id, uint64_t index, int64_t time_us)
 }
 
 static void
-check_commands(unsigned id, uint64_t index, struct bytes entry)
+check_commands(unsigned id, uint64_t index, struct bytes entry, uint32_t count)
 {
     static struct arena arena;
     struct entry_header header;
@@ -181,7 +183,7 @@ check_commands(unsigned id, uint64_t index, struct bytes entry)
         return;
     }
     check_time(id, index, header.time);
-    for (uint32_t i = 0; i < header.count; i++) {
+    for (uint32_t i = 0; i < count; i++) {
         struct command command;
         arena_reset(&arena);
         if (!entry_next(&cursor, &arena, &command)) {
@@ -214,9 +216,10 @@ truth_committed(unsigned id, uint64_t index, uint64_t term, struct bytes entry)
         log_known = mem_realloc(log_known, capacity * sizeof *log_known);
     }
     head = index;
-    check_commands(id, index, entry);
+    uint32_t count = cuts_count_executed(entry);
+    check_commands(id, index, entry, count);
     log_known[index] = (struct known){.term = term, .crc = crc};
-    log_known[index].expected = model_execute(index, entry);
+    log_known[index].expected = model_execute(index, entry, count);
     story_add(id, "knows that %llu of term %llu is committed%s", U(index), U(term),
               entry.data == NULL ? " (the log's own)" : "");
 }
@@ -414,6 +417,16 @@ truth_executed(unsigned id, const struct apply_results *results,
     for (uint32_t i = 0; i < results->commands_count; i++) {
         check_command(id, results->index, i, &results->commands[i], &expected->results[i]);
     }
+}
+
+void
+truth_charged(unsigned id, uint64_t index, uint64_t cost)
+{
+    struct known *known = &log_known[index];
+    EXPECT(!known->charged || known->cost == cost, "member %u: entry %llu costs %llu, not %llu", id,
+           U(index), U(cost), U(known->cost));
+    known->charged = true;
+    known->cost = cost;
 }
 
 void

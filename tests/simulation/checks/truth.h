@@ -49,6 +49,8 @@ void truth_ready(unsigned id, uint64_t term, uint64_t index);
  * Raft. */
 void truth_executed(unsigned id, const struct apply_results *results,
                     const struct applied_point *applied);
+/* Reports the cost of that entry, which must be the same on all members. */
+void truth_charged(unsigned id, uint64_t index, uint64_t cost);
 /* Reports that member `id` starts with the state as of `applied`. */
 void truth_started(unsigned id, const struct applied_point *applied);
 

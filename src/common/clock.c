@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "common/assert.h"
+
 static int64_t
 read_clock(clockid_t clock)
 {
@@ -44,4 +46,13 @@ int64_t
 clock_cpu_us(void)
 {
     return read_clock(CLOCK_PROCESS_CPUTIME_ID);
+}
+
+int64_t
+clock_thread_cpu_us(pthread_t thread)
+{
+    clockid_t clock;
+    int failed = pthread_getcpuclockid(thread, &clock);
+    QO_ASSERT(failed == 0);
+    return read_clock(clock);
 }

@@ -5,9 +5,9 @@
 #include <pthread.h>
 #include <semaphore.h>
 #include <stdatomic.h>
-#include <time.h>
 
 #include "common/assert.h"
+#include "common/clock.h"
 #include "common/thread.h"
 #include "crash.h"
 
@@ -85,10 +85,5 @@ state_thread_start(uv_loop_t *loop, struct engine *engine, void (*executed)(void
 uint64_t
 state_thread_work_ms(void)
 {
-    clockid_t clock;
-    struct timespec used;
-    bool is_read =
-        pthread_getcpuclockid(state.thread, &clock) == 0 && clock_gettime(clock, &used) == 0;
-    QO_ASSERT(is_read);
-    return (uint64_t)used.tv_sec * 1000 + (uint64_t)used.tv_nsec / 1000000;
+    return (uint64_t)clock_thread_cpu_us(state.thread) / 1000;
 }

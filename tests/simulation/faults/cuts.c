@@ -60,9 +60,9 @@ cuts_prepare(struct bytes entry)
     may_cut = is_on && entry_open(entry, &header, &cursor) && header.cut_tag != 0;
 }
 
-/* The linker redirects the calls of these two functions. */
 typedef void execute_fn(struct apply *apply, uint32_t number,
                         const struct prepared_command *prepared, struct command_result *result);
+/* The linker chooses these names. NOLINTNEXTLINE(readability-identifier-naming) */
 execute_fn __real_group_execute, __wrap_group_execute, __real_timer_execute, __wrap_timer_execute;
 
 static void

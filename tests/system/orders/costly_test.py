@@ -101,15 +101,14 @@ class Costly(harness.Test):
 
     def test_a_begun_batch_never_fails_as_not_applied(self):
         def begins_and_fails():
-            version = self.version(order)
+            order = self.create(f"late-{self.rng.random()}")
             try:
                 self.cluster.call(self.cluster.leader(), "order.batch", atomic=False, timeout_ms=100,
-                                  operations=touches(order, version, 1024))
+                                  operations=touches(order, 1, 1024))
             except harness.Refused as refused:
-                return self.version(order) > version and refused
+                return self.version(order) > 1 and refused
             return None
 
-        order = self.create("late")
         self.assertEqual(eventually(begins_and_fails).code, "unknown_outcome")
 
     def test_all_timeouts_of_a_cut_entry_fire(self):

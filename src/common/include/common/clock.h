@@ -5,6 +5,7 @@
 #ifndef COMMON_CLOCK_H
 #define COMMON_CLOCK_H
 
+#include <pthread.h>
 #include <stdint.h>
 #include <time.h>
 
@@ -16,7 +17,8 @@ int64_t clock_monotonic_us(void);
  * CLOCK_MONOTONIC. Unlike clock_monotonic_us(), that clock stops while the host is suspended, so
  * a suspension makes the wait end late. */
 struct timespec clock_condition_until(int64_t at_us);
-/* CPU time of this process, in microseconds. */
+/* CPU time of this process or of one running thread, in microseconds. */
 int64_t clock_cpu_us(void);
+int64_t clock_thread_cpu_us(pthread_t thread);
 
 #endif

@@ -21,6 +21,9 @@ def pytest_addoption(parser):
 
 
 def pytest_configure(config):
+    if not harness.SERVER.exists():
+        raise pytest.UsageError(f"{harness.SERVER} is missing: run tests/run once, and set "
+                                "QUORDER_BUILD=build/verified")
     config.pluginmanager.register(forking.ForkPerClass())
     os.environ["QUORDER_BUILD"] = str(harness.BUILD)
     os.environ["PATH"] += ":/usr/sbin:/sbin"  # Only root has these in its PATH.
@@ -46,9 +49,9 @@ def steps_of(item):
 def pytest_collection_modifyitems(config, items):
     step, pattern = config.getoption("step"), config.getoption("match")
     scripts = "".join((harness.ROOT / name).read_text() for name in ("tests/run", ".ci/run"))
-    for name in {name for item in items for name in steps_of(item)}:
+    for name in {name for item in items for name in steps_of(item)} | {step or "system"}:
         if f"\nstep_{name}()" not in scripts:
-            raise pytest.UsageError(f"a test names the step '{name}', which no script runs")
+            raise pytest.UsageError(f"neither tests/run nor .ci/run has the step '{name}'")
     items[:] = [item for item in items if (not step or step in steps_of(item))
                 and (pattern == item.nodeid or re.search(pattern, item.nodeid))]
     items.sort(key=lambda item: (has(forking.unit(item), "alone"), not has(forking.unit(item), "slow")))
@@ -74,6 +77,10 @@ def pytest_runtest_makereport(item):
     report = (yield).get_result()
     if report.failed:
         failed.append(item.name)
+        if hasattr(report.longrepr, "addsection"):  # The summary of tests/run shows only `longrepr`.
+            causes = [fault.splitlines()[0] for fault in processes.failures]
+            kept = [f"Kept: {path}" for path in settings.directories]
+            report.longrepr.addsection("Processes and files", "\n".join(causes + kept))
         report.sections += [(f"Files are in {one.directory}", one.logs()) for one in harness.Cluster.created]
 
 

@@ -32,6 +32,8 @@ os.environ.setdefault("UBSAN_OPTIONS", "print_stacktrace=1:abort_on_error=1")
 os.environ.setdefault("LSAN_OPTIONS", f"suppressions='{ROOT}/tests/support/lsan.supp'")
 
 watched = []  # Processes that run, or that have not been checked since their end.
+failures = []  # Descriptions of all failures that were raised.
+thread_failures = []  # Those of other threads, whose exceptions do not fail a test.
 adopters = []
 adopters_lock = threading.Lock()
 
@@ -103,13 +105,15 @@ class Process(subprocess.Popen):
             errors += self.error_file.read().decode(errors="replace")
         if status is not None and self in watched:
             watched.remove(self)
+        name = " ".join(map(str, self.args)) if isinstance(self.args, (list, tuple)) else self.args
         if report := FAULTS.search(errors):
-            return f"{self.args} reported:\n" + errors[max(report.start() - 200, 0):][:REPORT_CHARACTERS]
+            return f"{name} reported:\n" + errors[max(report.start() - 200, 0):][:REPORT_CHARACTERS]
         self.unchecked = errors[-REPORT_CHARACTERS:]
         if status is None or status in self.expected:
             return None
         if status in CRASHES or self.is_server or (status != 0 and not self.is_noticed):
-            return f"{self.args} ended unexpectedly with status {status}:\n{self.unchecked}"
+            cause = f" ({signal.strsignal(-status)})" if status < 0 else ""
+            return f"{name} ended unexpectedly with status {status}{cause}:\n{self.unchecked}"
         return None
 
 
@@ -158,6 +162,7 @@ def run(line, *, input=None, capture_output=False, timeout=None, check=False, **
         finally:
             process.kill()
     if fault := process.fault():
+        (failures if threading.current_thread() is threading.main_thread() else thread_failures).append(fault)
         raise AssertionError(fault)
     done = subprocess.CompletedProcess(line, process.returncode, *outputs)
     if check:
@@ -172,8 +177,10 @@ def output(line, **options):
 
 def check(among=watched):
     """Fails if a process has failed since the last check."""
-    faults = "\n".join(filter(None, [process.fault() for process in list(among) if process in watched]))
-    if faults:
+    found = [process.fault() for process in list(among) if process in watched] + thread_failures
+    thread_failures.clear()
+    if faults := "\n".join(filter(None, found)):
+        failures.append(faults)
         print(faults, flush=True)  # If the test has failed too, pytest shows only the test's exception.
         raise AssertionError(faults)
 

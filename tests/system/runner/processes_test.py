@@ -48,6 +48,8 @@ class Samples(unittest.TestCase):
     def test_a_crash(self):
         self.fails("FollowerCrash", r"node \d ended unexpectedly with status -11")
         self.fails("GatewayCrash", "quorder-gate.* ended unexpectedly with status -11")
+        self.fails("RequestAfterCrash", "quorder-gate.* ended unexpectedly.*\nKept: ")
+        self.fails("CrashInThread", "ended unexpectedly with status -11")
 
     def test_a_restart_hides_no_exit(self):
         self.fails("ExitBeforeRestart", "node 1 ended unexpectedly with status 0")

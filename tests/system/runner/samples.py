@@ -64,6 +64,19 @@ class GatewayCrash(Sample):
         self.gate.process.wait()
 
 
+class RequestAfterCrash(GatewayCrash):
+    def test(self):
+        super().test()
+        self.gate.ask("GET", "/machines")
+
+
+class CrashInThread(unittest.TestCase):
+    def test(self):
+        thread = threading.Thread(target=harness.run, args=(["sh", "-c", "kill -SEGV $$"],))
+        thread.start()
+        thread.join()
+
+
 class GatewayReport(Sample):
     def test(self):
         append(self.gate.log, "WARNING: ThreadSanitizer: data race")

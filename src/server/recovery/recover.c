@@ -152,8 +152,12 @@ print_next_steps(const struct recovery *recovery, const char *cluster_id)
             "stop\n"
             "once they reach this member at %s. Until then, a majority of them accepts writes.\n",
             address);
+        print_cluster_id(recovery->identity.cluster_id, cluster_id);
+    } else {
+        (void)printf("Its cluster has continued without it, so %s is an outdated copy. Use it only "
+                     "to read.\n",
+                     cluster_id);
     }
-    print_cluster_id(recovery->identity.cluster_id, cluster_id);
     (void)printf("\nStart this member with its usual settings, such as --config or --secret-file:\n"
                  "  quorderd --data %s ...\n"
                  "and add new members with: quorderd join --from %s ...\n",

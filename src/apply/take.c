@@ -25,8 +25,8 @@ struct taking {
     struct queue_front *front;
     bool front_empty; /* All orders in the rows so far have left the state. */
     uint32_t looked;
-    uint64_t cost_before;
-    size_t bytes; /* Size of the records of the orders that were taken. */
+    uint64_t taken_cost, skipped_cost; /* Both stay 0 below LEVEL_8. */
+    size_t bytes;                      /* Size of the records of the orders that were taken. */
 };
 
 /* All taken orders are returned in one message, which also lists the events that each order accepts
@@ -111,6 +111,7 @@ take_row(struct apply *apply, struct taking *taking, const struct store_listed *
     if (there && record->entered_seq == row->entered_seq &&
         order_definition(apply, record)->state_numbers[record->state] == taking->state) {
         struct outcome *outcome = &taking->result->outcomes[taking->result->outcomes_count];
+        uint64_t cost_before = apply->cost.spent;
         taking->looked++;
         bool matches = indexes_match(order_definition(apply, record)->indexes, QO_DEFINITIONS_MAX,
                                      record->attributes, taking->take->match);
@@ -119,6 +120,10 @@ take_row(struct apply *apply, struct taking *taking, const struct store_listed *
                                                 &prepared, &changes, outcome);
         taking->result->outcomes_count += taken;
         taking->bytes += taken ? outcome->record.size : 0;
+        if (apply->applied.level >= LEVEL_8) {
+            *(taken ? &taking->taken_cost : &taking->skipped_cost) +=
+                apply->cost.spent - cost_before;
+        }
         leaves = taken && outcome->receipt.to != outcome->receipt.from;
     }
 #if defined(QO_MUTANT_PASSED_OVER_FOR_EVER)
@@ -131,10 +136,10 @@ take_row(struct apply *apply, struct taking *taking, const struct store_listed *
 }
 
 static bool
-may_continue(const struct apply *apply, const struct taking *taking)
+may_continue(const struct taking *taking)
 {
-    uint64_t cost_max = taking->result->outcomes_count > 0 ? QO_ENTRY_COST_MAX : QO_GROUP_COST_MAX;
-    return !cost_exceeds(apply, taking->cost_before, cost_max) &&
+    return taking->taken_cost <= QO_ENTRY_COST_MAX &&
+           taking->skipped_cost <= QO_TAKE_SKIPPED_COST_MAX &&
            taking->result->outcomes_count < taking->take->limit &&
            taking->looked < QO_TAKE_LOOK_MAX && taking->bytes < TAKEN_BYTES_MAX;
 }
@@ -145,11 +150,11 @@ take_from_front(struct apply *apply, struct taking *taking)
     struct store_listed rows[ROWS];
     uint64_t after = taking->front->empty_to;
     uint32_t count = ROWS;
-    while (count == ROWS && may_continue(apply, taking)) {
+    while (count == ROWS && may_continue(taking)) {
         const struct memory_mark before_rows = mark_memory(apply, taking);
         count = store_get_listed(apply->store, taking->machine, taking->state, after,
                                  &apply->scratch, rows, ROWS);
-        for (uint32_t i = 0; i < count && may_continue(apply, taking); i++) {
+        for (uint32_t i = 0; i < count && may_continue(taking); i++) {
             const struct memory_mark before_attempt = mark_memory(apply, taking);
             take_row(apply, taking, &rows[i]);
             release_unused_memory(apply, taking, &before_attempt);
@@ -160,11 +165,12 @@ take_from_front(struct apply *apply, struct taking *taking)
 }
 
 static void
-refuse_take(struct apply *apply, uint32_t number, const char *what, struct command_result *result)
+refuse_take(struct apply *apply, uint32_t number, struct outcome refusal,
+            struct command_result *result)
 {
     result->failed = true;
     result->outcomes_count = 1;
-    result->outcomes[0] = (struct outcome){.error = QO_NOT_FOUND, .what = what};
+    result->outcomes[0] = refusal;
     trail_refusal(apply, number, 0, result->outcomes);
 }
 
@@ -211,6 +217,23 @@ take_allowed(const struct registry *registry, enum registry_view view,
     return false;
 }
 
+static void
+end_empty_take(struct apply *apply, uint32_t number, const struct taking *taking)
+{
+    const char *what =
+        take_misspelt(apply->registry, REGISTRY_STATE, taking->machine, taking->take);
+    if (what != NULL) {
+        refuse_take(apply, number, (struct outcome){.error = QO_NOT_FOUND, .what = what},
+                    taking->result);
+    } else if (taking->skipped_cost > QO_TAKE_SKIPPED_COST_MAX) {
+        const struct outcome refusal = {
+            .error = QO_BAD_REQUEST, .field = "skipped", .limit = QO_TAKE_SKIPPED_COST_MAX};
+        refuse_take(apply, number, refusal, taking->result);
+    } else {
+        trail_add(apply, number, 0, TRAIL_TOOK_NONE, 0);
+    }
+}
+
 void
 take_execute(struct apply *apply, uint32_t number, const struct command *command,
              struct command_result *result)
@@ -222,14 +245,13 @@ take_execute(struct apply *apply, uint32_t number, const struct command *command
                                                         (uint16_t)machine, take->state);
     result->outcomes = arena_zalloc(apply->results, take->limit * sizeof result->outcomes[0]);
     if (state < 0) {
-        refuse_take(apply, number, machine < 0 ? "machine" : "state", result);
+        const char *what = machine < 0 ? "machine" : "state";
+        refuse_take(apply, number, (struct outcome){.error = QO_NOT_FOUND, .what = what}, result);
         return;
     }
     if (apply->principal != NULL && !take_allowed(apply->registry, REGISTRY_STATE, apply->principal,
                                                   take, &result->outcomes[0])) {
-        result->failed = true;
-        result->outcomes_count = 1;
-        trail_refusal(apply, number, 0, result->outcomes);
+        refuse_take(apply, number, result->outcomes[0], result);
         return;
     }
     struct taking taking = {.take = take,
@@ -238,21 +260,14 @@ take_execute(struct apply *apply, uint32_t number, const struct command *command
                             .state = (uint16_t)state,
                             .result = result,
                             .front = front_of_queue(apply, (uint16_t)machine, (uint16_t)state),
-                            .front_empty = true,
-                            .cost_before = apply->cost.spent};
+                            .front_empty = true};
     if (store_state_count(apply->store, taking.machine, taking.state) > 0) {
         take_from_front(apply, &taking);
     }
     apply->counters.operations += result->outcomes_count;
-    const char *what = result->outcomes_count > 0
-                           ? NULL
-                           : take_misspelt(apply->registry, REGISTRY_STATE, taking.machine, take);
-    if (what != NULL) {
-        refuse_take(apply, number, what, result);
-        return;
-    }
     if (result->outcomes_count == 0) {
-        trail_add(apply, number, 0, TRAIL_TOOK_NONE, 0);
+        end_empty_take(apply, number, &taking);
+        return;
     }
     for (uint32_t i = 0; i < result->outcomes_count; i++) {
         trail_add(apply, number, i, TRAIL_APPLIED, result->outcomes[i].receipt.seq);

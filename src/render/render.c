@@ -221,7 +221,11 @@ limit_sentence(const char *field)
                      "The event has too many effects on other orders, or two on the same order.")
            : strcmp(field, "cost") == 0
                ? bytes_text("The changes would cost more than 64 MiB in one atomic step: use fewer "
-                            "operations, effects or resources.")
+                            "operations, effects or resources. `order amend` moves an order "
+                            "without effects.")
+           : strcmp(field, "skipped") == 0
+               ? bytes_text("Skipping the oldest orders, which refuse the event, costs more than 1 "
+                            "GiB: move them to another state, or exclude them with `match`.")
            : strcmp(field, "resources") == 0
                ? bytes_text("The event's list of changed resources would exceed 768 KiB: change "
                             "them in several events.")
@@ -321,5 +325,6 @@ render_failure(const struct command_result *result, int operation, struct arena 
 static_assert(QO_ATTRIBUTES_MAX == 16384, "the limit is in a message above");
 static_assert(QO_CONSUMERS_MAX == 256 && QO_HOLDS_MAX == 16 && QO_PRINCIPALS_MAX == 1000,
               "the limits are in messages above");
-static_assert(QO_GROUP_COST_MAX == 64u << 20 && QO_EVENT_RESOURCES_MAX == 768u << 10,
+static_assert(QO_GROUP_COST_MAX == 64u << 20 && QO_EVENT_RESOURCES_MAX == 768u << 10 &&
+                  QO_TAKE_SKIPPED_COST_MAX == 1u << 30,
               "the limits are in messages above");

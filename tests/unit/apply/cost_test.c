@@ -276,6 +276,9 @@ create_letter(void)
                                      "events:\n"
                                      "  send: {from: NEW, to: SENT}\n"
                                      "  touch: {from: NEW}\n"
+                                     "  sort: {from: NEW, to: SENT, when: '" TEN_COMPARISONS
+                                     " and " TEN_COMPARISONS " and " TEN_COMPARISONS
+                                     " and " TEN_COMPARISONS " and note = \"short\"'}\n"
                                      "  read: {from: NEW, when: " TEN_COMPARISONS "}\n")
                     ->changed);
     assert_applied(execute(create_of("l", "letter", long_note())));
@@ -316,6 +319,30 @@ a_take_leaves_costly_orders_for_the_next_one(void **state)
         assert_int_equal(took.outcomes_count, 3);
         assert_true(bytes_equal(took.outcomes[0].receipt.id, bytes_text(numbered("s", first))));
     }
+}
+
+static void
+a_take_skips_many_costly_orders_and_reports_its_limit(void **state)
+{
+    const struct take take = {.machine = bytes_text("letter"),
+                              .state = bytes_text("NEW"),
+                              .event = bytes_text("sort"),
+                              .limit = 1};
+    const struct command command = {.kind = COMMAND_TAKE, .take = &take};
+    (void)state;
+    open_at(LEVEL_8);
+    create_letter();
+    const struct bytes note = long_note();
+    for (unsigned i = 0; i < 1000; i++) {
+        assert_applied(execute(create_of(numbered("l", i), "letter", note)));
+        if (i == 700) {
+            assert_applied(world_create(&world, "short", "letter", "note=short", NULL));
+        }
+    }
+    uint64_t before = cost_so_far();
+    assert_applied(world_outcome(&world, &command));
+    assert_true(cost_so_far() - before > QO_TAKE_SKIPPED_COST_MAX / 2);
+    assert_exceeds(world_outcome(&world, &command), "skipped", QO_TAKE_SKIPPED_COST_MAX);
 }
 
 /* Defines a machine with 32 indexed lists. Returns attributes that fill them. */
@@ -400,6 +427,8 @@ main(void)
         cmocka_unit_test_teardown(a_costly_timeout_fires_and_reports_lost_effects, close_world),
         cmocka_unit_test_teardown(expressions_count_towards_the_limit, close_world),
         cmocka_unit_test_teardown(a_take_leaves_costly_orders_for_the_next_one, close_world),
+        cmocka_unit_test_teardown(a_take_skips_many_costly_orders_and_reports_its_limit,
+                                  close_world),
         cmocka_unit_test_teardown(a_costly_erasure_takes_several_commands, close_world),
         cmocka_unit_test_teardown(a_costly_removal_takes_several_commands, close_world),
     };

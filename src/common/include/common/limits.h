@@ -349,6 +349,9 @@
 /* Orders that one order.take examines. Orders that reject the event or do not have the required
  * attributes delay the search. Guessed: some 10 ms, in which no other entry is executed. */
 #define QO_TAKE_LOOK_MAX 5000u
+/* The cost (src/apply/cost.h) of the orders that one order.take skips. They need time but no
+ * memory. Derived: QO_TAKE_LOOK_MAX orders with QO_COUNTS_MAX articles fit. */
+#define QO_TAKE_SKIPPED_COST_MAX QO_MIB(1024u)
 /* If a state has orders, but the waiting order.take requests could not take them, up to
  * QO_TAKE_RETRIES_MAX of the requests are tried again every QO_TAKE_RETRY_MS. Guessed: each attempt
  * is an entry in the log. */

@@ -6,10 +6,13 @@
 
 #include "calls.h"
 #include "common/assert.h"
+#include "common/clock.h"
 #include "failures.h"
 #include "output.h"
 #include "tools/json.h"
 #include "tools/results.h"
+
+enum { INDEX_PAUSE_US = 100000 };
 
 static bool
 is_one_object(const struct pages *pages)
@@ -81,6 +84,28 @@ pages_end(struct pages *pages, bool is_ok)
     }
     json_decref(pages->rows);
     json_decref(pages->next);
+}
+
+struct qo_result *
+pages_await_index(struct ctl *ctl, struct qo_request *request, bool *is_incomplete)
+{
+    int64_t end_us = clock_monotonic_us() + (int64_t)ctl->timeout_ms * 1000;
+    for (;;) {
+        struct qo_result *result = ctl_call(ctl, request);
+        struct qo_value complete;
+        if (*is_incomplete || result == NULL || !qo_result_value(result, "complete", &complete) ||
+            complete.boolean) {
+            return result;
+        }
+        if (clock_monotonic_us() + INDEX_PAUSE_US >= end_us) {
+            fprintf(stderr, "quorderctl: orders may be missing, because the index is still being "
+                            "built; try again with a longer --timeout.\n");
+            *is_incomplete = true;
+            return result;
+        }
+        qo_result_free(result);
+        (void)usleep(INDEX_PAUSE_US);
+    }
 }
 
 bool

@@ -35,6 +35,11 @@ void pages_add(struct pages *pages, json_t *rows, json_t *next);
  * `request` must come from qo_request_new(). Returns the exit status. */
 int pages_fetch(struct pages *pages, struct qo_request *request,
                 json_t *(*make_rows)(const struct ctl *ctl, const struct qo_result *result));
+/* Like ctl_call(), for a page of order.list. While an index is being built, repeats the request for
+ * up to --timeout. After that, it warns, sets `*is_incomplete`, and returns the incomplete page.
+ * Pass the same flag, at first false, for all pages: once it is set, the function does not wait. */
+struct qo_result *pages_await_index(struct ctl *ctl, struct qo_request *request,
+                                    bool *is_incomplete);
 /* Changes `request` so that it returns the page after `result`. Returns false if `result` is the
  * last page. */
 bool pages_continue(struct qo_request *request, const struct qo_result *result);

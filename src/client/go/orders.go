@@ -183,8 +183,9 @@ func (c *Client) Count(ctx context.Context, machine string, options ...Option) (
 // state, or with [WithMatch] by their creation. It also accepts [WithStates], [WithEnteredAfter],
 // [WithEnteredBefore] and [WithDescending].
 //
-// Like all iterators of this package, it requests pages as needed, and ends after an error. If an
-// index is still being built, it ends with [ErrIncomplete].
+// Like all iterators of this package, it requests pages as needed, and ends after an error. It waits
+// for a new index for half of the time until the deadline of ctx, or else for [Config.Timeout].
+// After that, it yields the orders that it finds, and ends with [ErrIncomplete].
 func (c *Client) Orders(ctx context.Context, machine string, options ...Option) iter.Seq2[Order, error] {
 	return list[Order](ctx, c, "order.list", "orders", newParams(options, Option{"machine", machine}))
 }

@@ -14,6 +14,8 @@ const (
 	feedLimit = 1000 // Events in one page.
 	// A node waits this long for events. Then the client may ask another node.
 	pollWait = 5 * time.Second
+	// The time between two requests for a page whose index is being built.
+	indexPause = 100 * time.Millisecond
 )
 
 // page has the keys of several results.
@@ -47,12 +49,31 @@ func paginate[T any](first params, next func(*params) (items []T, more bool, err
 	}
 }
 
+func isIncomplete(result map[string]codec.Raw) bool {
+	complete, err := convert[bool](result["complete"])
+	return err == nil && !complete
+}
+
+// indexDeadline returns the end of a wait for an index. The deadline of ctx covers the whole loop,
+// so half of its time is left for the pages.
+func (c *Client) indexDeadline(ctx context.Context) time.Time {
+	if deadline, ok := ctx.Deadline(); ok {
+		return time.Now().Add(time.Until(deadline) / 2)
+	}
+	return time.Now().Add(c.cluster.config.Timeout)
+}
+
 // list iterates over a result that continues at a cursor, and that has its items under key.
 func list[T any](ctx context.Context, c *Client, method, key string, first params) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		complete := true
 		paginate(first, func(p *params) ([]T, bool, error) {
+			waits, deadline := complete && method == "order.list", c.indexDeadline(ctx)
 			result, err := fetch[map[string]codec.Raw](ctx, c, method, *p)
+			for waits && err == nil && isIncomplete(result) && time.Until(deadline) > indexPause {
+				_ = sleep(ctx, indexPause) // If ctx ends, the next request reports it.
+				result, err = fetch[map[string]codec.Raw](ctx, c, method, *p)
+			}
 			if err != nil {
 				return nil, false, err
 			}
@@ -60,7 +81,7 @@ func list[T any](ctx context.Context, c *Client, method, key string, first param
 			if err := codec.Unmarshal(result[key], &items); err != nil {
 				return nil, false, failure(ErrProtocol, err, "A node has returned an invalid page: %v.", err)
 			}
-			if known, err := convert[bool](result["complete"]); err == nil && !known {
+			if isIncomplete(result) {
 				complete = false
 			}
 			if cursor := result["cursor"]; cursor != nil {

@@ -35,11 +35,11 @@ METHODS = {"create": "order.create", "send": "order.transition", "get": "order.g
 class Player:
     """Runs a player, sends it questions and receives the answers."""
 
-    def __init__(self, line, endpoints, copy_ms, call_ms):
+    def __init__(self, line, endpoints, copy_ms, call_ms, **options):
         self.call_ms = call_ms
         self.process = harness.Process(
             [*line, ",".join(endpoints), str(copy_ms), str(call_ms)],
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1)
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1, **options)
         self.asked = 0
         self.waiting = {}  # The queue for the answer to each question.
         self.lock = threading.Lock()

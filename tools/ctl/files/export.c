@@ -242,8 +242,6 @@ write_all(struct export *export, struct filters *filters)
             more = write_page(export, result) && next != NULL;
             if (more) {
                 filters_continue(filters, next);
-            } else {
-                filters_report_incomplete(result);
             }
         }
         qo_result_free(result);

@@ -9,6 +9,7 @@
 #include "common/assert.h"
 #include "failures.h"
 #include "hints.h"
+#include "pages.h"
 #include "tools/json.h"
 #include "tools/results.h"
 
@@ -89,7 +90,7 @@ struct qo_result *
 filters_fetch(struct filters *filters)
 {
     struct ctl *ctl = filters->ctl;
-    struct qo_result *result = ctl_call(ctl, filters->request);
+    struct qo_result *result = pages_await_index(ctl, filters->request, &filters->is_incomplete);
     const struct qo_failure *failure = result != NULL ? qo_result_failure(result) : NULL;
     bool is_unknown = failure != NULL && failure->code == QO_CODE_BAD_REQUEST &&
                       failure->field != NULL && strcmp(failure->field, "match") == 0;
@@ -117,14 +118,4 @@ filters_check_state(struct ctl *ctl)
     return ctl->states_count != 1 || hint_state_exists(ctl, ctl->arguments[0], ctl->states[0])
                ? EXIT_OK
                : ctl_report_failure(ctl, QO_OUTCOME_FAILED, &failure, NULL);
-}
-
-void
-filters_report_incomplete(const struct qo_result *page)
-{
-    struct qo_value complete;
-    if (qo_result_value(page, "complete", &complete) && !complete.boolean) {
-        fprintf(stderr, "quorderctl: orders may be missing, because the index is still being "
-                        "built.\n");
-    }
 }

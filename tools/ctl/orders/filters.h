@@ -14,6 +14,7 @@ struct filters {
     uint64_t limit;              /* Orders per page, or 0 for the node's default. */
     struct qo_attributes *match; /* The attributes of --match, or NULL. */
     struct qo_request *request;
+    bool is_incomplete; /* For pages_await_index(). */
 };
 
 /* Prepares the request for the first page. The first argument on the command line names the
@@ -28,7 +29,5 @@ void filters_continue(struct filters *filters, const char *cursor);
 /* Reports an error if the state of --state does not exist. A node does not report this, but returns
  * an empty list. Returns EXIT_OK if the state exists. */
 int filters_check_state(struct ctl *ctl);
-/* Warns if orders may be missing from the page because an index is still being built. */
-void filters_report_incomplete(const struct qo_result *page);
 
 #endif

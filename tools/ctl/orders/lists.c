@@ -45,8 +45,6 @@ print_pages(struct filters *filters)
             }
             if (more) {
                 filters_continue(filters, cursor);
-            } else {
-                filters_report_incomplete(result);
             }
             pages_add(&pages, rows, json_text(cursor));
         }

@@ -9,7 +9,16 @@ const { follow } = require('./feed.js');
 const limits = require('./limits.js');
 const { kindOf, paramsOf } = require('./methods.js');
 const { addressesOf, checkNode, checkOptions, checkRange, settingsOf } = require('./options.js');
+const { monotonic, pause } = require('./system.js');
 const { fromWire, toParams } = require('./values.js');
+
+const INDEX_PAUSE_MS = 100; // Between two requests for a page whose index is being built.
+
+/**
+ * @typedef {object} IndexWait Makes a loop wait for an index that is being built.
+ * @property {number} ms
+ * @property {() => void} warn called if the loop continues without the index
+ */
 
 /**
  * An answer with several pages. `await` gives the first page, and `for await` gives the items of all pages.
@@ -19,16 +28,19 @@ class Pages {
   #ask;
   #items;
   #next;
+  #index;
 
   /**
    * @param {(more: object) => Promise<Page>} ask
    * @param {keyof Page} items
    * @param {(page: Page) => object | null} next returns the parameters for the next page, or null
+   * @param {IndexWait} [index]
    */
-  constructor(ask, items, next) {
+  constructor(ask, items, next, index) {
     this.#ask = ask;
     this.#items = items;
     this.#next = next;
+    this.#index = index;
   }
 
   /** @type {Promise<Page>['then']} */
@@ -37,8 +49,19 @@ class Pages {
   }
 
   async *[Symbol.asyncIterator]() {
+    let index = this.#index;
     for (let more = /** @type {object | null} */ ({}); more; ) {
-      const page = await this.#ask(more);
+      const start = monotonic();
+      /** @type {Page & { complete?: boolean }} */
+      let page = await this.#ask(more);
+      while (index && page.complete === false && monotonic() - start + INDEX_PAUSE_MS < index.ms) {
+        await pause(INDEX_PAUSE_MS);
+        page = await this.#ask(more);
+      }
+      if (index && page.complete === false) {
+        index.warn();
+        index = undefined;
+      }
       yield* /** @type {any} */ (page[this.#items]);
       more = this.#next(page);
     }
@@ -102,12 +125,14 @@ class Client {
    * @param {object} params
    * @param {import('../index.js').ReadOptions} options
    * @param {string} items the key of the items in a page
+   * @param {IndexWait} [index]
    */
-  #listing(method, params, options, items) {
+  #listing(method, params, options, items, index) {
     return new Pages(
       (more) => this.#call(method, params, { ...options, ...more }),
       items,
       ({ cursor }) => (cursor ? { cursor } : null),
+      index,
     );
   }
 
@@ -166,7 +191,11 @@ class Client {
 
   /** @type {import('../index.js').Client['list']} */
   list(machine, options = {}) {
-    return this.#listing('order.list', { machine }, options, 'orders');
+    const { deadlineMs, log } = this.#cluster.options;
+    return this.#listing('order.list', { machine }, options, 'orders', {
+      ms: options?.deadlineMs ?? deadlineMs,
+      warn: () => log(`${machine}: orders may be missing, because an index is still being built.`, 'warn'),
+    });
   }
 
   /** @type {import('../index.js').Client['count']} */

@@ -70,8 +70,8 @@ const actions = {
     return { events: (await collect(client.history(id))).map(protocolKeys) };
   },
   async orders({ machine, ...options }) {
-    const { complete } = await client.list(machine, options);
-    return { orders: await collect(client.list(machine, options)), complete };
+    const orders = await collect(client.list(machine, options));
+    return { orders, complete: (await client.list(machine, options)).complete };
   },
   count: ({ machine, ...options }) => client.count(machine, options),
   async take({ machine, state, event, attributes, ...options }) {

@@ -14,7 +14,7 @@ from .consume import Handler, Worker
 from .core import ANY, LEADER, Call
 from .errors import Closed, InvalidAttribute, QuorderError
 from .methods import METHODS, UNKNOWN, add_request_ids, check_call, scoped_ids
-from .pages import Feed, History, Listing, Pages
+from .pages import Feed, History, Listing, Orders, Pages
 from .records import (Consumer, Counts, Erasure, Event, FailedEvent, Machine, Order, Receipt, Record, Refusal,
                       Resource, ResourceChange, Retention, Status)
 from .security import Security
@@ -373,15 +373,15 @@ class AsyncClient:
                descending: bool = False, attribute: Optional[str] = None, value: Any = None,
                consistency: Optional[str] = None, min_seq: Optional[int] = None) -> Pages[Order]:
         """Iterates over the orders of a machine, sorted by the time at which they entered their state. With
-        `match`, finds the orders with these attributes, sorted by the time of their creation. The iterator's
-        `complete` becomes False if orders may be missing, because an index is still being built. With
-        `attribute` and `value`, finds the order that has this value of a unique attribute and is not in a
-        final state."""
+        `match`, finds the orders with these attributes, sorted by the time of their creation. The iterator
+        waits for a new index. After the client's timeout, it logs that orders may be missing, and its
+        `complete` becomes False. With `attribute` and `value`, finds the order that has this value of a
+        unique attribute and is not in a final state."""
         params = {"machine": machine, "state": state, "states": states, "match": match,
                   "entered_after": entered_after, "entered_before": entered_before,
                   "descending": descending or None, "attribute": attribute, "value": value,
                   "consistency": consistency, "min_seq": min_seq}
-        return Listing(partial(self._call, "order.list"), params, "orders", Order)
+        return Orders(partial(self._call, "order.list"), params, self._timeout)
 
     async def count(self, machine: str, /, *, match: Match = None, consistency: Optional[str] = None,
                     min_seq: Optional[int] = None, timeout: Optional[float] = None) -> Counts:

@@ -1,11 +1,15 @@
 """Iterators over answers that have several pages, and over the feed, which has no end."""
 
+import logging
 from collections import deque
 from typing import Any, AsyncIterator, Awaitable, Callable, Deque, Dict, Generic, List, TypeVar
 
+from . import clock
 from .core import ANY, LEADER
 from .errors import NotLeader, Overloaded, ProtocolError, QuorderError, Timeout, Unavailable, Unreachable
-from .records import Event
+from .records import Event, Order
+
+_log = logging.getLogger("quorder")
 
 T = TypeVar("T")
 # A function that sends a request and returns the answer. In this file, the protocol method is already bound,
@@ -14,6 +18,7 @@ Ask = Callable[..., Awaitable[Any]]
 
 FEED_LIMIT = 1_000  # Events in one page.
 FEED_WAIT_MS = 5_000  # How long a node waits for an event; then the feed may ask another node.
+INDEX_PAUSE = 0.1  # Seconds between two requests for a page whose index is being built.
 OUTAGE = (NotLeader, Unavailable, Timeout, Overloaded, Unreachable, ProtocolError)
 
 
@@ -71,12 +76,35 @@ class Listing(Pages[T]):
         self.key = key  # The key of the items in a page.
         self.kind = kind  # The class of the items.
 
+    async def fetch(self) -> Any:
+        return await self.ask(self.params)
+
     async def next_page(self) -> List[T]:
-        page = await self.ask(self.params)
+        page = await self.fetch()
         self.params["cursor"] = page["cursor"]
         self.is_last = page["cursor"] is None
         self.complete = self.complete and page.get("complete", True)
         return [self.kind(one) for one in page[self.key]]
+
+
+class Orders(Listing[Order]):
+    """The orders of a machine. Waits up to `timeout` seconds for an index that is being built."""
+
+    def __init__(self, ask: Ask, params: Dict[str, Any], timeout: float) -> None:
+        super().__init__(ask, params, "orders", Order)
+        self.timeout = timeout
+
+    async def fetch(self) -> Any:
+        deadline = clock.now() + self.timeout
+        while True:
+            page = await super().fetch()
+            if page.get("complete", True) or not self.complete:
+                return page
+            if clock.now() + INDEX_PAUSE >= deadline:
+                _log.warning("%s: orders may be missing, because an index is still being built",
+                             self.params["machine"])
+                return page
+            await clock.sleep(INDEX_PAUSE)
 
 
 class Feed(Pages[Event]):

@@ -5,6 +5,7 @@ import java.io.UncheckedIOException;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.security.GeneralSecurityException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -62,15 +63,13 @@ final class EventLoop {
     };
   }
 
+  Duration timeoutOf(Command command) {
+    return command.timeout == null ? settings.timeout() : command.timeout;
+  }
+
   /** Starts a call. Throws a QuorderException if it cannot be sent. */
   <T> Call<T> start(Command command, Function<Fields, T> convert, boolean isInternal) {
-    Call<T> call =
-        new Call<>(
-            this,
-            command,
-            command.timeout == null ? settings.timeout() : command.timeout,
-            convert,
-            isInternal);
+    Call<T> call = new Call<>(this, command, timeoutOf(command), convert, isInternal);
     boolean wake;
     synchronized (this) {
       if (isClosed) {

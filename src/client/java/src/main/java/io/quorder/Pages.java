@@ -1,5 +1,6 @@
 package io.quorder;
 
+import java.lang.System.Logger.Level;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Iterator;
@@ -25,6 +26,9 @@ public final class Pages<T> implements Iterable<T> {
     boolean next(Pages<T> pages);
   }
 
+  private static final System.Logger LOG = System.getLogger("io.quorder");
+  private static final long INDEX_PAUSE_MILLIS = 100;
+
   private final Source<T> source;
   private final Deque<T> items = new ArrayDeque<>();
   private boolean hasMore = true;
@@ -38,12 +42,38 @@ public final class Pages<T> implements Iterable<T> {
   static <T> Pages<T> listing(EventLoop loop, Command command, Function<Fields, List<T>> convert) {
     return new Pages<>(
         pages -> {
-          Fields page = loop.execute(command, Function.identity());
+          Fields page =
+              pages.complete && command.method.equals("order.list")
+                  ? awaitIndex(loop, command)
+                  : loop.execute(command, Function.identity());
           pages.add(convert.apply(page));
           pages.complete &= !Boolean.FALSE.equals(page.get("complete"));
           command.with("cursor", page.get("cursor"));
           return page.get("cursor") != null;
         });
+  }
+
+  /** Requests a page of orders until its index is complete, or the timeout is over. */
+  private static Fields awaitIndex(EventLoop loop, Command command) {
+    long start = Clock.now();
+    while (true) {
+      Fields page = loop.execute(command, Function.identity());
+      if (!Boolean.FALSE.equals(page.get("complete"))) {
+        return page;
+      }
+      if (Clock.now() - start + INDEX_PAUSE_MILLIS >= loop.timeoutOf(command).toMillis()) {
+        LOG.log(
+            Level.WARNING,
+            "{0}: orders may be missing, because an index is still being built",
+            command.params.get("machine"));
+        return page;
+      }
+      try {
+        Thread.sleep(INDEX_PAUSE_MILLIS);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt(); // The next request reports it.
+      }
+    }
   }
 
   static Pages<Event> history(EventLoop loop, Command command) {

@@ -249,7 +249,10 @@ public final class QuorderClient implements AutoCloseable {
     return orders(machine, new ListOptions());
   }
 
-  /** Iterates over the orders of a machine. */
+  /**
+   * Iterates over the orders of a machine. Waits for a new index. After the timeout, it logs that
+   * orders may be missing, and {@link Pages#isComplete} is false.
+   */
   public Pages<Order> orders(String machine, ListOptions options) {
     return Pages.listing(
         loop,

@@ -117,7 +117,7 @@ const struct command commands[] = {
      run_order_batch},
     {"order", "import", "FILE|-", 1, 1,
      OWN(KEY_MACHINE) | OWN(KEY_MACHINE_VERSION) | OWN(KEY_STATE) | OWN(KEY_EVENTS) |
-         OWN(KEY_KEEP_EQUAL_ROWS) | ORDER_TABLES,
+         OWN(KEY_KEEP_EQUAL_ROWS) | OWN(KEY_KEEP_VERSIONS) | ORDER_TABLES,
      "Import existing orders, with their states, from a table (CSV) or JSON.",
      "  quorderctl order import orders.csv --machine order --map 'Order no=id' --dry-run\n"
      "  quorderctl order import orders.csv --machine order --map 'Ordered on=created_at'\n"
@@ -152,7 +152,7 @@ const struct command commands[] = {
      run_order_send},
     {"order", "export", "MACHINE", 1, 1,
      READS | OWN(KEY_STATE) | OWN(KEY_ENTERED_BEFORE) | OWN(KEY_ENTERED_AFTER) | OWN(KEY_MATCH) |
-         OWN(KEY_NEWEST),
+         OWN(KEY_NEWEST) | OWN(KEY_WITHOUT_PERSONAL),
      "Export the orders of a machine as a table (CSV) or JSON.",
      "  quorderctl order export order > orders.csv\n"
      "  quorderctl order export order --match customer_id=c-7 --state PAID -o jsonl\n\n"

@@ -388,8 +388,14 @@ read_next(struct records *records, struct record *record_out)
     } else {
         records->is_export = json_object_get(item.value, "machine_version") != NULL &&
                              json_object_get(item.value, "seq") != NULL;
+        record_out->file_version =
+            json_integer_value(json_object_get(item.value, "machine_version"));
+        if (records->options->find_version != NULL && json_is_object(item.value)) {
+            records_use_file_version(records, record_out, item.value);
+        }
         read_object(records, record_out, &item);
     }
+    record_out->machine = records->machine;
     return true;
 }
 
@@ -727,21 +733,22 @@ int
 records_begin(struct records *records, const struct machine *machine)
 {
     QO_PRE(records->machine == NULL && machine != NULL);
-    records->machine = machine;
+    bool keeps_versions = records->options->find_version != NULL;
     (void)snprintf(records->machine_name, sizeof records->machine_name, "%.*s",
                    BYTES_FORMAT(machine_name(machine)));
-    for (uint16_t i = 0; i < machine_state_count(machine); i++) {
-        records->states[i] = duplicate_string(machine_state_name(machine, i));
-    }
-    if (!columns_make(&records->columns, machine, records->options)) {
+    if (!records_use_machine(records, machine)) {
         return EXIT_USAGE;
     }
     if (items_look_like_json(records->input)) {
-        if (!records->options->columns_are_fixed && !survey_items(records)) {
+        if (!records->options->columns_are_fixed && !keeps_versions && !survey_items(records)) {
             return EXIT_USAGE;
         }
         records->items = open_items(records);
         return EXIT_OK;
+    }
+    if (keeps_versions) {
+        fprintf(stderr, "--keep-versions needs JSON; export the orders with -o jsonl.\n");
+        return EXIT_USAGE;
     }
     return records_open_table(records);
 }

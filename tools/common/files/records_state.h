@@ -1,6 +1,6 @@
 /*
- * records_state: the fields of `struct records`, for records.c, table.c, cells.c, join.c and
- * refused.c.
+ * records_state: the fields of `struct records`, for records.c, table.c, cells.c, join.c,
+ * versions.c and refused.c.
  *
  * A survey is a first pass over the user's whole file (survey.h). It finds problems that no single
  * record shows, such as two ids that differ only in their leading zeros.
@@ -37,7 +37,7 @@ struct records {
     char *states[QO_STATES_MAX]; /* Names of the machine's states. */
     struct seen seen;            /* Ids of valid records. Not used if `survey` is set. */
     struct survey *survey;       /* Survey of a table; NULL if `columns_are_fixed`. */
-    struct survey *items_survey; /* Survey of a JSON file; NULL if `columns_are_fixed`. */
+    struct survey *items_survey; /* Survey of a JSON file, or NULL. */
     struct record next;          /* The first row of the next order, if `has_next`. */
     bool has_next;
     bool follows_missing_id; /* The row before `next` has no id. */
@@ -52,6 +52,10 @@ struct records {
     bool is_export;
 };
 
+/* Sets the machine for the following records. Returns false after printing an invalid map. */
+bool records_use_machine(struct records *records, const struct machine *machine);
+/* Switches to the version that a JSON object names, or rejects its record. */
+void records_use_file_version(struct records *records, struct record *record, json_t *object);
 /* Returns the default state, which is given to records that have no state. Returns NULL if the
  * options set no default. */
 const char *records_default_state(const struct record_options *options);

@@ -21,6 +21,7 @@
 #include "orders/filters.h"
 #include "tools/csv.h"
 #include "tools/json.h"
+#include "tools/plan.h"
 #include "tools/records.h"
 #include "tools/results.h"
 #include "tools/seen.h"
@@ -31,7 +32,12 @@ struct export
 {
     struct ctl *ctl;
     struct machine_cache cache;
-    json_t *columns; /* Its keys are the names of the attributes, from left to right. */
+    json_t *columns;  /* Its keys are the names of the attributes, from left to right. */
+    json_t *personal; /* Its keys are the names of personal attributes. */
+    bool omits_personal;
+    uint64_t unimportable; /* Written orders that are invalid without their personal values. */
+    char unimportable_why[PLAN_WHY_SIZE]; /* The reason for one of them. */
+    uint64_t latest_version, older; /* `older` counts the written orders of earlier versions. */
     struct seen seen;
     /* `written` is the number of written orders. `moved` counts those that appeared in the list a
      * second time, because they had changed in the meantime. */
@@ -41,6 +47,18 @@ struct export
 };
 
 /* -- Columns --------------------------------------------------------------------------------- */
+
+/* Adds the personal attributes of one version. They are omitted from the orders of all versions. */
+static void
+add_personal_names(json_t *names, const struct machine *machine)
+{
+    for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
+        struct bytes name = machine_attribute_name(machine, i);
+        if (machine_attribute_personal(machine, i)) {
+            (void)json_object_setn_new(names, (const char *)name.data, name.size, json_true());
+        }
+    }
+}
 
 /* Adds the attributes of one version. Returns false after printing that it cannot be fetched. */
 static bool
@@ -57,6 +75,8 @@ add_columns(struct export *export, const char *name, uint64_t version)
         (void)json_object_setn_new(export->columns, (const char *)attribute.data, attribute.size,
                                    json_true());
     }
+    add_personal_names(export->personal, machine);
+    export->latest_version = version > export->latest_version ? version : export->latest_version;
     return true;
 }
 
@@ -86,6 +106,32 @@ find_columns(struct export *export)
 }
 
 /* -- Rows ------------------------------------------------------------------------------------ */
+
+/* Removes the personal values from the `attributes` of an order. An attribute without a column is
+ * from a version that was stored during the export, so it may be personal too. */
+static void
+omit_personal(struct export *export, const struct qo_order *order, json_t *attributes)
+{
+    size_t count = json_object_size(attributes);
+    const char *name = NULL;
+    json_t *unused = NULL;
+    void *next = NULL;
+    json_object_foreach_safe(attributes, next, name, unused)
+    {
+        if (json_object_get(export->personal, name) != NULL ||
+            json_object_get(export->columns, name) == NULL) {
+            (void)json_object_del(attributes, name);
+        }
+    }
+    const struct machine *machine =
+        machine_cache_get(&export->cache, order->machine, order->machine_version);
+    int32_t state = machine != NULL ? machine_state_find(machine, bytes_text(order->state)) : -1;
+    struct plan_step step;
+    if (json_object_size(attributes) < count && state >= 0 &&
+        !plan_place(machine, (uint16_t)state, attributes, &step, export->unimportable_why)) {
+        export->unimportable++;
+    }
+}
 
 static void
 put_string(struct buf *out, const char *text)
@@ -164,6 +210,9 @@ put_order_row(struct export *export, const struct qo_order *order)
     json_t *attributes = json_of_attributes(order);
     const char *name = NULL;
     json_t *unused = NULL;
+    if (export->omits_personal) {
+        omit_personal(export, order, attributes);
+    }
     put_string(&export->row, order->id);
     buf_put_u8(&export->row, ',');
     put_string(&export->row, order->machine);
@@ -188,11 +237,22 @@ put_order_row(struct export *export, const struct qo_order *order)
     json_decref(attributes);
 }
 
+static char *
+print_without_personal(struct export *export, const struct qo_order *order)
+{
+    json_t *object = json_of_order(order);
+    omit_personal(export, order, json_object_get(object, "attributes"));
+    char *text = json_print(object, JSON_COMPACT);
+    json_decref(object);
+    return text;
+}
+
 static void
 put_order_json(struct export *export, const struct qo_order *order)
 {
     bool is_in_list = export->ctl->format == FORMAT_JSON;
-    char *text = print_order(order);
+    char *text =
+        export->omits_personal ? print_without_personal(export, order) : print_order(order);
     buf_append(&export->row, export->written > 0 ? ",\n" : "[\n", is_in_list ? 2 : 0);
     buf_append(&export->row, text, strlen(text));
     buf_append(&export->row, "\n", is_in_list ? 0 : 1);
@@ -221,6 +281,7 @@ write_page(struct export *export, const struct qo_result *result)
             put_order_json(export, &orders[i]);
         }
         export->written++;
+        export->older += orders[i].machine_version < export->latest_version ? 1 : 0;
     }
     bool is_written = export->row.size == 0 ||
                       fwrite(export->row.data, 1, export->row.size, stdout) == export->row.size;
@@ -277,6 +338,16 @@ report_counts(const struct export *export)
                 "the export first read it.\n",
                 (unsigned long long)export->moved);
     }
+    if (export->older > 0 && export->ctl->format == FORMAT_TABLE) {
+        fprintf(stderr,
+                "The table does not show the older machine version of %llu of them. For a copy, "
+                "use -o jsonl and `order import --keep-versions`.\n",
+                (unsigned long long)export->older);
+    }
+    if (export->unimportable > 0) {
+        fprintf(stderr, "An import will refuse %llu of them unless you add placeholders: %s.\n",
+                (unsigned long long)export->unimportable, export->unimportable_why);
+    }
 }
 
 static int
@@ -304,13 +375,18 @@ write_export(struct export *export, struct filters *filters)
 int
 run_order_export(struct ctl *ctl)
 {
-    struct export export = {.ctl = ctl, .cache = {.ctl = ctl}, .columns = json_object()};
+    struct export export = {.ctl = ctl,
+                            .cache = {.ctl = ctl},
+                            .columns = json_object(),
+                            .personal = json_object(),
+                            .omits_personal = (ctl->given & OWN(KEY_WITHOUT_PERSONAL)) != 0};
     struct filters filters;
     ctl->subject_machine = ctl->arguments[0];
     int status =
         filters_open(&filters, ctl, QO_LIMIT_MAX) ? write_export(&export, &filters) : EXIT_USAGE;
     filters_close(&filters);
     json_decref(export.columns);
+    json_decref(export.personal);
     seen_free(&export.seen);
     machine_cache_free(&export.cache);
     buf_free(&export.row);

@@ -76,9 +76,11 @@ struct import {
 
     int64_t level;      /* The cluster's feature level, or 0 if it is not known yet. */
     bool places_orders; /* Creates orders in their states, without the events that lead there. */
+    bool keeps_versions;
     bool ignores_times; /* The message about ignored times was printed. */
     uint64_t rows, imported, existing;
     uint64_t different;              /* Orders that exist, but differ from the file. */
+    uint64_t other_versions;         /* Orders whose version in the file is not used. */
     uint64_t overdue[QO_STATES_MAX]; /* Imported orders whose timeout has expired, by state. */
     uint64_t replaced_created;       /* Imported orders with `replaces_created`. */
     int status;                      /* Nothing more is sent unless it is EXIT_OK. */
@@ -92,12 +94,11 @@ static void finish_first(struct import *import);
 /* Makes the request id: "import-" and 32 digits of a hash of the order's id, machine, state and
  * attributes. */
 static void
-make_request_id(const struct import *import, const struct record *record,
-                char out[QO_REQUEST_ID_MAX + 1])
+make_request_id(const struct record *record, char out[QO_REQUEST_ID_MAX + 1])
 {
     char digits[33];
     char *attributes = json_dumps(record->attributes, JSON_COMPACT | JSON_SORT_KEYS);
-    const struct machine *machine = import->plans.machine;
+    const struct machine *machine = record->machine;
     const struct bytes separator = {(const uint8_t *)"", 1}; /* A NUL, which no part contains. */
     const struct bytes parts[] = {bytes_text(record->id),
                                   separator,
@@ -123,6 +124,10 @@ read_level(struct import *import)
     import->level = status == EXIT_OK ? ctl_confirm_level(import->ctl, result) : 0;
     bool wants_events = (import->ctl->given & OWN(KEY_EVENTS)) != 0;
     import->places_orders = !wants_events && import->level >= LEVEL_5;
+    if (status == EXIT_OK && import->keeps_versions && !import->places_orders) {
+        fprintf(stderr, "--keep-versions works only after `quorderctl cluster upgrade`.\n");
+        status = EXIT_ERROR;
+    }
     if (status == EXIT_OK && !wants_events && !import->places_orders) {
         fprintf(
             stderr,
@@ -203,7 +208,7 @@ send_order(struct import *import, struct transfer *transfer, const struct plan *
     char request_id[QO_REQUEST_ID_MAX + 1];
     char why[PLAN_WHY_SIZE];
     (void)snprintf(name, sizeof name, "%.*s", BYTES_FORMAT(machine_name(machine)));
-    make_request_id(import, record, request_id);
+    make_request_id(record, request_id);
     for (uint32_t i = 0; i < plan->count; i++) {
         const struct plan_step *step = &plan->steps[i];
         int64_t since_us = time_of_step(import, record, plan, i);
@@ -244,7 +249,7 @@ send_order(struct import *import, struct transfer *transfer, const struct plan *
 static void
 place_order(struct import *import, struct transfer *transfer)
 {
-    const struct machine *machine = import->plans.machine;
+    const struct machine *machine = transfer->record.machine;
     struct record *record = &transfer->record;
     struct plan_step step;
     char why[PLAN_WHY_SIZE], name[QO_NAME_MAX + 1], request_id[QO_REQUEST_ID_MAX + 1];
@@ -257,7 +262,7 @@ place_order(struct import *import, struct transfer *transfer)
         return;
     }
     transfer->since_us = record->entered_us != 0 ? record->entered_us : record->created_us;
-    make_request_id(import, record, request_id);
+    make_request_id(record, request_id);
     struct qo_request *request = qo_request_new("order.create", QO_EFFECT_WRITE);
     request->node = import->ctl->node;
     request->deadline_ms = request_deadline_ms(import);
@@ -333,9 +338,10 @@ differs_in_time(const struct import *import, int64_t file_us, int64_t cluster_us
 static bool
 equals_order(const struct import *import, const struct record *record, const struct qo_order *order)
 {
-    const struct machine *machine = import->plans.machine;
+    const struct machine *machine = record->machine;
     json_t *attributes = json_of_attributes(order);
     bool equal = order->id != NULL &&
+                 (!import->keeps_versions || order->machine_version == machine_version(machine)) &&
                  bytes_equal(bytes_text(order->machine), machine_name(machine)) &&
                  bytes_equal(bytes_text(order->state),
                              machine_state_name(machine, (uint16_t)record->state)) &&
@@ -352,7 +358,7 @@ equals_order(const struct import *import, const struct record *record, const str
 static bool
 equals_forecast(const struct import *import, const struct record *record)
 {
-    const struct machine *machine = import->plans.machine;
+    const struct machine *machine = record->machine;
     json_t *order = forecast_order(import->forecast, record->id);
     const char *name = NULL, *state = NULL;
     bool equal = json_unpack(order, "{s:s,s:s}", "machine", &name, "state", &state) == 0 &&
@@ -379,7 +385,7 @@ prepare_dry_run(struct import *import, struct transfer **transfers, size_t count
             (void)json_array_append(writes, transfers[i]->write);
         } else if (!transfers[i]->is_equal) {
             replays[different_count] = (struct replay){.write = transfers[i]->write};
-            make_request_id(import, &transfers[i]->record, replays[different_count].request_id);
+            make_request_id(&transfers[i]->record, replays[different_count].request_id);
             different[different_count++] = transfers[i];
         }
     }
@@ -450,7 +456,7 @@ shortest_timeout(const struct machine *machine, uint16_t state)
 static void
 count_imported(struct import *import, const struct transfer *transfer)
 {
-    const struct machine *machine = import->plans.machine;
+    const struct machine *machine = transfer->record.machine;
     uint16_t state = (uint16_t)transfer->record.state;
     import->imported++;
     import->replaced_created += transfer->replaces_created ? 1 : 0;
@@ -482,10 +488,10 @@ count_existing(struct import *import, struct transfer *transfer)
     import->existing += transfer->is_equal ? 1 : 0;
     if (!transfer->is_equal) {
         import->different++;
-        (void)record_reject(&transfer->record,
-                            "order '%s' already exists with another machine, state, attributes or "
-                            "times",
-                            transfer->record.id);
+        (void)record_reject(
+            &transfer->record,
+            "order '%s' already exists with another machine, %sstate, attributes or times",
+            transfer->record.id, import->keeps_versions ? "version, " : "");
     }
 }
 
@@ -552,6 +558,8 @@ finish_first(struct import *import)
     if (transfer->record.problem != NULL) {
         refused_add(&import->refused, &transfer->record);
     }
+    int64_t version = transfer->record.file_version;
+    import->other_versions += version > 0 && version != machine_version(transfer->record.machine);
     qo_result_free(result);
     json_decref(transfer->write);
     record_release(&transfer->record);
@@ -638,6 +646,19 @@ report_replaced_created(const struct import *import)
 }
 
 static void
+report_other_versions(const struct import *import)
+{
+    uint64_t count = import->other_versions;
+    if (count > 0 && !import->keeps_versions && import->ctl->machine_version == 0) {
+        fprintf(stderr,
+                "Using version %u for %llu order%s with another `machine_version` in the file. To "
+                "keep that, add --keep-versions.\n",
+                machine_version(import->plans.machine), (unsigned long long)count,
+                count == 1 ? "" : "s");
+    }
+}
+
+static void
 print_sums(const struct import *import)
 {
     const struct ctl *ctl = import->ctl;
@@ -673,12 +694,28 @@ print_sums(const struct import *import)
 
 /* -- The command ----------------------------------------------------------------------------- */
 
+static const struct machine *
+find_cached_version(void *cache, const char *name, uint64_t version)
+{
+    return machine_cache_get(cache, name, version);
+}
+
 /* Opens the file and fetches the definition of its orders' machine. The name of the machine comes
  * from --machine, or else from the file. */
 static int
 open_records(struct import *import)
 {
     struct ctl *ctl = import->ctl;
+    import->keeps_versions = (ctl->given & OWN(KEY_KEEP_VERSIONS)) != 0;
+    if (import->keeps_versions) {
+        if ((ctl->given & (OWN(KEY_MACHINE_VERSION) | OWN(KEY_EVENTS) | OWN(KEY_MAP))) != 0) {
+            fprintf(stderr,
+                    "--keep-versions cannot be used with --machine-version, --events or --map.\n");
+            return EXIT_USAGE;
+        }
+        import->options.find_version = find_cached_version;
+        import->options.context = &import->cache;
+    }
     import->records = records_open(&import->options);
     if (import->records == NULL) {
         return EXIT_ERROR;
@@ -730,6 +767,7 @@ run_order_import(struct ctl *ctl)
         import_all(import);
         report_overdue(import);
         report_replaced_created(import);
+        report_other_versions(import);
         if (import->different > 0) {
             fprintf(stderr, "To move existing orders to the states in this file, use `quorderctl "
                             "order send`.\n");

@@ -48,11 +48,17 @@ struct record_options {
      * as a record of its own. */
     bool rows_are_steps;
     bool rows_are_resources; /* The id is in the column `name`, and rows may repeat it. */
+    /* If set, each record is read with the version in its `machine_version`. The function returns
+     * NULL if that is not available. The file must be JSON, and there must be no `maps`. */
+    const struct machine *(*find_version)(void *context, const char *name, uint64_t version);
+    void *context;
 };
 
 struct record {
     uint64_t line;                  /* In the file, from 1. */
     char *id;                       /* NULL if it is missing. */
+    const struct machine *machine;  /* The version with which the record was read. */
+    int64_t file_version;           /* The `machine_version` of a JSON object, or 0. */
     int32_t state;                  /* Index in the machine; -1 if missing or unknown. */
     int64_t created_us, entered_us; /* When the order was created and entered its state, or 0. */
     json_t *attributes;             /* By name, with the types that the machine declares. */

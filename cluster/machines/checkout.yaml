@@ -1,3 +1,4 @@
+# Superseded by checkout@2.yaml. For a new cluster, use the latest version.
 # The steps between a basket and an order.
 #
 # The inventory reserves the goods for 30 minutes. Each step forward or back, and `renew`, starts this

@@ -1,3 +1,4 @@
+# Superseded by checkout@3.yaml. For a new cluster, use the latest version.
 # The steps between a basket and an order.
 #
 # New in version 2: the checkout itself reserves the goods, for half an hour after each step, and the last

@@ -1,3 +1,4 @@
+# Superseded by checkout@4.yaml. For a new cluster, use the latest version.
 # The steps between a basket and an order.
 #
 # New in version 3: a checkout is temporary data. After 30 days without a new attempt, a failed one ends as

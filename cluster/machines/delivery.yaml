@@ -1,3 +1,4 @@
+# Superseded by delivery@2.yaml. For a new cluster, use the latest version.
 # Delivery of one parcel by a third-party partner.
 #
 # A delivery never returns to an earlier state. If it fails, an operator takes over, and the next attempt

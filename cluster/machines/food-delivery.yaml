@@ -1,3 +1,4 @@
+# Superseded by food-delivery@2.yaml. For a new cluster, use the latest version.
 # A meal from a restaurant to a door.
 #
 # The restaurant has five minutes to confirm; otherwise the order is REJECTED. Before pick-up, an order

@@ -1,3 +1,4 @@
+# Superseded by food-delivery@3.yaml. For a new cluster, use the latest version.
 # A meal from a restaurant to a door, with its driver and its payment.
 #
 # New in version 2: a driver has one meal at a time, and is free as soon as the order ends; the payment

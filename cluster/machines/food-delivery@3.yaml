@@ -1,3 +1,4 @@
+# Superseded by food-delivery@4.yaml. For a new cluster, use the latest version.
 # A meal from a restaurant to a door, with its driver and its payment.
 #
 # New in version 3: `order forget` erases the reason of a cancellation, which is free text.

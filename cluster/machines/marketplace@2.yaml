@@ -1,3 +1,4 @@
+# Superseded by marketplace@3.yaml. For a new cluster, use the latest version.
 # Orders of a marketplace as its sellers report them: few events, and not every step is reported.
 #
 # New in version 2: an order may name its seller, so that only that seller can ship it, and reserve the

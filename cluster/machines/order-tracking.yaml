@@ -1,3 +1,4 @@
+# Superseded by order-tracking@2.yaml. For a new cluster, use the latest version.
 # The status of an order as the customer sees it, from the click to the door.
 #
 # An order must be PACKED before it is SHIPPED, and can be cancelled until it is shipped.

@@ -1,3 +1,4 @@
+# Superseded by order-tracking@3.yaml. For a new cluster, use the latest version.
 # The status of an order as the customer sees it, from the click to the door.
 #
 # New in version 2: the machine counts the attempts, and the third failure returns the parcel.

@@ -1,3 +1,4 @@
+# Superseded by order-tracking@4.yaml. For a new cluster, use the latest version.
 # The status of an order as the customer sees it, from the click to the door.
 #
 # New in version 3: `order forget` erases the places of the parcel, and the name of its recipient.

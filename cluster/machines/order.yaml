@@ -1,3 +1,4 @@
+# Superseded by order@2.yaml. For a new cluster, use the latest version.
 # An order in a shop, from the basket to the money.
 #
 # It waits 30 minutes for its payment. A paid order can be cancelled until it is shipped, and returned

@@ -1,3 +1,4 @@
+# Superseded by order@3.yaml. For a new cluster, use the latest version.
 # An order in a shop, from the basket to the money, with the goods that it reserves.
 #
 # New in version 2: the goods are reserved until they are shipped, and a late payment is not lost.

@@ -1,3 +1,4 @@
+# Superseded by order@4.yaml. For a new cluster, use the latest version.
 # An order in a shop, from the basket to the money, with the goods that it reserves.
 #
 # New in version 3: `order forget` erases the address and the reason of a cancellation. A delivered order

@@ -163,10 +163,10 @@ const struct command commands[] = {
     /* -- Machines -- */
     {"machine", "check", "FILE ...", 1, 64, OWN(KEY_ENCODING),
      "Check definitions without a server.",
-     "  quorderctl machine check cluster/machines/order.yaml\n", run_machine_check},
+     "  quorderctl machine check cluster/machines/order@4.yaml\n", run_machine_check},
     {"machine", "test", "FILE ...", 1, 64, OWN(KEY_ENCODING),
      "Run the flows in the comments of definitions, without a server.",
-     "  quorderctl machine test cluster/machines/order.yaml\n"
+     "  quorderctl machine test cluster/machines/order@4.yaml\n"
      "  quorderctl machine test meal.yaml trip.yaml      machines that use each other\n\n"
      "Consecutive lines that begin with `#>` are a flow. Each flow starts without orders:\n\n"
      "  #> o-1 create order {total_cents: 900} by eva -> CREATED\n"
@@ -188,8 +188,8 @@ const struct command commands[] = {
      run_machine_generate},
     {"machine", "put", "FILE ...", 1, 64, OWN(KEY_ENCODING) | OWN(KEY_TRACE),
      "Upload definitions to the cluster, lower versions first.",
-     "  quorderctl machine put cluster/machines/order.yaml\n"
-     "  quorderctl machine put cluster/machines/*.yaml\n",
+     "  quorderctl machine put cluster/machines/order@4.yaml\n"
+     "  quorderctl machine put cluster/machines/shop/*.yaml\n",
      run_machine_put},
     {"machine", "list", "", 0, 0, 0, "List machines and their versions.",
      "  quorderctl machine list\n", run_machine_list},
@@ -201,7 +201,7 @@ const struct command commands[] = {
     {"machine", "graph", "FILE|NAME", 1, 1,
      OWN(KEY_ENCODING) | OWN(KEY_FORMAT) | OWN(KEY_MACHINE_VERSION),
      "Draw the states of a machine, from a file or from the cluster.",
-     "  quorderctl machine graph cluster/machines/order.yaml -o svg > order.svg\n"
+     "  quorderctl machine graph cluster/machines/order@4.yaml -o svg > order.svg\n"
      "  quorderctl machine graph order --format mermaid\n\n"
      "A file needs no server.\n",
      run_machine_graph},

@@ -1,3 +1,4 @@
+# Superseded by charge@2.yaml. For a new cluster, use the latest version.
 # The payment of a meal: calls to a payment provider that must happen, though the provider may fail.
 #
 # `task` is the next call to the provider. Workers take charges from DUE, make the call with the id of the

@@ -1,3 +1,4 @@
+# Superseded by guest@2.yaml. For a new cluster, use the latest version.
 # A quota: a guest may order five meals an hour.
 #
 #> c-1 create guest -> ACTIVE

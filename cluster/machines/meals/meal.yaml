@@ -1,3 +1,4 @@
+# Superseded by meal@2.yaml. For a new cluster, use the latest version.
 # A meal, from the order to the door, with everything that must happen in the same step.
 #
 # - A meal is accepted only if its payment is authorised (charge.yaml) and the guest has not used up the

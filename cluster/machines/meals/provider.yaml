@@ -1,3 +1,4 @@
+# Superseded by provider@2.yaml. For a new cluster, use the latest version.
 # A circuit breaker: it protects a payment provider that has problems from more calls.
 #
 # All workers share it. After three failures in a row, calls are refused for 30 seconds. Then one worker may

@@ -1,3 +1,4 @@
+# Superseded by trip@2.yaml. For a new cluster, use the latest version.
 # The way of a meal to the guest, from the driver's side.
 #
 # A driver has one trip at a time. An offer ends after 30 seconds. Answers contain the driver, so that a late

@@ -62,7 +62,7 @@ class Examples(harness.Test):
         root = harness.ROOT
         with self.cluster.client(self.rng) as client:
             client.call("machine.put", source=(
-                root / "cluster" / "machines" / "marketplace.yaml").read_text())
+                root / "cluster" / "machines" / "marketplace@3.yaml").read_text())
         header = (root / "src" / "client" / "examples" / "move_order.c").read_text()
         line = next(line for line in header.splitlines() if line.startswith(" *     move_order "))
         words = line.split()[3:]

@@ -17,7 +17,10 @@ check_frame(struct bytes input, struct buf *again)
     struct frame frame;
     if (frame_read(input, &frame) == FRAME_WHOLE) {
         frame_put(again, (enum frame_type)frame.type, frame.payload);
-        QO_POST(again->size <= input.size && memcmp(again->data, input.data, again->size) == 0);
+        /* A reader ignores the spare bytes of the header, so only the content must be the same. */
+        struct frame copy;
+        QO_POST(again->size <= input.size && frame_read(buf_bytes(again), &copy) == FRAME_WHOLE);
+        QO_POST(copy.type == frame.type && bytes_equal(copy.payload, frame.payload));
     }
 }
 

@@ -17,6 +17,10 @@ write_list(struct apply *apply, const struct change *change)
     if (change->entered) {
         store_put_list(apply->store, definition->machine_number,
                        definition->state_numbers[change->state], change->seq, change->id);
+    } else if (change->renames_state) {
+        store_rename_listed(apply->store, definition->machine_number,
+                            change->left->state_numbers[change->from],
+                            definition->state_numbers[change->state], change->seq);
     }
     if (change->imported) {
         store_put_imported(apply->store, change->seq);
@@ -65,9 +69,9 @@ change_receipt(struct apply *apply, const struct change *change, uint16_t event,
 {
     receipt->id = arena_copy(apply->results, change->id);
     receipt->definition = change->definition;
-    receipt->left = change->left;
+    receipt->left = change->renames_state ? change->definition : change->left;
     receipt->event = event;
-    receipt->from = change->from;
+    receipt->from = change->renames_state ? change->state : change->from;
     receipt->to = change->state;
     receipt->version = change->version;
     receipt->seq = change->seq;

@@ -17,8 +17,9 @@
 #include "state.h"
 
 enum {
-    COST_ORDER = 512,    /* An order that is examined. Its attributes are added. */
-    COST_EVENT = 1024,   /* An event that is written or read. */
+    COST_ORDER = 512,      /* An order that is examined. Its attributes are added. */
+    COST_EVENT = 1024,     /* An event that is written or read. */
+    COST_MIGRATION = 4096, /* The decision about a migration, even if the order is left. */
     COST_USE = 64,       /* A resource that an order holds or supplies, even if it is unchanged. */
     COST_RESOURCE = 512, /* A resource that is read or changed. */
     COST_ROW = 256,      /* Another row: of an index, a unique value, a request id or a consumer. */

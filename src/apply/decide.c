@@ -7,7 +7,7 @@
 #include "common/assert.h"
 #include "cost.h"
 
-static bool
+bool
 refuse_for_state(enum qo_error error, const struct definition *definition,
                  const struct order_record *record, struct outcome *outcome)
 {
@@ -40,7 +40,7 @@ machine_input(struct apply *apply, const struct order_record *record, struct byt
         .budget = &apply->cost};
 }
 
-static bool
+bool
 refuse_missing(struct outcome *outcome, const char *what)
 {
     outcome->error = QO_NOT_FOUND;
@@ -104,6 +104,13 @@ decide_create(struct apply *apply, const struct operation *operation, struct cau
     return step_decide(apply, operation, &command, cause, record, outcome, change);
 }
 
+/* A migration that has changed nothing must not make a busy worker lose its order. */
+static bool
+is_version_current(const struct order_record *record, uint64_t version)
+{
+    return version <= record->version && record->version - version <= record->neutral_events;
+}
+
 static bool
 decide_transition(struct apply *apply, const struct operation *operation, struct cause *cause,
                   struct order_record *record, struct outcome *outcome, struct change *change)
@@ -119,7 +126,7 @@ decide_transition(struct apply *apply, const struct operation *operation, struct
     if (!machine_is_covered(apply, cause, definition, outcome)) {
         return false;
     }
-    if ((operation->has_expect_version && operation->expect_version != record->version) ||
+    if ((operation->has_expect_version && !is_version_current(record, operation->expect_version)) ||
         (operation->expect_state.data != NULL &&
          !bytes_equal(operation->expect_state, machine_state_name(machine, record->state)))) {
         return refuse_for_state(QO_VERSION_CONFLICT, definition, record, outcome);
@@ -136,60 +143,6 @@ decide_transition(struct apply *apply, const struct operation *operation, struct
             return false;
         }
     }
-    return step_decide(apply, operation, &command, cause, record, outcome, change);
-}
-
-/* Finds the definition and the state to which an amendment leads. Returns false if the requested
- * version of the machine or the state does not exist.
- */
-static bool
-find_amend_target(struct apply *apply, const struct operation *operation,
-                  const struct order_record *record, struct change *change, uint16_t *state_out,
-                  struct outcome *outcome)
-{
-    const struct definition *left = change->left;
-    if (operation->machine_version != 0) {
-        change->definition = registry_find(apply->registry, REGISTRY_STATE,
-                                           machine_name(left->machine), operation->machine_version);
-        if (change->definition == NULL) {
-            return refuse_missing(outcome, "version");
-        }
-    }
-    struct bytes name = operation->state.data != NULL
-                            ? operation->state
-                            : machine_state_name(left->machine, record->state);
-    int32_t state = machine_state_find(change->definition->machine, name);
-    *state_out = (uint16_t)state;
-    return state >= 0 || refuse_missing(outcome, "state");
-}
-
-/* Decides an amendment (order.amend). If the new state has the same name as the old one, the order
- * stays in its state, and keeps its position in the state's list. Its timeout still counts from the
- * time at which it entered the state, even if the new version of the machine has a timeout of a
- * different length. amend_stays() in step.c describes the exception. */
-static bool
-decide_amend(struct apply *apply, const struct operation *operation, struct cause *cause,
-             struct order_record *record, struct outcome *outcome, struct change *change)
-{
-    const struct definition *left = order_definition(apply, record);
-    change->definition = change->left = left;
-    cause->event = RECORD_AMEND;
-    outcome->of = left;
-    outcome->of_event = RECORD_AMEND;
-    if (!machine_is_covered(apply, cause, left, outcome)) {
-        return false;
-    }
-    if (operation->has_expect_version && operation->expect_version != record->version) {
-        return refuse_for_state(QO_VERSION_CONFLICT, left, record, outcome);
-    }
-    uint16_t state;
-    if (!find_amend_target(apply, operation, record, change, &state, outcome)) {
-        return false;
-    }
-    struct machine_command command = {.state = state,
-                                      .held = record->attributes,
-                                      .brought = operation->attributes,
-                                      .arena = &apply->scratch};
     return step_decide(apply, operation, &command, cause, record, outcome, change);
 }
 
@@ -219,8 +172,8 @@ decide_operation(struct apply *apply, const struct operation *operation, struct 
         outcome->what = "order";
         return false;
     }
-    if (operation->kind == OPERATION_AMEND) {
-        return decide_amend(apply, operation, cause, record, outcome, change);
+    if (operation->kind == OPERATION_AMEND || operation->kind == OPERATION_MIGRATE) {
+        return amend_decide(apply, operation, cause, record, outcome, change);
     }
     QO_ASSERT(operation->kind == OPERATION_TRANSITION);
     return decide_transition(apply, operation, cause, record, outcome, change);

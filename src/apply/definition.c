@@ -5,21 +5,23 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "apply/personal.h"
 #include "common/assert.h"
 #include "common/level.h"
+#include "machine/lineage.h"
 
 /* All machines must use a kind of resources in the same way: the order's attribute either names a
  * resource, such as a table, or has a count for each resource, such as {mug: 2}. If the machine
  * uses a kind differently from earlier definitions, returns false and writes an error message to
  * `sentence`. */
 static bool
-kinds_agree(const struct apply *apply, const struct machine *machine, char *sentence,
+kinds_agree(const struct registry *registry, const struct machine *machine, char *sentence,
             size_t sentence_size)
 {
     for (uint16_t i = 0; i < machine_kind_count(machine); i++) {
         struct bytes name = machine_kind_name(machine, i);
         bool counts;
-        if (registry_kind(apply->registry, REGISTRY_STATE, name, &counts) >= 0 &&
+        if (registry_kind(registry, REGISTRY_STATE, name, &counts) >= 0 &&
             counts != machine_kind_counts(machine, i)) {
             (void)snprintf(sentence, sentence_size,
                            "The cluster uses the resources `%.*s` with %s: use an attribute of "
@@ -31,17 +33,15 @@ kinds_agree(const struct apply *apply, const struct machine *machine, char *sent
     return true;
 }
 
-/* Returns false and writes an error message to `sentence` if the machine cannot become the next
- * definition. */
-static bool
-version_allowed(struct apply *apply, const struct machine *machine, size_t bytes, char *sentence,
-                size_t sentence_size)
+bool
+apply_admits_definition(const struct registry *registry, uint32_t level, struct machine *machine,
+                        size_t bytes, char *sentence, size_t sentence_size)
 {
     const struct definition *latest =
-        registry_find(apply->registry, REGISTRY_STATE, machine_name(machine), 0);
+        registry_find(registry, REGISTRY_STATE, machine_name(machine), 0);
     uint32_t version = machine_version(machine);
     uint32_t next = latest == NULL ? 1 : machine_version(latest->machine) + 1;
-    bool any = latest == NULL && apply->applied.level >= LEVEL_5;
+    bool any = latest == NULL && level >= LEVEL_5;
     if (version != next && !any) {
         (void)snprintf(
             sentence, sentence_size,
@@ -54,9 +54,14 @@ version_allowed(struct apply *apply, const struct machine *machine, size_t bytes
             next);
         return false;
     }
-    if (!registry_fits(apply->registry, machine) ||
-        (latest != NULL && !forget_personal_fits(apply, latest, machine))) {
-        bool full = registry_count(apply->registry, REGISTRY_STATE) >= QO_DEFINITIONS_MAX;
+    struct machine_error error;
+    if (latest != NULL && !lineage_link(machine, latest->machine, &error)) {
+        (void)snprintf(sentence, sentence_size, "%s", error.why);
+        return false;
+    }
+    if (!registry_fits(registry, machine) ||
+        (latest != NULL && !personal_fits(registry, latest, machine))) {
+        bool full = registry_count(registry, REGISTRY_STATE) >= QO_DEFINITIONS_MAX;
         (void)snprintf(
             sentence, sentence_size,
             full ? "The cluster has %u definitions, which is the maximum."
@@ -65,14 +70,14 @@ version_allowed(struct apply *apply, const struct machine *machine, size_t bytes
             QO_DEFINITIONS_MAX);
         return false;
     }
-    if (registry_bytes(apply->registry) + bytes > QO_DEFINITIONS_BYTES_MAX) {
+    if (registry_bytes(registry) + bytes > QO_DEFINITIONS_BYTES_MAX) {
         (void)snprintf(sentence, sentence_size,
                        "All definitions of the cluster together may have %u MiB: there is no room "
                        "for this one.",
                        QO_DEFINITIONS_BYTES_MAX >> 20);
         return false;
     }
-    return apply->applied.level < LEVEL_5 || kinds_agree(apply, machine, sentence, sentence_size);
+    return level < LEVEL_5 || kinds_agree(registry, machine, sentence, sentence_size);
 }
 
 static void
@@ -105,7 +110,8 @@ definition_execute(struct apply *apply, uint32_t number, const struct command *c
     if (same != NULL && strcmp(machine_checksum(same->machine), machine_checksum(machine)) == 0) {
         outcome->definition = same;
         trail_add(apply, number, 0, TRAIL_DEFINED_BEFORE, same->number);
-    } else if (!version_allowed(apply, machine, bytes, sentence, sizeof sentence)) {
+    } else if (!apply_admits_definition(apply->registry, apply->applied.level, machine, bytes,
+                                        sentence, sizeof sentence)) {
         definition_refused(apply, machine, sentence, outcome);
         result->failed = true;
         trail_refusal(apply, number, 0, outcome);

@@ -103,6 +103,8 @@ static const struct field operation_table[] = {
     FIELD(operation, BYTES8, state),
     FIELD(operation, LE64, since),
     FIELD(operation, LE64, created),
+    FIELD(operation, FLAG, is_migration),
+    FIELD(operation, U8, accepted),
 };
 static const struct fields operation_fields = FIELDS(operation_table);
 
@@ -195,7 +197,9 @@ operation_shape_valid(const struct operation *operation)
 {
     bool expects = operation->has_expect_version || operation->expect_state.data != NULL;
     bool places = operation->kind == OPERATION_CREATE && operation->state.data != NULL;
-    if (operation->created < 0 || (operation->created != 0 && !places)) {
+    if (operation->created < 0 || (operation->created != 0 && !places) ||
+        (operation->is_migration && operation->kind != OPERATION_AMEND) ||
+        (operation->accepted != 0 && operation->kind != OPERATION_MIGRATE)) {
         return false;
     }
     switch (operation->kind) {
@@ -209,6 +213,11 @@ operation_shape_valid(const struct operation *operation)
         return operation->event.data == NULL && operation->machine.data == NULL &&
                operation->expect_state.data == NULL && operation->first_of.data == NULL &&
                operation->reason.size >= 1 && operation->since == 0;
+    case OPERATION_MIGRATE:
+        return operation->machine.size >= 1 && operation->machine_version != 0 && !expects &&
+               operation->event.data == NULL && operation->state.data == NULL &&
+               operation->attributes.data == NULL && operation->first_of.data == NULL &&
+               operation->since == 0;
     }
     return false;
 }

@@ -52,24 +52,6 @@ is_outdated(const struct forgetting *forgetting)
 
 /* -- Personal attributes ------------------------------------------------------------------- */
 
-bool
-forget_personal_fits(struct apply *apply, const struct definition *latest,
-                     const struct machine *machine)
-{
-    const struct arena_mark mark = arena_mark(&apply->scratch);
-    const struct personal personal =
-        personal_list(apply->registry, REGISTRY_STATE, latest->machine_number, &apply->scratch);
-    uint32_t count = personal.count;
-    for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
-        if (machine_attribute_personal(machine, i) &&
-            !personal_has(&personal, machine_attribute_name(machine, i))) {
-            count++;
-        }
-    }
-    arena_rewind(&apply->scratch, mark);
-    return count <= QO_DECLARED_ATTRIBUTES_MAX;
-}
-
 /* Returns a copy of the list without personal attributes, in scratch memory. Marks the omitted
  * attributes as found. */
 static struct bytes
@@ -122,8 +104,8 @@ erase_indexed(struct apply *apply, const struct forgetting *forgetting, int64_t 
         if (!personal_has(forgetting->personal, index->name)) {
             continue;
         }
-        match_values_read(index->form, list, index->name, &values);
-        match_values_read(index->form, kept, index->name, &kept_values);
+        match_values_read(index->form, list, index_name_in(index, list), &values);
+        match_values_read(index->form, kept, index_name_in(index, kept), &kept_values);
         for (uint32_t v = 0; v < values.count; v++) {
             const struct store_indexed row = {.machine = forgetting->definition->machine_number,
                                               .attribute = index->number,

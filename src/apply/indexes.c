@@ -8,10 +8,11 @@
 #include "wire/reader.h"
 
 static struct bytes
-indexed_value(struct bytes attributes, struct bytes name)
+indexed_value(struct bytes attributes, const struct machine_index *index)
 {
     struct attribute attribute;
-    return attributes.data != NULL && attributes_find(attributes, name, &attribute)
+    return attributes.data != NULL &&
+                   attributes_find(attributes, index_name_in(index, attributes), &attribute)
                ? attribute.value
                : BYTES_NONE;
 }
@@ -38,8 +39,8 @@ indexes_cost(const struct definition *definition, struct bytes before, struct by
     uint64_t cost = 0;
     for (uint32_t i = 0; i < count; i++) {
         const struct machine_index *index = &indexes->items[i];
-        struct bytes old = indexed_value(before, index->name);
-        struct bytes new = indexed_value(after, index->name);
+        struct bytes old = indexed_value(before, index);
+        struct bytes new = indexed_value(after, index);
         if (!bytes_equal(old, new)) {
             cost +=
                 COST_ROW * (count_rows(index, old) + count_rows(index, new)) + old.size + new.size;
@@ -83,8 +84,10 @@ write_in_form(struct store *store, const struct machine_index *index, struct sto
               const struct change *change)
 {
     struct match_values old, new;
-    match_values_read(index->form, change->attributes_before, index->name, &old);
-    match_values_read(index->form, change->attributes_after, index->name, &new);
+    match_values_read(index->form, change->attributes_before,
+                      index_name_in(index, change->attributes_before), &old);
+    match_values_read(index->form, change->attributes_after,
+                      index_name_in(index, change->attributes_after), &new);
     write_differences(store, row, &old, &new, store_delete_indexed);
     write_differences(store, row, &new, &old, store_put_indexed);
     match_values_free(&old);
@@ -119,8 +122,8 @@ indexes_write(struct apply *apply, const struct change *change)
                                           .attribute = index->number,
                                           .created_at = change->created_at,
                                           .id = change->id};
-        struct bytes before = indexed_value(change->attributes_before, index->name);
-        struct bytes after = indexed_value(change->attributes_after, index->name);
+        struct bytes before = indexed_value(change->attributes_before, index);
+        struct bytes after = indexed_value(change->attributes_after, index);
         if (bytes_equal(before, after)) {
             continue;
         }

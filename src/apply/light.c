@@ -17,7 +17,7 @@ is_command_light(struct apply *apply, const struct command *command)
         return false;
     }
     const struct operation *operation = &command->operations[0];
-    if (operation->kind == OPERATION_AMEND ||
+    if (operation->kind == OPERATION_AMEND || operation->kind == OPERATION_MIGRATE ||
         !cache_get(apply->cache, operation->id, hash_xxh64(operation->id), &encoded) ||
         !order_record_decode(encoded, &apply->record)) {
         return false;

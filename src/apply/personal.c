@@ -4,6 +4,7 @@
 #include "common/assert.h"
 #include "common/attributes.h"
 #include "common/limits.h"
+#include "machine/lineage.h"
 #include "machine/machine.h"
 
 static struct personal
@@ -38,7 +39,7 @@ add_name(struct personal *personal, struct bytes name)
 {
     uint32_t place;
     if (!search_name(personal, name, &place)) {
-        QO_ASSERT(personal->count < QO_DECLARED_ATTRIBUTES_MAX); /* See forget_personal_fits(). */
+        QO_ASSERT(personal->count < QO_DECLARED_ATTRIBUTES_MAX); /* See personal_fits(). */
         for (uint32_t i = personal->count++; i > place; i--) {
             personal->names[i] = personal->names[i - 1];
             personal->found[i] = personal->found[i - 1];
@@ -54,15 +55,18 @@ personal_list(const struct registry *registry, enum registry_view view, uint16_t
               struct arena *arena)
 {
     struct personal personal = empty_list(arena);
-    uint32_t definitions = registry_count(registry, view);
-    for (uint32_t i = 0; i < definitions; i++) {
-        const struct definition *definition = registry_get(registry, view, i);
-        uint16_t attributes = definition->machine_number == machine
-                                  ? machine_attribute_count(definition->machine)
-                                  : 0;
-        for (uint16_t n = 0; n < attributes; n++) {
-            if (machine_attribute_personal(definition->machine, n)) {
-                (void)add_name(&personal, machine_attribute_name(definition->machine, n));
+    const struct machine *latest = NULL;
+    for (uint32_t i = registry_count(registry, view); i > 0 && latest == NULL; i--) {
+        const struct definition *definition = registry_get(registry, view, i - 1);
+        latest = definition->machine_number == machine ? definition->machine : NULL;
+    }
+    for (const struct machine *version = latest; version != NULL;
+         version = lineage_before(version)) {
+        for (uint16_t i = 0; i < machine_attribute_count(version); i++) {
+            struct bytes name = machine_attribute_name(version, i);
+            while (machine_attribute_personal(version, i) && !personal_has(&personal, name)) {
+                (void)add_name(&personal, name);
+                name = lineage_next_name(latest, LINEAGE_ATTRIBUTE, name);
             }
         }
     }
@@ -103,4 +107,26 @@ personal_merge(struct personal *sum, const struct personal *more, struct arena *
         uint32_t place = add_name(sum, more->names[i]);
         sum->found[place] = sum->found[place] || more->found[i];
     }
+}
+
+bool
+personal_fits(const struct registry *registry, const struct definition *latest,
+              const struct machine *machine)
+{
+    struct arena arena = {0};
+    const struct personal personal =
+        personal_list(registry, REGISTRY_STATE, latest->machine_number, &arena);
+    uint32_t count = personal.count;
+    for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
+        struct bytes name = machine_attribute_name(machine, i), alias = name;
+        if (machine_attribute_personal(machine, i) ||
+            personal_has(&personal, lineage_next_name(machine, LINEAGE_ATTRIBUTE, name))) {
+            do {
+                count += !personal_has(&personal, alias);
+                alias = lineage_next_name(machine, LINEAGE_ATTRIBUTE, alias);
+            } while (!bytes_equal(alias, name));
+        }
+    }
+    arena_free(&arena);
+    return count <= QO_DECLARED_ATTRIBUTES_MAX;
 }

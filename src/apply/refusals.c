@@ -87,7 +87,8 @@ void
 refusal_keep(struct apply *apply, const struct operation *operation, struct bytes request_id,
              const struct outcome *outcome)
 {
-    if (apply->applied.level < LEVEL_4) {
+    /* The orders that a migration leaves would displace all refusals of applications. */
+    if (apply->applied.level < LEVEL_4 || operation->kind == OPERATION_MIGRATE) {
         return;
     }
     struct bytes event = operation->kind == OPERATION_CREATE  ? bytes_text("create")

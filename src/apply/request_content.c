@@ -23,9 +23,10 @@ static struct wire_operation
 wire_operation_of(const struct operation *operation)
 {
     return (struct wire_operation){
-        .kind = operation->kind == OPERATION_CREATE  ? WIRE_CREATE
-                : operation->kind == OPERATION_AMEND ? WIRE_AMEND
-                                                     : WIRE_TRANSITION,
+        .kind = operation->kind == OPERATION_CREATE       ? WIRE_CREATE
+                : operation->kind == OPERATION_TRANSITION ? WIRE_TRANSITION
+                                                          : WIRE_AMEND,
+        .migration = operation->is_migration,
         .id = operation->id,
         .machine = operation->machine,
         .has_machine_version = operation->machine_version != 0,

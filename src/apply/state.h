@@ -115,7 +115,8 @@ struct change {
     uint64_t before_seq; /* The seq of the order's previous event, or 0. */
     /* The order enters a state, and gets a row in that state's list of orders. */
     bool entered;
-    bool imported; /* The client has set the time at which the order entered the state. */
+    bool renames_state; /* A migration gives the state another name. */
+    bool imported;      /* The client has set the time at which the order entered the state. */
     /* The previous state, by its number in `left`. RECORD_NONE for a creation. */
     uint16_t from;
     uint16_t state;      /* The new state, by its number in `definition`. */
@@ -161,10 +162,11 @@ struct cause {
     uint16_t event; /* RECORD_NONE for a creation. */
     uint16_t operation, operations;
     bool timer, dry_run;
-    int64_t since;         /* When an imported order entered its state, or 0 for now. */
-    struct bytes cause_id; /* For an effect: the order whose event caused it. */
-    uint64_t cause_seq;    /* For an effect: the seq of that event. */
-    bool remembered;       /* True if `fingerprint` is to be stored in the order's record. */
+    const struct migration *migration; /* NULL unless the event is a migration. */
+    int64_t since;                     /* When an imported order entered its state, or 0 for now. */
+    struct bytes cause_id;             /* For an effect: the order whose event caused it. */
+    uint64_t cause_seq;                /* For an effect: the seq of that event. */
+    bool remembered; /* True if `fingerprint` is to be stored in the order's record. */
     uint32_t fingerprint;
     struct versions collisions; /* See struct change. */
 };
@@ -439,6 +441,11 @@ void indexes_write(struct apply *apply, const struct change *change);
 bool step_decide(struct apply *apply, const struct operation *operation,
                  struct machine_command *command, const struct cause *cause,
                  struct order_record *record, struct outcome *outcome, struct change *change);
+/* The end of step_decide(), for a step whose claims are decided. */
+void step_complete(struct apply *apply, struct order_record *record,
+                   const struct machine_step *step, const struct cause *cause,
+                   struct change *change);
+
 /* Makes the event, the order's new record and the change from the decided `step`. The caller has
  * set the id, hash, shard and definitions of `change`, and has decided its claims. */
 void step_make_change(struct apply *apply, struct order_record *record,
@@ -452,12 +459,23 @@ bool step_refuse_event(struct apply *apply, const struct operation *operation,
 
 /* -- decide.c ------------------------------------------------------------------------------ */
 
+/* These two fill `outcome`, and return false. */
+bool refuse_for_state(enum qo_error error, const struct definition *definition,
+                      const struct order_record *record, struct outcome *outcome);
+bool refuse_missing(struct outcome *outcome, const char *what);
+
 /* Decides one operation and fills cause->event. If `exists` is true, `record` must contain the
  * order's record. On success it contains the new record. Returns false and fills `outcome` if the
  * operation is refused. */
 bool decide_operation(struct apply *apply, const struct operation *operation, struct cause *cause,
                       bool exists, struct order_record *record, struct outcome *outcome,
                       struct change *change);
+
+/* -- amend.c ------------------------------------------------------------------------------- */
+
+/* The part of decide_operation() for OPERATION_AMEND and OPERATION_MIGRATE. */
+bool amend_decide(struct apply *apply, const struct operation *operation, struct cause *cause,
+                  struct order_record *record, struct outcome *outcome, struct change *change);
 
 /* -- change.c ------------------------------------------------------------------------------ */
 
@@ -639,10 +657,6 @@ void take_execute(struct apply *apply, uint32_t number, const struct command *co
                   struct command_result *result);
 void forget_execute(struct apply *apply, uint32_t number, const struct command *command,
                     struct command_result *result);
-/* Reports whether all versions up to `latest`, and the next version `machine`, have at most
- * QO_DECLARED_ATTRIBUTES_MAX distinct personal attributes. The event `@forget` lists them all. */
-bool forget_personal_fits(struct apply *apply, const struct definition *latest,
-                          const struct machine *machine);
 /* Reports whether order.forget has erased, or is erasing, this event of the order. */
 bool forget_has_erased(struct apply *apply, struct bytes id, uint64_t seq);
 /* Called when the cluster reaches level 6. Begins to erase the data that level 5 has left. */

@@ -4,10 +4,12 @@
  * a refused command changes no order ("Rule" in state.h). */
 #include "state.h"
 
+#include "apply/migration.h"
 #include "common/assert.h"
 #include "common/attributes.h"
 #include "common/level.h"
 #include "cost.h"
+#include "machine/lineage.h"
 #include "timeouts.h"
 
 /* -- From the machine's decision to a change ----------------------------------------------- */
@@ -117,6 +119,40 @@ change_entered(const struct apply *apply, struct order_record *record,
     change->entered_version = record->entered_version;
 }
 
+/* Like change_entered(), for a migration. */
+static void
+change_migrated(const struct apply *apply, struct order_record *record,
+                const struct migration *migration, struct change *change)
+{
+    const struct definition *definition = change->definition;
+    const struct machine_step *step = &migration->step;
+    uint16_t machine = definition->machine_number;
+    /* A rename that no definition declares needs a row in another list. As for an imported order,
+     * `entered_at` is then earlier than the row's position suggests. */
+    change->imported =
+        step->stays &&
+        registry_list_of(apply->registry, machine, change->left->state_numbers[record->state]) !=
+            registry_list_of(apply->registry, machine, definition->state_numbers[step->to]);
+    change->entered = !step->stays || change->imported;
+    change->renames_state = migration->renames_state;
+    change->state = step->to;
+    change->left_state = change->entered ? record->state : RECORD_NONE;
+    change->left_entered_seq = record->entered_seq;
+    change->stayed_us = step->stays ? -1 : apply->applied.time - record->entered_at;
+    timeouts_migrate(apply, record, migration, change);
+
+    record->definition = definition->number;
+    record->state = step->to;
+    record->entered_seq = change->entered ? change->seq : record->entered_seq;
+    record->neutral_events =
+        step->stays && !migration->changes_values ? record->neutral_events + 1 : 0;
+    if (!step->stays) {
+        record->entered_version = change->version;
+        record->entered_at = apply->applied.time;
+    }
+    change->entered_version = record->entered_version;
+}
+
 /* Stores the fingerprint (a short hash) of the request id in the record. The record has
  * QO_FINGERPRINTS_MAX slots, which the versions use in turn. Each cycle through the slots starts at
  * slot 1. Before a new cycle overwrites them, `change->spill` gets a copy of all slots, which is
@@ -162,6 +198,8 @@ change_event(struct apply *apply, const struct order_record *record,
         .from = change->from,
         .to = step->to,
         .left = change->left->number,
+        .is_migration = cause->migration != NULL,
+        .renames_state = change->renames_state,
         .shard = (uint8_t)change->shard,
         .version = change->version,
         .at = apply->applied.time,
@@ -192,8 +230,8 @@ change_event(struct apply *apply, const struct order_record *record,
     place->size = apply->events.size - place->at;
 }
 
-/* This function and the three above are always inlined, because every transition runs them. This
- * one has two callers, so the compiler would otherwise generate a call, which costs 70
+/* This function and its three usual parts are always inlined, because every transition runs them.
+ * This one has two callers, so the compiler would otherwise generate a call, which costs 70
  * instructions. */
 static inline __attribute__((always_inline)) void
 make_change(struct apply *apply, struct order_record *record, const struct machine_step *step,
@@ -207,7 +245,13 @@ make_change(struct apply *apply, struct order_record *record, const struct machi
     change->effects_count = step->effects_count;
     change->not_done = NULL;
     change->not_done_count = 0;
-    change_entered(apply, record, step, cause, change);
+    if (cause->migration != NULL) {
+        change_migrated(apply, record, cause->migration, change);
+    } else {
+        change->renames_state = false;
+        record->neutral_events = 0;
+        change_entered(apply, record, step, cause, change);
+    }
     change_remember(apply, record, cause, change);
     /* `prefixes` has the seqs of some earlier events, as shortcuts into the order's history (struct
      * order_record). Drops the shortcuts that the new version does not keep. */
@@ -233,7 +277,36 @@ step_make_change(struct apply *apply, struct order_record *record, const struct 
     make_change(apply, record, step, cause, change);
 }
 
+void
+step_complete(struct apply *apply, struct order_record *record, const struct machine_step *step,
+              const struct cause *cause, struct change *change)
+{
+    cost_add(apply, COST_EVENT + COST_ATTRIBUTE_BYTE * (step->held.size + step->brought.size) +
+                        (uint64_t)COST_ROW * (change->uniques_count + step->effects_count));
+    indexes_decide(apply, record, step, change);
+    make_change(apply, record, step, cause, change);
+}
+
 /* -- Deciding ------------------------------------------------------------------------------ */
+
+/* Returns the machine's latest version if the event is new there, at all or in this state; else 0.
+ */
+static uint32_t
+find_accepting_version(const struct apply *apply, const struct machine *machine, uint16_t state,
+                       struct bytes name)
+{
+    const struct machine *latest =
+        registry_find(apply->registry, REGISTRY_STATE, machine_name(machine), 0)->machine;
+    int32_t event = latest == machine ? -1 : machine_event_find(latest, name);
+    if (event < 0) {
+        return 0;
+    }
+    int32_t own = machine_event_find(machine, name);
+    int32_t same = lineage_find(latest, LINEAGE_STATE, latest, machine_state_name(machine, state));
+    bool is_new = own < 0 || (!machine_accepts(machine, state, (uint16_t)own) && same >= 0 &&
+                              machine_accepts(latest, (uint16_t)same, (uint16_t)event));
+    return is_new ? machine_version(latest) : 0;
+}
 
 bool
 step_refuse_event(struct apply *apply, const struct operation *operation,
@@ -244,6 +317,8 @@ step_refuse_event(struct apply *apply, const struct operation *operation,
     outcome->state = machine_state_name(definition->machine, record->state);
     outcome->event = arena_copy(apply->results, operation->event);
     outcome->of_state = record->state;
+    outcome->accepting_version =
+        find_accepting_version(apply, definition->machine, record->state, operation->event);
     return false;
 }
 
@@ -286,6 +361,8 @@ ask_machine(struct apply *apply, const struct operation *operation, const struct
             return error;
         }
         return machine_create(machine, command, &apply->machine_out, step, refusal);
+    case OPERATION_MIGRATE: /* amend.c finds its step. */
+        QO_ASSERT(false);
     case OPERATION_AMEND:
         return machine_amend(machine, change->left->machine, command, step, refusal);
     case OPERATION_TRANSITION:
@@ -408,9 +485,6 @@ step_decide(struct apply *apply, const struct operation *operation, struct machi
     if (operation->first_of.data != NULL) {
         outcome->receipt.chosen = claims_chosen(apply, operation, step.brought);
     }
-    cost_add(apply, COST_EVENT + COST_ATTRIBUTE_BYTE * (step.held.size + step.brought.size) +
-                        (uint64_t)COST_ROW * (change->uniques_count + step.effects_count));
-    indexes_decide(apply, record, &step, change);
-    make_change(apply, record, &step, cause, change);
+    step_complete(apply, record, &step, cause, change);
     return true;
 }

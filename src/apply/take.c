@@ -108,13 +108,16 @@ take_row(struct apply *apply, struct taking *taking, const struct store_listed *
     bool there = order_load(apply, row->id, &prepared, record);
     QO_ASSERT(there || apply->keep.machines_count > 0); /* Only retention removes orders. */
     bool leaves = true;
-    if (there && record->entered_seq == row->entered_seq &&
-        order_definition(apply, record)->state_numbers[record->state] == taking->state) {
+    if (there && record->entered_seq == row->entered_seq) {
+        const struct definition *definition = order_definition(apply, record);
         struct outcome *outcome = &taking->result->outcomes[taking->result->outcomes_count];
         uint64_t cost_before = apply->cost.spent;
         taking->looked++;
-        bool matches = indexes_match(order_definition(apply, record)->indexes, QO_DEFINITIONS_MAX,
-                                     record->attributes, taking->take->match);
+        /* An order with another name of the state is skipped. The front must not pass it, since a
+         * migration can still give it this name. */
+        bool matches = definition->state_numbers[record->state] == taking->state &&
+                       indexes_match(definition->indexes, QO_DEFINITIONS_MAX, record->attributes,
+                                     taking->take->match);
         cost_add(apply, matches ? 0 : COST_ORDER + record->attributes.size);
         bool taken = matches && send_take_event(apply, taking->take, taking->caller, row->id,
                                                 &prepared, &changes, outcome);

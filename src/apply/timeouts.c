@@ -1,6 +1,7 @@
 /* See timeouts.h. Thread: state. */
 #include "timeouts.h"
 
+#include "apply/migration.h"
 #include "common/assert.h"
 #include "common/attributes.h"
 
@@ -104,4 +105,34 @@ timeouts_update(const struct apply *apply, struct order_record *record,
     bool keeps = !fresh && !cause->timer && overdue != 0 && overdue < now &&
                  timeouts_have_expired(record, overdue);
     record->deadline = timeouts_choose_next(record, keeps ? overdue : now);
+}
+
+void
+timeouts_migrate(const struct apply *apply, struct order_record *record,
+                 const struct migration *migration, struct change *change)
+{
+    const struct machine *machine = change->definition->machine, *left = change->left->machine;
+    const int64_t now = apply->applied.time, old = record->deadline;
+    const uint16_t state = migration->step.to;
+    change->left_given_at = old == 0 ? 0 : order_deadline_given_at(left, record);
+    record->timeouts_count = (uint8_t)machine_timeouts_count(machine, state);
+    memcpy(record->timeouts, migration->timeouts, sizeof record->timeouts);
+
+    /* Without rules, order_deadline_given_at() assumes that the row was written at most one period
+     * before its deadline. That may be untrue of a postponed timeout, or with a shorter period. */
+    bool may_keep_row = migration->step.stays;
+    if (record->timeouts_count > 0 && !machine_has_rules(machine)) {
+        int64_t period = machine_timeout(machine, state, 0).after_us,
+                due = firing_time(record->timeouts);
+        may_keep_row = may_keep_row && old - period <= change->left_given_at;
+        record->timeouts[0] =
+            (struct order_timeout){.due = due - period > now ? now + period : due};
+    }
+    bool is_overdue = may_keep_row && old != 0 && old < now && timeouts_have_expired(record, old);
+    record->deadline = timeouts_choose_next(record, is_overdue ? old : now);
+    record->timeouts_count = machine_lists_timeouts(machine, state) ? record->timeouts_count : 0;
+
+    bool keeps_row = may_keep_row && record->deadline == old;
+    change->deadline_left = keeps_row ? 0 : old;
+    change->deadline_put = keeps_row ? 0 : record->deadline;
 }

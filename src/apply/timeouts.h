@@ -26,4 +26,9 @@ void timeouts_update(const struct apply *apply, struct order_record *record,
  * timeout is left. Does not change `record->deadline`. */
 int64_t timeouts_choose_next(struct order_record *record, int64_t earliest);
 
+/* Gives `record`, which must be unchanged so far, the timeouts that the migration has decided. Sets
+ * the deadlines of `change`. This also applies to states with a single `timeout`. */
+void timeouts_migrate(const struct apply *apply, struct order_record *record,
+                      const struct migration *migration, struct change *change);
+
 #endif

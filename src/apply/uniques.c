@@ -6,6 +6,7 @@
  * when it is changed or removed, or when the order reaches a final state. */
 #include "common/assert.h"
 #include "common/attributes.h"
+#include "machine/lineage.h"
 #include "state.h"
 
 static struct bytes
@@ -92,7 +93,8 @@ free_dropped_uniques(struct apply *apply, const struct order_record *record, str
     const uint16_t *uniques = machine_uniques(left->machine, &count);
     for (uint16_t i = 0; i < count; i++) {
         struct bytes name = machine_attribute_name(left->machine, uniques[i]);
-        int32_t now = machine_attribute_find(machine, name);
+        int32_t now =
+            lineage_find(lineage_newer(machine, left->machine), LINEAGE_ATTRIBUTE, machine, name);
         struct bytes before = unique_value(left, record->state, record->attributes, name);
         if (before.data != NULL && (now < 0 || !machine_attribute_unique(machine, (uint16_t)now))) {
             unique_free(apply, left, uniques[i], before, change);
@@ -119,7 +121,12 @@ update_claim(struct apply *apply, const struct order_record *record, uint16_t at
     struct bytes name = machine_attribute_name(definition->machine, attribute), holder;
     struct bytes before = BYTES_NONE;
     if (record->version > 0) {
-        before = unique_value(change->left, record->state, record->attributes, name);
+        struct bytes old_name =
+            change->left == definition
+                ? name
+                : lineage_name_in(lineage_newer(definition->machine, change->left->machine),
+                                  record->attributes, name);
+        before = unique_value(change->left, record->state, record->attributes, old_name);
     }
     struct bytes after = unique_value(definition, step->to, step->held, name);
     if (bytes_equal(before, after)) {

@@ -75,6 +75,7 @@ machine_close(struct machine *machine)
     }
     definition_free(&machine->definition);
     mem_free(machine->first_edge);
+    mem_free(machine->own_aliases);
     mem_free(machine->compiled);
     mem_free(machine);
 }
@@ -89,7 +90,8 @@ uint32_t
 machine_level(struct bytes compiled)
 {
     QO_PRE(compiled.size > COMPILED_HEADER_SIZE);
-    return compiled.data[0] >= COMPILED_FORMAT_6         ? LEVEL_7
+    return compiled.data[0] >= COMPILED_FORMAT_7         ? LEVEL_8
+           : compiled.data[0] >= COMPILED_FORMAT_6       ? LEVEL_7
            : compiled.data[0] >= COMPILED_FORMAT_5       ? LEVEL_6
            : compiled.data[0] >= COMPILED_FORMAT_EARLIER ? LEVEL_5
            : compiled.data[0] == COMPILED_FORMAT_RULES   ? LEVEL_4

@@ -16,6 +16,10 @@ struct machine {
     uint16_t uniques[QO_DECLARED_ATTRIBUTES_MAX];
     uint16_t uniques_count;
     char checksum[2 * sizeof(struct sha256) + 1];
+    /* Set by lineage_link(). A version without a rename shares the aliases of the one before. */
+    const struct machine *before;
+    const struct aliases *aliases; /* By enum lineage_part. NULL if nothing was ever renamed. */
+    struct aliases *own_aliases;
 };
 
 /* Returns the first edge of an event out of a state, or NULL if the state does not accept the

@@ -1,5 +1,5 @@
 qo_module(render
-    SOURCES render.c sentence.c
-    HEADERS include/render/render.h
+    SOURCES hazard_report.c render.c sentence.c
+    HEADERS include/render/hazard_report.h include/render/render.h
     USES_IN_HEADERS common wire store apply
     USES machine)

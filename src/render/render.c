@@ -48,6 +48,7 @@ render_operation(const struct wire_operation *wire)
         .first_of = wire->first_of,
         .since = (int64_t)wire->since,
         .created = (int64_t)wire->created,
+        .is_migration = wire->migration,
     };
 }
 
@@ -187,7 +188,12 @@ render_event(const struct event_record *event, const struct definition *definiti
         .resources = event->resources,
         .not_done = event->not_done,
         .principal = event->principal,
+        .migration = event->is_migration,
     };
+    if (event->renames_state) { /* So that no reader takes it for the entry into a state. */
+        wire.renamed_from = wire.from;
+        wire.from = wire.to;
+    }
     if (event->movements.data != NULL) {
         render_movements(event, maps, &wire);
     }
@@ -292,7 +298,8 @@ render_failure(const struct command_result *result, int operation, struct arena 
             failure.allowed = allowed_names(outcome->of, outcome->of_state, arena);
         }
         failure.when = outcome->when;
-        failure.message = sentence_of_transition(&failure, arena);
+        failure.message = outcome->accepting_version != 0 ? sentence_of_version(outcome, arena)
+                                                          : sentence_of_transition(&failure, arena);
     } else if (outcome->error == QO_VERSION_CONFLICT && result->kind == COMMAND_RESOURCE) {
         failure.has_capacity = true;
         failure.capacity = outcome->capacity;

@@ -291,3 +291,15 @@ sentence_of_transition(const struct wire_failure *failure, struct arena *arena)
     add(&sentence, ", but not `%.*s`.", BYTES_FORMAT(failure->event));
     return finish_sentence(&sentence, arena);
 }
+
+struct bytes
+sentence_of_version(const struct outcome *outcome, struct arena *arena)
+{
+    struct sentence sentence = {.size = 0};
+    add(&sentence,
+        "The order has version %u of its machine, where `%.*s` does not accept `%.*s`. Version %u "
+        "has this event.",
+        machine_version(outcome->of->machine), BYTES_FORMAT(outcome->state),
+        BYTES_FORMAT(outcome->event), outcome->accepting_version);
+    return finish_sentence(&sentence, arena);
+}

@@ -20,4 +20,7 @@ struct bytes sentence_of_attribute(const struct outcome *outcome, struct arena *
 /* For invalid_transition: "The state `PAID` accepts `cancel` and `ship`, but not `pay`." */
 struct bytes sentence_of_transition(const struct wire_failure *failure, struct arena *arena);
 
+/* Explains that the order's version is too old for the event. */
+struct bytes sentence_of_version(const struct outcome *outcome, struct arena *arena);
+
 #endif

@@ -88,6 +88,8 @@ struct node {
     struct waiting_workers *waiting_workers;
     struct connection_reports *connection_reports;
     struct testing *testing; /* NULL unless the node is temporary. */
+    /* Hashes of the latest migrations that have an audit record: see machines/migrate.c. */
+    uint64_t audited_runs[QO_MIGRATION_RUNS_MAX], audited_runs_count;
 
     /* `polled_last_us` is the time at which the loop began its last wait for input, and `polled_us`
      * the time at which it began the wait before that one. All input that the loop reads now has

@@ -434,7 +434,7 @@ consumer_filters_decode(struct bytes encoded, struct arena *arena, struct consum
 static bool
 enters_state(const struct definition *left, const struct event_record *event, struct bytes to)
 {
-    return event->event != RECORD_IMPORT &&
+    return event->event != RECORD_IMPORT && !event->renames_state &&
            (event->from == RECORD_NONE ||
             !bytes_equal(machine_state_name(left->machine, event->from), to));
 }
@@ -469,7 +469,7 @@ consumer_matches(const struct consumer_filters *filters, const struct registry *
     struct attribute wanted, found;
     uint8_t number[9];
     while (attributes_next(&match, &wanted)) {
-        if (!attributes_find(record->attributes, wanted.name, &found)) {
+        if (!indexes_find_value(definition->indexes, record->attributes, wanted.name, &found)) {
             return false;
         }
         /* A request has 2.0 as an integer, but an attribute of the type `number` has a float. */

@@ -24,6 +24,7 @@
  *   if `flags` has FLAG_DEADLINE: (deadline - entered_at):z
  *   if `flags` has FLAG_TIMEOUTS (LEVEL_6): (4 * timeouts_count + next_timeout):n, and for each
  *       timeout: due:n not_before:n
+ *   if `flags` has FLAG_NEUTRAL (LEVEL_8): neutral_events:n
  *   prefixes:n each, as differences between neighbours, backwards from the last, which is `seq`
  *   chain:32
  *   if `flags` has FLAG_FINGERPRINTS_SET: fingerprints_set:le32
@@ -50,8 +51,9 @@ enum {
     FLAG_DEADLINE = 1,
     FLAG_FINGERPRINTS_SET = 2,
     FLAG_TIMEOUTS = 4,
+    FLAG_NEUTRAL = 8,
     NUMBER_MAX = 9, /* The size of the largest number. */
-    PACKED_NUMBERS = 11 + 2 * RECORD_TIMEOUTS_MAX,
+    PACKED_NUMBERS = 12 + 2 * RECORD_TIMEOUTS_MAX,
     CHAIN_SIZE = 32,
     /* The maximum size of format 2 without prefixes, fingerprints and attributes. */
     PACKED_SIZE_MAX = CHECKED_FROM + 1 + PACKED_NUMBERS * NUMBER_MAX + CHAIN_SIZE + 4,
@@ -88,7 +90,8 @@ static bool
 order_record_valid(const struct order_record *record)
 {
     if (record->version == 0 || record->seq < record->version || record->entered_version == 0 ||
-        record->entered_version > record->version || record->entered_seq > record->seq ||
+        record->entered_version > record->version || record->neutral_events >= record->version ||
+        record->entered_seq > record->seq ||
         record->prefixes_count != popcount64(record->version) ||
         (record->fingerprints_set & ~fingerprints_possible(record->version)) != 0) {
         return false;
@@ -151,7 +154,8 @@ get_fingerprints(const uint8_t *at, struct order_record *record)
 void
 order_record_encode(const struct order_record *record, struct buf *out)
 {
-    QO_PRE(order_record_valid(record) && record->timeouts_count == 0);
+    QO_PRE(order_record_valid(record) && record->timeouts_count == 0 &&
+           record->neutral_events == 0);
     size_t size = RECORD_FIXED_SIZE + 8 * (size_t)record->prefixes_count +
                   4 * (size_t)popcount32(record->fingerprints_set) + record->attributes.size;
     uint8_t *start = buf_reserve(out, size);
@@ -210,6 +214,7 @@ decode_fixed(struct bytes encoded, struct order_record *record)
     record->entered_version = step_get64(&at);
     record->entered_at = (int64_t)step_get64(&at);
     record->deadline = (int64_t)step_get64(&at);
+    record->neutral_events = 0;
     record->timeouts_count = record->next_timeout = 0;
     memcpy(record->chain.bytes, at, CHAIN_SIZE);
     at += CHAIN_SIZE;
@@ -341,6 +346,10 @@ order_record_pack(const struct order_record *record, struct buf *out)
             at = put_timeouts(at, record);
         }
     }
+    if (record->neutral_events > 0) {
+        start[CHECKED_FROM] |= FLAG_NEUTRAL;
+        at = put_number(at, record->neutral_events);
+    }
     for (uint32_t i = record->prefixes_count - 1; i > 0; i--) {
         at = put_number(at, record->prefixes[i] - record->prefixes[i - 1]);
     }
@@ -374,6 +383,7 @@ unpack_numbers(struct numbers *numbers, uint8_t flags, struct order_record *reco
     if ((flags & FLAG_TIMEOUTS) != 0) {
         *numbers = get_timeouts(*numbers, record);
     }
+    record->neutral_events = (flags & FLAG_NEUTRAL) != 0 ? get_number(numbers) : 0;
     record->prefixes_count = popcount64(record->version);
     if (record->prefixes_count == 0) {
         return false;
@@ -394,7 +404,7 @@ unpack(struct bytes encoded, struct order_record *record)
     }
     uint8_t flags = encoded.data[CHECKED_FROM];
     struct numbers numbers = {encoded.data + CHECKED_FROM + 1, end - CHAIN_SIZE};
-    if (flags > (FLAG_DEADLINE | FLAG_FINGERPRINTS_SET | FLAG_TIMEOUTS) ||
+    if (flags > (FLAG_DEADLINE | FLAG_FINGERPRINTS_SET | FLAG_TIMEOUTS | FLAG_NEUTRAL) ||
         !unpack_numbers(&numbers, flags, record)) {
         return false;
     }

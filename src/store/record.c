@@ -38,8 +38,8 @@ enum {
     EVENT_FLAG_PRINCIPAL = 4,
     EVENT_NEXT_TIMEOUT_SHIFT = 3, /* The next two bits have `next_timeout`: 0 before LEVEL_6. */
     EVENT_FLAG_MOVEMENTS = 32,
-    EVENT_FLAGS = EVENT_FLAG_TIMER | EVENT_FLAG_TRACE | EVENT_FLAG_PRINCIPAL |
-                  3 << EVENT_NEXT_TIMEOUT_SHIFT | EVENT_FLAG_MOVEMENTS,
+    EVENT_FLAG_MIGRATION = 64,
+    EVENT_FLAG_RENAMES_STATE = 128,
     EVENT_FORMAT_RULES = 2,
     EVENT_FORMAT_AMENDED = 3,
     BODY_FIXED_SIZE = 3 + 2 * 2 + 4 + 4 * 2 + 7 * 8 + 16 + 4,
@@ -61,7 +61,8 @@ event_record_valid(const struct event_record *event)
            ((event->version & (event->version - 1)) == 0) == (event->jump == 0) &&
            event->cause_seq < event->seq && event->entered_seq <= event->seq &&
            event->id.size >= 1 && event->id.size <= QO_ID_MAX &&
-           event->request_id.size <= QO_REQUEST_ID_MAX && event->trace.size <= QO_TRACE_MAX;
+           event->request_id.size <= QO_REQUEST_ID_MAX && event->trace.size <= QO_TRACE_MAX &&
+           (event->is_migration ? event->event == RECORD_AMEND : !event->renames_state);
 }
 
 /* Returns the lowest format that can represent the event. */
@@ -83,6 +84,8 @@ body_write(const struct event_record *event, uint8_t format, uint8_t *at)
                       (event->trace.data != NULL ? EVENT_FLAG_TRACE : 0) |
                       (event->principal.data != NULL ? EVENT_FLAG_PRINCIPAL : 0) |
                       (event->movements.data != NULL ? EVENT_FLAG_MOVEMENTS : 0) |
+                      (event->is_migration ? EVENT_FLAG_MIGRATION : 0) |
+                      (event->renames_state ? EVENT_FLAG_RENAMES_STATE : 0) |
                       event->next_timeout << EVENT_NEXT_TIMEOUT_SHIFT);
     *at++ = (uint8_t)event->kind;
     *at++ = event->shard;
@@ -153,12 +156,13 @@ principal_read(const uint8_t *at, const uint8_t *end, uint8_t flags, struct even
 static const uint8_t *
 body_read(const uint8_t *at, const uint8_t *end, struct event_record *event)
 {
-    if ((size_t)(end - at) < BODY_FIXED_SIZE || (at[0] & ~EVENT_FLAGS) != 0 ||
-        at[1] != EVENT_KIND_ORDER) {
+    if ((size_t)(end - at) < BODY_FIXED_SIZE || at[1] != EVENT_KIND_ORDER) {
         return NULL;
     }
     uint8_t flags = *at++;
     event->timer = (flags & EVENT_FLAG_TIMER) != 0;
+    event->is_migration = (flags & EVENT_FLAG_MIGRATION) != 0;
+    event->renames_state = (flags & EVENT_FLAG_RENAMES_STATE) != 0;
     event->next_timeout = (uint8_t)(flags >> EVENT_NEXT_TIMEOUT_SHIFT & 3);
     event->kind = EVENT_KIND_ORDER;
     at++;

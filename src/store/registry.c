@@ -11,9 +11,9 @@
 
 #include "common/assert.h"
 #include "common/hash.h"
+#include "machine/lineage.h"
 #include "machine/machine.h"
 #include "machine/match.h"
-#include "registry_private.h"
 
 enum {
     /* The size of the hash table of machine names, which is at most half full. */
@@ -31,6 +31,7 @@ struct entry {
     uint32_t machines_count;    /* Number of machines in the registry up to this definition. */
     uint32_t states_count;      /* Number of state names of the machine up to this definition. */
     bool *ends;                 /* For each state: it is final in all versions that have it. */
+    uint16_t *lists;            /* For each state: see registry_list_of(). */
     uint32_t attributes_count;
     uint32_t kinds_count; /* Number of resource kinds in the registry up to this definition. */
 };
@@ -69,6 +70,7 @@ registry_close(struct registry *registry)
         mem_free(source.owned);
         machine_close(entry->machine);
         mem_free(entry->ends);
+        mem_free(entry->lists);
         if (entry->before == NULL) {
             mem_free(entry->definition.indexes);
         }
@@ -185,10 +187,10 @@ is_numbered(const struct machine *machine, uint16_t attribute)
 /* The same as state_number() for an attribute, which has a number only in versions where it is
  * unique or indexed. */
 static int32_t
-attribute_number(const struct entry *entry, struct bytes attribute)
+attribute_number(const struct machine *latest, const struct entry *entry, struct bytes attribute)
 {
     for (; entry != NULL; entry = entry->before) {
-        int32_t index = machine_attribute_find(entry->machine, attribute);
+        int32_t index = lineage_find(latest, LINEAGE_ATTRIBUTE, entry->machine, attribute);
         if (index >= 0 && is_numbered(entry->machine, (uint16_t)index)) {
             return entry->definition.attribute_numbers[index];
         }
@@ -209,9 +211,9 @@ registry_attribute_number(const struct registry *registry, enum registry_view vi
 {
     const struct entry *entry = newest_in_view(registry, view, machine_number);
     for (const struct entry *any = entry; any != NULL; any = any->before) {
-        int32_t index = machine_attribute_find(any->machine, attribute);
+        int32_t index = lineage_find(entry->machine, LINEAGE_ATTRIBUTE, any->machine, attribute);
         if (index >= 0 && machine_attribute_unique(any->machine, (uint16_t)index)) {
-            return attribute_number(entry, attribute);
+            return attribute_number(entry->machine, entry, attribute);
         }
     }
     return -1;
@@ -254,12 +256,41 @@ registry_state_ends(const struct registry *registry, enum registry_view view,
     return entry->ends[state];
 }
 
+uint16_t
+registry_list_of(const struct registry *registry, uint16_t machine_number, uint16_t state)
+{
+    /* A state never changes its list, so all views give the same result. */
+    const struct entry *entry =
+        atomic_load_explicit(&registry->newest[machine_number], memory_order_acquire);
+    return entry != NULL && state < entry->states_count ? entry->lists[state] : state;
+}
+
+bool
+index_has_name(const struct machine_index *index, struct bytes name)
+{
+    return lineage_is_same(atomic_load(&index->all->latest), LINEAGE_ATTRIBUTE, index->name, name);
+}
+
+struct bytes
+index_name_in(const struct machine_index *index, struct bytes attributes)
+{
+    return lineage_name_in(atomic_load(&index->all->latest), attributes, index->name);
+}
+
+bool
+indexes_find_value(const struct machine_indexes *indexes, struct bytes attributes,
+                   struct bytes name, struct attribute *found_out)
+{
+    return attributes_find(
+        attributes, lineage_name_in(atomic_load(&indexes->latest), attributes, name), found_out);
+}
+
 /* Returns the newest index of an attribute, or NULL. */
 static const struct machine_index *
-newest_index(const struct machine_indexes *indexes, struct bytes name)
+newest_index(const struct machine_indexes *indexes, const struct machine *latest, struct bytes name)
 {
     for (uint32_t i = atomic_load_explicit(&indexes->count, memory_order_relaxed); i > 0; i--) {
-        if (bytes_equal(indexes->items[i - 1].name, name)) {
+        if (lineage_is_same(latest, LINEAGE_ATTRIBUTE, indexes->items[i - 1].name, name)) {
             return &indexes->items[i - 1];
         }
     }
@@ -274,7 +305,7 @@ needs_index(const struct machine_indexes *indexes, const struct machine *machine
         return false;
     }
     const struct machine_index *index =
-        newest_index(indexes, machine_attribute_name(machine, attribute));
+        newest_index(indexes, machine, machine_attribute_name(machine, attribute));
     return index == NULL || (match_form(machine, attribute) & ~index->form) != 0;
 }
 
@@ -284,14 +315,13 @@ indexes_match_one(const struct machine_indexes *indexes, uint32_t definitions,
 {
     uint32_t count = atomic_load_explicit(&indexes->count, memory_order_acquire);
     struct attribute held;
-    bool found =
-        attributes_find(attributes, wanted->name, &held) && bytes_equal(held.value, wanted->value);
+    bool found = indexes_find_value(indexes, attributes, wanted->name, &held) &&
+                 bytes_equal(held.value, wanted->value);
     for (uint32_t i = 0; !found && i < count; i++) {
         const struct machine_index *index = &indexes->items[i];
-        if (index->form != 0 && index->since < definitions &&
-            bytes_equal(index->name, wanted->name)) {
+        if (index->form != 0 && index->since < definitions && index_has_name(index, wanted->name)) {
             struct buf key = {0};
-            found = match_finds(index->form, attributes, wanted->name,
+            found = match_finds(index->form, attributes, index_name_in(index, attributes),
                                 match_key(index->form, wanted, &key));
             buf_free(&key);
         }
@@ -324,12 +354,13 @@ add_indexes(struct entry *entry)
         definition->indexes = entry->before->definition.indexes;
     }
     struct machine_indexes *indexes = definition->indexes;
+    atomic_store(&indexes->latest, entry->machine);
     for (uint16_t i = 0; i < machine_attribute_count(entry->machine); i++) {
         if (needs_index(indexes, entry->machine, i)) {
-            struct machine_index index = {machine_attribute_name(entry->machine, i),
+            struct machine_index index = {indexes, machine_attribute_name(entry->machine, i),
                                           definition->attribute_numbers[i], definition->number,
                                           match_form(entry->machine, i)};
-            const struct machine_index *earlier = newest_index(indexes, index.name);
+            const struct machine_index *earlier = newest_index(indexes, entry->machine, index.name);
             if (earlier != NULL) {
                 /* The attribute has its number already, so registry_fits() has reserved one. */
                 index.number = (uint16_t)entry->attributes_count++;
@@ -407,7 +438,7 @@ number_names(struct entry *entry, const struct entry *before)
     for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
         definition->attribute_numbers[i] = RECORD_NONE;
         if (is_numbered(machine, i)) {
-            int32_t known = attribute_number(before, machine_attribute_name(machine, i));
+            int32_t known = attribute_number(machine, before, machine_attribute_name(machine, i));
             definition->attribute_numbers[i] =
                 (uint16_t)(known >= 0 ? (uint32_t)known : entry->attributes_count++);
         }
@@ -429,6 +460,40 @@ note_final_states(struct entry *entry, const struct entry *before)
             entry->ends[entry->definition.state_numbers[i]] = false;
         }
     }
+}
+
+/* A final state shares no list: its orders are not migrated, and would only be in the way. */
+static void
+assign_lists(struct entry *entry, const struct entry *before)
+{
+    uint32_t known = before == NULL ? 0 : before->states_count;
+    entry->lists = mem_alloc(entry->states_count * sizeof entry->lists[0]);
+    for (uint32_t state = 0; state < entry->states_count; state++) {
+        entry->lists[state] = state < known ? before->lists[state] : (uint16_t)state;
+    }
+    for (uint16_t i = 0; before != NULL && i < machine_state_count(entry->machine); i++) {
+        uint16_t state = entry->definition.state_numbers[i];
+        int32_t old = lineage_find(entry->machine, LINEAGE_STATE, before->machine,
+                                   machine_state_name(entry->machine, i));
+        if (state >= known && old >= 0 && !machine_state_final(before->machine, (uint16_t)old) &&
+            !machine_state_final(entry->machine, i)) {
+            entry->lists[state] = before->lists[before->definition.state_numbers[old]];
+        }
+    }
+}
+
+/* Relates the names of a new definition to those of the earlier versions. */
+static void
+follow_versions(struct entry *entry)
+{
+    struct machine_error error;
+    if (entry->before != NULL && !lineage_link(entry->machine, entry->before->machine, &error)) {
+        qo_fatal(FATAL_CORRUPT, "definition %u does not fit its predecessor: %s",
+                 entry->definition.number, error.why);
+    }
+    number_names(entry, entry->before);
+    note_final_states(entry, entry->before);
+    assign_lists(entry, entry->before);
 }
 
 struct bytes
@@ -516,8 +581,7 @@ registry_add(struct registry *registry, struct bytes compiled, struct bytes sour
         .at = at,
         .claims = machine_claims(entry->machine),
     };
-    number_names(entry, entry->before);
-    note_final_states(entry, entry->before);
+    follow_versions(entry);
     number_kinds(registry, entry);
     add_indexes(entry);
 

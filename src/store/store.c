@@ -13,10 +13,10 @@
 #include "lists/late.h"
 #include "lists/runs.h"
 #include "machine/machine.h"
-#include "registry_private.h"
 #include "rocks/directories.h"
 #include "rows.h"
 #include "store/members.h"
+#include "store/registry.h"
 #include "store_state.h"
 
 /* -- Opening ------------------------------------------------------------------------------- */
@@ -259,13 +259,13 @@ store_put_list(struct store *store, uint16_t machine, uint16_t state, uint64_t e
     QO_PRE(entered_seq > store->applied.seq);
     QO_PRE(id.size >= 1 && id.size <= QO_ID_MAX);
     struct listed_row row = {.machine = machine,
-                             .state = state,
+                             .state = registry_list_of(store->registry, machine, state),
                              .id_at = (uint32_t)store->listed_ids.size,
                              .id_size = (uint32_t)id.size,
                              .entered_seq = entered_seq};
     buf_append(&store->listed_ids, id.data, id.size);
     buf_append(&store->listed, &row, sizeof row);
-    sweep_put(store, machine, state, entered_seq);
+    sweep_put(store, machine, row.state, entered_seq);
     census_add(store, machine, state, 1);
 }
 
@@ -273,14 +273,31 @@ void
 store_leave_list(struct store *store, uint16_t machine, uint16_t state, uint64_t entered_seq)
 {
     QO_PRE(thread_is(THREAD_STATE));
-    sweep_leave(store, machine, state, entered_seq);
+    sweep_leave(store, machine, registry_list_of(store->registry, machine, state), entered_seq);
     census_add(store, machine, state, -1);
+}
+
+void
+store_rename_listed(struct store *store, uint16_t machine, uint16_t from, uint16_t to, uint64_t seq)
+{
+    QO_PRE(registry_list_of(store->registry, machine, from) ==
+           registry_list_of(store->registry, machine, to));
+    census_add(store, machine, from, -1);
+    census_add(store, machine, to, 1);
+    atomic_store_explicit(&store->last_renamed, seq, memory_order_relaxed);
+}
+
+uint64_t
+store_last_renamed(const struct store *store)
+{
+    return atomic_load_explicit(&store->last_renamed, memory_order_relaxed);
 }
 
 void
 store_remove_listed(struct store *store, uint16_t machine, uint16_t state, uint64_t entered_seq)
 {
-    if (registry_state_ends(store->registry, REGISTRY_STATE, machine, state)) {
+    if (registry_state_ends(store->registry, REGISTRY_STATE, machine,
+                            registry_list_of(store->registry, machine, state))) {
         census_add(store, machine, state, -1);
     } else {
         store_leave_list(store, machine, state, entered_seq);

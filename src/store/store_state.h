@@ -62,6 +62,7 @@ struct store {
     struct sweep_counters sweep_counters;
     struct deadlines deadlines;
     struct census census;            /* Other threads read it, too. */
+    _Atomic uint64_t last_renamed;   /* See store_last_renamed(). */
     struct resource_journal journal; /* Other threads read its table. */
 
     /* Shared by threads. */

@@ -59,7 +59,7 @@ put_operation(struct buf *buf, const struct wire_operation *o, bool in_batch)
     bool since = o->since != 0, created = o->created != 0;
     uint32_t pairs = 1u /* id */ + !amends /* machine or event */ + state + in_batch + attributes +
                      expect_version + machine_version + expect_state + first_of + since + created +
-                     (o->actor.data != NULL) + (o->reason.data != NULL);
+                     o->migration + (o->actor.data != NULL) + (o->reason.data != NULL);
     wire_put_map(buf, pairs);
     PUT_IF(o->actor.data != NULL, buf, "actor", wire_put_text(buf, o->actor));
     PUT_IF(attributes, buf, "attributes", put_attributes(buf, o->attributes));
@@ -71,6 +71,7 @@ put_operation(struct buf *buf, const struct wire_operation *o, bool in_batch)
     PUT_IF(true, buf, "id", wire_put_text(buf, o->id));
     PUT_IF(creates, buf, "machine", wire_put_text(buf, o->machine));
     PUT_IF(machine_version, buf, "machine_version", wire_put_natural(buf, o->machine_version));
+    PUT_IF(o->migration, buf, "migration", wire_put_boolean(buf, true));
     PUT_IF(in_batch, buf, "op", wire_put_text(buf, bytes_text(creates ? "create" : "transition")));
     PUT_IF(o->reason.data != NULL, buf, "reason", wire_put_text(buf, o->reason));
     PUT_IF(since, buf, "since", wire_put_natural(buf, o->since));

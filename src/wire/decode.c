@@ -145,9 +145,9 @@ check_text(struct decoding *d, const struct wire_param *param, int64_t element,
     if (token->bytes.size < min) {
         return reject_element(d, param, element, "must not be empty");
     }
-    uint32_t allowed = param->type == WIRE_TYPE_SOURCE        ? TEXT_ANYTHING
-                       : param->lines && decode_is_lenient(d) ? TEXT_LINES
-                                                              : TEXT_ONE_LINE;
+    uint32_t allowed = param->type == WIRE_TYPE_SOURCE || param->sources ? TEXT_ANYTHING
+                       : param->lines && decode_is_lenient(d)            ? TEXT_LINES
+                                                                         : TEXT_ONE_LINE;
     return text_is_valid(token->bytes, allowed) ||
            decode_reject_text(d, path_of(d, param, element), token->bytes, allowed, "");
 }
@@ -313,10 +313,15 @@ decode_texts(struct decoding *d, const struct wire_param *param, const struct wi
         if (!wire_next(&d->reader, &item)) {
             return decode_reject(d, param, "is truncated");
         }
-        if (names              ? !check_name(d, param, i, &item)
-            : param->resources ? !check_resource(d, param, i, &item)
-                               : !check_text(d, param, i, &item, 1, QO_ID_MAX)) {
+        if (names ? !check_name(d, param, i, &item)
+            : param->resources
+                ? !check_resource(d, param, i, &item)
+                : !check_text(d, param, i, &item, 1,
+                              param->sources ? QO_DEFINITION_SOURCE_MAX : QO_ID_MAX)) {
             return false;
+        }
+        if (param->words != NULL && !is_word(param->words, item.bytes)) {
+            return reject_word(d, param);
         }
         items[i] = item.bytes;
     }

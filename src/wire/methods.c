@@ -27,7 +27,9 @@
 #define ONE_OF(type_name, names) .type = WIRE_TYPE_##type_name, .words = (names)
 /* Marks a string that may contain newlines and tabs once the cluster has reached LEVEL_4. */
 #define LINES(type) type, .lines = true
+#define WORDS(type, names) type, .words = (names)
 #define WILDCARD(type) type, .wildcard = true
+#define OF_SOURCES(type) type, .sources = true
 #define OF_RESOURCES(type) type, .lines = true, .resources = true
 
 /* Parameters that every method accepts. */
@@ -168,6 +170,27 @@
 #define BATCH_REQUEST_ID                                                                           \
     KEY("request_id", TEXT(1, QO_REQUEST_ID_MAX), REQUEST(request_id),                             \
         "The request id of an atomic batch.")
+
+/* Migrations. */
+#define MIGRATION                                                                                  \
+    KEY("migration", TYPE(BOOLEAN), OPERATION(migration),                                          \
+        "Apply `migrate` first, and keep timeouts and workers.")
+#define EXPLAIN KEY("explain", TYPE(BOOLEAN), REQUEST(explain), "Add `hazards` to the result.")
+#define TARGET_VERSION                                                                             \
+    KEY("machine_version", TYPE(NATURAL), OPERATION_HAS(machine_version), "The new version.")
+#define MIGRATED_IDS                                                                               \
+    KEY("ids", TYPE_TO(TEXTS, 1, QO_LIMIT_MAX), REQUEST(ids), "The ids of the orders.")
+#define ACCEPT                                                                                     \
+    KEY("accept", WORDS(TYPE_TO(NAMES, 0, 4), "timeout enters stock values"), REQUEST(accept),     \
+        "The kinds of hazards that do not prevent a move.")
+#define RUN                                                                                        \
+    KEY("run", TEXT(1, QO_REQUEST_ID_MAX), OPERATION(request_id),                                  \
+        "A new id for each migration, the same in all its requests.")
+#define MIGRATE_DRY_RUN                                                                            \
+    KEY("dry_run", TYPE(BOOLEAN), REQUEST(dry_run), "Return the result, but change nothing.")
+#define SOURCES                                                                                    \
+    KEY("sources", OF_SOURCES(TYPE_TO(TEXTS, 0, QO_PLAN_SOURCES_MAX)), REQUEST(sources),           \
+        "The versions after the latest stored one, in YAML.")
 
 /* The feed. */
 #define FROM_SEQ                                                                                   \

@@ -24,6 +24,7 @@ static const struct field receipt_fields[] = {
     F("replayed", BOOLEAN, replayed),
     FIELD_OR_NONE(wire_receipt, "chosen", FIELD_OBJECT, chosen),
     FIELD_OR_NONE(wire_receipt, "preview", FIELD_OBJECT, preview),
+    FIELD_OR_NONE(wire_receipt, "hazards", FIELD_OBJECT, hazards),
 };
 #undef F
 #define F(key, kind, member) FIELD(wire_order, key, FIELD_##kind, member)
@@ -41,6 +42,7 @@ static const struct field order_fields[] = {
     F("final", BOOLEAN, final),
     F("allowed", TEXTS, allowed),
     FIELD_IF(wire_order, "deadline", FIELD_DEADLINE, deadline_at, has_deadline, FIELD_NIL),
+    FIELD_OR_NONE(wire_order, "hazards", FIELD_OBJECT, hazards),
 };
 #undef F
 #define F(key, kind, member) FIELD(wire_event, key, FIELD_##kind, member)
@@ -71,6 +73,8 @@ static const struct field event_fields[] = {
     FIELD_OR_NONE(wire_event, "order", FIELD_OBJECT, order),
     FIELD_OR_NONE(wire_event, "owners", FIELD_OBJECT, owners),
     FIELD_IF(wire_event, "shortened", FIELD_BOOLEAN, shortened, shortened, FIELD_OMITTED),
+    FIELD_IF(wire_event, "migration", FIELD_BOOLEAN, migration, migration, FIELD_OMITTED),
+    FIELD_OR_NONE(wire_event, "renamed_from", FIELD_TEXT, renamed_from),
 };
 #undef F
 #define F(key, kind, member) FIELD(wire_hello, key, FIELD_##kind, member)

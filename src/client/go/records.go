@@ -30,6 +30,8 @@ type Receipt struct {
 	Replayed bool `json:"replayed"`
 	// With `first_of`: the value that was set, which is a string, a list or a map of counts.
 	Chosen any `json:"chosen,omitempty"`
+	// Only from `order.amend` with `explain`, unless it is a repeat.
+	Hazards []Hazard `json:"hazards,omitempty"`
 }
 
 // Order is an order, in its present state or an earlier one.
@@ -62,6 +64,8 @@ type Order struct {
 	Deadline *Deadline `json:"deadline"`
 	// Only from `order.get`: the last event that the read could see.
 	AppliedSeq int64 `json:"applied_seq,omitempty"`
+	// Only from `order.amend` with `explain`, unless it is a repeat.
+	Hazards []Hazard `json:"hazards,omitempty"`
 }
 
 // Deadline is an event that follows automatically.
@@ -121,6 +125,11 @@ type Event struct {
 	// True if `levels`, and possibly `resources` or `not_done`, were omitted so that the event fits
 	// into a message.
 	Shortened bool `json:"shortened,omitempty"`
+	// True if this `@amend` is a migration.
+	Migration bool `json:"migration,omitempty"`
+	// The old name, if the migration has renamed the state. `from` and `to` then both have the new
+	// name.
+	RenamedFrom string `json:"renamed_from,omitempty"`
 }
 
 // IncludedOrder is the present state of an event's order.
@@ -175,6 +184,18 @@ type Resource struct {
 	Available int64 `json:"available"`
 	// The first order that holds it. Missing in a kind with counts.
 	HeldBy string `json:"held_by,omitempty"`
+}
+
+// Hazard is one kind of consequence for orders.
+type Hazard struct {
+	// Such as `timeout` or `stock`.
+	Kind string `json:"kind"`
+	// The number of orders.
+	Orders int64 `json:"orders"`
+	// Up to five of their ids.
+	Examples []string `json:"examples"`
+	// Descriptions for people, each with its number of orders.
+	Reasons map[string]int64 `json:"reasons"`
 }
 
 // Counts is the result of `order.count`.

@@ -126,6 +126,10 @@ warn_of_senders(struct draft *draft)
     if (before != NULL) {
         warn_of_changed_owners(draft, before);
     }
+    uint32_t first = draft->findings->warnings_count;
     warn_of_versions(draft, before, true);
     warn_of_versions(draft, before, false);
+    for (uint32_t i = first; i < draft->findings->warnings_count; i++) {
+        draft->findings->warnings[i].refuses_effect = true;
+    }
 }

@@ -3,6 +3,7 @@
 
 #include "common/arena.h"
 #include "common/attributes.h"
+#include "machine/lineage.h"
 #include "opened.h"
 
 uint32_t
@@ -16,6 +17,19 @@ owners_roles(const struct machine *latest, const struct machine_sender *sender)
         }
     }
     return roles;
+}
+
+struct bytes
+owners_role_name(const struct machine *latest, uint32_t role)
+{
+    return role < latest->definition.owners_count ? latest->definition.owners[role].role
+                                                  : BYTES_NONE;
+}
+
+int32_t
+owners_find_role(const struct machine *latest, struct bytes name)
+{
+    return definition_find_owner(&latest->definition, name);
 }
 
 struct bytes
@@ -34,6 +48,7 @@ owners_actor(const struct machine *latest, uint32_t role, struct owned_order ord
     if (name.data == NULL) {
         return order.id;
     }
+    name = lineage_name_in(latest, order.attributes, name);
     /* The attribute may have another type in the order's own version. */
     bool is_string = attributes_find(order.attributes, name, &found) && found.type == VALUE_TEXT;
     return is_string ? value_text(found.value) : BYTES_NONE;
@@ -55,7 +70,7 @@ owners_select(const struct machine *latest, uint32_t roles, struct bytes actor,
 bool
 owners_see(const struct machine *latest, uint32_t roles, struct bytes attribute)
 {
-    int32_t index = machine_attribute_find(latest, attribute);
+    int32_t index = lineage_find(latest, LINEAGE_ATTRIBUTE, latest, attribute);
     for (uint32_t i = 0; i < latest->definition.owners_count && index >= 0; i++) {
         if ((roles >> i & 1) != 0 &&
             set_contains(&latest->definition.owners[i].sees, (uint16_t)index)) {

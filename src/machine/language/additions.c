@@ -1,6 +1,7 @@
 /* Encodes and decodes additions, the optional fields at the end of a compiled definition of format
- * 4 to 6 (definition.h). Each addition begins with a tag of one byte. The additions are sorted by
+ * 4 to 7 (definition.h). Each addition begins with a tag of one byte. The additions are sorted by
  * tag. Thread: any; pure. */
+#include "code.h"
 #include "decode.h"
 #include "quantity.h"
 
@@ -12,6 +13,7 @@ enum addition {
     ADDITION_LOOSE = 4,
     ADDITION_OWNERS = 5,
     ADDITION_MONEY = 6,
+    ADDITION_MIGRATE = 7,
 };
 
 /* Returns the attributes that are personal, have a loose index, or are money. */
@@ -87,6 +89,47 @@ put_money(struct buf *out, const struct definition *definition)
     }
 }
 
+static void
+put_mappings(struct buf *out, const struct definition_mappings *mappings)
+{
+    buf_put_le16(out, (uint16_t)mappings->count);
+    for (uint32_t i = 0; i < mappings->count; i++) {
+        buf_put_bytes8(out, mappings->items[i].old);
+        buf_put_u8(out, mappings->items[i].to);
+    }
+}
+
+static void
+put_computed(struct buf *out, const struct bytes *codes, uint16_t count)
+{
+    struct attribute_set computed = {{0, 0}};
+    for (uint16_t i = 0; i < count; i++) {
+        if (codes[i].size > 0) {
+            set_add(&computed, i);
+        }
+    }
+    encode_set(out, &computed, count);
+    for (uint16_t i = 0; i < count; i++) {
+        if (codes[i].size > 0) {
+            buf_put_bytes16(out, codes[i]);
+        }
+    }
+}
+
+static void
+put_migration(struct buf *out, const struct definition *definition)
+{
+    const struct definition_migration *migration = definition->migration;
+    if (migration != NULL) {
+        buf_put_u8(out, ADDITION_MIGRATE);
+        put_mappings(out, &migration->states);
+        put_mappings(out, &migration->attributes);
+        put_mappings(out, &migration->drops);
+        put_computed(out, migration->defaults, definition->attributes_count);
+        put_computed(out, migration->sets, definition->attributes_count);
+    }
+}
+
 void
 definition_put_additions(struct buf *out, const struct definition *definition)
 {
@@ -96,6 +139,7 @@ definition_put_additions(struct buf *out, const struct definition *definition)
     put_marked(out, ADDITION_LOOSE, definition);
     put_owners(out, definition);
     put_money(out, definition);
+    put_migration(out, definition);
     buf_put_u8(out, ADDITION_END);
 }
 
@@ -138,6 +182,49 @@ get_owners(struct cursor *cursor, struct definition *definition)
 }
 
 static bool
+get_mappings(struct cursor *cursor, uint32_t max, uint16_t targets,
+             struct definition_mappings *mappings)
+{
+    struct definition_mapping mapping = {BYTES_NONE, 0};
+    uint16_t count = cursor_le16(cursor);
+    bool valid = count <= max;
+    for (uint16_t i = 0; valid && i < count; i++) {
+        valid = decode_name(cursor, mapping.old, &mapping.old);
+        mapping.to = cursor_u8(cursor);
+        valid = valid && mapping.to < targets;
+        definition_add_mapping(mappings, mapping);
+    }
+    return valid;
+}
+
+static bool
+get_computed(struct cursor *cursor, const struct definition *definition, struct bytes *codes)
+{
+    struct attribute_set computed;
+    bool valid = decode_set(cursor, definition->attributes_count, &computed);
+    for (uint16_t i = 0; valid && i < definition->attributes_count; i++) {
+        if (set_contains(&computed, i)) {
+            codes[i] = cursor_bytes16(cursor);
+            valid = codes[i].size > 0 && code_fits(definition, codes[i], i);
+        }
+    }
+    return valid;
+}
+
+static bool
+get_migration(struct cursor *cursor, struct definition *definition)
+{
+    struct definition_migration *migration = definition->migration = mem_zalloc(sizeof *migration);
+    return get_mappings(cursor, QO_STATES_MAX, definition->states_count, &migration->states) &&
+           get_mappings(cursor, QO_DECLARED_ATTRIBUTES_MAX, definition->attributes_count,
+                        &migration->attributes) &&
+           get_mappings(cursor, QO_DECLARED_ATTRIBUTES_MAX, 1, &migration->drops) &&
+           get_computed(cursor, definition, migration->defaults) &&
+           get_computed(cursor, definition, migration->sets) &&
+           !definition_migration_is_empty(migration);
+}
+
+static bool
 get_addition(struct cursor *cursor, uint8_t tag, struct definition *definition)
 {
     switch (tag) {
@@ -149,6 +236,8 @@ get_addition(struct cursor *cursor, uint8_t tag, struct definition *definition)
         return quantity_keep(definition->forget, &definition->forget_us) &&
                definition_has_personal(definition) &&
                (definition->keep_us == 0 || definition->forget_us < definition->keep_us);
+    case ADDITION_MIGRATE:
+        return get_migration(cursor, definition);
     case ADDITION_OWNERS:
         return get_owners(cursor, definition);
     case ADDITION_MONEY:

@@ -71,6 +71,40 @@ definition_add_with(struct definition *definition, struct definition_with with)
         append_element(definition->withs, &definition->withs_count, &with, sizeof with);
 }
 
+void
+definition_add_mapping(struct definition_mappings *mappings, struct definition_mapping mapping)
+{
+    mappings->items = append_element(mappings->items, &mappings->count, &mapping, sizeof mapping);
+}
+
+int32_t
+definition_map(const struct definition_mappings *mappings, struct bytes old)
+{
+    int32_t found =
+        definition_find(mappings->items, mappings->count, sizeof mappings->items[0], old);
+    return found < 0 ? -1 : mappings->items[found].to;
+}
+
+uint32_t
+definition_count_sources(const struct definition_mappings *mappings, uint16_t to)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < mappings->count; i++) {
+        count += mappings->items[i].to == to;
+    }
+    return count;
+}
+
+bool
+definition_migration_is_empty(const struct definition_migration *migration)
+{
+    size_t size = migration->states.count + migration->attributes.count + migration->drops.count;
+    for (uint32_t i = 0; i < QO_DECLARED_ATTRIBUTES_MAX; i++) {
+        size += migration->defaults[i].size + migration->sets[i].size;
+    }
+    return size == 0;
+}
+
 static bool
 attribute_uses_rules(const struct definition_attribute *attribute)
 {
@@ -301,5 +335,11 @@ definition_free(struct definition *definition)
     mem_free(definition->sets);
     mem_free(definition->effects);
     mem_free(definition->withs);
+    if (definition->migration != NULL) {
+        mem_free(definition->migration->states.items);
+        mem_free(definition->migration->attributes.items);
+        mem_free(definition->migration->drops.items);
+        mem_free(definition->migration);
+    }
     *definition = (struct definition){0};
 }

@@ -67,6 +67,12 @@
  *   addition  = … | 5:u8 count:u8 owner*, sorted | 6:u8 money:set currency:bytes8*, one for each
  *   owner     = role:bytes8 attribute:u8 (255: the id) sees:set
  *
+ * Format 7 has the layout of format 6. A definition has format 7 if it has a step under `migrate`.
+ *
+ *   addition  = … | 7:u8 states:mappings attributes:mappings drop:mappings default:values
+ * set:values mappings  = count:le16 (old:bytes8 to:u8)*, sorted; `to` is 0 for `drop` values    =
+ * attributes:set value:code*, one for each
+ *
  * Thread: any. Memory: the definition owns its arrays; strings point into the source or the
  * compiled form.
  */
@@ -88,6 +94,7 @@ enum {
     COMPILED_FORMAT_MORE = 4,    /* Needs LEVEL_5. */
     COMPILED_FORMAT_5 = 5,       /* Needs LEVEL_6. */
     COMPILED_FORMAT_6 = 6,       /* Needs LEVEL_7. */
+    COMPILED_FORMAT_7 = 7,       /* Needs LEVEL_8. */
     COMPILED_SUPPLY_SHIFT = 6,   /* The position of enum machine_supply in the byte of a kind. */
     COMPILED_HEADER_SIZE = 9,    /* Bytes before the content. */
     VERSION_MAX_BITS = 31,
@@ -283,6 +290,22 @@ struct definition_creation {
     uint16_t to, rule;
 };
 
+/* Names of the version before, each with a state or an attribute of this version. */
+struct definition_mappings {
+    struct definition_mapping {
+        struct bytes old; /* The first field, as definition_find() requires. */
+        uint8_t to;
+    } * items; /* Sorted. */
+    uint32_t count;
+};
+
+/* The section `migrate`. */
+struct definition_migration {
+    struct definition_mappings states, attributes, drops;
+    /* Compiled expressions by attribute, or no data. */
+    struct bytes defaults[QO_DECLARED_ATTRIBUTES_MAX], sets[QO_DECLARED_ATTRIBUTES_MAX];
+};
+
 struct definition {
     struct bytes name, description;
     uint32_t version, line, column;
@@ -295,6 +318,7 @@ struct definition {
     int64_t forget_us;
     struct definition_owner owners[MACHINE_OWNERS_MAX]; /* Sorted by role. */
     uint8_t owners_count;
+    struct definition_migration *migration; /* NULL if `migrate` has no step. */
     /* The result of definition_uses_rules(). If set, decide_rules.c decides commands. */
     bool rules_used;
     uint16_t initial;
@@ -327,6 +351,14 @@ void definition_add_supply(struct definition *definition, struct definition_supp
 void definition_add_set(struct definition *definition, struct definition_set set);
 void definition_add_effect(struct definition *definition, struct definition_effect effect);
 void definition_add_with(struct definition *definition, struct definition_with with);
+void definition_add_mapping(struct definition_mappings *mappings,
+                            struct definition_mapping mapping);
+
+/* Returns `to` of the mapping with this old name, or -1. */
+int32_t definition_map(const struct definition_mappings *mappings, struct bytes old);
+/* Returns the number of mappings that lead to `to`. */
+uint32_t definition_count_sources(const struct definition_mappings *mappings, uint16_t to);
+bool definition_migration_is_empty(const struct definition_migration *migration);
 
 /* Whether the tables need format 2: they contain conditions, `set`, `then`, `create`, resources, a
  * timeout `at` a time, `timeouts`, counts, amounts, `indexed`, `min` or `max`, or a `unique`

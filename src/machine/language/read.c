@@ -15,12 +15,13 @@ enum {
     TOP_KEEP,
     TOP_FORGET,
     TOP_OWNERS,
+    TOP_MIGRATE,
     TOP_WORDS
 };
 static const struct vocabulary top_vocabulary = {"a definition",
                                                  {"machine", "version", "description", "initial",
                                                   "acyclic", "attributes", "resources", "states",
-                                                  "events", "keep", "forget", "owners"}};
+                                                  "events", "keep", "forget", "owners", "migrate"}};
 
 static void
 read_version(struct draft *draft, struct pair pair)
@@ -253,6 +254,7 @@ draft_read(struct draft *draft, const struct node *root)
         read_state(draft, draft->states.in_source[i]);
     }
     read_events(draft);
+    read_migrate(draft, pairs[TOP_MIGRATE]);
     draft->definition.rules_used =
         /* Uses the draft's rules, because draft_finish() has not yet copied them to the
          * definition. */

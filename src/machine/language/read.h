@@ -1,6 +1,6 @@
 /*
  * read: the functions with which draft_read() reads the parts of a definition. There is one file
- * for each top-level map: `attributes`, `owners`, `resources`, `states` and `events`.
+ * for each top-level map: `attributes`, `migrate`, `owners`, `resources`, `states` and `events`.
  *
  * Every function adds an error for each wrong part, and then continues as if that part were missing
  * or correct.
@@ -70,6 +70,8 @@ void read_currencies(struct draft *draft);
 
 /* Reads `owners`. The attributes must have been read. */
 void read_owners(struct draft *draft, struct pair owners);
+/* The same for `migrate`. lineage_link() compares it with the version before. */
+void read_migrate(struct draft *draft, struct pair migrate);
 
 /* Reads the kinds of resources: those under `resources`, and those that events list under
  * `supplies`, `removes` or `sets`. */

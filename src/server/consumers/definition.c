@@ -5,6 +5,7 @@
 
 #include "common/level.h"
 #include "consumers/url.h"
+#include "machine/lineage.h"
 #include "machine/machine.h"
 #include "requests/reading.h"
 #include "wire/writer.h"
@@ -167,8 +168,15 @@ find_machine(const struct machine *machine, struct bytes name)
 static int32_t
 find_personal(const struct machine *machine, struct bytes name)
 {
-    int32_t found = machine_attribute_find(machine, name);
-    return found >= 0 && machine_attribute_personal(machine, (uint16_t)found) ? found : -1;
+    /* Only the version that introduces a name looks back, since the caller tries all versions. */
+    const struct machine *before = lineage_before(machine);
+    int32_t found = lineage_find(machine, LINEAGE_ATTRIBUTE, machine, name);
+    bool is_new_name = machine_attribute_find(machine, name) >= 0 && before != NULL &&
+                       machine_attribute_find(before, name) < 0;
+    return found >= 0 && (is_new_name ? lineage_is_personal(machine, name)
+                                      : machine_attribute_personal(machine, (uint16_t)found))
+               ? found
+               : -1;
 }
 
 /* -- Checks ------------------------------------------------------------------------------------ */

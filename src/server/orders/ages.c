@@ -14,7 +14,8 @@ struct oldest {
 struct watched_state {
     struct bytes machine_name, state_name;
     uint16_t machine, state;
-    uint64_t left_seq; /* All orders that entered the state up to this seq have left it. */
+    uint64_t left_seq;     /* All orders that entered the state up to this seq have left it. */
+    uint64_t searched_seq; /* The last event when the latest search began. */
     bool has_result;
     struct oldest result;
 
@@ -136,6 +137,10 @@ visit_state(struct state_ages *ages, struct watched_state *watched, struct store
             uint64_t last_imported)
 {
     if (!watched->is_searching) {
+        if (store_last_renamed(store_view_store(view)) > watched->searched_seq) {
+            watched->left_seq = watched->last_imported =
+                0; /* Older orders may have got this name. */
+        }
         /* Only a search through imported orders is more expensive than this check. */
         if (watched->last_imported == last_imported && watched->left_seq < last_imported &&
             is_result_current(watched, view)) {
@@ -143,6 +148,7 @@ visit_state(struct state_ages *ages, struct watched_state *watched, struct store
             return;
         }
         watched->is_searching = true;
+        watched->searched_seq = store_view_applied(view)->seq;
         watched->last_imported = last_imported;
         watched->position = watched->left_seq;
         watched->found = (struct oldest){0};

@@ -22,7 +22,7 @@ find_index(const struct matching *matching, const struct attribute *wanted, bool
     const struct machine_indexes *indexes = matching->indexes;
     for (uint32_t i = atomic_load_explicit(&indexes->count, memory_order_acquire); i > 0; i--) {
         const struct machine_index *index = &indexes->items[i - 1];
-        if (!bytes_equal(index->name, wanted->name)) {
+        if (!index_has_name(index, wanted->name)) {
             continue;
         }
         /* The definition that added this index may be newer than the snapshot. In that case, the

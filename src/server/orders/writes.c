@@ -5,6 +5,7 @@
 #include "common/hash.h"
 #include "common/limits.h"
 #include "orders/preview.h"
+#include "render/hazard_report.h"
 #include "requests/handler.h"
 #include "requests/writes.h"
 #include "sessions/identity.h"
@@ -60,15 +61,36 @@ write_operations(struct node *node, struct request *request, const struct wire_r
     write_commands(node, request, commands, count);
 }
 
-void
-orders_append_outcome(struct buf *out, const struct outcome *outcome, struct arena *arena)
+static struct wire_order
+order_of_outcome(const struct outcome *outcome, struct arena *arena)
 {
     struct order_record record;
     bool decoded = order_record_decode(outcome->record, &record);
     QO_ASSERT(decoded);
-    struct wire_order order =
-        render_order(outcome->receipt.id, &record, outcome->receipt.definition, arena);
+    return render_order(outcome->receipt.id, &record, outcome->receipt.definition, arena);
+}
+
+void
+orders_append_outcome(struct buf *out, const struct outcome *outcome, struct arena *arena)
+{
+    struct wire_order order = order_of_outcome(outcome, arena);
     wire_put_order(out, &order);
+}
+
+/* The `action` of the handler for order.amend with `explain`. */
+enum { ACTION_EXPLAIN = 1 };
+
+static struct bytes
+render_hazards(const struct outcome *outcome, struct arena *arena)
+{
+    struct hazard_report report = {0};
+    struct buf list = {0};
+    hazard_report_add(&report, outcome->receipt.id, outcome->hazards);
+    hazard_report_put(&list, &report);
+    struct bytes copy = arena_copy(arena, buf_bytes(&list));
+    buf_free(&list);
+    hazard_report_free(&report);
+    return copy;
 }
 
 static void
@@ -80,21 +102,36 @@ operation_decided(struct node *node, struct request *request, const struct comma
         write_refused(node, request, result, RENDER_ALONE);
         return;
     }
+    bool explains =
+        request->handler->action == ACTION_EXPLAIN && !result->outcomes->receipt.replayed;
+    struct bytes hazards = explains ? render_hazards(result->outcomes, &node->arena) : BYTES_NONE;
     struct buf *out = request_result_begin(node, request);
     if (result->dry_run && request->method == WIRE_ORDER_AMEND) {
-        orders_append_outcome(out, result->outcomes, &node->arena);
+        struct wire_order order = order_of_outcome(result->outcomes, &node->arena);
+        order.hazards = hazards;
+        wire_put_order(out, &order);
     } else {
         struct wire_receipt receipt = render_receipt(&result->outcomes->receipt);
         receipt.preview =
             result->dry_run ? preview_render(result->outcomes, &node->arena) : BYTES_NONE;
+        receipt.hazards = hazards;
         wire_put_receipt(out, &receipt);
     }
     request_answer_end(node, request);
 }
 
+static void
+write_amendment(struct node *node, struct request *request, const struct wire_request *wire)
+{
+    static const struct handler explaining = {.decided = operation_decided,
+                                              .action = ACTION_EXPLAIN};
+    request->handler = wire->explain ? &explaining : request->handler;
+    write_operations(node, request, wire);
+}
+
 HANDLER(WIRE_ORDER_CREATE) = {.start = write_operations, .decided = operation_decided};
 HANDLER(WIRE_ORDER_TRANSITION) = {.start = write_operations, .decided = operation_decided};
-HANDLER(WIRE_ORDER_AMEND) = {.start = write_operations, .decided = operation_decided};
+HANDLER(WIRE_ORDER_AMEND) = {.start = write_amendment, .decided = operation_decided};
 
 /* -- order.batch ------------------------------------------------------------------------------- */
 

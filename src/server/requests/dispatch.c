@@ -49,6 +49,12 @@ creates_orders(const struct wire_request *wire)
     return false;
 }
 
+static uint32_t
+count_operations(const struct wire_request *wire)
+{
+    return wire->method == WIRE_ORDER_MIGRATE ? wire->ids.count : wire->operations_count;
+}
+
 static void
 answer_as_leader(struct node *node, struct request *request, const struct wire_request *wire)
 {
@@ -58,7 +64,7 @@ answer_as_leader(struct node *node, struct request *request, const struct wire_r
         return;
     }
     if (request->core.write && !request->handler->needs_no_room &&
-        !engine_admit(node->engine, &request->core, creates_orders(wire), wire->operations_count,
+        !engine_admit(node->engine, &request->core, creates_orders(wire), count_operations(wire),
                       &failure)) {
         request_fail_engine(node, request, &failure);
         request_release(node, request);
@@ -201,7 +207,7 @@ dispatch_request(struct node *node, const struct arrival *arrival, const struct 
     request->identity = identity_of_arrival(node, arrival);
     request->core.connection = arrival->session.slot + 1;
     request->names_connection = arrival->names_connection;
-    request->operations = wire->operations_count > 0 ? wire->operations_count : 1;
+    request->operations = wire->operations_count > 0 ? count_operations(wire) : 1;
     request->may_wait = wire->wait_ms > 0;
     session_count_request(node, arrival->session, request->operations);
     request->core.deadline_us =

@@ -290,7 +290,8 @@ guard_admits_take(struct node *node, struct request *request, const struct take 
 static bool
 is_recorded_by_log(const struct command *command)
 {
-    return command->kind == COMMAND_DEFINITION || command->kind == COMMAND_GROUP ||
+    return command->kind == COMMAND_DEFINITION ||
+           (command->kind == COMMAND_GROUP && command->operations->kind != OPERATION_MIGRATE) ||
            command->kind == COMMAND_RESOURCE || command->kind == COMMAND_LEVEL ||
            command->kind == COMMAND_KEEP || command->kind == COMMAND_ACCESS ||
            command->kind == COMMAND_CONSUMER;

@@ -99,6 +99,8 @@ owner_view_limit_event(const struct reading *reading, struct wire_event *event, 
         .event = event->event,
         .from = event->from,
         .to = event->to,
+        .migration = event->migration,
+        .renamed_from = event->renamed_from,
         .at = event->at,
         .attributes = visible_attributes(reading->ownership, event->attributes, arena),
     };

@@ -179,8 +179,9 @@ matched_values(struct reading *reading, const struct order_record *record)
     struct buf values = {0};
     struct attributes_builder builder = attributes_build(&values);
     while (attributes_next(&match, &wanted)) {
-        if (attributes_find(record->attributes, wanted.name, &held)) {
-            attributes_append(&builder, held.name, held.type, held.value);
+        if (indexes_find_value(reading_definition(reading, record->definition)->indexes,
+                               record->attributes, wanted.name, &held)) {
+            attributes_append(&builder, wanted.name, held.type, held.value);
         }
     }
     struct bytes copy = arena_copy(&reading->job->arena, attributes_built(&builder));

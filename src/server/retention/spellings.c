@@ -55,8 +55,8 @@ has_loose_index(const struct machine_indexes *indexes, struct bytes name)
     uint32_t count = atomic_load_explicit(&indexes->count, memory_order_acquire);
     bool has = false;
     for (uint32_t i = 0; i < count && !has; i++) {
-        has = (indexes->items[i].form & MATCH_LOOSE) != 0 &&
-              bytes_equal(indexes->items[i].name, name);
+        has =
+            (indexes->items[i].form & MATCH_LOOSE) != 0 && index_has_name(&indexes->items[i], name);
     }
     return has;
 }
@@ -94,6 +94,7 @@ spellings_begin(struct spellings *spellings, struct reading *reading, uint16_t m
     struct attribute wanted;
     *spellings = (struct spellings){
         .reading = reading,
+        .indexes = indexes,
         .attributes = arena_alloc(&reading->job->arena,
                                   attributes_count(wire->match) * sizeof *spellings->attributes)};
     while (attributes_next(&match, &wanted)) {
@@ -170,7 +171,7 @@ select_attributes(struct spellings *spellings, struct bytes attributes, bool cho
         struct loose_attribute *attribute = &spellings->attributes[i];
         struct attribute held;
         if (attribute->is_chosen == chosen) {
-            selects = attributes_find(attributes, attribute->name, &held) &&
+            selects = indexes_find_value(spellings->indexes, attributes, attribute->name, &held) &&
                       select_value(spellings, attribute, &held);
         }
     }

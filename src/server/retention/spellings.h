@@ -21,6 +21,7 @@
 
 struct spellings {
     struct reading *reading;
+    const struct machine_indexes *indexes;
     uint32_t count; /* The attributes of `match` that have a loose index. */
     struct loose_attribute *attributes;
     struct buf left, right; /* Strings that are being compared. */

@@ -64,7 +64,8 @@ index_has_key(const struct store *store, struct store_indexed row,
     const struct machine_index *index = index_of(store, row.machine, row.attribute);
     struct match_values values;
     bool found = false;
-    match_values_read(index->form, record->attributes, index->name, &values);
+    match_values_read(index->form, record->attributes, index_name_in(index, record->attributes),
+                      &values);
     row.created_at = record->created_at;
     for (uint32_t i = 0; !found && i < values.count; i++) {
         row.value = values.of[i];
@@ -201,8 +202,8 @@ store_matches_next(struct store_matches *matches, uint32_t *looks, struct bytes 
         if (view_find_order(matches->view, matches->of.id, "is in an index", &matches->record,
                             &record) &&
             record.created_at == matches->of.created_at &&
-            match_finds(matches->index->form, record.attributes, matches->index->name,
-                        matches->of.value)) {
+            match_finds(matches->index->form, record.attributes,
+                        index_name_in(matches->index, record.attributes), matches->of.value)) {
             *id_out = matches->of.id;
             *record_out = buf_bytes(&matches->record);
             return true;
@@ -286,7 +287,8 @@ put_index_rows(struct batch *batch, struct buf *filled, struct store_indexed *ro
 {
     static const uint8_t format = KEY_FORMAT;
     struct match_values values;
-    match_values_read(index->form, record->attributes, index->name, &values);
+    match_values_read(index->form, record->attributes, index_name_in(index, record->attributes),
+                      &values);
     for (uint32_t i = 0; i < values.count; i++) {
         row->value = values.of[i];
         row->created_at = record->created_at;

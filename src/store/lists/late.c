@@ -69,8 +69,8 @@ change_rows(struct store *store, const struct definition *definition, struct byt
     uint32_t count = atomic_load_explicit(&indexes->count, memory_order_acquire);
     for (uint32_t i = 0; i < count; i++) {
         struct match_values values;
-        match_values_read(indexes->items[i].form, record->attributes, indexes->items[i].name,
-                          &values);
+        match_values_read(indexes->items[i].form, record->attributes,
+                          index_name_in(&indexes->items[i], record->attributes), &values);
         for (uint32_t v = 0; v < values.count; v++) {
             const struct store_indexed row = {.machine = definition->machine_number,
                                               .attribute = indexes->items[i].number,
@@ -282,7 +282,8 @@ late_find(struct store_view *view, const struct store_indexed *of,
     struct buf found = {0}, encoded = {0};
     while (view_next_event(events, &event)) {
         if (definition_of(view, &event)->machine_number == of->machine &&
-            match_finds(index->form, event.attributes, index->name, of->value)) {
+            match_finds(index->form, event.attributes, index_name_in(index, event.attributes),
+                        of->value)) {
             view_read_order(view, event.id, "has an event", &encoded, &record);
             const struct late_place place = {record.created_at, arena_copy(arena, event.id)};
             buf_append(&found, &place, sizeof place);

@@ -6,6 +6,9 @@
  * `entered_seq`: the seq of the event with which the order entered its state. When an order leaves
  * a state, its row there becomes stale (left.h). Stale rows are skipped, so each order appears
  * once. Neighbouring rows are stored together as a run (runs.h).
+ *
+ * The names of a renamed state share their rows. They also share one cursor, and
+ * the record shows which name an order has.
  */
 #include "store/store.h"
 
@@ -26,11 +29,16 @@ struct list_cursor {
     bool ended;
 };
 
+/* The listing includes the state; the state's own list has a cursor. */
+enum { MARK_WANTED = 1, MARK_OPENED = 2 };
+
 struct store_list {
     struct store_view *view;
     struct store_view *own_view; /* A view that is freed with the list, or NULL. */
     struct list_cursor *cursors;
     uint32_t cursors_count;
+    uint8_t *marks; /* By the number of a state. */
+    uint32_t marks_count;
     bool descending;
     uint32_t looked, looked_max;
     uint64_t position;
@@ -38,16 +46,17 @@ struct store_list {
     uint8_t id[QO_ID_MAX];
 };
 
-bool
-list_row_alive(struct store_view *view, const struct list_key *row, struct bytes id,
-               struct buf *bytes)
+/* Returns the number of the order's state, or -1 if the row is stale. */
+static int32_t
+state_of_row(struct store_view *view, const struct list_key *row, struct bytes id,
+             struct buf *bytes)
 {
     if (left_known_stale(&view->store->left, row->entered_seq, view->applied.seq)) {
-        return false;
+        return -1;
     }
     struct order_record record;
     if (!view_find_order(view, id, "is in a list", bytes, &record)) {
-        return false;
+        return -1;
     }
     const struct definition *definition =
         registry_get(view->store->registry, REGISTRY_PUBLISHED, record.definition);
@@ -56,8 +65,18 @@ list_row_alive(struct store_view *view, const struct list_key *row, struct bytes
                  "store: order '%.*s' refers to definition %u, state %u, which do not exist",
                  BYTES_FORMAT(id), (unsigned)record.definition, (unsigned)record.state);
     }
-    return record.entered_seq == row->entered_seq && definition->machine_number == row->machine &&
-           definition->state_numbers[record.state] == row->state;
+    uint16_t state = definition->state_numbers[record.state];
+    bool is_alive = record.entered_seq == row->entered_seq &&
+                    definition->machine_number == row->machine &&
+                    registry_list_of(view->store->registry, row->machine, state) == row->state;
+    return is_alive ? state : -1;
+}
+
+bool
+list_row_alive(struct store_view *view, const struct list_key *row, struct bytes id,
+               struct buf *bytes)
+{
+    return state_of_row(view, row, id, bytes) >= 0;
 }
 
 /* Opens the run at the current position of `cursor->runs`. `at_row` is false if the last move of
@@ -184,17 +203,30 @@ store_list_open(struct store_view *view, const struct store_listing *listing)
     list->descending = listing->descending;
     list->looked_max = QO_LIST_LOOK_MAX;
     list->position = listing->behind_seq;
-    list->cursors_count =
-        listing->states != NULL
-            ? listing->states_count
-            : registry_states_count(view->store->registry, REGISTRY_PUBLISHED, machine);
-    list->cursors = mem_zalloc((list->cursors_count + 1) * sizeof list->cursors[0]);
-    for (uint32_t i = 0; i < list->cursors_count; i++) {
-        uint16_t state = listing->states != NULL ? listing->states[i] : (uint16_t)i;
+    uint32_t count = listing->states != NULL ? listing->states_count
+                                             : registry_states_count(view->store->registry,
+                                                                     REGISTRY_PUBLISHED, machine);
+    list->cursors = mem_zalloc((count + 1) * sizeof list->cursors[0]);
+    list->marks_count = count;
+    for (uint32_t i = 0; listing->states != NULL && i < count; i++) {
+        list->marks_count =
+            listing->states[i] < list->marks_count ? list->marks_count : listing->states[i] + 1u;
+    }
+    list->marks = mem_zalloc(list->marks_count + 1);
+    for (uint32_t i = 0; i < count; i++) {
+        uint16_t wanted = listing->states != NULL ? listing->states[i] : (uint16_t)i;
+        uint16_t state = registry_list_of(view->store->registry, machine, wanted);
+        QO_ASSERT(state <= wanted);
+        list->marks[wanted] |= MARK_WANTED;
+        if ((list->marks[state] & MARK_OPENED) != 0) {
+            continue;
+        }
+        list->marks[state] |= MARK_OPENED;
+        struct list_cursor *cursor = &list->cursors[list->cursors_count++];
         if (list->descending) {
-            cursor_begin_descending(&list->cursors[i], view, machine, state, listing->behind_seq);
+            cursor_begin_descending(cursor, view, machine, state, listing->behind_seq);
         } else {
-            cursor_begin(&list->cursors[i], view, machine, state, listing->behind_seq);
+            cursor_begin(cursor, view, machine, state, listing->behind_seq);
         }
     }
     return list;
@@ -265,7 +297,9 @@ store_list_next(struct store_list *list, struct bytes *id_out, struct bytes *rec
     struct bytes id;
     while (list->looked < list->looked_max && list_next_row(list, &row, &id)) {
         list->looked++;
-        if (list_row_alive(list->view, &row, id, &list->record)) {
+        int32_t state = state_of_row(list->view, &row, id, &list->record);
+        if (state >= 0 && (uint32_t)state < list->marks_count &&
+            (list->marks[state] & MARK_WANTED) != 0) {
             *id_out = id;
             *record_out = buf_bytes(&list->record);
             return true;
@@ -290,6 +324,7 @@ store_list_end(struct store_list *list)
         }
     }
     mem_free(list->cursors);
+    mem_free(list->marks);
     mem_free(list->own_view);
     buf_free(&list->record);
     mem_free(list);
@@ -303,7 +338,8 @@ store_get_listed(struct store *store, uint16_t machine, uint16_t state, uint64_t
     struct store_view now = {.store = store, .snapshot = NULL, .applied.seq = store->applied.seq};
     struct list_cursor cursor = {.ended = true};
     uint32_t count = 0;
-    cursor_begin(&cursor, &now, machine, state, after_seq);
+    cursor_begin(&cursor, &now, machine, registry_list_of(store->registry, machine, state),
+                 after_seq);
     while (!cursor.ended && count < max) {
         rows_out[count++] =
             (struct store_listed){cursor.row.entered_seq, arena_copy(arena, cursor.id)};

@@ -10,7 +10,6 @@
 #include <stdio.h>
 
 #include "machine/machine.h"
-#include "registry_private.h"
 #include "store/registry.h"
 
 static const struct definition *

@@ -15,7 +15,6 @@
 #include "common/assert.h"
 #include "common/level.h"
 #include "common/log.h"
-#include "registry_private.h"
 #include "world.h"
 
 enum { MIB = 1024 * 1024, SMALL_MEMTABLE = 256 * 1024, CHILD_SECONDS_MAX = 600 };

@@ -131,6 +131,12 @@ struct outcome {
     int64_t capacity, held;           /* COMMAND_RESOURCE, also with version_conflict */
     struct bytes record;              /* COMMAND_TAKE, dry run: the order after the command */
     const struct tried_events *tried; /* dry run of a transition */
+    /* An amendment or a migration: see apply/hazards.h. A migration that is refused without a
+     * hazard had nothing to do. */
+    const struct hazard *hazards;
+    /* invalid_transition: the machine's latest version, if the order's own one is too old for
+     * the event. Otherwise 0. */
+    uint32_t accepting_version;
     /* For request_id_reused, the seq of the event that has the id. For COMMAND_KEEP, the seq after
      * which the hold protects events from removal (struct keep). For position_lost, the lowest seq
      * from which all events still exist. */
@@ -252,6 +258,13 @@ bool take_allowed(const struct registry *registry, enum registry_view view,
  * `view`. */
 const char *take_misspelt(const struct registry *registry, enum registry_view view,
                           uint16_t machine, const struct take *take);
+
+/* Checks that `machine`, whose source and compiled form have `bytes`, can be the registry's next
+ * definition, and links it (machine/lineage.h). Otherwise returns false and writes the reason to
+ * `sentence`. Thread: the one that adds definitions. */
+bool apply_admits_definition(const struct registry *registry, uint32_t level,
+                             struct machine *machine, size_t bytes, char *sentence,
+                             size_t sentence_size);
 
 /* Records that the log is executed up to `index`, with one write to the store. Used for Raft's own
  * entries (barriers, configurations), which are not passed to apply_execute(). All other entries up

@@ -49,6 +49,9 @@ enum operation_kind {
     OPERATION_CREATE = 1,
     OPERATION_TRANSITION = 2,
     OPERATION_AMEND = 3, /* LEVEL_4: corrects an order manually. */
+    /* LEVEL_8: moves a live order of `machine` up to `machine_version`, unless that has a hazard.
+     */
+    OPERATION_MIGRATE = 4,
 };
 
 struct operation {
@@ -81,6 +84,8 @@ struct operation {
     /* LEVEL_5, for create with `state`: the time at which an imported order was created. If it is
      * 0, `since` is used. */
     int64_t created;
+    bool is_migration; /* LEVEL_8, for amend: see apply/migration.h. */
+    uint8_t accepted;  /* For migrate: the hazards that do not prevent it, as in struct hazards. */
 };
 
 enum command_kind {

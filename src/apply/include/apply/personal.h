@@ -31,4 +31,9 @@ void personal_find(struct personal *personal, struct bytes attributes);
  * machine. */
 void personal_merge(struct personal *sum, const struct personal *more, struct arena *arena);
 
+/* Reports whether all versions up to `latest`, and the next version `machine`, have at most
+ * QO_DECLARED_ATTRIBUTES_MAX names of personal attributes. The event `@forget` lists them all. */
+bool personal_fits(const struct registry *registry, const struct definition *latest,
+                   const struct machine *machine);
+
 #endif

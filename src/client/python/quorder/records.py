@@ -38,7 +38,9 @@ class Receipt(Record):
     epoch: int  # The epoch of the feed.
     replayed: bool  # True if the request was a repeat. This is then the receipt of the first request.
     chosen: Any  # With `first_of`: the value that was set, which is a string, a list or a map of counts.
-    may_lack = frozenset({"chosen"})
+    # Only from `order.amend` with `explain`, unless it is a repeat. Keys: kind, orders, examples, reasons.
+    hazards: Optional[List[Dict[str, Any]]]
+    may_lack = frozenset({"chosen", "hazards"})
 
 
 class Order(Record):
@@ -58,7 +60,9 @@ class Order(Record):
     allowed: List[str]  # The events that its state accepts, sorted.
     deadline: Optional[Dict[str, Any]]  # The timeout of its state. Keys: at, event.
     applied_seq: Optional[int]  # Only from `order.get`: the last event that the read could see.
-    may_lack = frozenset({"applied_seq"})
+    # Only from `order.amend` with `explain`, unless it is a repeat. Keys: kind, orders, examples, reasons.
+    hazards: Optional[List[Dict[str, Any]]]
+    may_lack = frozenset({"applied_seq", "hazards"})
 
 
 class Event(Record):
@@ -97,8 +101,11 @@ class Event(Record):
     # True if `levels`, and possibly `resources` or `not_done`, were omitted so that the event fits into a
     # message.
     shortened: Optional[bool]
+    migration: Optional[bool]  # True if this `@amend` is a migration.
+    # The old name, if the migration has renamed the state. `from` and `to` then both have the new name.
+    renamed_from: Optional[str]
     may_lack = frozenset({"cause", "resources", "levels", "not_done", "principal", "attempt", "order",
-                          "shortened"})
+                          "shortened", "migration", "renamed_from"})
 
 
 class Counts(Record):

@@ -17,6 +17,11 @@ struct owned_order {
 
 /* Returns the owner's roles that the sender has. */
 uint32_t owners_roles(const struct machine *latest, const struct machine_sender *sender);
+/* These convert between the bit of a role and its name. Without such a role, they return no data
+ * and -1. */
+struct bytes owners_role_name(const struct machine *latest, uint32_t role);
+int32_t owners_find_role(const struct machine *latest, struct bytes name);
+
 /* Returns the attribute under `is` for the role with the bit `role`. It has no data for `id`. */
 struct bytes owners_attribute(const struct machine *latest, uint32_t role);
 /* Returns the actor that owns the order in this role. It is empty if the order has none. */

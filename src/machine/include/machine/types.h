@@ -35,6 +35,7 @@ struct machine_error {
     size_t at;             /* The same position as an offset. Only the compiler uses it. */
     /* The problem and the remedy: one NUL-terminated sentence of valid UTF-8, never empty. */
     char why[QO_ERROR_MESSAGE_MAX + 1];
+    bool refuses_effect; /* A warning that the definition may refuse an effect of another one. */
 };
 
 /* All errors and warnings of a definition, each list sorted by position in the source. */

@@ -44,6 +44,9 @@ struct order_record {
     uint16_t state;      /* Index among the states of that definition. */
     uint64_t version;    /* The number of events so far. */
     uint64_t seq;        /* The seq of the last event. */
+    /* LEVEL_8. This many of the last events are migrations that have changed no value and entered
+     * no state. */
+    uint64_t neutral_events;
     int64_t created_at, updated_at;
     /* The seq, version and time at which the order entered its current state. Events that keep the
      * order in its state do not change them. */
@@ -89,6 +92,8 @@ struct event_record {
     /* The definition to which the state `from` belongs. It differs from `definition` only if
      * order.amend has moved the order to another version of its machine. */
     uint16_t left;
+    /* LEVEL_8: the amendment is a migration; and `to` is only a new name of the state `from`. */
+    bool is_migration, renames_state;
     uint8_t shard;
     uint64_t version;
     int64_t at;

@@ -5,8 +5,9 @@
  * it, and keeps it forever. Machines have numbers, too. Within a machine, each state and each
  * unique or indexed attribute gets a number when its name first appears. A name has the same number
  * in all versions, and the store's keys contain these numbers. So the list of the orders in a
- * state, and the values of a unique attribute, cover all versions. All numbers are determined by
- * the log, so they are the same on every member.
+ * state, and the values of a unique attribute, cover all versions. A renamed attribute keeps its
+ * number too (machine/lineage.h). All numbers are determined by the log, so they are the same on
+ * every member.
  *
  * Thread: registry_add() is called by the state thread, or by the thread that opens the store. All
  * other functions may be called by any thread, since published data never changes. Only the state
@@ -31,10 +32,12 @@ struct registry;
  * a later version makes it loose, or indexes the items of a list, the attribute gets another index,
  * which also has the form of the earlier one. */
 struct machine_indexes {
-    uint16_t first; /* The number of the machine's first definition. */
+    uint16_t first;                         /* The number of the machine's first definition. */
+    _Atomic(const struct machine *) latest; /* For its aliases. It may not be published yet. */
     _Atomic uint32_t count;
     struct machine_index {
-        struct bytes name;
+        const struct machine_indexes *all;
+        struct bytes name; /* In the version that has added the index. */
         /* An attribute's first index has its number in definition.attribute_numbers. */
         uint16_t number;
         uint16_t since; /* The number of the definition that has added the index. */
@@ -42,13 +45,21 @@ struct machine_indexes {
     } items[QO_DECLARED_ATTRIBUTES_MAX];
 };
 
+/* Reports whether `name` is one of the names of the index's attribute. */
+bool index_has_name(const struct machine_index *index, struct bytes name);
+/* Returns the name under which a canonical list has the attribute of the index. */
+struct bytes index_name_in(const struct machine_index *index, struct bytes attributes);
+/* Like attributes_find(), but finds a renamed attribute under each of its names. */
+struct attribute;
+bool indexes_find_value(const struct machine_indexes *indexes, struct bytes attributes,
+                        struct bytes name, struct attribute *found_out);
+
 /* Reports whether an order with the canonical list `attributes` has all values of `wanted`, the
  * parameter `match` of a request. A value is compared byte by byte, and in the form of each index
  * that one of the first `definitions` in the registry has added. */
 bool indexes_match(const struct machine_indexes *indexes, uint32_t definitions,
                    struct bytes attributes, struct bytes wanted);
 /* The same for one of the wanted values. */
-struct attribute;
 bool indexes_match_one(const struct machine_indexes *indexes, uint32_t definitions,
                        struct bytes attributes, const struct attribute *wanted);
 
@@ -79,6 +90,10 @@ enum registry_view {
     REGISTRY_PUBLISHED,
 };
 
+/* A store has its own registry. registry_close() also frees all definitions. */
+struct registry *registry_open(void);
+void registry_close(struct registry *registry);
+
 uint32_t registry_count(const struct registry *registry, enum registry_view view);
 /* Returns NULL if the view has no definition with this number. */
 const struct definition *registry_get(const struct registry *registry, enum registry_view view,
@@ -108,6 +123,11 @@ const struct machine_indexes *registry_indexes(const struct registry *registry,
 /* The number of different states in all versions of the machine. */
 uint32_t registry_states_count(const struct registry *registry, enum registry_view view,
                                uint16_t machine_number);
+/* Returns the number of the state in whose list the orders of `state` have their rows. A live state
+ * that is renamed gets a new number, so that orders are counted by name, but keeps its list, so
+ * that a migrated order keeps its place. */
+uint16_t registry_list_of(const struct registry *registry, uint16_t machine_number, uint16_t state);
+
 /* Reports whether a state is final in all versions that have it. `state` is a number from
  * registry_state_number(). */
 bool registry_state_ends(const struct registry *registry, enum registry_view view,

@@ -97,6 +97,12 @@ void store_put_event(struct store *store, uint64_t seq, struct bytes event);
 void store_put_list(struct store *store, uint16_t machine, uint16_t state, uint64_t entered_seq,
                     struct bytes id);
 void store_leave_list(struct store *store, uint16_t machine, uint16_t state, uint64_t entered_seq);
+/* Records that event `seq` has changed the name of an order's state. The order keeps its row
+ * (registry_list_of()), so it appears in the middle of the orders with the new name. */
+void store_rename_listed(struct store *store, uint16_t machine, uint16_t from, uint16_t to,
+                         uint64_t seq);
+/* Returns the last such seq since the store was opened, or 0. Thread: any. */
+uint64_t store_last_renamed(const struct store *store);
 /* Call this instead of store_leave_list() if an order in a final state is removed at the end of its
  * retention period (store/keep.h). The sweeper later deletes the list rows of all removed orders
  * together. */

@@ -99,7 +99,11 @@ enum wire_repeat {
              {ACTOR}, {TAKE_LIMIT}, {WAIT_MS}, READ))                                              \
     X(WIRE_ORDER_AMEND, "order.amend", WRITE, ORDER_REQUEST, 4, AMEND, RECORDED,                   \
       PARAMS({ACTOR}, {ATTRIBUTES}, {DRY_RUN}, {EXPECT_VERSION}, {OPERATION_ID, REQUIRED},         \
-             {AMEND_VERSION}, {AMEND_REASON, REQUIRED}, {REQUEST_ID}, {AMEND_STATE}))              \
+             {AMEND_VERSION}, {AMEND_REASON, REQUIRED}, {REQUEST_ID}, {AMEND_STATE},               \
+             {MIGRATION, FROM_LEVEL(8)}, {EXPLAIN, FROM_LEVEL(8)}))                                \
+    X(WIRE_ORDER_MIGRATE, "order.migrate", WRITE, IDEMPOTENT, 8, AMEND, RECORDED,                  \
+      PARAMS({MACHINE, REQUIRED}, {TARGET_VERSION, REQUIRED}, {MIGRATED_IDS, REQUIRED}, {ACCEPT},  \
+             {RUN}, {ACTOR}, {REASON}, {MIGRATE_DRY_RUN}))                                         \
     X(WIRE_ORDER_REFUSALS, "order.refusals", LINEARIZABLE, NONE, 4, READ, SILENT,                  \
       PARAMS({MACHINE}, {ID}, {CODES}, {LIMIT}, {CURSOR}, READ))                                   \
     X(WIRE_ORDER_FORGET, "order.forget", WRITE, NONE, 5, AMEND, RECORDED,                          \
@@ -122,6 +126,8 @@ enum wire_repeat {
       PARAMS({SUBSCRIPTION, REQUIRED}))                                                            \
     X(WIRE_MACHINE_PUT, "machine.put", WRITE, IDEMPOTENT, 1, OPERATE, RECORDED,                    \
       PARAMS({SOURCE, REQUIRED}))                                                                  \
+    X(WIRE_MACHINE_PLAN, "machine.plan", LINEARIZABLE, NONE, 8, READ, SILENT,                      \
+      PARAMS({MACHINE, REQUIRED}, {SOURCES}, {CURSOR}, READ))                                      \
     X(WIRE_MACHINE_GET, "machine.get", LINEARIZABLE, NONE, 1, READ, SILENT,                        \
       PARAMS({MACHINE, REQUIRED}, {VERSION}))                                                      \
     X(WIRE_MACHINE_LIST, "machine.list", LINEARIZABLE, NONE, 1, READ, SILENT, NO_PARAMS)           \
@@ -256,6 +262,7 @@ struct wire_param {
     bool lines;        /* Strings: newlines and tabs are allowed, from LEVEL_4 on. */
     bool wildcard;     /* A list of names may contain `*`. */
     bool resources;    /* A list of ids has kinds and resources (`kind/name`) instead. */
+    bool sources;      /* Each string of the list is like WIRE_TYPE_SOURCE. */
     uint8_t level;     /* The lowest cluster level that has the parameter; 0 for all levels. */
     bool of_operation; /* The field is in struct wire_operation, else in struct wire_request. */
     uint16_t offset;   /* The offset of the field in that struct. */

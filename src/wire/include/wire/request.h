@@ -54,6 +54,7 @@ struct wire_operation {
     struct bytes first_of;
     uint64_t since;   /* create, transition; 0: missing. */
     uint64_t created; /* create with `state`; 0: missing. */
+    bool migration;   /* amend */
     struct bytes actor, reason, request_id;
     struct wire_content content; /* In an atomic batch, this is the hash of the whole batch. */
 };
@@ -154,6 +155,11 @@ struct wire_request {
 
     struct wire_names spellings; /* order.forget */
     bool waiting;                /* order.forgotten */
+
+    bool explain; /* order.amend */
+    struct wire_names
+        accept; /* order.migrate, which also has `ids`, and one operation without `id`. */
+    struct wire_texts sources; /* machine.plan */
 
     bool has_from_seq; /* feed.* */
     uint64_t from_seq;

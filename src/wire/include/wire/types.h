@@ -32,6 +32,7 @@ struct wire_receipt {
      * MessagePack object. If BYTES_NONE, the key is omitted. */
     struct bytes chosen;
     struct bytes preview; /* Only after a dry run: a MessagePack map. */
+    struct bytes hazards; /* Only from order.amend with `explain`: a MessagePack array. */
 };
 
 /* A borrowed list of strings. */
@@ -53,6 +54,7 @@ struct wire_order {
     bool has_deadline;         /* If false, the key `deadline` is nil. */
     int64_t deadline_at;
     struct bytes deadline_event;
+    struct bytes hazards; /* As in struct wire_receipt. */
 };
 
 /* order.count */
@@ -86,6 +88,8 @@ struct wire_event {
     uint64_t cause_seq;
     struct bytes resources, levels, not_done;
     bool shortened; /* Some of these three were omitted for their size. */
+    bool migration;
+    struct bytes renamed_from;
     /* The authenticated client that sent the command. BYTES_NONE if there was none, or if it is the
      * same as `actor`. */
     struct bytes principal;

@@ -118,6 +118,21 @@ public record Event(
     return from.bool("shortened");
   }
 
+  /** True if this "@amend" is a migration. */
+  public boolean migration() {
+    Fields from = new Fields(fields);
+    return from.bool("migration");
+  }
+
+  /**
+   * The old name, if the migration has renamed the state. {@code from} and {@code to} then both
+   * have the new name. If it is missing: null.
+   */
+  public String renamedFrom() {
+    Fields from = new Fields(fields);
+    return from.string("renamed_from");
+  }
+
   /**
    * An event of another order.
    *

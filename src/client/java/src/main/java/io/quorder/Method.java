@@ -39,6 +39,7 @@ record Method(Kind kind, Repeat repeat) {
     add("order.count", Kind.READ, Repeat.NONE);
     add("order.take", Kind.WRITE, Repeat.NONE);
     add("order.amend", Kind.WRITE, Repeat.ORDER_REQUEST);
+    add("order.migrate", Kind.WRITE, Repeat.IDEMPOTENT);
     add("order.refusals", Kind.READ, Repeat.NONE);
     add("order.forget", Kind.WRITE, Repeat.NONE);
     add("order.forgotten", Kind.READ, Repeat.NONE);
@@ -48,6 +49,7 @@ record Method(Kind kind, Repeat repeat) {
     add("feed.credit", Kind.LOCAL, Repeat.NONE);
     add("feed.unsubscribe", Kind.LOCAL, Repeat.NONE);
     add("machine.put", Kind.WRITE, Repeat.IDEMPOTENT);
+    add("machine.plan", Kind.READ, Repeat.NONE);
     add("machine.get", Kind.READ, Repeat.NONE);
     add("machine.list", Kind.READ, Repeat.NONE);
     add("resource.put", Kind.WRITE, Repeat.NONE);

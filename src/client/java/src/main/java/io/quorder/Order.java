@@ -5,6 +5,7 @@ package io.quorder;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * An order, in its present state or an earlier one.
@@ -22,6 +23,7 @@ import java.util.Map;
  * @param isFinal True if the order has ended.
  * @param allowed The events that its state accepts, sorted.
  * @param deadline The timeout of its state.
+ * @param hazards Only from {@code order.amend} with {@code explain}, unless it is a repeat.
  */
 public record Order(
     String id,
@@ -36,7 +38,40 @@ public record Order(
     long seq,
     boolean isFinal,
     List<String> allowed,
-    Deadline deadline) {
+    Deadline deadline,
+    List<Hazard> hazards) {
+  /** Creates a record without {@code hazards} and later components. */
+  public Order(
+      String id,
+      String machine,
+      long machineVersion,
+      String state,
+      long version,
+      Map<String, Object> attributes,
+      Instant createdAt,
+      Instant updatedAt,
+      Instant enteredAt,
+      long seq,
+      boolean isFinal,
+      List<String> allowed,
+      Deadline deadline) {
+    this(
+        id,
+        machine,
+        machineVersion,
+        state,
+        version,
+        attributes,
+        createdAt,
+        updatedAt,
+        enteredAt,
+        seq,
+        isFinal,
+        allowed,
+        deadline,
+        List.of());
+  }
+
   static Order of(Fields from) {
     return new Order(
         from.string("id"),
@@ -51,6 +86,62 @@ public record Order(
         from.integer("seq"),
         from.bool("final"),
         from.strings("allowed"),
-        from.object("deadline", Deadline::of));
+        from.object("deadline", Deadline::of),
+        from.objects("hazards", Hazard::of));
+  }
+
+  /** Ignores {@code hazards} and later components. */
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof Order that
+        && Objects.equals(id, that.id)
+        && Objects.equals(machine, that.machine)
+        && Objects.equals(machineVersion, that.machineVersion)
+        && Objects.equals(state, that.state)
+        && Objects.equals(version, that.version)
+        && Objects.equals(attributes, that.attributes)
+        && Objects.equals(createdAt, that.createdAt)
+        && Objects.equals(updatedAt, that.updatedAt)
+        && Objects.equals(enteredAt, that.enteredAt)
+        && Objects.equals(seq, that.seq)
+        && Objects.equals(isFinal, that.isFinal)
+        && Objects.equals(allowed, that.allowed)
+        && Objects.equals(deadline, that.deadline);
+  }
+
+  @Override
+  public int hashCode() {
+    return Objects.hash(
+        id,
+        machine,
+        machineVersion,
+        state,
+        version,
+        attributes,
+        createdAt,
+        updatedAt,
+        enteredAt,
+        seq,
+        isFinal,
+        allowed,
+        deadline);
+  }
+
+  /**
+   * One kind of consequence for orders.
+   *
+   * @param kind Such as {@code timeout} or {@code stock}.
+   * @param orders The number of orders.
+   * @param examples Up to five of their ids.
+   * @param reasons Descriptions for people, each with its number of orders.
+   */
+  public record Hazard(String kind, long orders, List<String> examples, Map<String, Long> reasons) {
+    static Hazard of(Fields from) {
+      return new Hazard(
+          from.string("kind"),
+          from.integer("orders"),
+          from.strings("examples"),
+          from.mapOf("reasons"));
+    }
   }
 }

@@ -3,6 +3,9 @@
 package io.quorder;
 
 import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 
 /**
  * The effect of a command.
@@ -20,6 +23,7 @@ import java.time.Instant;
  * @param replayed True if the request was a repeat. This is then the receipt of the first request.
  * @param chosen With {@code first_of}: the value that was set, which is a string, a list or a map
  *     of counts. If it is missing: null.
+ * @param hazards Only from {@code order.amend} with {@code explain}, unless it is a repeat.
  */
 public record Receipt(
     String id,
@@ -33,7 +37,38 @@ public record Receipt(
     Instant at,
     long epoch,
     boolean replayed,
-    Object chosen) {
+    Object chosen,
+    List<Hazard> hazards) {
+  /** Creates a record without {@code hazards} and later components. */
+  public Receipt(
+      String id,
+      String machine,
+      long machineVersion,
+      String event,
+      String from,
+      String to,
+      long version,
+      long seq,
+      Instant at,
+      long epoch,
+      boolean replayed,
+      Object chosen) {
+    this(
+        id,
+        machine,
+        machineVersion,
+        event,
+        from,
+        to,
+        version,
+        seq,
+        at,
+        epoch,
+        replayed,
+        chosen,
+        List.of());
+  }
+
   static Receipt of(Fields from) {
     return new Receipt(
         from.string("id"),
@@ -47,6 +82,49 @@ public record Receipt(
         from.time("at"),
         from.integer("epoch"),
         from.bool("replayed"),
-        from.get("chosen"));
+        from.get("chosen"),
+        from.objects("hazards", Hazard::of));
+  }
+
+  /** Ignores {@code hazards} and later components. */
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof Receipt that
+        && Objects.equals(id, that.id)
+        && Objects.equals(machine, that.machine)
+        && Objects.equals(machineVersion, that.machineVersion)
+        && Objects.equals(event, that.event)
+        && Objects.equals(from, that.from)
+        && Objects.equals(to, that.to)
+        && Objects.equals(version, that.version)
+        && Objects.equals(seq, that.seq)
+        && Objects.equals(at, that.at)
+        && Objects.equals(epoch, that.epoch)
+        && Objects.equals(replayed, that.replayed)
+        && Objects.equals(chosen, that.chosen);
+  }
+
+  @Override
+  public int hashCode() {
+    return Objects.hash(
+        id, machine, machineVersion, event, from, to, version, seq, at, epoch, replayed, chosen);
+  }
+
+  /**
+   * One kind of consequence for orders.
+   *
+   * @param kind Such as {@code timeout} or {@code stock}.
+   * @param orders The number of orders.
+   * @param examples Up to five of their ids.
+   * @param reasons Descriptions for people, each with its number of orders.
+   */
+  public record Hazard(String kind, long orders, List<String> examples, Map<String, Long> reasons) {
+    static Hazard of(Fields from) {
+      return new Hazard(
+          from.string("kind"),
+          from.integer("orders"),
+          from.strings("examples"),
+          from.mapOf("reasons"));
+    }
   }
 }

@@ -1,0 +1,75 @@
+/*
+ * hazards: the consequences of an upload, a migration or a correction for one order, which its
+ * author may not expect. docs/build/versions.md lists them.
+ *
+ * Only the kinds influence a decision. The messages are never stored, and may change.
+ *
+ * Thread: any; pure. Memory: in `arena`.
+ */
+#ifndef APPLY_HAZARDS_H
+#define APPLY_HAZARDS_H
+
+#include "machine/machine.h"
+#include "machine/rules.h"
+#include "store/record.h"
+
+enum hazard_kind {
+    /* A migration can accept these. The log has them as bits, so their numbers must not change. */
+    HAZARD_TIMEOUT,
+    HAZARD_ENTERS,
+    HAZARD_STOCK,
+    HAZARD_VALUES,
+
+    HAZARD_REFUSED,
+
+    /* These arise with the upload. */
+    HAZARD_OUTDATED,
+    HAZARD_CONSUMER,
+    HAZARD_EFFECT,
+    HAZARD_OWNERS,
+    HAZARD_ERASURE,
+    HAZARD_RETENTION,
+    HAZARD_KINDS,
+};
+
+const char *hazard_name(enum hazard_kind kind);
+/* Returns HAZARD_KINDS for an unknown name. */
+enum hazard_kind hazard_find(struct bytes name);
+
+struct hazard {
+    struct hazard *next;
+    enum hazard_kind kind;
+    struct bytes message;
+};
+
+struct hazards {
+    struct arena *arena;
+    bool names_resources; /* Otherwise a message names only their kind, and fits many orders. */
+    uint32_t kinds;       /* One bit for each. */
+    struct hazard *first;
+};
+
+/* Adds a hazard. Omits the message if it is a duplicate, or if its kind has more messages than a
+ * report can show (QO_HAZARD_REASONS_MAX). */
+void hazards_add(struct hazards *hazards, enum hazard_kind kind, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+
+/* An order before or after a change. */
+struct order_side {
+    const struct machine *machine;
+    uint16_t state;
+    struct bytes attributes;
+};
+
+/* Adds the values that are dropped or replaced. Returns whether any value changes or is new. */
+bool hazards_of_values(struct hazards *hazards, struct order_side before, struct order_side after);
+
+/* Adds the resources that are released or newly held. Returns the units that the order needs in
+ * addition, in `scratch`. */
+struct machine_uses hazards_of_stock(struct hazards *hazards, struct order_side before,
+                                     struct order_side after, struct arena *scratch);
+
+/* Adds that a timeout of the order's state fires at once. */
+void hazards_add_timeout(struct hazards *hazards, struct order_side after, uint32_t timeout);
+
+#endif

@@ -1,0 +1,42 @@
+/*
+ * migration: decides how an order moves to another version of its machine (decision 0029).
+ *
+ * The state thread executes this decision, and machine.plan counts it, so the two cannot disagree.
+ * Each of them then checks, on its own view of the store, that new unique values and resources are
+ * free.
+ *
+ * Thread: any; pure.
+ */
+#ifndef APPLY_MIGRATION_H
+#define APPLY_MIGRATION_H
+
+#include "apply/apply.h"
+#include "apply/hazards.h"
+
+struct migration_input {
+    const struct machine *from, *to; /* Linked (machine/lineage.h). */
+    struct bytes id;
+    const struct order_record *record;
+    /* Optional corrections of order.amend, which apply after the steps under `migrate`. */
+    struct bytes state, attributes;
+    int64_t now;
+    struct arena *arena; /* For the migration, and for the strings of a refusal. */
+    struct machine_budget *budget;
+};
+
+struct migration {
+    struct machine_step step; /* `stays` is also set if the state only gets another name. */
+    bool renames_state;
+    bool changes_values;
+    struct order_timeout timeouts[RECORD_TIMEOUTS_MAX]; /* One for each timeout of the new state. */
+    struct machine_uses needs; /* The units of resources that the order does not hold yet. */
+};
+
+/* Returns false and fills `refusal_out` if the order does not satisfy the new version. */
+bool migration_decide(const struct migration_input *input, struct migration *migration_out,
+                      struct hazards *hazards, struct outcome *refusal_out);
+
+/* Adds HAZARD_REFUSED with the reason and its remedy. The message has no value of the order. */
+void migration_explain(const struct outcome *refusal, struct hazards *hazards);
+
+#endif

@@ -31,6 +31,8 @@ NEWER = (
     (101, "consumer.put", {"name": "mail"}),
     (101, "consumer.take", {"name": "mail"}),
     (209, "machine.put", {"source": PERSONAL}),
+    (101, "machine.plan", {"machine": "table"}),
+    (101, "order.migrate", {"machine": "table", "machine_version": 1, "ids": ["last guest"]}),
     (101, "keep.hold", {"name": "archive"}),
     (101, "keep.status", {"machine": "table", "keep": "30d"}),
     (101, "keep.release", {"name": "archive"}),

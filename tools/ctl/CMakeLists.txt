@@ -15,6 +15,8 @@ add_library(qo_ctl STATIC
     generate/python.c generate/typescript.c generate/writer.c
     machines/cache.c machines/check.c machines/definitions.c machines/flow.c
     machines/flow_run.c machines/kept.c machines/machines.c machines/play.c machines/test.c
+    versions/catalog.c versions/hazards.c versions/migrate.c versions/plan.c versions/upload.c
+    versions/put.c versions/upload_hazards.c
     orders/amend.c orders/amendment.c orders/amendments.c orders/batch.c orders/feed.c
     orders/filters.c orders/forget.c orders/lists.c orders/notes.c orders/orders.c orders/preview.c orders/refusals.c
     orders/resources.c

@@ -121,6 +121,7 @@ static const struct binding bindings[KEYS_END] = {
     [KEY_HOLD] = STRING(hold),
     [KEY_MAY] = STRING(may),
     [KEY_ROLE] = LIST(roles, FILTERS_MAX),
+    [KEY_ACCEPT] = LIST(accepts, FILTERS_MAX),
     [KEY_SPELLING] = LIST(spellings, QO_FORGET_SPELLINGS_MAX),
 };
 
@@ -438,8 +439,8 @@ check_options(const struct ctl *ctl, const struct command *command)
 static bool
 check_limit(const struct ctl *ctl, const struct command *command)
 {
-    bool has_pages = command->run != run_feed_tail && command->run != run_cluster_connections &&
-                     ctl->exec == NULL;
+    bool has_pages = command->run != run_feed_tail && command->run != run_machine_migrate &&
+                     command->run != run_cluster_connections && ctl->exec == NULL;
     bool is_valid = ctl->limit > 0 && (!has_pages || ctl->limit <= QO_LIMIT_MAX);
     if ((ctl->given & OWN(KEY_LIMIT)) == 0 || is_valid) {
         return true;

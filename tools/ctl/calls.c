@@ -71,7 +71,7 @@ ctl_call(struct ctl *ctl, struct qo_request *request)
 }
 
 struct qo_result *
-ctl_look_up(struct ctl *ctl, struct qo_request *request)
+ctl_ask(struct ctl *ctl, struct qo_request *request)
 {
     const char *id = ctl->subject_id, *machine = ctl->subject_machine;
     uint64_t version = ctl->subject_version;
@@ -79,6 +79,13 @@ ctl_look_up(struct ctl *ctl, struct qo_request *request)
     ctl->subject_id = id;
     ctl->subject_machine = machine;
     ctl->subject_version = version;
+    return result;
+}
+
+struct qo_result *
+ctl_look_up(struct ctl *ctl, struct qo_request *request)
+{
+    struct qo_result *result = ctl_ask(ctl, request);
     if (result != NULL && qo_result_outcome(result) != QO_OUTCOME_OK) {
         qo_result_free(result);
         result = NULL;
@@ -128,4 +135,17 @@ ctl_make_request_id(struct ctl *ctl, const char *label)
     hash_hex(bytes_make(random_bytes, sizeof random_bytes), ctl->request_id_made);
     ctl->request_id = ctl->request_id_made;
     fprintf(stderr, "%s %s\n", label, ctl->request_id);
+}
+
+bool
+ctl_can_migrate(struct ctl *ctl)
+{
+    struct qo_request *request = qo_request_new("machine.plan", QO_EFFECT_NONE);
+    (void)qo_request_set_text(request, "machine", "-");
+    (void)qo_request_set_text(request, "cursor", "invalid"); /* So that no order is read. */
+    struct qo_result *result = ctl_ask(ctl, request);
+    bool is_known = result == NULL || qo_result_code(result) != QO_CODE_UNKNOWN_METHOD;
+    qo_result_free(result);
+    qo_request_free(request);
+    return is_known;
 }

@@ -21,6 +21,8 @@ struct qo_result *ctl_call(struct ctl *ctl, struct qo_request *request);
  * not change which order and machine later error messages name (ctl_set_subject()). If the request
  * fails, returns NULL without printing a message. */
 struct qo_result *ctl_look_up(struct ctl *ctl, struct qo_request *request);
+/* Like ctl_look_up(), but also returns the result of a failure. */
+struct qo_result *ctl_ask(struct ctl *ctl, struct qo_request *request);
 
 /* Returns the cluster's level, given a successful result of cluster.status. That result has the
  * level that one node has seen, which is too low if the node is behind. So a level below LEVEL_5 is
@@ -42,5 +44,10 @@ void ctl_make_request_id(struct ctl *ctl, const char *label);
 /* Returns whether a node answers a request within PROBE_TIMEOUT_MS. A connection alone proves
  * nothing, because a node that hangs still accepts it. */
 bool ctl_node_answers(struct ctl *ctl, const char *node);
+
+/* Reports whether the cluster has level 8, which plans and migrates. The leader decides, because a
+ * follower may be behind. If there is no answer, returns true: the next request reports the cause.
+ */
+bool ctl_can_migrate(struct ctl *ctl);
 
 #endif

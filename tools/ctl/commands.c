@@ -78,8 +78,8 @@ const struct command commands[] = {
      "  quorderctl order amend --machine food --from-version 1 --to-version 2 --state "
      "COOKED=READY\n\n"
      "You can set any state and any attribute, even one that no event changes, as long as the\n"
-     "order meets the requirements of the state. The history shows the event @amend. If a\n"
-     "migration is interrupted, repeat the command to continue it.\n",
+     "order meets the requirements of the state. The history shows the event @amend.\n"
+     "Unlike `machine migrate`, --machine also moves orders that lose values, stock or time.\n",
      run_order_amend},
     {"order", "refusals", "", 0, 0,
      READS | OWN(KEY_MACHINE) | OWN(KEY_ID) | OWN(KEY_CODE) | OWN(KEY_LIMIT) | OWN(KEY_CURSOR) |
@@ -186,11 +186,26 @@ const struct command commands[] = {
      "one\n"
      "command: it removes the files that it has generated there for other machines.\n",
      run_machine_generate},
+    {"machine", "plan", "FILE ...", 1, 64, OWN(KEY_ENCODING) | OWN(KEY_ACCEPT),
+     "Show what an upload and a migration would do to the cluster's orders.",
+     "  quorderctl machine plan bag@2.yaml\n"
+     "  quorderctl machine plan machines/*.yaml --accept values,timeout\n\n"
+     "This changes nothing. The exit status is 4 if there is a hazard that is not accepted.\n",
+     run_machine_plan},
     {"machine", "put", "FILE ...", 1, 64, OWN(KEY_ENCODING) | OWN(KEY_TRACE),
      "Upload definitions to the cluster, lower versions first.",
      "  quorderctl machine put cluster/machines/order@4.yaml\n"
      "  quorderctl machine put cluster/machines/shop/*.yaml\n",
      run_machine_put},
+    {"machine", "migrate", "NAME", 1, 1,
+     OWN(KEY_ACCEPT) | OWN(KEY_DRY_RUN) | OWN(KEY_MATCH) | OWN(KEY_LIMIT) | OWN(KEY_ACTOR) |
+         OWN(KEY_REASON),
+     "Move the live orders of a machine to its latest version.",
+     "  quorderctl machine migrate bag --match store=s-1 --limit 10\n"
+     "  quorderctl machine migrate bag --accept values --dry-run\n\n"
+     "An order with a hazard stays as it is, and the exit status is then 4. If the command is\n"
+     "interrupted, repeat it.\n",
+     run_machine_migrate},
     {"machine", "list", "", 0, 0, 0, "List machines and their versions.",
      "  quorderctl machine list\n", run_machine_list},
     {"machine", "get", "NAME", 1, 1, OWN(KEY_MACHINE_VERSION),

@@ -118,6 +118,7 @@ enum ctl_key {
     KEY_PACKAGE,
     KEY_SPELLING,
     KEY_WAITING,
+    KEY_ACCEPT,
     KEYS_END,
 };
 #define OWN(key) ((option_set)1 << ((key)-KEY_OWN))
@@ -166,7 +167,9 @@ struct ctl {
     char decimal_mark;   /* '.' or ','; 0 if it is not given. */
     uint32_t date_order; /* An `enum date_order` (tools/dates.h). */
     bool dry_run;
-    const char *with;         /* For `member replace`. */
+    const char *with;                 /* For `member replace`. */
+    const char *accepts[FILTERS_MAX]; /* Kinds of hazards, separated by commas. */
+    uint32_t accepts_count;
     const char *keep, *hold;  /* For `backup follow`. */
     uint64_t expect_capacity; /* For `resource put`. */
     const char *kind, *book;  /* For `resource put`. */

@@ -250,7 +250,13 @@ hint_about_failure(struct ctl *ctl, const struct qo_failure *failure, struct buf
     } else if (machine != NULL && is_match) {
         explain_match(machine, out);
     } else if (machine != NULL && event != NULL) {
-        explain_event(machine, event, out);
+        char name[QO_NAME_MAX + 1];
+        (void)snprintf(name, sizeof name, "%.*s", BYTES_FORMAT(machine_name(machine)));
+        const struct machine *latest = machine_cache_get(&cache, name, 0);
+        /* If only the latest version has the event, the node's message says so. */
+        if (latest == NULL || machine_event_find(latest, bytes_text(event)) < 0) {
+            explain_event(machine, event, out);
+        }
     } else if (machine != NULL) {
         explain_state(machine, state, out);
     }

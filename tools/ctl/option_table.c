@@ -152,6 +152,7 @@ const struct option_spec option_specs[] = {
     {KEY_SPELLING, 0, "spelling", "VALUE",
      "of the orders that a loose index finds, erase only those with\nthis spelling; repeatable"},
     {KEY_WAITING, 0, "waiting", NULL, "also list live orders whose erasure waits for their end"},
+    {KEY_ACCEPT, 0, "accept", "KIND,...", "exit with 0 despite hazards of these kinds"},
 };
 const uint32_t option_specs_count = sizeof option_specs / sizeof option_specs[0];
 static_assert(sizeof option_specs / sizeof option_specs[0] == KEYS_END - 1, "one row for each key");
@@ -188,6 +189,9 @@ static const struct {
     {run_order_forget, KEY_MACHINE, "forget all orders of this machine that --match selects"},
     {run_order_forget, KEY_REASON, "reason; stored with the event, and required without --dry-run"},
     {run_order_forget, KEY_DRY_RUN, "show the orders and their values, but erase nothing"},
+    {run_machine_migrate, KEY_ACCEPT,
+     "also move orders with these hazards:\ntimeout, enters, stock, values"},
+    {run_machine_migrate, KEY_LIMIT, "maximum number of orders to try (default: no limit)"},
     {run_machine_generate, KEY_CHECK,
      "write nothing; exit with 1 if files are missing or outdated"},
     {run_keep_hold, KEY_MACHINE, "keep only the data of this machine"},

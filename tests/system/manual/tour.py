@@ -188,6 +188,25 @@ class Tour:
         self.fail("position_lost", "consumer.reset", name="late", from_seq=seq)
         self.call("consumer.reset", name="late", from_seq=1)
 
+    def versions(self) -> None:
+        first = ("machine: bag\nversion: 1\ninitial: NEW\nattributes: {note: {type: string}}\n"
+                 "states: {NEW: {}, DONE: {final: true}}\nevents: {end: {from: NEW, to: DONE}}\n")
+        self.call("machine.put", source=first)
+        self.call("order.create", id="b-1", machine="bag", request_id="used")
+        self.call("order.create", id="b-2", machine="bag", attributes={"note": "fragile"})
+        self.call("machine.put", source=first.replace("1", "2").replace("NEW", "OPEN")
+                  + "migrate: {states: {NEW: OPEN}, drop: [note]}")
+        self.show("machine.plan", machine="bag")
+        self.fail("not_found", "machine.plan", machine="none")
+        self.fail("invalid_machine", "machine.plan", machine="bag", sources=[first])
+        both: dict[str, Any] = {"machine": "bag", "ids": ["b-1", "b-2"]}
+        self.fail("not_found", "order.migrate", **both, machine_version=3)
+        self.fail("request_id_reused", "order.migrate", **both, machine_version=2, run="used")
+        self.show("order.migrate", **both, machine_version=2)
+        self.call("order.history", id="b-1")
+        for dry_run in (True, False):
+            self.call("order.amend", id="b-2", reason="a test", explain=True, dry_run=dry_run)
+
     def backups(self) -> None:
         index = self.show("backup.point")["index"]
         self.show("backup.begin", backup=4711, index=index)
@@ -251,7 +270,8 @@ def run() -> list[Answer]:
             cluster.leader()
             tour = Tour(cluster)
             for part in (tour.machines, tour.orders, tour.refusals, tour.feed, tour.consumers,
-                         tour.personal_data, tour.retention, tour.backups, tour.members, tour.access):
+                         tour.personal_data, tour.retention, tour.versions, tour.backups, tour.members,
+                         tour.access):
                 part()
             tour.connection.close()
             tour.testing()

@@ -592,6 +592,24 @@ class Erasure(Base):
         self.assertNotIn("secret", server.dump(self.name))
         self.assertEqual(self.sql("SELECT actor FROM @.events WHERE id = 'l-1' AND event = 'end'"), "timer")
 
+    def rename_personal(self, machine):
+        """Migrates an order to a version in which only the old name was marked as personal."""
+        self.call("machine.put", source=simple(machine, a="string, personal: true"))
+        self.create(machine, machine, attributes={"a": "secret"})
+        self.call("machine.put", source=simple(machine, 2, b="string").replace("OPEN", "LIVE")
+                  + "\nmigrate: {states: {OPEN: LIVE}, attributes: {a: b}}")
+        self.ctl("machine", "migrate", machine)
+
+    def test_erasure_after_a_rename(self):
+        self.copy()
+        self.rename_personal("renamed")
+        self.check_equal()
+        self.send("renamed", "end")
+        self.call("order.forget", id="renamed", reason="request 8")
+        self.check_equal()
+        self.assertEqual(self.sql("SELECT count(*) FROM @.events WHERE id = 'renamed' "
+                                  "AND attributes::text LIKE '%secret%'"), "0")
+
     def test_without_personal(self):
         self.call("machine.put", source=simple("shy", a="string", b="string, personal: true"))
         params = {"attributes": {"a": "open", "b": "secret"}, "actor": "secret", "reason": "secret"}
@@ -604,6 +622,7 @@ class Erasure(Base):
         self.call("machine.put", source=simple("shy", 2, a="string, personal: true"))
         self.call("order.amend", id="m-2", attributes={"a": "secret"}, reason="secret")
         self.send("m-1", "end")
+        self.rename_personal("shyer")
         self.caught_up()
         self.assertNotIn("secret", server.dump(self.name))
         self.assertEqual(self.sql("SELECT id, attributes FROM @.shy_view ORDER BY id"),

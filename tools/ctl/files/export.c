@@ -21,6 +21,7 @@
 #include "orders/filters.h"
 #include "tools/csv.h"
 #include "tools/json.h"
+#include "tools/personal_marks.h"
 #include "tools/plan.h"
 #include "tools/records.h"
 #include "tools/results.h"
@@ -32,8 +33,8 @@ struct export
 {
     struct ctl *ctl;
     struct machine_cache cache;
-    json_t *columns;  /* Its keys are the names of the attributes, from left to right. */
-    json_t *personal; /* Its keys are the names of personal attributes. */
+    json_t *columns;            /* Its keys are the names of the attributes, from left to right. */
+    json_t *personal, *renames; /* See tools/personal_marks.h. */
     bool omits_personal;
     uint64_t unimportable; /* Written orders that are invalid without their personal values. */
     char unimportable_why[PLAN_WHY_SIZE]; /* The reason for one of them. */
@@ -47,18 +48,6 @@ struct export
 };
 
 /* -- Columns --------------------------------------------------------------------------------- */
-
-/* Adds the personal attributes of one version. They are omitted from the orders of all versions. */
-static void
-add_personal_names(json_t *names, const struct machine *machine)
-{
-    for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
-        struct bytes name = machine_attribute_name(machine, i);
-        if (machine_attribute_personal(machine, i)) {
-            (void)json_object_setn_new(names, (const char *)name.data, name.size, json_true());
-        }
-    }
-}
 
 /* Adds the attributes of one version. Returns false after printing that it cannot be fetched. */
 static bool
@@ -75,7 +64,7 @@ add_columns(struct export *export, const char *name, uint64_t version)
         (void)json_object_setn_new(export->columns, (const char *)attribute.data, attribute.size,
                                    json_true());
     }
-    add_personal_names(export->personal, machine);
+    personal_marks_add(export->personal, export->renames, machine);
     export->latest_version = version > export->latest_version ? version : export->latest_version;
     return true;
 }
@@ -379,6 +368,7 @@ run_order_export(struct ctl *ctl)
                             .cache = {.ctl = ctl},
                             .columns = json_object(),
                             .personal = json_object(),
+                            .renames = json_object(),
                             .omits_personal = (ctl->given & OWN(KEY_WITHOUT_PERSONAL)) != 0};
     struct filters filters;
     ctl->subject_machine = ctl->arguments[0];
@@ -387,6 +377,7 @@ run_order_export(struct ctl *ctl)
     filters_close(&filters);
     json_decref(export.columns);
     json_decref(export.personal);
+    json_decref(export.renames);
     seen_free(&export.seen);
     machine_cache_free(&export.cache);
     buf_free(&export.row);

@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "commands.h"
+#include "machine/lineage.h"
 #include "machines/definitions.h"
 #include "output.h"
 #include "tools/json.h"
@@ -16,6 +17,8 @@ struct file {
     struct buf source;
     bool is_read;
     struct machine *machine; /* NULL if the definition has errors. */
+    bool is_visited, is_misfit;
+    struct machine_error misfit; /* Why the definition does not fit the version before. */
 };
 
 struct check {
@@ -46,6 +49,33 @@ count_no_orders(void *context, struct bytes name)
     (void)context;
     (void)name;
     return 0;
+}
+
+/* Links each file to the file with the version before, lower versions first. */
+static void
+link_versions(struct check *check)
+{
+    for (;;) {
+        struct file *next = NULL;
+        for (struct file *file = check->files; file < check->files + check->count; file++) {
+            if (file->machine != NULL && !file->is_visited &&
+                (next == NULL || machine_version(file->machine) < machine_version(next->machine))) {
+                next = file;
+            }
+        }
+        if (next == NULL) {
+            return;
+        }
+        next->is_visited = true;
+        for (const struct file *file = check->files; file < check->files + check->count; file++) {
+            if (file->is_visited && !file->is_misfit &&
+                bytes_equal(machine_name(file->machine), machine_name(next->machine)) &&
+                machine_version(file->machine) + 1 == machine_version(next->machine)) {
+                next->is_misfit = !lineage_link(next->machine, file->machine, &next->misfit);
+                break;
+            }
+        }
+    }
 }
 
 /* -- Results --------------------------------------------------------------------------------- */
@@ -110,6 +140,7 @@ run_machine_check(struct ctl *ctl)
     json_t *rows = json_array();
     int status = EXIT_OK;
     read_files(&check, ctl);
+    link_versions(&check);
     for (uint32_t i = 0; i < check.count; i++) {
         struct machine_findings findings;
         const struct file *file = &check.files[i];
@@ -118,8 +149,11 @@ run_machine_check(struct ctl *ctl)
             continue;
         }
         machine_close(definition_open(buf_bytes(&file->source), &others, &findings));
+        if (file->is_misfit) {
+            findings.errors[findings.errors_count++] = file->misfit;
+        }
         definition_print_findings(ctl->arguments[i], &findings);
-        if (file->machine != NULL) {
+        if (findings.errors_count == 0) {
             add_row(rows, ctl->arguments[i], file->machine, &findings);
         } else if (status == EXIT_OK) {
             status = EXIT_REFUSED;

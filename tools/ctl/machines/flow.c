@@ -60,6 +60,7 @@ enum form {
     FORM_RESOURCE,
     FORM_CREATE,
     FORM_EVENT,
+    FORM_MIGRATE,
     FORM_NEVER,
     FORM_EXPLORE
 };
@@ -71,6 +72,7 @@ static const char *const forms[] = {
     [FORM_CREATE] =
         "o-1 create order {total_cents: 900} by eva -> CREATED, or !! invalid_attribute",
     [FORM_EVENT] = "o-1 pay {payment_id: p-7} by eva -> PAID, or !! invalid_transition",
+    [FORM_MIGRATE] = "o-1 @migrate -> READY {phone: unknown}, or !! invalid_attribute",
     [FORM_NEVER] = "never o-1 = CANCELLED and p-1 where refunded > total",
     [FORM_EXPLORE] = "explore, or explore 5000 o-1 p-1 allow-traps",
 };
@@ -362,6 +364,37 @@ read_role(struct words *words, struct flow_step *step)
     return wire_is_name(role) || reject_flow_line(words, "`as` needs the name of one role");
 }
 
+/* Splits `order@3` into the machine and its version. */
+static bool
+read_machine_version(struct words *words, json_t *params)
+{
+    char why[VALUE_WHY_SIZE];
+    int64_t version = 0;
+    const char *name = json_string_value(json_object_get(params, "machine"));
+    const char *at = strchr(name, '@');
+    if (at == NULL) {
+        return true;
+    }
+    if (!value_read_integer(bytes_text(at + 1), &version, why) || version < 1 ||
+        version > UINT32_MAX) {
+        return reject_flow_line(words, "a version must follow `@`, as in order@3");
+    }
+    json_set(params, "machine_version", json_integer(version));
+    json_set(params, "machine", json_bytes(bytes_make(name, (size_t)(at - name))));
+    return true;
+}
+
+static bool
+read_migration_line(struct words *words, struct flow_step *step)
+{
+    words->form = FORM_MIGRATE;
+    step->kind = FLOW_EVENT;
+    step->method = "order.amend";
+    json_set(step->params, "migration", json_true());
+    json_set(step->params, "reason", json_text("flow"));
+    return read_result(words, step);
+}
+
 static bool
 read_event_line(struct words *words, struct flow_step *step)
 {
@@ -373,7 +406,8 @@ read_event_line(struct words *words, struct flow_step *step)
     step->kind = FLOW_EVENT;
     step->method = is_creation ? "order.create" : "order.transition";
     if (!read_string(words, is_creation ? "the machine" : "the event", params,
-                     is_creation ? "machine" : "event")) {
+                     is_creation ? "machine" : "event") ||
+        (is_creation && !read_machine_version(words, params))) {
         return false;
     }
     if (is_map(words)) {
@@ -542,8 +576,9 @@ read_line(struct words *words, struct flow_step *step)
     const struct bytes subject = words->next;
     if (is_map(words) || memchr(subject.data, '/', subject.size) == NULL) {
         return read_name(words, "the order", step->params, "id") &&
-               (skip_word(words, "=") ? read_order_line(words, step)
-                                      : read_event_line(words, step));
+               (skip_word(words, "=")          ? read_order_line(words, step)
+                : skip_word(words, "@migrate") ? read_migration_line(words, step)
+                                               : read_event_line(words, step));
     }
     next_word(words);
     return skip_word(words, "=")

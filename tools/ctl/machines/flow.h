@@ -38,7 +38,7 @@ bool flow_next(struct flow_reader *reader, struct bytes *text_out);
 
 enum flow_kind {
     FLOW_NOTHING,  /* Only a comment. */
-    FLOW_EVENT,    /* Creates an order or sends it an event. */
+    FLOW_EVENT,    /* Creates an order, sends it an event, or migrates it. */
     FLOW_PUT,      /* Sets the capacity of a resource. */
     FLOW_WAIT,     /* Waits for `number` microseconds. */
     FLOW_ORDER,    /* Checks the order `params.id`. */

@@ -1,13 +1,16 @@
 /* See flow_run.h. Thread: main. */
 #include "machines/flow_run.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "common/assert.h"
 #include "common/level.h"
+#include "machine/lineage.h"
 #include "machines/cache.h"
 #include "rehearsal/rehearsal.h"
 #include "render/render.h"
+#include "store/store.h"
 #include "tools/json.h"
 #include "tools/table.h"
 #include "tools/text.h"
@@ -62,8 +65,18 @@ flow_run_add_machine(struct flow_run *run, const struct machine *machine, struct
                      struct machine_error *error_out)
 {
     const struct definition *latest = rehearsal_machine(run->rehearsal, machine_name(machine));
-    uint32_t version = latest != NULL ? machine_version(latest->machine) + 1 : 1;
+    uint32_t version =
+        latest != NULL ? machine_version(latest->machine) + 1 : machine_version(machine);
     bool is_valid = true;
+    if (version < machine_version(machine) && lineage_has_migration(machine)) {
+        *error_out = (struct machine_error){.line = machine_version_line(machine),
+                                            .column = machine_version_column(machine)};
+        (void)snprintf(
+            error_out->why, sizeof error_out->why,
+            "`migrate` needs the version before: add the file of version %u to the command",
+            machine_version(machine) - 1);
+        return false;
+    }
     for (; is_valid && version < machine_version(machine); version++) {
         struct buf unused = {0};
         text_format(&unused,
@@ -139,7 +152,9 @@ find_machine(struct flow_run *run, json_t *params)
     struct order_record record;
     const char *name = json_string_value(json_object_get(params, "machine"));
     if (name != NULL) {
-        definition = rehearsal_machine(run->rehearsal, bytes_text(name));
+        definition = registry_find(
+            store_registry(rehearsal_store(run->rehearsal)), REGISTRY_STATE, bytes_text(name),
+            (uint32_t)json_integer_value(json_object_get(params, "machine_version")));
     } else {
         const char *id = json_string_value(json_object_get(params, "id"));
         (void)rehearsal_order(run->rehearsal, bytes_text(id), &record, &definition);
@@ -353,13 +368,23 @@ run_event(struct flow_run *run, const struct flow_step *step, struct buf *why)
         return false;
     }
     const char *id = json_string_value(json_object_get(step->params, "id"));
+    const struct machine *old =
+        json_object_get(step->params, "migration") != NULL ? find_machine(run, step->params) : NULL;
+    if (old != NULL) {
+        json_set(step->params, "machine_version",
+                 json_natural(machine_version(
+                     rehearsal_machine(run->rehearsal, machine_name(old))->machine)));
+    }
     if (send_step(run, step, &actual)) {
         read_actual_order(run, id, &actual);
     }
     bool is_equal = compare_result(step, &actual, why);
     const char *machine = json_string_value(json_object_get(step->params, "machine"));
     if (!is_equal && machine != NULL && find_machine(run, step->params) == NULL) {
-        text_format(why, "; add the file of the machine `%s` to the command", machine);
+        text_format(why, "; add the file of %sthe machine `%s` to the command",
+                    json_object_get(step->params, "machine_version") != NULL ? "this version of "
+                                                                             : "",
+                    machine);
     } else if (!is_equal && strcmp(id, "never") == 0 && find_machine(run, step->params) == NULL) {
         text_format(why, "; this line sends an event to the order `never`, but a rule has the form "
                          "`never ID = STATE`");

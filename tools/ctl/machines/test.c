@@ -8,6 +8,7 @@
 #include "commands.h"
 #include "common/log.h"
 #include "explore/report.h"
+#include "machine/lineage.h"
 #include "machines/definitions.h"
 #include "machines/flow.h"
 #include "machines/flow_run.h"
@@ -110,10 +111,11 @@ free_files(struct test *test)
 
 /* -- Flows ------------------------------------------------------------------------------------- */
 
-/* Opens a run (flow_run.h) for one flow, and adds the machines of all files to it. On failure,
- * prints the problem, sets the exit status and returns NULL. */
+/* Opens a run (flow_run.h) for one flow of `own`, and adds the machines of all files to it. It
+ * omits later versions of its machine from the next `migrate` on, whose names the flow cannot know.
+ * On failure, prints the problem, sets the exit status and returns NULL. */
 static struct flow_run *
-open_run(const struct test *test, int *status_out)
+open_run(const struct test *test, const struct machine *own, int *status_out)
 {
     struct flow_run *run = flow_run_open();
     if (run == NULL) {
@@ -121,9 +123,16 @@ open_run(const struct test *test, int *status_out)
         *status_out = EXIT_ERROR;
         return NULL;
     }
+    bool is_migrated = false;
     for (uint32_t i = 0; i < test->count; i++) {
         struct machine_error error;
         const struct file *file = test->by_version[i];
+        bool is_later = bytes_equal(machine_name(file->machine), machine_name(own)) &&
+                        machine_version(file->machine) > machine_version(own);
+        is_migrated = is_migrated || (is_later && lineage_has_migration(file->machine));
+        if (is_later && is_migrated) {
+            continue;
+        }
         if (!flow_run_add_machine(run, file->machine, buf_bytes(&file->text), &error)) {
             fprintf(stderr, "%s:%u:%u: %s\n", file->path, error.line, error.column, error.why);
             flow_run_close(run);
@@ -145,7 +154,7 @@ run_file(const struct test *test, struct file *file)
     while (flow_next(&reader, &text)) {
         if (reader.flow != file->played.flows) {
             play_end(playing);
-            struct flow_run *run = open_run(test, &status);
+            struct flow_run *run = open_run(test, file->machine, &status);
             if (run == NULL) {
                 return status;
             }
@@ -154,6 +163,10 @@ run_file(const struct test *test, struct file *file)
         play_line(playing, reader.line, text);
     }
     play_end(playing);
+    if (playing == NULL && lineage_has_migration(file->machine)) {
+        flow_run_close(
+            open_run(test, file->machine, &status)); /* Checks it, even without a flow. */
+    }
     return status;
 }
 

@@ -2,6 +2,7 @@
  * of sending an event. It changes one order, or all orders of a machine that are not in a final
  * state (amendments.h). Thread: main. */
 #include <stdio.h>
+#include <string.h>
 
 #include "attributes.h"
 #include "calls.h"
@@ -10,9 +11,31 @@
 #include "orders/amendment.h"
 #include "orders/amendments.h"
 #include "orders/orders.h"
+#include "tools/text.h"
+#include "versions/hazards.h"
 
+/* The user has asked for the new values, so only a table mentions them. JSON has all hazards. */
 static int
-amend_one(struct ctl *ctl, const struct qo_attributes *attributes)
+print_consequences(const struct ctl *ctl, const struct qo_result *result)
+{
+    struct hazard_report report = {0};
+    int status = hazards_collect(&report, result);
+    (void)fflush(stdout);
+    for (enum hazard_kind kind = 0; kind < HAZARD_KINDS; kind++) {
+        bool is_shown = kind != HAZARD_VALUES || ctl->format == FORMAT_TABLE;
+        for (uint32_t i = 0; is_shown && i < report.of[kind].reasons_count; i++) {
+            struct buf shown = {0};
+            text_show(&shown, report.of[kind].reasons[i].message);
+            fprintf(stderr, "Note: %.*s.\n", BYTES_FORMAT(buf_bytes(&shown)));
+            buf_free(&shown);
+        }
+    }
+    hazard_report_free(&report);
+    return status;
+}
+
+static struct qo_result *
+call_amend(struct ctl *ctl, const struct qo_attributes *attributes, bool explains)
 {
     const char *state = ctl->states_count > 0 ? ctl->states[0] : NULL;
     struct qo_request *request = amendment_make(ctl, ctl->arguments[0], state, attributes);
@@ -20,18 +43,37 @@ amend_one(struct ctl *ctl, const struct qo_attributes *attributes)
         (void)qo_request_set_integer(request, "expect_version", (int64_t)ctl->expect_version);
     }
     if (!ctl->dry_run) {
-        ctl_make_request_id(ctl, "request id");
         (void)qo_request_set_text(request, "request_id", ctl->request_id);
     }
+    if (explains) {
+        (void)qo_request_set_boolean(request, "explain", true);
+    }
     struct qo_result *result = ctl_call(ctl, request);
+    qo_request_free(request);
+    return result;
+}
+
+static int
+amend_one(struct ctl *ctl, const struct qo_attributes *attributes)
+{
+    if (!ctl->dry_run) {
+        ctl_make_request_id(ctl, "request id");
+    }
+    struct qo_result *result = call_amend(ctl, attributes, true);
+    const struct qo_failure *failure = result != NULL ? qo_result_failure(result) : NULL;
+    if (failure != NULL && failure->field != NULL && strcmp(failure->field, "explain") == 0) {
+        fprintf(
+            stderr,
+            "Released stock and due timeouts are shown only after `quorderctl cluster upgrade`.\n");
+        qo_result_free(result);
+        result = call_amend(ctl, attributes, false);
+    }
     int status = ctl_check_result(ctl, result);
-    if (status == EXIT_OK && ctl->dry_run) {
-        orders_print(ctl, result);
-    } else if (status == EXIT_OK) {
-        orders_print_receipt(ctl, result);
+    if (status == EXIT_OK) {
+        (ctl->dry_run ? orders_print : orders_print_receipt)(ctl, result);
+        status = print_consequences(ctl, result);
     }
     qo_result_free(result);
-    qo_request_free(request);
     return status;
 }
 

@@ -15,6 +15,7 @@
 #include "tools/json.h"
 #include "tools/pending.h"
 #include "tools/text.h"
+#include "versions/hazards.h"
 
 enum {
     IN_FLIGHT_MAX = 512, /* Half of the requests that a node accepts on one connection. */
@@ -44,6 +45,8 @@ struct amendments {
     struct pages refused;
     json_t *page; /* Refused orders that are not printed yet. */
     uint64_t orders, amended;
+    bool has_level_8;
+    struct hazard_report report;
     int status;          /* Unless it is EXIT_OK, no further page of orders is read. */
     int64_t progress_us; /* When the progress was printed last. */
 };
@@ -120,6 +123,10 @@ make_amend_request(const struct amendments *all, const struct migration *migrati
         (void)qo_request_set_text(request, "request_id", request_id);
     }
     (void)qo_request_set_integer(request, "expect_version", (int64_t)migration->version);
+    if (all->has_level_8) {
+        (void)qo_request_set_boolean(request, "explain", true);
+        (void)qo_request_set_boolean(request, "migration", ctl->from_version != ctl->to_version);
+    }
     request->node = ctl->node;
     request->deadline_ms = ctl->timeout_ms > DEADLINE_MS_MIN ? ctl->timeout_ms : DEADLINE_MS_MIN;
     return request;
@@ -231,6 +238,7 @@ finish_first(struct amendments *all)
     enum qo_outcome outcome = qo_result_outcome(result);
     if (outcome == QO_OUTCOME_OK) {
         all->amended++;
+        all->status = all->status == EXIT_OK ? hazards_collect(&all->report, result) : all->status;
     } else if (outcome == QO_OUTCOME_REFUSED && !is_gone) {
         add_refused(all, migration, qo_result_failure(result));
     } else if (!is_gone && all->status == EXIT_OK) {
@@ -322,9 +330,14 @@ print_sums(struct amendments *all)
         json_set(sums, "refused",
                  all->refused.rows != NULL ? json_incref(all->refused.rows) : json_array());
         json_set(sums, "dry_run", json_boolean(ctl->dry_run));
+        json_set(sums, "hazards", json_array());
+        hazards_to_json(json_object_get(sums, "hazards"), &all->report,
+                        bytes_text(ctl->machines[0]), UINT32_MAX);
         ctl_print_json(ctl, sums);
         json_decref(sums);
     } else {
+        (void)fflush(stdout);
+        hazards_print(stderr, &all->report, 0);
         fprintf(ctl->format == FORMAT_TABLE ? stdout : stderr,
                 "%llu order%s: %llu %s, %llu refused\n", (unsigned long long)all->orders,
                 all->orders == 1 ? "" : "s", (unsigned long long)all->amended,
@@ -365,6 +378,11 @@ amendments_run(struct ctl *ctl, const struct qo_attributes *attributes)
     if (find_machines(all)) {
         all->status = check_states(all) ? EXIT_OK : EXIT_USAGE;
         if (all->status == EXIT_OK) {
+            all->has_level_8 = ctl_can_migrate(ctl);
+            if (!all->has_level_8) {
+                fprintf(stderr, "Until `quorderctl cluster upgrade`, a migration can fire "
+                                "timeouts, repeat work and release stock without a warning.\n");
+            }
             amend_all(all);
             flush_refused(all);
             print_sums(all);
@@ -373,6 +391,7 @@ amendments_run(struct ctl *ctl, const struct qo_attributes *attributes)
     bool has_refused = all->amended < all->orders;
     int status = all->status == EXIT_OK && has_refused ? EXIT_ERROR : all->status;
     machine_cache_free(&all->cache);
+    hazard_report_free(&all->report);
     mem_free(all);
     ctl->reason = ctl->reason == reason ? NULL : ctl->reason;
     return status;

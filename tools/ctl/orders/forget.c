@@ -9,11 +9,13 @@
 #include "calls.h"
 #include "commands.h"
 #include "failures.h"
+#include "machine/lineage.h"
 #include "output.h"
 #include "pages.h"
 #include "tools/json.h"
 #include "tools/results.h"
 #include "tools/text.h"
+#include "versions/catalog.h"
 
 static const struct table_column sum_columns[] = {
     {"FORGOTTEN", "forgotten", TABLE_PLAIN},
@@ -307,6 +309,42 @@ print_warnings(const struct ctl *ctl, const struct sum *sum)
     }
 }
 
+static void
+warn_of_versions(const struct machine *latest, const char *match)
+{
+    struct bytes name = bytes_make(match, strcspn(match, "="));
+    struct buf versions = {0};
+    name.size -= name.size > 0 && strchr(":@", match[name.size - 1]) != NULL;
+    for (const struct machine *version = latest; version != NULL;
+         version = lineage_before(version)) {
+        if (lineage_find(latest, LINEAGE_ATTRIBUTE, version, name) < 0) {
+            text_format(&versions, "%s%u", versions.size > 0 ? ", " : "", machine_version(version));
+        }
+    }
+    if (versions.size > 0) {
+        fprintf(stderr,
+                "Warning: orders of version %.*s have no attribute `%.*s`, so --match cannot find "
+                "them. Search those by another attribute, or by id.\n",
+                BYTES_FORMAT(buf_bytes(&versions)), BYTES_FORMAT(name));
+    }
+    buf_free(&versions);
+}
+
+static void
+warn_of_unsearched(struct ctl *ctl)
+{
+    struct catalog catalog;
+    if (!catalog_open(&catalog, ctl, ctl->machines[0])) {
+        fprintf(stderr, "Not checked: whether all versions have the attributes of --match.\n");
+    } else {
+        for (uint32_t i = 0; i < ctl->matches_count; i++) {
+            warn_of_versions(catalog_latest(&catalog, bytes_text(ctl->machines[0])),
+                             ctl->matches[i]);
+        }
+    }
+    catalog_close(&catalog);
+}
+
 int
 run_order_forget(struct ctl *ctl)
 {
@@ -336,6 +374,9 @@ run_order_forget(struct ctl *ctl)
     if (status == EXIT_OK) {
         print_sum(ctl, &sum);
         print_warnings(ctl, &sum);
+    }
+    if (status == EXIT_OK && !is_one) {
+        warn_of_unsearched(ctl);
     }
     json_decref(sum.erased);
     json_decref(sum.personal);

@@ -7,6 +7,7 @@
 #include "machines.h"
 #include "tools/json.h"
 #include "tools/options.h"
+#include "tools/personal_marks.h"
 
 static void
 add_names(struct personal_names *names, const char *name, const struct machine *machine)
@@ -16,14 +17,7 @@ add_names(struct personal_names *names, const char *name, const struct machine *
         marked = json_object();
         json_set(names->by_machine, name, marked);
     }
-    for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
-        char attribute[QO_NAME_MAX + 1];
-        if (machine_attribute_personal(machine, i)) {
-            (void)snprintf(attribute, sizeof attribute, "%.*s",
-                           BYTES_FORMAT(machine_attribute_name(machine, i)));
-            json_set(marked, attribute, json_true());
-        }
-    }
+    personal_marks_add(marked, names->renames, machine);
 }
 
 static bool
@@ -55,7 +49,8 @@ bool
 personal_update(struct personal_names *names, struct relay *relay, int *status)
 {
     if (names->versions == NULL) {
-        *names = (struct personal_names){.by_machine = json_object(), .versions = json_object()};
+        *names = (struct personal_names){
+            .by_machine = json_object(), .renames = json_object(), .versions = json_object()};
     }
     const struct qo_request list = {.method = QO_METHOD_MACHINE_LIST};
     struct qo_result *result = relay_try(relay, &list);
@@ -102,4 +97,5 @@ personal_free(struct personal_names *names)
 {
     json_decref(names->by_machine);
     json_decref(names->versions);
+    json_decref(names->renames);
 }

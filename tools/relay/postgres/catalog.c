@@ -6,6 +6,7 @@
 #include "postgres/copy.h"
 #include "tools/json.h"
 #include "tools/options.h"
+#include "tools/personal_marks.h"
 
 enum { KEY_SIZE = 2 * QO_NAME_MAX };
 
@@ -24,8 +25,10 @@ add_machine(struct catalog *catalog, const char *name)
     catalog->machines =
         mem_realloc(catalog->machines, (catalog->count + 1) * sizeof *catalog->machines);
     struct copied_machine *added = &catalog->machines[catalog->count++];
-    *added = (struct copied_machine){
-        .types = json_object(), .personal = json_object(), .finals = json_object()};
+    *added = (struct copied_machine){.types = json_object(),
+                                     .personal = json_object(),
+                                     .renames = json_object(),
+                                     .finals = json_object()};
     (void)snprintf(added->name, sizeof added->name, "%s", name);
     return added;
 }
@@ -54,10 +57,8 @@ add_version(struct copied_machine *summary, const struct machine *machine)
             json_set(summary->types, key, json_integer(machine_attribute_type(machine, i)));
             summary->has_view = false;
         }
-        if (machine_attribute_personal(machine, i)) {
-            json_set(summary->personal, key, json_true());
-        }
     }
+    personal_marks_add(summary->personal, summary->renames, machine);
     summary->escapes_erasure = json_object_size(summary->personal) > 0 &&
                                machine_keep(machine, &period) != 0 &&
                                machine_forget(machine, &period) == 0;
@@ -119,6 +120,7 @@ catalog_clear(struct catalog *catalog)
     for (size_t i = 0; i < catalog->count; i++) {
         json_decref(catalog->machines[i].types);
         json_decref(catalog->machines[i].personal);
+        json_decref(catalog->machines[i].renames);
         json_decref(catalog->machines[i].finals);
     }
     mem_free(catalog->machines);

@@ -25,13 +25,13 @@
 /* A summary of all versions of a machine. The JSON objects serve as hash tables. */
 struct copied_machine {
     char name[QO_NAME_MAX + 1];
-    uint64_t version;      /* The latest. */
-    json_t *types;         /* The first `enum machine_type` of each attribute, oldest first. */
-    json_t *personal;      /* Its keys are the attributes that any version marks. */
-    json_t *finals;        /* Its keys are the final states, as STATE@VERSION. */
-    bool escapes_erasure;  /* It has personal attributes and `keep`, but no `forget`. */
-    bool has_view;         /* Its view has all attributes. */
-    bool is_view_reported; /* The log has the reason why it does not. */
+    uint64_t version;           /* The latest. */
+    json_t *types;              /* The first `enum machine_type` of each attribute, oldest first. */
+    json_t *personal, *renames; /* See tools/personal_marks.h. */
+    json_t *finals;             /* Its keys are the final states, as STATE@VERSION. */
+    bool escapes_erasure;       /* It has personal attributes and `keep`, but no `forget`. */
+    bool has_view;              /* Its view has all attributes. */
+    bool is_view_reported;      /* The log has the reason why it does not. */
 };
 
 struct catalog {

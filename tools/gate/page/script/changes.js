@@ -28,19 +28,26 @@ function newRequestId() {
 const changeHeaders = () => ({ 'Content-Type': 'application/json', ...(!loggedIn() && { 'Quorder-Actor': 'web page' }) });
 
 /* Shows a dialog and calls `send(attributes, headers, form)` after the confirmation. See fieldsEditor() for `fields`,
- * `values` and `attributes`. */
-function confirmChange({ title, text, fields, values, verb, send }) {
+ * `values` and `attributes`. `warn` gets the same arguments first. If it returns a warning, that needs another confirmation. */
+function confirmChange({ title, text, fields, values, verb, warn, send }) {
   const key = newRequestId();
   const problem = problemElement();
   const button = element('button', { className: 'main', value: 'send' }, verb);
   const editor = fieldsEditor(fields, values);
   const form = showDialog(title, element('p', { className: 'soft' }, text), editor.node, problem, closeButtons(button));
+  let warned = '';
   form.onsubmit = async (event) => {
     event.preventDefault();
     button.disabled = true;
     try {
-      await send(editor.read(), { 'Idempotency-Key': key, ...changeHeaders() }, form);
-      $('#ask').close();
+      const warning = await warn?.(editor.read(), changeHeaders(), form);
+      if (warning && warning !== warned) {
+        warned = warning;
+        showProblem(problem, `${warning} Press “${verb}” again to confirm.`);
+      } else {
+        await send(editor.read(), { 'Idempotency-Key': key, ...changeHeaders() }, form);
+        $('#ask').close();
+      }
     } catch (error) {
       const message = isRejected(error) ? describeProblem(error, fields.map(({ attribute }) => attribute)) : UNKNOWN_OUTCOME;
       focusRejected(form, error);
@@ -60,6 +67,11 @@ function confirmCorrection(outline) {
     return ['map', 'counts', 'amounts'].includes(attribute.type) ? { attribute, map: value || {} }
       : { attribute, needed: false, text: valueToField(attribute, value) };
   };
+  const amend = (changes, headers, form, more) => {
+    const next = form.elements[place.name].value;
+    return callGateway(`/orders/${path(id)}/amend`, { method: 'POST', headers: { ...headers, 'If-Match': `"${version}"` },
+      body: `{${more}"reason":${JSON.stringify(form.elements[reason.name].value)},${next === state ? '' : `"state":${JSON.stringify(next)},`}"attributes":${changes}}` });
+  };
   confirmChange({
     title: `Correct ${id}?`,
     text: 'This sets the state and the values directly, whatever the machine allows. Effects of earlier events are not reverted. To remove a value, empty its field.',
@@ -67,10 +79,18 @@ function confirmCorrection(outline) {
       ...outline.attributes.map(field)],
     verb: 'Correct order',
     values: attributes,
+    warn: async (changes, headers, form) => {
+      // The real request explains a refusal, or repeats a correction whose answer was lost. Older nodes reject `explain`.
+      const { hazards = [] } = await amend(changes, headers, form, '"dry_run":true,"explain":true,').catch((error) => {
+        if (error.status >= 400 && error.status < 429) return {};
+        throw error;
+      });
+      // The form itself shows the new values, so they alone need no second look.
+      return hazards.some(({ kind }) => kind !== 'values')
+        && `With this correction, ${hazards.flatMap(({ reasons }) => Object.keys(reasons)).join(', and ')}.`;
+    },
     send: async (changes, headers, form) => {
-      const next = form.elements[place.name].value;
-      await callGateway(`/orders/${path(id)}/amend`, { method: 'POST', headers: { ...headers, 'If-Match': `"${version}"` },
-        body: `{"reason":${JSON.stringify(form.elements[reason.name].value)},${next === state ? '' : `"state":${JSON.stringify(next)},`}"attributes":${changes}}` });
+      await amend(changes, headers, form, '');
       redraw();
     },
   });

@@ -1,0 +1,129 @@
+/* See hazards.h. Thread: main. */
+#include "versions/hazards.h"
+
+#include "tools/json.h"
+#include "tools/text.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+void
+hazards_put_names(struct buf *out, uint32_t kinds)
+{
+    const char *separator = "";
+    for (enum hazard_kind kind = 0; kind < HAZARD_KINDS; kind++) {
+        if ((kinds >> kind & 1U) != 0) {
+            text_format(out, "%s%s", separator, hazard_name(kind));
+            separator = ",";
+        }
+    }
+}
+
+bool
+hazards_read_accepted(const struct ctl *ctl, enum hazard_kind end, uint32_t *kinds_out)
+{
+    *kinds_out = 0;
+    for (uint32_t i = 0; i < ctl->accepts_count; i++) {
+        for (const char *rest = ctl->accepts[i]; *rest != '\0'; rest += strspn(rest, ", ")) {
+            struct bytes name = bytes_make(rest, strcspn(rest, ", "));
+            enum hazard_kind kind = hazard_find(name);
+            /* A migration ignores the kinds of an upload, so that it can share its list with the
+             * plan. */
+            if (kind == HAZARD_KINDS || kind == end) {
+                struct buf known = {0};
+                hazards_put_names(&known, (1U << end) - 1);
+                fprintf(stderr, "--accept cannot have '%.*s'; choose from %.*s.\n",
+                        BYTES_FORMAT(name), BYTES_FORMAT(buf_bytes(&known)));
+                buf_free(&known);
+                return false;
+            }
+            *kinds_out |= kind < end ? 1U << kind : 0;
+            rest += name.size;
+        }
+    }
+    return true;
+}
+
+int
+hazards_collect(struct hazard_report *report, const struct qo_result *result)
+{
+    struct qo_value list;
+    if (qo_result_value(result, "hazards", &list) &&
+        !hazard_report_merge(report, bytes_make(list.raw, list.raw_size))) {
+        fprintf(stderr, "quorderctl: the cluster reports an unknown hazard; update quorderctl.\n");
+        return EXIT_ERROR;
+    }
+    return EXIT_OK;
+}
+
+uint32_t
+hazards_found(const struct hazard_report *report)
+{
+    uint32_t kinds = 0;
+    for (enum hazard_kind kind = 0; kind < HAZARD_KINDS; kind++) {
+        kinds |= report->of[kind].reasons_count > 0 ? 1U << kind : 0;
+    }
+    return kinds;
+}
+
+static void
+put_reasons(struct buf *out, const struct hazard_sum *sum, const char *separator)
+{
+    for (uint32_t i = 0; i < sum->reasons_count; i++) {
+        const struct hazard_reason *reason = &sum->reasons[i];
+        text_format(out, "%s", i == 0 ? "" : separator);
+        text_show(out, reason->message);
+        if (reason->orders > 0 && reason->orders < sum->orders) {
+            text_format(out, " (%" PRIu64 ")", reason->orders);
+        }
+    }
+}
+
+void
+hazards_print(FILE *out, const struct hazard_report *report, uint32_t accepted)
+{
+    static const char indent[] = "\n           ";
+    for (enum hazard_kind kind = 0; kind < HAZARD_KINDS; kind++) {
+        const struct hazard_sum *sum = &report->of[kind];
+        struct buf text = {0};
+        if (sum->reasons_count == 0) {
+            continue;
+        }
+        put_reasons(&text, sum, indent);
+        if (sum->orders > 0) {
+            text_format(&text, "%s%" PRIu64 " order%s%s", indent, sum->orders,
+                        sum->orders == 1 ? "" : "s",
+                        sum->orders > sum->examples_count ? ", such as" : ":");
+        }
+        for (uint32_t i = 0; i < sum->examples_count; i++) {
+            text_format(&text, "%s", i == 0 ? " " : ", ");
+            text_show(&text, sum->examples[i]);
+        }
+        fprintf(out, "%-10s %.*s%s\n", hazard_name(kind), BYTES_FORMAT(buf_bytes(&text)),
+                (accepted >> kind & 1U) != 0 ? " (accepted)" : "");
+        buf_free(&text);
+    }
+}
+
+void
+hazards_to_json(json_t *list, const struct hazard_report *report, struct bytes machine,
+                uint32_t accepted)
+{
+    for (enum hazard_kind kind = 0; kind < HAZARD_KINDS; kind++) {
+        const struct hazard_sum *sum = &report->of[kind];
+        struct buf message = {0};
+        if (sum->reasons_count == 0) {
+            continue;
+        }
+        json_t *examples = json_array();
+        for (uint32_t i = 0; i < sum->examples_count; i++) {
+            json_add(examples, json_bytes(sum->examples[i]));
+        }
+        put_reasons(&message, sum, "; ");
+        json_add(list, json_pack("{sssososososb}", "kind", hazard_name(kind), "machine",
+                                 json_bytes(machine), "message", json_bytes(buf_bytes(&message)),
+                                 "orders", json_natural(sum->orders), "examples", examples,
+                                 "accepted", (int)(accepted >> kind & 1U)));
+        buf_free(&message);
+    }
+}

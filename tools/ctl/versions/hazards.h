@@ -1,0 +1,28 @@
+/* hazards: reads --accept, and collects and prints the hazards that nodes report. Thread: main. */
+#ifndef CTL_VERSIONS_HAZARDS_H
+#define CTL_VERSIONS_HAZARDS_H
+
+#include "ctl.h"
+#include "render/hazard_report.h"
+
+#include <stdio.h>
+
+/* Sets one bit for each accepted kind, which must be below `end`. Returns false after printing an
+ * invalid one. */
+bool hazards_read_accepted(const struct ctl *ctl, enum hazard_kind end, uint32_t *kinds_out);
+
+/* Adds the key `hazards` of a result, if it has one. Returns the exit status. */
+int hazards_collect(struct hazard_report *report, const struct qo_result *result);
+
+/* Returns the kinds that have occurred, one bit for each. */
+uint32_t hazards_found(const struct hazard_report *report);
+
+/* Appends the names of the kinds, separated by commas. */
+void hazards_put_names(struct buf *out, uint32_t kinds);
+
+void hazards_print(FILE *out, const struct hazard_report *report, uint32_t accepted);
+/* Appends an object for each kind to the array `list`. */
+void hazards_to_json(json_t *list, const struct hazard_report *report, struct bytes machine,
+                     uint32_t accepted);
+
+#endif

@@ -1,0 +1,224 @@
+/*
+ * The command `machine migrate`. Thread: main.
+ *
+ * It lists the live orders, and sends the ids of each page to order.migrate while it lists the next
+ * one. An order that changes its state moves to the end of the list, so none is missed.
+ */
+#include "calls.h"
+#include "commands.h"
+#include "common/assert.h"
+#include "common/clock.h"
+#include "failures.h"
+#include "machine/lineage.h"
+#include "orders/filters.h"
+#include "output.h"
+#include "pages.h"
+#include "tools/json.h"
+#include "tools/pending.h"
+#include "tools/results.h"
+#include "versions/catalog.h"
+#include "versions/hazards.h"
+#include "wire/writer.h"
+
+#include <inttypes.h>
+
+enum {
+    PAGES_IN_FLIGHT_MAX = 2,
+    MIGRATE_DEADLINE_MS_MIN = 60000, /* Long enough for a call to survive a leader election. */
+    MIGRATE_PROGRESS_US = 2000000,
+};
+
+struct migration_run {
+    struct ctl *ctl;
+    char id[32];
+    uint32_t version, accepted;
+    struct pending pages[PAGES_IN_FLIGHT_MAX];
+    uint64_t sent, answered;           /* Pages. */
+    uint64_t selected, migrated, left; /* Orders. */
+    struct hazard_report report;
+    int64_t progress_us;
+    int status;
+};
+
+static void
+finish_page(struct migration_run *run)
+{
+    struct qo_result *result = pending_wait(&run->pages[run->answered++ % PAGES_IN_FLIGHT_MAX]);
+    if (qo_result_code(result) == QO_CODE_OK) {
+        run->migrated += (uint64_t)integer_of_key(result, "migrated");
+        run->left += (uint64_t)integer_of_key(result, "left");
+    }
+    run->status = run->status == EXIT_OK ? ctl_check_result(run->ctl, result) : run->status;
+    run->status = run->status == EXIT_OK ? hazards_collect(&run->report, result) : run->status;
+    qo_result_free(result);
+}
+
+static void
+send_page(struct migration_run *run, const char *const *ids, size_t count)
+{
+    struct ctl *ctl = run->ctl;
+    struct qo_request *request = qo_request_new("order.migrate", QO_EFFECT_WRITE);
+    const char *accept[HAZARD_KINDS];
+    size_t accept_count = 0;
+    char reason[48];
+    for (enum hazard_kind kind = 0; kind < HAZARD_KINDS; kind++) {
+        accept[accept_count] = hazard_name(kind);
+        accept_count += run->accepted >> kind & 1U;
+    }
+    (void)snprintf(reason, sizeof reason, "migration to version %u", run->version);
+    (void)qo_request_set_text(request, "machine", ctl->arguments[0]);
+    (void)qo_request_set_integer(request, "machine_version", run->version);
+    (void)qo_request_set_texts(request, "ids", ids, count);
+    (void)qo_request_set_texts(request, "accept", accept, accept_count);
+    (void)qo_request_set_text(request, "run", run->id);
+    (void)qo_request_set_text(request, "reason", ctl->reason != NULL ? ctl->reason : reason);
+    (void)qo_request_set_boolean(request, "dry_run", ctl->dry_run);
+    if (ctl->actor != NULL) {
+        (void)qo_request_set_text(request, "actor", ctl->actor);
+    }
+    request->node = ctl->node;
+    request->deadline_ms =
+        ctl->timeout_ms > MIGRATE_DEADLINE_MS_MIN ? ctl->timeout_ms : MIGRATE_DEADLINE_MS_MIN;
+
+    struct pending *page = &run->pages[run->sent++ % PAGES_IN_FLIGHT_MAX];
+    page->result = NULL;
+    enum qo_code code = qo_call_async(ctl->client, request, pending_complete, page);
+    QO_ASSERT(code == QO_CODE_OK);
+    qo_request_free(request);
+}
+
+static bool
+wants_more(const struct migration_run *run)
+{
+    return run->status == EXIT_OK && (run->ctl->limit == 0 || run->selected < run->ctl->limit);
+}
+
+static void
+migrate_page(struct migration_run *run, const struct qo_result *page)
+{
+    const char *ids[QO_LIMIT_MAX];
+    size_t listed = 0;
+    size_t count = 0;
+    const struct qo_order *orders = qo_result_orders(page, &listed);
+    if (run->sent - run->answered == PAGES_IN_FLIGHT_MAX) {
+        finish_page(run);
+    }
+    for (size_t i = 0; i < listed && count < QO_LIMIT_MAX && wants_more(run); i++) {
+        if (!orders[i].is_final && orders[i].machine_version < run->version) {
+            ids[count++] = orders[i].id;
+            run->selected++;
+        }
+    }
+    if (count > 0) {
+        send_page(run, ids, count);
+    }
+    if (clock_monotonic_us() - run->progress_us >= MIGRATE_PROGRESS_US) {
+        run->progress_us = clock_monotonic_us();
+        fprintf(stderr, "%" PRIu64 " orders so far, of which %" PRIu64 " stay\n",
+                run->migrated + run->left, run->left);
+    }
+}
+
+/* Limits the list to the states in which an order of an older version is live, if a filter has room
+ * for them. */
+static void
+select_live_states(struct qo_request *list, const struct machine *latest)
+{
+    struct buf names = {0};
+    size_t opened = wire_open_array(&names);
+    uint32_t count = 0;
+    for (const struct machine *version = lineage_before(latest); version != NULL;
+         version = lineage_before(version)) {
+        for (uint16_t i = 0; i < machine_state_count(version); i++) {
+            if (!machine_state_final(version, i) && ++count <= QO_FILTER_NAMES_MAX) {
+                wire_put_text(&names, machine_state_name(version, i));
+            }
+        }
+    }
+    if (count <= QO_FILTER_NAMES_MAX) {
+        wire_close_array(&names, opened, count);
+        (void)qo_request_set_raw(list, "states", names.data, names.size);
+    }
+    buf_free(&names);
+}
+
+static void
+migrate_all(struct migration_run *run, const struct machine *latest)
+{
+    struct filters filters;
+    if (!filters_open(&filters, run->ctl, QO_LIMIT_MAX)) {
+        run->status = EXIT_USAGE;
+        return;
+    }
+    run->version = machine_version(latest);
+    select_live_states(filters.request, latest);
+    for (bool more = true; more;) {
+        struct qo_result *page = filters_fetch(&filters);
+        run->status = filters.is_incomplete ? EXIT_ERROR : ctl_check_result(run->ctl, page);
+        if (run->status == EXIT_OK) {
+            migrate_page(run, page);
+        }
+        more = wants_more(run) && pages_continue(filters.request, page);
+        qo_result_free(page);
+    }
+    while (run->answered < run->sent) {
+        finish_page(run);
+    }
+    filters_close(&filters);
+}
+
+static void
+print_migration(const struct migration_run *run)
+{
+    const struct ctl *ctl = run->ctl;
+    if (ctl->format != FORMAT_TABLE) {
+        json_t *hazards = json_array();
+        hazards_to_json(hazards, &run->report, bytes_text(ctl->arguments[0]), run->accepted);
+        json_t *all = json_pack("{sososososb}", "version", json_natural(run->version), "migrated",
+                                json_natural(run->migrated), "left", json_natural(run->left),
+                                "hazards", hazards, "dry_run", (int)ctl->dry_run);
+        ctl_print_json(ctl, all);
+        json_decref(all);
+        return;
+    }
+    hazards_print(stdout, &run->report, run->accepted);
+    printf("%" PRIu64 " order%s %smigrated to version %u, %" PRIu64 " left%s\n", run->migrated,
+           run->migrated == 1 ? "" : "s", ctl->dry_run ? "would be " : "", run->version, run->left,
+           wants_more(run) ? "" : "; stopped at --limit");
+    uint32_t acceptable = hazards_found(&run->report) & ~(1U << HAZARD_REFUSED);
+    if ((acceptable & ~run->accepted) != 0) {
+        struct buf names = {0};
+        hazards_put_names(&names, acceptable);
+        printf("If you intend this, add --accept %.*s\n", BYTES_FORMAT(buf_bytes(&names)));
+        buf_free(&names);
+    }
+}
+
+int
+run_machine_migrate(struct ctl *ctl)
+{
+    struct migration_run run = {.ctl = ctl, .progress_us = clock_monotonic_us()};
+    struct catalog catalog;
+    const char *name = ctl->subject_machine = ctl->arguments[0];
+    if (!hazards_read_accepted(ctl, HAZARD_REFUSED, &run.accepted)) {
+        return EXIT_USAGE;
+    }
+    (void)snprintf(run.id, sizeof run.id, "migrate-%" PRIx64, (uint64_t)clock_wall_us());
+    if (!catalog_open(&catalog, ctl, name)) {
+        run.status = catalog_report_failure(&catalog);
+    } else if (catalog.stored == 0) {
+        run.status = ctl_report_machine(ctl, name, 0);
+    } else {
+        migrate_all(&run, catalog_latest(&catalog, bytes_text(name)));
+    }
+    if (run.status == EXIT_OK) {
+        print_migration(&run);
+    } else if (run.migrated > 0 && !ctl->dry_run) {
+        fprintf(stderr,
+                "At least %" PRIu64 " orders were migrated; repeat the command for the rest.\n",
+                run.migrated);
+    }
+    catalog_close(&catalog);
+    hazard_report_free(&run.report);
+    return run.status == EXIT_OK && run.left > 0 ? EXIT_REFUSED : run.status;
+}

@@ -1,0 +1,229 @@
+/* The command `machine plan`. Thread: main. */
+#include "calls.h"
+#include "commands.h"
+#include "failures.h"
+#include "machine/lineage.h"
+#include "machines/definitions.h"
+#include "output.h"
+#include "pages.h"
+#include "tools/json.h"
+#include "tools/results.h"
+#include "versions/hazards.h"
+#include "versions/upload.h"
+#include "wire/writer.h"
+
+struct planning {
+    struct ctl *ctl;
+    struct upload upload;
+    uint32_t accepted, found;   /* Kinds of hazards. */
+    json_t *machines, *hazards; /* For the output. */
+};
+
+struct machine_plan {
+    char name[QO_NAME_MAX + 1];
+    const struct machine *from, *to; /* `from` is NULL for a new machine. */
+    json_t *changes;
+    json_t *versions; /* As in the result of machine.plan, ascending. */
+    struct hazard_report report;
+};
+
+static json_int_t
+number_in(const json_t *object, const char *key)
+{
+    return json_integer_value(json_object_get(object, key));
+}
+
+/* -- Orders ------------------------------------------------------------------------------------ */
+
+static struct qo_request *
+make_plan_request(const struct catalog *catalog, const struct machine_plan *plan)
+{
+    struct qo_request *request = qo_request_new("machine.plan", QO_EFFECT_NONE);
+    struct buf sources = {0};
+    wire_put_array(&sources, machine_version(plan->to) - machine_version(plan->from));
+    for (uint32_t version = machine_version(plan->from) + 1; version <= machine_version(plan->to);
+         version++) {
+        wire_put_text(&sources, registry_find(catalog->registry, REGISTRY_STATE,
+                                              machine_name(plan->to), version)
+                                    ->source);
+    }
+    (void)qo_request_set_text(request, "machine", plan->name);
+    (void)qo_request_set_raw(request, "sources", sources.data, sources.size);
+    buf_free(&sources);
+    return request;
+}
+
+static void
+add_version_counts(json_t *sums, const struct qo_result *result)
+{
+    json_t *page = json_of_key(result, "versions");
+    for (size_t i = 0, at = 0; i < json_array_size(page); i++) {
+        json_t *more = json_array_get(page, i);
+        while (at < json_array_size(sums) &&
+               number_in(json_array_get(sums, at), "version") < number_in(more, "version")) {
+            at++;
+        }
+        json_t *sum = json_array_get(sums, at);
+        if (number_in(sum, "version") != number_in(more, "version")) {
+            (void)json_array_insert(sums, at, more);
+        } else {
+            json_set(sum, "live", json_integer(number_in(sum, "live") + number_in(more, "live")));
+            json_set(sum, "ended",
+                     json_integer(number_in(sum, "ended") + number_in(more, "ended")));
+        }
+    }
+    json_decref(page);
+}
+
+static int
+scan_orders(struct planning *planning, struct machine_plan *plan, struct hazards *guessed)
+{
+    struct qo_request *request = make_plan_request(&planning->upload.catalog, plan);
+    int status = EXIT_OK;
+    for (bool more = true; more;) {
+        struct qo_result *result = ctl_call(planning->ctl, request);
+        enum qo_code code = qo_result_code(result);
+        if (code == QO_CODE_OK) {
+            add_version_counts(plan->versions, result);
+            status = hazards_collect(&plan->report, result);
+        } else if (code == QO_CODE_FORBIDDEN) {
+            json_add(
+                planning->upload.unchecked,
+                json_sprintf("the orders of `%s`, which this principal may not read", plan->name));
+            upload_guess_hazards(&planning->upload, plan->to, guessed);
+        } else {
+            status = ctl_check_result(planning->ctl, result);
+        }
+        more = code == QO_CODE_OK && status == EXIT_OK && pages_continue(request, result);
+        qo_result_free(result);
+    }
+    qo_request_free(request);
+    return status;
+}
+
+/* -- Machines ---------------------------------------------------------------------------------- */
+
+static void
+add_change(void *changes, struct bytes line)
+{
+    json_add(changes, json_bytes(line));
+}
+
+static void
+print_machine_plan(const struct machine_plan *plan, uint32_t accepted)
+{
+    if (plan->from == NULL || plan->from == plan->to) {
+        printf("%s: version %u is %s\n", plan->name, machine_version(plan->to),
+               plan->from == NULL ? "its first" : "stored");
+    } else {
+        printf("%s: version %u -> %u\n", plan->name, machine_version(plan->from),
+               machine_version(plan->to));
+    }
+    for (size_t i = 0; i < json_array_size(plan->changes); i++) {
+        printf("  %s\n", json_string_value(json_array_get(plan->changes, i)));
+    }
+    for (size_t i = 0; i < json_array_size(plan->versions); i++) {
+        const json_t *sum = json_array_get(plan->versions, i);
+        printf("  orders of version %lld: %lld live, %lld ended\n", number_in(sum, "version"),
+               number_in(sum, "live"), number_in(sum, "ended"));
+    }
+    hazards_print(stdout, &plan->report, accepted);
+}
+
+static int
+plan_machine(struct planning *planning, const struct machine *file)
+{
+    struct bytes name = machine_name(file);
+    struct machine_plan plan = {.from = catalog_latest_stored(&planning->upload.catalog, name),
+                                .to = catalog_latest(&planning->upload.catalog, name),
+                                .changes = json_array(),
+                                .versions = json_array()};
+    struct hazards hazards = {.arena = &plan.report.strings};
+    int status = EXIT_OK;
+    (void)snprintf(plan.name, sizeof plan.name, "%.*s", BYTES_FORMAT(name));
+    upload_find_hazards(&planning->upload, file, &hazards);
+    upload_predict_warnings(&planning->upload, file, &hazards);
+    if (plan.from != NULL) {
+        lineage_compare(plan.from, plan.to, add_change, plan.changes);
+        status = scan_orders(planning, &plan, &hazards);
+    }
+    hazard_report_add(&plan.report, BYTES_NONE, hazards.first);
+
+    planning->found |= hazards_found(&plan.report);
+    if (status == EXIT_OK && planning->ctl->format == FORMAT_TABLE) {
+        print_machine_plan(&plan, planning->accepted);
+    }
+    hazards_to_json(planning->hazards, &plan.report, name, planning->accepted);
+    json_add(planning->machines,
+             json_pack("{sssosososo}", "machine", plan.name, "stored_version",
+                       plan.from == NULL ? json_null() : json_natural(machine_version(plan.from)),
+                       "version", json_natural(machine_version(plan.to)), "changes", plan.changes,
+                       "orders", plan.versions));
+    hazard_report_free(&plan.report);
+    return status;
+}
+
+/* -- The command ------------------------------------------------------------------------------- */
+
+static int
+prepare_plan(struct planning *planning)
+{
+    struct upload *upload = &planning->upload;
+    if (!upload_read(upload, planning->ctl)) {
+        return EXIT_ERROR;
+    }
+    for (int i = 0; i < upload->count && upload->files[i]->machine == NULL; i++) {
+        definition_print_findings(upload->files[i]->path, &upload->files[i]->findings);
+    }
+    if (upload->files[0]->machine == NULL) {
+        return EXIT_REFUSED;
+    }
+    return catalog_open(&upload->catalog, planning->ctl, NULL)
+               ? upload_check(upload)
+               : catalog_report_failure(&upload->catalog);
+}
+
+static int
+finish_plan(const struct planning *planning)
+{
+    json_t *unchecked = planning->upload.unchecked;
+    uint32_t open = planning->found & ~planning->accepted;
+    if (planning->ctl->format != FORMAT_TABLE) {
+        json_t *all = json_pack("{sOsOsO}", "machines", planning->machines, "hazards",
+                                planning->hazards, "unchecked", unchecked);
+        ctl_print_json(planning->ctl, all);
+        json_decref(all);
+    } else if (open != 0) {
+        struct buf names = {0};
+        hazards_put_names(&names, planning->found);
+        printf("Nothing was changed. If you intend this, add --accept %.*s\n",
+               BYTES_FORMAT(buf_bytes(&names)));
+        buf_free(&names);
+    } else {
+        printf("No %shazards found. Nothing was changed.\n", planning->found != 0 ? "other " : "");
+    }
+    (void)fflush(stdout);
+    for (size_t i = 0; i < json_array_size(unchecked); i++) {
+        fprintf(stderr, "Not checked: %s.\n", json_string_value(json_array_get(unchecked, i)));
+    }
+    return open != 0 ? EXIT_REFUSED : EXIT_OK;
+}
+
+int
+run_machine_plan(struct ctl *ctl)
+{
+    struct planning planning = {.ctl = ctl, .machines = json_array(), .hazards = json_array()};
+    int status = hazards_read_accepted(ctl, HAZARD_KINDS, &planning.accepted)
+                     ? prepare_plan(&planning)
+                     : EXIT_USAGE;
+    for (int i = 0; status == EXIT_OK && i < planning.upload.count; i++) {
+        if (upload_is_last(&planning.upload, i)) {
+            status = plan_machine(&planning, planning.upload.files[i]->machine);
+        }
+    }
+    status = status == EXIT_OK ? finish_plan(&planning) : status;
+    upload_free(&planning.upload);
+    json_decref(planning.machines);
+    json_decref(planning.hazards);
+    return status;
+}

@@ -1,0 +1,56 @@
+/*
+ * upload: the files of `machine plan` and `machine put`, and those of their hazards that need no
+ * scan of the orders.
+ *
+ * Thread: main.
+ */
+#ifndef CTL_VERSIONS_UPLOAD_H
+#define CTL_VERSIONS_UPLOAD_H
+
+#include "apply/hazards.h"
+#include "versions/catalog.h"
+
+struct upload_file {
+    const char *path;
+    struct buf source;
+    struct machine *machine; /* NULL if quorderctl finds errors. */
+    struct machine_findings findings;
+};
+
+struct upload {
+    /* Sorted by version, because the cluster accepts only the next version of a machine. Files with
+     * errors come first. */
+    struct upload_file **files;
+    int count;
+    struct catalog catalog; /* The caller opens it. */
+    json_t *consumers;      /* NULL until they are needed. */
+    json_t *unchecked;      /* Sentences about the checks that were not possible. */
+};
+
+/* Reads and compiles the command's arguments. Returns false after printing why one is unreadable.
+ * Free the upload in both cases. */
+bool upload_read(struct upload *upload, const struct ctl *ctl);
+void upload_free(struct upload *upload);
+
+/* Adds all files, which must have no errors, to the catalog. Returns the exit status, after
+ * reporting a file that the cluster would refuse. */
+int upload_check(struct upload *upload);
+
+/* Reports whether no later file belongs to the same machine. The following functions are for these
+ * files, after upload_check(). */
+bool upload_is_last(const struct upload *upload, int index);
+
+/* Adds the hazards `outdated` and `consumer`, and new roles of owners. */
+void upload_find_hazards(struct upload *upload, const struct machine *machine,
+                         struct hazards *hazards);
+
+/* Adds the hazards `owners` and `erasure` that orders may have. machine.plan counts them instead.
+ */
+void upload_guess_hazards(const struct upload *upload, const struct machine *machine,
+                          struct hazards *hazards);
+
+/* Adds the hazards of which machine.put itself warns: `effect`, and removed roles of owners. */
+void upload_predict_warnings(const struct upload *upload, const struct machine *machine,
+                             struct hazards *hazards);
+
+#endif

@@ -1,0 +1,253 @@
+/* See upload.h: compares new versions with the cluster's definitions and consumers. Thread: main.
+ */
+#include "calls.h"
+#include "machine/lineage.h"
+#include "machine/owners.h"
+#include "machines/definitions.h"
+#include "pages.h"
+#include "tools/json.h"
+#include "tools/results.h"
+#include "versions/upload.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* -- Consumers --------------------------------------------------------------------------------- */
+
+static void
+fetch_consumers(struct upload *upload)
+{
+    struct ctl *ctl = upload->catalog.ctl;
+    struct qo_request *request = qo_request_new("consumer.list", QO_EFFECT_NONE);
+    upload->consumers = json_array();
+    for (bool more = true; more;) {
+        struct qo_result *result = ctl_ask(ctl, request);
+        enum qo_code code = qo_result_code(result);
+        json_t *page = json_of_key(result, "consumers");
+        (void)json_array_extend(upload->consumers, page);
+        json_decref(page);
+        more = code == QO_CODE_OK && pages_continue(request, result);
+        if (code != QO_CODE_OK && code != QO_CODE_UNKNOWN_METHOD) {
+            json_add(upload->unchecked, json_sprintf("the consumers (%s)", qo_code_name(code)));
+        }
+        qo_result_free(result);
+    }
+    qo_request_free(request);
+}
+
+static bool
+lists_name(const json_t *names, struct bytes name)
+{
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        if (bytes_equal(bytes_text(json_string_value(json_array_get(names, i))), name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static const struct consumer_filter {
+    const char *key;
+    int32_t (*find)(const struct machine *machine, struct bytes name);
+    enum lineage_part part; /* LINEAGE_PARTS for events, which cannot be renamed. */
+} consumer_filters[] = {
+    {"states", machine_state_find, LINEAGE_STATE},
+    {"enters", machine_state_find, LINEAGE_STATE},
+    {"events", machine_event_find, LINEAGE_PARTS},
+    {"include", machine_attribute_find, LINEAGE_ATTRIBUTE},
+    {"match", machine_attribute_find, LINEAGE_ATTRIBUTE},
+};
+
+static void
+check_filter(const struct consumer_filter *filter, json_t *consumer, const struct machine *from,
+             const struct machine *to, struct hazards *hazards)
+{
+    const char *who = json_string_value(json_object_get(consumer, "name"));
+    struct json_place place = {.container = json_object_get(consumer, filter->key)};
+    bool is_match = json_is_object(place.container); /* Only `match` follows renames. */
+    struct bytes name = BYTES_NONE;
+    for (json_t *item = NULL; (is_match || json_is_array(place.container)) &&
+                              (item = json_next(&place, &name)) != NULL;) {
+        name = is_match ? lineage_last_name(from, filter->part, name)
+                        : bytes_text(json_string_value(item));
+        struct bytes last =
+            filter->part == LINEAGE_PARTS ? name : lineage_last_name(to, filter->part, name);
+        if (filter->find(from, name) < 0) {
+            continue;
+        }
+        if (filter->find(to, last) < 0) {
+            hazards_add(hazards, HAZARD_CONSUMER,
+                        "`%s` of the consumer `%s` names `%.*s`, which version %u does not have",
+                        filter->key, who, BYTES_FORMAT(name), machine_version(to));
+        } else if (!is_match && !lists_name(place.container, last)) {
+            hazards_add(hazards, HAZARD_CONSUMER,
+                        "`%s` of the consumer `%s` names `%.*s`: add its new name `%.*s`",
+                        filter->key, who, BYTES_FORMAT(name), BYTES_FORMAT(last));
+        }
+    }
+}
+
+static void
+check_consumers(struct upload *upload, const struct machine *from, const struct machine *to,
+                struct hazards *hazards)
+{
+    if (upload->consumers == NULL) {
+        fetch_consumers(upload);
+    }
+    for (size_t i = 0; i < json_array_size(upload->consumers); i++) {
+        json_t *consumer = json_array_get(upload->consumers, i);
+        const json_t *machines = json_object_get(consumer, "machines");
+        bool reads = !json_is_array(machines) || lists_name(machines, machine_name(to));
+        for (size_t k = 0; reads && k < sizeof consumer_filters / sizeof consumer_filters[0]; k++) {
+            check_filter(&consumer_filters[k], consumer, from, to, hazards);
+        }
+    }
+}
+
+/* -- Owners and searches ----------------------------------------------------------------------- */
+
+static void
+add_roles_only_in(const struct machine *machine, const struct machine *other,
+                  const char *consequence, struct hazards *hazards)
+{
+    struct bytes role;
+    for (uint32_t i = 0; (role = owners_role_name(machine, i)).data != NULL; i++) {
+        if (owners_find_role(other, role) < 0) {
+            hazards_add(hazards, HAZARD_OWNERS, "the role `%.*s` %s", BYTES_FORMAT(role),
+                        consequence);
+        }
+    }
+}
+
+void
+upload_find_hazards(struct upload *upload, const struct machine *machine, struct hazards *hazards)
+{
+    const struct machine *from = catalog_latest_stored(&upload->catalog, machine_name(machine));
+    const struct machine *to = catalog_latest(&upload->catalog, machine_name(machine));
+    if (machine_version(machine) < machine_version(to)) {
+        hazards_add(hazards, HAZARD_OUTDATED,
+                    "new orders still get the latest version, %u: to go back, upload this "
+                    "definition as version %u",
+                    machine_version(to), machine_version(to) + 1);
+    } else if (from != NULL && from != to) {
+        check_consumers(upload, from, to, hazards);
+        add_roles_only_in(to, from, "becomes an owner's, so it counts only for its own orders",
+                          hazards);
+    }
+}
+
+void
+upload_guess_hazards(const struct upload *upload, const struct machine *machine,
+                     struct hazards *hazards)
+{
+    const struct machine *from = catalog_latest_stored(&upload->catalog, machine_name(machine));
+    const struct machine *to = catalog_latest(&upload->catalog, machine_name(machine));
+    struct bytes role;
+    for (uint32_t i = 0; from != NULL && (role = owners_role_name(from, i)).data != NULL; i++) {
+        int32_t same = owners_find_role(to, role);
+        if (same >= 0 && !lineage_is_same(to, LINEAGE_ATTRIBUTE, owners_attribute(from, i),
+                                          owners_attribute(to, (uint32_t)same))) {
+            hazards_add(hazards, HAZARD_OWNERS,
+                        "the owner `%.*s` has another `is` without a rename under `migrate`, so it "
+                        "can lose its existing orders",
+                        BYTES_FORMAT(role));
+        }
+    }
+    for (uint16_t i = 0; from != NULL && i < machine_attribute_count(from); i++) {
+        struct bytes name = machine_attribute_name(from, i);
+        if (machine_attribute_indexed(from, i) &&
+            lineage_find(to, LINEAGE_ATTRIBUTE, to, name) < 0) {
+            hazards_add(hazards, HAZARD_ERASURE,
+                        "the indexed `%.*s` is gone without a rename under `migrate`, so a search "
+                        "for a person can miss existing orders",
+                        BYTES_FORMAT(name));
+        }
+    }
+}
+
+/* -- Effects ----------------------------------------------------------------------------------- */
+
+/* The definitions after the upload, as the compiler sees them while it checks `own`. */
+struct neighbours {
+    const struct catalog *catalog;
+    const struct machine *own;
+};
+
+static const struct machine *
+find_neighbour(void *context, struct bytes name)
+{
+    const struct neighbours *neighbours = context;
+    return bytes_equal(name, machine_name(neighbours->own))
+               ? lineage_before(neighbours->own)
+               : catalog_latest(neighbours->catalog, name);
+}
+
+static const struct machine *
+get_neighbour(void *context, uint32_t index)
+{
+    const struct neighbours *neighbours = context;
+    const struct definition *found =
+        registry_get(neighbours->catalog->registry, REGISTRY_STATE, index);
+    return found != NULL ? found->machine : NULL;
+}
+
+/* Returns 1 if the machine has live orders, or if that is unknown. */
+static uint64_t
+has_live_orders(void *context, struct bytes name)
+{
+    const struct catalog *catalog = ((const struct neighbours *)context)->catalog;
+    char text[QO_NAME_MAX + 1];
+    (void)snprintf(text, sizeof text, "%.*s", BYTES_FORMAT(name));
+    struct qo_request *request = qo_request_new("order.count", QO_EFFECT_NONE);
+    (void)qo_request_set_text(request, "machine", text);
+    struct qo_result *result = ctl_ask(catalog->ctl, request);
+    bool has = qo_result_code(result) != QO_CODE_OK && qo_result_code(result) != QO_CODE_NOT_FOUND;
+    json_t *counts = json_of_key(result, "states");
+    for (const struct machine *version = catalog_latest_stored(catalog, name); version != NULL;
+         version = lineage_before(version)) {
+        for (uint16_t i = 0; i < machine_state_count(version); i++) {
+            struct bytes state = machine_state_name(version, i);
+            has = has || (!machine_state_final(version, i) &&
+                          json_object_getn(counts, (const char *)state.data, state.size) != NULL);
+        }
+    }
+    json_decref(counts);
+    qo_result_free(result);
+    qo_request_free(request);
+    return has;
+}
+
+void
+upload_predict_warnings(const struct upload *upload, const struct machine *machine,
+                        struct hazards *hazards)
+{
+    const struct catalog *catalog = &upload->catalog;
+    const struct machine *from = catalog_latest_stored(catalog, machine_name(machine));
+    const struct machine *to = catalog_latest(catalog, machine_name(machine));
+    if (from != NULL) {
+        add_roles_only_in(from, to, "is no longer an owner's, so it counts for all orders",
+                          hazards);
+    }
+    for (const struct machine *own = to; own != from; own = lineage_before(own)) {
+        struct neighbours neighbours = {catalog, own};
+        const struct machine_others others = {.find = find_neighbour,
+                                              .get = get_neighbour,
+                                              .live = has_live_orders,
+                                              .context = &neighbours};
+        struct machine_findings findings;
+        machine_close(definition_open(registry_find(catalog->registry, REGISTRY_STATE,
+                                                    machine_name(own), machine_version(own))
+                                          ->source,
+                                      &others, &findings));
+        for (uint32_t i = 0; i < findings.warnings_count; i++) {
+            if (findings.warnings[i].refuses_effect) {
+                hazards_add(hazards, HAZARD_EFFECT, "%s", findings.warnings[i].why);
+            }
+        }
+        if (findings.more) {
+            json_add(upload->unchecked,
+                     json_sprintf("some effects on `%.*s`, which has too many warnings",
+                                  BYTES_FORMAT(machine_name(own))));
+        }
+    }
+}

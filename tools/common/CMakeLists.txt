@@ -40,9 +40,9 @@ qo_module(tools_records
         files/amounts.c files/bounds.c files/cells.c files/columns.c files/counts.c files/dates.c
         files/join.c files/members.c files/rows.c
         files/plan.c files/records.c files/refused.c files/search.c files/seen.c files/survey.c
-        files/table.c files/versions.c files/typed.c operations.c personal_marks.c
+        files/table.c files/versions.c files/typed.c operations.c renames.c
     HEADERS
         include/tools/bounds.h include/tools/counts.h include/tools/dates.h
-        include/tools/personal_marks.h include/tools/plan.h include/tools/records.h
+        include/tools/renames.h include/tools/plan.h include/tools/records.h
         include/tools/operations.h include/tools/seen.h include/tools/typed.h
     USES_IN_HEADERS tools_results machine)

@@ -16,6 +16,7 @@
 #include "machine/rules.h"
 #include "tools/json.h"
 #include "tools/picture.h"
+#include "tools/renames.h"
 #include "tools/results.h"
 
 struct machines {
@@ -85,6 +86,12 @@ machines_open(struct machines *machines, const struct qo_result *result)
 void
 machines_add_forms(const struct machine *machine, json_t *forms)
 {
+    if (json_object_get(forms, "@renames") == NULL) {
+        json_set(forms, "@renames", json_object());
+    }
+    if (machine != NULL) {
+        renames_add(json_object_get(forms, "@renames"), machine);
+    }
     for (uint16_t i = 0; machine != NULL && i < machine_attribute_count(machine); i++) {
         if (match_form(machine, i) != 0) {
             json_t *name = json_bytes(machine_attribute_name(machine, i));

@@ -27,7 +27,8 @@ void machines_free(struct machines *machines);
 const struct machine *machines_open(struct machines *machines, const struct qo_result *result);
 
 /* `forms` is a JSON object with the form (machine/match.h) of each attribute of a machine, unless
- * that is 0. Adds the forms that one version declares; `machine` may be NULL. */
+ * that is 0. Its key `@renames` is for tools/renames.h. Adds the forms that one version declares;
+ * `machine` may be NULL. */
 void machines_add_forms(const struct machine *machine, json_t *forms);
 /* Caches the forms of all versions of a machine under the checksum of the latest one. */
 void machines_keep_forms(struct machines *machines, const char *checksum, const json_t *forms);

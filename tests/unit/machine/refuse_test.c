@@ -122,7 +122,7 @@ rejects_unknown_and_missing_keys(void **state)
     static const struct refusal table[] = {
         {"unknown at the top", HEAD "^colour: red\n" STATES EVENTS,
          "unknown key `colour`: a definition can have machine, version, description, initial, "
-         "acyclic, attributes, resources, states, events, keep, forget and owners"},
+         "acyclic, attributes, resources, states, events, keep, forget, owners and migrate"},
         {"unknown in an attribute",
          HEAD "attributes:\n  a: {type: string, ^default: x}\n" STATES EVENTS,
          "unknown key `default`: an attribute can have type"},

@@ -21,9 +21,9 @@
 #include "orders/filters.h"
 #include "tools/csv.h"
 #include "tools/json.h"
-#include "tools/personal_marks.h"
 #include "tools/plan.h"
 #include "tools/records.h"
+#include "tools/renames.h"
 #include "tools/results.h"
 #include "tools/seen.h"
 #include "tools/times.h"
@@ -34,7 +34,7 @@ struct export
     struct ctl *ctl;
     struct machine_cache cache;
     json_t *columns;            /* Its keys are the names of the attributes, from left to right. */
-    json_t *personal, *renames; /* See tools/personal_marks.h. */
+    json_t *personal, *renames; /* See tools/renames.h. */
     bool omits_personal;
     uint64_t unimportable; /* Written orders that are invalid without their personal values. */
     char unimportable_why[PLAN_WHY_SIZE]; /* The reason for one of them. */
@@ -64,7 +64,7 @@ add_columns(struct export *export, const char *name, uint64_t version)
         (void)json_object_setn_new(export->columns, (const char *)attribute.data, attribute.size,
                                    json_true());
     }
-    personal_marks_add(export->personal, export->renames, machine);
+    renames_mark_personal(export->personal, export->renames, machine);
     export->latest_version = version > export->latest_version ? version : export->latest_version;
     return true;
 }

@@ -49,6 +49,9 @@ filter_read_query(const json_t *given)
     if (json_object_get(given, "match") != NULL) {
         json_set(wanted, "match", json_incref(json_object_get(given, "match")));
     }
+    if (json_object_get(given, "match_names") != NULL) {
+        json_set(wanted, "names", json_deep_copy(json_object_get(given, "match_names")));
+    }
     if (json_object_get(given, "match_form") != NULL) {
         json_set(wanted, "form", json_incref(json_object_get(given, "match_form")));
     }
@@ -122,7 +125,9 @@ add_filter(struct filters *filters, struct filter *filter)
         return;
     }
     if (filter->match != NULL) {
-        index_add(&filters->by_value, filter->match->key, filter);
+        for (size_t i = 0; i < filter->match->names_count; i++) {
+            index_add(&filters->by_value, filter->match->names[i].key, filter);
+        }
         filters->forms_count[filter->match->form]++;
         /* match_set() adds the matching orders to `by_id`. Ids in the query need no entries there,
          * because they only select among those orders. */
@@ -148,7 +153,9 @@ remove_filter(struct filters *filters, struct filter *filter)
         return;
     }
     if (filter->match != NULL) {
-        index_remove(&filters->by_value, filter->match->key, filter);
+        for (size_t i = 0; i < filter->match->names_count; i++) {
+            index_remove(&filters->by_value, filter->match->names[i].key, filter);
+        }
         filters->forms_count[filter->match->form]--;
         match_free(filter->match, &filters->by_id, filter);
         return;
@@ -208,7 +215,8 @@ filter_join(struct filters *filters, const json_t *given, uint64_t epoch)
         filter->owner = json_string_value(json_object_get(wanted, "owner"));
         if (match != NULL) {
             uint8_t form = (uint8_t)json_integer_value(json_object_get(wanted, "form"));
-            filter->match = match_new(machine_of(wanted), match, form);
+            filter->match =
+                match_new(machine_of(wanted), match, json_object_get(wanted, "names"), form);
         }
         add_filter(filters, filter);
     }

@@ -88,16 +88,21 @@ match_print_values(const json_t *value, uint8_t form)
 }
 
 struct match *
-match_new(const char *machine, const json_t *match, uint8_t form)
+match_new(const char *machine, const json_t *match, json_t *names, uint8_t form)
 {
     void *only = json_object_iter((json_t *)(uintptr_t)match);
     QO_PRE(only != NULL);
     struct match *made = mem_zalloc(sizeof *made);
-    made->name = duplicate_text(json_object_iter_key(only));
     made->form = form;
     made->value = print_value(json_object_iter_value(only), form);
     QO_ASSERT(made->value != NULL);
-    made->key = match_make_key(machine, made->name, made->value);
+    made->names = mem_alloc((json_object_size(names) + 1) * sizeof made->names[0]);
+    for (void *at = names != NULL ? json_object_iter(names) : only; at != NULL;
+         at = json_object_iter_next(names, at)) {
+        const char *name = json_object_iter_key(at);
+        made->names[made->names_count++] =
+            (struct match_name){duplicate_text(name), match_make_key(machine, name, made->value)};
+    }
     made->orders = json_object();
     return made;
 }
@@ -117,9 +122,12 @@ match_free(struct match *match, struct index *by_id, struct filter *filter)
         remove_oldest(match, by_id, filter);
     }
     json_decref(match->orders);
-    mem_free(match->name);
+    for (size_t i = 0; i < match->names_count; i++) {
+        mem_free(match->names[i].name);
+        mem_free(match->names[i].key);
+    }
+    mem_free(match->names);
     mem_free(match->value);
-    mem_free(match->key);
     mem_free(match);
 }
 
@@ -171,7 +179,12 @@ void
 match_learn(struct match *match, struct index *by_id, struct filter *filter,
             const struct frame *frame, const json_t *attributes, uint64_t latest_seq)
 {
-    const json_t *changed = json_object_get(attributes, match->name);
+    const json_t *changed = NULL;
+    for (size_t i = 0; i < match->names_count; i++) {
+        /* A migration has null under the old name, and the value under the new one. */
+        const json_t *value = json_object_get(attributes, match->names[i].name);
+        changed = value != NULL && (changed == NULL || json_is_null(changed)) ? value : changed;
+    }
     if (changed == NULL) {
         return;
     }

@@ -18,9 +18,12 @@
 #include "window.h"
 
 struct match {
-    char *name;   /* The attribute's name. */
+    struct match_name {
+        char *name;
+        char *key; /* See match_make_key(). */
+    } * names;     /* A renamed attribute has several. */
+    size_t names_count;
     char *value;  /* The wanted value, as a string in the form of the index. */
-    char *key;    /* Machine, attribute and value; see match_make_key(). */
     uint8_t form; /* The form of the attribute's index (machine/match.h). */
     /* For each order id, the seqs of the first and the last event that belong to the match. The
      * first seq is 0 if the order comes from the cluster's list. The last seq is MATCH_LASTS as
@@ -39,8 +42,9 @@ char *match_make_key(const char *machine, const char *name, const char *value);
  * a JSON object, which the caller releases. Equal numbers give equal strings. */
 json_t *match_print_values(const json_t *value, uint8_t form);
 
-/* Creates a match without orders. `match` is a JSON object with one attribute and its value. */
-struct match *match_new(const char *machine, const json_t *match, uint8_t form);
+/* Creates a match without orders. `match` is a JSON object with one attribute and its value.
+ * The keys of `names` are all names of the attribute; it may be NULL. */
+struct match *match_new(const char *machine, const json_t *match, json_t *names, uint8_t form);
 /* Frees the match, and removes its orders from `by_id`, the index that finds filters by order
  * id. */
 void match_free(struct match *match, struct index *by_id, struct filter *filter);

@@ -5,6 +5,7 @@
 #include "http/params.h"
 #include "machines.h"
 #include "tools/json.h"
+#include "tools/renames.h"
 
 static const char *
 machine_of(const struct exchange *exchange)
@@ -59,13 +60,20 @@ add_page(struct exchange *exchange)
     return ends ? exchange->searched(exchange) : request_page(exchange, page->cursor);
 }
 
-/* Stores the form of the index that `match` uses, and requests the matching orders. */
+/* Stores the names and the form of the index that `match` uses, and requests the matching orders.
+ */
 static enum MHD_Result
 begin_search(struct exchange *exchange, const json_t *forms)
 {
     json_t *match = json_object_get(exchange->given, "match");
-    json_t *form = json_object_get(forms, json_object_iter_key(json_object_iter(match)));
-    json_set(exchange->given, "match_form", json_integer(json_integer_value(form)));
+    json_t *names = json_copy(match);
+    json_int_t form = 0;
+    renames_complete(json_object_get(forms, "@renames"), bytes_text(machine_of(exchange)), names);
+    for (void *at = json_object_iter(names); at != NULL; at = json_object_iter_next(names, at)) {
+        form |= json_integer_value(json_object_get(forms, json_object_iter_key(at)));
+    }
+    json_set(exchange->given, "match_names", names);
+    json_set(exchange->given, "match_form", json_integer(form));
     json_decref(exchange->kept);
     exchange->kept = NULL;
     return request_page(exchange, NULL);

@@ -7,7 +7,7 @@
 #include "machines.h"
 #include "tools/json.h"
 #include "tools/options.h"
-#include "tools/personal_marks.h"
+#include "tools/renames.h"
 
 static void
 add_names(struct personal_names *names, const char *name, const struct machine *machine)
@@ -17,7 +17,7 @@ add_names(struct personal_names *names, const char *name, const struct machine *
         marked = json_object();
         json_set(names->by_machine, name, marked);
     }
-    personal_marks_add(marked, names->renames, machine);
+    renames_mark_personal(marked, names->renames, machine);
 }
 
 static bool

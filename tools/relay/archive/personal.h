@@ -10,7 +10,7 @@ struct personal_names {
     /* For each machine, an object whose keys are the attributes that any version marks. */
     json_t *by_machine;
     json_t *versions; /* The keys MACHINE@VERSION of the definitions that were read. */
-    json_t *renames;  /* See tools/personal_marks.h. */
+    json_t *renames;  /* See tools/renames.h. */
 };
 
 /* Reads the definitions that are new. Returns false if one could not be read; if waiting cannot

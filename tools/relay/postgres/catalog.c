@@ -6,7 +6,7 @@
 #include "postgres/copy.h"
 #include "tools/json.h"
 #include "tools/options.h"
-#include "tools/personal_marks.h"
+#include "tools/renames.h"
 
 enum { KEY_SIZE = 2 * QO_NAME_MAX };
 
@@ -58,7 +58,7 @@ add_version(struct copied_machine *summary, const struct machine *machine)
             summary->has_view = false;
         }
     }
-    personal_marks_add(summary->personal, summary->renames, machine);
+    renames_mark_personal(summary->personal, summary->renames, machine);
     summary->escapes_erasure = json_object_size(summary->personal) > 0 &&
                                machine_keep(machine, &period) != 0 &&
                                machine_forget(machine, &period) == 0;

@@ -27,7 +27,7 @@ struct copied_machine {
     char name[QO_NAME_MAX + 1];
     uint64_t version;           /* The latest. */
     json_t *types;              /* The first `enum machine_type` of each attribute, oldest first. */
-    json_t *personal, *renames; /* See tools/personal_marks.h. */
+    json_t *personal, *renames; /* See tools/renames.h. */
     json_t *finals;             /* Its keys are the final states, as STATE@VERSION. */
     bool escapes_erasure;       /* It has personal attributes and `keep`, but no `forget`. */
     bool has_view;              /* Its view has all attributes. */

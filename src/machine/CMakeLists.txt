@@ -2,7 +2,7 @@ qo_module(machine
     SOURCES
         compile.c machine.c outline.c probe.c
         checks/check.c checks/check_event.c checks/check_owners.c checks/check_timeout.c checks/fit.c
-        checks/held.c
+        checks/held.c checks/influence.c
         checks/reach.c checks/warn.c checks/warn_others.c checks/warn_rules.c checks/warn_senders.c
         checks/warn_values.c
         decide/amend.c decide/counts.c decide/decide.c decide/decide_rules.c decide/effects.c

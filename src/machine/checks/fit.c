@@ -5,6 +5,8 @@
 
 #include "language/code.h"
 #include "language/findings.h"
+#include "machine/machine.h"
+#include "opened.h"
 
 /* Sets the reason to: verb `name` rest. Returns false. */
 static bool
@@ -362,4 +364,36 @@ fit_created_machine(const struct definition *sender, const struct definition_eff
         }
     }
     return BYTES_NONE;
+}
+
+const struct definition *
+fit_find_machine(const struct draft *draft, struct bytes name)
+{
+    if (bytes_equal(name, draft->definition.name)) {
+        return &draft->definition;
+    }
+    const struct machine *machine =
+        draft->others != NULL ? draft->others->find(draft->others->context, name) : NULL;
+    return machine != NULL ? &machine->definition : NULL;
+}
+
+struct bytes
+fit_guess_machine(const struct draft *draft, const struct definition *sender,
+                  const struct definition_effect *effect)
+{
+    static const char *const suffixes[] = {"", "_id", "_ids", "s"};
+    struct bytes machine = fit_created_machine(sender, effect);
+    struct bytes attribute = sender->attributes[effect->attribute].name;
+    for (size_t i = 0; i < sizeof suffixes / sizeof suffixes[0] && machine.data == NULL; i++) {
+        struct bytes suffix = bytes_text(suffixes[i]);
+        if (attribute.size <= suffix.size) {
+            continue;
+        }
+        struct bytes stem = bytes_make(attribute.data, attribute.size - suffix.size);
+        if (bytes_equal(bytes_make(stem.data + stem.size, suffix.size), suffix) &&
+            fit_find_machine(draft, stem) != NULL) {
+            machine = stem;
+        }
+    }
+    return machine;
 }

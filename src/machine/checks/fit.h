@@ -7,7 +7,7 @@
 #ifndef MACHINE_CHECKS_FIT_H
 #define MACHINE_CHECKS_FIT_H
 
-#include "language/definition.h"
+#include "language/draft.h"
 
 struct fit {
     const struct definition *sender;
@@ -33,5 +33,13 @@ bool fit_is_narrower(const struct fit *fit, const struct definition *before,
  * or with another one. Otherwise returns BYTES_NONE. */
 struct bytes fit_created_machine(const struct definition *sender,
                                  const struct definition_effect *effect);
+
+/* These two functions also accept an unfinished draft. The first returns the draft's definition or
+ * the latest stored one with this name, or NULL. */
+const struct definition *fit_find_machine(const struct draft *draft, struct bytes name);
+/* Like fit_created_machine(), but also assumes that an attribute such as `payment` or `payment_id`
+ * refers to the machine `payment`, if that exists. */
+struct bytes fit_guess_machine(const struct draft *draft, const struct definition *sender,
+                               const struct definition_effect *effect);
 
 #endif

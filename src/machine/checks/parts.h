@@ -35,8 +35,8 @@ void check_events(struct draft *draft, const struct attribute_set *held);
 void warn_of_events(struct draft *draft, const struct attribute_set *held,
                     const struct reach *reach);
 
-/* Reports entries by which an owner could reach the orders of other people (check_owners.c). The
- * draft must have no errors. */
+/* Reports entries by which an owner could reach the orders of other people, or decide money or
+ * stock (check_owners.c). The draft must have no errors. */
 void check_owners(struct draft *draft);
 /* Warns if the owners of the finished draft differ from those of its previous version. */
 void warn_of_changed_owners(struct draft *draft, const struct definition *before);

@@ -10,35 +10,15 @@
 /* Whether an effect reaches orders of the draft's machine. */
 enum aim { AIM_ELSEWHERE, AIM_UNKNOWN, AIM_HERE };
 
-/* An effect with an event names only the attribute that holds the id of the receiving order. An
- * attribute such as `payment` or `payment_id` probably refers to the machine `payment`. */
 static enum aim
 find_aim(const struct draft *draft, const struct definition *sender,
          const struct definition_effect *effect)
 {
-    static const char *const suffixes[] = {"", "_id", "_ids", "s"};
-    struct bytes created = fit_created_machine(sender, effect);
-    if (created.data != NULL) {
-        return bytes_equal(created, draft->definition.name) ? AIM_HERE : AIM_ELSEWHERE;
+    struct bytes machine = fit_guess_machine(draft, sender, effect);
+    if (machine.data == NULL) {
+        return AIM_UNKNOWN;
     }
-    struct bytes attribute = sender->attributes[effect->attribute].name;
-    for (size_t i = 0; i < sizeof suffixes / sizeof suffixes[0]; i++) {
-        struct bytes suffix = bytes_text(suffixes[i]);
-        if (attribute.size <= suffix.size) {
-            continue;
-        }
-        struct bytes stem = bytes_make(attribute.data, attribute.size - suffix.size);
-        if (!bytes_equal(bytes_make(stem.data + stem.size, suffix.size), suffix)) {
-            continue;
-        }
-        if (bytes_equal(stem, draft->definition.name)) {
-            return AIM_HERE;
-        }
-        if (draft->others->find(draft->others->context, stem) != NULL) {
-            return AIM_ELSEWHERE;
-        }
-    }
-    return AIM_UNKNOWN;
+    return bytes_equal(machine, draft->definition.name) ? AIM_HERE : AIM_ELSEWHERE;
 }
 
 /* Reports an effect that the previous version, `before`, accepts and the draft does not. `before`

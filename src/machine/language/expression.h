@@ -78,4 +78,24 @@ expression_operands(enum expression_operation operation)
                                                                            : 2;
 }
 
+static inline bool
+expression_compares(enum expression_operation operation)
+{
+    return operation >= EXPRESSION_EQUAL && operation <= EXPRESSION_GREATER_OR_EQUAL;
+}
+
+/* Returns the position after the operation at `at`. The code must be valid. */
+static inline size_t
+expression_skip(struct bytes code, size_t at)
+{
+    const uint8_t operation = code.data[at++];
+    if (operation == EXPRESSION_TEXT || operation == EXPRESSION_ONE_OF) {
+        return at + sizeof(uint16_t) + get_le16(code.data + at);
+    }
+    if (operation == EXPRESSION_INTEGER || operation == EXPRESSION_NUMBER) {
+        return at + sizeof(uint64_t);
+    }
+    return operation >= EXPRESSION_ATTRIBUTE && operation <= EXPRESSION_MISSING ? at + 1 : at;
+}
+
 #endif

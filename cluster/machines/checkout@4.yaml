@@ -12,7 +12,7 @@
 #> wait 30d
 #> c-1 = LEFT
 #
-# However the customer moves between the steps, no order is placed without an address and a way to pay.
+# No order is placed without an address and a way to pay.
 #> put stock/mug 1
 #> c-1 create checkout {customer_id: u-1, basket: [mug], goods: {mug: 1}} -> SHIPPING
 #> never c-1 = PLACING and c-1 where shipping_address = nil or payment_method = nil

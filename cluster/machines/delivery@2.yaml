@@ -23,7 +23,7 @@
 #> d-1 try_again {next_id: d-2} !! invalid_transition {when: failure_reason != LOST}
 #> d-1 escalate -> PENDING_BY_OPERATOR
 #
-# Whatever happens to the first attempt, a lost parcel is not sent again.
+# A lost parcel is not sent again.
 #> d-1 create delivery {ordering_id: o-1, customer_id: c-1, payment_id: p-1} -> CREATED
 #> never d-1 = REPLACED and d-1 where failure_reason = LOST
 #> explore d-1

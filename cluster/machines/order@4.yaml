@@ -40,7 +40,7 @@
 #> o-1 reopen !! insufficient {resource: stock/mug, available: 0}
 #> o-1 refund {refund_cents: 1999} -> CLOSED
 #
-# However the events arrive, no refund exceeds the price, and refunded goods are not shipped.
+# No refund exceeds the price, and refunded goods are not shipped.
 #> put stock/mug 1
 #> o-1 create order {customer_id: c-7, total_cents: -1, currency: EUR} !! invalid_attribute {why: min}
 #> o-1 create order {customer_id: c-7, total_cents: 1999, currency: EUR, goods: {mug: 1}} -> CREATED

@@ -342,10 +342,6 @@ const struct machine_sender *
 sender_for_order(struct apply *apply, const struct definition *definition, struct bytes actor,
                  struct owned_order order)
 {
-    /* A trial's principal has no roles, and its sender stands for all clients at once. */
-    if (apply->principal->roles_count == 0) {
-        return &apply->sender;
-    }
     const struct machine *latest = latest_version(apply, definition);
     uint32_t roles = owners_roles(latest, &apply->sender);
     if (roles == 0) {

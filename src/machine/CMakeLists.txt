@@ -1,6 +1,6 @@
 qo_module(machine
     SOURCES
-        compile.c machine.c outline.c probe.c
+        compile.c machine.c outline.c probe.c probe_clocks.c probe_ends.c
         checks/check.c checks/check_event.c checks/check_owners.c checks/check_timeout.c checks/fit.c
         checks/held.c checks/influence.c
         checks/reach.c checks/warn.c checks/warn_others.c checks/warn_rules.c checks/warn_senders.c

@@ -2,9 +2,10 @@
 #include "machine/probe.h"
 
 #include "decide/evaluate.h"
-#include "language/expression.h"
+#include "language/code.h"
 #include "language/formula.h"
 #include "opened.h"
+#include "probe_values.h"
 #include "wire/writer.h"
 
 /* -- Conditions ------------------------------------------------------------------------------ */
@@ -35,16 +36,39 @@ probe_compile(const struct machine *machine, struct bytes text, struct arena *ar
     return code;
 }
 
+void
+probe_load_values(const struct machine *machine, struct bytes attributes,
+                  struct attribute_values *values_out)
+{
+    for (uint16_t i = 0; i < machine->definition.attributes_count; i++) {
+        struct attribute held;
+        values_out->of[i] = attributes_find(attributes, machine_attribute_name(machine, i), &held)
+                                ? (struct value){held.type, held.value}
+                                : (struct value){VALUE_NIL, BYTES_NONE};
+    }
+}
+
+bool
+probe_compute(struct evaluation evaluation, struct bytes code, long double *number_out)
+{
+    const struct value value = evaluate(&evaluation, code);
+    if (value.type == VALUE_INTEGER) {
+        *number_out = (long double)value_integer(value.encoded);
+    } else if (value.type == VALUE_NUMBER) {
+        *number_out = (long double)value_number(value.encoded);
+    } else if (value.type == VALUE_BOOLEAN) {
+        *number_out = value.encoded.data[0] == 0xc3;
+    } else {
+        return false;
+    }
+    return !evaluation.failed;
+}
+
 bool
 probe_holds(const struct machine *machine, struct bytes code, const struct machine_command *command)
 {
     struct attribute_values values;
-    for (uint16_t i = 0; i < machine->definition.attributes_count; i++) {
-        struct attribute held;
-        values.of[i] = attributes_find(command->held, machine_attribute_name(machine, i), &held)
-                           ? (struct value){held.type, held.value}
-                           : (struct value){VALUE_NIL, BYTES_NONE};
-    }
+    probe_load_values(machine, command->held, &values);
     struct evaluation evaluation = {.machine = machine, .command = command, .values = &values};
     return evaluate_condition(&evaluation, code) && !evaluation.failed;
 }
@@ -93,10 +117,12 @@ probe_terms(struct bytes code, struct buf *constants)
         } else if (operation == EXPRESSION_ONE_OF) {
             (void)cursor_le16(&cursor); /* Its constants follow as ordinary code. */
         }
-        terms.has_now = terms.has_now || operation == EXPRESSION_NOW;
+        terms.nows_count += operation == EXPRESSION_NOW;
         terms.has_id = terms.has_id || operation == EXPRESSION_ID;
         terms.has_actor = terms.has_actor || operation == EXPRESSION_ACTOR;
-        terms.subtracts = terms.subtracts || operation == EXPRESSION_SUBTRACT;
+        terms.has_threshold = terms.has_threshold || operation == EXPRESSION_SUBTRACT ||
+                              expression_compares(operation) ||
+                              (operation >= EXPRESSION_MIN && operation <= EXPRESSION_ONE_OF);
         terms.only_adds = terms.only_adds && operation <= EXPRESSION_SUBTRACT;
     }
     buf_free(&unwanted);
@@ -172,11 +198,32 @@ raise_weight(struct probe_weights *weights, uint16_t attribute, enum probe_weigh
     weights->of[attribute] = weight > weights->of[attribute] ? weight : weights->of[attribute];
 }
 
+static void
+raise_age(struct probe_weights *weights, uint16_t attribute, int64_t us)
+{
+    weights->age_us[attribute] = us > weights->age_us[attribute] ? us : weights->age_us[attribute];
+}
+
+/* Returns the sum of the constants that may be durations. */
+static int64_t
+sum_durations(struct bytes code)
+{
+    int64_t sum = 0;
+    for (size_t at = 0; at < code.size; at = expression_skip(code, at)) {
+        int64_t us =
+            code.data[at] == EXPRESSION_INTEGER ? (int64_t)get_le64(code.data + at + 1) : 0;
+        sum += us >= DURATION_US_MIN && us <= DURATION_US_MAX ? us : 0;
+    }
+    return sum;
+}
+
 void
 probe_weigh_code(struct bytes code, struct probe_weights *weights)
 {
     const struct probe_terms terms = probe_terms(code, NULL);
+    const int64_t durations = sum_durations(code);
     for (uint16_t i = 0; i < QO_DECLARED_ATTRIBUTES_MAX; i++) {
+        raise_age(weights, i, terms.reads[i] ? durations : 0);
         raise_weight(weights, i,
                      terms.reads[i]   ? PROBE_VALUE
                      : terms.tests[i] ? PROBE_PRESENCE
@@ -204,6 +251,11 @@ weigh_declarations(const struct definition *definition, struct probe_weights *we
             }
         }
     }
+    for (uint8_t i = 0; i < definition->owners_count; i++) {
+        if (definition->owners[i].attribute != OWNER_IS_ID) {
+            raise_weight(weights, definition->owners[i].attribute, PROBE_VALUE);
+        }
+    }
     for (uint16_t i = 0; i < definition->kinds_count; i++) {
         if (definition->kinds[i].used) {
             raise_weight(weights, definition->kinds[i].attribute, PROBE_VALUE);
@@ -221,6 +273,7 @@ weigh_state(const struct definition *definition, const struct definition_state *
     for (uint8_t i = 0; i < state->timeouts_count; i++) {
         if (state->timeouts[i].at) {
             raise_weight(weights, state->timeouts[i].attribute, PROBE_VALUE);
+            raise_age(weights, state->timeouts[i].attribute, state->timeouts[i].us);
         }
     }
 }
@@ -242,8 +295,17 @@ may_refuse(const struct definition *definition, const struct definition_set *set
     return !terms.only_adds || (numbers > 0 && !is_counter);
 }
 
+static bool
+is_sum(const struct definition *definition, const struct definition_set *set)
+{
+    return probe_terms(set->value, NULL).reads[set->attribute] &&
+           !code_has_trait(definition, set->value, CODE_SUBTRACTS_COUNTS) &&
+           !code_has_trait(definition, set->value, CODE_DIVIDES_BY_VARIABLE);
+}
+
 static void
-weigh_assignments(const struct definition *definition, struct probe_weights *weights)
+weigh_assignments(const struct definition *definition, bool with_overflow,
+                  struct probe_weights *weights)
 {
     struct attribute_set sent = {{0}};
     struct probe_weights before;
@@ -260,17 +322,17 @@ weigh_assignments(const struct definition *definition, struct probe_weights *wei
                 raise_weight(weights, set->attribute, PROBE_VALUE);
             }
             if (weights->of[set->attribute] != PROBE_NOTHING || target->required ||
-                may_refuse(definition, set, &sent)) {
+                (may_refuse(definition, set, &sent) &&
+                 (with_overflow || !is_sum(definition, set)))) {
                 probe_weigh_code(set->value, weights);
             }
         }
     } while (memcmp(&before, weights, sizeof before) != 0);
 }
 
-void
-probe_weigh_machine(const struct machine *machine, struct probe_weights *weights)
+static void
+weigh_decisions(const struct definition *definition, struct probe_weights *weights)
 {
-    const struct definition *definition = &machine->definition;
     weigh_declarations(definition, weights);
     for (uint16_t i = 0; i < definition->states_count; i++) {
         weigh_state(definition, &definition->states[i], weights);
@@ -287,5 +349,29 @@ probe_weigh_machine(const struct machine *machine, struct probe_weights *weights
     for (uint32_t i = 0; i < definition->withs_count; i++) {
         probe_weigh_code(definition->withs[i].value, weights);
     }
-    weigh_assignments(definition, weights);
+}
+
+void
+probe_weigh_machine(const struct machine *machine, struct probe_weights *weights)
+{
+    weigh_decisions(&machine->definition, weights);
+    weigh_assignments(&machine->definition, true, weights);
+}
+
+bool
+probe_ignore_sums(const struct machine *machine, struct probe_weights *weights)
+{
+    const struct definition *definition = &machine->definition;
+    struct probe_weights needed = {.of = {PROBE_NOTHING}};
+    bool has_sums = false;
+    weigh_decisions(definition, &needed);
+    weigh_assignments(definition, false, &needed);
+    for (uint32_t i = 0; i < definition->sets_count; i++) {
+        const uint16_t sum = definition->sets[i].attribute;
+        if (is_sum(definition, &definition->sets[i]) && needed.of[sum] < weights->of[sum]) {
+            weights->of[sum] = needed.of[sum];
+            has_sums = true;
+        }
+    }
+    return has_sums;
 }

@@ -13,12 +13,12 @@ struct key {
     struct buf *out;
 };
 
-/* Appends a time as its distance from now. All past times are equal. */
+/* Appends a time as its distance from now. All times older than `age_us` are equal. */
 static void
-put_time(const struct key *key, int64_t time)
+put_time(const struct key *key, int64_t time, int64_t age_us)
 {
     int64_t now = key->situation->now;
-    buf_put_le64(key->out, time < now ? UINT64_MAX : (uint64_t)(time - now));
+    buf_put_le64(key->out, (uint64_t)(time < now - age_us ? INT64_MIN : time - now));
 }
 
 /* Reports whether the string begins like an id that the order generates for this attribute. */
@@ -87,7 +87,7 @@ put_attributes(const struct key *key, const struct probe_weights *weights)
             buf_put_le16(key->out, (uint16_t)((unsigned)index << 8 | weight));
         }
         if (weight == PROBE_VALUE && machine_attribute_type(machine, index) == MACHINE_TIMESTAMP) {
-            put_time(key, value_integer(attribute.value));
+            put_time(key, value_integer(attribute.value), weights->age_us[index]);
         } else if (weight == PROBE_VALUE) {
             put_value(key, &attribute);
         }
@@ -99,13 +99,13 @@ static void
 put_deadlines(const struct key *key)
 {
     const struct situation_order *order = key->order;
-    put_time(key, order->deadline);
+    put_time(key, order->deadline, 0);
     buf_put_u8(key->out, order->timeouts_count);
     for (uint8_t i = 0; i < order->timeouts_count; i++) {
         const struct order_timeout *timeout = &order->timeouts[i];
         int64_t time = timeout->due > timeout->not_before ? timeout->due : timeout->not_before;
         time = time > key->situation->now ? time : key->situation->now;
-        put_time(key, timeout->due == 0 ? 0 : time);
+        put_time(key, timeout->due == 0 ? 0 : time, 0);
     }
 }
 

@@ -5,9 +5,9 @@
 
 Goal: `quorderctl machine test` finds the situations and failures that docs/build/explore.md defines, and
 shows each failure by a shortest flow, which passes.
-Method: search each scene with the plain model (model.py). Then give Quorder three flows: one that only counts
-situations, one that looks for traps, and one with a `never` rule. In small scenes, also test rules
-on a value that `set` has copied.
+Method: search each scene with the plain model (model.py). Then give Quorder four flows: one that only counts
+situations, one that looks for traps, one with a `never` rule, and one with a low bound, which must not
+invent a trap. In small scenes, also test rules on a value that `set` has copied.
 """
 
 import argparse
@@ -165,7 +165,10 @@ class Search:
         self.has_ties = False
         self.arrive(None)
         for situation in self.situations:
-            self.send_events(situation)
+            self.send_events(situation, situation.now)
+            deadlines = [order.deadline for order in situation.orders.values() if order.deadline]
+            if deadlines and min(deadlines) - SECOND > situation.now:
+                self.send_events(situation, min(deadlines) - SECOND)
             self.wait(situation)
 
     def influential(self, tree: Words) -> set[str]:
@@ -210,10 +213,11 @@ class Search:
         if before is not None:
             before.after.add(self.numbers[key])
 
-    def values(self, situation: Situation, order: Order, name: str) -> list[object]:
+    def values(self, situation: Situation, now: int, order: Order, name: str) -> list[object]:
         attribute = order.machine.attributes[name]
         found: list[Any] = [*SAMPLES.get(name, []), *attribute.values]
-        found += {"boolean": [False, True], "timestamp": [situation.now + 4 * SECOND]}.get(attribute.type, [])
+        found += {"boolean": [False, True], "integer": [-1, 0, 1],
+                  "timestamp": [now + 4 * SECOND, now - SECOND]}.get(attribute.type, [])
         near: list[Any] = [attribute.min, attribute.max]
         near += [GOAL] if name == "m" and "twin" in order.machine.attributes else []
         for node in conditions(order.machine):
@@ -225,7 +229,7 @@ class Search:
             found.append(next(f"{name}-{n}" for n in itertools.count(1) if f"{name}-{n}" not in used))
         return list(dict.fromkeys(found))
 
-    def send_events(self, situation: Situation) -> None:
+    def send_events(self, situation: Situation, now: int) -> None:
         for order in situation.orders.values():
             for event, starts in order.machine.events.items():
                 if self.trees[order.machine.name]["events"][event].get("roles") == []:
@@ -233,9 +237,11 @@ class Search:
                 for entry in starts.get(order.state, []):
                     choices: list[Words] = [{}] if not entry.requires else []
                     for name in [*entry.requires, *(entry.accepts or ())]:  # There is at most one.
-                        choices += [{name: value} for value in [*self.values(situation, order, name), None]]
+                        choices += [{name: value}
+                                    for value in [*self.values(situation, now, order, name), None]]
                     for attributes, actor in itertools.product(choices, [None, "eva"]):
                         self.load(situation)
+                        self.world.now = now
                         try:
                             self.world.group([Operation(order.id, event=event, attributes=attributes,
                                                         actor=actor)])
@@ -306,6 +312,12 @@ def play(ctl: str, folder: pathlib.Path, trees: list[Words], flows: list[list[st
     return None if done.returncode == INVALID else json.loads(done.stdout)[0]
 
 
+def step_counts(found: Words) -> range:
+    """Returns the numbers of steps that a printed flow may have. A slow client's step is two lines."""
+    kinds = "".join("w" if line.startswith("#> wait") else "e" for line in found["flow"][len(START):])
+    return range(len(kinds) - kinds.count("we"), len(kinds) + 1)
+
+
 def compare(found: Words, search: Search, expected: dict[str, Optional[int]]) -> str:
     """Checks one exploration. `expected` has the steps to each kind of failure, by a word of its reason."""
     failures = {word: steps for word, steps in expected.items() if steps is not None}
@@ -315,7 +327,7 @@ def compare(found: Words, search: Search, expected: dict[str, Optional[int]]) ->
         return "passed"
     steps = min(failures.values())
     words = [word for word in failures if failures[word] == steps and word in found.get("reason", "")]
-    assert words and len(found["flow"]) == len(START) + steps, (found, failures)
+    assert words and steps in step_counts(found), (found, failures)
     return words[0]
 
 
@@ -350,14 +362,17 @@ def check_scene(ctl: str, folder: pathlib.Path, seed: int) -> list[str]:
     except Unsuitable:
         return []
     rule, broken = random_rule(random, search)
-    ends = [["explore allow-traps"], ["explore"], [rule, "explore allow-traps"]]
+    ends = [["explore allow-traps"], ["explore"], [rule, "explore allow-traps"], ["explore 10"]]
     row = play(ctl, folder, trees, [[SAMPLES_LINE], *(START + end for end in ends)])
     if row is None:
         return []
     refused = {"refused": search.refusal}
     expected = [refused, refused if search.refusal else {"trapped": search.trap()},
                 refused | {"broken": broken}]
-    assert len(row.get("explorations", [])) == len(expected), row
+    assert len(row.get("explorations", [])) == len(ends), row
+    bounded = row["explorations"][-1]
+    if "trapped" in bounded.get("reason", "") and not search.refusal:
+        assert search.trap() in range(step_counts(bounded).stop), bounded
     verdicts = [compare(found, search, one) for found, one in zip(row["explorations"], expected)]
     flows = {tuple(line[3:] for line in found["flow"]) for found in row["explorations"] if "flow" in found}
     if flows:

@@ -7,8 +7,9 @@ add_library(qo_ctl STATIC
     cluster/clock.c cluster/connections.c cluster/older_tools.c cluster/view.c
     diagrams/activity.c diagrams/diagram.c diagrams/labels.c diagrams/sketch.c diagrams/states.c
     diagrams/write.c
-    explore/choices.c explore/coverage.c explore/graph.c explore/lines.c explore/never.c
-    explore/report.c explore/samples.c explore/search.c explore/values.c
+    explore/choices.c explore/coverage.c explore/graph.c explore/lines.c explore/moments.c
+    explore/never.c explore/report.c explore/samples.c explore/search.c explore/traps.c
+    explore/tried.c explore/values.c
     files/bookings.c files/capacities.c files/export.c files/forecast.c files/import.c files/lookups.c files/mirror.c
     files/needs.c files/refused.c files/replays.c files/send.c files/writes.c
     generate/folder.c generate/generate.c generate/go.c generate/java.c generate/model.c generate/names.c

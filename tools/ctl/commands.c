@@ -173,7 +173,7 @@ const struct command commands[] = {
      "  #> o-1 ship !! invalid_transition\n"
      "  #> wait 30m\n"
      "  #> o-1 = CANCELLED\n\n"
-     "A flow may state rules, and end by trying all sequences of events:\n\n"
+     "A flow may state rules, and end with a search for events that break them:\n\n"
      "  #> never o-1 = CANCELLED and p-1 = CAPTURED\n"
      "  #> explore\n",
      run_machine_test},

@@ -79,7 +79,23 @@
 #> wait 90d
 #> m-1 = CANCELLED {reason: nil, refund_cents: 900}
 #
-# However the events arrive, a meal can end, and its charge is captured exactly if a driver has picked it up.
+# A meal that is cancelled on its way is refunded, and frees its driver. The search stops at its bound.
+#> card create provider -> UP
+#> c-1 create guest -> ACTIVE
+#> p-1 create charge {provider: card, cents: 900} -> DUE
+#> p-1 call -> CALLING
+#> p-1 done {reference: A-17} -> AUTHORISED
+#> m-1 create meal {guest: c-1, restaurant_id: r-1, charge: p-1, dishes: {soup: 1}} -> PLACED
+#> m-1 accept {minutes: 20} -> COOKING
+#> m-1 ready -> READY
+#> m-1.trip.2 offer {driver_id: d-7} -> OFFERED
+#> m-1.trip.2 accept {answer_of: d-7} -> ACCEPTED
+#> m-1.trip.2 pick_up -> CARRYING
+#> never m-1 = CANCELLED and p-1 where task != REFUND or refund_cents > cents
+#> never m-1 = CANCELLED and m-1.trip.2 = CARRYING
+#> explore 500 m-1 p-1 m-1.trip.2
+#
+# A charge is captured exactly if a driver has picked the meal up. This search covers only the first steps.
 #> card create provider -> UP
 #> c-1 create guest -> ACTIVE
 #> p-1 create charge {provider: card, cents: 900} -> DUE

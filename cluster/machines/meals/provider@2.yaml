@@ -16,11 +16,11 @@
 #> card good -> UP
 #> card call -> UP
 #
-# However the calls of a charge end, the breaker does not stay closed after the third failure in a row.
+# The breaker does not stay closed after the third failure in a row.
 #> card create provider -> UP
 #> p-1 create charge {provider: card, cents: 900} -> DUE
 #> never card = UP and card where failures >= 3
-#> explore 300
+#> explore 1000
 machine: provider
 version: 2
 description: A circuit breaker for a payment provider

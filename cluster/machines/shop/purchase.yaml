@@ -32,7 +32,7 @@
 #> o-1.refund.3 = DUE {payment_id: p-1}
 #> stock/mug = 1 free
 #
-# However the events arrive, a cancelled purchase that was paid has a refund, and a shipped one has none.
+# A cancelled purchase that was paid has a refund, and a shipped one has none.
 #> put stock/mug 1
 #> o-1 create purchase {customer_id: c-1, goods: {mug: 1}, total_cents: 1999} -> PLACED
 #> never o-1 = CANCELLED and o-1 where payment_id != nil and refund = nil

@@ -155,7 +155,7 @@ class Explore(unittest.TestCase):
         source = machine("A: {}, B: {}", "go: [{from: A, to: B, when: n = 1, accepts: [n], roles: []}, "
                          "{from: A, accepts: [n], roles: [clerk]}], "
                          "end: {from: [A, B], to: Z, roles: [boss]}", "n: {type: integer}")
-        self.assertEqual(self.passes([NEW, "never o = B", "explore"], source), (6, True))
+        self.assertEqual(self.passes([NEW, "never o = B", "explore"], source), (8, True))
         self.assertEqual(self.found["never_accepted"],
                          [{"machine": "m", "event": "go", "from": ["A"], "when": "n = 1"}])
 
@@ -227,10 +227,12 @@ class Explore(unittest.TestCase):
                               reason=rule)
             self.assertEqual(flow[1], f"o go {{x: {amount}}} -> B")
 
-    def test_traced_values_do_not_replace_the_unused_one(self):
+    def test_traced_values_are_added_to_the_small_ones(self):
         source = machine("A: {}", "end: {from: A, to: Z, requires: [x], set: {sum: x}}",
                          "x: {type: integer}, sum: {type: integer, max: 5}")
-        self.assertEqual(self.passes([NEW, "never o where sum > 100", "explore"], source), (2, True))
+        self.passes([NEW, "never o where sum > 100", "explore"], source)
+        [tried] = self.found["tried"]
+        self.assertEqual(sorted(tried["values"]), [-1, 0, 1, 4, 5, 6, 99, 100, 101])
 
     def test_values_are_traced_through_effects(self):
         source = machine("A: {}", "end: {from: A, to: Z, requires: [x], "
@@ -241,6 +243,63 @@ class Explore(unittest.TestCase):
         flow = self.fails(["p create d {cents: 500} -> A", "o create m {other: p} -> A",
                            "never p where kept > cents", "explore"], source, deposit, reason="never")
         self.assertEqual(flow[2:], ["o end {x: 501} -> Z"])
+
+    def test_single_units(self):
+        source = machine("A: {}", "back: {from: A, requires: [x], when: x <= goods, "
+                         "set: {goods: goods - x, paid: paid + sum(goods * prices)}}, " + END,
+                         "x: {type: counts}, goods: {type: counts}, prices: {type: amounts}, "
+                         "paid: {type: integer}")
+        flow = self.fails(["o create m {goods: {cup: 2, tea: 3}, prices: {cup: 950, tea: 10}} -> A",
+                           "never o where paid = 1930 + 1920", "explore"], source, reason="never")
+        self.assertEqual(flow[1], "o back {x: {tea: 1}} -> A")
+
+    def test_negative_numbers(self):
+        source = machine("A: {}", "end: {from: A, to: Z, requires: [x], set: {sum: price + x}}",
+                         "x: {type: integer}, sum: {type: integer}, price: {type: integer}")
+        flow = self.fails(["o create m {price: 900} -> A", "never o = Z and o where sum < price", "explore"],
+                          source, reason="never")
+        self.assertEqual(flow[1:], ["o end {x: -1} -> Z"])
+
+    def test_limits_in_another_machine(self):
+        source = machine("A: {}, B: {}", "go: {from: A, to: B, requires: [x], set: {y: x}}, end: {from: B, "
+                         "to: Z, then: [{order: other, event: end, with: {fee: y}, optional: true}]}",
+                         "x: {type: integer}, y: {type: integer}, other: {type: string}")
+        for bound, when, x in (", max: cents", "true", 501), (", max: 70", "true", 71), ("", "fee < 33", 33):
+            bill = machine("A: {}", f"end: {{from: A, to: Z, requires: [fee], when: '{when}', "
+                           "set: {kept: fee}}", f"fee: {{type: integer}}, kept: {{type: integer{bound}}}, "
+                           "cents: {type: integer, required: true}", name="d")
+            flow = self.fails(["p create d {cents: 500} -> A", "o create m {other: p} -> A",
+                               "never o = Z and p = A", "explore o"], source, bill, reason="never")
+            self.assertEqual(flow[2], f"o go {{x: {x}}} -> B")
+
+    def test_slow_clients(self):
+        source = machine("A: {timeout: {after: 3d, event: end}}, B: {timeout: {after: 5d, event: end}}",
+                         "go: {from: A, to: B}, end: {from: [A, B], to: Z}")
+        card = machine("A: {timeout: {after: 7d, event: end}}", END, name="card")
+        flow = self.fails(["p create card -> A", NEW, "never o = B and p = Z", "explore o"], source, card,
+                          reason="never", then=["o = B", "p = Z"])
+        self.assertEqual(flow[2:4], ["wait 259199s", "o go -> B"])
+
+    def test_both_sides_of_compared_times(self):
+        """The order may also have to wait before it enters the state that has the condition."""
+        start = ["o create m {at: now, days: 3} -> A", "wait 1h"]
+        for when in ("now = at + 2d", "now - at > days * 1d", "(now - at) / 1d = 9",
+                     "now > at + 1d and now < at + 1d + 5ms"):
+            source = machine("A: {}, B: {timeout: {after: 1m, event: end}}, C: {}",
+                             f"go: {{from: A, to: B}}, hit: {{from: B, to: C, when: {when}}}, "
+                             "end: {from: [B, C], to: Z}", "at: {type: timestamp}, days: {type: integer}")
+            self.fails([*start, "never o = C", "explore"], source, reason="never", then=["o = C"])
+        self.fails([*start, "never o = A and o where now > at + 30d", "explore"], source, reason="never")
+
+    def test_only_the_present_owner_sends(self):
+        source = machine("A: {}", "drop: {from: A, set: {driver: nil}}, "
+                         "end: {from: A, to: Z, roles: [driver]}", "driver: {type: string, indexed: true}",
+                         more="owners: {driver: {is: driver}}")
+        start = "o create m {driver: eva} -> A"
+        self.assertEqual(self.fails([start, "explore"], source, reason="trapped")[1:], ["o drop -> A"])
+        self.assertEqual(self.fails([start, "never o = Z", "explore"], source, reason="never")[1:],
+                         ["o end by eva -> Z"])
+        self.passes([start, "explore"], source.replace("[driver]", "[driver, support]"))
 
     def test_names_of_resources_are_values(self):
         source = machine("A: {}, B: {holds: [stock]}", "go: {from: A, to: B, requires: [goods]}, "
@@ -352,6 +411,41 @@ class Explore(unittest.TestCase):
         endless = TRAP.replace("go:", "up: {from: A, set: {n: n - 1}}, go:")
         self.fails([NEW, "explore 20"], endless, reason="trapped")
 
+    def test_condition_on_now_is_no_exit(self):
+        source = machine("A: {}", "end: {from: A, to: Z, when: now <= due}", "due: {type: timestamp}")
+        self.fails(["o create m {due: in 1d} -> A", "explore"], source, reason="trapped",
+                   then=["o end !! invalid_transition"])
+
+    def test_trap_next_to_an_unbounded_sum(self):
+        """Each case has the words of an event that blocks `end`, and those of `end`."""
+        cases = (("set: {locked: true}", "when: locked = nil and sum >= 0"),
+                 ("set: {sum: sum + 1000}", "when: sum < 1000"),
+                 ("set: {driver: nil}", "when: sum >= 0, roles: [driver]"),
+                 ("then: [{order: kid, event: end}]", "when: sum >= 0, then: [{order: kid, event: end}]"),
+                 ("removes: {stock: goods}", "removes: {stock: goods}"))
+        start = ["put stock/mug 1", "c create child -> A",
+                 "o create m {driver: eva, kid: c, goods: {mug: 1}} -> A"]
+        for block, end in cases:
+            source = machine("A: {}", f"block: {{from: A, {block}}}, end: {{from: A, to: Z, {end}}}, "
+                             "tip: {from: A, requires: [x], when: x > 0, set: {sum: sum + x}}, "
+                             "lose: {from: A, removes: {stock: goods}}",
+                             "x: {type: integer}, sum: {type: integer}, locked: {type: boolean}, "
+                             "driver: {type: string, indexed: true}, kid: {type: string}, "
+                             "goods: {type: counts}", more="owners: {driver: {is: driver}}")
+            flow = self.fails([*start, "explore 200 o"], source, CHILD, reason="order o is trapped")
+            self.assertEqual(flow[3:], ["o block -> A"])
+
+    def test_undecided_trap_is_not_complete(self):
+        """The search cannot find the time of a condition on the hour of the day, or on a sent value."""
+        for words in "when: now - now / 1d * 1d > 8h", "requires: [x], when: x <= now and x > due + 1d":
+            source = machine("A: {}", f"end: {{from: A, to: Z, {words}}}",
+                             "due: {type: timestamp}, x: {type: timestamp}")
+            lines = ["o create m {due: now} -> A", "explore"]
+            self.assertEqual(self.passes(lines, source), (1, False))
+            self.assertEqual(self.found["undecided"], {"order": "o", "state": "A"})
+        self.assertIn("not complete\n  not reached: some times that a condition compares with `now`; an end "
+                      "of o from a situation in A", self.play(0, lines, source, output="table")[0])
+
     def test_no_trap_without_certainty(self):
         """The search stops before the end, the end depends on the clock, or there is no final state."""
         far = COUNTER.replace("to: Z", "to: Z, when: n > 100")
@@ -360,7 +454,8 @@ class Explore(unittest.TestCase):
         self.passes(["o create m {due: in 1d} -> A", "explore"], late)
         waiting = machine("A: {}", "end: {from: A, to: Z, then: [{order: other, event: end}]}",
                           "other: {type: string}", name="w")
-        self.passes(["o create m {due: in 1d} -> A", "p create w {other: o} -> A", "explore"], late, waiting)
+        self.passes(["o create m {due: in 1d} -> A", "p create w {other: o} -> A", "explore p"], late,
+                    waiting)
         self.passes([NEW, "explore"], machine("A: {}, B: {}", "go: {from: A, to: B}, back: {from: B, to: A}"))
 
     def test_refused_timeout(self):
@@ -388,9 +483,19 @@ class Explore(unittest.TestCase):
                                                 "  optional effect refused: end, sent by m end: not_found"])
         self.assertEqual(self.play(0, lines, source, output="table")[0], out)
 
+    def test_values_and_gaps_are_listed(self):
+        source = machine("A: {}", "up: {from: A, requires: [x, at], when: x = n + 1, set: {n: x}}, "
+                         "end: {from: A, to: Z, when: n * n = 10000}",
+                         "n: {type: integer}, x: {type: integer}, at: {type: timestamp}")
+        lines = self.play(0, [NEW, "explore 30"], source, output="table")[0].splitlines()
+        self.assertEqual(lines[1], "  not reached: some sequences of 30 or more steps; "
+                                   "an end of o from a situation in A; the 1 entry below")
+        self.assertEqual(lines[3], '  tried: m at ["now + 1h"]')
+        self.assertRegex(lines[4], r"^  tried: m x \[1, 0, 2, .*\] and more$")
+
     def test_rules_that_read_now_are_listed(self):
         source = machine("A: {}", END, "due: {type: timestamp}")
-        lines = ["o create m {due: in 1h} -> A", "never o where due = nil", "never o where now > due",
+        lines = ["o create m {due: in 1h} -> A", "never o where due = nil", "never o where now < due - 2h",
                  "explore"]
         self.passes(lines, source)
         self.assertEqual(self.found["rules_on_now"], [lines[2]])
@@ -432,6 +537,12 @@ class Explore(unittest.TestCase):
                 ctl.kill()
 
     # -- The shipped definitions -------------------------------------------------------------------
+
+    def test_a_meal_is_cancelled_on_its_way(self):
+        names = "meal@3", "charge@2", "trip@2", "guest@2", "provider@2", "notice"
+        row, _ = self.play(0, [], *((MACHINES / "meals" / f"{name}.yaml").read_text() for name in names))
+        self.assertNotIn({"machine": "meal", "event": "cancel", "from": ["ON_THE_WAY"]},
+                         row["explorations"][0]["never_accepted"])
 
     def test_rules_of_the_latest_versions_fail_for_the_earlier_ones(self):
         def last_flow(path):

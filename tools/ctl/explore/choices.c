@@ -4,8 +4,9 @@
 
 #include <stdlib.h>
 
-#include "explore/values.h"
+#include "explore/tried.h"
 #include "machine/outline.h"
+#include "machine/owners.h"
 #include "tools/json.h"
 #include "wire/reader.h"
 
@@ -13,12 +14,13 @@
 struct plan {
     const struct definition *definition;
     struct choices *choices;
-    struct value_sources *sources; /* By attribute. */
-    bool *needs_actor;             /* By way. */
+    struct value_sources *sources; /* By attribute, as are the next two. */
+    struct tried *tried;
+    const struct value_condition *conditions[QO_DECLARED_ATTRIBUTES_MAX];
+    bool *needs_actor; /* By way. */
     /* By attribute: a condition reads both the attribute and `actor`. */
     bool has_actors[QO_DECLARED_ATTRIBUTES_MAX];
     struct buf actor_constants;   /* Of the conditions that read `actor`, as MessagePack. */
-    enum choices_clock *clocks;   /* By state. */
     struct machine_sender sender; /* A client with every role that the definition names. */
 };
 
@@ -27,7 +29,7 @@ struct choices {
     struct plan *plans; /* By the number of the definition, as is `weights`. */
     struct probe_weights *weights;
     uint32_t plans_count;
-    struct arena arena;
+    struct arena arena, tried_arena; /* choices_each() rewinds the first. */
     struct buf attributes;
 };
 
@@ -46,6 +48,25 @@ plan_condition(void *context, struct bytes code)
     for (uint16_t i = 0; i < machine_attribute_count(plan->definition->machine); i++) {
         values_add_condition(&plan->sources[i], code, choices->samples, &choices->arena);
         plan->has_actors[i] = plan->has_actors[i] || (terms.has_actor && terms.reads[i]);
+        if (terms.reads[i]) {
+            struct value_condition *added = arena_alloc(&choices->arena, sizeof *added);
+            *added = (struct value_condition){plan->conditions[i], code};
+            plan->conditions[i] = added;
+        }
+    }
+}
+
+/* `left - amount` changes its sign where `amount` passes `left`. */
+static void
+plan_formula(void *context, const struct probe_assignment *assignment)
+{
+    struct plan *plan = context;
+    const struct probe_terms terms = probe_terms(assignment->code, NULL);
+    for (uint16_t i = 0; i < machine_attribute_count(plan->definition->machine); i++) {
+        if (terms.reads[i] && terms.has_threshold) {
+            values_add_formula(&plan->sources[i], assignment->code, plan->choices->samples,
+                               &plan->choices->arena);
+        }
     }
 }
 
@@ -80,21 +101,17 @@ plan_event(struct plan *plan, uint32_t first, bool effects_read_actor)
 {
     const struct machine *machine = plan->definition->machine;
     const struct machine_way head = machine_way(machine, first);
-    bool reads_actor = false, reads_now = false, has_effects = false;
+    bool reads_actor = false, has_effects = false;
     uint32_t end = first;
     while (end < machine_ways_count(machine) && machine_way(machine, end).from == head.from &&
            machine_way(machine, end).event == head.event) {
         const struct probe_way way = probe_way(machine, end++);
         plan_condition(plan, way.when);
         reads_actor = reads_actor || way.reads_actor;
-        reads_now = reads_now || probe_terms(way.when, NULL).has_now;
         has_effects = has_effects || way.has_effects;
     }
     for (uint32_t way = first; way < end; way++) {
         plan->needs_actor[way] = reads_actor || (has_effects && effects_read_actor);
-    }
-    if (reads_now && plan->clocks[head.from] != CHOICES_SHARED_CLOCK) {
-        plan->clocks[head.from] = has_effects ? CHOICES_SHARED_CLOCK : CHOICES_OWN_CLOCK;
     }
     return end;
 }
@@ -106,7 +123,7 @@ plan_definition(struct plan *plan, bool effects_read_actor)
     struct arena *arena = &plan->choices->arena;
     plan->sources = arena_alloc(arena, machine_attribute_count(machine) * sizeof *plan->sources);
     plan->needs_actor = arena_alloc(arena, machine_ways_count(machine) * sizeof(bool));
-    plan->clocks = arena_zalloc(arena, machine_state_count(machine) * sizeof *plan->clocks);
+    plan->tried = arena_zalloc(arena, machine_attribute_count(machine) * sizeof *plan->tried);
     plan->sender = sender_with_all_roles(machine, arena);
     for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
         plan->sources[i] = values_find_sources(machine, i, plan->choices->samples, arena);
@@ -114,21 +131,21 @@ plan_definition(struct plan *plan, bool effects_read_actor)
     for (uint32_t way = 0; way < machine_ways_count(machine);) {
         way = plan_event(plan, way, effects_read_actor);
     }
+    probe_each_assignment(machine, plan_formula, plan);
 }
 
-/* -- Values that reach a rule through `set` and `with` --------------------------------------- */
+/* -- Values that reach a limit through `set` and `with` -------------------------------------- */
 
-/* An attribute from which the attribute that a rule reads is computed, or that attribute itself. */
+/* An attribute from which the root of a trace is computed, or the root itself. */
 struct origin {
     struct origin *next;
     const struct plan *plan;
     uint16_t attribute;
-    bool is_remote; /* An effect takes the value to the rule's order. */
+    bool is_remote; /* An effect takes the value to the root's order. */
 };
 
-/* A breadth-first search for the origins of one attribute of a rule. */
+/* A breadth-first search for the origins of one attribute. */
 struct trace {
-    struct bytes rule;
     struct origin root;
     const struct origin *current;
     struct plan *writer; /* The definition whose assignments are being examined. */
@@ -168,45 +185,29 @@ trace_assignment(void *context, const struct probe_assignment *assignment)
         return;
     }
     const struct probe_terms terms = probe_terms(assignment->code, NULL);
-    bool is_remote = is_effect || target->is_remote;
+    const struct origin *root = &trace->root;
+    const struct value_target reached = {root->plan->definition->machine, root->attribute,
+                                         is_effect || target->is_remote,
+                                         root->plan->conditions[root->attribute]};
     for (uint16_t i = 0; i < machine_attribute_count(trace->writer->definition->machine); i++) {
-        struct value_sources *sources = &trace->writer->sources[i];
-        if (terms.reads[i] && add_origin(trace, i, is_remote)) {
-            values_add_traced(sources, trace->rule, trace->root.attribute,
-                              is_remote ? trace->root.plan->definition->machine : NULL,
-                              choices->samples, &choices->arena);
-        }
-        /* `left - amount` changes its sign where `amount` passes `left`. */
-        if (terms.reads[i] && terms.subtracts) {
-            values_add_traced(sources, assignment->code, i, NULL, choices->samples,
+        if (terms.reads[i] && add_origin(trace, i, reached.is_remote)) {
+            values_add_target(&trace->writer->sources[i], &reached, choices->samples,
                               &choices->arena);
         }
     }
 }
 
 static void
-trace_attribute(const struct plan *plan, uint16_t attribute, struct bytes rule)
+trace_attribute(const struct plan *plan, uint16_t attribute)
 {
     struct choices *choices = plan->choices;
-    struct trace trace = {.rule = rule, .root = {.plan = plan, .attribute = attribute}};
+    struct trace trace = {.root = {.plan = plan, .attribute = attribute}};
     for (trace.current = &trace.root; trace.current != NULL; trace.current = trace.current->next) {
         for (uint32_t i = 0; i < choices->plans_count; i++) {
             trace.writer = &choices->plans[i];
             if (trace.writer->definition != NULL) {
                 probe_each_assignment(trace.writer->definition->machine, trace_assignment, &trace);
             }
-        }
-    }
-}
-
-static void
-trace_rule(void *context, struct bytes code)
-{
-    const struct plan *plan = context;
-    const struct probe_terms terms = probe_terms(code, NULL);
-    for (uint16_t i = 0; i < machine_attribute_count(plan->definition->machine); i++) {
-        if (terms.reads[i]) {
-            trace_attribute(plan, i, code);
         }
     }
 }
@@ -242,9 +243,10 @@ choices_open(struct rehearsal *rehearsal, const struct situation *start,
         }
     }
     for (uint32_t i = 0; i < count; i++) {
-        struct plan *plan = &choices->plans[i];
-        if (plan->definition != NULL) {
-            never_each_code(rules, start, plan->definition, trace_rule, plan);
+        for (uint16_t n = 0; n < QO_DECLARED_ATTRIBUTES_MAX; n++) {
+            if (choices->plans[i].definition != NULL && choices->weights[i].of[n] == PROBE_VALUE) {
+                trace_attribute(&choices->plans[i], n);
+            }
         }
     }
     return choices;
@@ -257,6 +259,7 @@ choices_close(struct choices *choices)
         buf_free(&choices->plans[i].actor_constants);
     }
     arena_free(&choices->arena);
+    arena_free(&choices->tried_arena);
     buf_free(&choices->attributes);
     mem_free(choices);
 }
@@ -267,10 +270,34 @@ choices_weights(const struct choices *choices)
     return choices->weights;
 }
 
-enum choices_clock
-choices_clock(const struct choices *choices, const struct situation_order *order)
+bool
+choices_ignore_sums(struct choices *choices)
 {
-    return choices->plans[order->definition->number].clocks[order->state];
+    bool has_sums = false;
+    for (uint32_t i = 0; i < choices->plans_count; i++) {
+        const struct definition *definition = choices->plans[i].definition;
+        if (definition != NULL && probe_ignore_sums(definition->machine, &choices->weights[i])) {
+            has_sums = true;
+        }
+    }
+    return has_sums;
+}
+
+json_t *
+choices_tried(const struct choices *choices)
+{
+    json_t *list = json_array();
+    for (uint32_t i = 0; i < choices->plans_count; i++) {
+        const struct plan *plan = &choices->plans[i];
+        for (uint16_t n = 0;
+             plan->definition != NULL && n < machine_attribute_count(plan->definition->machine);
+             n++) {
+            if (plan->tried[n].count > 0) {
+                json_add(list, tried_json(&plan->tried[n], plan->definition->machine, n));
+            }
+        }
+    }
+    return list;
 }
 
 /* -- Commands -------------------------------------------------------------------------------- */
@@ -305,6 +332,8 @@ set_dials(struct dials *dials, struct choices *choices, const struct situation *
         struct values values =
             values_for_order(&choices->plans[number].sources[i], situation, order, &choices->arena);
         values.count = weight == PROBE_VALUE ? values.count : 1;
+        tried_add(&choices->plans[number].tried[i], &values, machine_attribute_type(machine, i),
+                  situation->now, &choices->tried_arena);
         dials->of[dials->count++] =
             (struct dial){machine_attribute_name(machine, i), values, is_optional, 0};
     }
@@ -342,18 +371,41 @@ read_dials(const struct dials *dials, struct buf *out)
     return attributes_built(&builder);
 }
 
-/* Adds the strings in MessagePack that a client could send as its actor. */
+/* Adds the name, if a client could send it as its actor. */
+static void
+add_actor(json_t *actors, struct bytes name)
+{
+    if (name.size > 0 && name.size <= QO_ACTOR_MAX && wire_is_text(name) &&
+        !bytes_equal(name, bytes_text("timer"))) {
+        json_t *actor = json_bytes(name);
+        samples_add_once(actors, actor);
+        json_decref(actor);
+    }
+}
+
+/* Adds the order's present owners in these roles. A trial refuses these roles to other actors. */
+static void
+add_owners(json_t *actors, const struct situation_order *order, struct machine_roles roles)
+{
+    const struct machine *machine = order->definition->machine;
+    const struct owned_order owned = {order->id, order->attributes};
+    uint32_t bits = owners_roles(machine, &(struct machine_sender){roles.list, roles.count, false});
+    for (uint32_t role = 0; role < MACHINE_OWNERS_MAX; role++) {
+        if ((bits >> role & 1) != 0) {
+            add_actor(actors, owners_actor(machine, role, owned));
+        }
+    }
+}
+
+/* Adds the strings in MessagePack. */
 static void
 add_actors(json_t *actors, struct bytes encoded)
 {
     struct wire_reader reader = wire_reader_of(encoded);
     struct wire_token token;
     while (!wire_reader_done(&reader) && wire_next(&reader, &token)) {
-        if (token.kind == WIRE_STR && token.bytes.size > 0 && token.bytes.size <= QO_ACTOR_MAX &&
-            wire_is_text(token.bytes) && !bytes_equal(token.bytes, bytes_text("timer"))) {
-            json_t *actor = json_bytes(token.bytes);
-            samples_add_once(actors, actor);
-            json_decref(actor);
+        if (token.kind == WIRE_STR) {
+            add_actor(actors, token.bytes);
         }
     }
 }
@@ -422,7 +474,8 @@ choices_each(struct choices *choices, const struct situation *situation,
     for (uint32_t way = 0; way < machine_ways_count(machine) && listing != LISTING_STOPPED; way++) {
         const struct machine_roles roles = machine_way_roles(machine, way);
         if (machine_way(machine, way).from == order->state && (!roles.given || roles.count > 0)) {
-            json_t *actors = plan->needs_actor[way] ? list_actors(plan, order) : NULL;
+            json_t *actors = plan->needs_actor[way] ? list_actors(plan, order) : json_array();
+            add_owners(actors, order, roles);
             listing = list_way(choices, situation, order, way, actors, each, context);
             json_decref(actors);
             is_whole = is_whole && listing == LISTED_ALL;

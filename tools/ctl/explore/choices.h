@@ -21,16 +21,11 @@ void choices_close(struct choices *choices);
 
 /* Returns the argument for situation_digest(). */
 const struct probe_weights *choices_weights(const struct choices *choices);
+/* Applies probe_ignore_sums() to these weights. Returns false if nothing has changed. */
+bool choices_ignore_sums(struct choices *choices);
 
-/* How the conditions of an order's state depend on `now`. A search moves the clock only to
- * deadlines, so it may miss the time at which such a condition is true. */
-enum choices_clock {
-    CHOICES_NO_CLOCK,
-    CHOICES_OWN_CLOCK,
-    CHOICES_SHARED_CLOCK, /* An event with such a condition also has effects. */
-};
-enum choices_clock choices_clock(const struct choices *choices,
-                                 const struct situation_order *order);
+/* Returns a list with tried_json() of each attribute for which choices_each() has chosen values. */
+json_t *choices_tried(const struct choices *choices);
 
 /* Calls `each` with every command for the order, until it returns false. The command is valid
  * during the call. Returns false if some commands were omitted. */

@@ -35,7 +35,7 @@ struct graph {
 };
 
 void graph_free(struct graph *graph);
-/* Returns the memory that the graph needs, including that for graph_find_trap(). */
+/* Returns the memory that the graph needs, including that for traps_find(). */
 size_t graph_bytes(const struct graph *graph);
 
 /* Returns the visit with this digest, or GRAPH_NONE. */
@@ -44,18 +44,5 @@ uint32_t graph_add_visit(struct graph *graph, struct visit visit);
 void graph_add_step(struct graph *graph, uint32_t from, uint32_t to);
 /* Call it for each visit, after its last step. */
 void graph_end_steps(struct graph *graph, uint32_t from);
-
-enum graph_role {
-    GRAPH_LIVE,
-    GRAPH_EXIT, /* The order has ended, or may end in a way that the graph does not show. */
-    GRAPH_ABSENT,
-};
-/* Returns the role of one of several orders in a situation. */
-typedef enum graph_role graph_role_fn(void *context, uint32_t order,
-                                      const struct situation *situation);
-/* Returns the first visit in which one of the orders is live, and from which no steps lead to an
- * exit of this order or to an undecided visit. Returns GRAPH_NONE if there is none. */
-uint32_t graph_find_trap(const struct graph *graph, uint32_t orders_count, graph_role_fn *role,
-                         void *context, uint32_t *order_out);
 
 #endif

@@ -209,7 +209,7 @@ never_on_now(const struct never_rules *rules)
 {
     json_t *list = json_array();
     for (const struct never_part *part = rules->first; part != NULL; part = part->next) {
-        if (part->code.data != NULL && probe_terms(part->code, NULL).has_now) {
+        if (part->code.data != NULL && probe_terms(part->code, NULL).nows_count > 0) {
             json_add(list, json_bytes(part->rule));
         }
     }

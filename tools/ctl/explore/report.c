@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "tools/text.h"
+#include "tools/yaml.h"
 
 void
 report_flow(json_t *flow)
@@ -64,21 +65,59 @@ put_effect(struct buf *out, json_t *effect)
 }
 
 static void
+put_tried(struct buf *out, json_t *tried)
+{
+    put_after(out, "  tried: ", json_object_get(tried, "machine"));
+    put_after(out, " ", json_object_get(tried, "attribute"));
+    text_format(out, " ");
+    yaml_put_line(out, json_object_get(tried, "values"));
+    text_format(out, "%s\n", json_is_true(json_object_get(tried, "more")) ? " and more" : "");
+}
+
+/* Appends the line of a search that is not complete. */
+static void
+put_unreached(struct buf *out, json_t *result)
+{
+    json_t *depth = json_object_get(result, "depth");
+    json_t *undecided = json_object_get(result, "undecided");
+    size_t entries = json_array_size(json_object_get(result, "never_accepted"));
+    text_format(out, "  not reached: ");
+    if (depth != NULL) {
+        text_format(out, "some sequences of %lld or more steps", json_integer_value(depth) + 1);
+    } else {
+        text_format(out, "some times that a condition compares with `now`");
+    }
+    put_after(out, "; an end of ", json_object_get(undecided, "order"));
+    put_after(out, " from a situation in ", json_object_get(undecided, "state"));
+    if (entries > 0) {
+        text_format(out, "; the %zu %s below", entries, entries == 1 ? "entry" : "entries");
+    }
+    text_format(out, "\n");
+}
+
+static void
 put_search(struct buf *out, const char *path, json_t *result)
 {
     json_t *entries = json_object_get(result, "never_accepted");
     json_t *effects = json_object_get(result, "refused_effects");
     json_t *rules = json_object_get(result, "rules_on_now");
     json_t *limit = json_object_get(result, "limit");
+    json_t *tried = json_object_get(result, "tried");
+    bool is_complete = json_is_true(json_object_get(result, "complete"));
     json_int_t count = json_integer_value(json_object_get(result, "situations"));
     text_show(out, bytes_text(path));
     text_format(out, ":%lld: explored %lld situation%s, %s",
                 json_integer_value(json_object_get(result, "line")), count, count == 1 ? "" : "s",
-                limit == NULL ? "complete" : "stopped at its bound");
+                is_complete     ? "complete"
+                : limit == NULL ? "not complete"
+                                : "stopped at its bound");
     if (limit != NULL && strcmp(json_string_value(limit), "situations") != 0) {
         put_after(out, " for ", limit);
     }
     text_format(out, "\n");
+    if (!is_complete) {
+        put_unreached(out, result);
+    }
     for (size_t i = 0; i < json_array_size(entries); i++) {
         put_entry(out, json_array_get(entries, i));
     }
@@ -89,6 +128,9 @@ put_search(struct buf *out, const char *path, json_t *result)
         put_after(out, "  reads `now`, checked only at the times that the search visited: ",
                   json_array_get(rules, i));
         text_format(out, "\n");
+    }
+    for (size_t i = 0; i < json_array_size(tried); i++) {
+        put_tried(out, json_array_get(tried, i));
     }
 }
 

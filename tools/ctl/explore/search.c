@@ -9,6 +9,8 @@
 #include "explore/coverage.h"
 #include "explore/graph.h"
 #include "explore/lines.h"
+#include "explore/moments.h"
+#include "explore/traps.h"
 #include "machine/outline.h"
 #include "tools/json.h"
 #include "tools/text.h"
@@ -21,6 +23,7 @@ enum {
 };
 #define CLOCK_US_MAX (REHEARSAL_BEGIN_US + 700 * FLOW_WAIT_US_MAX) /* Before the year 10000. */
 
+enum { MILLISECOND_US = 1000, SECOND_US = 1000000 };
 enum { MEMORY_CHECK_VISITS = 64, PROGRESS_CHECK_COMMANDS = 4096, PROGRESS_US = 500000 };
 
 struct search {
@@ -28,19 +31,27 @@ struct search {
     struct never_rules *rules;
     struct choices *choices;
     struct coverage coverage;
+    struct moments moments;
     struct graph graph;
     struct arena arena; /* The situations and commands of the visits. */
     struct buf key;
 
     uint32_t bound;
-    json_t *ids; /* The orders that get events. If the list is empty, all do. */
+    bool allows_traps;
+    bool is_narrow;
+    bool can_narrow; /* A step was tried that a narrow search omits. */
+    json_t *ids;     /* The orders that get events. If the list is empty, all do. */
     const struct situation *start;
     struct buf names;   /* The name of each of these orders that has appeared, as struct bytes. */
     bool *has_appeared; /* For each of `ids`. */
 
-    uint32_t current; /* The visit whose steps are being tried. */
+    uint32_t current;    /* The visit whose steps are being tried. */
+    int64_t now;         /* The time of the commands that are being tried. */
+    uint32_t situations; /* The visits of the first search. */
     uint64_t commands;
     const char *limit; /* The first limit that was reached, or NULL. */
+    uint32_t depth;    /* With a limit: all sequences of this many steps were tried. */
+    json_t *undecided; /* An order that may be trapped, or NULL. */
     bool is_memory_full;
     int64_t progress_at; /* When to show the progress next; 0 without a terminal. */
     bool shows_progress;
@@ -57,10 +68,11 @@ static void
 write_step(struct search *search, const struct situation *before,
            const struct trial_command *command, const struct situation *after)
 {
+    if (command == NULL || after->now > before->now) {
+        lines_add_wait(search->flow, after->now - before->now);
+    }
     if (command != NULL) {
         lines_add_command(search->flow, command, after);
-    } else {
-        lines_add_wait(search->flow, after->now - before->now);
     }
 }
 
@@ -154,16 +166,6 @@ names_count(const struct search *search)
     return (uint32_t)(search->names.size / sizeof(struct bytes));
 }
 
-static bool
-has_final_state(const struct machine *machine)
-{
-    bool has = false;
-    for (uint16_t state = 0; state < machine_state_count(machine); state++) {
-        has = has || machine_state_final(machine, state);
-    }
-    return has;
-}
-
 /* Notes the chosen orders that are not in the situation `before`, which may be NULL. */
 static void
 note_new_orders(struct search *search, const struct situation *before,
@@ -180,17 +182,33 @@ note_new_orders(struct search *search, const struct situation *before,
         while (at < names_count(search) && !bytes_equal(name_at(search, at), order->name)) {
             at++;
         }
-        if (at == names_count(search) && has_final_state(order->definition->machine)) {
+        if (at == names_count(search)) {
             buf_append(&search->names, &order->name, sizeof order->name);
         }
     }
 }
 
+/* Notes that steps out of the current visit are missing. */
 static void
 reach_limit(struct search *search, const char *limit)
 {
-    search->graph.visits[search->current].is_undecided = true;
-    search->limit = search->limit != NULL ? search->limit : limit;
+    struct visit *visits = search->graph.visits;
+    visits[search->current].is_undecided = true;
+    if (search->limit == NULL) {
+        search->limit = limit;
+        for (uint32_t at = search->current; at != 0; at = visits[at].parent) {
+            search->depth++;
+        }
+    }
+}
+
+static struct digest
+digest_situation(struct search *search, const struct situation *situation)
+{
+    struct digest digest =
+        situation_digest(situation, choices_weights(search->choices), &search->key);
+    (void)moments_next(&search->moments, situation, &search->key);
+    return search->key.size > 0 ? hash_digest(digest, buf_bytes(&search->key)) : digest;
 }
 
 static void
@@ -231,15 +249,10 @@ arrive(struct search *search, const struct trial_command *command, const struct 
        struct arena_mark mark)
 {
     struct graph *graph = &search->graph;
-    struct digest digest = situation_digest(after, choices_weights(search->choices), &search->key);
+    struct digest digest = digest_situation(search, after);
     uint32_t to = graph_find(graph, digest);
     const char *limit = to == GRAPH_NONE ? exceeded_limit(search, after) : NULL;
-    if (limit != NULL) {
-        reach_limit(search, limit);
-        arena_rewind(&search->arena, mark);
-        return true;
-    }
-    bool is_new = to == GRAPH_NONE;
+    bool is_new = to == GRAPH_NONE && limit == NULL;
     if (is_new) {
         const struct situation *before = graph->visits[search->current].situation;
         to = graph_add_visit(
@@ -255,8 +268,12 @@ arrive(struct search *search, const struct trial_command *command, const struct 
             check_memory(search);
         }
     }
-    graph_add_step(graph, search->current, to);
-    /* A known situation is checked too, because a rule can tell past times apart. */
+    if (limit != NULL) {
+        reach_limit(search, limit);
+    } else {
+        graph_add_step(graph, search->current, to);
+    }
+    /* A situation without a new visit is checked too, because a rule can tell past times apart. */
     bool is_kept = check_rules(search, command, after);
     if (!is_new) {
         arena_rewind(&search->arena, mark);
@@ -297,49 +314,62 @@ static bool
 try_command(void *context, const struct trial_command *command)
 {
     struct search *search = context;
-    struct visit *visit = &search->graph.visits[search->current];
-    const struct situation *before = visit->situation;
+    const struct situation *before = search->graph.visits[search->current].situation;
     const struct arena_mark mark = arena_mark(&search->arena);
     struct trial_result result;
-    const struct situation *after = execute(search, before, before->now, command, &result);
-    if (after != NULL) {
-        return arrive(search, command, after, mark);
-    }
-    /* If an effect was refused by a condition on `now`, the command may succeed at another time. */
-    const struct situation_order *other =
-        result.refusal.order.data != NULL ? situation_find_id(before, result.refusal.order) : NULL;
-    if (other != NULL && choices_clock(search->choices, other) != CHOICES_NO_CLOCK) {
-        visit->is_undecided = true;
-    }
-    return true;
+    const struct situation *after = execute(search, before, search->now, command, &result);
+    return after == NULL || arrive(search, command, after, mark);
 }
 
-/* Waits for the next timeout as the line `wait` does: all timeouts that are due by then fire. */
+/* Tries all commands at a time before the next timeout. */
 static bool
-try_waiting(struct search *search)
+try_commands(struct search *search, int64_t now)
+{
+    struct situation situation = *search->graph.visits[search->current].situation;
+    situation.now = search->now = now;
+    for (uint32_t i = 0; i < situation.orders_count && search->reason.size == 0; i++) {
+        const struct situation_order *order = situation.orders[i];
+        if (is_chosen(search, order) &&
+            !choices_each(search->choices, &situation, order, try_command, search) &&
+            search->reason.size == 0) {
+            reach_limit(search, "values");
+        }
+    }
+    return search->reason.size == 0;
+}
+
+/* Tries all commands just before `until`. Whole seconds keep the printed flows readable. */
+static bool
+try_slow_clients(struct search *search, int64_t until)
+{
+    struct visit *visit = &search->graph.visits[search->current];
+    const struct situation *situation = visit->situation;
+    int64_t late = until - ((until - situation->now) % SECOND_US == 0 ? SECOND_US : MILLISECOND_US);
+    if (late <= situation->now) {
+        return true;
+    }
+    if (search->is_narrow) {
+        visit->is_undecided = true;
+        return true;
+    }
+    search->can_narrow = true;
+    return try_commands(search, late);
+}
+
+/* Waits as the line `wait` does: all timeouts that are due by then fire. */
+static bool
+try_waiting(struct search *search, int64_t until)
 {
     const struct situation *situation = search->graph.visits[search->current].situation;
-    const struct situation_order *due = situation_next_due(situation);
-    if (due == NULL) {
-        return true;
-    }
-    if (due->deadline > CLOCK_US_MAX) {
-        reach_limit(search, "time");
-        return true;
-    }
     const struct arena_mark mark = arena_mark(&search->arena);
-    const int64_t until = situation->now + lines_round_wait(due->deadline - situation->now);
-    while (true) {
+    for (const struct situation_order *due = situation_next_due(situation);
+         due != NULL && due->deadline <= until; due = situation_next_due(situation)) {
         struct trial_result result;
         situation = execute(search, situation, due->deadline,
                             &(struct trial_command){.id = due->id}, &result);
         if (situation == NULL) {
             report_refused_timeout(search, due, until, &result.refusal);
             return false;
-        }
-        due = situation_next_due(situation);
-        if (due == NULL || due->deadline > until) {
-            break;
         }
         if (!check_rules(search, NULL, situation)) {
             return false;
@@ -355,21 +385,26 @@ try_waiting(struct search *search)
 static bool
 try_steps(struct search *search)
 {
-    const struct situation *situation = search->graph.visits[search->current].situation;
-    for (uint32_t i = 0; i < situation->orders_count && search->reason.size == 0; i++) {
-        const struct situation_order *order = situation->orders[i];
-        if (!is_chosen(search, order)) {
-            continue;
-        }
-        if (choices_clock(search->choices, order) == CHOICES_SHARED_CLOCK) {
-            search->graph.visits[search->current].is_undecided = true;
-        }
-        if (!choices_each(search->choices, situation, order, try_command, search) &&
-            search->reason.size == 0) {
-            reach_limit(search, "values");
-        }
+    struct visit *visit = &search->graph.visits[search->current];
+    const struct situation *situation = visit->situation;
+    visit->is_undecided = moments_may_miss(&search->moments, situation);
+    if (!try_commands(search, situation->now)) {
+        return false;
     }
-    return search->reason.size == 0 && try_waiting(search);
+    const struct situation_order *due = situation_next_due(situation);
+    int64_t wait = moments_next(&search->moments, situation, &search->key);
+    if (due == NULL && wait == 0) {
+        return true;
+    }
+    if (due != NULL && (wait == 0 || due->deadline - situation->now < wait)) {
+        wait = due->deadline - situation->now;
+    }
+    if (wait > CLOCK_US_MAX - situation->now) {
+        reach_limit(search, "time");
+        return true;
+    }
+    const int64_t until = situation->now + lines_round_wait(wait);
+    return try_waiting(search, until) && try_slow_clients(search, until);
 }
 
 /* Returns false if the search has failed before it had tried every visit. */
@@ -377,8 +412,7 @@ static bool
 visit_all(struct search *search)
 {
     struct graph *graph = &search->graph;
-    struct digest digest =
-        situation_digest(search->start, choices_weights(search->choices), &search->key);
+    struct digest digest = digest_situation(search, search->start);
     (void)graph_add_visit(graph, (struct visit){.digest = digest, .situation = search->start});
     note_new_orders(search, NULL, search->start);
     if (!check_rules(search, NULL, search->start)) {
@@ -400,34 +434,30 @@ visit_all(struct search *search)
 
 /* -- After the last visit -------------------------------------------------------------------- */
 
-static enum graph_role
-role_of_order(void *context, uint32_t index, const struct situation *situation)
+static struct bytes
+state_of_order(const struct situation_order *order)
 {
-    const struct search *search = context;
-    const struct situation_order *order = situation_find_name(situation, name_at(search, index));
-    if (order == NULL) {
-        return GRAPH_ABSENT;
-    }
-    bool may_end = machine_state_final(order->definition->machine, order->state) ||
-                   choices_clock(search->choices, order) != CHOICES_NO_CLOCK;
-    /* In another sequence, an order of another machine may get the same id. */
-    return may_end || !has_final_state(order->definition->machine) ? GRAPH_EXIT : GRAPH_LIVE;
+    return machine_state_name(order->definition->machine, order->state);
 }
 
 static void
 check_traps(struct search *search)
 {
-    uint32_t index = 0;
-    uint32_t trap =
-        graph_find_trap(&search->graph, names_count(search), role_of_order, search, &index);
-    if (trap != GRAPH_NONE) {
-        const struct situation_order *order =
-            situation_find_name(search->graph.visits[trap].situation, name_at(search, index));
+    if (search->allows_traps) {
+        return;
+    }
+    const struct traps traps =
+        traps_find(&search->graph, (const void *)search->names.data, names_count(search));
+    const struct situation_order *order = traps.certain.order, *suspect = traps.suspected.order;
+    if (order != NULL) {
         text_format(&search->reason, "order %.*s is trapped: from %.*s, no sequence ends it",
-                    BYTES_FORMAT(order->id),
-                    BYTES_FORMAT(machine_state_name(order->definition->machine, order->state)));
-        write_path(search, trap);
+                    BYTES_FORMAT(order->id), BYTES_FORMAT(state_of_order(order)));
+        write_path(search, traps.certain.visit);
         search->has_trap = true;
+    } else if (suspect != NULL && search->undecided == NULL) {
+        search->undecided = json_object();
+        json_set(search->undecided, "order", json_bytes(suspect->id));
+        json_set(search->undecided, "state", json_bytes(state_of_order(suspect)));
     }
 }
 
@@ -467,16 +497,51 @@ check_ids(struct search *search)
     return true;
 }
 
+/* Runs the search, and the narrow one if that may get further. Returns the result of the last
+ * visit_all(), or false if an id is wrong. */
+static bool
+run_searches(struct search *search)
+{
+    const struct arena_mark mark = arena_mark(&search->arena);
+    bool has_tried_all = visit_all(search);
+    search->situations = search->graph.count;
+    if (has_tried_all && search->graph.count == search->bound && search->limit != NULL &&
+        (choices_ignore_sums(search->choices) || search->can_narrow)) {
+        check_traps(search);
+        if (search->has_trap) {
+            return true;
+        }
+        graph_free(&search->graph);
+        buf_clear(&search->names);
+        arena_rewind(&search->arena, mark);
+        search->graph = (struct graph){.count = 0};
+        search->current = 0;
+        search->is_narrow = true;
+        has_tried_all = visit_all(search);
+    }
+    if (!has_tried_all || !check_ids(search)) {
+        return false;
+    }
+    check_traps(search);
+    return true;
+}
+
 static json_t *
 json_of_search(const struct search *search, bool has_tried_all)
 {
     json_t *result = json_object();
-    json_set(result, "situations", json_natural(search->graph.count));
+    json_set(result, "situations", json_natural(search->situations));
     json_set(result, "commands", json_natural(search->commands));
-    json_set(result, "complete", json_boolean(has_tried_all && search->limit == NULL));
+    json_set(result, "complete",
+             json_boolean(has_tried_all && search->limit == NULL && search->undecided == NULL));
     if (search->limit != NULL) {
         json_set(result, "limit", json_text(search->limit));
+        json_set(result, "depth", json_natural(search->depth));
     }
+    if (search->undecided != NULL && search->reason.size == 0) {
+        json_set(result, "undecided", json_incref(search->undecided));
+    }
+    json_set(result, "tried", choices_tried(search->choices));
     if (search->reason.size == 0 || search->has_trap) {
         json_set(result, "never_accepted", coverage_unused(&search->coverage));
     }
@@ -496,26 +561,27 @@ json_t *
 search_run(struct rehearsal *rehearsal, const struct flow_step *step, struct never_rules *rules,
            const struct samples *samples, json_t *flow)
 {
-    struct search search = {.rehearsal = rehearsal,
-                            .rules = rules,
-                            .bound = (uint32_t)step->number,
-                            .ids = json_object_get(step->params, "ids"),
-                            .progress_at =
-                                isatty(STDERR_FILENO) == 1 ? clock_monotonic_us() + PROGRESS_US : 0,
-                            .flow = flow};
+    struct search search = {
+        .rehearsal = rehearsal,
+        .rules = rules,
+        .bound = (uint32_t)step->number,
+        .allows_traps = json_is_true(json_object_get(step->params, "allow_traps")),
+        .ids = json_object_get(step->params, "ids"),
+        .progress_at = isatty(STDERR_FILENO) == 1 ? clock_monotonic_us() + PROGRESS_US : 0,
+        .flow = flow};
     search.has_appeared = arena_zalloc(&search.arena, json_array_size(search.ids) * sizeof(bool));
     search.start = situation_read(rehearsal, &search.arena);
     search.choices = choices_open(rehearsal, search.start, samples, rules);
-    bool has_tried_all = visit_all(&search) && check_ids(&search);
-    if (has_tried_all && !json_is_true(json_object_get(step->params, "allow_traps"))) {
-        check_traps(&search);
-    }
+    search.moments = (struct moments){.rules = rules, .start = search.start};
+    bool has_tried_all = run_searches(&search);
     if (search.shows_progress) {
         (void)dprintf(STDERR_FILENO, "\r\033[K");
     }
     json_t *result = json_of_search(&search, has_tried_all);
     choices_close(search.choices);
     coverage_free(&search.coverage);
+    moments_free(&search.moments);
+    json_decref(search.undecided);
     graph_free(&search.graph);
     arena_free(&search.arena);
     buf_free(&search.key);

@@ -1,10 +1,14 @@
 /*
- * search: the line `explore`, which tries all sequences of events from the end of a flow.
+ * search: the line `explore`, which tries sequences of events from the end of a flow.
  * docs/build/explore.md describes it for users.
  *
  * The search is breadth-first, over the situations of rehearsal/situation.h. It keeps the first
  * situation that it finds with each digest, complete with the attributes that the digest ignores.
  * So the steps to every visited situation are a real sequence, which a flow can repeat.
+ *
+ * Slow clients and sums multiply the situations, so a search that stops at its bound may be
+ * shallow. It is then repeated as a *narrow* search, without slow clients and sums that decide
+ * nothing.
  *
  * Thread: main.
  */

@@ -172,7 +172,20 @@ add_with_neighbours(const struct adder *adder, int64_t value)
     add_sum(adder, value, step);
 }
 
-/* Adds the map, and one that exceeds it. */
+/* Adds one unit of each name in counts or amounts. */
+static void
+add_units(const struct adder *adder, struct bytes map)
+{
+    struct wire_reader reader = wire_reader_of(map);
+    struct wire_token token;
+    while (is_map_type(adder->type) && !wire_reader_done(&reader) && wire_next(&reader, &token)) {
+        if (token.kind == WIRE_STR) {
+            add_item(adder, token.bytes, 1);
+        }
+    }
+}
+
+/* Adds the map, one that exceeds it, and its units. */
 static void
 add_map(const struct adder *adder, struct bytes map)
 {
@@ -182,6 +195,7 @@ add_map(const struct adder *adder, struct bytes map)
         number.integer < INT64_MAX) {
         add_item(adder, name.bytes, number.integer + 1);
     }
+    add_units(adder, map);
 }
 
 /* Adds a value with which the attribute may be compared, or the strings of such a list. */
@@ -289,20 +303,43 @@ add_resources(struct value_sources *sources, struct bytes kind, const struct sam
     }
 }
 
-static void
-add_bound(struct value_sources *sources, const struct adder *adder, uint16_t bounded,
-          struct machine_bound bound)
+static const struct machine *
+machine_of_related(const struct value_sources *sources)
 {
-    if (bound.given && bound.attribute == sources->attribute) {
+    return sources->related_machine != NULL ? sources->related_machine : sources->machine;
+}
+
+static void
+add_bound(struct value_sources *sources, const struct adder *adder, uint16_t subject,
+          uint16_t bounded, struct machine_bound bound)
+{
+    if (bound.given && bound.attribute == subject) {
         sources->is_related[bounded] = true;
-    } else if (!bound.given || bounded != sources->attribute) {
+    } else if (!bound.given || bounded != subject) {
         return;
     } else if (bound.attribute >= 0) {
         sources->is_related[bound.attribute] = true;
-    } else if (adder->type == MACHINE_NUMBER) {
-        add_number(adder, bound.number);
+    } else if (machine_attribute_type(machine_of_related(sources), subject) == MACHINE_NUMBER) {
+        uint8_t encoded[9];
+        value_put_number(encoded, bound.number);
+        add_operand(adder, bytes_make(encoded, sizeof encoded));
     } else {
         add_with_neighbours(adder, bound.integer);
+    }
+}
+
+/* Adds the values of the enum `subject`, its bounds, and the attributes that it bounds. */
+static void
+add_limits(struct value_sources *sources, uint16_t subject, struct arena *arena)
+{
+    const struct adder adder = make_adder(sources, &sources->constants, arena);
+    const struct machine *machine = machine_of_related(sources);
+    for (uint32_t i = 0; i < machine_enum_count(machine, subject); i++) {
+        add_string(&adder, machine_enum_value(machine, subject, i));
+    }
+    for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
+        add_bound(sources, &adder, subject, i, machine_attribute_min(machine, i));
+        add_bound(sources, &adder, subject, i, machine_attribute_max(machine, i));
     }
 }
 
@@ -314,15 +351,9 @@ values_find_sources(const struct machine *machine, uint16_t attribute,
     struct value_sources sources = {.machine = machine, .attribute = attribute};
     const struct adder adder = make_adder(&sources, &sources.constants, arena);
     add_samples(&sources, samples, arena);
-    for (uint32_t i = 0; i < machine_enum_count(machine, attribute); i++) {
-        add_string(&adder, machine_enum_value(machine, attribute, i));
-    }
     add_encoded(&adder, VALUE_BOOLEAN, bytes_make(&booleans[0], 1));
     add_encoded(&adder, VALUE_BOOLEAN, bytes_make(&booleans[1], 1));
-    for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
-        add_bound(&sources, &adder, i, machine_attribute_min(machine, i));
-        add_bound(&sources, &adder, i, machine_attribute_max(machine, i));
-    }
+    add_limits(&sources, attribute, arena);
     for (int32_t kind = -1;
          !sources.has_samples && machine_names_resource(machine, attribute, &kind);) {
         add_resources(add_indirect_source(&sources, arena),
@@ -346,12 +377,6 @@ add_durations(struct adder delays, struct bytes constants)
     }
 }
 
-static const struct machine *
-machine_of_related(const struct value_sources *sources)
-{
-    return sources->related_machine != NULL ? sources->related_machine : sources->machine;
-}
-
 /* Adds the operands of an expression, except for the attribute `subject`. */
 static void
 add_operands(struct value_sources *sources, struct bytes code, uint16_t subject,
@@ -367,7 +392,7 @@ add_operands(struct value_sources *sources, struct bytes code, uint16_t subject,
            wire_skip(&reader, &constant)) {
         add_operand(&adder, constant);
     }
-    if (adder.type == MACHINE_TIMESTAMP && terms.has_now) {
+    if (adder.type == MACHINE_TIMESTAMP && terms.nows_count > 0) {
         add_durations(make_adder(sources, &sources->delays, arena), buf_bytes(&constants));
     }
     if (adder.type == MACHINE_TIMESTAMP && terms.reads_count > 1) {
@@ -398,12 +423,28 @@ values_add_condition(struct value_sources *sources, struct bytes code,
 }
 
 void
-values_add_traced(struct value_sources *sources, struct bytes code, uint16_t target,
-                  const struct machine *other, const struct samples *samples, struct arena *arena)
+values_add_formula(struct value_sources *sources, struct bytes code, const struct samples *samples,
+                   struct arena *arena)
+{
+    add_operands(add_indirect_source(sources, arena), code, sources->attribute, samples, arena);
+}
+
+void
+values_add_target(struct value_sources *sources, const struct value_target *target,
+                  const struct samples *samples, struct arena *arena)
 {
     struct value_sources *added = add_indirect_source(sources, arena);
-    added->related_machine = other;
-    add_operands(added, code, target, samples, arena);
+    added->related_machine = target->is_remote ? target->machine : NULL;
+    if ((machine_attribute_type(target->machine, target->attribute) == MACHINE_TIMESTAMP) ==
+        (machine_attribute_type(sources->machine, sources->attribute) == MACHINE_TIMESTAMP)) {
+        add_limits(added, target->attribute, arena);
+    }
+    for (const struct value_condition *one = target->conditions; one != NULL; one = one->next) {
+        add_operands(added, one->code, target->attribute, samples, arena);
+    }
+    if (!target->is_remote) { /* The neighbours of its own last value would never end. */
+        added->is_related[sources->attribute] = false;
+    }
 }
 
 /* -- The values for one order ---------------------------------------------------------------- */
@@ -486,7 +527,14 @@ add_indirect(const struct adder *adder, const struct value_sources *sources,
              const struct situation *situation, const struct situation_order *order)
 {
     for (uint32_t i = 0; i < sources->constants.count; i++) {
-        add_encoded(adder, sources->constants.list[i].type, sources->constants.list[i].value);
+        const struct attribute *constant = &sources->constants.list[i];
+        struct wire_token name, number;
+        if (is_map_type(adder->type) && read_first_item(constant->value, &name, &number) &&
+            bytes_equal(name.bytes, machine_attribute_name(adder->machine, adder->attribute))) {
+            add_quantity(adder, number.integer); /* A real name may be known by now. */
+        } else {
+            add_encoded(adder, constant->type, constant->value);
+        }
     }
     for (uint32_t i = 0; i < situation->orders_count; i++) {
         const struct situation_order *one = situation->orders[i];
@@ -494,6 +542,30 @@ add_indirect(const struct adder *adder, const struct value_sources *sources,
                                              : one == order) {
             add_present(adder, sources, situation, one);
         }
+    }
+}
+
+/* Adds the values that authors tend to forget: small, negative and past ones. */
+static void
+add_smallest(const struct adder *adder, const struct situation_order *order, int64_t now)
+{
+    if (adder->type == MACHINE_TIMESTAMP) {
+        add_sum(adder, now, -SECOND_US);
+    } else if (adder->type == MACHINE_INTEGER || adder->type == MACHINE_NUMBER) {
+        add_with_neighbours(adder, 0);
+    } else if (is_map_type(adder->type)) {
+        for (uint32_t i = 0, count = adder->values->count; i < count; i++) {
+            add_units(adder, adder->values->list[i].value);
+        }
+        for (uint16_t i = 0; i < machine_attribute_count(adder->machine); i++) {
+            struct attribute held;
+            if (i != adder->attribute && is_map_type(machine_attribute_type(adder->machine, i)) &&
+                attributes_find(order->attributes, machine_attribute_name(adder->machine, i),
+                                &held)) {
+                add_units(adder, held.value);
+            }
+        }
+        add_quantity(adder, 0);
     }
 }
 
@@ -524,5 +596,6 @@ values_for_order(const struct value_sources *sources, const struct situation *si
     for (const struct value_sources *more = sources->next; more != NULL; more = more->next) {
         add_indirect(&adder, more, situation, order);
     }
+    add_smallest(&adder, order, situation->now);
     return values;
 }

@@ -1,5 +1,5 @@
 /*
- * values: chooses the values that a search sends for an attribute. "Events and values" in
+ * values: chooses the values that a search sends for an attribute. "Values" in
  * docs/build/explore.md lists them.
  *
  * Thread: main. Memory: everything is in the arena that each call is given.
@@ -40,11 +40,24 @@ struct value_sources values_find_sources(const struct machine *machine, uint16_t
 /* Adds the operands of a condition, if it names the attribute. */
 void values_add_condition(struct value_sources *sources, struct bytes code,
                           const struct samples *samples, struct arena *arena);
-/* Adds the operands of an expression that reads `target`, which is computed from the attribute.
- * `other` is the machine of the expression if it applies to another order, or else NULL. */
-void values_add_traced(struct value_sources *sources, struct bytes code, uint16_t target,
-                       const struct machine *other, const struct samples *samples,
-                       struct arena *arena);
+/* Adds the operands of a formula in `set` or `with` that reads the attribute. */
+void values_add_formula(struct value_sources *sources, struct bytes code,
+                        const struct samples *samples, struct arena *arena);
+
+struct value_condition {
+    const struct value_condition *next;
+    struct bytes code;
+};
+/* An attribute that a sent value reaches through `set` and `with`. */
+struct value_target {
+    const struct machine *machine;
+    uint16_t attribute;
+    bool is_remote;                           /* It belongs to another order. */
+    const struct value_condition *conditions; /* The conditions and rules that read it. */
+};
+/* Adds the limits of the target, and the operands of its conditions. */
+void values_add_target(struct value_sources *sources, const struct value_target *target,
+                       const struct samples *samples, struct arena *arena);
 
 /* Returns the values for one order. The list is not empty, and does not have nil. */
 struct values values_for_order(const struct value_sources *sources,

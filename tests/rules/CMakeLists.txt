@@ -19,7 +19,9 @@ if("rules/owners" MATCHES "^(${QO_UNITS})$")
 endif()
 add_test(NAME rules/explore COMMAND "${QO_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/explore_test.py"
     --ctl $<TARGET_FILE:quorderctl> --seed 21)
-set_tests_properties(rules/explore PROPERTIES LABELS random)
+add_test(NAME rules/mistakes COMMAND "${QO_PYTHON}" "${CMAKE_CURRENT_SOURCE_DIR}/mistakes_test.py"
+    --ctl $<TARGET_FILE:quorderctl> --seed 1 --mistakes 50)
+set_tests_properties(rules/explore rules/mistakes PROPERTIES LABELS random)
 # The long variants use a new seed in each run, and a million commands.
 qo_rules_test(model_long "random;long" rules --full CONFIGURATIONS thorough)
 qo_rules_test(proof_long "random;long" proof --full CONFIGURATIONS thorough)

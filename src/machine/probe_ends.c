@@ -298,6 +298,18 @@ begin_future(struct future *future, const struct probe_order *order, int64_t now
     }
 }
 
+static void
+follow_order(struct futures *futures, struct future *future, int64_t *budget)
+{
+    const struct definition *definition = future->definition;
+    for (uint32_t i = 0; i < definition->edges_count && --*budget > 0; i++) {
+        if (future->enters[definition->edges[i].from]) {
+            follow_edge(futures, future, &definition->edges[i]);
+            arena_reset(future->command.arena);
+        }
+    }
+}
+
 bool
 probe_may_end(const struct probe_order *orders, uint32_t count, uint32_t subject, int64_t now,
               int64_t *budget)
@@ -310,14 +322,8 @@ probe_may_end(const struct probe_order *orders, uint32_t count, uint32_t subject
     }
     while (futures.has_grown && !futures.of[subject].ends && *budget > 0) {
         futures.has_grown = false;
-        for (struct future *future = futures.of; future < futures.of + count; future++) {
-            const struct definition *definition = future->definition;
-            for (uint32_t i = 0; i < definition->edges_count && --*budget > 0; i++) {
-                if (future->enters[definition->edges[i].from]) {
-                    follow_edge(&futures, future, &definition->edges[i]);
-                    arena_reset(&arena);
-                }
-            }
+        for (uint32_t i = 0; i < count; i++) {
+            follow_order(&futures, &futures.of[i], budget);
         }
     }
     bool may_end = futures.of[subject].ends || *budget <= 0;

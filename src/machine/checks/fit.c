@@ -392,7 +392,7 @@ fit_guess_machine(const struct draft *draft, const struct definition *sender,
         struct bytes stem = bytes_make(attribute.data, attribute.size - suffix.size);
         if (bytes_equal(bytes_make(stem.data + stem.size, suffix.size), suffix) &&
             fit_find_machine(draft, stem) != NULL) {
-            machine = stem;
+            return stem;
         }
     }
     return machine;

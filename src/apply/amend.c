@@ -2,7 +2,34 @@
  * file writes only to temporary memory ("Rule" in state.h). */
 #include "apply/migration.h"
 #include "cost.h"
+#include "machine/lineage.h"
 #include "state.h"
+
+/* Adds the `set` steps that an order passes without their effect: a correction skips them, and no
+ * move back reverts them. Examines only the newest versions, because this work is not charged
+ * (cost.h). */
+static void
+add_passed_steps(const struct change *change, bool applies_steps, struct hazards *hazards)
+{
+    enum { VERSIONS_MAX = 64 };
+    const struct machine *from = change->left->machine;
+    const struct machine *to = change->definition->machine;
+    const struct machine *version = lineage_newer(from, to);
+    bool is_back = version != to;
+    for (uint32_t n = 0;
+         n < VERSIONS_MAX && version != (is_back ? to : from) && (is_back || !applies_steps);
+         n++, version = lineage_before(version)) {
+        for (uint16_t i = 0; i < machine_attribute_count(version); i++) {
+            if (lineage_sets(version, i)) {
+                hazards_add(hazards, HAZARD_VALUES, "`set` under `migrate` of version %u is %s",
+                            machine_version(version),
+                            is_back ? "not reverted, and a later migration applies it again"
+                                    : "skipped");
+                break;
+            }
+        }
+    }
+}
 
 /* If the new state has the same name as the old one, the order stays in its state, and keeps its
  * position in the state's list. Its timeout still counts from the time at which it entered the
@@ -38,6 +65,7 @@ decide_correction(struct apply *apply, const struct operation *operation, const 
     }
     (void)hazards_of_stock(&hazards, before, after, &apply->scratch);
     (void)hazards_of_values(&hazards, before, after);
+    add_passed_steps(change, false, &hazards);
     outcome->hazards = hazards.first;
     return true;
 }
@@ -68,6 +96,7 @@ decide_migration(struct apply *apply, const struct operation *operation, struct 
         outcome->resource = arena_copy(apply->results, outcome->resource);
         return false;
     }
+    add_passed_steps(change, true, &hazards);
     outcome->hazards = hazards.first;
     if (operation->kind == OPERATION_MIGRATE &&
         (hazards.kinds & ~(uint32_t)operation->accepted) != 0) {

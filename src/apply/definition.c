@@ -42,6 +42,14 @@ apply_admits_definition(const struct registry *registry, uint32_t level, struct 
     uint32_t version = machine_version(machine);
     uint32_t next = latest == NULL ? 1 : machine_version(latest->machine) + 1;
     bool any = latest == NULL && level >= LEVEL_5;
+    if (latest != NULL && version < next &&
+        registry_find(registry, REGISTRY_STATE, machine_name(machine), version) == NULL) {
+        (void)snprintf(sentence, sentence_size,
+                       "The cluster has only later versions of this machine: omit this file, or "
+                       "write `version: %" PRIu32 "` to make it the latest.",
+                       next);
+        return false;
+    }
     if (version != next && !any) {
         (void)snprintf(
             sentence, sentence_size,

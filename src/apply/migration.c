@@ -260,7 +260,8 @@ describe_attribute(const struct outcome *refusal)
     case MACHINE_MAX:
         return "is above its `max`";
     case MACHINE_ENUM_VALUE:
-        return "has a value that the enum no longer has";
+        return "has a value that the enum no longer has: keep that value until these orders have "
+               "ended or are corrected";
     case MACHINE_TYPE:
     case MACHINE_NOT_ACCEPTED:
     case MACHINE_IMMUTABLE:

@@ -40,20 +40,27 @@ personal_source(const struct definition *definition, struct bytes code)
 }
 
 static void
+warn_of_personal_copy(struct draft *draft, const struct node *place, uint16_t attribute,
+                      struct bytes code)
+{
+    const struct definition_attribute *target = &draft->definition.attributes[attribute];
+    struct bytes source = code.size > 0 ? personal_source(&draft->definition, code) : BYTES_NONE;
+    if (source.data != NULL && !target->personal) {
+        (void)DRAFT_WARNING(draft, place,
+                            "`%s` gets the personal value of `%s`, and keeps it when the order is "
+                            "forgotten: declare it with `personal: true`",
+                            QUOTE(target->name), QUOTE(source));
+    }
+}
+
+static void
 warn_of_personal_sets(struct draft *draft, uint32_t entry)
 {
-    const struct definition *definition = &draft->definition;
     const struct definition_rule *rule = &draft->rules[entry];
     for (uint32_t i = rule->sets; i < rule->sets + rule->sets_count; i++) {
-        const struct definition_set *set = &definition->sets[i];
-        const struct definition_attribute *target = &definition->attributes[set->attribute];
-        struct bytes source = personal_source(definition, set->value);
-        if (source.data != NULL && !target->personal) {
-            (void)DRAFT_WARNING(draft, check_key_of_set(draft, entry, set->attribute),
-                                "`%s` gets the personal value of `%s`, and keeps it when the order "
-                                "is forgotten: declare it with `personal: true`",
-                                QUOTE(target->name), QUOTE(source));
-        }
+        const struct definition_set *set = &draft->definition.sets[i];
+        warn_of_personal_copy(draft, check_key_of_set(draft, entry, set->attribute), set->attribute,
+                              set->value);
     }
 }
 
@@ -189,5 +196,10 @@ warn_of_values(struct draft *draft)
     for (uint32_t i = 0; i < draft->rules_count; i++) {
         warn_of_personal_sets(draft, i);
         warn_of_withs(draft, i);
+    }
+    const struct definition_migration *migration = draft->definition.migration;
+    for (uint16_t i = 0; migration != NULL && i < draft->attributes.count; i++) {
+        warn_of_personal_copy(draft, draft->attributes.sorted[i].key, i, migration->defaults[i]);
+        warn_of_personal_copy(draft, draft->attributes.sorted[i].key, i, migration->sets[i]);
     }
 }

@@ -132,3 +132,10 @@ lineage_has_migration(const struct machine *machine)
 {
     return machine->definition.migration != NULL;
 }
+
+bool
+lineage_sets(const struct machine *machine, uint16_t attribute)
+{
+    return machine->definition.migration != NULL &&
+           machine->definition.migration->sets[attribute].size > 0;
+}

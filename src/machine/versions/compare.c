@@ -372,6 +372,20 @@ compare_events(struct comparison *comparison)
     }
 }
 
+static void
+list_computed(struct comparison *comparison, const struct machine *version)
+{
+    const struct definition_migration *migration = version->definition.migration;
+    for (uint16_t i = 0; migration != NULL && i < machine_attribute_count(version); i++) {
+        if (migration->sets[i].size > 0 || migration->defaults[i].size > 0) {
+            add_words(comparison, "+ migrate: %s %.*s",
+                      migration->sets[i].size > 0 ? "set" : "default",
+                      BYTES_FORMAT(machine_attribute_name(version, i)));
+            end_line(comparison);
+        }
+    }
+}
+
 void
 lineage_compare(const struct machine *from, const struct machine *to, lineage_difference_fn *report,
                 void *context)
@@ -383,4 +397,7 @@ lineage_compare(const struct machine *from, const struct machine *to, lineage_di
     compare_parts(&comparison, LINEAGE_ATTRIBUTE, "attribute");
     compare_parts(&comparison, LINEAGE_STATE, "state");
     compare_events(&comparison);
+    for (; to != from; to = to->before) {
+        list_computed(&comparison, to);
+    }
 }

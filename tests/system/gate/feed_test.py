@@ -185,6 +185,25 @@ class Feed(gate.GateTest):
                               ("machine=none&match=driver=d-7", 404)):
             self.assertEqual(ask("GET", f"/feed?{query}").status, status, query)
 
+    def test_a_match_follows_a_rename(self):
+        first = CALL.format(version=1, phone="loose", tags="true").replace("machine: call", "machine: ring")
+        second = first.replace("version: 1", "version: 2").replace("phone", "mobile").replace("loose", "true")
+        with self.cluster.client() as client:
+            for source in first, second + "\nmigrate: {attributes: {phone: mobile}}":
+                client.call("machine.put", source=source)
+            streams = [gate.Stream(self.gate, f"?machine=ring&match={name}=a1")
+                       for name in ("phone", "mobile")]
+            for stream in streams:
+                self.addCleanup(stream.close)
+                self.assertTrue(stream.opened.wait(60))
+            client.call("order.create", id="ring", machine="ring", machine_version=1,
+                        attributes={"phone": "A1"})
+            client.call("order.migrate", machine="ring", machine_version=2, ids=["ring"])
+            for change in ({}, {"mobile": "b"}, {}, {"mobile": "a-1"}):
+                client.call("order.transition", id="ring", event="edit", attributes=change)
+        for stream in streams:
+            self.assertEqual([stream.next()[2]["version"] for _ in range(5)], [1, 2, 3, 4, 6])
+
     def test_a_match_compares_like_the_index(self):
         """Loose and list indexes apply to streams, also if only an earlier version declares them."""
         for version, phone, tags in ((3, "loose", "true"), (4, "true", "false")):

@@ -171,6 +171,21 @@ class Support(page.PageTest):
         self.assertEqual((order["state"], order["attributes"]),
                          ("PAID", {"customer_id": "eve", "length": 30, "note": "first\nsecond"}))
 
+    def test_a_correction_names_released_stock(self):
+        self.create("fetched", "ida", goods={"mug": 2}, points=1)
+        self.browser.look_at(f"{self.url}#sale//fetched")
+        self.see("NEW", "#detail")
+        self.click("#correct")
+        self.browser.type("at the shop")
+        self.fill(points="2")
+        self.browser.run("document.querySelector('#ask [name=\"state of the order\"]').value = 'SENT'")
+        self.browser.press("Enter")
+        self.see("releases 2 of", "#ask")
+        self.see("is replaced", "#ask")
+        self.assertEqual(self.gate.ask("GET", "/orders/fetched").json["state"], "NEW")
+        self.click("#ask button.main")
+        self.see("“at the shop”", "#line")
+
     def test_exports_the_list(self):
         for n, text in enumerate(FORMULAS):
             self.create(f"=id-{n}", "csv", note=text, points=-n * 10**17, goods={"mug": 1})

@@ -122,7 +122,8 @@ class Amend(harness.Test):
                 if amended:
                     self.assertEqual(amendments[0]["reason"], "version 1 to 2")
                     self.assertEqual((amendments[0]["from"], amendments[0]["to"]),
-                                     ("MOVING", "MOVING") if n % 7 == 0 else ("NEW", "STORED"))
+                                     ("MOVING", "MOVING") if n % 7 == 0 else ("STORED", "STORED"))
+                    self.assertEqual(amendments[0].get("renamed_from"), None if n % 7 == 0 else "NEW")
             counts = client.call("order.count", machine="crate")
         self.assertEqual(counts["total"], ORDERS)
         self.assertEqual(counts["states"]["GONE"], len(range(0, ORDERS, 49)))

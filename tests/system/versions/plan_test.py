@@ -28,6 +28,20 @@ class Uploads(bags.Test):
         self.assertEqual(counts(self.plan(1, BAG)), {"outdated": 0})
         self.assertIn("as version 3", self.put(1, BAG).stderr)
 
+    def test_doubts(self):
+        self.bag(1, "pack", note="n")
+        self.assertIn("becomes unique", self.plan(2, edit(BAG, "note: {", "note: {unique: true, "),
+                                                  status=0)["unchecked"][0])
+        self.assertIn("earlier versions of `typo`", self.plan(2, BAG, None, "typo", status=0)["unchecked"][0])
+        self.assertIn("gets the personal value", self.put(2, BAG, "set: {note: phone}", "typo").stderr)
+        self.assertIn("only later versions", self.put(1, BAG, None, "typo", status=4).stderr)
+        self.call("consumer.put", name="late", machines=[self.name], enters=["PACKED"], match={"note": "n"})
+        enum = edit(BAG, "note: {type: string", "note: {type: enum, values: [m]")
+        self.assertEqual(counts(self.plan(2, enum)), {"refused": 1, "consumer": 0})
+        self.put(2, RENAMED, RENAMES)
+        for words in ("plan", self.yaml(2, RENAMED, RENAMES)), ("migrate", self.name, "--dry-run"):
+            self.assertIn("the consumer `late`", self.ctl("machine", *words).stderr)
+
     def test_differences(self):
         body = edit(RENAMED, "72h", "2d", "  wave:", "  hail:", "to: READY}", "to: READY, when: total > 0}")
         self.assertEqual(self.plan(2, body + "keep: 9d\n", RENAMES, status=0)["machines"][0]["changes"], [
@@ -144,6 +158,16 @@ class Migrations(bags.Test):
         self.assertEqual(self.ids(state="READY"), [newer, order])
         self.assertEqual(self.ids(state="READY", entered_before=before["entered_at"] + 1), [order])
         self.call("order.transition", id=order, event="collect", expect_version=before["version"])
+
+    def test_one_order_by_hand(self):
+        order = self.bag(1, total=8)
+        self.put(2, BAG, "set: {total: total * 100}")
+        self.assertIn("is skipped", str(self.call("order.amend", id=order, reason="r", machine_version=2,
+                                                  dry_run=True, explain=True)["hazards"]))
+        amend = ("order", "amend", order, "--reason", "r", "--to-version")
+        self.ctl(*amend, 2)
+        self.assertEqual(self.get(order)["attributes"], {"total": 800})
+        self.assertIn("not reverted", self.ctl(*amend, 1).stderr)
 
     def test_repeats_and_cuts(self):
         ids = self.fill(1000, note="n" * 3000)  # Several pages of a plan, and several entries.

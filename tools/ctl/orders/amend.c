@@ -8,10 +8,12 @@
 #include "calls.h"
 #include "commands.h"
 #include "failures.h"
+#include "machine/lineage.h"
 #include "orders/amendment.h"
 #include "orders/amendments.h"
 #include "orders/orders.h"
 #include "tools/text.h"
+#include "versions/catalog.h"
 #include "versions/hazards.h"
 
 /* The user has asked for the new values, so only a table mentions them. JSON has all hazards. */
@@ -34,6 +36,29 @@ print_consequences(const struct ctl *ctl, const struct qo_result *result)
     return status;
 }
 
+/* Reports whether the order's machine has a section `migrate`, which --to-version must then apply.
+ */
+static bool
+declares_migrations(struct ctl *ctl)
+{
+    struct qo_request get = {.method = QO_METHOD_GET, .id = ctl->arguments[0]};
+    struct qo_result *result = ctl_look_up(ctl, &get);
+    size_t count = 0;
+    const struct qo_order *order = result != NULL ? qo_result_orders(result, &count) : NULL;
+    bool declares = false;
+    if (count == 1) {
+        struct catalog catalog;
+        (void)catalog_open(&catalog, ctl, order->machine);
+        const struct machine *version = catalog_latest(&catalog, bytes_text(order->machine));
+        for (; version != NULL && !declares; version = lineage_before(version)) {
+            declares = lineage_has_migration(version);
+        }
+        catalog_close(&catalog);
+    }
+    qo_result_free(result);
+    return declares;
+}
+
 static struct qo_result *
 call_amend(struct ctl *ctl, const struct qo_attributes *attributes, bool explains)
 {
@@ -47,6 +72,9 @@ call_amend(struct ctl *ctl, const struct qo_attributes *attributes, bool explain
     }
     if (explains) {
         (void)qo_request_set_boolean(request, "explain", true);
+    }
+    if (explains && ctl->to_version != 0 && declares_migrations(ctl)) {
+        (void)qo_request_set_boolean(request, "migration", true);
     }
     struct qo_result *result = ctl_call(ctl, request);
     qo_request_free(request);

@@ -60,6 +60,9 @@ notes_set(json_t *event)
     if (is_import_id(json_string_value(json_object_get(event, "request_id")))) {
         text_format(&text, "imported; `order get` shows its original times");
     }
+    if (json_object_get(event, "renamed_from") != NULL) {
+        text_format(&text, "renamed from %s", get_string(event, "renamed_from"));
+    }
     if (cause != NULL) {
         put_separator(&text);
         text_format(&text, "caused by %s (seq %" JSON_INTEGER_FORMAT ")", get_string(cause, "id"),

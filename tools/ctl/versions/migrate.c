@@ -16,8 +16,8 @@
 #include "tools/json.h"
 #include "tools/pending.h"
 #include "tools/results.h"
-#include "versions/catalog.h"
 #include "versions/hazards.h"
+#include "versions/upload.h"
 #include "wire/writer.h"
 
 #include <inttypes.h>
@@ -31,7 +31,9 @@ enum {
 struct migration_run {
     struct ctl *ctl;
     char id[32];
+    struct upload cluster; /* Without files. */
     uint32_t version, accepted;
+    uint64_t oldest; /* The lowest version of a selected order. */
     struct pending pages[PAGES_IN_FLIGHT_MAX];
     uint64_t sent, answered;           /* Pages. */
     uint64_t selected, migrated, left; /* Orders. */
@@ -107,6 +109,8 @@ migrate_page(struct migration_run *run, const struct qo_result *page)
         if (!orders[i].is_final && orders[i].machine_version < run->version) {
             ids[count++] = orders[i].id;
             run->selected++;
+            run->oldest =
+                orders[i].machine_version < run->oldest ? orders[i].machine_version : run->oldest;
         }
     }
     if (count > 0) {
@@ -150,7 +154,7 @@ migrate_all(struct migration_run *run, const struct machine *latest)
         run->status = EXIT_USAGE;
         return;
     }
-    run->version = machine_version(latest);
+    run->oldest = run->version = machine_version(latest);
     select_live_states(filters.request, latest);
     for (bool more = true; more;) {
         struct qo_result *page = filters_fetch(&filters);
@@ -198,27 +202,29 @@ int
 run_machine_migrate(struct ctl *ctl)
 {
     struct migration_run run = {.ctl = ctl, .progress_us = clock_monotonic_us()};
-    struct catalog catalog;
+    struct catalog *catalog = &run.cluster.catalog;
     const char *name = ctl->subject_machine = ctl->arguments[0];
     if (!hazards_read_accepted(ctl, HAZARD_REFUSED, &run.accepted)) {
         return EXIT_USAGE;
     }
     (void)snprintf(run.id, sizeof run.id, "migrate-%" PRIx64, (uint64_t)clock_wall_us());
-    if (!catalog_open(&catalog, ctl, name)) {
-        run.status = catalog_report_failure(&catalog);
-    } else if (catalog.stored == 0) {
+    run.cluster.unchecked = json_array();
+    if (!catalog_open(catalog, ctl, NULL)) {
+        run.status = catalog_report_failure(catalog);
+    } else if (catalog_latest(catalog, bytes_text(name)) == NULL) {
         run.status = ctl_report_machine(ctl, name, 0);
     } else {
-        migrate_all(&run, catalog_latest(&catalog, bytes_text(name)));
+        migrate_all(&run, catalog_latest(catalog, bytes_text(name)));
     }
     if (run.status == EXIT_OK) {
         print_migration(&run);
+        upload_warn_of_migration(&run.cluster, bytes_text(name), (uint32_t)run.oldest);
     } else if (run.migrated > 0 && !ctl->dry_run) {
         fprintf(stderr,
                 "At least %" PRIu64 " orders were migrated; repeat the command for the rest.\n",
                 run.migrated);
     }
-    catalog_close(&catalog);
+    upload_free(&run.cluster);
     hazard_report_free(&run.report);
     return run.status == EXIT_OK && run.left > 0 ? EXIT_REFUSED : run.status;
 }

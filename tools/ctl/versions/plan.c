@@ -130,6 +130,37 @@ print_machine_plan(const struct machine_plan *plan, uint32_t accepted)
     hazards_print(stdout, &plan->report, accepted);
 }
 
+/* Notes the consequences that are no hazards, because the plan cannot be sure of them. */
+static void
+note_doubts(struct upload *upload, const struct machine_plan *plan)
+{
+    const struct machine *oldest = plan->to; /* With live orders. */
+    for (size_t i = 0; i < json_array_size(plan->versions); i++) {
+        const json_t *sum = json_array_get(plan->versions, i);
+        while (number_in(sum, "live") > 0 && machine_version(oldest) > number_in(sum, "version")) {
+            oldest = lineage_before(oldest);
+        }
+    }
+    if (plan->from == NULL && lineage_before(plan->to) == NULL && machine_version(plan->to) > 1) {
+        json_add(upload->unchecked,
+                 json_sprintf("the earlier versions of `%s`, which this cluster does not have",
+                              plan->name));
+    } else if (plan->from != NULL && machine_version(oldest) < machine_version(plan->from)) {
+        upload_warn_of_migration(upload, machine_name(oldest), machine_version(oldest));
+    }
+    for (uint16_t i = 0; i < machine_attribute_count(plan->to); i++) {
+        struct bytes name = machine_attribute_name(plan->to, i);
+        int32_t old = lineage_find(plan->to, LINEAGE_ATTRIBUTE, oldest, name);
+        if (machine_attribute_unique(plan->to, i) && old >= 0 &&
+            !machine_attribute_unique(oldest, (uint16_t)old)) {
+            json_add(upload->unchecked,
+                     json_sprintf("whether orders of `%s` share a value of `%.*s`, which becomes "
+                                  "unique; only the first of them can move",
+                                  plan->name, BYTES_FORMAT(name)));
+        }
+    }
+}
+
 static int
 plan_machine(struct planning *planning, const struct machine *file)
 {
@@ -152,6 +183,9 @@ plan_machine(struct planning *planning, const struct machine *file)
     planning->found |= hazards_found(&plan.report);
     if (status == EXIT_OK && planning->ctl->format == FORMAT_TABLE) {
         print_machine_plan(&plan, planning->accepted);
+    }
+    if (status == EXIT_OK) {
+        note_doubts(&planning->upload, &plan);
     }
     hazards_to_json(planning->hazards, &plan.report, name, planning->accepted);
     json_add(planning->machines,
@@ -196,6 +230,9 @@ finish_plan(const struct planning *planning)
     } else if (open != 0) {
         struct buf names = {0};
         hazards_put_names(&names, planning->found);
+        if ((open & 1U << HAZARD_REFUSED) != 0) {
+            printf("Refused orders keep their version, even if the plan accepts them.\n");
+        }
         printf("Nothing was changed. If you intend this, add --accept %.*s\n",
                BYTES_FORMAT(buf_bytes(&names)));
         buf_free(&names);

@@ -53,4 +53,8 @@ void upload_guess_hazards(const struct upload *upload, const struct machine *mac
 void upload_predict_warnings(const struct upload *upload, const struct machine *machine,
                              struct hazards *hazards);
 
+/* Prints the hazards `consumer` and `effect` that remain from the uploads after a stored version.
+ * They reach its orders only when these are migrated. Needs no files. */
+void upload_warn_of_migration(struct upload *upload, struct bytes machine, uint32_t version);
+
 #endif

@@ -1,7 +1,9 @@
 /* See upload.h: compares new versions with the cluster's definitions and consumers. Thread: main.
  */
 #include "calls.h"
+#include "common/arena.h"
 #include "machine/lineage.h"
+#include "machine/outline.h"
 #include "machine/owners.h"
 #include "machines/definitions.h"
 #include "pages.h"
@@ -58,6 +60,20 @@ static const struct consumer_filter {
     {"match", machine_attribute_find, LINEAGE_ATTRIBUTE},
 };
 
+static bool
+allows_value(const struct machine *machine, struct bytes name, const json_t *value)
+{
+    uint16_t attribute = (uint16_t)machine_attribute_find(machine, name);
+    uint32_t count = json_is_string(value) ? machine_enum_count(machine, attribute) : 0;
+    for (uint32_t i = 0; i < count; i++) {
+        if (bytes_equal(machine_enum_value(machine, attribute, i),
+                        bytes_text(json_string_value(value)))) {
+            return true;
+        }
+    }
+    return count == 0;
+}
+
 static void
 check_filter(const struct consumer_filter *filter, json_t *consumer, const struct machine *from,
              const struct machine *to, struct hazards *hazards)
@@ -79,6 +95,11 @@ check_filter(const struct consumer_filter *filter, json_t *consumer, const struc
             hazards_add(hazards, HAZARD_CONSUMER,
                         "`%s` of the consumer `%s` names `%.*s`, which version %u does not have",
                         filter->key, who, BYTES_FORMAT(name), machine_version(to));
+        } else if (is_match && allows_value(from, name, item) && !allows_value(to, last, item)) {
+            hazards_add(
+                hazards, HAZARD_CONSUMER,
+                "`match` of the consumer `%s` has a value that the enum `%.*s` no longer has", who,
+                BYTES_FORMAT(last));
         } else if (!is_match && !lists_name(place.container, last)) {
             hazards_add(hazards, HAZARD_CONSUMER,
                         "`%s` of the consumer `%s` names `%.*s`: add its new name `%.*s`",
@@ -217,17 +238,11 @@ has_live_orders(void *context, struct bytes name)
     return has;
 }
 
-void
-upload_predict_warnings(const struct upload *upload, const struct machine *machine,
-                        struct hazards *hazards)
+static void
+check_effects(const struct upload *upload, const struct machine *from, const struct machine *to,
+              struct hazards *hazards)
 {
     const struct catalog *catalog = &upload->catalog;
-    const struct machine *from = catalog_latest_stored(catalog, machine_name(machine));
-    const struct machine *to = catalog_latest(catalog, machine_name(machine));
-    if (from != NULL) {
-        add_roles_only_in(from, to, "is no longer an owner's, so it counts for all orders",
-                          hazards);
-    }
     for (const struct machine *own = to; own != from; own = lineage_before(own)) {
         struct neighbours neighbours = {catalog, own};
         const struct machine_others others = {.find = find_neighbour,
@@ -250,4 +265,35 @@ upload_predict_warnings(const struct upload *upload, const struct machine *machi
                                   BYTES_FORMAT(machine_name(own))));
         }
     }
+}
+
+void
+upload_predict_warnings(const struct upload *upload, const struct machine *machine,
+                        struct hazards *hazards)
+{
+    const struct catalog *catalog = &upload->catalog;
+    const struct machine *from = catalog_latest_stored(catalog, machine_name(machine));
+    const struct machine *to = catalog_latest(catalog, machine_name(machine));
+    if (from != NULL) {
+        add_roles_only_in(from, to, "is no longer an owner's, so it counts for all orders",
+                          hazards);
+    }
+    check_effects(upload, from, to, hazards);
+}
+
+void
+upload_warn_of_migration(struct upload *upload, struct bytes machine, uint32_t version)
+{
+    const struct machine *from =
+        registry_find(upload->catalog.registry, REGISTRY_PUBLISHED, machine, version)->machine;
+    const struct machine *to = catalog_latest_stored(&upload->catalog, machine);
+    struct arena arena = {0};
+    struct hazards hazards = {.arena = &arena};
+    check_consumers(upload, from, to, &hazards);
+    check_effects(upload, from, to, &hazards);
+    (void)fflush(stdout);
+    for (const struct hazard *hazard = hazards.first; hazard != NULL; hazard = hazard->next) {
+        fprintf(stderr, "Warning for migrated orders: %.*s.\n", BYTES_FORMAT(hazard->message));
+    }
+    arena_free(&arena);
 }

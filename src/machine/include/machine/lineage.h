@@ -50,6 +50,8 @@ bool lineage_is_personal(const struct machine *latest, struct bytes name);
  * version need not be linked. */
 struct bytes lineage_renamed_from(const struct machine *machine, uint16_t attribute);
 bool lineage_has_migration(const struct machine *machine);
+/* Reports whether `migrate` of this version has `set` for the attribute. */
+bool lineage_sets(const struct machine *machine, uint16_t attribute);
 
 static inline const struct machine *
 lineage_newer(const struct machine *a, const struct machine *b)

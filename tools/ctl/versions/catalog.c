@@ -115,3 +115,17 @@ catalog_latest_stored(const struct catalog *catalog, struct bytes name)
     const struct definition *found = registry_find(catalog->registry, REGISTRY_PUBLISHED, name, 0);
     return found != NULL ? found->machine : NULL;
 }
+
+int
+catalog_open_to_migrate(struct catalog *catalog, struct ctl *ctl)
+{
+    if (!catalog_open(catalog, ctl, NULL)) {
+        return catalog_report_failure(catalog);
+    }
+    if (!ctl_can_migrate(ctl)) {
+        fprintf(stderr, "quorderctl: this command needs cluster level 8; update all members, and "
+                        "run `quorderctl cluster upgrade`.\n");
+        return EXIT_ERROR;
+    }
+    return EXIT_OK;
+}

@@ -33,4 +33,8 @@ bool catalog_add(struct catalog *catalog, const struct machine *machine, struct 
 const struct machine *catalog_latest(const struct catalog *catalog, struct bytes name);
 const struct machine *catalog_latest_stored(const struct catalog *catalog, struct bytes name);
 
+/* Like catalog_open() for all machines, but prints a failure, and requires a cluster that can
+ * migrate. Returns the exit status. */
+int catalog_open_to_migrate(struct catalog *catalog, struct ctl *ctl);
+
 #endif

@@ -209,11 +209,10 @@ run_machine_migrate(struct ctl *ctl)
     }
     (void)snprintf(run.id, sizeof run.id, "migrate-%" PRIx64, (uint64_t)clock_wall_us());
     run.cluster.unchecked = json_array();
-    if (!catalog_open(catalog, ctl, NULL)) {
-        run.status = catalog_report_failure(catalog);
-    } else if (catalog_latest(catalog, bytes_text(name)) == NULL) {
+    run.status = catalog_open_to_migrate(catalog, ctl);
+    if (run.status == EXIT_OK && catalog_latest(catalog, bytes_text(name)) == NULL) {
         run.status = ctl_report_machine(ctl, name, 0);
-    } else {
+    } else if (run.status == EXIT_OK) {
         migrate_all(&run, catalog_latest(catalog, bytes_text(name)));
     }
     if (run.status == EXIT_OK) {

@@ -212,9 +212,8 @@ prepare_plan(struct planning *planning)
     if (upload->files[0]->machine == NULL) {
         return EXIT_REFUSED;
     }
-    return catalog_open(&upload->catalog, planning->ctl, NULL)
-               ? upload_check(upload)
-               : catalog_report_failure(&upload->catalog);
+    int status = catalog_open_to_migrate(&upload->catalog, planning->ctl);
+    return status == EXIT_OK ? upload_check(upload) : status;
 }
 
 static int

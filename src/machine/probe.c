@@ -129,6 +129,68 @@ probe_terms(struct bytes code, struct buf *constants)
     return terms;
 }
 
+struct bytes
+probe_substitute(struct bytes code, uint16_t attribute, struct bytes formula, struct arena *arena)
+{
+    struct buf out = {0};
+    uint32_t operands = 0;
+    for (size_t at = 0; at < code.size; at = expression_skip(code, at)) {
+        if (code.data[at] == EXPRESSION_ATTRIBUTE && code.data[at + 1] == attribute) {
+            buf_append(&out, formula.data, formula.size);
+        } else {
+            buf_append(&out, code.data + at, expression_skip(code, at) - at);
+        }
+    }
+    const struct bytes result = arena_copy(arena, buf_bytes(&out));
+    buf_free(&out);
+    for (size_t at = 0; at < result.size; at = expression_skip(result, at)) {
+        operands += expression_operands(result.data[at]) == 0;
+    }
+    return operands <= EXPRESSION_DEPTH_MAX ? result : BYTES_NONE;
+}
+
+/* Returns the operand with which a comparison compares the attribute alone, or BYTES_NONE. */
+static struct bytes
+other_operand(struct bytes left, struct bytes right, uint16_t attribute)
+{
+    const uint8_t code[] = {EXPRESSION_ATTRIBUTE, (uint8_t)attribute};
+    const struct bytes alone = bytes_make(code, sizeof code);
+    return bytes_equal(left, alone) ? right : bytes_equal(right, alone) ? left : BYTES_NONE;
+}
+
+void
+probe_compared_integers(const struct machine *machine, struct bytes code, uint16_t attribute,
+                        const struct machine_command *command, struct buf *out)
+{
+    size_t begins[EXPRESSION_DEPTH_MAX] = {0}; /* Of the code of each value on the stack. */
+    uint32_t depth = 0;
+    struct attribute_values values;
+    probe_load_values(machine, command->held, &values);
+    for (size_t at = 0; at < code.size; at = expression_skip(code, at)) {
+        const uint32_t operands = expression_operands(code.data[at]);
+        QO_ASSERT(depth >= operands);
+        if (operands == 0) {
+            begins[depth++] = at;
+            continue;
+        }
+        const size_t left = begins[depth - operands], right = begins[depth - 1];
+        const struct bytes other =
+            other_operand(bytes_make(code.data + left, right - left),
+                          bytes_make(code.data + right, at - right), attribute);
+        depth -= operands - 1;
+        if (other.size == 0 || !expression_compares(code.data[at])) {
+            continue;
+        }
+        const struct probe_terms terms = probe_terms(other, NULL);
+        struct evaluation evaluation = {.machine = machine, .command = command, .values = &values};
+        const struct value value = evaluate(&evaluation, other);
+        if (value.type == VALUE_INTEGER && !evaluation.failed && !terms.reads[attribute] &&
+            terms.nows_count == 0) {
+            wire_put_integer(out, value_integer(value.encoded));
+        }
+    }
+}
+
 static bool
 rule_reads_actor(const struct definition *definition, const struct definition_rule *rule)
 {

@@ -214,6 +214,14 @@ class Explore(unittest.TestCase):
                              f"x: {{type: {type_}}}, y: {{type: {type_}}}")
             self.fails([f"o create m {first} -> A", f"never o where {rule}", "explore"], source, reason=rule)
 
+    def test_an_integer_gets_the_result_of_a_formula(self):
+        for when in "x = net + 490", "net * 149 / 100 = x and x > 0":
+            source = machine("A: {}", f"end: {{from: A, to: Z, requires: [x], when: {when}}}",
+                             "x: {type: integer}, net: {type: integer}")
+            flow = self.fails(["o create m {net: 1000} -> A", "never o = Z", "explore"], source,
+                              reason="never")
+            self.assertEqual(flow[1:], ["o end {x: 1490} -> Z"])
+
     def test_values_are_traced_through_set(self):
         """Each case has the assignments of two events, a rule, and the amount that breaks the rule."""
         cases = (("sum: sum + x", "", "sum > total", 901), ("sum: x", "", "sum > 100", 101),
@@ -321,6 +329,11 @@ class Explore(unittest.TestCase):
             flow = self.fails(["o create m {owner: eva} -> A", "never o = Z", "explore"], source,
                               reason="never")
             self.assertEqual(flow[1:], [f"o go by {actor} -> B", "o end -> Z"])
+
+    def test_a_stranger_is_an_actor(self):
+        source = machine("A: {}", "end: {from: A, to: Z, when: actor != owner}", "owner: {type: string}")
+        flow = self.fails(["o create m {owner: eva} -> A", "never o = Z", "explore"], source, reason="never")
+        self.assertEqual(flow[1:], ["o end by actor-1 -> Z"])
 
     def test_no_client_is_the_timer(self):
         source = machine("A: {}", 'end: {from: A, to: Z, when: actor = "timer"}')
@@ -435,6 +448,13 @@ class Explore(unittest.TestCase):
             flow = self.fails([*start, "explore 200 o"], source, CHILD, reason="order o is trapped")
             self.assertEqual(flow[3:], ["o block -> A"])
 
+    def test_time_reaches_a_rule_through_set(self):
+        for formula, rule in ("at: now", "at > due"), ("fee: (now - due) / 1d * 500", "fee > 5000"):
+            source = machine("A: {}", f"end: {{from: A, to: Z, set: {{{formula}}}}}",
+                             "due: {type: timestamp}, at: {type: timestamp}, fee: {type: integer}")
+            self.fails(["o create m {due: in 7d} -> A", f"never o where {rule}", "explore"], source,
+                       reason=rule)
+
     def test_undecided_trap_is_not_complete(self):
         """The search cannot find the time of a condition on the hour of the day, or on a sent value."""
         for words in "when: now - now / 1d * 1d > 8h", "requires: [x], when: x <= now and x > due + 1d":
@@ -443,8 +463,9 @@ class Explore(unittest.TestCase):
             lines = ["o create m {due: now} -> A", "explore"]
             self.assertEqual(self.passes(lines, source), (1, False))
             self.assertEqual(self.found["undecided"], {"order": "o", "state": "A"})
-        self.assertIn("not complete\n  not reached: some times that a condition compares with `now`; an end "
-                      "of o from a situation in A", self.play(0, lines, source, output="table")[0])
+        self.assertIn("not complete\n  not reached: some times that a condition compares with `now`; the 1 "
+                      "entry below; so it is unknown whether order o can always end from A",
+                      self.play(0, lines, source, output="table")[0])
 
     def test_no_trap_without_certainty(self):
         """The search stops before the end, the end depends on the clock, or there is no final state."""
@@ -488,8 +509,8 @@ class Explore(unittest.TestCase):
                          "end: {from: A, to: Z, when: n * n = 10000}",
                          "n: {type: integer}, x: {type: integer}, at: {type: timestamp}")
         lines = self.play(0, [NEW, "explore 30"], source, output="table")[0].splitlines()
-        self.assertEqual(lines[1], "  not reached: some sequences of 30 or more steps; "
-                                   "an end of o from a situation in A; the 1 entry below")
+        self.assertEqual(lines[1], "  not reached: some sequences of 30 or more steps; the 1 entry below; "
+                                   "so it is unknown whether order o can always end from A")
         self.assertEqual(lines[3], '  tried: m at ["now + 1h"]')
         self.assertRegex(lines[4], r"^  tried: m x \[1, 0, 2, .*\] and more$")
 

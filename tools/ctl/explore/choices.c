@@ -14,9 +14,8 @@
 struct plan {
     const struct definition *definition;
     struct choices *choices;
-    struct value_sources *sources; /* By attribute, as are the next two. */
+    struct value_sources *sources; /* By attribute, as is `tried`. */
     struct tried *tried;
-    const struct value_condition *conditions[QO_DECLARED_ATTRIBUTES_MAX];
     bool *needs_actor; /* By way. */
     /* By attribute: a condition reads both the attribute and `actor`. */
     bool has_actors[QO_DECLARED_ATTRIBUTES_MAX];
@@ -50,8 +49,8 @@ plan_condition(void *context, struct bytes code)
         plan->has_actors[i] = plan->has_actors[i] || (terms.has_actor && terms.reads[i]);
         if (terms.reads[i]) {
             struct value_condition *added = arena_alloc(&choices->arena, sizeof *added);
-            *added = (struct value_condition){plan->conditions[i], code};
-            plan->conditions[i] = added;
+            *added = (struct value_condition){plan->sources[i].conditions, code};
+            plan->sources[i].conditions = added;
         }
     }
 }
@@ -188,7 +187,7 @@ trace_assignment(void *context, const struct probe_assignment *assignment)
     const struct origin *root = &trace->root;
     const struct value_target reached = {root->plan->definition->machine, root->attribute,
                                          is_effect || target->is_remote,
-                                         root->plan->conditions[root->attribute]};
+                                         root->plan->sources[root->attribute].conditions};
     for (uint16_t i = 0; i < machine_attribute_count(trace->writer->definition->machine); i++) {
         if (terms.reads[i] && add_origin(trace, i, reached.is_remote)) {
             values_add_target(&trace->writer->sources[i], &reached, choices->samples,
@@ -422,6 +421,7 @@ list_actors(const struct plan *plan, const struct situation_order *order)
         if (plan->has_actors[i] &&
             attributes_find(order->attributes, machine_attribute_name(machine, i), &held)) {
             add_actors(actors, held.value);
+            add_actor(actors, bytes_text("actor-1")); /* For `actor != asked_by`. */
         }
     }
     if (plan->actor_constants.size > 0) {

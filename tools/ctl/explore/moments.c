@@ -16,7 +16,8 @@ struct moments_machine {
      * with those of the rules, which also apply to an order that has ended. */
     struct listed_clock *clocks, *rule_clocks;
     bool may_miss[QO_STATES_MAX];
-    uint32_t way; /* The way that is being examined. */
+    uint32_t way;      /* The way that is being examined. */
+    struct bytes rule; /* The code of the rule that is being examined. */
 };
 
 void
@@ -75,6 +76,28 @@ add_clocks_of_assignment(void *context, const struct probe_assignment *assignmen
     probe_each_clock(assignment->code, add_clock, context);
 }
 
+/* With `set: {taken_at: now}`, the rule `taken_at > due` has the clock `now > due`. */
+static void
+add_clocks_through_set(void *context, const struct probe_assignment *assignment)
+{
+    struct moments_machine *known = context;
+    if (assignment->event.data == NULL && assignment->machine.data == NULL &&
+        probe_terms(assignment->code, NULL).nows_count > 0) {
+        int32_t target = machine_attribute_find(known->definition->machine, assignment->target);
+        probe_each_clock(
+            probe_substitute(known->rule, (uint16_t)target, assignment->code, known->arena),
+            add_clock, known);
+    }
+}
+
+static void
+add_indirect_clocks_of_rule(void *context, struct bytes code)
+{
+    struct moments_machine *known = context;
+    known->rule = code;
+    probe_each_assignment(known->definition->machine, add_clocks_through_set, known);
+}
+
 static const struct moments_machine *
 find_or_examine(struct moments *moments, const struct definition *definition)
 {
@@ -91,6 +114,7 @@ find_or_examine(struct moments *moments, const struct definition *definition)
     moments->machines = known;
     never_each_code(moments->rules, moments->start, definition, add_clocks_of_rule, known);
     known->rule_clocks = known->clocks;
+    never_each_code(moments->rules, moments->start, definition, add_indirect_clocks_of_rule, known);
     probe_each_assignment(definition->machine, add_clocks_of_assignment, known);
     for (; known->way < machine_ways_count(definition->machine); known->way++) {
         probe_each_clock(probe_way(definition->machine, known->way).when, add_clock_of_way, known);

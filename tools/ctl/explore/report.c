@@ -87,11 +87,11 @@ put_unreached(struct buf *out, json_t *result)
     } else {
         text_format(out, "some times that a condition compares with `now`");
     }
-    put_after(out, "; an end of ", json_object_get(undecided, "order"));
-    put_after(out, " from a situation in ", json_object_get(undecided, "state"));
     if (entries > 0) {
         text_format(out, "; the %zu %s below", entries, entries == 1 ? "entry" : "entries");
     }
+    put_after(out, "; so it is unknown whether order ", json_object_get(undecided, "order"));
+    put_after(out, " can always end from ", json_object_get(undecided, "state"));
     text_format(out, "\n");
 }
 

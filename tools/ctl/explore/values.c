@@ -545,6 +545,25 @@ add_indirect(const struct adder *adder, const struct value_sources *sources,
     }
 }
 
+/* Adds the results of the formulas with which an integer is compared. */
+static void
+add_computed(const struct adder *adder, const struct value_sources *sources,
+             const struct situation_order *order)
+{
+    const struct machine_command command = {
+        .id = order->id, .held = order->attributes, .arena = adder->arena};
+    struct buf results = {0};
+    for (const struct value_condition *one = sources->conditions; one != NULL; one = one->next) {
+        probe_compared_integers(adder->machine, one->code, adder->attribute, &command, &results);
+    }
+    struct wire_reader reader = wire_reader_of(buf_bytes(&results));
+    struct wire_token token;
+    while (!wire_reader_done(&reader) && wire_next(&reader, &token)) {
+        add_with_neighbours(adder, token.integer);
+    }
+    buf_free(&results);
+}
+
 /* Adds the values that authors tend to forget: small, negative and past ones. */
 static void
 add_smallest(const struct adder *adder, const struct situation_order *order, int64_t now)
@@ -595,6 +614,9 @@ values_for_order(const struct value_sources *sources, const struct situation *si
     }
     for (const struct value_sources *more = sources->next; more != NULL; more = more->next) {
         add_indirect(&adder, more, situation, order);
+    }
+    if (adder.type == MACHINE_INTEGER) {
+        add_computed(&adder, sources, order);
     }
     add_smallest(&adder, order, situation->now);
     return values;

@@ -16,6 +16,11 @@ struct values {
     uint32_t count, capacity;
 };
 
+struct value_condition {
+    const struct value_condition *next;
+    struct bytes code;
+};
+
 /* The sources of the values of one attribute. */
 struct value_sources {
     const struct machine *machine;
@@ -23,6 +28,7 @@ struct value_sources {
     struct values constants;
     struct values delays;  /* For a timestamp: integers that are added to the present time. */
     struct values offsets; /* The same, but added to the order's related times. */
+    const struct value_condition *conditions; /* The conditions and rules that read the value. */
     bool has_samples;
     bool is_compared;                            /* A condition or a rule reads the value. */
     bool has_id;                                 /* The order's id is a value. */
@@ -44,10 +50,6 @@ void values_add_condition(struct value_sources *sources, struct bytes code,
 void values_add_formula(struct value_sources *sources, struct bytes code,
                         const struct samples *samples, struct arena *arena);
 
-struct value_condition {
-    const struct value_condition *next;
-    struct bytes code;
-};
 /* An attribute that a sent value reaches through `set` and `with`. */
 struct value_target {
     const struct machine *machine;

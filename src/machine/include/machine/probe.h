@@ -56,6 +56,16 @@ struct probe_assignment {
 typedef void probe_assignment_fn(void *context, const struct probe_assignment *assignment);
 void probe_each_assignment(const struct machine *machine, probe_assignment_fn *each, void *context);
 
+/* Returns `code` with `formula` in place of the attribute's value, in the arena. Returns BYTES_NONE
+ * if the result has too many operands. */
+struct bytes probe_substitute(struct bytes code, uint16_t attribute, struct bytes formula,
+                              struct arena *arena);
+/* Computes each integer with which the code compares the attribute alone, such as `net + tax` in
+ * `amount = net + tax`, and appends it to `out` as MessagePack. Omits formulas that read the
+ * attribute or `now`. Reads `command` as probe_holds() does. */
+void probe_compared_integers(const struct machine *machine, struct bytes code, uint16_t attribute,
+                             const struct machine_command *command, struct buf *out);
+
 /* A *clock* is a comparison that reads `now`. */
 struct probe_clock {
     struct bytes operands; /* The code of the left operand, and then that of the right one. */

@@ -48,7 +48,9 @@ if(NOT QUORDER_CLIENT_ONLY)
     pkg_check_modules(GNUTLS REQUIRED IMPORTED_TARGET gnutls) # The TLS library of libmicrohttpd.
     pkg_check_modules(CJOSE REQUIRED IMPORTED_TARGET cjose)
     pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
-    find_library(AIO aio REQUIRED) # It has no pkg-config file.
+    # These have no pkg-config files.
+    find_library(AIO aio REQUIRED)
+    find_library(WSLAY wslay REQUIRED)
 endif()
 
 # For all that is compiled here, headers that are compiled alone included.

@@ -42,7 +42,8 @@ check_token(struct bytes input, bool is_header)
         buf_append(&token, input.data, input.size);
     }
     buf_put_u8(&token, 0);
-    enum jwt_verdict verdict = keys_verify(keys, (const char *)token.data, &claims, &why);
+    enum jwt_verdict verdict =
+        keys_verify(keys, (const char *)token.data, &claims, &(uint64_t){0}, &why);
     QO_POST(verdict != JWT_VALID && claims == NULL && why != NULL);
     buf_free(&token);
 }
@@ -95,10 +96,10 @@ record_json(uint8_t variant, const json_t *value)
 FUZZ_WRAP(keys_verify);
 
 enum jwt_verdict
-__wrap_keys_verify(const struct keys *keys, const char *jwt, json_t **claims_out,
+__wrap_keys_verify(const struct keys *keys, const char *jwt, json_t **claims_out, uint64_t *key_out,
                    const char **why_out)
 {
-    enum jwt_verdict verdict = __real_keys_verify(keys, jwt, claims_out, why_out);
+    enum jwt_verdict verdict = __real_keys_verify(keys, jwt, claims_out, key_out, why_out);
     if (verdict == JWT_VALID) {
         json_t *header = base64url_read_object(bytes_make(jwt, strcspn(jwt, ".")));
         fuzz_record(TOKEN, bytes_text(jwt));

@@ -28,9 +28,9 @@ add_library(qo_gate STATIC
     batches.c callers.c cluster.c consumers.c counts.c health.c ids.c login.c machines.c metrics.c orders.c
     resources.c routes.c session.c waiting.c
     feed/addresses.c feed/filters.c feed/follow.c feed/index.c feed/match.c feed/removal.c feed/search.c
-    feed/source.c feed/sse.c feed/stream.c feed/streams.c feed/window.c
+    feed/source.c feed/outlet.c feed/stream.c feed/streams.c feed/websocket.c feed/window.c
     http/etags.c http/exchange.c http/headers.c http/named.c http/openapi.c http/origins.c http/params.c http/problems.c http/rates.c
-    http/https.c http/read_json.c http/route.c http/server.c http/url.c
+    http/https.c http/loop.c http/read_json.c http/route.c http/server.c http/tls_socket.c http/url.c
     oidc/actor.c oidc/base64url.c oidc/claims.c oidc/fetch.c oidc/flow.c oidc/key_file.c oidc/keys.c oidc/oidc.c
     oidc/provider.c oidc/settings.c oidc/user.c
     owners/admit.c owners/answers.c owners/errors.c owners/routes.c owners/settings.c
@@ -44,7 +44,7 @@ target_compile_definitions(qo_gate PUBLIC QO_TOOLS_VERSION="${PROJECT_VERSION}")
 target_link_libraries(qo_gate
     PUBLIC qo_tools_monitor qo_tools_results qo_tools qo_machine qo_wire qo_common
            PkgConfig::JANSSON PkgConfig::MICROHTTPD PkgConfig::GNUTLS PkgConfig::CURL
-    PRIVATE qo_tools_pictures qo_tls PkgConfig::CJOSE PkgConfig::CRYPTO Threads::Threads qo_flags)
+    PRIVATE qo_tools_pictures qo_tls PkgConfig::CJOSE PkgConfig::CRYPTO PkgConfig::UV ${WSLAY} Threads::Threads qo_flags)
 
 add_executable(quorder-gate main.c)
 target_link_libraries(quorder-gate PRIVATE qo_gate qo_tls qo_flags)

@@ -2,7 +2,7 @@
  * gate: the state that all requests of the HTTP gateway share.
  *
  * Threads: main waits for signals and runs the periodic tasks. Up to GATE_THREADS_MAX
- * threads of libmicrohttpd serve connections. The gateway calls the cluster through several
+ * loops (http/loop.h) serve connections. The gateway calls the cluster through several
  * libquorder clients, each with its own thread. There is one client for ordinary calls, one for
  * each token in use, one for the feed, one for webhooks, and up to GATE_WAITING_CLIENTS_MAX for
  * long polling (waiting.h). One more thread polls the status of members, one calls the identity
@@ -23,6 +23,7 @@
 
 struct callers;
 struct cluster;
+struct loop;
 struct machines;
 struct oidc;
 struct rates;
@@ -48,6 +49,10 @@ struct gate {
     bool for_owners;                  /* --owners: see owners/routes.h. */
     json_t *public_kinds;             /* --public-resources, as the keys of an object; or NULL. */
     struct roles_check roles_checks[GATE_OIDC_MAPS_MAX];
+
+    struct loop *loops[GATE_THREADS_MAX];
+    uint32_t loops_count;
+    _Atomic int64_t files_left; /* Descriptors that further connections may use. */
 
     struct qo_client *client;
     struct waiting *waiting; /* Clients for long polls (`wait_ms`) that have no token. */

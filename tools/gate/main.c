@@ -450,11 +450,11 @@ finish_requests(struct gate *gate, const sigset_t *signals, int64_t within_ms)
  * such as those that wait for an order. Ending a call resumes the HTTP connection that was
  * suspended for it; libmicrohttpd can stop only when no connection is suspended. */
 static void
-stop_gate(struct gate *gate, struct MHD_Daemon *daemon, const sigset_t *signals)
+stop_gate(struct gate *gate, const sigset_t *signals)
 {
     atomic_store(&gate->stopping, true);
     webhooks_end(gate->webhooks);
-    server_stop_listening(daemon);
+    server_stop_listening(gate);
     cluster_end(gate->cluster);
     streams_end(gate->streams);
     watches_end(gate->watches);
@@ -468,7 +468,7 @@ stop_gate(struct gate *gate, struct MHD_Daemon *daemon, const sigset_t *signals)
     callers_end(gate->callers);
     finish_requests(gate, signals, GATE_DRAIN_LAST_MS);
     monitor_stop(&gate->monitor);
-    server_stop(daemon);
+    server_stop(gate);
     metrics_stop();
 }
 
@@ -596,14 +596,13 @@ serve_until_signal(struct gate *gate, const struct line *line)
         !open_oidc(gate, &line->oidc) || !open_monitor(gate, line->metrics_listen)) {
         return EXIT_ERROR;
     }
-    struct MHD_Daemon *daemon = server_start(gate, line->threads);
-    if (daemon == NULL) {
+    if (!server_start(gate, line->threads)) {
         return EXIT_ERROR;
     }
     printf("quorder-gate: %s://%s/\n", gate->cert_file != NULL ? "https" : "http", gate->listen);
     (void)fflush(stdout);
     wait_for_signal(gate, &signals);
-    stop_gate(gate, daemon, &signals);
+    stop_gate(gate, &signals);
     free_gate(gate);
     return EXIT_OK;
 }

@@ -207,7 +207,7 @@ write_gauges(struct gate *gate, struct buf *out)
     monitor_describe(out, PREFIX, "requests_in_progress", "gauge",
                      "Requests without a complete response, except streams and long polls.");
     text_format(out, PREFIX "requests_in_progress %u\n", atomic_load(&gate->requests));
-    monitor_describe(out, PREFIX, "streams", "gauge", "Open streams of server-sent events.");
+    monitor_describe(out, PREFIX, "streams", "gauge", "Open streams.");
     text_format(out, PREFIX "streams{type=\"feed\"} %u\n", streams_count(gate->streams));
     text_format(out, PREFIX "streams{type=\"watch\"} %u\n", watches);
     monitor_describe(out, PREFIX, "watched_resources", "gauge", "Resources that streams watch.");

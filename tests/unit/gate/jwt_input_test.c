@@ -50,7 +50,7 @@ verify(const struct keys *keys, const char *jwt, const json_t *claims)
 {
     json_t *read = NULL;
     const char *why = NULL;
-    bool valid = keys_verify(keys, jwt, &read, &why) == JWT_VALID;
+    bool valid = keys_verify(keys, jwt, &read, &(uint64_t){0}, &why) == JWT_VALID;
     assert_true(valid ? json_equal(read, claims) : read == NULL && why != NULL);
     json_decref(read);
     return valid;

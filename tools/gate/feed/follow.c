@@ -3,11 +3,10 @@
 #include <stdlib.h>
 
 #include "common/assert.h"
-#include "common/clock.h"
-#include "oidc/user.h"
+#include "outlet.h"
 #include "search.h"
-#include "sse.h"
 #include "streams_state.h"
+#include "websocket.h"
 
 /* Parses an event id of the form `EPOCH-SEQ`. */
 static bool
@@ -100,17 +99,18 @@ make_stream(struct exchange *exchange, uint64_t epoch, uint64_t seq)
     uint64_t seen = atomic_load(&gate->seen_seq) + 1;
     uint64_t next = page != NULL && page->next_seq > seen ? page->next_seq : seen;
     struct stream *stream = mem_alloc(sizeof *stream);
-    *stream = (struct stream){
-        .streams = streams,
-        .connection = exchange->connection,
-        .filter = filter,
-        .source = source,
-        .window_seq = source->caller != NULL ? source->window.next_seq : 0,
-        .ends_us = exchange->user != NULL ? user_stream_end_us(exchange->user, clock_wall_us()) : 0,
-        .iso = exchange->iso,
-        .epoch = epoch != 0 ? epoch : current_epoch,
-        .next_seq = seq != 0 ? seq : next,
-        .send_alive = true};
+    *stream =
+        (struct stream){.streams = streams,
+                        .exchange = exchange,
+                        .filter = filter,
+                        .source = source,
+                        .window_seq = source->caller != NULL ? source->window.next_seq : 0,
+                        .has_notices = websocket_is_requested(exchange) ||
+                                       json_is_true(json_object_get(exchange->given, "notices")),
+                        .iso = exchange->iso,
+                        .epoch = epoch != 0 ? epoch : current_epoch,
+                        .next_seq = seq != 0 ? seq : next,
+                        .send_alive = true};
     if (filter->owner != NULL && page != NULL) {
         stream->window_seq = next > stream->window_seq ? next : stream->window_seq;
         atomic_store(&gate->access_on, true); /* Otherwise the node would have rejected `owner`. */
@@ -135,10 +135,10 @@ begin_stream(struct exchange *exchange)
         return exchange_failed(exchange);
     }
     if (exchange->is_head) {
-        return sse_respond_head(exchange);
+        return outlet_respond_head(exchange);
     }
-    if (!sse_admit(exchange)) {
-        return sse_reject_address(exchange);
+    if (!outlet_admit(exchange)) {
+        return outlet_reject_address(exchange);
     }
     pthread_mutex_lock(&streams->mutex);
     struct stream *stream = !streams->ending ? make_stream(exchange, epoch, seq) : NULL;
@@ -147,7 +147,8 @@ begin_stream(struct exchange *exchange)
         return exchange_problem(exchange, MHD_HTTP_SERVICE_UNAVAILABLE, "overloaded",
                                 "This gateway cannot open another feed now. Try again.", 10);
     }
-    return sse_respond(exchange, stream_read, stream, stream_free);
+    exchange->stream = stream;
+    return outlet_respond(exchange, stream_read, stream);
 }
 
 /* Asks a node for the current end of the feed. The same request validates the filter. */

@@ -19,7 +19,7 @@ resume_filter(struct filter *filter)
         if (filter->found_seq > stream->next_seq) {
             stream->next_seq = filter->found_seq;
         }
-        MHD_resume_connection(stream->connection);
+        exchange_resume(stream->exchange);
         stream = next;
     }
     filter->found_seq = 0;
@@ -58,7 +58,7 @@ resume_idle(struct filter *filter, uint64_t end_seq, int64_t now_us)
         *place = stream->next;
         stream->send_alive = true;
         stream->next_seq = stream->next_seq < end_seq ? end_seq : stream->next_seq;
-        MHD_resume_connection(stream->connection);
+        exchange_resume(stream->exchange);
     }
 }
 

@@ -6,6 +6,7 @@
 
 #include "common/assert.h"
 #include "common/clock.h"
+#include "outlet.h"
 #include "streams_state.h"
 #include "tools/results.h"
 #include "tools/times.h"
@@ -14,7 +15,7 @@
 static ssize_t
 suspend_in(struct stream **list, struct stream *stream)
 {
-    MHD_suspend_connection(stream->connection);
+    outlet_suspend(stream->exchange);
     stream->next = *list;
     *list = stream;
     return 0;
@@ -36,7 +37,7 @@ bool
 stream_has_expired(const struct stream *stream)
 {
     /* A gateway for owners serves nothing while access control is off. */
-    return (stream->ends_us != 0 && clock_wall_us() >= stream->ends_us) ||
+    return outlet_check(stream->exchange) != OUTLET_OPEN ||
            (stream->filter->owner != NULL && !atomic_load(&stream->streams->gate->access_on));
 }
 
@@ -99,6 +100,16 @@ put_frame(struct stream *stream, struct room *room, const struct frame *frame)
     put_text(stream, room, rest, (size_t)(frame->text + frame->size - rest));
 }
 
+static void
+put_position(struct stream *stream, struct room *room, const char *event)
+{
+    char text[96];
+    int size = snprintf(text, sizeof text, "id: %llu-%llu\nevent: %s\ndata: {}\n\n",
+                        (unsigned long long)stream->epoch,
+                        (unsigned long long)(stream->next_seq - 1), event);
+    put_text(stream, room, text, (size_t)size);
+}
+
 /* Writes a keep-alive message in the format of server-sent events: a comment line, and an `id` line
  * with the stream's position but no data. A browser sends this position back when it reconnects. */
 static void
@@ -108,6 +119,8 @@ put_alive(struct stream *stream, struct room *room)
     int size = 0;
     if (stream->epoch == 0 || stream->next_seq == 0) {
         size = snprintf(text, sizeof text, ": here\n\n");
+    } else if (stream->has_notices) {
+        put_position(stream, room, "position");
     } else {
         size =
             snprintf(text, sizeof text, ": here\nid: %llu-%llu\n\n",
@@ -151,7 +164,7 @@ receive_page(struct qo_result *page, void *context)
     stream->page_since_us = clock_monotonic_us();
     stream->next = streams->with_page;
     streams->with_page = stream;
-    MHD_resume_connection(stream->connection);
+    exchange_resume(stream->exchange);
     pthread_mutex_unlock(&streams->mutex);
 }
 
@@ -170,7 +183,7 @@ request_page(struct stream *stream)
     if (stream->epoch != 0) {
         (void)qo_request_set_integer(request, "epoch", (int64_t)stream->epoch);
     }
-    MHD_suspend_connection(stream->connection);
+    outlet_suspend(stream->exchange);
     enum qo_code code = qo_call_async(source_client(stream->source), request, receive_page, stream);
     qo_request_free(request);
     if (code != QO_CODE_OK) {
@@ -223,6 +236,7 @@ put_page(struct stream *stream, struct room *room)
 {
     size_t count = 0;
     const struct qo_failure *failure = qo_result_failure(stream->page);
+    stream->is_ready = false;
     if (failure != NULL) {
         bool lost = failure->code == QO_CODE_POSITION_LOST;
         if (lost) {
@@ -263,13 +277,17 @@ static void
 put_window(struct stream *stream, struct room *room)
 {
     const struct window *window = &stream->source->window;
+    stream->epoch = window->epoch != 0 ? window->epoch : stream->epoch;
+    if (stream->has_notices && !stream->is_ready && stream->epoch != 0) {
+        put_position(stream, room, "ready");
+        stream->is_ready = true;
+    }
     while (room->left > 0 && stream->next_seq < window->next_seq && is_in_window(stream)) {
         const struct frame *frame = window_at(window, stream->next_seq++);
         if (frame != &frame_hidden && filter_matches(stream->filter, frame)) {
             put_frame(stream, room, frame);
         }
     }
-    stream->epoch = window->epoch != 0 ? window->epoch : stream->epoch;
 }
 
 /* -- Callbacks of libmicrohttpd --------------------------------------------------------------- */
@@ -334,9 +352,11 @@ stream_read(void *context, uint64_t position, char *buffer, size_t size)
 }
 
 void
-stream_free(void *context)
+stream_free(struct stream *stream)
 {
-    struct stream *stream = context;
+    if (stream == NULL) {
+        return;
+    }
     struct streams *streams = stream->streams;
     pthread_mutex_lock(&streams->mutex);
     drop_page(stream);

@@ -12,7 +12,7 @@ streams_resume_postponed(struct streams *streams, bool all)
     while (streams->postponed != NULL) {
         struct stream *stream = streams->postponed;
         streams->postponed = stream->next;
-        MHD_resume_connection(stream->connection);
+        exchange_resume(stream->exchange);
         if (!all) {
             break;
         }

@@ -12,7 +12,7 @@
  * Events and pages arrive on the thread of a separate libquorder client, so that they do not delay
  * the gateway's other calls to the cluster. For a stream with a token, they arrive on the thread
  * of the token's client (callers.h). All other functions run on the main thread. One mutex protects
- * all streams. It is taken before the locks of libmicrohttpd, and a thread never waits while
+ * all streams. It is taken before the lock of a loop, and a thread never waits while
  * holding it.
  */
 #ifndef GATE_FEED_STREAMS_H
@@ -38,7 +38,17 @@ uint32_t streams_count(struct streams *streams);
 void streams_end(struct streams *streams);
 void streams_free(struct streams *streams);
 
-/* Begins a stream of server-sent events. */
+/* The parameter with which server-sent events include messages that are not events. It is optional
+ * because programs may take every line `data:` for an event. */
+#define FEED_NOTICES_PARAM                                                                         \
+    {                                                                                              \
+        .name = "notices", .type = WIRE_TYPE_BOOLEAN,                                              \
+        .about = "Also send `position`, `ready` and `gone`, as a WebSocket always does."           \
+    }
+
+/* Begins a stream. */
 enum MHD_Result feed_follow(struct exchange *exchange);
+/* Frees `exchange->stream`, which may be NULL. Thread: that of the HTTP request. */
+void stream_free(struct stream *stream);
 
 #endif

@@ -12,14 +12,15 @@
 
 struct stream {
     struct streams *streams;
-    struct MHD_Connection *connection;
+    struct exchange *exchange;
     struct filter *filter;
     struct source *source;
     /* The stream may read the window from this event on. The earlier events of a caller's window
      * were selected by the rights that its token had then. */
     uint64_t window_seq;
-    int64_t ends_us; /* By the wall clock, because its JWT expires; or 0. */
     bool iso;
+    bool has_notices;         /* The client understands `position`, `ready` and `gone`. */
+    bool is_ready;            /* It has had `ready`, and all later events came from the window. */
     uint64_t epoch, next_seq; /* `epoch` is 0 until a node has reported it. */
 
     /* Text that did not fit into the buffer of libmicrohttpd. */
@@ -60,8 +61,7 @@ void streams_reclaim_pages(struct streams *streams, int64_t now_us);
 
 bool stream_has_expired(const struct stream *stream);
 
-/* The callbacks of libmicrohttpd. `context` is the stream. They take the mutex themselves. */
+/* The callback of the outlet. `context` is the stream. Takes the mutex itself. */
 ssize_t stream_read(void *context, uint64_t position, char *buffer, size_t size);
-void stream_free(void *context);
 
 #endif

@@ -7,7 +7,9 @@
 #include "callers.h"
 #include "common/assert.h"
 #include "common/clock.h"
-#include "feed/sse.h"
+#include "feed/outlet.h"
+#include "feed/streams.h"
+#include "feed/websocket.h"
 #include "gate.h"
 #include "headers.h"
 #include "metrics.h"
@@ -41,10 +43,22 @@ exchange_suspend(struct exchange *exchange, exchange_fn then)
     MHD_suspend_connection(exchange->connection);
 }
 
+static void
+resume_on_loop(void *context)
+{
+    struct exchange *exchange = context;
+    if (exchange->websocket != NULL) {
+        websocket_resume(exchange->websocket);
+    } else {
+        MHD_resume_connection(exchange->connection);
+    }
+}
+
 void
 exchange_resume(struct exchange *exchange)
 {
-    MHD_resume_connection(exchange->connection);
+    exchange->resumption = (struct loop_task){.run = resume_on_loop, .context = exchange};
+    loop_post(exchange->loop, &exchange->resumption);
 }
 
 void
@@ -330,8 +344,10 @@ void
 exchange_free(struct exchange *exchange)
 {
     exchange_count(exchange, false);
+    websocket_free(exchange->websocket);
+    stream_free(exchange->stream);
     watch_free(exchange->watch);
-    sse_release(exchange);
+    outlet_release(exchange);
     caller_release(exchange->caller);
     mem_free(exchange->user);
     buf_free(&exchange->session);

@@ -6,7 +6,7 @@
  * second case, the connection is suspended until the result arrives, and the function in
  * `exchange->then` continues the exchange. So no thread ever blocks on a node or a client.
  *
- * Thread: the threads of libmicrohttpd, one at a time per exchange. Results arrive on a thread of
+ * Thread: the loop of its connection (loop.h). Results arrive on a thread of
  * libquorder.
  * Memory: an exchange owns its fields, and is freed after the last byte of the response.
  */
@@ -20,13 +20,16 @@
 #include "common/bytes.h"
 #include "etags.h"
 #include "gate_limits.h"
+#include "loop.h"
 #include "quorder.h"
 
 struct caller;
 struct gate;
 struct route;
+struct stream;
 struct user;
 struct watch;
+struct websocket;
 struct exchange;
 
 /* A handler, which responds or makes another call. Its return value goes to libmicrohttpd, which
@@ -38,6 +41,8 @@ enum { PATH_WORDS_MAX = 2 };
 struct exchange {
     struct gate *gate;
     struct MHD_Connection *connection;
+    struct loop *loop;
+    struct loop_task resumption;
     const struct route *route;
     char *words[PATH_WORDS_MAX]; /* The values of the route's placeholders, such as {id}. */
     const char *origin;          /* The header Origin of a cross-origin request, or NULL. */
@@ -73,9 +78,13 @@ struct exchange {
     enum qo_code refused;              /* Why libquorder did not accept the call, or QO_CODE_OK. */
     struct waiting_client *waits_with; /* The pooled client of a long poll (waiting.h). */
 
-    bool is_stream;      /* It counts for --streams-per-address (feed/sse.h). */
-    uint64_t address;    /* If so, a hash of the client's address, or of the owner. */
-    struct watch *watch; /* See watch/watch.h; or NULL. */
+    bool is_stream;              /* It counts for --streams-per-address (feed/outlet.h). */
+    uint64_t address;            /* If so, a hash of the client's address, or of the owner. */
+    int64_t ends_us;             /* When the stream's JWT expires, by the wall clock. */
+    _Atomic bool is_closed;      /* Its WebSocket has ended, and waits for the stream's release. */
+    struct stream *stream;       /* See feed/streams.h; or NULL. */
+    struct watch *watch;         /* See watch/watch.h; or NULL. */
+    struct websocket *websocket; /* See feed/websocket.h; or NULL. */
 
     struct exchange *next; /* Links requests that wait for the same thing. */
     exchange_fn searched;  /* Continues after search_orders(). */

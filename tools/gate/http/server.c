@@ -1,5 +1,5 @@
 /*
- * See server.h. Thread: requests are handled on the threads of libmicrohttpd.
+ * See server.h. Thread: requests are handled on the loops (loop.h).
  *
  * A request is validated in two stages before the cluster is called. When the request line and the
  * headers (the head) have arrived, read_head() checks the origin, route, length, path and query,
@@ -9,6 +9,7 @@
 #include "server.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <malloc.h>
 #include <netdb.h>
 #include <stdio.h>
@@ -33,6 +34,7 @@
 #include "params.h"
 #include "rates.h"
 #include "route.h"
+#include "tls_socket.h"
 #include "url.h"
 
 /* -- The head -------------------------------------------------------------------------------- */
@@ -275,6 +277,7 @@ handle_request(void *context, struct MHD_Connection *connection, const char *pat
         exchange = mem_zalloc(sizeof *exchange);
         exchange->gate = context;
         exchange->connection = connection;
+        exchange->loop = loop_current();
         exchange->began_us = clock_monotonic_us();
         exchange->is_head = strcmp(method, "HEAD") == 0;
         exchange_count(exchange, true);
@@ -334,15 +337,6 @@ leave_encoded(void *context, struct MHD_Connection *connection, char *text)
     return strlen(text);
 }
 
-/* Discards the log lines of libmicrohttpd, because they only report closed connections. */
-static void
-ignore_log(void *context, const char *format, va_list arguments)
-{
-    (void)context;
-    (void)format;
-    (void)arguments;
-}
-
 /* Returns a listening socket, or -1 after printing the reason. */
 static int
 open_listener(const char *listen_at)
@@ -370,9 +364,9 @@ open_listener(const char *listen_at)
     return fd;
 }
 
-/* Raises the limit of open files as far as possible, and returns how many connections it allows. */
-static uint32_t
-connections_max(void)
+/* Raises the limit of open files as far as possible, and returns how many connections may use. */
+static int64_t
+files_max(void)
 {
     struct rlimit files = {0, 0};
     if (getrlimit(RLIMIT_NOFILE, &files) == 0 && files.rlim_cur < files.rlim_max) {
@@ -382,60 +376,99 @@ connections_max(void)
     if (getrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_cur < 2 * GATE_FILES_SPARE) {
         return GATE_FILES_SPARE;
     }
-    uint64_t most = files.rlim_cur - GATE_FILES_SPARE;
-    return most < GATE_CONNECTIONS_MAX ? (uint32_t)most : GATE_CONNECTIONS_MAX;
+    return (int64_t)files.rlim_cur - GATE_FILES_SPARE;
 }
 
-struct MHD_Daemon *
-server_start(struct gate *gate, uint32_t threads)
+/* The library's own limit does not cover the further descriptors of WebSockets. */
+static enum MHD_Result
+admit_connection(void *context, const struct sockaddr *address, socklen_t size)
+{
+    const struct gate *gate = context;
+    (void)address;
+    (void)size;
+    return atomic_load(&gate->files_left) > 0 ? MHD_YES : MHD_NO;
+}
+
+static void
+track_connection(void *context, struct MHD_Connection *connection, void **tls,
+                 enum MHD_ConnectionNotificationCode code)
+{
+    struct gate *gate = context;
+    if (code == MHD_CONNECTION_NOTIFY_STARTED) {
+        gate->files_left--;
+        *tls = gate->cert_file != NULL ? tls_socket_new(gate, connection) : NULL;
+    } else {
+        gate->files_left++;
+        mem_free(*tls);
+    }
+}
+
+/* Returns false if a resource of the process is exhausted. */
+static bool
+add_loop(int listener, struct gate *gate, uint32_t connections)
 {
     bool is_tls = gate->cert_file != NULL;
-    if (is_tls && !https_open(gate->cert_file, gate->key_file)) {
-        return NULL;
-    }
-    int fd = open_listener(gate->listen);
+    size_t buffer_bytes =
+        oidc_has_login(gate->oidc) ? GATE_LOGIN_CONNECTION_BYTES : GATE_CONNECTION_BYTES;
+    int fd = fcntl(listener, F_DUPFD_CLOEXEC, 0); /* Each loop closes its own. */
     if (fd < 0) {
-        return NULL;
+        return false;
+    }
+    struct MHD_Daemon *daemon = MHD_start_daemon(
+        MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | MHD_ALLOW_UPGRADE | (is_tls ? MHD_USE_TLS : 0),
+        0, admit_connection, gate, handle_request, gate, MHD_OPTION_LISTEN_SOCKET, fd,
+        MHD_OPTION_CONNECTION_LIMIT, connections, MHD_OPTION_CONNECTION_MEMORY_LIMIT, buffer_bytes,
+        MHD_OPTION_CONNECTION_TIMEOUT, GATE_SILENCE_S, MHD_OPTION_UNESCAPE_CALLBACK, leave_encoded,
+        NULL, MHD_OPTION_NOTIFY_COMPLETED, end_request, NULL, MHD_OPTION_NOTIFY_CONNECTION,
+        track_connection, gate, MHD_OPTION_SIGPIPE_HANDLED_BY_APP, 1,
+        /* For plain HTTP, the list ends here. */
+        is_tls ? MHD_OPTION_HTTPS_PRIORITIES : MHD_OPTION_END, HTTPS_PRIORITIES,
+        MHD_OPTION_HTTPS_CERT_CALLBACK2, https_choose_certificate, MHD_OPTION_END);
+    struct loop *loop = daemon != NULL ? loop_start(daemon) : NULL;
+    if (loop != NULL) {
+        gate->loops[gate->loops_count++] = loop;
+    }
+    return loop != NULL;
+}
+
+bool
+server_start(struct gate *gate, uint32_t threads)
+{
+    if (gate->cert_file != NULL && !https_open(gate->cert_file, gate->key_file)) {
+        return false;
+    }
+    int listener = open_listener(gate->listen);
+    if (listener < 0) {
+        return false;
     }
     /* Every request allocates blocks above 1 KiB, and malloc empties its fast bins for each of
      * them. So these bins cost more than they save. */
     (void)mallopt(M_MXFAST, 0);
-    size_t buffer_bytes =
-        oidc_has_login(gate->oidc) ? GATE_LOGIN_CONNECTION_BYTES : GATE_CONNECTION_BYTES;
-    /* The server uses poll() and not epoll, for two reasons: epoll needs two more system calls to
-     * suspend and resume a connection, and with epoll, libmicrohttpd 0.9.75 occasionally stops
-     * reading a connection. The list for poll() is short even with many streams of server-sent
-     * events, because it omits suspended connections. */
-    struct MHD_Daemon *daemon = MHD_start_daemon(
-        MHD_USE_POLL_INTERNAL_THREAD | MHD_ALLOW_SUSPEND_RESUME | MHD_USE_ERROR_LOG |
-            (is_tls ? MHD_USE_TLS : 0),
-        0, NULL, NULL, handle_request, gate, MHD_OPTION_EXTERNAL_LOGGER, ignore_log, NULL,
-        MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_THREAD_POOL_SIZE, threads,
-        MHD_OPTION_CONNECTION_LIMIT, connections_max(), MHD_OPTION_CONNECTION_MEMORY_LIMIT,
-        buffer_bytes, MHD_OPTION_CONNECTION_TIMEOUT, GATE_SILENCE_S, MHD_OPTION_UNESCAPE_CALLBACK,
-        leave_encoded, NULL, MHD_OPTION_NOTIFY_COMPLETED, end_request, NULL,
-        /* For plain HTTP, the list ends here. */
-        is_tls ? MHD_OPTION_HTTPS_PRIORITIES : MHD_OPTION_END, HTTPS_PRIORITIES,
-        MHD_OPTION_HTTPS_CERT_CALLBACK2, https_choose_certificate, MHD_OPTION_END);
-    if (daemon == NULL) {
+    int64_t files = files_max();
+    uint32_t connections = files < GATE_CONNECTIONS_MAX ? (uint32_t)files : GATE_CONNECTIONS_MAX;
+    gate->files_left = files;
+    while (gate->loops_count < threads && add_loop(listener, gate, connections / threads)) {
+    }
+    close(listener);
+    if (gate->loops_count < threads) {
         fprintf(stderr, "quorder-gate: cannot start the server on %s\n", gate->listen);
-        close(fd);
     }
-    return daemon;
+    return gate->loops_count == threads;
 }
 
 void
-server_stop_listening(struct MHD_Daemon *daemon)
+server_stop_listening(struct gate *gate)
 {
-    int fd = MHD_quiesce_daemon(daemon);
-    if (fd >= 0) {
-        close(fd);
+    for (uint32_t i = 0; i < gate->loops_count; i++) {
+        loop_stop_listening(gate->loops[i]);
     }
 }
 
 void
-server_stop(struct MHD_Daemon *daemon)
+server_stop(struct gate *gate)
 {
-    MHD_stop_daemon(daemon);
+    for (uint32_t i = 0; i < gate->loops_count; i++) {
+        loop_stop(gate->loops[i]);
+    }
     https_close();
 }

@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "base64url.h"
+#include "common/hash.h"
 #include "gate_limits.h"
 
 enum {
@@ -15,6 +16,7 @@ enum {
 struct key {
     cjose_jwk_t *jwk;
     json_t *members; /* The key as the provider has published it. */
+    uint64_t fingerprint;
 };
 
 struct keys {
@@ -91,7 +93,9 @@ keys_read(const json_t *document)
         json_t *members = json_array_get(list, i);
         cjose_jwk_t *jwk = import_key(members);
         if (jwk != NULL) {
-            keys->items[keys->count++] = (struct key){jwk, json_incref(members)};
+            const char *number = text_of(members, member_is(members, "kty", "RSA") ? "n" : "x");
+            keys->items[keys->count++] =
+                (struct key){jwk, json_incref(members), hash_xxh64(bytes_text(number))};
         }
     }
     return keys;
@@ -101,6 +105,17 @@ uint32_t
 keys_count(const struct keys *keys)
 {
     return keys != NULL ? keys->count : 0;
+}
+
+bool
+keys_have(const struct keys *keys, uint64_t fingerprint)
+{
+    for (uint32_t i = 0; i < keys_count(keys); i++) {
+        if (keys->items[i].fingerprint == fingerprint) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void
@@ -131,7 +146,7 @@ is_signed_by(const struct key *key, const char *jwt)
 
 /* Of the header, only `alg` and `kid` select a key. Keys and URLs in it are ignored. */
 static enum jwt_verdict
-verify_signature(const struct keys *keys, const json_t *header, const char *jwt,
+verify_signature(const struct keys *keys, const json_t *header, const char *jwt, uint64_t *key_out,
                  const char **why_out)
 {
     const char *algorithm = text_of(header, "alg"), *id = text_of(header, "kid");
@@ -141,6 +156,7 @@ verify_signature(const struct keys *keys, const json_t *header, const char *jwt,
         bool is_named = id[0] != '\0' && member_is(key->members, "kid", id);
         bool may_fit = is_named || id[0] == '\0' || text_of(key->members, "kid")[0] == '\0';
         if (may_fit && is_for_algorithm(key->members, algorithm) && is_signed_by(key, jwt)) {
+            *key_out = key->fingerprint;
             return JWT_VALID;
         }
         is_known = is_known || is_named;
@@ -179,7 +195,8 @@ check_header(const json_t *header)
 }
 
 enum jwt_verdict
-keys_verify(const struct keys *keys, const char *jwt, json_t **claims_out, const char **why_out)
+keys_verify(const struct keys *keys, const char *jwt, json_t **claims_out, uint64_t *key_out,
+            const char **why_out)
 {
     const char *dot = strchr(jwt, '.'), *last_dot = strrchr(jwt, '.');
     *why_out = "The JWT is malformed.";
@@ -192,7 +209,7 @@ keys_verify(const struct keys *keys, const char *jwt, json_t **claims_out, const
     if (header != NULL && check_header(header) != NULL) {
         *why_out = check_header(header);
     } else if (header != NULL && claims != NULL && base64url_is_valid(bytes_text(last_dot + 1))) {
-        verdict = verify_signature(keys, header, jwt, why_out);
+        verdict = verify_signature(keys, header, jwt, key_out, why_out);
     }
     *claims_out = verdict == JWT_VALID ? json_incref(claims) : NULL;
     json_decref(header);

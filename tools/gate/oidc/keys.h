@@ -26,9 +26,13 @@ void keys_free(struct keys *keys);
 /* `keys` may be NULL, here and below. */
 uint32_t keys_count(const struct keys *keys);
 
+/* Reports whether the set has the key with this fingerprint. */
+bool keys_have(const struct keys *keys, uint64_t fingerprint);
+
 /* Checks the header and the signature of a JWT. If they are valid, sets `*claims_out`, which the
- * caller releases. Otherwise, sets `*why_out` to a constant message. */
+ * caller releases, and the fingerprint of the key. Otherwise, sets `*why_out` to a constant
+ * message. */
 enum jwt_verdict keys_verify(const struct keys *keys, const char *jwt, json_t **claims_out,
-                             const char **why_out);
+                             uint64_t *key_out, const char **why_out);
 
 #endif

@@ -65,11 +65,13 @@ verify_and_remember(struct oidc *oidc, const char *jwt, struct verified *verifie
                     const char **why_out)
 {
     json_t *claims = NULL;
-    enum jwt_verdict verdict = provider_verify(oidc->provider, jwt, &claims, why_out);
+    uint64_t key = 0;
+    enum jwt_verdict verdict = provider_verify(oidc->provider, jwt, &claims, &key, why_out);
     if (verdict != JWT_VALID) {
         return verdict;
     }
     *why_out = user_read(oidc->settings, claims, &verified->user);
+    verified->user.key = key;
     json_decref(claims);
     if (*why_out != NULL) {
         return JWT_INVALID;

@@ -185,13 +185,22 @@ provider_refresh(struct provider *provider, struct exchange *exchange, exchange_
 /* -- What is known --------------------------------------------------------------------------- */
 
 enum jwt_verdict
-provider_verify(struct provider *provider, const char *jwt, json_t **claims_out,
+provider_verify(struct provider *provider, const char *jwt, json_t **claims_out, uint64_t *key_out,
                 const char **why_out)
 {
     pthread_rwlock_rdlock(&provider->keys_lock);
-    enum jwt_verdict verdict = keys_verify(provider->keys, jwt, claims_out, why_out);
+    enum jwt_verdict verdict = keys_verify(provider->keys, jwt, claims_out, key_out, why_out);
     pthread_rwlock_unlock(&provider->keys_lock);
     return verdict;
+}
+
+bool
+provider_has_key(struct provider *provider, uint64_t fingerprint)
+{
+    pthread_rwlock_rdlock(&provider->keys_lock);
+    bool has = keys_have(provider->keys, fingerprint);
+    pthread_rwlock_unlock(&provider->keys_lock);
+    return has;
 }
 
 bool

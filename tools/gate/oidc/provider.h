@@ -33,7 +33,8 @@ enum MHD_Result provider_refresh(struct provider *provider, struct exchange *exc
 
 /* Like keys_verify(), with the known keys. */
 enum jwt_verdict provider_verify(struct provider *provider, const char *jwt, json_t **claims_out,
-                                 const char **why_out);
+                                 uint64_t *key_out, const char **why_out);
+bool provider_has_key(struct provider *provider, uint64_t fingerprint);
 bool provider_has_keys(struct provider *provider);
 /* Returns a number that grows whenever the keys are replaced. It is 0 before the first keys. */
 uint64_t provider_generation(const struct provider *provider);

@@ -10,6 +10,7 @@ struct user {
     char actor[QO_ACTOR_MAX + 1];
     char name[QO_ACTOR_MAX + 1]; /* For people to read. */
     uint64_t subject;            /* A hash of `sub`, for the rate limit. */
+    uint64_t key;                /* The fingerprint of the key that has signed the JWT (keys.h). */
     int64_t begins_us, expires_us;
     uint32_t map; /* The index of the first --oidc-map that applies, or USER_NO_MAP. */
 };

@@ -42,9 +42,10 @@ static const struct wire_param feed_params[] = {
      .required = true,
      .about = "The name of the machine."},
     {.name = "id", .type = WIRE_TYPE_IDS, .about = "Only events of these orders."},
+    FEED_NOTICES_PARAM,
     {.name = OWNER_TOKEN_PARAM,
      .type = WIRE_TYPE_TEXT,
-     .about = "The JWT, for an `EventSource`, which cannot send the header Authorization."},
+     .about = "The JWT, for a browser's stream, which cannot send the header Authorization."},
     {.name = NULL},
 };
 
@@ -93,7 +94,7 @@ const struct route owner_routes[] = {
      .own = feed_params,
      .begin = follow_as_owner,
      .type = "text/event-stream",
-     .about = "Follow the events of your orders as server-sent events; `Last-Event-ID` resumes."},
+     .about = "Follow the events of your orders over a WebSocket or as server-sent events."},
     {.method = "GET",
      .path = "/resources/{kind}",
      .name = "watchResources",

@@ -5,9 +5,8 @@
 #include <stdlib.h>
 
 #include "common/clock.h"
-#include "feed/sse.h"
+#include "feed/outlet.h"
 #include "http/params.h"
-#include "oidc/user.h"
 #include "shelf.h"
 #include "tools/json.h"
 #include "tools/text.h"
@@ -23,12 +22,11 @@ struct slot {
 struct watch {
     struct list_link link; /* In `shelf->open` if `is_open`, else in `shelf->opening`. */
     struct shelf *shelf;
-    struct MHD_Connection *connection;
+    struct exchange *exchange;
     bool is_open, is_suspended, has_ended;
     struct problem problem; /* The reason why it could not open. */
     uint64_t since;         /* The first values must come from calls with a higher number. */
     uint32_t fresh_count;   /* The leading slots that have such a value. */
-    int64_t ends_us;        /* By the wall clock, because its JWT expires; or 0. */
     int64_t written_us;
     struct buf text; /* Events that libmicrohttpd has not taken yet, from `text_taken` on. */
     size_t text_taken;
@@ -43,7 +41,7 @@ resume_watch(struct watch *watch)
 {
     if (watch->is_suspended) {
         watch->is_suspended = false;
-        MHD_resume_connection(watch->connection);
+        exchange_resume(watch->exchange);
     }
 }
 
@@ -102,7 +100,7 @@ watch_notify_failure(struct shelf *shelf, const struct problem *problem, bool is
 static bool
 has_expired(const struct watch *watch)
 {
-    return watch->ends_us != 0 && clock_wall_us() >= watch->ends_us;
+    return outlet_check(watch->exchange) != OUTLET_OPEN;
 }
 
 static bool
@@ -154,7 +152,7 @@ write_levels(struct watch *watch, char *buffer, size_t size)
     }
     if (watch->text.size == 0) {
         watch->is_suspended = true;
-        MHD_suspend_connection(watch->connection);
+        outlet_suspend(watch->exchange);
         return 0;
     }
     size_t left = watch->text.size - watch->text_taken;
@@ -192,8 +190,8 @@ respond_watch(struct exchange *exchange)
         return exchange_respond_problem(exchange, problem.status, problem.json,
                                         problem.retry_after_s);
     }
-    return exchange->is_head ? sse_respond_head(exchange)
-                             : sse_respond(exchange, read_watch, watch, NULL);
+    return exchange->is_head ? outlet_respond_head(exchange)
+                             : outlet_respond(exchange, read_watch, watch);
 }
 
 /* Returns false if the gateway watches too many articles. */
@@ -242,10 +240,8 @@ open_watch(struct exchange *exchange, const json_t *names)
         shelf_find(exchange->gate->watches, exchange->caller, param_text(exchange, "kind"));
     struct watch *watch = mem_zalloc(sizeof *watch + json_array_size(names) * sizeof(struct slot));
     watch->shelf = shelf;
-    watch->connection = exchange->connection;
+    watch->exchange = exchange;
     watch->since = shelf->reads_started;
-    watch->ends_us =
-        exchange->user != NULL ? user_stream_end_us(exchange->user, clock_wall_us()) : 0;
     list_append(&shelf->opening, &watch->link);
     if (!add_slots(watch, names)) {
         remove_watch(watch);
@@ -262,8 +258,8 @@ enum MHD_Result
 watch_begin(struct exchange *exchange, const json_t *names)
 {
     struct watches *watches = exchange->gate->watches;
-    if (!exchange->is_head && !sse_admit(exchange)) {
-        return sse_reject_address(exchange);
+    if (!exchange->is_head && !outlet_admit(exchange)) {
+        return outlet_reject_address(exchange);
     }
     pthread_mutex_lock(&watches->mutex);
     bool opens = !watches->ending && open_watch(exchange, names);

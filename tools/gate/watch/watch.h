@@ -7,7 +7,7 @@
  *
  * Threads: watch_begin(), watch_free() and the callback of libmicrohttpd run on the thread of the
  * HTTP request. Values arrive on the thread of a libquorder client. The other functions run on the
- * main thread. One mutex protects all watches. It is taken before the locks of libmicrohttpd, and a
+ * main thread. One mutex protects all watches. It is taken before the lock of a loop, and a
  * thread never waits while holding it.
  */
 #ifndef GATE_WATCH_WATCH_H

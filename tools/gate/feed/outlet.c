@@ -1,13 +1,16 @@
-/* See sse.h. Thread: that of the HTTP request. */
-#include "sse.h"
+/* See outlet.h. Thread: that of the HTTP request. */
+#include "outlet.h"
 
 #include "common/assert.h"
+#include "common/clock.h"
 #include "gate.h"
 #include "http/rates.h"
 #include "login.h"
+#include "oidc/oidc.h"
+#include "websocket.h"
 
 bool
-sse_admit(struct exchange *exchange)
+outlet_admit(struct exchange *exchange)
 {
     struct gate *gate = exchange->gate;
     const union MHD_ConnectionInfo *info =
@@ -16,6 +19,9 @@ sse_admit(struct exchange *exchange)
     exchange->address = is_owner       ? login_hash(exchange)
                         : info != NULL ? rates_hash_address(info->client_addr)
                                        : 0;
+    if (exchange->user != NULL) {
+        exchange->ends_us = user_stream_end_us(exchange->user, clock_wall_us());
+    }
     pthread_mutex_lock(&gate->addresses_mutex);
     exchange->is_stream =
         addresses_add(&gate->addresses, exchange->address, gate->address_streams_max);
@@ -24,14 +30,14 @@ sse_admit(struct exchange *exchange)
 }
 
 enum MHD_Result
-sse_reject_address(struct exchange *exchange)
+outlet_reject_address(struct exchange *exchange)
 {
     return exchange_problem(exchange, MHD_HTTP_TOO_MANY_REQUESTS, "overloaded",
                             "Your IP address has too many open feeds.", 10);
 }
 
 void
-sse_release(struct exchange *exchange)
+outlet_release(struct exchange *exchange)
 {
     struct gate *gate = exchange->gate;
     if (exchange->is_stream) {
@@ -52,12 +58,39 @@ respond_stream(struct exchange *exchange, struct MHD_Response *response)
     return exchange_respond(exchange, MHD_HTTP_OK, response);
 }
 
-enum MHD_Result
-sse_respond(struct exchange *exchange, MHD_ContentReaderCallback read, void *context,
-            MHD_ContentReaderFreeCallback end)
+enum outlet_end
+outlet_check(const struct exchange *exchange)
 {
+    const struct gate *gate = exchange->gate;
+    if (atomic_load(&gate->stopping)) {
+        return OUTLET_STOPPING;
+    }
+    if (exchange->ends_us != 0 && clock_wall_us() >= exchange->ends_us) {
+        return OUTLET_EXPIRED;
+    }
+    if (exchange->user != NULL &&
+        !provider_has_key(oidc_provider(gate->oidc), exchange->user->key)) {
+        return OUTLET_REVOKED;
+    }
+    return atomic_load(&exchange->is_closed) ? OUTLET_CLOSED : OUTLET_OPEN;
+}
+
+enum MHD_Result
+outlet_respond(struct exchange *exchange, MHD_ContentReaderCallback read, void *context)
+{
+    if (websocket_is_requested(exchange)) {
+        return websocket_respond(exchange, read, context);
+    }
     return respond_stream(exchange, MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, QO_KIB(1u),
-                                                                      read, context, end));
+                                                                      read, context, NULL));
+}
+
+void
+outlet_suspend(struct exchange *exchange)
+{
+    if (exchange->websocket == NULL) {
+        MHD_suspend_connection(exchange->connection);
+    }
 }
 
 static ssize_t
@@ -74,7 +107,7 @@ read_nothing(void *context, uint64_t position, char *buffer, size_t size)
 /* With chunked encoding, libmicrohttpd 0.9.75 would send the last chunk after the
  * headers, where clients expect the next response. So the connection is closed instead. */
 enum MHD_Result
-sse_respond_head(struct exchange *exchange)
+outlet_respond_head(struct exchange *exchange)
 {
     struct MHD_Response *response =
         MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, QO_KIB(1u), read_nothing, NULL, NULL);

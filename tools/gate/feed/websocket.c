@@ -1,0 +1,364 @@
+/* See websocket.h. Thread: that of the HTTP request. */
+#include "websocket.h"
+
+#include <errno.h>
+#include <gnutls/crypto.h>
+#include <strings.h>
+#include <wslay/wslay.h>
+
+#include "gate.h"
+#include "outlet.h"
+#include "tools/base64.h"
+#include "tools/text.h"
+
+#define KEY_SUFFIX "258EAFA5-E914-47DA-95CA-C5AB0DC85B11" /* RFC 6455, 1.3 */
+enum { KEY_CHARACTERS = 24, SHA1_BYTES = 20, CODE_UNAUTHORIZED = 4401 };
+
+struct websocket {
+    struct exchange *exchange;
+    MHD_ContentReaderCallback read;
+    void *context;
+    struct buf text; /* The beginning of the next server-sent event. */
+    bool is_waiting; /* The stream has promised to resume the exchange, which must stay. */
+
+    struct MHD_UpgradeResponseHandle *upgrade; /* NULL once it is returned to the library. */
+    wslay_event_context_ptr frames;
+    int fd;
+    struct watcher *watcher;
+    struct watcher *hangup; /* With TLS, `fd` does not report that the client has left. */
+    size_t input_bytes;     /* In this second. */
+    uint32_t age_s, silent_s, closing_s;
+    bool is_closing, is_broken;
+};
+
+static const struct ending {
+    uint16_t code;
+    const char *reason;
+} endings[] = {
+    [OUTLET_OPEN] = {WSLAY_CODE_NORMAL_CLOSURE, "the stream has ended; reconnect"},
+    [OUTLET_CLOSED] = {WSLAY_CODE_NORMAL_CLOSURE, ""},
+    [OUTLET_STOPPING] = {WSLAY_CODE_GOING_AWAY, "the gateway is stopping"},
+    [OUTLET_EXPIRED] = {CODE_UNAUTHORIZED, "the JWT has expired"},
+    [OUTLET_REVOKED] = {CODE_UNAUTHORIZED, "the key of the JWT was revoked"},
+};
+
+/* Only the first reason is sent. */
+static void
+begin_closing(struct websocket *websocket, struct ending ending)
+{
+    websocket->is_closing = true;
+    (void)wslay_event_queue_close(websocket->frames, ending.code, (const uint8_t *)ending.reason,
+                                  strlen(ending.reason));
+}
+
+/* -- Messages -------------------------------------------------------------------------------- */
+
+/* Returns the rest of the line that begins with `prefix`, or BYTES_NONE. */
+static struct bytes
+find_field(const char *event, struct bytes prefix)
+{
+    for (const char *line = event; *line != '\n'; line = strchr(line, '\n') + 1) {
+        if (strncmp(line, (const char *)prefix.data, prefix.size) == 0) {
+            return bytes_make(line + prefix.size, strcspn(line + prefix.size, "\n"));
+        }
+    }
+    return BYTES_NONE;
+}
+
+/* The gateway chooses all names and ids, so they need no escapes. `data` is one line of JSON. */
+static void
+queue_event(struct websocket *websocket, const char *event)
+{
+    struct bytes name = find_field(event, bytes_text("event: "));
+    struct bytes id = find_field(event, bytes_text("id: "));
+    struct bytes data = find_field(event, bytes_text("data: "));
+    struct buf json = {0};
+    if (data.data == NULL) {
+        return;
+    }
+    text_format(&json, "{\"event\":\"%.*s\",", BYTES_FORMAT(name));
+    if (id.data != NULL) {
+        text_format(&json, "\"id\":\"%.*s\",\"data\":", BYTES_FORMAT(id));
+    } else {
+        text_format(&json, "\"id\":null,\"data\":");
+    }
+    buf_append(&json, data.data, data.size);
+    buf_put_u8(&json, '}');
+    const struct wslay_event_msg message = {WSLAY_TEXT_FRAME, json.data, json.size};
+    websocket->is_broken |= wslay_event_queue_msg(websocket->frames, &message) != 0;
+    buf_free(&json);
+}
+
+static void
+read_stream(struct websocket *websocket)
+{
+    char part[GATE_WEBSOCKET_TURN_BYTES];
+    ssize_t size = websocket->read(websocket->context, 0, part, sizeof part);
+    websocket->is_waiting = size == 0;
+    if (size < 0) {
+        begin_closing(websocket, endings[outlet_check(websocket->exchange)]);
+    } else if (size > 0) {
+        struct buf text = websocket->text;
+        buf_append(&text, part, (size_t)size);
+        buf_put_u8(&text, 0);
+        const char *event = (const char *)text.data;
+        for (const char *end = NULL; (end = strstr(event, "\n\n")) != NULL; event = end + 2) {
+            queue_event(websocket, event);
+        }
+        websocket->text = (struct buf){0};
+        buf_append(&websocket->text, event, strlen(event));
+        buf_free(&text);
+    }
+}
+
+/* -- Callbacks of libwslay ------------------------------------------------------------------- */
+
+static ssize_t
+report_transfer(wslay_event_context_ptr frames, ssize_t size)
+{
+    if (size > 0) {
+        return size;
+    }
+    wslay_event_set_error(frames, size < 0 && errno == EAGAIN ? WSLAY_ERR_WOULDBLOCK
+                                                              : WSLAY_ERR_CALLBACK_FAILURE);
+    return -1;
+}
+
+static ssize_t
+send_bytes(wslay_event_context_ptr frames, const uint8_t *data, size_t size, int flags,
+           void *context)
+{
+    const struct websocket *websocket = context;
+    return report_transfer(
+        frames, send(websocket->fd, data, size, (flags & WSLAY_MSG_MORE) != 0 ? MSG_MORE : 0));
+}
+
+static ssize_t
+/* NOLINTNEXTLINE(bugprone-easily-swappable-parameters): the library dictates the signature. */
+receive_bytes(wslay_event_context_ptr frames, uint8_t *data, size_t size, int flags, void *context)
+{
+    struct websocket *websocket = context;
+    (void)flags;
+    if (websocket->input_bytes > GATE_WEBSOCKET_INPUT_MAX) {
+        begin_closing(websocket, (struct ending){WSLAY_CODE_POLICY_VIOLATION, "too many frames"});
+        wslay_event_set_error(frames, WSLAY_ERR_WOULDBLOCK);
+        return -1;
+    }
+    ssize_t received = recv(websocket->fd, data, size, 0);
+    websocket->input_bytes += received > 0 ? (size_t)received : 0;
+    return report_transfer(frames, received);
+}
+
+static void
+reject_messages(wslay_event_context_ptr frames,
+                const struct wslay_event_on_frame_recv_start_arg *frame, void *context)
+{
+    (void)frames;
+    if (!wslay_is_ctrl_frame(frame->opcode)) {
+        begin_closing(context,
+                      (struct ending){WSLAY_CODE_UNSUPPORTED_DATA, "send commands with HTTP"});
+    }
+}
+
+/* -- The connection -------------------------------------------------------------------------- */
+
+static bool
+wants_text(const struct websocket *websocket)
+{
+    return !websocket->is_waiting && !websocket->is_closing && !websocket->is_broken;
+}
+
+/* Returns the connection to libmicrohttpd, which frees the exchange after its last byte. */
+static void
+release_connection(struct websocket *websocket)
+{
+    websocket->is_closing = true;
+    atomic_store(&websocket->exchange->is_closed, true);
+    watcher_set(websocket->watcher, 0);
+    (void)shutdown(websocket->fd, SHUT_WR);
+    if (websocket->is_broken) { /* With TLS, the library would wait for a slow client forever. */
+        (void)shutdown(socket_of(websocket->exchange->connection), SHUT_RDWR);
+    }
+    if (!websocket->is_waiting && websocket->upgrade != NULL) {
+        (void)MHD_upgrade_action(websocket->upgrade, MHD_UPGRADE_ACTION_CLOSE);
+        websocket->upgrade = NULL;
+    }
+}
+
+static void
+send_messages(struct websocket *websocket)
+{
+    wslay_event_context_ptr frames = websocket->frames;
+    /* The second read usually finds no more text, which saves a turn of the loop. */
+    for (int i = 0; i < 2; i++) {
+        if (wants_text(websocket) && !wslay_event_want_write(frames)) {
+            read_stream(websocket);
+        }
+        websocket->is_broken = websocket->is_broken || wslay_event_send(frames) != 0;
+    }
+    bool is_full = wslay_event_want_write(frames);
+    if (websocket->is_broken || (!is_full && !wslay_event_want_read(frames))) {
+        release_connection(websocket);
+        return;
+    }
+    /* While the socket is full, each ping that is read would add a pong to the queue. */
+    bool reads = !is_full && websocket->input_bytes <= GATE_WEBSOCKET_INPUT_MAX;
+    watcher_set(websocket->watcher, (reads ? WATCHER_READABLE : 0) |
+                                        (is_full || wants_text(websocket) ? WATCHER_WRITABLE : 0));
+}
+
+static void
+check_times(struct websocket *websocket)
+{
+    static const struct wslay_event_msg ping = {.opcode = WSLAY_PING};
+    enum outlet_end end = outlet_check(websocket->exchange);
+    websocket->input_bytes = 0;
+    if (websocket->is_closing) {
+        websocket->is_broken |= ++websocket->closing_s >= GATE_CLOSE_S;
+    } else if (end != OUTLET_OPEN) {
+        begin_closing(websocket, endings[end]);
+    } else if (++websocket->silent_s >= GATE_SILENCE_S) {
+        begin_closing(websocket,
+                      (struct ending){WSLAY_CODE_POLICY_VIOLATION, "no answer to pings"});
+    } else if (websocket->age_s++ % GATE_PING_S == 0) {
+        websocket->is_broken |= wslay_event_queue_msg(websocket->frames, &ping) != 0;
+    }
+}
+
+static void
+handle_events(void *context, int events)
+{
+    struct websocket *websocket = context;
+    if (events == WATCHER_TICK) {
+        check_times(websocket);
+    } else {
+        websocket->silent_s = 0;
+    }
+    if ((events & WATCHER_READABLE) != 0) {
+        websocket->is_broken |= wslay_event_recv(websocket->frames) != 0;
+        websocket->is_closing |= !wslay_event_want_read(websocket->frames);
+    }
+    send_messages(websocket);
+}
+
+static void
+handle_hangup(void *context, int events)
+{
+    struct websocket *websocket = context;
+    if (events != WATCHER_TICK) {
+        watcher_set(websocket->hangup, 0);
+        websocket->is_broken = true;
+        release_connection(websocket);
+    }
+}
+
+void
+websocket_resume(struct websocket *websocket)
+{
+    websocket->is_waiting = false;
+    send_messages(websocket);
+}
+
+/* -- The upgrade ----------------------------------------------------------------------------- */
+
+/* NOLINTBEGIN(readability-function-size,bugprone-easily-swappable-parameters): see microhttpd.h. */
+static void
+open_websocket(void *context, struct MHD_Connection *connection, void *exchange, const char *early,
+               size_t early_size, MHD_socket fd, struct MHD_UpgradeResponseHandle *upgrade)
+{
+    static const struct wslay_event_callbacks callbacks = {.recv_callback = receive_bytes,
+                                                           .send_callback = send_bytes,
+                                                           .on_frame_recv_start_callback =
+                                                               reject_messages};
+    struct websocket *websocket = context;
+    (void)early;
+    exchange_count(exchange, false);
+    int error = wslay_event_context_server_init(&websocket->frames, &callbacks, websocket);
+    QO_ASSERT(error == 0);
+    wslay_event_config_set_no_buffering(websocket->frames, 1);
+    websocket->upgrade = upgrade;
+    websocket->fd = fd;
+    websocket->watcher = watcher_new(fd, handle_events, websocket, WATCHER_WRITABLE);
+    if (fd != socket_of(connection)) {
+        websocket->hangup =
+            watcher_new(socket_of(connection), handle_hangup, websocket, WATCHER_HANGUP);
+    }
+    if (early_size > 0) { /* RFC 6455, 4.1 */
+        begin_closing(websocket,
+                      (struct ending){WSLAY_CODE_PROTOCOL_ERROR, "data before the upgrade"});
+    }
+}
+/* NOLINTEND(readability-function-size,bugprone-easily-swappable-parameters) */
+
+static const char *
+header_of(const struct exchange *exchange, const char *name)
+{
+    const char *value = MHD_lookup_connection_value(exchange->connection, MHD_HEADER_KIND, name);
+    return value != NULL ? value : "";
+}
+
+static int
+further_files(const struct gate *gate)
+{
+    return gate->cert_file != NULL ? 2 : 0;
+}
+
+bool
+websocket_is_requested(const struct exchange *exchange)
+{
+    return strcasecmp(header_of(exchange, "Upgrade"), "websocket") == 0;
+}
+
+static void
+add_accept_header(struct MHD_Response *response, const char *key)
+{
+    struct buf text = {0};
+    uint8_t digest[SHA1_BYTES];
+    char encoded[BASE64_SIZE(SHA1_BYTES)];
+    text_format(&text, "%s" KEY_SUFFIX, key);
+    int error = gnutls_hash_fast(GNUTLS_DIG_SHA1, text.data, text.size, digest);
+    QO_ASSERT(error == 0);
+    base64_write(bytes_make(digest, sizeof digest), encoded);
+    (void)MHD_add_response_header(response, "Sec-WebSocket-Accept", encoded);
+    buf_free(&text);
+}
+
+enum MHD_Result
+websocket_respond(struct exchange *exchange, MHD_ContentReaderCallback read, void *context)
+{
+    struct gate *gate = exchange->gate;
+    const char *key = header_of(exchange, "Sec-WebSocket-Key");
+    if (strlen(key) != KEY_CHARACTERS ||
+        strcmp(header_of(exchange, "Sec-WebSocket-Version"), "13") != 0) {
+        return exchange_reject(exchange, "Upgrade",
+                               "A WebSocket needs `Sec-WebSocket-Key` and version 13.");
+    }
+    if (gate->files_left < further_files(gate)) {
+        return exchange_problem(exchange, MHD_HTTP_SERVICE_UNAVAILABLE, "overloaded",
+                                "This gateway has reached its limit of open files.", 10);
+    }
+    gate->files_left -= further_files(gate);
+    exchange->websocket = mem_alloc(sizeof *exchange->websocket);
+    *exchange->websocket =
+        (struct websocket){.exchange = exchange, .read = read, .context = context};
+    struct MHD_Response *response =
+        MHD_create_response_for_upgrade(open_websocket, exchange->websocket);
+    QO_ASSERT(response != NULL);
+    (void)MHD_add_response_header(response, "Upgrade", "websocket");
+    add_accept_header(response, key);
+    return exchange_respond(exchange, MHD_HTTP_SWITCHING_PROTOCOLS, response);
+}
+
+void
+websocket_free(struct websocket *websocket)
+{
+    if (websocket != NULL) {
+        struct gate *gate = websocket->exchange->gate;
+        gate->files_left += further_files(gate);
+        watcher_free(websocket->watcher);
+        watcher_free(websocket->hangup);
+        wslay_event_context_free(websocket->frames);
+        buf_free(&websocket->text);
+        mem_free(websocket);
+    }
+}

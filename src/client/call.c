@@ -394,7 +394,9 @@ call_dispatch(struct calls *calls)
         struct node *node =
             cluster_choose(calls->cluster, call->request.node_address, call->request.wants_leader);
         QO_ASSERT(node == NULL || node->state == NODE_READY);
-        if (node != NULL && node_has_room(node)) {
+        if (call->is_cancelled) {
+expire_call(call);
+} else         if (node != NULL && node_has_room(node)) {
             list_remove(link);
             send_copy(call, node);
         } else if (node == NULL &&
@@ -404,6 +406,42 @@ call_dispatch(struct calls *calls)
             end_call(call, outcome_without_answer(call));
         }
     }
+}
+
+/* -- Cancelling -------------------------------------------------------------------------------- */
+
+void
+call_cancel_waits(struct link *all, const void *context)
+{
+    for (struct link *link = all->after; link != all; link = link->after) {
+        struct call *call = LIST_ITEM(link, struct call, all);
+        if (call->context == context && call->request.is_write && call->request.wire.wait_ms > 0) {
+            call->is_cancelled = true;
+        }
+    }
+}
+
+/* An error only means that the node does not know the method. */
+static const char *
+ignore_answer(void *context, struct node *node, const struct wire_answer *answer)
+{
+    (void)context;
+    (void)node;
+    (void)answer;
+    return NULL;
+}
+
+static void
+send_cancel(struct call *call)
+{
+    static const struct sender sender = {.answered = ignore_answer, .sends_calls = true};
+    struct wire_request request = {.method = WIRE_WAIT_CANCEL, .cancelled = call->msgid};
+    if (!node_has_room(call->node)) {
+        set_timer(call->calls, call->calls->cluster->now_us + QO_CLIENT_RETRY_MS_MIN * INT64_C(1000));
+        return;
+    }
+    (void)node_send(call->node, &request, NULL, &sender, NULL, INT64_MAX);
+    call->has_sent_cancel = true;
 }
 
 /* -- Time -------------------------------------------------------------------------------------- */
@@ -441,6 +479,9 @@ call_timers(struct calls *calls)
             continue;
         }
         set_timer(calls, call->request.deadline_us);
+if (call->is_cancelled && !call->has_sent_cancel && call->node != NULL) {
+send_cancel(call);
+}
         bool rests = call->node == NULL && !list_has(&call->place);
         if (rests && call->not_before_us <= now_us) {
             queue_call(call);

@@ -43,6 +43,8 @@ struct call {
     uint32_t redirects;       /* Consecutive answers that named another node as the leader. */
     uint32_t copies;          /* The number of copies that were sent completely. */
     bool doubt;               /* The effect of some copy is unknown (judge.h). */
+    bool is_cancelled; /* By qo_cancel_wait(): the call sends no further copy. */
+    bool has_sent_cancel;
     bool done_in_part;        /* At least one operation of a batch has succeeded. */
     int64_t live_until_us;    /* Until this time, a node may still execute an earlier copy. */
     struct qo_result *result; /* The last answer or failure, or NULL if there is none yet. */
@@ -61,6 +63,9 @@ void calls_init(struct calls *calls, struct cluster *cluster, struct inbox *inbo
 struct call *call_new(const struct qo_request *request, const struct request_defaults *defaults);
 /* Frees a call that was never added to the inbox. Thread: any. */
 void call_free(struct call *call);
+
+/* Marks the takes with this context in a list of calls. Thread: the owner of the list. */
+void call_cancel_waits(struct link *all, const void *context);
 
 /* Starts a call that was in the inbox. */
 void call_begin(struct calls *calls, struct call *call);

@@ -28,6 +28,19 @@ qo_call_async(struct qo_client *client, const struct qo_request *request, qo_res
     return code;
 }
 
+void
+qo_cancel_wait(struct qo_client *client, const void *context)
+{
+    if (client_is_forked(client)) {
+        return;
+    }
+    inbox_lock(&client->inbox);
+    call_cancel_waits(&client->inbox.calls, context);
+    buf_append(&client->inbox.cancelled, &context, sizeof context);
+    inbox_wake(&client->inbox);
+    inbox_unlock(&client->inbox);
+}
+
 /* A thread inside qo_call(). */
 struct waiter {
     struct inbox *inbox;

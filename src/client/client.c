@@ -24,7 +24,16 @@ begin_new_work(struct qo_client *client)
     struct link calls, feeds;
     list_init(&calls);
     list_init(&feeds);
-    bool open = inbox_take(&client->inbox, &calls, &feeds);
+    struct buf cancelled;
+    bool open = inbox_take(&client->inbox, &calls, &feeds, &cancelled);
+    /* This comes first, because a new call may reuse the context of one that has ended. */
+    for (size_t at = 0; at < cancelled.size; at += sizeof(void *)) {
+        const void *context = NULL;
+        memcpy(&context, cancelled.data + at, sizeof context);
+        call_cancel_waits(&client->calls.all, context);
+        client->calls.due_us = 0;
+    }
+    buf_free(&cancelled);
     while (!list_empty(&calls)) {
         struct link *link = calls.after;
         list_remove(link);

@@ -52,6 +52,7 @@ inbox_free(struct inbox *inbox)
 {
     QO_PRE(inbox->calls_count == 0 && inbox->bytes_count == 0 && inbox->callers == 0);
     QO_PRE(list_empty(&inbox->calls) && list_empty(&inbox->feeds));
+buf_free(&inbox->cancelled);
     (void)close(inbox->wake_read);
     (void)close(inbox->wake_write);
     (void)pthread_cond_destroy(&inbox->changed);
@@ -174,7 +175,7 @@ inbox_wait_for_callers(struct inbox *inbox)
 /* -- The I/O thread ---------------------------------------------------------------------------- */
 
 bool
-inbox_take(struct inbox *inbox, struct link *calls, struct link *feeds)
+inbox_take(struct inbox *inbox, struct link *calls, struct link *feeds, struct buf *cancelled)
 {
     inbox_lock(inbox);
     if (inbox->woken) {
@@ -185,6 +186,8 @@ inbox_take(struct inbox *inbox, struct link *calls, struct link *feeds)
     }
     list_append_all(calls, &inbox->calls);
     list_append_all(feeds, &inbox->feeds);
+*cancelled = inbox->cancelled;
+inbox->cancelled = (struct buf){0};
     bool closing = inbox->closing;
     inbox_unlock(inbox);
     return !closing;

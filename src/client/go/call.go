@@ -224,6 +224,9 @@ func (k *call) send(ctx context.Context, c *conn, now time.Time) *exchange {
 			return x
 		case <-canceled:
 			c.abandon(x, errNoAnswer)
+			if k.isWrite && k.hasWait {
+				c.cancelWait(x)
+			}
 		}
 	}
 	<-x.done

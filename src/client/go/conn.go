@@ -131,6 +131,15 @@ func (c *conn) abandon(x *exchange, why *Error) {
 	}
 }
 
+// cancelWait keeps the node from assigning work to x, whose caller has left.
+func (c *conn) cancelWait(x *exchange) {
+	e := codec.NewEncoder()
+	defer e.Release()
+	if encodeRequest(e, "wait.cancel", params{{"request", x.msgid}}, false) == nil {
+		c.send(e.Bytes(), &exchange{timeout: x.timeout, wait: -1, done: make(chan struct{}, 1)})
+	}
+}
+
 // detach replaces x by an exchange without a caller, because the node will still answer.
 func (c *conn) detach(x *exchange, why *Error) {
 	c.pending[x.msgid] = &exchange{due: x.due, msgid: x.msgid, isCall: x.isCall, done: make(chan struct{}, 1)}

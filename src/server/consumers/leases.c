@@ -458,6 +458,9 @@ events_were_looked_for(struct node *node, struct read_job *job)
 #endif
         queue->seen_index = choosing->index;
         queue->due_us = due_us < latest_us ? due_us : latest_us;
+    } else if (request != NULL && !session_waits_for(node, request->session, request->msgid)) {
+        wait_unpark(request);
+        end_wait(node, request);
     } else if (request != NULL) {
         struct leasing *leasing = request->state;
         wait_unpark(request);

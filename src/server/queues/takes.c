@@ -96,7 +96,7 @@ ask_leader(struct node *node, struct request *request)
 static bool
 is_worker_waiting(struct node *node, const struct request *request)
 {
-    return session_is_open(node, request->session) && !request->core.answered;
+    return session_waits_for(node, request->session, request->msgid) && !request->core.answered;
 }
 
 /* Sends up to `count` waiting requests to the leader again. Skips a request if no order has entered

@@ -33,6 +33,13 @@ msgids_add(struct msgids *msgids, uint32_t msgid)
     return true;
 }
 
+bool
+msgids_have(const struct msgids *msgids, uint32_t msgid)
+{
+    uint64_t held = (uint64_t)msgid + 1;
+    return msgids->count > 0 && *(const uint64_t *)probing_find(&probing, msgids->slots, msgids->capacity, &held) != 0;
+}
+
 void
 msgids_remove(struct msgids *msgids, uint32_t msgid)
 {

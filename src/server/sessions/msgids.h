@@ -16,6 +16,7 @@ struct msgids {
 
 /* Returns false if the id is in the set already. A zeroed struct is an empty set. */
 bool msgids_add(struct msgids *msgids, uint32_t msgid);
+bool msgids_have(const struct msgids *msgids, uint32_t msgid);
 /* Removes an id, which must be in the set (asserted). */
 void msgids_remove(struct msgids *msgids, uint32_t msgid);
 void msgids_free(struct msgids *msgids);

@@ -104,6 +104,7 @@ on_closed(uv_handle_t *handle)
     buf_free(&session->last_word);
     encrypted_free(session);
     msgids_free(&session->msgids);
+    msgids_free(&session->cancelled);
     identity_release(session->identity);
     session->identity = NULL;
     session->generation++;
@@ -374,6 +375,21 @@ session_is_open(struct node *node, struct session_ref ref)
     return session != NULL && session->state == SESSION_OPEN;
 }
 
+void
+session_cancel_wait(struct node *node, struct session_ref ref, uint32_t msgid)
+{
+    struct session *session = session_find(node, ref);
+    if (session != NULL && msgids_have(&session->msgids, msgid)) {
+        (void)msgids_add(&session->cancelled, msgid);
+    }
+}
+
+bool
+session_waits_for(struct node *node, struct session_ref ref, uint32_t msgid)
+{
+    return session_is_open(node, ref) && !msgids_have(&session_find(node, ref)->cancelled, msgid);
+}
+
 bool
 session_is_stalled(struct node *node, struct session_ref ref)
 {
@@ -387,6 +403,9 @@ session_request_answered(struct node *node, struct session_ref ref, uint32_t msg
     struct session *session = session_find(node, ref);
     if (session != NULL) {
         msgids_remove(&session->msgids, msgid);
+if (msgids_have(&session->cancelled, msgid)) {
+msgids_remove(&session->cancelled, msgid);
+}
         if (session->loses_answer && session->lost_msgid == msgid) {
             session->has_lost_answer = true;
         }

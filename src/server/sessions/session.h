@@ -162,6 +162,10 @@ bool session_exists(struct node *node, struct session_ref ref);
  * has shut down its sending side. Such a client may have died, but it may also still be reading
  * answers. */
 bool session_is_open(struct node *node, struct session_ref ref);
+/* Records wait.cancel for a request. Does nothing if the request has been answered. */
+void session_cancel_wait(struct node *node, struct session_ref ref, uint32_t msgid);
+/* Returns whether the session is open, and has not cancelled the wait of this request. */
+bool session_waits_for(struct node *node, struct session_ref ref, uint32_t msgid);
 
 /* Returns the buffer of unsent output, or NULL if the session is gone. Appended bytes are sent at
  * the end of this loop iteration. */

@@ -263,6 +263,13 @@ session_is_open(struct node *node, struct session_ref ref)
     return connection != NULL && connection->phase == PHASE_OPEN;
 }
 
+bool
+session_waits_for(struct node *node, struct session_ref ref, uint32_t msgid)
+{
+    (void)msgid; /* Simulated users send no wait.cancel. */
+    return session_is_open(node, ref);
+}
+
 struct buf *
 session_output(struct node *node, struct session_ref ref)
 {

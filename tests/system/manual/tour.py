@@ -57,6 +57,7 @@ class Tour:
         self.show("machine.get", machine="payment")
         self.show("machine.list")
         self.show("ping")
+        self.show("wait.cancel", request=7)
         self.fail("invalid_machine", "machine.put", source="machine: order")
         self.fail("not_found", "machine.get", machine="none")
 

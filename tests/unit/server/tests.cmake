@@ -24,7 +24,7 @@ qo_unit_test(server/state_ages LINKS ${node})
 
 # The test replaces connections.
 qo_unit_test(server/wait LINKS ${node})
-foreach(function session_is_open request_awaited request_release)
+foreach(function session_waits_for request_awaited request_release)
     target_link_options(server_wait_test PRIVATE "-Wl,--wrap=${function}")
 endforeach()
 

@@ -33,10 +33,11 @@ __wrap_request_awaited(struct node *node, const struct request *request)
     return !test.clients[request->session.slot].gone;
 }
 
-bool __wrap_session_is_open(struct node *node, struct session_ref ref);
+bool __wrap_session_waits_for(struct node *node, struct session_ref ref, uint32_t msgid);
 bool
-__wrap_session_is_open(struct node *node, struct session_ref ref)
+__wrap_session_waits_for(struct node *node, struct session_ref ref, uint32_t msgid)
 {
+(void)msgid;
     (void)node;
     return !test.clients[ref.slot].half_closed;
 }

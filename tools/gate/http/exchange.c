@@ -47,6 +47,8 @@ static void
 resume_on_loop(void *context)
 {
     struct exchange *exchange = context;
+    watcher_free(exchange->hangup);
+    exchange->hangup = NULL;
     if (exchange->websocket != NULL) {
         websocket_resume(exchange->websocket);
     } else {
@@ -98,6 +100,22 @@ receive_result(struct qo_result *result, void *context)
     exchange_resume(exchange);
 }
 
+/* libmicrohttpd does not read a suspended connection, so it cannot notice that a worker has left. */
+static void
+cancel_wait(void *context, int events)
+{
+    struct exchange *exchange = context;
+    if (events == WATCHER_TICK) {
+        return;
+    }
+    watcher_set(exchange->hangup, 0);
+    pthread_rwlock_rdlock(&exchange->gate->open_lock);
+    if (exchange->gate->open) {
+        qo_cancel_wait(exchange->client, exchange);
+    }
+    pthread_rwlock_unlock(&exchange->gate->open_lock);
+}
+
 enum MHD_Result
 exchange_try(struct exchange *exchange, struct qo_request *request, exchange_fn then)
 {
@@ -128,6 +146,9 @@ exchange_try(struct exchange *exchange, struct qo_request *request, exchange_fn 
         exchange->refused = code;
         end_waiting(exchange);
         exchange_resume(exchange);
+    } else if (wait_ms > 0) {
+        exchange->client = client;
+        exchange->hangup = watcher_new(socket_of(exchange->connection), cancel_wait, exchange, WATCHER_HANGUP);
     }
     return MHD_YES;
 }

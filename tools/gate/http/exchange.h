@@ -77,6 +77,8 @@ struct exchange {
     struct qo_result *result;
     enum qo_code refused;              /* Why libquorder did not accept the call, or QO_CODE_OK. */
     struct waiting_client *waits_with; /* The pooled client of a long poll (waiting.h). */
+    struct qo_client *client; /* The client of the latest call. */
+    struct watcher *hangup; /* Only during a long poll. */
 
     bool is_stream;              /* It counts for --streams-per-address (feed/outlet.h). */
     uint64_t address;            /* If so, a hash of the client's address, or of the owner. */

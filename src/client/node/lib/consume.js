@@ -185,7 +185,7 @@ class Worker {
   }
 
   /**
-   * After an abort, consumer.take still waits on the node and may get a lease. Releases this lease, which
+   * After an abort, consumer.take may get a lease before its wait has ended. Releases this lease, which
    * would otherwise block its shard until it expires.
    * @type {import('./call.js').Frame['accept']}
    */

@@ -232,8 +232,13 @@ class Node {
       };
       slot.lose = undefined;
       call.doubt();
+      // Otherwise, the node could still assign work to a caller that has left.
+      if (call.frame.isWrite && call.frame.waitMs) {
+        this.request('wait.cancel', { request }, () => this.cluster.dispatch());
+      }
     };
     this.#send((msgid) => call.copy(msgid), slot);
+    const request = this.#msgid;
     slot.deadline =
       monotonic() + call.copyTimeoutMs + (call.frame.waitMs ?? 0) + limits.ANSWER_GRACE;
   }

@@ -140,6 +140,34 @@ check_gap(const struct store *store, uint64_t from, uint64_t end)
     }
 }
 
+static void
+read_listed(struct reading *reading, struct store_view *view, feed_event_fn each, void *context,
+            struct feed_page *page)
+{
+    const struct feed_filter *filter = reading->filter;
+    struct buf bytes = {0};
+    for (; page->looked < filter->seqs_count; page->looked++) {
+        struct event_record event;
+        uint64_t seq = filter->seqs[page->looked];
+        buf_clear(&bytes);
+        if (!store_view_get_event(view, seq, &bytes)) {
+            qo_fatal(FATAL_CORRUPT, "event %llu is missing", (unsigned long long)seq);
+        }
+        const struct definition *definition =
+            decode_event(reading->registry, seq, buf_bytes(&bytes), &event);
+        if (seq >= page->next_seq && filter_accepts(reading, &event, definition)) {
+            if (!each(context, &event, definition)) {
+                page->full = true;
+                break;
+            }
+            page->given++;
+        }
+    }
+    uint64_t next_seq = page->full ? filter->seqs[page->looked] : filter->seqs_end;
+    page->next_seq = next_seq > page->next_seq ? next_seq : page->next_seq;
+    buf_free(&bytes);
+}
+
 struct feed_page
 feed_read(struct store_view *view, const struct feed_filter *filter, feed_event_fn each,
           void *context)
@@ -159,11 +187,14 @@ feed_read(struct store_view *view, const struct feed_filter *filter, feed_event_
     if (page.lost) {
         return page;
     }
-    page.next_seq = filter->skip_to > page.next_seq ? filter->skip_to : page.next_seq;
     if (page.next_seq > page.high_seq) {
         return page; /* The caller waits for new events. */
     }
     begin_reading(&reading, view, filter);
+    if (filter->seqs != NULL) {
+        read_listed(&reading, view, each, context, &page);
+        return page;
+    }
     struct store_events *events = store_events_begin(view, page.next_seq, false);
     while (page.given < filter->limit && page.looked < QO_FEED_LOOK_MAX) {
         struct event_record event;

@@ -150,8 +150,8 @@ render_shorten_event(struct wire_event *event)
     enum { OTHER_KEYS_ROOM = 4096 }; /* Also for the message around the event. */
     struct bytes *const optional[] = {&event->levels, &event->resources, &event->not_done};
     size_t size = OTHER_KEYS_ROOM + event->attributes.size + event->order.size +
-                  event->owners.size + event->levels.size + event->resources.size +
-                  event->not_done.size;
+                  event->owners.size + event->former_owners.size + event->levels.size +
+                  event->resources.size + event->not_done.size;
     for (size_t i = 0; i < sizeof optional / sizeof optional[0] && size > QO_MESSAGE_MAX; i++) {
         size -= optional[i]->size;
         *optional[i] = BYTES_NONE;

@@ -190,8 +190,9 @@
 #define RESOURCES                                                                                  \
     KEY("resources", OF_RESOURCES(TYPE_TO(IDS, 0, QO_FILTER_NAMES_MAX)), REQUEST(resources),       \
         "Only events with `levels` of these kinds or resources, such as `stock` or `stock/mug`.")
-#define CANCELLED \
- KEY("request", TYPE_TO(RANGE, 0, UINT32_MAX), REQUEST(cancelled), "The `msgid` of a request on this connection.")
+#define CANCELLED                                                                                  \
+    KEY("request", TYPE_TO(RANGE, 0, UINT32_MAX), REQUEST(cancelled),                              \
+        "The `msgid` of a request on this connection.")
 #define SUBSCRIPTION                                                                               \
     KEY("subscription", TYPE(NATURAL), REQUEST(subscription), "The number of the subscription.")
 #define CREDIT                                                                                     \

@@ -70,6 +70,7 @@ static const struct field event_fields[] = {
     FIELD_IF(wire_event, "attempt", FIELD_NATURAL_32, attempt, has_attempt, FIELD_OMITTED),
     FIELD_OR_NONE(wire_event, "order", FIELD_OBJECT, order),
     FIELD_OR_NONE(wire_event, "owners", FIELD_OBJECT, owners),
+    FIELD_OR_NONE(wire_event, "former_owners", FIELD_OBJECT, former_owners),
     FIELD_IF(wire_event, "shortened", FIELD_BOOLEAN, shortened, shortened, FIELD_OMITTED),
 };
 #undef F

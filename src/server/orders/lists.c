@@ -32,6 +32,19 @@ matching_cursor_read(struct bytes cursor, struct matching_place *place_out)
     return place_out->id.size >= 1 && place_out->id.size <= QO_ID_MAX;
 }
 
+/* After a pause (owned.h), the cursor of an owner has only a time. */
+static bool
+read_owners_cursor(struct bytes cursor, struct matching_place *place_out)
+{
+    uint64_t created_at;
+    if (!cursor_read(cursor, &created_at)) {
+        return matching_cursor_read(cursor, place_out);
+    }
+    /* Ids have no control characters, so this sorts before all orders of that time. */
+    *place_out = (struct matching_place){(int64_t)created_at, bytes_text("\x01")};
+    return true;
+}
+
 static void
 write_place(struct matching_place place, char cursor[QO_CURSOR_MAX + 1])
 {
@@ -332,7 +345,10 @@ append_owned(struct owned *owned, struct store_listing listing, struct wire_list
             return false;
         }
     }
-    return true;
+    if (owned->has_paused) {
+        cursor_write((uint64_t)owned->pause_at, cursor);
+    }
+    return !owned->has_paused;
 }
 
 static void
@@ -362,8 +378,9 @@ read_list(struct reading *reading)
     struct matching_place place = {.id = BYTES_NONE};
     bool has_owner = wire->owner.data != NULL;
     if (wire->cursor.data != NULL &&
-        !(wire->match.data != NULL || has_owner ? matching_cursor_read(wire->cursor, &place)
-                                                : cursor_read(wire->cursor, &listing.behind_seq))) {
+        !(has_owner                  ? read_owners_cursor(wire->cursor, &place)
+          : wire->match.data != NULL ? matching_cursor_read(wire->cursor, &place)
+                                     : cursor_read(wire->cursor, &listing.behind_seq))) {
         reading_fail_field(reading, "cursor", "`cursor` must come from an order.list response.");
     } else if (machine < 0) {
         reading_fail_not_found(reading, "machine");

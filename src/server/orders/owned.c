@@ -27,15 +27,21 @@ advance_source(struct owned_source *source)
     struct bytes encoded;
     struct store_indexed place;
     source->is_used = false;
-    for (bool more = source->rows != NULL; more; more = store_matches_place(source->rows, &place)) {
-        uint32_t looks = UINT32_MAX;
-        if (store_matches_next(source->rows, &looks, &source->id, &encoded)) {
-            reading_decode(source->id, encoded, &source->record);
-            return;
-        }
-        store_matches_narrow(source->rows, NULL); /* The sieve may have reached its limit. */
-    }
     source->id = BYTES_NONE;
+    if (source->rows == NULL) {
+        return;
+    }
+    uint32_t looks = 1;
+    source->is_stale = !store_matches_next(source->rows, &looks, &source->id, &encoded);
+    if (!source->is_stale) {
+        reading_decode(source->id, encoded, &source->record);
+    } else if (store_matches_place(source->rows, &place)) {
+        source->id = place.id;
+        source->record.created_at = place.created_at;
+        if (looks > 0) { /* The sieve has reached its limit. */
+            store_matches_narrow(source->rows, NULL);
+        }
+    }
 }
 
 static void
@@ -119,7 +125,8 @@ next_candidate(struct owned *owned)
     }
     for (uint32_t i = 0; i < owned->count && first != NULL; i++) {
         struct owned_source *source = &owned->sources[i];
-        source->is_used = source->id.data != NULL && bytes_equal(source->id, place.id);
+        source->is_used = source->id.data != NULL && compare_to_place(owned, source, place) == 0;
+        first = source->is_used && first->is_stale ? source : first;
     }
     return first;
 }
@@ -129,11 +136,20 @@ owned_next(struct owned *owned, struct bytes *id_out, struct order_record *recor
 {
     const struct owned_source *source = NULL;
     while ((source = next_candidate(owned)) != NULL) {
-        if (owner_view_owns(owned->reading, source->id, &source->record)) {
+        int64_t created_at = source->record.created_at;
+        if (owned->skipped >= QO_LIST_LOOK_MAX && created_at != owned->last_created_at) {
+            owned->has_paused = true;
+            owned->pause_at =
+                owned->reading->wire->descending ? owned->last_created_at : created_at;
+            return false;
+        }
+        owned->last_created_at = created_at;
+        if (!source->is_stale && owner_view_owns(owned->reading, source->id, &source->record)) {
             *id_out = source->id;
             *record_out = source->record;
             return true;
         }
+        owned->skipped++;
     }
     return false;
 }
@@ -177,43 +193,84 @@ is_own_event(void *context, const struct event_record *event)
            feed_next_of_order(reading->view, event->id, event->seq) == event->seq;
 }
 
+/* An order, and its next event. */
+struct head {
+    uint64_t seq;
+    struct bytes id;
+};
+
+/* The orders whose next events come first, sorted by these events. */
+struct heads {
+    struct head *items; /* Has room for one more than `max`. */
+    uint32_t count, max;
+};
+
+static void
+insert_head(struct heads *heads, struct head head)
+{
+    if (head.seq == UINT64_MAX) {
+        return;
+    }
+    uint32_t at = heads->count;
+    for (; at > 0 && heads->items[at - 1].seq > head.seq; at--) {
+        heads->items[at] = heads->items[at - 1];
+    }
+    heads->items[at] = head;
+    heads->count += heads->count < heads->max;
+}
+
 static int
 compare_ids(const void *a, const void *b)
 {
     return bytes_compare(*(const struct bytes *)a, *(const struct bytes *)b);
 }
 
-/* Most owners have few orders. Then the read can begin at their next event, and need not look up
- * the order of each event. Otherwise, thousands of apps that reconnect would each read the feed. */
-static void
-skip_other_events(struct reading *reading, struct feed_filter *filter)
+/* Returns false if the owner has more orders than one request may read, or more than there are
+ * events to read. */
+static bool
+find_heads(struct reading *reading, const struct feed_filter *filter, struct heads *heads)
 {
     const struct matching_place start = {.id = BYTES_NONE};
-    struct bytes *ids = arena_alloc(&reading->job->arena, QO_IDS_MAX * sizeof ids[0]);
-    uint64_t next_seq = reading->applied_seq + 1;
-    uint32_t count = 0;
+    uint64_t events = reading->applied_seq + 1 - filter->from_seq;
+    uint64_t most = events < QO_LIST_LOOK_MAX ? events : QO_LIST_LOOK_MAX;
     uint32_t found = 0;
     struct owned owned;
     struct order_record record;
     struct bytes id;
     owned_begin(&owned, reading, filter->machines[0], &start);
-    while (owned_next(&owned, &id, &record) && ++found <= QO_IDS_MAX) {
-        if (record.seq >= filter->from_seq) {
+    while (owned_next(&owned, &id, &record) && ++found <= most) {
+        if (record.seq >= filter->from_seq &&
+            (filter->orders == NULL ||
+             bsearch(&id, filter->orders, filter->orders_count, sizeof id, compare_ids) != NULL)) {
             uint64_t seq = feed_next_of_order(reading->view, id, filter->from_seq);
-            next_seq = seq < next_seq ? seq : next_seq;
-            ids[count++] = arena_copy(&reading->job->arena, id);
+            insert_head(heads, (struct head){seq, arena_copy(&reading->job->arena, id)});
         }
     }
     owned_end(&owned);
-    if (found > QO_IDS_MAX || !owned.complete) {
+    return found <= most && owned.complete && !owned.has_paused;
+}
+
+/* Merges the histories of the owner's orders, so that the read need not examine any other event.
+ * Otherwise, thousands of apps that reconnect would each read the feed. */
+static void
+list_own_events(struct reading *reading, struct feed_filter *filter)
+{
+    struct arena *arena = &reading->job->arena;
+    struct heads heads = {.max = filter->limit + 1}; /* The last one begins the next page. */
+    heads.items = arena_alloc(arena, (heads.max + 1) * sizeof heads.items[0]);
+    if (filter->machines_count == 1 && !find_heads(reading, filter, &heads)) {
         return;
     }
-    filter->skip_to = next_seq;
-    if (filter->orders == NULL) {
-        qsort(ids, count, sizeof ids[0], compare_ids);
-        filter->orders = ids;
-        filter->orders_count = count;
+    uint64_t *seqs = arena_alloc(arena, filter->limit * sizeof seqs[0]);
+    while (heads.count > 0 && filter->seqs_count < filter->limit) {
+        struct head first = heads.items[0];
+        memmove(heads.items, heads.items + 1, --heads.count * sizeof first);
+        seqs[filter->seqs_count++] = first.seq;
+        first.seq = feed_next_of_order(reading->view, first.id, first.seq + 1);
+        insert_head(&heads, first);
     }
+    filter->seqs = seqs;
+    filter->seqs_end = heads.count > 0 ? heads.items[0].seq : reading->applied_seq + 1;
 }
 
 void
@@ -221,12 +278,8 @@ owned_limit_feed(struct reading *reading, struct feed_filter *filter)
 {
     filter->accepts = is_own_event;
     filter->accepts_context = reading;
-    if (filter->machines == NULL) {
-        return;
-    }
-    if (filter->machines_count == 0) {
-        filter->skip_to = reading->applied_seq + 1;
-    } else if (filter->machines_count == 1 && filter->from_seq <= reading->applied_seq) {
-        skip_other_events(reading, filter);
+    if (filter->machines != NULL && filter->machines_count <= 1 &&
+        filter->from_seq <= reading->applied_seq) {
+        list_own_events(reading, filter);
     }
 }

@@ -3,6 +3,7 @@
 
 #include "common/assert.h"
 #include "common/attributes.h"
+#include "common/level.h"
 #include "feed/feed.h"
 #include "machine/owners.h"
 #include "store/principals.h"
@@ -141,19 +142,69 @@ put_owners(struct buf *out, struct ownership client, struct owned_order order,
     }
 }
 
-struct bytes
-owner_view_list_owners(const struct reading *reading, const struct event_record *event,
-                       struct bytes machine, struct arena *arena)
+static bool
+sets_an_owner(struct ownership client, const struct event_record *event)
 {
-    const struct ownership client = owner_view_client_roles(reading, machine);
+    struct attributes_iterator iterator = attributes_begin(event->attributes);
+    struct attribute one;
+    while (attributes_next(&iterator, &one)) {
+        for (uint32_t role = 0; role < MACHINE_OWNERS_MAX; role++) {
+            if ((client.roles >> role & 1) != 0 &&
+                bytes_equal(owners_attribute(client.latest, role), one.name)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Returns an array of the actors that owned `before`, but do not own `after`; or BYTES_NONE. */
+static struct bytes
+list_former_owners(struct ownership client, struct owned_order before, struct arena *arena,
+                   struct owned_order after)
+{
+    struct bytes actors[MACHINE_OWNERS_MAX];
+    uint32_t count = 0;
+    for (uint32_t role = 0, left = client.roles; role < MACHINE_OWNERS_MAX; role++) {
+        struct bytes actor =
+            (left >> role & 1) != 0 ? owners_actor(client.latest, role, before) : BYTES_NONE;
+        if (actor.size > 0 && actor.size <= QO_ACTOR_MAX &&
+            owners_select(client.latest, client.roles, actor, after) == 0) {
+            actors[count++] = actor;
+            left &= ~owners_select(client.latest, left, actor, before);
+        }
+    }
+    struct buf list = {0};
+    wire_put_array(&list, count);
+    for (uint32_t i = 0; i < count; i++) {
+        wire_put_text(&list, actors[i]);
+    }
+    struct bytes copy = count > 0 ? arena_copy(arena, buf_bytes(&list)) : BYTES_NONE;
+    buf_free(&list);
+    return copy;
+}
+
+void
+owner_view_add_owners(const struct reading *reading, const struct event_record *event,
+                      struct wire_event *rendered, struct arena *arena)
+{
+    const struct ownership client = owner_view_client_roles(reading, rendered->machine);
     struct owned_order order = {.id = event->id};
     if (client.roles == 0 ||
         !feed_attributes_after(reading->view, event, arena, &order.attributes)) {
-        return BYTES_NONE;
+        return;
     }
     struct buf owners = {0};
     put_owners(&owners, client, order, event, arena);
-    struct bytes copy = arena_copy(arena, buf_bytes(&owners));
+    rendered->owners = arena_copy(arena, buf_bytes(&owners));
     buf_free(&owners);
-    return copy;
+
+    const struct event_record previous = {
+        .id = event->id, .seq = event->prev, .version = event->version - 1};
+    struct owned_order before = {.id = event->id};
+    if (store_view_applied(reading->view)->level >= LEVEL_8 && event->version > 1 &&
+        sets_an_owner(client, event) &&
+        feed_attributes_after(reading->view, &previous, arena, &before.attributes)) {
+        rendered->former_owners = list_former_owners(client, before, arena, order);
+    }
 }

@@ -25,8 +25,8 @@ void owner_view_limit_order(const struct reading *reading, const struct order_re
 void owner_view_limit_event(const struct reading *reading, struct wire_event *event,
                             struct arena *arena);
 
-/* Returns the key `owners` of an event for a subscription, or BYTES_NONE if it has none. */
-struct bytes owner_view_list_owners(const struct reading *reading, const struct event_record *event,
-                                    struct bytes machine, struct arena *arena);
+/* Sets `owners` and `former_owners` of an event for a subscription, if it has any. */
+void owner_view_add_owners(const struct reading *reading, const struct event_record *event,
+                           struct wire_event *rendered, struct arena *arena);
 
 #endif

@@ -256,8 +256,7 @@ reading_render_event(const struct reading *reading, const struct event_record *e
     if (reading->wire->owner.data != NULL) {
         owner_view_limit_event(reading, &rendered, &scratch.limited);
     } else if (reading->wire->method == WIRE_FEED_SUBSCRIBE) {
-        rendered.owners =
-            owner_view_list_owners(reading, event, rendered.machine, &scratch.limited);
+        owner_view_add_owners(reading, event, &rendered, &scratch.limited);
     }
     return rendered;
 }

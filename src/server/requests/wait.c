@@ -66,7 +66,8 @@ has_ended(struct node *node, const struct request *request, int64_t now_us)
     }
 #endif
     return now_us >= request->wait.until_us || !request_awaited(node, request) ||
-           (request->wait.queue->kind->ends_with_input && !session_waits_for(node, request->session, request->msgid));
+           (request->wait.queue->kind->ends_with_input &&
+            !session_waits_for(node, request->session, request->msgid));
 }
 
 /* Collects the requests before it resumes any, because `resume` may change the queue. */

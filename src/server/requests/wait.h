@@ -25,7 +25,8 @@ struct wait_kind {
     /* If not 0, the size of a struct that begins with a struct wait_queue and has the feature's own
      * data for a key. The struct is zeroed when the queue is created. */
     size_t queue_size;
-    /* The wait also ends with wait.cancel, and when the client shuts down its sending side, because it may have died. */
+    /* The wait also ends with wait.cancel, and when the client shuts down its sending side, because
+     * it may have died. */
     bool ends_with_input;
 };
 

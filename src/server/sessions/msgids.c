@@ -37,7 +37,8 @@ bool
 msgids_have(const struct msgids *msgids, uint32_t msgid)
 {
     uint64_t held = (uint64_t)msgid + 1;
-    return msgids->count > 0 && *(const uint64_t *)probing_find(&probing, msgids->slots, msgids->capacity, &held) != 0;
+    return msgids->count > 0 &&
+           *(const uint64_t *)probing_find(&probing, msgids->slots, msgids->capacity, &held) != 0;
 }
 
 void

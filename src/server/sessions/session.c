@@ -403,9 +403,9 @@ session_request_answered(struct node *node, struct session_ref ref, uint32_t msg
     struct session *session = session_find(node, ref);
     if (session != NULL) {
         msgids_remove(&session->msgids, msgid);
-if (msgids_have(&session->cancelled, msgid)) {
-msgids_remove(&session->cancelled, msgid);
-}
+        if (msgids_have(&session->cancelled, msgid)) {
+            msgids_remove(&session->cancelled, msgid);
+        }
         if (session->loses_answer && session->lost_msgid == msgid) {
             session->has_lost_answer = true;
         }

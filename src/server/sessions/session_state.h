@@ -81,7 +81,7 @@ struct session {
     char client_name[SESSION_CLIENT_NAME_MAX + 1]; /* Empty if the client gave none. */
     uint64_t client_version;                       /* See tool.h. */
     struct msgids msgids;                          /* The ids of the pending requests. */
-    struct msgids cancelled; /* Those that wait.cancel has named. */
+    struct msgids cancelled;                       /* Those that wait.cancel has named. */
     struct subscription *subscriptions;
 
     struct identity *identity; /* The authenticated client (sessions/identity.h), or NULL. */

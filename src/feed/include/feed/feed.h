@@ -55,7 +55,11 @@ struct feed_filter {
     /* If not NULL, decides about each event that all other filters accept. */
     bool (*accepts)(void *context, const struct event_record *event);
     void *accepts_context;
-    uint64_t skip_to; /* The caller knows that no earlier event is accepted. May be 0. */
+    /* If not NULL, only these existing events are examined, in ascending order. The caller knows
+     * that no other event before `seqs_end` is accepted. There are at most `limit` of them. */
+    const uint64_t *seqs;
+    uint32_t seqs_count;
+    uint64_t seqs_end;
 };
 
 struct feed_page {

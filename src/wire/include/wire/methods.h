@@ -72,7 +72,8 @@ enum wire_repeat {
 #define WIRE_METHOD_MAP(X)                                                                         \
     X(WIRE_HELLO, "hello", LOCAL, NONE, 1, NONE, SILENT, PARAMS({PROTOCOL}, {CLIENT}, {TOKEN}))    \
     X(WIRE_PING, "ping", LOCAL, NONE, 1, NONE, SILENT, NO_PARAMS)                                  \
-    X(WIRE_WAIT_CANCEL, "wait.cancel", LOCAL, NONE, 8, NONE, SILENT, PARAMS({CANCELLED, REQUIRED})) \
+    X(WIRE_WAIT_CANCEL, "wait.cancel", LOCAL, NONE, 8, NONE, SILENT,                               \
+      PARAMS({CANCELLED, REQUIRED}))                                                               \
     X(WIRE_ORDER_CREATE, "order.create", WRITE, ORDER_REQUEST, 1, WRITE, SILENT,                   \
       OPERATION_PARAMS({ACTOR}, {ATTRIBUTES}, {CREATED_AT, FROM_LEVEL(5)},                         \
                        {FIRST_OF, FROM_LEVEL(4)}, {OPERATION_ID, REQUIRED},                        \

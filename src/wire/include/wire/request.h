@@ -145,7 +145,7 @@ struct wire_request {
     bool as_owner;           /* order.transition */
     bool dry_run;            /* order.amend, order.forget, order.transition */
     bool skip_imported;      /* feeds */
-    uint32_t cancelled; /* wait.cancel */
+    uint32_t cancelled;      /* wait.cancel */
     uint32_t take_limit;     /* order.take; the default if missing. */
     struct wire_names codes; /* order.refusals */
     struct bytes attribute;  /* order.list, with `value_type` and `value`. */

@@ -94,6 +94,7 @@ struct wire_event {
     /* Only for a consumer with `include`: a MessagePack map (wire_put_included()), or nil. */
     struct bytes order;
     struct bytes owners; /* Only for a subscription of a principal with an owner's role: a map. */
+    struct bytes former_owners; /* Likewise: an array. */
 };
 
 /* The result of consumer.take. A lease reserves events for one worker until the time `until`. If

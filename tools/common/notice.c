@@ -8,9 +8,8 @@
 #include "common/bytes.h"
 #include "tools/results.h"
 
-/* Checks the syntax of W3C Trace Context: VERSION-TRACE-PARENT-FLAGS in lower-case hex. */
-static bool
-is_traceparent(const char *text)
+bool
+notice_is_traceparent(const char *text)
 {
     static const size_t sizes[] = {2, 32, 16, 2};
     const char *at = text;
@@ -52,7 +51,7 @@ notice_make(const struct qo_event *event)
                    (unsigned long long)event->seq);
     (void)snprintf(notice.type, sizeof notice.type, "%s.%s", event->machine, event->event);
     time_to_text(event->at_us, notice.time);
-    if (event->trace != NULL && is_traceparent(event->trace)) {
+    if (event->trace != NULL && notice_is_traceparent(event->trace)) {
         notice.traceparent = event->trace;
     }
     notice.body = print_body(&notice, event);

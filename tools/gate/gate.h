@@ -6,7 +6,8 @@
  * libquorder clients, each with its own thread. There is one client for ordinary calls, one for
  * each token in use, one for the feed, one for webhooks, and up to GATE_WAITING_CLIENTS_MAX for
  * long polling (waiting.h). One more thread polls the status of members, one calls the identity
- * provider, and another delivers webhooks. src/decisions/0015-gate.md has the reasons.
+ * provider, one delivers webhooks, and one exports spans. src/decisions/0015-gate.md has the
+ * reasons.
  */
 #ifndef GATE_GATE_H
 #define GATE_GATE_H
@@ -18,6 +19,7 @@
 #include "common/bytes.h"
 #include "feed/addresses.h"
 #include "gate_limits.h"
+#include "http/proxies.h"
 #include "quorder.h"
 #include "tools/monitor.h"
 
@@ -69,6 +71,9 @@ struct gate {
     _Atomic bool stopping; /* While this is set, every response closes its connection. */
 
     struct rates *rates; /* Counts requests per HTTP client; NULL if there is no rate limit. */
+    struct rates *address_rates; /* The same for addresses. */
+    struct rates *write_rates;   /* Only with --owners. */
+    struct proxies proxies;
     uint32_t address_streams_max;
     pthread_mutex_t addresses_mutex;
     struct addresses addresses;

@@ -6,7 +6,8 @@
 
 /* -- Requests -------------------------------------------------------------------------------- */
 #define GATE_BODY_BYTES_MAX QO_MIB(4u) /* One body. A larger one gets status 413. */
-/* The total size of all bodies that are being read. Above this limit, requests get status 503. */
+/* The total size of all bodies that are being read. Above this limit, requests with a body get
+ * status 503. A gateway for owners has no shared limit, which one client could use up. */
 #define GATE_BODIES_BYTES_MAX QO_MIB(256ull)
 /* If a body without a declared length becomes too large, the gateway reads and discards the rest,
  * because many clients read the response only after they have sent the whole body. After discarding
@@ -49,6 +50,7 @@
 #define GATE_CONNECTIONS_MAX 100000u /* The limit of open files can allow fewer. */
 #define GATE_CHAIN_MAX 16u           /* Certificates in --cert-file. */
 #define GATE_ORIGINS_MAX 32u         /* Values of --allow-origin. */
+#define GATE_PROXIES_MAX 64u         /* Values of --trusted-proxy. */
 #define GATE_ETAGS_MAX 16u           /* Versions in one If-Match or If-None-Match. */
 /* The highest value of --requests-per-second and of --requests-per-minute. */
 #define GATE_RATE_MAX 100000u
@@ -98,7 +100,7 @@
 /* -- WebSockets (feed/websocket.h) ----------------------------------------------------------- */
 #define GATE_PING_S 20u /* Between two pings. A client has GATE_SILENCE_S to answer. */
 #define GATE_CLOSE_S 3u /* Time for a client to confirm the end of a WebSocket. */
-/* Bytes that a client may send in a second. It has no reason to send more than a few pings. */
+/* Bytes that a client may send in GATE_PING_S. It only needs pings and pongs. */
 #define GATE_WEBSOCKET_INPUT_MAX QO_KIB(4u)
 /* Bytes that a WebSocket takes from its stream before the other connections have their turn. */
 #define GATE_WEBSOCKET_TURN_BYTES QO_KIB(16u)
@@ -140,6 +142,13 @@
 /* The defaults with --owners, for each owner or address. */
 #define GATE_OWNER_REQUESTS_PER_MINUTE 600u
 #define GATE_OWNER_STREAMS 20u
+#define GATE_OWNER_WRITE_KIB_PER_HOUR 1024u
+/* The range of --write-kib-per-hour. The largest body must fit. */
+#define GATE_OWNER_WRITE_KIB_MIN 128u
+#define GATE_OWNER_WRITE_KIB_MAX (1u << 24)
+#define GATE_OWNER_WRITE_UNIT 256u /* Writes are rounded up to a multiple of these bytes. */
+/* The 16 KiB of an order's attributes fit, even if JSON escapes all characters outside ASCII. */
+#define GATE_OWNER_BODY_BYTES_MAX QO_KIB(64u)
 /* Without --owners: how long the gateway trusts a node's answer that the principal of a JWT has no
  * owner's role. It only saves a call for each request of a busy gateway. */
 #define GATE_ROLES_FRESH_MS 10
@@ -170,6 +179,14 @@
 #define GATE_WEBHOOK_BATCH_MS 1000
 /* How long libcurl keeps the parsed file of authorities, and so how late it notices a change. */
 #define GATE_WEBHOOK_AUTHORITIES_S 60
+
+/* -- Traces (traces/exporter.h) -------------------------------------------------------------- */
+#define GATE_SPANS_BYTES_MAX                                                                       \
+    QO_MIB(1u)                   /* Spans that wait for export. Further ones are dropped.          \
+                                  */
+#define GATE_EXPORT_PAUSE_MS 200 /* Between two exports. */
+#define GATE_EXPORT_MS 10000     /* Time for one export; OpenTelemetry's default. */
+#define GATE_EXPORT_LAST_MS 1000 /* Time for all remaining exports during shutdown. */
 
 /* -- The cluster ----------------------------------------------------------------------------- */
 #define GATE_MEMBER_MS 700u      /* Time to read the status of one member. */

@@ -46,12 +46,14 @@ find_obstacle(const struct qo_result *result)
     return is_expected ? NULL : failure->message;
 }
 
+/* The reason can have the address of a node, so only --metrics-listen shows it. */
 static enum MHD_Result
 answer_ready_read(struct exchange *exchange)
 {
-    const char *obstacle = find_obstacle(exchange->result);
-    return obstacle == NULL ? answer_line(exchange, MHD_HTTP_OK, "ok")
-                            : answer_line(exchange, MHD_HTTP_SERVICE_UNAVAILABLE, obstacle);
+    return find_obstacle(exchange->result) == NULL
+               ? answer_line(exchange, MHD_HTTP_OK, "ok")
+               : answer_line(exchange, MHD_HTTP_SERVICE_UNAVAILABLE,
+                             "the cluster is not available");
 }
 
 enum MHD_Result

@@ -32,6 +32,7 @@
 #include "tools/endpoints.h"
 #include "tools/options.h"
 #include "tools/target.h"
+#include "traces/exporter.h"
 #include "waiting.h"
 #include "watch/watch.h"
 #include "webhooks/webhooks.h"
@@ -46,6 +47,9 @@ enum {
     KEY_ALLOW_ORIGIN,
     KEY_RATE,
     KEY_MINUTE_RATE,
+    KEY_ADDRESS_RATE,
+    KEY_WRITE_RATE,
+    KEY_TRUSTED_PROXY,
     KEY_STREAMS,
     KEY_THREADS,
     KEY_CERT_FILE,
@@ -96,6 +100,13 @@ static const struct option_spec specs[] = {
      "(default: no limit)"},
     {KEY_MINUTE_RATE, 0, "requests-per-minute", "N",
      "the same for a minute, which allows longer bursts\n(default: no limit; with --owners 600)"},
+    {KEY_ADDRESS_RATE, 0, "address-requests-per-minute", "N",
+     "a further limit for all users at one address together\n(default: no limit)"},
+    {KEY_WRITE_RATE, 0, "write-kib-per-hour", "N",
+     "with --owners: limit for the size of each owner's events\n(default: 1024)"},
+    {KEY_TRUSTED_PROXY, 0, "trusted-proxy", "NETWORK",
+     "trust X-Forwarded-For and X-Forwarded-Prefix from this\naddress or network, such as "
+     "10.0.0.0/8; repeatable"},
     {KEY_STREAMS, 0, "streams-per-address", "N",
      "limit of open streams for each client address or owner; more\nget status 429 (default: no "
      "limit; with --owners 20)"},
@@ -158,7 +169,8 @@ struct line {
     const char *metrics_listen; /* host:port, or NULL. */
     uint32_t threads;
     uint32_t requests_per_s, requests_per_minute; /* 0: no limit. */
-    const char *webhook_key;                      /* A file, or NULL. */
+    uint32_t address_requests_per_minute, write_kib_per_hour;
+    const char *webhook_key; /* A file, or NULL. */
     bool prints_routes;
     struct targets targets;
     struct oidc_settings oidc;
@@ -269,12 +281,39 @@ read_owners_option(struct gate *gate, int key, const char *value)
     return key != KEY_PUBLIC_RESOURCES || owner_settings_add_kinds(gate, value);
 }
 
+/* Returns false if the option is invalid. Ignores options of other kinds. */
+static bool
+read_number_option(struct gate *gate, struct line *line, int key, const char *value)
+{
+    const struct {
+        const char *name;
+        uint32_t min, max, *out;
+    } numbers[] = {
+        [KEY_RATE] = {"--requests-per-second", 1, GATE_RATE_MAX, &line->requests_per_s},
+        [KEY_MINUTE_RATE] = {"--requests-per-minute", 1, GATE_RATE_MAX, &line->requests_per_minute},
+        [KEY_ADDRESS_RATE] = {"--address-requests-per-minute", 1, GATE_RATE_MAX,
+                              &line->address_requests_per_minute},
+        [KEY_WRITE_RATE] = {"--write-kib-per-hour", GATE_OWNER_WRITE_KIB_MIN,
+                            GATE_OWNER_WRITE_KIB_MAX, &line->write_kib_per_hour},
+        [KEY_STREAMS] = {"--streams-per-address", 1, GATE_CONNECTIONS_MAX,
+                         &gate->address_streams_max},
+        [KEY_THREADS] = {"--threads", 1, GATE_THREADS_MAX, &line->threads},
+    };
+    if ((size_t)key >= sizeof numbers / sizeof numbers[0] || numbers[key].out == NULL) {
+        return true;
+    }
+    uint64_t number = 0;
+    bool valid =
+        parse_natural(numbers[key].name, value, numbers[key].min, numbers[key].max, &number);
+    *numbers[key].out = (uint32_t)number;
+    return valid;
+}
+
 /* Applies one option. Returns EXIT_OK to continue, EXIT_USAGE if the option is invalid, or -1 if
  * the program should exit with success, as after --help. */
 static int
 read_option(struct gate *gate, struct line *line, int key, const char *value)
 {
-    uint64_t number = 0;
     bool valid = key != OPTIONS_WRONG;
     switch (key) {
     case KEY_HELP:
@@ -298,21 +337,8 @@ read_option(struct gate *gate, struct line *line, int key, const char *value)
     case KEY_ALLOW_ORIGIN:
         valid = add_origin(gate, value);
         break;
-    case KEY_RATE:
-        valid = parse_natural("--requests-per-second", value, 1, GATE_RATE_MAX, &number);
-        line->requests_per_s = (uint32_t)number;
-        break;
-    case KEY_MINUTE_RATE:
-        valid = parse_natural("--requests-per-minute", value, 1, GATE_RATE_MAX, &number);
-        line->requests_per_minute = (uint32_t)number;
-        break;
-    case KEY_STREAMS:
-        valid = parse_natural("--streams-per-address", value, 1, GATE_CONNECTIONS_MAX, &number);
-        gate->address_streams_max = (uint32_t)number;
-        break;
-    case KEY_THREADS:
-        valid = parse_natural("--threads", value, 1, GATE_THREADS_MAX, &number);
-        line->threads = (uint32_t)number;
+    case KEY_TRUSTED_PROXY:
+        valid = proxies_add(&gate->proxies, value);
         break;
     case KEY_CERT_FILE:
         gate->cert_file = value;
@@ -330,8 +356,9 @@ read_option(struct gate *gate, struct line *line, int key, const char *value)
         options_use_tls(3, value);
         break;
     default:
-        valid = valid && read_owners_option(gate, key, value) &&
-                read_webhook_option(line, key, value) && read_oidc_option(&line->oidc, key, value);
+        valid = valid && read_number_option(gate, line, key, value) &&
+                read_owners_option(gate, key, value) && read_webhook_option(line, key, value) &&
+                read_oidc_option(&line->oidc, key, value);
         break;
     }
     return valid ? EXIT_OK : EXIT_USAGE;
@@ -555,6 +582,7 @@ static void
 free_gate(struct gate *gate)
 {
     webhooks_free(gate->webhooks);
+    exporter_stop();
     cluster_free(gate->cluster);
     waiting_free(gate->waiting);
     oidc_free(gate->oidc);
@@ -564,6 +592,8 @@ free_gate(struct gate *gate)
     callers_free(gate->callers);
     machines_free(gate->machines);
     rates_free(gate->rates);
+    rates_free(gate->address_rates);
+    rates_free(gate->write_rates);
     json_decref(gate->public_kinds);
     free(gate->openapi);
     mem_free(gate->page_policy);
@@ -589,9 +619,14 @@ serve_until_signal(struct gate *gate, const struct line *line)
     gate->watches = watches_new(gate);
     gate->machines = machines_new();
     gate->rates = rates_new(line->requests_per_s, line->requests_per_minute);
+    gate->address_rates = rates_new(0, line->address_requests_per_minute);
+    if (gate->for_owners) {
+        gate->write_rates =
+            rates_new_hourly(line->write_kib_per_hour * (1024 / GATE_OWNER_WRITE_UNIT));
+    }
     gate->openapi = openapi_make(gate->routes);
     gate->page_policy = page_make_policy();
-    if (!target_identify("quorder-gate", &line->endpoints) ||
+    if (!exporter_start() || !target_identify("quorder-gate", &line->endpoints) ||
         !open_clients(gate, &line->endpoints) || !open_webhooks(gate, line) ||
         !open_oidc(gate, &line->oidc) || !open_monitor(gate, line->metrics_listen)) {
         return EXIT_ERROR;
@@ -613,6 +648,7 @@ main(int argc, char **argv)
     static struct gate gate = {
         .listen = LISTEN_DEFAULT, .address_streams_max = UINT32_MAX, .routes = routes};
     static struct line line;
+    line.write_kib_per_hour = GATE_OWNER_WRITE_KIB_PER_HOUR;
     line.threads = threads_default();
     int status = read_line(&gate, &line, argc, argv);
     return status == EXIT_OK ? serve_until_signal(&gate, &line) : status < 0 ? EXIT_OK : status;

@@ -12,6 +12,7 @@
 #include "http/route.h"
 #include "tools/monitor.h"
 #include "tools/text.h"
+#include "traces/exporter.h"
 #include "watch/watch.h"
 
 #define PREFIX "quorder_gate_"
@@ -233,5 +234,9 @@ metrics_write(void *gate, struct buf *out)
     write_webhooks(out);
     pthread_mutex_unlock(&mutex);
     write_gauges(gate, out);
+    monitor_describe(out, PREFIX, "spans_dropped_total", "counter",
+                     "Spans that did not reach the collector.");
+    text_format(out, PREFIX "spans_dropped_total %llu\n",
+                (unsigned long long)exporter_count_dropped());
     metrics_write_expiry(gate, out);
 }

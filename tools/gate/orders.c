@@ -29,6 +29,7 @@ order_answer_receipt(struct exchange *exchange)
     bool created = route_status(exchange->route) == MHD_HTTP_CREATED;
     struct buf location = {0};
     if (created) {
+        proxies_put_prefix(&exchange->gate->proxies, exchange->connection, &location);
         buf_append(&location, "/orders/", 8);
         url_encode(&location, receipt->id);
         buf_put_u8(&location, 0);

@@ -227,10 +227,10 @@ entity_tags_follow_their_grammar(void **state)
         buf_clear(&text);
         text_format(&text, "W/\"1\", \"%llu\",\"x\"", strong);
         const char *input = generate_damage(&prng, buf_bytes(&text), "W/\", *0", &damaged);
-        assert_int_equal(etags_read(input, true, &etags), regexec(&valid, input, 0, NULL, 0) == 0);
+        assert_int_equal(etags_read(input, &etags), regexec(&valid, input, 0, NULL, 0) == 0);
         buf_put_u8(&text, 0);
-        assert_true(etags_read((const char *)text.data, true, &etags));
-        assert_true(etags.count == 1 && etags_have(&etags, strong));
+        assert_true(etags_read((const char *)text.data, &etags));
+        assert_true(etags.count == 2 && etags_have(&etags, 1) && etags_have(&etags, strong));
     }
     regfree(&valid);
     buf_free(&text);

@@ -37,7 +37,7 @@ bool __wrap_session_waits_for(struct node *node, struct session_ref ref, uint32_
 bool
 __wrap_session_waits_for(struct node *node, struct session_ref ref, uint32_t msgid)
 {
-(void)msgid;
+    (void)msgid;
     (void)node;
     return !test.clients[ref.slot].half_closed;
 }

@@ -4,7 +4,6 @@
 #include "common/assert.h"
 #include "common/clock.h"
 #include "gate.h"
-#include "http/rates.h"
 #include "login.h"
 #include "oidc/oidc.h"
 #include "websocket.h"
@@ -13,12 +12,9 @@ bool
 outlet_admit(struct exchange *exchange)
 {
     struct gate *gate = exchange->gate;
-    const union MHD_ConnectionInfo *info =
-        MHD_get_connection_info(exchange->connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
     bool is_owner = gate->for_owners && exchange->user != NULL;
-    exchange->address = is_owner       ? login_hash(exchange)
-                        : info != NULL ? rates_hash_address(info->client_addr)
-                                       : 0;
+    exchange->address =
+        is_owner ? login_hash(exchange) : proxies_hash_client(&gate->proxies, exchange->connection);
     if (exchange->user != NULL) {
         exchange->ends_us = user_stream_end_us(exchange->user, clock_wall_us());
     }

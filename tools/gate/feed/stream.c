@@ -6,7 +6,9 @@
 
 #include "common/assert.h"
 #include "common/clock.h"
+#include "http/allowance.h"
 #include "outlet.h"
+#include "owners/answers.h"
 #include "streams_state.h"
 #include "tools/results.h"
 #include "tools/times.h"
@@ -83,7 +85,9 @@ put_frame(struct stream *stream, struct room *room, const struct frame *frame)
 {
     if (stream->filter->owner != NULL) {
         const char *text = frame_text_for(frame, stream->filter->owner);
-        put_text(stream, room, text, strlen(text));
+        if (stream->has_notices || strncmp(text, OWNER_GONE_LINE, strlen(OWNER_GONE_LINE)) != 0) {
+            put_text(stream, room, text, strlen(text));
+        }
         return;
     }
     const char *rest = frame->text;
@@ -174,7 +178,7 @@ request_page(struct stream *stream)
 {
     struct streams *streams = stream->streams;
     QO_PRE(stream->page == NULL && streams->pages_count <= GATE_PAGES_MAX);
-    if (streams->pages_count == GATE_PAGES_MAX) {
+    if (streams->pages_count == GATE_PAGES_MAX || !allowance_admits_page(stream->exchange)) {
         return suspend_in(&streams->postponed, stream);
     }
     struct qo_request *request = filter_make_request(stream->filter->wanted, GATE_PAGE_EVENTS);

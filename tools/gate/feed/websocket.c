@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <gnutls/crypto.h>
+#include <netinet/tcp.h>
 #include <strings.h>
 #include <wslay/wslay.h>
 
@@ -24,9 +25,12 @@ struct websocket {
     struct MHD_UpgradeResponseHandle *upgrade; /* NULL once it is returned to the library. */
     wslay_event_context_ptr frames;
     int fd;
-    struct watcher *watcher;
-    struct watcher *hangup; /* With TLS, `fd` does not report that the client has left. */
-    size_t input_bytes;     /* In this second. */
+    gnutls_session_t tls;        /* NULL for plain HTTP. */
+    struct watcher *watcher;     /* For `fd`. */
+    struct watcher *tls_watcher; /* For the client's socket, if that is not `fd`. */
+    struct buf out;              /* Frames, of which the socket has taken `out_sent` bytes. */
+    size_t out_sent;
+    size_t input_bytes; /* Since the last ping. */
     uint32_t age_s, silent_s, closing_s;
     bool is_closing, is_broken;
 };
@@ -114,23 +118,15 @@ read_stream(struct websocket *websocket)
 /* -- Callbacks of libwslay ------------------------------------------------------------------- */
 
 static ssize_t
-report_transfer(wslay_event_context_ptr frames, ssize_t size)
-{
-    if (size > 0) {
-        return size;
-    }
-    wslay_event_set_error(frames, size < 0 && errno == EAGAIN ? WSLAY_ERR_WOULDBLOCK
-                                                              : WSLAY_ERR_CALLBACK_FAILURE);
-    return -1;
-}
-
-static ssize_t
+/* NOLINTNEXTLINE(bugprone-easily-swappable-parameters): the library dictates the signature. */
 send_bytes(wslay_event_context_ptr frames, const uint8_t *data, size_t size, int flags,
            void *context)
 {
-    const struct websocket *websocket = context;
-    return report_transfer(
-        frames, send(websocket->fd, data, size, (flags & WSLAY_MSG_MORE) != 0 ? MSG_MORE : 0));
+    struct websocket *websocket = context;
+    (void)frames;
+    (void)flags;
+    buf_append(&websocket->out, data, size);
+    return (ssize_t)size;
 }
 
 static ssize_t
@@ -145,8 +141,13 @@ receive_bytes(wslay_event_context_ptr frames, uint8_t *data, size_t size, int fl
         return -1;
     }
     ssize_t received = recv(websocket->fd, data, size, 0);
-    websocket->input_bytes += received > 0 ? (size_t)received : 0;
-    return report_transfer(frames, received);
+    if (received <= 0) {
+        wslay_event_set_error(frames, received < 0 && errno == EAGAIN ? WSLAY_ERR_WOULDBLOCK
+                                                                      : WSLAY_ERR_CALLBACK_FAILURE);
+        return -1;
+    }
+    websocket->input_bytes += (size_t)received;
+    return received;
 }
 
 static void
@@ -168,17 +169,24 @@ wants_text(const struct websocket *websocket)
     return !websocket->is_waiting && !websocket->is_closing && !websocket->is_broken;
 }
 
-/* Returns the connection to libmicrohttpd, which frees the exchange after its last byte. */
+static void
+watch_sockets(struct websocket *websocket, int events)
+{
+    if (websocket->tls != NULL) {
+        watcher_set(websocket->tls_watcher, events & ~WATCHER_READABLE);
+        events &= WATCHER_READABLE;
+    }
+    watcher_set(websocket->watcher, events);
+}
+
+/* Returns the connection to libmicrohttpd, which then frees the exchange. */
 static void
 release_connection(struct websocket *websocket)
 {
-    websocket->is_closing = true;
+    websocket->is_broken = true;
     atomic_store(&websocket->exchange->is_closed, true);
-    watcher_set(websocket->watcher, 0);
+    watch_sockets(websocket, 0);
     (void)shutdown(websocket->fd, SHUT_WR);
-    if (websocket->is_broken) { /* With TLS, the library would wait for a slow client forever. */
-        (void)shutdown(socket_of(websocket->exchange->connection), SHUT_RDWR);
-    }
     if (!websocket->is_waiting && websocket->upgrade != NULL) {
         (void)MHD_upgrade_action(websocket->upgrade, MHD_UPGRADE_ACTION_CLOSE);
         websocket->upgrade = NULL;
@@ -186,25 +194,45 @@ release_connection(struct websocket *websocket)
 }
 
 static void
+write_frames(struct websocket *websocket)
+{
+    websocket->is_broken = websocket->is_broken || wslay_event_send(websocket->frames) != 0;
+    while (!websocket->is_broken && websocket->out_sent < websocket->out.size) {
+        const uint8_t *data = websocket->out.data + websocket->out_sent;
+        size_t size = websocket->out.size - websocket->out_sent;
+        ssize_t sent = websocket->tls != NULL ? gnutls_record_send(websocket->tls, data, size)
+                                              : send(websocket->fd, data, size, 0);
+        if (sent < 0) {
+            websocket->is_broken =
+                websocket->tls != NULL ? sent != GNUTLS_E_AGAIN : errno != EAGAIN;
+            return;
+        }
+        websocket->out_sent += (size_t)sent;
+    }
+    buf_free(&websocket->out);
+    websocket->out_sent = 0;
+}
+
+static void
 send_messages(struct websocket *websocket)
 {
-    wslay_event_context_ptr frames = websocket->frames;
     /* The second read usually finds no more text, which saves a turn of the loop. */
     for (int i = 0; i < 2; i++) {
-        if (wants_text(websocket) && !wslay_event_want_write(frames)) {
+        if (wants_text(websocket) && websocket->out.size == 0) {
             read_stream(websocket);
         }
-        websocket->is_broken = websocket->is_broken || wslay_event_send(frames) != 0;
+        write_frames(websocket);
     }
-    bool is_full = wslay_event_want_write(frames);
-    if (websocket->is_broken || (!is_full && !wslay_event_want_read(frames))) {
+    bool is_full = websocket->out.size > 0;
+    if (websocket->is_broken || (!is_full && !wslay_event_want_read(websocket->frames))) {
         release_connection(websocket);
         return;
     }
-    /* While the socket is full, each ping that is read would add a pong to the queue. */
+    /* While the socket is full, each ping that is read would add a pong to `out`. */
     bool reads = !is_full && websocket->input_bytes <= GATE_WEBSOCKET_INPUT_MAX;
-    watcher_set(websocket->watcher, (reads ? WATCHER_READABLE : 0) |
-                                        (is_full || wants_text(websocket) ? WATCHER_WRITABLE : 0));
+    bool writes = is_full || wants_text(websocket);
+    watch_sockets(websocket, WATCHER_HANGUP | (reads ? WATCHER_READABLE : 0) |
+                                 (writes ? WATCHER_WRITABLE : 0));
 }
 
 static void
@@ -212,7 +240,6 @@ check_times(struct websocket *websocket)
 {
     static const struct wslay_event_msg ping = {.opcode = WSLAY_PING};
     enum outlet_end end = outlet_check(websocket->exchange);
-    websocket->input_bytes = 0;
     if (websocket->is_closing) {
         websocket->is_broken |= ++websocket->closing_s >= GATE_CLOSE_S;
     } else if (end != OUTLET_OPEN) {
@@ -221,6 +248,7 @@ check_times(struct websocket *websocket)
         begin_closing(websocket,
                       (struct ending){WSLAY_CODE_POLICY_VIOLATION, "no answer to pings"});
     } else if (websocket->age_s++ % GATE_PING_S == 0) {
+        websocket->input_bytes = 0;
         websocket->is_broken |= wslay_event_queue_msg(websocket->frames, &ping) != 0;
     }
 }
@@ -234,7 +262,9 @@ handle_events(void *context, int events)
     } else {
         websocket->silent_s = 0;
     }
-    if ((events & WATCHER_READABLE) != 0) {
+    if ((events & WATCHER_HANGUP) != 0) {
+        websocket->is_broken = true;
+    } else if ((events & WATCHER_READABLE) != 0) {
         websocket->is_broken |= wslay_event_recv(websocket->frames) != 0;
         websocket->is_closing |= !wslay_event_want_read(websocket->frames);
     }
@@ -242,13 +272,10 @@ handle_events(void *context, int events)
 }
 
 static void
-handle_hangup(void *context, int events)
+handle_tls_events(void *context, int events)
 {
-    struct websocket *websocket = context;
     if (events != WATCHER_TICK) {
-        watcher_set(websocket->hangup, 0);
-        websocket->is_broken = true;
-        release_connection(websocket);
+        handle_events(context, events);
     }
 }
 
@@ -280,9 +307,12 @@ open_websocket(void *context, struct MHD_Connection *connection, void *exchange,
     websocket->fd = fd;
     websocket->watcher = watcher_new(fd, handle_events, websocket, WATCHER_WRITABLE);
     if (fd != socket_of(connection)) {
-        websocket->hangup =
-            watcher_new(socket_of(connection), handle_hangup, websocket, WATCHER_HANGUP);
+        websocket->tls =
+            MHD_get_connection_info(connection, MHD_CONNECTION_INFO_GNUTLS_SESSION)->tls_session;
+        websocket->tls_watcher =
+            watcher_new(socket_of(connection), handle_tls_events, websocket, 0);
     }
+    (void)setsockopt(socket_of(connection), IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
     if (early_size > 0) { /* RFC 6455, 4.1 */
         begin_closing(websocket,
                       (struct ending){WSLAY_CODE_PROTOCOL_ERROR, "data before the upgrade"});
@@ -356,7 +386,8 @@ websocket_free(struct websocket *websocket)
         struct gate *gate = websocket->exchange->gate;
         gate->files_left += further_files(gate);
         watcher_free(websocket->watcher);
-        watcher_free(websocket->hangup);
+        watcher_free(websocket->tls_watcher);
+        buf_free(&websocket->out);
         wslay_event_context_free(websocket->frames);
         buf_free(&websocket->text);
         mem_free(websocket);

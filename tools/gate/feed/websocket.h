@@ -3,7 +3,10 @@
  * server-sent event. libwslay writes and checks the frames.
  *
  * The stream is read only when all earlier messages have been sent, so a slow client needs no
- * queue. With TLS, libmicrohttpd passes the data through a pair of sockets.
+ * queue.
+ *
+ * With TLS, libmicrohttpd offers a pair of sockets, but version 0.9.75 passes only four bytes at a
+ * time through it. That is enough for input. Output goes directly to the TLS session.
  *
  * Thread: that of the HTTP request.
  */

@@ -94,6 +94,20 @@ add_owner(struct buf *list, const struct qo_event *event, const char *owner, con
     buf_put_u8(list, 0);
 }
 
+static void
+add_former_owners(struct buf *list, const struct qo_event *event)
+{
+    struct qo_value value = {0};
+    json_t *owners = qo_event_value(event, "former_owners", &value) ? json_of_value(&value) : NULL;
+    for (size_t i = 0; i < json_array_size(owners); i++) {
+        const char *owner = json_string_value(json_array_get(owners, i));
+        buf_append(list, owner, strlen(owner) + 1);
+        owner_put_gone(list, event);
+        buf_put_u8(list, 0);
+    }
+    json_decref(owners);
+}
+
 struct frame *
 frame_make_owned(const struct qo_event *event, const char *owner)
 {
@@ -104,6 +118,7 @@ frame_make_owned(const struct qo_event *event, const char *owner)
         add_owner(&list, event, json_object_iter_key(at), json_object_iter_value(at));
     }
     json_decref(owners);
+    add_former_owners(&list, event);
     if (owner != NULL) {
         add_owner(&list, event, owner, NULL);
     }

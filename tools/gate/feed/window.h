@@ -31,8 +31,8 @@ struct frame {
     /* Each kind and each `kind/name` in the event's `levels`, with a NUL after it. An empty string
      * ends the list. */
     const char *resources;
-    /* In a gateway for owners, this replaces `text`: for each owner of the order, its id and then
-     * its server-sent event, both with a NUL after them. An empty id ends the list. */
+    /* In a gateway for owners, this replaces `text`: for each owner and former owner, its id and
+     * then its server-sent event, both with a NUL after them. An empty id ends the list. */
     const char *owners;
     uint32_t time_offsets[]; /* Where the times begin in `text`, for streams with `?times=iso`. */
 };

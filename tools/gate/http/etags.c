@@ -20,16 +20,15 @@ read_version(const char *tag, size_t size)
 
 /* Reads one tag. Returns the position after the tag, or NULL if it is malformed. */
 static const char *
-read_tag(const char *at, bool strong, struct etags *etags)
+read_tag(const char *at, struct etags *etags)
 {
-    bool weak = strncmp(at, "W/", 2) == 0;
-    at += weak ? 2 : 0;
+    at += strncmp(at, "W/", 2) == 0 ? 2 : 0;
     const char *end = *at == '"' ? strchr(at + 1, '"') : NULL;
     if (end == NULL || memchr(at, ' ', (size_t)(end - at)) != NULL) {
         return NULL;
     }
     uint64_t version = read_version(at + 1, (size_t)(end - at) - 1);
-    if (version != 0 && !(weak && strong)) {
+    if (version != 0) {
         if (etags->count == GATE_ETAGS_MAX) {
             return NULL;
         }
@@ -39,14 +38,14 @@ read_tag(const char *at, bool strong, struct etags *etags)
 }
 
 bool
-etags_read(const char *text, bool strong, struct etags *etags_out)
+etags_read(const char *text, struct etags *etags_out)
 {
     const char *at = text + strspn(text, " \t");
     bool found = false;
     *etags_out = (struct etags){.any = strcmp(at, "*") == 0};
     while (!etags_out->any && *at != '\0') {
         if (*at != ',') {
-            at = read_tag(at, strong, etags_out);
+            at = read_tag(at, etags_out);
             if (at == NULL) {
                 return false;
             }

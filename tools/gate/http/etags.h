@@ -15,9 +15,10 @@ struct etags {
 };
 
 /* Parses the value of such a header: `*`, or a list of entity tags such as `"3", "4"`. Skips tags
- * that are well-formed but are not a version number. If `strong` is set, also skips weak tags
- * (`W/"3"`). Returns false if the text is malformed or has more than GATE_ETAGS_MAX versions. */
-bool etags_read(const char *text, bool strong, struct etags *etags_out);
+ * that are well-formed but are not a version number. A weak tag (`W/"3"`) counts like a strong one:
+ * proxies weaken the tags of responses that they compress, but the version is still exact. Returns
+ * false if the text is malformed or has more than GATE_ETAGS_MAX versions. */
+bool etags_read(const char *text, struct etags *etags_out);
 
 bool etags_have(const struct etags *etags, uint64_t version);
 

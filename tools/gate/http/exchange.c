@@ -19,6 +19,7 @@
 #include "route.h"
 #include "tools/json.h"
 #include "tools/print.h"
+#include "traces/spans.h"
 #include "waiting.h"
 #include "watch/watch.h"
 
@@ -100,7 +101,8 @@ receive_result(struct qo_result *result, void *context)
     exchange_resume(exchange);
 }
 
-/* libmicrohttpd does not read a suspended connection, so it cannot notice that a worker has left. */
+/* libmicrohttpd does not read a suspended connection, so it cannot notice that a worker has left.
+ */
 static void
 cancel_wait(void *context, int events)
 {
@@ -148,7 +150,8 @@ exchange_try(struct exchange *exchange, struct qo_request *request, exchange_fn 
         exchange_resume(exchange);
     } else if (wait_ms > 0) {
         exchange->client = client;
-        exchange->hangup = watcher_new(socket_of(exchange->connection), cancel_wait, exchange, WATCHER_HANGUP);
+        exchange->hangup =
+            watcher_new(socket_of(exchange->connection), cancel_wait, exchange, WATCHER_HANGUP);
     }
     return MHD_YES;
 }
@@ -192,6 +195,7 @@ exchange_respond(struct exchange *exchange, unsigned status, struct MHD_Response
     if (exchange->allow != NULL) {
         (void)MHD_add_response_header(response, "Allow", exchange->allow);
     }
+    span_record_request(exchange, status);
     metrics_count_request(exchange->route, status, clock_monotonic_us() - exchange->began_us);
     enum MHD_Result queued = MHD_queue_response(exchange->connection, status, response);
     MHD_destroy_response(response);
@@ -253,7 +257,7 @@ has_version(const struct exchange *exchange, uint64_t version)
         return false;
     }
     char *text = headers_join(exchange->connection, "If-None-Match");
-    bool has = text != NULL && etags_read(text, false, &etags) && etags_have(&etags, version);
+    bool has = text != NULL && etags_read(text, &etags) && etags_have(&etags, version);
     mem_free(text);
     return has;
 }
@@ -316,6 +320,7 @@ exchange_respond_problem(struct exchange *exchange, unsigned status, json_t *pro
     if (exchange->gate->for_owners) {
         owner_limit_problem(exchange, &shown);
     }
+    exchange->error_code = json_incref(json_object_get(shown.json, "code"));
     struct MHD_Response *response =
         make_response(print_tree(exchange, shown.json), "application/problem+json");
     if (shown.status == MHD_HTTP_UNAUTHORIZED) {
@@ -381,6 +386,7 @@ exchange_free(struct exchange *exchange)
     mem_free(exchange->operations);
     buf_free(&exchange->body);
     json_decref(exchange->given);
+    json_decref(exchange->error_code);
     json_decref(exchange->kept);
     qo_result_free(exchange->result);
     mem_free(exchange);

@@ -47,9 +47,11 @@ struct exchange {
     char *words[PATH_WORDS_MAX]; /* The values of the route's placeholders, such as {id}. */
     const char *origin;          /* The header Origin of a cross-origin request, or NULL. */
     const char *allow;           /* The response header Allow, or NULL. */
-    bool is_head;                /* The method is HEAD. */
-    bool counted;                /* See exchange_count(). */
-    bool reading;                /* The body has not arrived completely. */
+    const char *method;
+    json_t *error_code; /* The `code` of an error response, or NULL. */
+    bool is_head;       /* The method is HEAD. */
+    bool counted;       /* See exchange_count(). */
+    bool reading;       /* The body has not arrived completely. */
     bool too_long, too_slow;
     int64_t began_us;
     uint64_t discarded;
@@ -77,8 +79,8 @@ struct exchange {
     struct qo_result *result;
     enum qo_code refused;              /* Why libquorder did not accept the call, or QO_CODE_OK. */
     struct waiting_client *waits_with; /* The pooled client of a long poll (waiting.h). */
-    struct qo_client *client; /* The client of the latest call. */
-    struct watcher *hangup; /* Only during a long poll. */
+    struct qo_client *client;          /* The client of the latest call. */
+    struct watcher *hangup;            /* Only during a long poll. */
 
     bool is_stream;              /* It counts for --streams-per-address (feed/outlet.h). */
     uint64_t address;            /* If so, a hash of the client's address, or of the owner. */

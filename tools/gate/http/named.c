@@ -21,11 +21,30 @@ set_param(struct qo_request *request, const char *name, json_t *value, struct bu
     (void)qo_request_set_raw(request, name, raw->data, raw->size);
 }
 
-/* Responds with the result. If-Match can list several versions: after a version conflict, this
- * function repeats the call with the next one. It does the same after `request_id_reused`. For
- * example, a request with `If-Match: "3", "4"` succeeds with version 4, and the client repeats it.
- * The cluster has stored the request id with `expect_version` 4, so the attempt with 3 gets that
- * error. */
+/* If-Match can list several versions. Returns the one with which to repeat a refused call, or 0.
+ * The cluster stores each refusal, so a conflict is repeated only with the order's version.
+ *
+ * After `request_id_reused`, any version may be right. For example, a request with `If-Match: "3",
+ * "4"` succeeds with version 4, and the client repeats it. The cluster has stored the request id
+ * with `expect_version` 4, so the attempt with 3 gets that error. */
+static uint64_t
+choose_next_version(struct exchange *exchange, const struct qo_failure *failure)
+{
+    const struct etags *versions = &exchange->versions;
+    uint64_t tried =
+        (uint64_t)json_integer_value(json_object_get(exchange->given, "expect_version"));
+    if (exchange->versions_next >= versions->count) {
+        return 0;
+    }
+    uint64_t next = versions->versions[exchange->versions_next++];
+    if (failure->code == QO_CODE_VERSION_CONFLICT) {
+        return failure->version != tried && etags_have(versions, failure->version)
+                   ? failure->version
+                   : 0;
+    }
+    return failure->code == QO_CODE_REQUEST_ID_REUSED ? next : 0;
+}
+
 static enum MHD_Result
 continue_named(struct exchange *exchange)
 {
@@ -35,10 +54,9 @@ continue_named(struct exchange *exchange)
     if (exchange_succeeded(exchange)) {
         return route->answer != NULL ? route->answer(exchange) : named_answer(exchange);
     }
-    if (failure != NULL && exchange->versions_next < exchange->versions.count &&
-        qo_result_outcome(exchange->result) == QO_OUTCOME_REFUSED &&
-        (failure->code == QO_CODE_VERSION_CONFLICT || failure->code == QO_CODE_REQUEST_ID_REUSED)) {
-        uint64_t version = exchange->versions.versions[exchange->versions_next++];
+    bool is_refused = failure != NULL && qo_result_outcome(exchange->result) == QO_OUTCOME_REFUSED;
+    uint64_t version = is_refused ? choose_next_version(exchange, failure) : 0;
+    if (version != 0) {
         json_set(exchange->given, "expect_version", json_natural(version));
         return named_call(exchange);
     }
@@ -122,6 +140,7 @@ put_link(struct buf *out, const struct exchange *exchange, const char *cursor)
 {
     static const char end[] = ">; rel=\"next\"";
     buf_put_u8(out, '<');
+    proxies_put_prefix(&exchange->gate->proxies, exchange->connection, out);
     put_path(out, exchange);
     buf_put_u8(out, '?');
     (void)MHD_get_connection_values(exchange->connection, MHD_GET_ARGUMENT_KIND, put_argument, out);

@@ -56,7 +56,8 @@ static bool
 is_own_page(const struct gate *gate, struct MHD_Connection *connection, const char *origin,
             const char *path)
 {
-    if (!origin_is_valid(origin)) {
+    if (!origin_is_valid(origin) ||
+        (strncmp(origin, "http:", 5) != 0 && strncmp(origin, "https:", 6) != 0)) {
         return false;
     }
     /* Browsers send this header only to https and localhost. It also works behind a proxy that
@@ -104,11 +105,12 @@ origin_uses_https(const struct gate *gate, struct MHD_Connection *connection)
 bool
 origin_is_valid(const char *text)
 {
-    size_t scheme = strncmp(text, "http://", 7) == 0    ? 7
-                    : strncmp(text, "https://", 8) == 0 ? 8
-                                                        : 0;
-    /* Browsers send hosts in lower case. */
-    return scheme > 0 && text[scheme] != '\0' &&
-           text[scheme + strspn(text + scheme, "abcdefghijklmnopqrstuvwxyz0123456789._-:[]")] ==
-               '\0';
+    /* Browsers send schemes and hosts in lower case. */
+    size_t scheme = strspn(text, "abcdefghijklmnopqrstuvwxyz0123456789+-.");
+    if (scheme == 0 || strncmp(text + scheme, "://", 3) != 0) {
+        return false;
+    }
+    const char *host = text + scheme + 3;
+    return host[0] != '\0' &&
+           host[strspn(host, "abcdefghijklmnopqrstuvwxyz0123456789._-:[]")] == '\0';
 }

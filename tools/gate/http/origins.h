@@ -35,7 +35,7 @@ bool origin_trusts_any_name(const struct gate *gate);
 /* Reports whether the client uses HTTPS, to the gateway or to a proxy in front of it. */
 bool origin_uses_https(const struct gate *gate, struct MHD_Connection *connection);
 
-/* Reports whether `text` is an origin as browsers send it: http(s)://host[:port]. */
+/* Reports whether `text` is an origin as browsers send it: scheme://host[:port]. */
 bool origin_is_valid(const char *text);
 
 #endif

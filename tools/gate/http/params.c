@@ -279,7 +279,7 @@ static bool
 read_if_match(struct exchange *exchange, const char *text, struct param_error *error)
 {
     struct etags *versions = &exchange->versions;
-    exchange->if_match = etags_read(text, true, versions) && !versions->any;
+    exchange->if_match = etags_read(text, versions) && !versions->any;
     return exchange->if_match || versions->any ||
            param_fail(error, "If-Match",
                       "`If-Match` must be up to %u versions, as in \"3\", \"4\", or *.",
@@ -287,7 +287,7 @@ read_if_match(struct exchange *exchange, const char *text, struct param_error *e
 }
 
 /* Sets `expect_version` to the first version of If-Match. After a version conflict,
- * continue_named() (named.c) tries the next one. */
+ * continue_named() (named.c) tries another one. */
 static bool
 expect_versions(struct exchange *exchange, const struct wire_param *param, const char *text,
                 struct param_error *error)

@@ -9,10 +9,10 @@
 #include "gate_limits.h"
 
 enum { WAYS = 8, SECOND_US = 1000000 };
-enum { SECOND, MINUTE, PERIODS };
+enum { SECOND, MINUTE, HOUR, PERIODS };
 
 static const int64_t periods_us[PERIODS] = {
-    [SECOND] = SECOND_US, [MINUTE] = INT64_C(60) * SECOND_US};
+    [SECOND] = SECOND_US, [MINUTE] = INT64_C(60) * SECOND_US, [HOUR] = INT64_C(3600) * SECOND_US};
 
 /* A token bucket for one client and each period, stored as a single timestamp, `until_us`. Each
  * request moves it forward by `share_us`: the period, divided by the allowed requests. A request is
@@ -40,6 +40,15 @@ rates_new(uint32_t requests_per_s, uint32_t requests_per_minute)
     rates->share_us[SECOND] = requests_per_s > 0 ? periods_us[SECOND] / requests_per_s : 0;
     rates->share_us[MINUTE] =
         requests_per_minute > 0 ? periods_us[MINUTE] / requests_per_minute : 0;
+    pthread_mutex_init(&rates->mutex, NULL);
+    return rates;
+}
+
+struct rates *
+rates_new_hourly(uint32_t units_per_hour)
+{
+    struct rates *rates = mem_zalloc(sizeof *rates);
+    rates->share_us[HOUR] = periods_us[HOUR] / units_per_hour;
     pthread_mutex_init(&rates->mutex, NULL);
     return rates;
 }
@@ -77,7 +86,7 @@ later(int64_t a_us, int64_t b_us)
 static int64_t
 idle_from_us(const struct entry *entry)
 {
-    return later(entry->until_us[SECOND], entry->until_us[MINUTE]);
+    return later(entry->until_us[SECOND], later(entry->until_us[MINUTE], entry->until_us[HOUR]));
 }
 
 /* Returns the entry of a client. The hash `client` selects a group of WAYS entries, and the entry
@@ -101,12 +110,18 @@ find_entry(struct rates *rates, uint64_t client)
 uint32_t
 rates_count(struct rates *rates, uint64_t client, int64_t now_us)
 {
+    return rates_spend(rates, (struct rates_use){client, 1}, now_us);
+}
+
+uint32_t
+rates_spend(struct rates *rates, struct rates_use use, int64_t now_us)
+{
     pthread_mutex_lock(&rates->mutex);
-    struct entry *entry = find_entry(rates, client);
+    struct entry *entry = find_entry(rates, use.client);
     struct entry next = *entry;
     int64_t wait_us = 0;
     for (size_t i = 0; i < PERIODS; i++) {
-        next.until_us[i] = later(next.until_us[i], now_us) + rates->share_us[i];
+        next.until_us[i] = later(next.until_us[i], now_us) + rates->share_us[i] * use.units;
         wait_us = later(wait_us, next.until_us[i] - now_us - periods_us[i]);
     }
     if (wait_us == 0) {

@@ -19,10 +19,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "allowance.h"
 #include "callers.h"
 #include "common/assert.h"
 #include "common/clock.h"
-#include "common/hash.h"
 #include "common/host_port.h"
 #include "headers.h"
 #include "https.h"
@@ -32,7 +32,6 @@
 #include "oidc/oidc.h"
 #include "origins.h"
 #include "params.h"
-#include "rates.h"
 #include "route.h"
 #include "tls_socket.h"
 #include "url.h"
@@ -92,11 +91,18 @@ has_body(struct MHD_Connection *connection)
                                        MHD_HTTP_HEADER_TRANSFER_ENCODING) != NULL;
 }
 
+static uint32_t
+body_bytes_max(const struct exchange *exchange)
+{
+    return exchange->gate->for_owners ? GATE_OWNER_BODY_BYTES_MAX : GATE_BODY_BYTES_MAX;
+}
+
 static enum MHD_Result
 reject_length(struct exchange *exchange)
 {
     char why[80];
-    (void)snprintf(why, sizeof why, "The body is too large (limit %u bytes).", GATE_BODY_BYTES_MAX);
+    (void)snprintf(why, sizeof why, "The body is too large (limit %u bytes).",
+                   body_bytes_max(exchange));
     return exchange_problem(exchange, MHD_HTTP_CONTENT_TOO_LARGE, "bad_request", why, 0);
 }
 
@@ -129,33 +135,6 @@ path_of(const char *target)
     return path != NULL ? path : "/";
 }
 
-/* Identifies the client for the rate limit: by its token or its JWT's subject if these are known to
- * be valid, or else by its IP address. If unconfirmed tokens counted, a client could evade the
- * limit by inventing a new token for each request. */
-static uint64_t
-hash_client(const struct exchange *exchange)
-{
-    uint64_t hash = login_hash(exchange);
-    if (hash != 0) {
-        return hash;
-    }
-    const union MHD_ConnectionInfo *info =
-        MHD_get_connection_info(exchange->connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
-    return info != NULL ? rates_hash_address(info->client_addr) : 0;
-}
-
-/* Applies the rate limit. Returns 0 if the request is allowed. Otherwise, returns the number of
- * seconds after which the client may retry. */
-static uint32_t
-count_request(const struct exchange *exchange)
-{
-    struct rates *rates = exchange->gate->rates;
-    if (rates == NULL || (exchange->route != NULL && exchange->route->unlimited)) {
-        return 0;
-    }
-    return rates_count(rates, hash_client(exchange), clock_monotonic_us());
-}
-
 /* Checks the request line and the headers. If this function responds, the request ends and its body
  * is not read. */
 static enum MHD_Result
@@ -179,25 +158,27 @@ read_head(struct exchange *exchange, const char *method, const char *path)
     }
     exchange->origin = origin != NULL && origin_is_listed(gate, origin) ? origin : NULL;
     exchange->route = route_find(gate->routes, method, path_of(path), words, methods);
-    login_identify(exchange);
-    uint32_t retry_after_s = count_request(exchange);
-    if (retry_after_s > 0) {
-        return exchange_problem(exchange, MHD_HTTP_TOO_MANY_REQUESTS, "overloaded",
-                                "Too many requests from this client.", retry_after_s);
-    }
     if (strcmp(path, "*") == 0 && strcmp(method, "OPTIONS") == 0) { /* About the whole server. */
         return answer_options(exchange, "GET, HEAD, POST, PUT, DELETE, OPTIONS");
     }
     if (strcmp(method, "OPTIONS") == 0 && methods[0] != '\0') {
         return answer_options(exchange, methods);
     }
+    /* Preflights do not count: they have no token, so all users of a network would share a limit.
+     */
+    uint32_t retry_after_s = allowance_count_request(exchange);
+    if (retry_after_s > 0) {
+        return exchange_problem(exchange, MHD_HTTP_TOO_MANY_REQUESTS, "overloaded",
+                                "Too many requests from this client.", retry_after_s);
+    }
     if (exchange->route == NULL) {
         return reject_address(exchange, method, methods);
     }
-    if (content_length(exchange->connection) > GATE_BODY_BYTES_MAX) {
+    if (content_length(exchange->connection) > body_bytes_max(exchange)) {
         return reject_length(exchange);
     }
-    if (atomic_load(&gate->bodies_bytes) > GATE_BODIES_BYTES_MAX) {
+    if (!gate->for_owners && atomic_load(&gate->bodies_bytes) > GATE_BODIES_BYTES_MAX &&
+        has_body(exchange->connection)) {
         return exchange_problem(exchange, MHD_HTTP_SERVICE_UNAVAILABLE, "overloaded",
                                 "Too many request bodies are being read.", 1);
     }
@@ -222,12 +203,14 @@ read_body(struct exchange *exchange, const char *data, size_t *size)
     struct gate *gate = exchange->gate;
     exchange->too_slow = exchange->too_slow || clock_monotonic_us() - exchange->began_us >
                                                    GATE_BODY_MS_MAX * INT64_C(1000);
-    if (exchange->body.size + *size > GATE_BODY_BYTES_MAX || exchange->too_long ||
+    if (exchange->body.size + *size > body_bytes_max(exchange) || exchange->too_long ||
         exchange->too_slow) {
         exchange->too_long = !exchange->too_slow;
         exchange->discarded += *size;
         atomic_fetch_sub(&gate->bodies_bytes, exchange->body.size);
         buf_free(&exchange->body);
+    } else if (strcmp(exchange->route->method, "GET") == 0) {
+        exchange->discarded += *size;
     } else {
         buf_append(&exchange->body, data, *size);
         atomic_fetch_add(&gate->bodies_bytes, *size);
@@ -280,6 +263,7 @@ handle_request(void *context, struct MHD_Connection *connection, const char *pat
         exchange->loop = loop_current();
         exchange->began_us = clock_monotonic_us();
         exchange->is_head = strcmp(method, "HEAD") == 0;
+        exchange->method = method;
         exchange_count(exchange, true);
         *exchange_out = exchange;
         /* If a response is queued during this first call, libmicrohttpd closes the connection

@@ -3,10 +3,6 @@
 
 #include <errno.h>
 #include <gnutls/gnutls.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
-#include <poll.h>
-#include <sys/uio.h>
 
 #include "common/clock.h"
 #include "loop.h"
@@ -18,7 +14,7 @@ struct tls_socket {
     int fd;
     int64_t handshake_ends_us;
     struct watcher *watcher; /* Only while the handshake waits for the client. */
-    bool is_established, was_full;
+    bool is_established;
 };
 
 static bool
@@ -60,35 +56,6 @@ read_socket(gnutls_transport_ptr_t context, void *data, size_t size)
     return received;
 }
 
-/* Makes epoll report the socket as writable again. After poll() has found it full, Linux does so
- * when there is room. Otherwise, setting this option to its default does so at once. */
-static void
-repeat_writable_event(int fd)
-{
-    const int system_default = 0;
-    if (poll(&(struct pollfd){.fd = fd, .events = POLLOUT}, 1, 0) > 0) {
-        (void)setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &system_default,
-                         sizeof system_default);
-    }
-}
-
-static ssize_t
-write_socket(gnutls_transport_ptr_t context, const giovec_t *parts, int count)
-{
-    struct tls_socket *tls = context;
-    ssize_t sent = writev(tls->fd, parts, count);
-    /* More data may be waiting behind a delayed record, or behind one of the largest size. */
-    if (sent > 0 && (tls->was_full || (size_t)sent >= gnutls_record_get_max_size(tls->session))) {
-        repeat_writable_event(tls->fd);
-    }
-    size_t size = 0;
-    for (int i = 0; i < count; i++) {
-        size += parts[i].iov_len;
-    }
-    tls->was_full = sent != (ssize_t)size;
-    return sent;
-}
-
 struct tls_socket *
 tls_socket_new(const struct gate *gate, struct MHD_Connection *connection)
 {
@@ -100,8 +67,7 @@ tls_socket_new(const struct gate *gate, struct MHD_Connection *connection)
             MHD_get_connection_info(connection, MHD_CONNECTION_INFO_GNUTLS_SESSION)->tls_session,
         .fd = socket_of(connection),
         .handshake_ends_us = clock_monotonic_us() + GATE_SILENCE_S * INT64_C(1000000)};
-    gnutls_transport_set_ptr(tls->session, tls);
+    gnutls_transport_set_ptr2(tls->session, tls, gnutls_transport_get_ptr(tls->session));
     gnutls_transport_set_pull_function(tls->session, read_socket);
-    gnutls_transport_set_vec_push_function(tls->session, write_socket);
     return tls;
 }

@@ -1,10 +1,7 @@
 /*
- * tls_socket: reads and writes the socket of an HTTPS connection for GnuTLS, to work around two
- * bugs in the epoll mode of libmicrohttpd 0.9.75:
- *
- * - It repeats an unfinished handshake without a pause, so one slow client uses a whole processor.
- * - If GnuTLS takes only a part of a WebSocket's data, it assumes that the socket is full. It then
- *   waits for an event of epoll that never comes.
+ * tls_socket: reads the socket of an HTTPS connection for GnuTLS, and suspends the connection while
+ * its handshake waits for the client. In epoll mode, libmicrohttpd 0.9.75 repeats an unfinished
+ * handshake without a pause, so one slow client would use a whole processor.
  *
  * Thread: the loop of the connection.
  */

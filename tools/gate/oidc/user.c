@@ -76,6 +76,17 @@ check_claims(const struct oidc_settings *settings, const json_t *claims)
     return begins != NULL && !json_is_number(begins) ? "`nbf` of the JWT is not a time." : NULL;
 }
 
+/* Some providers sign any address or number that a user types. Cognito sends the mark as a string.
+ */
+static bool
+is_unverified(const struct oidc_settings *settings, const json_t *claims)
+{
+    const char *mark = strcmp(settings->actor, "email") == 0          ? "email_verified"
+                       : strcmp(settings->actor, "phone_number") == 0 ? "phone_number_verified"
+                                                                      : NULL;
+    return mark != NULL && claim_has(json_object_get(claims, mark), bytes_text("false"));
+}
+
 const char *
 user_read(const struct oidc_settings *settings, const json_t *claims, struct user *user_out)
 {
@@ -89,6 +100,10 @@ user_read(const struct oidc_settings *settings, const json_t *claims, struct use
     }
     if (strcmp(actor, "timer") == 0) {
         return "The actor of the JWT is `timer`, which is reserved for timeouts.";
+    }
+    if (is_unverified(settings, claims)) {
+        return "The provider has not verified the actor of the JWT (`email_verified` or "
+               "`phone_number_verified`).";
     }
     const char *subject = json_string_value(json_object_get(claims, "sub"));
     const char *name = NULL;

@@ -137,3 +137,15 @@ owner_put_event(struct buf *out, const struct qo_event *event, const json_t *vis
     buf_append(out, "\n\n", 2);
     buf_free(&packed);
 }
+
+void
+owner_put_gone(struct buf *out, const struct qo_event *event)
+{
+    static const struct key keys[] = {PLAIN("id"), END};
+    struct buf packed = pack_keys(json_of_event(event), keys);
+    text_format(out, OWNER_GONE_LINE "id: %llu-%llu\ndata: ", (unsigned long long)event->epoch,
+                (unsigned long long)event->seq);
+    (void)print_messagepack(out, buf_bytes(&packed), (struct print_options){.times = NULL});
+    buf_append(out, "\n\n", 2);
+    buf_free(&packed);
+}

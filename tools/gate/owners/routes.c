@@ -3,6 +3,7 @@
 
 #include "feed/streams.h"
 #include "health.h"
+#include "http/allowance.h"
 #include "http/named.h"
 #include "http/openapi.h"
 #include "oidc/user.h"
@@ -21,6 +22,11 @@ read_as_owner(struct exchange *exchange)
 static enum MHD_Result
 send_as_owner(struct exchange *exchange)
 {
+    uint32_t retry_after_s = allowance_count_write(exchange);
+    if (retry_after_s > 0) {
+        return exchange_problem(exchange, MHD_HTTP_TOO_MANY_REQUESTS, "overloaded", NULL,
+                                retry_after_s);
+    }
     json_set(exchange->given, "actor", json_text(exchange->user->actor));
     json_set(exchange->given, "as_owner", json_true());
     return named_call(exchange);

@@ -10,6 +10,7 @@
 #include "common/assert.h"
 #include "tls/context.h"
 #include "tools/notice.h"
+#include "traces/spans.h"
 
 struct post {
     CURL *curl;
@@ -17,6 +18,7 @@ struct post {
     char *body;
     const char *ca_directory, *ca_file; /* Further authorities, or NULL. */
     void *context;
+    struct span *span;  /* May be NULL. */
     bool needs_public;  /* The address that libcurl dials must be public. */
     bool not_public;    /* open_socket() has rejected an address of the host. */
     size_t answer_size; /* Bytes of the response, which are discarded. */
@@ -52,7 +54,8 @@ add_headers(struct post *post, const struct post_options *options, const struct 
     add_header(post, "webhook-timestamp", seconds);
     add_header(post, "webhook-signature", signatures);
     if (notice->traceparent != NULL) {
-        add_header(post, "traceparent", notice->traceparent);
+        add_header(post, "traceparent",
+                   post->span != NULL ? post->span->traceparent : notice->traceparent);
     }
     json_object_foreach(options->headers, name, value)
     {
@@ -168,6 +171,7 @@ post_start(CURLM *multi, const struct post_options *options, const struct qo_eve
     post->ca_file = options->targets->ca_file;
     struct notice notice = notice_make(event);
     post->body = notice.body;
+    post->span = span_begin_webhook(event, options->url);
     add_headers(post, options, &notice);
     set_options(post, options->url, options->targets->proxy);
     set_authorities(post);
@@ -196,6 +200,7 @@ read_result(const struct post *post, CURLcode code)
     (void)curl_easy_getinfo(post->curl, CURLINFO_RETRY_AFTER, &retry_after_s);
     (void)curl_easy_getinfo(post->curl, CURLINFO_HTTP_CONNECTCODE, &proxy_status);
     bool answered = status >= 200; /* Only the status counts, even if the body is broken. */
+    result.status = answered ? (unsigned)status : 0;
     result.done = answered && status >= 200 && status < 300;
     result.gone = answered && status == 410;
     result.busy = status == 429 || status == 503;
@@ -220,6 +225,7 @@ struct post_result
 post_end(CURLM *multi, struct post *post, CURLcode code)
 {
     struct post_result result = read_result(post, code);
+    span_end_webhook(post->span, result.status, result.error);
     (void)curl_multi_remove_handle(multi, post->curl);
     curl_easy_cleanup(post->curl);
     curl_slist_free_all(post->headers);

@@ -28,6 +28,7 @@ struct post_options {
 
 /* The result of a request. */
 struct post_result {
+    unsigned status; /* 0 without a response. */
     bool done, gone; /* `done`: status 2xx; `gone`: status 410. */
     bool busy;       /* Status 429 or 503. */
     /* The HTTP status, or the reason why no response arrived. Never contains the response body. */

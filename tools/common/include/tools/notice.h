@@ -20,4 +20,7 @@ struct notice {
 
 struct notice notice_make(const struct qo_event *event);
 
+/* Checks the syntax of W3C Trace Context: VERSION-TRACE-PARENT-FLAGS in lower-case hex. */
+bool notice_is_traceparent(const char *text);
+
 #endif

@@ -7,6 +7,7 @@ let source = null;
 let feedQuery = '';    // Query string with the start of the next stream. If empty, it has only new events.
 let arrived = [];      // Events since the last call of drawFeed().
 let arrivedCount = 0;  // Number of events in this second.
+let hasWebSocket = false; // A WebSocket has opened before.
 let paused = false;
 
 function eventRow(event) {
@@ -18,8 +19,7 @@ function eventRow(event) {
     element('span', { className: 'soft' }, event.machine)));
 }
 
-function receiveEvent(message) {
-  const event = JSON.parse(message.data, parseExact);
+function receiveEvent(event) {
   feedQuery = `?from_seq=${event.seq + 1}&epoch=${event.epoch}`;
   arrivedCount += 1;
   arrived.push(event);
@@ -51,25 +51,45 @@ function drawFeed() {
 /* Opens the stream of events at `fromSeq`, or else where the last stream ended. */
 function openFeed(fromSeq) {
   if (fromSeq) feedQuery = `?from_seq=${fromSeq}`;
-  source = new EventSource(`/feed${feedQuery}`);
-  source.addEventListener('order', receiveEvent);
-  source.onerror = ({ target }) => {
-    // Browsers reconnect automatically, but not after an error response.
-    if (target === source && target.readyState === EventSource.CLOSED) setTimeout(reopenFeed, 2000);
+  const socket = new WebSocket(`${location.origin.replace('http', 'ws')}/feed${feedQuery}`);
+  source = socket;
+  socket.onopen = () => { hasWebSocket = true; };
+  socket.onmessage = (message) => {
+    const { event, data } = JSON.parse(message.data, parseExact);
+    if (event === 'order') receiveEvent(data);
+  };
+  socket.onclose = () => {
+    if (source !== socket) return;
+    if (hasWebSocket) restartFeed(2000);
+    else openEventSource();
   };
 }
 
-function reopenFeed() {
-  if (!document.hidden && source.readyState === EventSource.CLOSED) openFeed();
+/* Serves a page behind a proxy that does not forward WebSockets. */
+function openEventSource() {
+  source = new EventSource(`/feed${feedQuery}`);
+  source.addEventListener('order', ({ data }) => receiveEvent(JSON.parse(data, parseExact)));
+  source.onerror = () => restartFeed(2000);
+}
+
+function closeFeed() {
+  source?.close();
+  source = null;
+}
+
+function restartFeed(delay) {
+  closeFeed();
+  setTimeout(() => {
+    if (!document.hidden && !source) openFeed();
+  }, delay);
 }
 
 /* Closes the stream for a while if events arrive faster than a person can read them. */
 function watchRate() {
   const tooFast = arrivedCount > FEED_RATE_MAX;
   if (tooFast) {
-    source.close();
     feedQuery = ''; // Skips the events that occur while the stream is closed.
-    setTimeout(reopenFeed, 1500);
+    restartFeed(1500);
   }
   if (arrivedCount > 0) {
     $('#feed p').textContent = tooFast ? 'Too many events to show all of them. These are samples.' : 'The latest events of all machines.';

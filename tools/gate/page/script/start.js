@@ -38,7 +38,7 @@ async function start() {
   if (document.hidden) return;
   $('#feed ol').replaceChildren();
   arrived = [];
-  source?.close();
+  closeFeed();
   openFeed(Math.max(1, lastSeq() - FEED_ROWS / 3));
 }
 
@@ -74,10 +74,9 @@ async function findViews() {
 
 // -- Controls -----------------------------------------------------------------------------------
 
-/* A browser opens at most six connections to a server, for all browser tabs together. So while this page is hidden, it
- * closes its event stream. */
+/* A hidden page needs no events, and server-sent ones would occupy one of the six connections of a browser. */
 addEventListener('visibilitychange', () => {
-  if (document.hidden) source?.close();
+  if (document.hidden) closeFeed();
   else start();
 });
 

@@ -395,8 +395,8 @@ call_dispatch(struct calls *calls)
             cluster_choose(calls->cluster, call->request.node_address, call->request.wants_leader);
         QO_ASSERT(node == NULL || node->state == NODE_READY);
         if (call->is_cancelled) {
-expire_call(call);
-} else         if (node != NULL && node_has_room(node)) {
+            expire_call(call);
+        } else if (node != NULL && node_has_room(node)) {
             list_remove(link);
             send_copy(call, node);
         } else if (node == NULL &&
@@ -437,7 +437,8 @@ send_cancel(struct call *call)
     static const struct sender sender = {.answered = ignore_answer, .sends_calls = true};
     struct wire_request request = {.method = WIRE_WAIT_CANCEL, .cancelled = call->msgid};
     if (!node_has_room(call->node)) {
-        set_timer(call->calls, call->calls->cluster->now_us + QO_CLIENT_RETRY_MS_MIN * INT64_C(1000));
+        set_timer(call->calls,
+                  call->calls->cluster->now_us + QO_CLIENT_RETRY_MS_MIN * INT64_C(1000));
         return;
     }
     (void)node_send(call->node, &request, NULL, &sender, NULL, INT64_MAX);
@@ -479,9 +480,9 @@ call_timers(struct calls *calls)
             continue;
         }
         set_timer(calls, call->request.deadline_us);
-if (call->is_cancelled && !call->has_sent_cancel && call->node != NULL) {
-send_cancel(call);
-}
+        if (call->is_cancelled && !call->has_sent_cancel && call->node != NULL) {
+            send_cancel(call);
+        }
         bool rests = call->node == NULL && !list_has(&call->place);
         if (rests && call->not_before_us <= now_us) {
             queue_call(call);

@@ -38,12 +38,12 @@ struct call {
     void *context;
 
     /* The progress of the call, over all copies. */
-    int64_t not_before_us;    /* When a resting call is sent again. */
-    uint32_t attempts;        /* Failed attempts so far: the exponent of the back-off. */
-    uint32_t redirects;       /* Consecutive answers that named another node as the leader. */
-    uint32_t copies;          /* The number of copies that were sent completely. */
-    bool doubt;               /* The effect of some copy is unknown (judge.h). */
-    bool is_cancelled; /* By qo_cancel_wait(): the call sends no further copy. */
+    int64_t not_before_us; /* When a resting call is sent again. */
+    uint32_t attempts;     /* Failed attempts so far: the exponent of the back-off. */
+    uint32_t redirects;    /* Consecutive answers that named another node as the leader. */
+    uint32_t copies;       /* The number of copies that were sent completely. */
+    bool doubt;            /* The effect of some copy is unknown (judge.h). */
+    bool is_cancelled;     /* By qo_cancel_wait(): the call sends no further copy. */
     bool has_sent_cancel;
     bool done_in_part;        /* At least one operation of a batch has succeeded. */
     int64_t live_until_us;    /* Until this time, a node may still execute an earlier copy. */

@@ -52,7 +52,7 @@ inbox_free(struct inbox *inbox)
 {
     QO_PRE(inbox->calls_count == 0 && inbox->bytes_count == 0 && inbox->callers == 0);
     QO_PRE(list_empty(&inbox->calls) && list_empty(&inbox->feeds));
-buf_free(&inbox->cancelled);
+    buf_free(&inbox->cancelled);
     (void)close(inbox->wake_read);
     (void)close(inbox->wake_write);
     (void)pthread_cond_destroy(&inbox->changed);
@@ -186,8 +186,8 @@ inbox_take(struct inbox *inbox, struct link *calls, struct link *feeds, struct b
     }
     list_append_all(calls, &inbox->calls);
     list_append_all(feeds, &inbox->feeds);
-*cancelled = inbox->cancelled;
-inbox->cancelled = (struct buf){0};
+    *cancelled = inbox->cancelled;
+    inbox->cancelled = (struct buf){0};
     bool closing = inbox->closing;
     inbox_unlock(inbox);
     return !closing;

@@ -18,9 +18,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/bytes.h"
 #include "list.h"
 #include "quorder.h"
-#include "common/bytes.h"
 
 struct inbox {
     uint32_t calls_max;
@@ -32,7 +32,7 @@ struct inbox {
     bool woken;               /* A byte is in the pipe. */
     bool closing;             /* The inbox accepts no more calls. */
     struct link calls, feeds; /* Added, but not yet taken by the I/O thread. */
-    struct buf cancelled; /* The contexts of qo_cancel_wait(), as pointers. */
+    struct buf cancelled;     /* The contexts of qo_cancel_wait(), as pointers. */
     uint32_t calls_count;     /* Calls that have not ended. */
     size_t bytes_count;       /* Their encoded size. */
     uint32_t feeds_count;     /* Feeds that have not been released. */
@@ -74,7 +74,8 @@ void inbox_wait_for_callers(struct inbox *inbox);
 
 /* -- The I/O thread ---------------------------------------------------------------------------- */
 
-/* Moves all new calls and feeds to the two lists, and the contexts of qo_cancel_wait() to `cancelled`, which the caller frees. Returns false if the client is closing. */
+/* Moves all new calls and feeds to the two lists, and the contexts of qo_cancel_wait() to
+ * `cancelled`, which the caller frees. Returns false if the client is closing. */
 bool inbox_take(struct inbox *inbox, struct link *calls, struct link *feeds, struct buf *cancelled);
 /* Records that a call of `bytes` encoded bytes has ended, which makes room for another call. */
 void inbox_end_call(struct inbox *inbox, size_t bytes);

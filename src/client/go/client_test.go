@@ -312,3 +312,19 @@ func TestAResetLogsThatEventsWereRemoved(t *testing.T) {
 	logging.Close()
 	equal(t, strings.Contains(lines.String(), "Retention has removed"), true)
 }
+
+func TestCanceledTakeStopsWaiting(t *testing.T) {
+	_, q := start(t)
+	must(q.PutConsumer(ctx, quorder.ConsumerConfig{Name: "c"}))
+	patience, stop := context.WithTimeout(ctx, 50*time.Second)
+	defer stop()
+	awaitWorkers := func(count int) {
+		for len(must(q.GetConsumer(patience, "c")).Waiting) != count {
+		}
+	}
+	worker, cancel := context.WithCancel(ctx)
+	go q.Call(worker, "consumer.take", map[string]any{"name": "c", "actor": "w", "wait_ms": 60000}, nil)
+	awaitWorkers(1)
+	cancel()
+	awaitWorkers(0)
+}

@@ -5,6 +5,7 @@ package quorder
 var methods = map[string]methodRules{
 	"hello":               {kindLocal, repeatNone},
 	"ping":                {kindLocal, repeatNone},
+	"wait.cancel":         {kindLocal, repeatNone},
 	"order.create":        {kindWrite, repeatOrderRequest},
 	"order.transition":    {kindWrite, repeatOrderRequest},
 	"order.get":           {kindRead, repeatNone},

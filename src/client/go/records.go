@@ -118,6 +118,8 @@ type Event struct {
 	Resources map[string]map[string]int64 `json:"resources,omitempty"`
 	// The resources with counts whose capacity or held amount the event has changed.
 	Levels map[string]map[string]Level `json:"levels,omitempty"`
+	// Next to `owners`: the owners that have lost the order through this event, if any.
+	FormerOwners []string `json:"former_owners,omitempty"`
 	// True if `levels`, and possibly `resources` or `not_done`, were omitted so that the event fits
 	// into a message.
 	Shortened bool `json:"shortened,omitempty"`

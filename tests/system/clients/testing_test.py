@@ -61,6 +61,20 @@ class Testing(unittest.TestCase):
             os.environ, QUORDERD=str(harness.BUILD / "src/server/quorderd"), TMPDIR=str(self.directory),
             QUORDER_CA_FILE="production.pem", QUORDER_TOKEN_FILE="production.token"))
 
+    def test_a_cancelled_take_takes_nothing(self):
+        async def cancel(node):
+            async with quorder.AsyncClient(node.address, **PLAIN) as client:
+                take = asyncio.create_task(client.take("order", "CREATED", "cancel", wait=50))
+                for _ in range(2):  # Afterwards, the take waits on the node.
+                    await client.count("order")
+                take.cancel()
+                await asyncio.wait([take])
+                await client.create("o-1", "order", **SALE)
+                return await client.take("order", "CREATED", "cancel")
+
+        with quorder.testing.Node(ORDER) as node:
+            self.assertEqual(len(asyncio.run(cancel(node))), 1)
+
     def test_clock_and_faults(self):
         with quorder.testing.Node(ORDER, clock=START) as node:
             for order, fault in ("o-1", "lost_answer"), ("o-2", "unavailable"):

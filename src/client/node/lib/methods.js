@@ -14,6 +14,7 @@ const METHODS = new Map([
 // generated: methods (tools/generator/update)
   ['hello', ['local', 'none']],
   ['ping', ['local', 'none']],
+  ['wait.cancel', ['local', 'none']],
   ['order.create', ['write', 'order_request']],
   ['order.transition', ['write', 'order_request']],
   ['order.get', ['read', 'none']],

@@ -272,3 +272,15 @@ test('one connection can have many feeds in turn', async () => {
     await Promise.all(feeds.map((feed) => feed.return()));
   }
 });
+
+test('an aborted take takes nothing', async () => {
+  await q.putMachine(`{machine: job, version: 1, initial: NEW, states: {NEW: {}, DONE: {final: true}},
+    events: {run: {from: NEW, to: DONE}}}`);
+  const controller = new AbortController();
+  const take = q.take('job', 'NEW', 'run', null, { waitMs: 50_000, signal: controller.signal });
+  await q.count('job'); // Afterwards, the take waits on the node.
+  controller.abort();
+  await assert.rejects(take, quorder.AbortError);
+  await q.create(randomUUID(), 'job');
+  assert.equal((await q.take('job', 'NEW', 'run')).length, 1);
+});

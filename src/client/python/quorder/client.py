@@ -197,6 +197,8 @@ class AsyncClient:
         try:
             return await future
         finally:
+            if future.cancelled() and wait > 0:
+                connections.wake()  # Sends wait.cancel.
             core.abandon(call)
             # Breaks a reference cycle: both variables refer to the error, whose traceback holds this frame.
             del future, call

@@ -258,6 +258,8 @@ class Core:
     def abandon(self, call: Call) -> None:
         """Ends a call for which its caller no longer waits. Its copies may still be executed."""
         if call in self.calls:
+            if call.node and call.is_write and call.wait > 0:  # The node could still assign work to it.
+                call.node.send(Request("wait.cancel", {"request": call.msgid}), 1000, None, FOREVER)
             self.give_up(call)
 
     def enqueue(self, call: Call) -> None:

@@ -94,11 +94,13 @@ class Event(Record):
     # Only from a consumer with `include`: the order when the event was leased; None if it was removed. Keys:
     # state, version, attributes.
     order: Optional[Dict[str, Any]]
+    # Next to `owners`: the owners that have lost the order through this event, if any.
+    former_owners: Optional[List[str]]
     # True if `levels`, and possibly `resources` or `not_done`, were omitted so that the event fits into a
     # message.
     shortened: Optional[bool]
     may_lack = frozenset({"cause", "resources", "levels", "not_done", "principal", "attempt", "order",
-                          "shortened"})
+                          "former_owners", "shortened"})
 
 
 class Counts(Record):

@@ -68,6 +68,9 @@ final class Calls {
   /** Ends a call for which the program no longer waits. */
   void abandon(Call<?> call, Fault reason) {
     if (active.contains(call)) {
+      if (call.copy != null && call.isWrite && call.waitMillis > 0) {
+        call.copy.node.cancelWait(call.copy);
+      }
       call.lastFault = reason;
       giveUp(call);
     }

@@ -109,6 +109,12 @@ public record Event(
     return from.string("principal");
   }
 
+  /** Next to {@code owners}: the owners that have lost the order through this event, if any. */
+  public List<String> formerOwners() {
+    Fields from = new Fields(fields);
+    return from.strings("former_owners");
+  }
+
   /**
    * True if {@code levels}, and possibly {@code resources} or {@code not_done}, were omitted so
    * that the event fits into a message.

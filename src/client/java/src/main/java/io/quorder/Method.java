@@ -30,6 +30,7 @@ record Method(Kind kind, Repeat repeat) {
     // generated: methods (tools/generator/update)
     add("hello", Kind.LOCAL, Repeat.NONE);
     add("ping", Kind.LOCAL, Repeat.NONE);
+    add("wait.cancel", Kind.LOCAL, Repeat.NONE);
     add("order.create", Kind.WRITE, Repeat.ORDER_REQUEST);
     add("order.transition", Kind.WRITE, Repeat.ORDER_REQUEST);
     add("order.get", Kind.READ, Repeat.NONE);

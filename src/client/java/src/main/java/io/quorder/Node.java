@@ -21,6 +21,8 @@ final class Node {
     /** Null after the call has ended; the answer is then dropped. */
     Call<?> call;
 
+    Node node;
+    long id;
     long timeout;
     long answerDue;
 
@@ -85,9 +87,20 @@ final class Node {
     copy.answerDue = now + call.waitMillis + timeout + ANSWER_GRACE_MS;
     copy.overlapsLiveCopy = now < call.liveUntil;
     copy.end = connection.append(call.request, nextId(), timeout, call.waitMillis);
+    copy.node = this;
+    copy.id = lastId;
     copies.put(lastId, copy);
     answerDue = Math.min(answerDue, copy.answerDue);
     return copy;
+  }
+
+  /** Keeps the node from assigning work to a copy whose caller has left. */
+  void cancelWait(Copy waiting) {
+    Request request = new Request(new Command("wait.cancel").with("request", waiting.id));
+    Copy copy = new Copy();
+    copy.answerDue = Clock.NEVER;
+    copy.end = connection.append(request, nextId(), waiting.timeout, 0);
+    copies.put(lastId, copy);
   }
 
   /** Sends hello. Only the first one of a connection needs the token, which may be null. */

@@ -185,6 +185,16 @@ class ClientTest {
   }
 
   @Test
+  void cancellingEndsTheWaitForOrders() {
+    TakeOptions waiting = new TakeOptions().maxWait(Duration.ofMinutes(1));
+    CompletableFuture<?> take = client.async().take("parcel", "NEW", "drop", waiting);
+    client.count("parcel"); // Afterwards, the take waits on the node.
+    take.cancel(false);
+    createParcels(1);
+    assertEquals(1, client.take("parcel", "NEW", "drop", new TakeOptions()).size());
+  }
+
+  @Test
   void callbacksMayWaitForOtherCalls() throws InterruptedException {
     int count = 20;
     CountDownLatch all = new CountDownLatch(count);

@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import queue
+import ssl
 import threading
 import time
 
@@ -36,6 +37,8 @@ class Answer:
 class Gate:
     """One process of quorder-gate. `port` is an offset from the first port of the test's
     cluster."""
+
+    context = None  # For TLS.
 
     def __init__(self, cluster, *options, port=10, environment=None, launcher=(), program=None):
         self.cluster = cluster
@@ -110,6 +113,17 @@ class Gate:
     def resident_bytes(self):
         status = pathlib.Path(f"/proc/{self.process.pid}/status").read_text()
         return int(status.split("VmRSS:")[1].split()[0]) * 1024
+
+
+class SecureGate(Gate):
+    """A gateway whose clients trust one certificate authority."""
+
+    def __init__(self, cluster, authority, *options, **keywords):
+        self.context = ssl.create_default_context(cafile=str(authority))
+        super().__init__(cluster, *options, **keywords)
+
+    def connect(self, timeout=60):
+        return http.client.HTTPSConnection("127.0.0.1", self.port, timeout=timeout, context=self.context)
 
 
 class Stream:

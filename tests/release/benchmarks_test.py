@@ -32,6 +32,7 @@ TINY = {
     "jwt-speed": "1 1",
     "levels": "--orders 1024 --events 100",
     "memory": "--events 1000 --data {data}",
+    "idle-connections": "100 20",
     "owners-speed": "1 1",
     "postgres-speed": "--short",
     "relay-speed": "--short",

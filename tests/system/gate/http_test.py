@@ -180,10 +180,10 @@ class Http(gate.GateTest):
 
     def test_reads_of_a_certain_version(self):
         self.create("read")
-        for tags in ('"1"', '"7", "1"', "*"):
+        for tags in ('"1"', 'W/"1"', '"7", "1"', "*"):
             for method in ("GET", "HEAD"):
                 self.assertEqual(self.gate.ask(method, "/orders/read", If_Match=tags).status, 200, tags)
-        for tags in ('"2"', 'W/"1"', '"x"'):
+        for tags in ('"2"', 'W/"2"', '"x"'):
             answer = self.gate.ask("GET", "/orders/read", If_Match=tags, If_None_Match='"1"')
             self.assertEqual((answer.status, answer.json["code"], answer.json["version"]),
                              (412, "version_conflict", 1), tags)
@@ -201,7 +201,7 @@ class Http(gate.GateTest):
                                           ("go", '"3", W/"9", "1"', "a", 2)):  # Repeats the first request.
             answer = self.gate.ask("POST", path + event, If_Match=tags, Idempotency_Key=key)
             self.assertEqual((answer.status, answer.json["version"]), (200, version), answer)
-        for tags in ('"1", "2"', 'W/"3"'):
+        for tags in ('"1", "2"', 'W/"2"'):
             answer = self.gate.ask("POST", path + "go", If_Match=tags)
             self.assertEqual((answer.status, answer.json["version"]), (412, 3), answer)
         # Several headers with the same name are one list.

@@ -10,14 +10,14 @@ import re
 import urllib.parse
 
 import harness
-from system.gate import market
+from system.gate import market, traces_test, webhooks_test
 from system.gate.market import MARKER, NUMBER
 
 OTHER, BILL = f"{MARKER}-order", f"{MARKER}-bill"
 OPEN = {"GET /orders": {"machine", "state", "states", "descending", "limit", "cursor"},
         "GET /orders/{id}": set(),
         "GET /orders/{id}/history": {"from_version", "limit", "descending"},
-        "GET /feed": {"machine", "id", "from_seq", "epoch"},
+        "GET /feed": {"machine", "id", "from_seq", "epoch", "notices"},
         "POST /orders/{id}/events/{event}": {"attributes", "expect_state", "expect_version", "request_id"},
         "GET /resources/{kind}": {"watch", "watch_name"},
         "GET /openapi.json": set(), "GET /livez": set(), "GET /readyz": set()}
@@ -146,6 +146,7 @@ class Markers(market.MarketTest):
 
     def check_streams(self, live):
         self.assertEqual(self.send("me", "mine", "remind").status, 200)
+        sockets = [self.socket("me")]
         self.market.assign(OTHER, address=MARKER)
         self.market.call("order.amend", id="mine", reason=MARKER, attributes={f"{MARKER}_note": MARKER * 2})
         self.market.assign("lost", customer=MARKER, address=MARKER)
@@ -156,4 +157,22 @@ class Markers(market.MarketTest):
             while event.get("attributes") != {"address": "last"}:
                 event = stream.next()[2]
                 self.assert_clean(event)
+        for socket in *sockets, self.socket("me", "&from_seq=1"), self.socket("me", "&from_seq=2&epoch=9"):
+            while (message := socket.next(skip=()))["data"].get("attributes") != {"address": "last"}:
+                self.assert_clean(message)
         self.assert_clean(self.get("me", "/orders/mine/history").text)
+
+    def test_spans(self):
+        collector = webhooks_test.Receiver()
+        self.gate = self.other_gate("--owners", *self.options, environment={
+            "OTEL_EXPORTER_OTLP_ENDPOINT": collector.origin, "no_proxy": "*"})
+        for route in OPEN:
+            for order in "mine", OTHER:
+                self.request(route, order, "header", "traceparent", traces_test.SAMPLED)
+        self.gate.ask("HEAD", f"/feed?machine=trip&id={OTHER}&access_token={self.market.jwt(MARKER)}",
+                      traceparent=traces_test.SAMPLED)
+        exports = b""
+        while b"HEAD /feed" not in exports:
+            exports += collector.next()[1]
+        self.assert_clean(exports)
+        self.assertNotRegex(exports, b"eyJ[a-zA-Z0-9]{8}|Graz|mine")

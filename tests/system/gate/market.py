@@ -5,7 +5,8 @@ import time
 import unittest
 
 import harness
-from harness import gate
+from harness import gate, pki
+from harness.websocket import WebSocket
 from system.gate import issuer
 
 # Every value, name and condition that owners must not see has one of these markers.
@@ -108,22 +109,29 @@ class Market(issuer.Company):
         return self.key.sign({"iss": "shop", "aud": "quorder", "sub": subject, "kind": kind,
                               "exp": int(time.time()) + 86400, **claims})
 
-    def open_gate(self, *options, port=10):
+    def open_gate(self, *options, port=10, tls=False, **keywords):
         maps = [word for kind in KINDS for word in ("--oidc-map", f"kind:{kind}={self.file(kind)}")]
-        return gate.Gate(self.cluster, "--oidc-issuer", "shop", "--oidc-audience", "quorder",
-                         "--oidc-key-file", self.key_file, *maps, *options, port=port)
+        options = ("--oidc-issuer", "shop", "--oidc-audience", "quorder", "--oidc-key-file", self.key_file,
+                   *maps, *options)
+        if not tls:
+            return gate.Gate(self.cluster, *options, port=port, **keywords)
+        files = pki.Pki(self.cluster.directory / f"tls-{port}")
+        files.issue("gate", extensions=pki.HOST)
+        return gate.SecureGate(self.cluster, files.cert("gate"), "--cert-file", files.cert("gate"),
+                               "--key-file", files.key("gate"), *options, port=port, **keywords)
 
 
 class MarketTest(unittest.TestCase):
     maxDiff = None
     nodes = 1
+    tls = False
     options = ("--requests-per-minute", "100000", "--streams-per-address", "10000")
 
     @classmethod
     def setUpClass(cls):
         cls.market = Market(cls.__name__.lower(), cls.nodes)
         cls.cluster = cls.market.cluster
-        cls.gate = cls.market.open_gate("--owners", *cls.options)
+        cls.gate = cls.market.open_gate("--owners", *cls.options, tls=cls.tls)
         cls.addClassCleanup(cls.end_gate, cls.gate)
 
     @staticmethod
@@ -131,8 +139,8 @@ class MarketTest(unittest.TestCase):
         status, log = one.stop(), one.log.read_text()
         assert status == 0 and "eyJ" not in log, log
 
-    def other_gate(self, *options):
-        other = self.market.open_gate(*options, port=11)
+    def other_gate(self, *options, **keywords):
+        other = self.market.open_gate(*options, port=11, **keywords)
         self.addCleanup(self.end_gate, other)
         return other
 
@@ -153,6 +161,11 @@ class MarketTest(unittest.TestCase):
         self.addCleanup(stream.close)
         self.assertTrue(stream.opened.wait(harness.HANG))
         return stream
+
+    def socket(self, who, query="", server=None, **claims):
+        jwt = self.market.jwt(*who.split(), **claims)
+        return self.enterContext(
+            WebSocket(server or self.gate, f"/feed?machine=trip&access_token={jwt}{query}"))
 
     def expect(self, stream, *wanted):
         """Each wanted event is `ORDER VERSION`. Returns the events."""

@@ -409,7 +409,7 @@ events:
         for wrong in ("1", '"1" "2"', 'w/"1"', '*, "1"', "", '"1', ", ".join(f'"{n}"' for n in range(1, 18))):
             self.expect(self.gate.ask("POST", path, pay, If_Match=wrong), 400, "bad_request",
                         field="If-Match")
-        for other in ('"0"', 'W/"1"', '""', '"x"', '"2", "3"', '"01"'):
+        for other in ('"0"', 'W/"2"', '""', '"x"', '"2", "3"', '"01"'):
             self.expect(self.gate.ask("POST", path, pay, If_Match=other), 412, "version_conflict")
         self.expect(self.gate.ask("POST", "/orders", {"machine": "order"}, If_Match="*"), 400,
                     "bad_request", field="If-Match")

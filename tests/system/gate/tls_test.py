@@ -13,18 +13,7 @@ import time
 
 import harness
 from harness import CTL, gate, pki
-
-
-class SecureGate(gate.Gate):
-    """A gateway whose clients trust one certificate authority."""
-
-    def __init__(self, cluster, authority, *options):
-        self.context = ssl.create_default_context(cafile=str(authority))
-        super().__init__(cluster, *options)
-
-    def connect(self, timeout=60):
-        return http.client.HTTPSConnection("127.0.0.1", self.port, timeout=timeout,
-                                           context=self.context)
+from harness.gate import SecureGate
 
 
 class Tls(harness.Test):

@@ -29,8 +29,8 @@ def main():
     steps = page.steps_of((harness.ROOT / "docs" / "recipes" / "tracking-page.md").read_text())
     assert sum(len(step.text.splitlines()) for step in steps) < LINES_MAX
     link = harness.output(["python3", "link.py", "p-1"], text=True).strip()
-    gateway = re.search(r"http://[\d.:]+", harness.eventually(lambda: responds(link)))[0]
-    harness.eventually(lambda: responds(f"{gateway}/readyz"))
+    gateway = re.search(r"ws://([\d.:]+)", harness.eventually(lambda: responds(link)))[1]
+    harness.eventually(lambda: responds(f"http://{gateway}/readyz"))
     time = r"[\d/,: APM]+"
     shipped = f"Your order{time}ORDERED{time}SHIPPED Z-4711"
     browser = Browser()

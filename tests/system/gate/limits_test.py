@@ -1,0 +1,101 @@
+"""
+Goal: one client of a gateway for owners cannot use up the gateway, the store or a node.
+Method: one client reaches each limit, and another one is still served.
+"""
+
+import harness
+from harness import eventually
+from system.gate import market
+from system.gate.market import MARKER, TRIP
+
+
+class Limits(market.MarketTest):
+    def test_bodies(self):
+        self.market.create("b-1", customer="b")
+        self.assertEqual(self.send("b", "b-1", "change", {"attributes": {"address": "ü" * 8000}}).status, 200)
+        self.assertEqual(self.send("b", "b-1", "change", Content_Length="65537").status, 413)
+        self.assertEqual(self.send("b", "b-1", "change", iter([b" " * 65537])).status, 413)
+        self.assertEqual(self.gate.ask("GET", "/livez", Content_Length="65537").status, 413)
+
+    def test_writes(self):
+        self.market.create("w-1", customer="w", driver="w")
+        body = {"attributes": {"address": "x" * 15000}}
+        answers = [self.send("w", "w-1", "change", body) for _ in range(80)]
+        self.assertEqual({one.status for one in answers[:65]}, {200})
+        self.assertIn("Retry-After", next(one for one in answers if one.status == 429).headers)
+        self.assertEqual(self.get("w", "/orders/w-1").status, 200)
+        self.assertEqual(self.send("w driver", "w-1", "deliver").status, 200)
+
+    def test_many_versions_store_one_refusal(self):
+        self.market.create("v-1", customer="v")
+        tags = ", ".join(f'"{n}"' for n in range(2, 18))
+        self.assertEqual(self.send("v", "v-1", "change", If_Match=tags).status, 412)
+        self.assertEqual(len(self.market.call("order.refusals", id="v-1")["refusals"]), 1)
+
+    def test_addresses_behind_proxies(self):
+        server = self.other_gate("--owners", "--trusted-proxy", "127.0.0.1", "--trusted-proxy", "10.0.0.0/9",
+                                 "--address-requests-per-minute", "1")
+        cases = (("192.0.2.1", 404), ("192.0.2.1:4711", 429), ("192.0.2.9, 192.0.2.1, 10.127.0.1", 429),
+                 ("192.0.2.1, 10.128.0.1", 404), ("2001:db8::1", 404), ("[2001:db8::2]:80", 429),
+                 ("192.0.2.8, unknown", 429))  # The harness has used the allowance of the proxy itself.
+        for number, (forwarded, status) in enumerate(cases):
+            self.assertEqual(server.ask("OPTIONS", "/orders/x", X_Forwarded_For=forwarded).status, 204)
+            answer = server.ask("GET", "/orders/x", X_Forwarded_For=forwarded,
+                                Authorization=self.bearer(f"user-{number}"))
+            self.assertEqual(answer.status, status, forwarded)
+
+    def test_other_clients_cannot_choose_their_address(self):
+        server = self.other_gate("--owners", "--trusted-proxy", "::1", "--requests-per-minute", "1")
+        self.assertEqual(server.ask("GET", "/x", X_Forwarded_For="192.0.2.1").status, 429)
+        for values in ["proxy.example"], ["10.0.0.0/33"], ["::1"] * 65:
+            done = harness.run([server.program, *(f"--trusted-proxy={one}" for one in values)],
+                               capture_output=True, check=False)
+            self.assertEqual(done.returncode, 2)
+
+    def test_unverified_addresses(self):
+        server = self.other_gate("--owners", "--oidc-actor", "email")
+        for verified, status in (True, 200), (None, 200), (False, 401), ("false", 401):
+            jwt = self.market.jwt("u", email="ida@shop.example", email_verified=verified)
+            self.assertEqual(server.ask("GET", "/orders?machine=trip", Authorization=f"Bearer {jwt}").status,
+                             status)
+
+
+class Reads(market.MarketTest):
+    def create(self, prefix, count, customer, machine="trip"):
+        ids = [f"{prefix}-{n}" for n in range(count)]
+        self.market.call("order.batch", atomic=False, operations=[
+            {"op": "create", "id": one, "machine": machine, "state": "DONE",
+             "attributes": {"customer": customer, f"{MARKER}_margin": 0}} for one in ids])
+        return ids
+
+    def test_pages_beyond_the_rate_arrive_later(self):
+        ids = self.create("p", 600, "p")
+        socket = self.socket("p", "&from_seq=1", self.other_gate("--owners", "--requests-per-second", "1"))
+        self.assertEqual([socket.next()["data"]["id"] for _ in ids], ids)
+
+    def test_the_work_of_a_read_does_not_grow_with_other_orders(self):
+        source = TRIP.replace("machine: trip", "machine: old")
+        loose = source.replace(source[source.index("owners:"):source.index("resources:")], "")
+        self.market.call("machine.put", source=loose.replace("indexed: true", "indexed: loose", 1))
+        self.market.call("machine.put", source=source.replace("version: 1", "version: 2"))
+        self.market.create("first", "old", customer="ab")
+        self.market.create("early", customer="ab")
+        ids = self.create("own", 300, "ab")
+        for batch in range(21):
+            self.create(f"{MARKER}-{batch}", 1000, "A-B", "old")
+        self.market.create("last", "old", customer="ab")
+        self.market.assign("early")
+        with self.market.connect(self.market.token("customer")) as connection:
+            page = connection.call("feed.read", owner="ab", machines=["trip"], from_seq=1, limit=1000)
+        self.assertEqual([one["id"] for one in page["events"]], ["early", *ids, "early"])
+        for descending, wanted in ("false", [["first"], ["last"]]), ("true", [["last"], ["first"]]):
+            path = f"/orders?machine=old&descending={descending}"
+            first = eventually(lambda: (one := self.get("ab", path)).status == 200 and one)
+            pages = first.json, self.get("ab", f"{path}&cursor={first.json['cursor']}").json
+            self.assertEqual([[order["id"] for order in one["orders"]] for one in pages], wanted)
+            self.assertNotIn(MARKER, first.text)
+
+    def test_without_a_node_no_address_is_shown(self):
+        self.cluster.kill(1)
+        self.addCleanup(self.cluster.restart, 1)
+        self.assertEqual(self.gate.ask("GET", "/readyz").text, "the cluster is not available\n")

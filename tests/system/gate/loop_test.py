@@ -1,0 +1,89 @@
+"""
+Goal: the gateway's loops neither stall nor spin, and a worker that has left gets no work.
+Method: raw sockets, and the list of a consumer's waiting workers.
+"""
+
+import json
+import pathlib
+import signal
+import socket
+
+import pytest
+
+import harness
+from harness import eventually, gate, pki
+
+
+@pytest.mark.tsan
+class Loops(gate.GateTest):
+    nodes = 1
+    options = ("--threads", "1")
+
+    @staticmethod
+    def states(server):
+        threads = pathlib.Path(f"/proc/{server.process.pid}/task").glob("*/stat")
+        return {one.read_text().rpartition(")")[2].split()[0] for one in threads}
+
+    def test_a_full_batch_of_epoll(self):
+        connections = [self.gate.connect() for _ in range(128)]
+        for one in connections:
+            self.addCleanup(one.close)
+            one.request("GET", "/livez")
+            one.getresponse().read()
+        self.gate.process.send_signal(signal.SIGSTOP)
+        eventually(lambda: self.states(self.gate) == {"T"})
+        for one in connections:
+            one.request("GET", "/livez")
+        self.gate.process.send_signal(signal.SIGCONT)
+        self.assertEqual({one.getresponse().status for one in connections}, {200})
+
+    def test_all_threads_sleep_during_an_unfinished_handshake(self):
+        files = pki.Pki(self.cluster.directory / "tls")
+        files.issue("gate", extensions=pki.HOST)
+        secure = gate.SecureGate(self.cluster, files.cert("gate"), "--cert-file", files.cert("gate"),
+                                 "--key-file", files.key("gate"), *self.options, port=11)
+        with socket.create_connection(("127.0.0.1", secure.port)) as slow:
+            slow.sendall(b"\x16\x03")
+            self.assertEqual(secure.ask("GET", "/livez").status, 200)
+            eventually(lambda: self.states(secure) == {"S"})
+            self.assertEqual(secure.stop(), 0)
+
+    def begin_wait(self, path, **params):
+        worker = self.gate.connect(timeout=50)
+        self.addCleanup(worker.close)
+        worker.request("POST", path, json.dumps({**params, "wait_ms": 60_000}))
+        return worker
+
+    def test_a_worker_that_has_left_takes_no_order(self):
+        old, new = (self.begin_wait("/take", machine="bench", state="A", event="go") for _ in range(2))
+        old.sock.shutdown(socket.SHUT_WR)
+        old.sock.recv(1)  # The wait has ended.
+        self.gate.ask("POST", "/orders", {"machine": "bench", "id": "b-1"})
+        self.assertEqual(gate.Answer(new.getresponse()).json["orders"][0]["id"], "b-1")
+
+    def test_a_worker_that_has_left_gets_no_lease(self):
+        def waiting():
+            return self.gate.ask("GET", "/consumers/mail").json["waiting"]
+
+        self.gate.ask("PUT", "/consumers/mail", {"machines": ["order"]})
+        old, new = (self.begin_wait("/consumers/mail/take", actor=name) for name in ("old", "new"))
+        eventually(lambda: waiting() == ["new", "old"])
+        old.close()
+        eventually(lambda: waiting() == ["new"])
+        self.gate.ask("POST", "/orders", {"machine": "order", "attributes": gate.SHOP})
+        self.assertEqual(len(gate.Answer(new.getresponse()).json["events"]), 1)
+
+
+class Followers(harness.Test):
+    flags = harness.CALM
+    machines = (harness.TOGGLE,)
+
+    def test_a_cancel_right_behind_its_take(self):
+        self.cluster.caught_up()
+        for node in self.cluster.all():
+            with self.cluster.connect(node, 50) as connection:
+                take = connection.send("order.take", {"machine": "toggle", "state": "A", "event": "go",
+                                                      "wait_ms": 60_000, "timeout_ms": 30_000})
+                connection.call("wait.cancel", request=take)
+                self.assertEqual(connection.wait(take)["orders"], [])
+                self.assertEqual(connection.call("wait.cancel", request=take), {})

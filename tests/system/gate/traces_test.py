@@ -1,0 +1,120 @@
+"""
+Goal: the gateway exports spans as docs/operate/gateway.md describes.
+Method: an HTTP server stores the exports. In CI, OpenTelemetry's own package decodes them.
+"""
+
+import importlib
+import itertools
+import socket
+import sys
+import sysconfig
+
+import pytest
+
+from harness import eventually, gate
+from system.gate import webhooks_test
+from system.relay import brokers
+
+TRACE, PARENT = "4bf92f3577b34da6a3ce929d0e0e4736", "00f067aa0ba902b7"
+SAMPLED = f"00-{TRACE}-{PARENT}-01"
+PROTO_VERSION = "1.27.0"
+
+
+def load_decoder():
+    def install(directory):
+        brokers.download([sys.executable, "-m", "pip", "install", "--quiet", "--only-binary", ":all:",
+                          "--target", str(directory), f"opentelemetry-proto=={PROTO_VERSION}"], directory)
+
+    name = f"opentelemetry-{PROTO_VERSION}-python{sysconfig.get_python_version()}"
+    sys.path.insert(0, str(brokers.cached(name, install)))
+    module = importlib.import_module("opentelemetry.proto.collector.trace.v1.trace_service_pb2")
+    return module.ExportTraceServiceRequest.FromString
+
+
+def attributes(holder):
+    return {one.key: getattr(one.value, one.value.WhichOneof("value")) for one in holder.attributes}
+
+
+class TracesTest(gate.GateTest):
+    nodes = 1
+
+    def setUp(self):
+        self.collector, self.receiver = webhooks_test.Receiver(), webhooks_test.Receiver()
+        key = self.cluster.directory / "webhook.key"
+        key.write_bytes(webhooks_test.KEY)
+        self.traced = gate.Gate(
+            self.cluster, "--webhook-key", key, "--webhook-allow", self.receiver.origin,
+            *gate.metrics_options(self.cluster), port=11,
+            environment={"OTEL_EXPORTER_OTLP_ENDPOINT": self.collector.origin, "no_proxy": "*",
+                         "OTEL_EXPORTER_OTLP_HEADERS": "x-key=a%20b, broken", "OTEL_SERVICE_NAME": "orders"})
+        self.addCleanup(self.traced.stop)
+
+    def trace_an_order(self):
+        """Returns the exports, and the traceparent of each webhook attempt."""
+        self.receiver.answers.put((500, {}))
+        self.traced.ask("PUT", "/consumers/hook", {"url": f"{self.receiver.origin}/secret?secret",
+                                                   "retry_ms": [100]})
+        for other in f"00-{TRACE}-{PARENT}-00", "01":
+            self.traced.ask("GET", "/livez", traceparent=other)
+        order = {"machine": "order", "id": "secret", "attributes": {**gate.SHOP, "customer_id": "secret"}}
+        self.traced.ask("POST", "/orders", order, traceparent=SAMPLED, Authorization="Bearer secret")
+        self.traced.ask("POST", "/orders/secret/events/ship", traceparent=SAMPLED)
+        self.traced.ask("secret", "/secret", traceparent=SAMPLED)
+        attempts = [self.receiver.next()[0]["traceparent"] for _ in range(2)]
+        exports = [self.collector.next()]
+        while sum(body.count(bytes.fromhex(TRACE)) for _, body in exports) < 5:
+            exports.append(self.collector.next())
+        return exports, attempts
+
+
+@pytest.mark.tsan
+class Exports(TracesTest):
+    def test_spans_have_no_values(self):
+        for headers, body in self.trace_an_order()[0]:
+            self.assertEqual((headers["Content-Type"], headers["x-key"]), ("application/x-protobuf", "a b"))
+            self.assertNotIn(b"secret", body)
+
+    def test_a_failed_export_is_counted(self):
+        self.collector.answers.put((503, {}))
+        self.traced.ask("GET", "/livez", traceparent=SAMPLED)
+        eventually(lambda: self.traced.metrics()["quorder_gate_spans_dropped_total"] == 1)
+        self.assertIn("cannot export spans: status 503", self.traced.log.read_text())
+
+    def test_a_collector_that_never_answers(self):
+        for _ in range(100):
+            self.collector.answers.put((None, {}))
+        request = f"GET /livez HTTP/1.1\r\nHost: gate\r\ntraceparent: {SAMPLED}\r\n\r\n".encode()
+        with socket.create_connection(("127.0.0.1", self.traced.port)) as connection:
+            answers = (line for line in connection.makefile("rb") if line == b"ok\n")
+            while self.traced.metrics()["quorder_gate_spans_dropped_total"] == 0:
+                connection.sendall(request * 200)
+                self.assertEqual(len(list(itertools.islice(answers, 200))), 200)
+        self.assertEqual(self.traced.stop(), 0)
+
+
+@pytest.mark.step("brokers")
+class Decoded(TracesTest):
+    def test_requests_and_webhooks(self):
+        decode, spans = load_decoder(), []
+        exports, attempts = self.trace_an_order()
+        for _, body in exports:
+            (batch,) = decode(body).resource_spans
+            self.assertEqual(attributes(batch.resource)["service.name"], "orders")
+            spans += batch.scope_spans[0].spans
+        spans.sort(key=lambda one: one.kind)
+        self.assertEqual([(one.name, one.kind, one.status.code) for one in spans], [
+            ("POST /orders", 2, 0), ("POST /orders/{id}/events/{event}", 2, 0), ("HTTP", 2, 0),
+            ("POST", 3, 2), ("POST", 3, 0)])
+        for one in spans:
+            self.assertEqual((one.trace_id.hex(), one.parent_span_id.hex()), (TRACE, PARENT))
+            self.assertTrue(10**18 < one.start_time_unix_nano <= one.end_time_unix_nano)
+        self.assertEqual([f"00-{TRACE}-{one.span_id.hex()}-01" for one in spans[3:]], attempts)
+        created, refused, _, failed, repeated = map(attributes, spans)
+        common = {"http.request.method": "POST", "quorder.machine": "order", "quorder.event": "create"}
+        self.assertEqual(created, {**common, "http.route": "/orders", "url.path": "/orders",
+                                   "url.scheme": "http", "http.response.status_code": 201})
+        self.assertEqual(refused["quorder.error.code"], "invalid_transition")
+        self.assertEqual(failed, {**common, "url.full": f"{self.receiver.origin}/REDACTED",
+                                  "server.address": "127.0.0.1", "server.port": self.receiver.server_port,
+                                  "http.response.status_code": 500, "error.type": "500"})
+        self.assertEqual(repeated["http.request.resend_count"], 1)

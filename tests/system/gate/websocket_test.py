@@ -1,0 +1,192 @@
+"""
+Goal: streams work over WebSocket as docs/reference/streams.md describes, with and without TLS.
+Method: the package `websockets`, and the manual's example in Chromium.
+"""
+
+import json
+import re
+import time
+
+import pytest
+from websockets.frames import Opcode
+
+import harness
+from harness import eventually, gate
+from harness.browser import Browser
+from harness.websocket import WebSocket
+from system.gate import issuer, market
+
+
+def after(message):
+    epoch, seq = message["id"].split("-")
+    return f"&epoch={epoch}&from_seq={int(seq) + 1}"
+
+
+@pytest.mark.tsan
+class Plain(market.MarketTest):
+    options = ("--public-resources", "stock", "--allow-origin", "capacitor://localhost", "--threads", "2",
+               "--streams-per-address", "3")
+
+    def test_both_protocols_have_the_same_events_and_losses(self):
+        socket = self.socket("a driver")
+        old, new = self.follow("a driver"), self.follow("a driver", "&notices=true")
+        self.assertEqual(socket.next(skip=["position"])["event"], "ready")
+        self.assertEqual([new.next()[0], new.next()[0]], ["position", "ready"])
+        order = 'a"}\\ü'
+        self.market.create(order, driver="a", address="Graz\n\nevent: gone\ndata: {}")
+        self.market.assign(order, driver="b")
+        self.market.create("a-2", driver="a")
+        self.send("a driver", "a-2", "decline")
+        messages = [tuple(socket.next().values()) for _ in range(4)]
+        self.assertEqual([one[::2] for one in messages[1::2]],
+                         [("gone", {"id": order}), ("gone", {"id": "a-2"})])
+        events = (one for one in iter(new.next, None) if one[0] != "position")
+        self.assertEqual([next(events) for _ in messages], messages)
+        self.assertEqual([old.next(), old.next()], messages[::2])
+
+    def test_an_owner_in_another_role_keeps_the_order(self):
+        self.market.create("k-1", driver="k", customer="k")
+        socket = self.socket("k all")
+        self.market.assign("k-1", driver="other")
+        self.market.assign("k-1", customer="other")
+        self.assertEqual([socket.next()["event"], socket.next()["event"]], ["order", "gone"])
+
+    def test_origins_rights_and_levels(self):
+        path = "/resources/stock?watch=mug"
+        with WebSocket(self.gate, path, Origin="capacitor://localhost") as socket:
+            self.assertEqual(socket.next(), {"event": "level", "id": None,
+                                             "data": {"name": "mug", "available": market.NUMBER}})
+        for origin in "https://other.example", f"capacitor://{self.gate.listen}", "null":
+            self.assertEqual(WebSocket(self.gate, path, Origin=origin).status, 403)
+        self.assertEqual(WebSocket(self.gate, "/feed?machine=trip").status, 401)
+        self.assertEqual(self.socket("o unmapped").status, 403)
+        self.assertEqual(self.gate.ask("GET", path, Upgrade="websocket").status, 400)
+
+    def test_a_lost_connection_frees_its_place(self):
+        sockets = [self.socket("l") for _ in range(4)]
+        self.assertEqual([one.status for one in sockets], [101, 101, 101, 429])
+        sockets[0].socket.close()
+        eventually(lambda: self.socket("l").status == 101)
+
+    def test_frames_of_clients(self):
+        polite, talking, flooding, invalid = (self.socket(f"f-{n}") for n in range(4))
+        polite.protocol.send_ping(b"there?")
+        self.assertEqual(next(polite.frames(Opcode.PONG)), b"there?")
+        polite.protocol.send_close(1000)
+        talking.protocol.send_text(b"cancel")
+        for _ in range(100):
+            flooding.protocol.send_pong(b"x" * 125)
+        invalid.socket.sendall(b"\x81\x00")  # Not masked.
+        self.assertEqual([one.end()[0] for one in (polite, talking, flooding, invalid)],
+                         [1000, 1003, 1008, 1002])
+        next(self.socket("f").frames(Opcode.PING))
+
+    def test_slow_readers_miss_nothing_and_do_not_prevent_a_stop(self):
+        self.market.create("s-1", customer="s")
+        slow, _stuck = self.socket("s"), self.socket("s")
+        for number in range(150):
+            self.market.assign("s-1", address=f"{number:15000}")
+        self.assertEqual([int(slow.next()["data"]["attributes"]["address"]) for _ in range(150)],
+                         list(range(150)))
+        self.assertEqual(self.gate.stop(), 0)
+        self.gate.start()
+
+
+class Secure(Plain):
+    tls = True
+
+    def test_the_limit_of_open_files(self):
+        small = self.other_gate("--owners", "--threads", "1", tls=True,
+                                launcher=("prlimit", "--nofile=192"))
+        sockets = []
+
+        def is_full():
+            try:
+                sockets.append(self.socket(f"n-{len(sockets)}", server=small))
+            except OSError:
+                return True
+            return sockets[-1].status == 503
+
+        self.assertTrue(any(is_full() for _ in range(40)))
+        self.market.create("n-1", customer="n-0")
+        self.assertEqual(sockets[0].next()["data"]["id"], "n-1")
+
+
+class Endings(market.MarketTest):
+    def test_no_event_is_lost_while_the_jwt_is_renewed(self):
+        first = self.socket("e", exp=time.time() + 3)
+        position = first.next(skip=())
+        self.assertEqual(first.end(), (4401, "the JWT has expired"))
+        self.market.create("e-1", customer="e")
+        self.assertEqual(self.socket("e", after(position)).next()["data"]["id"], "e-1")
+
+    def test_only_the_streams_of_a_revoked_key_end(self):
+        old_key, new_key = self.market.key, issuer.Key(None, "EC")
+
+        def publish(*keys):
+            draft = self.market.key_file.with_name("draft")
+            draft.write_text("".join(key.pem() for key in keys))
+            draft.replace(self.market.key_file)
+
+        revoked = self.socket("r")
+        events = gate.Watch(self.gate, "/feed?machine=trip", Authorization=self.bearer("r"))
+        publish(old_key, new_key)
+        self.market.key = new_key
+        kept = self.socket("r")
+        publish(new_key)
+        self.assertEqual(revoked.end(), (4401, "the key of the JWT was revoked"))
+        self.market.create("r-1", customer="r")
+        self.assertEqual(kept.next()["data"]["id"], "r-1")
+        self.assertNotIn(b"r-1", events.response.read())
+
+    def test_the_full_gateway_and_a_lost_right(self):
+        full, bearer = self.other_gate(), f"Bearer {self.market.token('staff')}"
+        sockets = [WebSocket(full, path, Authorization=bearer)
+                   for path in ("/feed?id=t-1&times=iso", "/resources/stock?watch=mug")]
+        self.market.create("t-1")
+        self.assertIsInstance(sockets[0].next()["data"]["at"], str)
+        self.assertEqual(sockets[1].next()["event"], "level")
+        self.market.call("access.put", name="staff", may=["write"])
+        self.assertEqual([one.end()[0] for one in sockets], [1000, 1000])
+
+
+@pytest.mark.needs("chromium")
+class Outages(market.MarketTest):
+    nodes = 3
+    tls = True
+
+    def change(self, version):
+        eventually(lambda: self.send("c", "c-1", "change", Idempotency_Key=str(version)).status == 200)
+
+    def open_app(self):
+        browser = Browser()
+        self.addCleanup(browser.end)
+        browser.call("Security.setIgnoreCertificateErrors", ignore=True)
+        browser.look_at(f"https://{self.gate.listen}/livez")
+        example = re.search(r"```js\n(.*?)```", (harness.ROOT / "docs/build/owners.md").read_text(), re.S)[1]
+        browser.run(f"""{example}; var versions = [], listed, jwts = 0;
+            follow({{gateway: '{self.gate.listen}', machine: 'trip', show: (orders) => listed = orders,
+                     getJwt: async () => ++jwts && {json.dumps(self.market.jwt('c'))},
+                     apply: (event, data) => versions.push(data.version)}})""")
+        eventually(lambda: browser.run("listed?.[0].id") == "c-1")
+        return browser
+
+    def test_a_restart_and_the_loss_of_the_leader(self):
+        self.market.create("c-1", customer="c")
+        self.cluster.caught_up()
+        browser, socket = self.open_app(), self.socket("c")
+        self.change(2)
+        last = socket.next()
+        self.gate.process.terminate()
+        self.assertEqual(socket.end(), (1001, "the gateway is stopping"))
+        self.assertEqual(self.gate.process.wait(), 0)
+        self.market.assign("c-1")
+        self.gate.start()
+        socket = self.socket("c", after(last))
+        self.change(4)
+        self.cluster.kill(self.cluster.leader())
+        self.change(5)
+        self.assertEqual([one["data"]["version"] for one in (last, *(socket.next() for _ in range(3)))],
+                         [2, 3, 4, 5])
+        eventually(lambda: 5 in browser.run("versions"))
+        self.assertEqual(browser.run("[versions, jwts > 1]"), [[2, 3, 4, 5], True])

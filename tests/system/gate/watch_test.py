@@ -210,6 +210,7 @@ class Crowds(WatchTest):
             part = stream.recv(65536)
             self.assertTrue(part, text[-500:])
             text += part
+            self.assertNotIn(b"problem+json", text)
         return text
 
     def requests_of_node(self):

@@ -22,8 +22,8 @@ from pages import REFERENCE
 RARE_KEYS = {"member.fetched", "member.fetching", "member.fetch_rate", "member.differs_at"}
 # This key needs 1 MiB of consumers: see tests/system/gate/deliveries_test.py.
 RARE_KEYS.add("Consumers.cursor")
-# Only the notifications of a subscription have this key: see tests/system/gate/owners_test.py.
-RARE_KEYS.add("Event.owners")
+# Only the notifications of a subscription have these keys: see tests/system/gate/owners_test.py.
+RARE_KEYS |= {"Event.owners", "Event.former_owners"}
 # This key needs thousands of resources: see tests/system/orders/costly_test.py.
 RARE_KEYS.add("Event.shortened")
 # These need a setting or a tool: see leads_last_test.py and versions_test.py in tests/system/members.

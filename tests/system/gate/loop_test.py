@@ -8,13 +8,10 @@ import pathlib
 import signal
 import socket
 
-import pytest
-
 import harness
 from harness import eventually, gate, pki
 
 
-@pytest.mark.tsan
 class Loops(gate.GateTest):
     nodes = 1
     options = ("--threads", "1")

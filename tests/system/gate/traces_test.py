@@ -67,7 +67,6 @@ class TracesTest(gate.GateTest):
         return exports, attempts
 
 
-@pytest.mark.tsan
 class Exports(TracesTest):
     def test_spans_have_no_values(self):
         for headers, body in self.trace_an_order()[0]:

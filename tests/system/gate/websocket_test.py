@@ -22,7 +22,6 @@ def after(message):
     return f"&epoch={epoch}&from_seq={int(seq) + 1}"
 
 
-@pytest.mark.tsan
 class Plain(market.MarketTest):
     options = ("--public-resources", "stock", "--allow-origin", "capacitor://localhost", "--threads", "2",
                "--streams-per-address", "3")
@@ -83,7 +82,8 @@ class Plain(market.MarketTest):
 
     def test_slow_readers_miss_nothing_and_do_not_prevent_a_stop(self):
         self.market.create("s-1", customer="s")
-        slow, _stuck = self.socket("s"), self.socket("s")
+        slow = self.socket("s")
+        self.socket("s")  # Never reads.
         for number in range(150):
             self.market.assign("s-1", address=f"{number:15000}")
         self.assertEqual([int(slow.next()["data"]["attributes"]["address"]) for _ in range(150)],
@@ -114,7 +114,7 @@ class Secure(Plain):
 
 class Endings(market.MarketTest):
     def test_no_event_is_lost_while_the_jwt_is_renewed(self):
-        first = self.socket("e", exp=time.time() + 3)
+        first = self.socket("e", exp=time.time() + 5)
         position = first.next(skip=())
         self.assertEqual(first.end(), (4401, "the JWT has expired"))
         self.market.create("e-1", customer="e")

@@ -71,22 +71,35 @@ outlet_check(const struct exchange *exchange)
     return atomic_load(&exchange->is_closed) ? OUTLET_CLOSED : OUTLET_OPEN;
 }
 
+struct reader {
+    struct MHD_Connection *connection;
+    MHD_ContentReaderCallback read;
+    void *context;
+};
+
+/* A resumption cannot overtake the suspension, because it also runs on this thread. */
+static ssize_t
+read_or_suspend(void *context, uint64_t position, char *buffer, size_t size)
+{
+    const struct reader *reader = context;
+    ssize_t written = reader->read(reader->context, position, buffer, size);
+    if (written == 0) {
+        MHD_suspend_connection(reader->connection);
+    }
+    return written;
+}
+
 enum MHD_Result
 outlet_respond(struct exchange *exchange, MHD_ContentReaderCallback read, void *context)
 {
     if (websocket_is_requested(exchange)) {
         return websocket_respond(exchange, read, context);
     }
-    return respond_stream(exchange, MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, QO_KIB(1u),
-                                                                      read, context, NULL));
-}
-
-void
-outlet_suspend(struct exchange *exchange)
-{
-    if (exchange->websocket == NULL) {
-        MHD_suspend_connection(exchange->connection);
-    }
+    struct reader *reader = mem_alloc(sizeof *reader);
+    *reader = (struct reader){exchange->connection, read, context};
+    return respond_stream(exchange,
+                          MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, QO_KIB(1u),
+                                                            read_or_suspend, reader, mem_free));
 }
 
 static ssize_t

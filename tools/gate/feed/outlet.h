@@ -22,11 +22,10 @@ enum outlet_end { OUTLET_OPEN, OUTLET_CLOSED, OUTLET_STOPPING, OUTLET_EXPIRED, O
 /* Returns the reason why the stream must end, or OUTLET_OPEN. Thread: any. */
 enum outlet_end outlet_check(const struct exchange *exchange);
 
-/* Responds with the text that `read` produces. If `read` has no text, it calls outlet_suspend() and
- * returns 0. Exactly one exchange_resume() must follow, also if outlet_check() reports an end. */
+/* Responds with the text that `read` produces. If `read` has no text, it returns 0, which suspends
+ * the stream. Exactly one exchange_resume() must follow, also if outlet_check() reports an end. */
 enum MHD_Result outlet_respond(struct exchange *exchange, MHD_ContentReaderCallback read,
                                void *context);
-void outlet_suspend(struct exchange *exchange);
 enum MHD_Result outlet_respond_head(struct exchange *exchange);
 
 #endif

@@ -17,7 +17,6 @@
 static ssize_t
 suspend_in(struct stream **list, struct stream *stream)
 {
-    outlet_suspend(stream->exchange);
     stream->next = *list;
     *list = stream;
     return 0;
@@ -187,7 +186,6 @@ request_page(struct stream *stream)
     if (stream->epoch != 0) {
         (void)qo_request_set_integer(request, "epoch", (int64_t)stream->epoch);
     }
-    outlet_suspend(stream->exchange);
     enum qo_code code = qo_call_async(source_client(stream->source), request, receive_page, stream);
     qo_request_free(request);
     if (code != QO_CODE_OK) {

@@ -152,7 +152,6 @@ write_levels(struct watch *watch, char *buffer, size_t size)
     }
     if (watch->text.size == 0) {
         watch->is_suspended = true;
-        outlet_suspend(watch->exchange);
         return 0;
     }
     size_t left = watch->text.size - watch->text_taken;
@@ -231,7 +230,7 @@ remove_watch(struct watch *watch)
     mem_free(watch);
 }
 
-/* Suspends the request until its first values have arrived. Returns false if there is no room for
+/* Requests the first values, which will resume the exchange. Returns false if there is no room for
  * its articles. The caller holds the mutex. */
 static bool
 open_watch(struct exchange *exchange, const json_t *names)
@@ -249,7 +248,6 @@ open_watch(struct exchange *exchange, const json_t *names)
     }
     exchange->watch = watch;
     watch->is_suspended = true;
-    exchange_suspend(exchange, respond_watch);
     shelf_read(shelf);
     return true;
 }
@@ -264,9 +262,12 @@ watch_begin(struct exchange *exchange, const json_t *names)
     pthread_mutex_lock(&watches->mutex);
     bool opens = !watches->ending && open_watch(exchange, names);
     pthread_mutex_unlock(&watches->mutex);
-    return opens ? MHD_YES
-                 : exchange_problem(exchange, MHD_HTTP_SERVICE_UNAVAILABLE, "overloaded",
-                                    "This gateway cannot watch more resources now. Try again.", 10);
+    if (opens) {
+        exchange_suspend(exchange, respond_watch);
+        return MHD_YES;
+    }
+    return exchange_problem(exchange, MHD_HTTP_SERVICE_UNAVAILABLE, "overloaded",
+                            "This gateway cannot watch more resources now. Try again.", 10);
 }
 
 void

@@ -78,8 +78,8 @@ const struct command commands[] = {
      "  quorderctl order amend --machine food --from-version 1 --to-version 2 --state "
      "COOKED=READY\n\n"
      "You can set any state and any attribute, even one that no event changes, as long as the\n"
-     "order meets the requirements of the state. The history shows the event @amend. If a\n"
-     "migration is interrupted, repeat the command to continue it.\n",
+     "order meets the requirements of the state. The history shows the event @amend.\n"
+     "Unlike `machine migrate`, --machine also moves orders that lose values, stock or time.\n",
      run_order_amend},
     {"order", "refusals", "", 0, 0,
      READS | OWN(KEY_MACHINE) | OWN(KEY_ID) | OWN(KEY_CODE) | OWN(KEY_LIMIT) | OWN(KEY_CURSOR) |
@@ -117,7 +117,7 @@ const struct command commands[] = {
      run_order_batch},
     {"order", "import", "FILE|-", 1, 1,
      OWN(KEY_MACHINE) | OWN(KEY_MACHINE_VERSION) | OWN(KEY_STATE) | OWN(KEY_EVENTS) |
-         OWN(KEY_KEEP_EQUAL_ROWS) | ORDER_TABLES,
+         OWN(KEY_KEEP_EQUAL_ROWS) | OWN(KEY_KEEP_VERSIONS) | ORDER_TABLES,
      "Import existing orders, with their states, from a table (CSV) or JSON.",
      "  quorderctl order import orders.csv --machine order --map 'Order no=id' --dry-run\n"
      "  quorderctl order import orders.csv --machine order --map 'Ordered on=created_at'\n"
@@ -152,7 +152,7 @@ const struct command commands[] = {
      run_order_send},
     {"order", "export", "MACHINE", 1, 1,
      READS | OWN(KEY_STATE) | OWN(KEY_ENTERED_BEFORE) | OWN(KEY_ENTERED_AFTER) | OWN(KEY_MATCH) |
-         OWN(KEY_NEWEST),
+         OWN(KEY_NEWEST) | OWN(KEY_WITHOUT_PERSONAL),
      "Export the orders of a machine as a table (CSV) or JSON.",
      "  quorderctl order export order > orders.csv\n"
      "  quorderctl order export order --match customer_id=c-7 --state PAID -o jsonl\n\n"
@@ -163,10 +163,10 @@ const struct command commands[] = {
     /* -- Machines -- */
     {"machine", "check", "FILE ...", 1, 64, OWN(KEY_ENCODING),
      "Check definitions without a server.",
-     "  quorderctl machine check cluster/machines/order.yaml\n", run_machine_check},
+     "  quorderctl machine check cluster/machines/order@4.yaml\n", run_machine_check},
     {"machine", "test", "FILE ...", 1, 64, OWN(KEY_ENCODING),
      "Run the flows in the comments of definitions, without a server.",
-     "  quorderctl machine test cluster/machines/order.yaml\n"
+     "  quorderctl machine test cluster/machines/order@4.yaml\n"
      "  quorderctl machine test meal.yaml trip.yaml      machines that use each other\n\n"
      "Consecutive lines that begin with `#>` are a flow. Each flow starts without orders:\n\n"
      "  #> o-1 create order {total_cents: 900} by eva -> CREATED\n"
@@ -186,11 +186,26 @@ const struct command commands[] = {
      "one\n"
      "command: it removes the files that it has generated there for other machines.\n",
      run_machine_generate},
+    {"machine", "plan", "FILE ...", 1, 64, OWN(KEY_ENCODING) | OWN(KEY_ACCEPT),
+     "Show what an upload and a migration would do to the cluster's orders.",
+     "  quorderctl machine plan bag@2.yaml\n"
+     "  quorderctl machine plan machines/*.yaml --accept values,timeout\n\n"
+     "This changes nothing. The exit status is 4 if there is a hazard that is not accepted.\n",
+     run_machine_plan},
     {"machine", "put", "FILE ...", 1, 64, OWN(KEY_ENCODING) | OWN(KEY_TRACE),
      "Upload definitions to the cluster, lower versions first.",
-     "  quorderctl machine put cluster/machines/order.yaml\n"
-     "  quorderctl machine put cluster/machines/*.yaml\n",
+     "  quorderctl machine put cluster/machines/order@4.yaml\n"
+     "  quorderctl machine put cluster/machines/shop/*.yaml\n",
      run_machine_put},
+    {"machine", "migrate", "NAME", 1, 1,
+     OWN(KEY_ACCEPT) | OWN(KEY_DRY_RUN) | OWN(KEY_MATCH) | OWN(KEY_LIMIT) | OWN(KEY_ACTOR) |
+         OWN(KEY_REASON),
+     "Move the live orders of a machine to its latest version.",
+     "  quorderctl machine migrate bag --match store=s-1 --limit 10\n"
+     "  quorderctl machine migrate bag --accept values --dry-run\n\n"
+     "An order with a hazard stays as it is, and the exit status is then 4. If the command is\n"
+     "interrupted, repeat it.\n",
+     run_machine_migrate},
     {"machine", "list", "", 0, 0, 0, "List machines and their versions.",
      "  quorderctl machine list\n", run_machine_list},
     {"machine", "get", "NAME", 1, 1, OWN(KEY_MACHINE_VERSION),
@@ -201,7 +216,7 @@ const struct command commands[] = {
     {"machine", "graph", "FILE|NAME", 1, 1,
      OWN(KEY_ENCODING) | OWN(KEY_FORMAT) | OWN(KEY_MACHINE_VERSION),
      "Draw the states of a machine, from a file or from the cluster.",
-     "  quorderctl machine graph cluster/machines/order.yaml -o svg > order.svg\n"
+     "  quorderctl machine graph cluster/machines/order@4.yaml -o svg > order.svg\n"
      "  quorderctl machine graph order --format mermaid\n\n"
      "A file needs no server.\n",
      run_machine_graph},

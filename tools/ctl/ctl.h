@@ -74,6 +74,8 @@ enum ctl_key {
     KEY_DATE_ORDER,
     KEY_TIME_ZONE,
     KEY_KEEP_EQUAL_ROWS,
+    KEY_KEEP_VERSIONS,
+    KEY_WITHOUT_PERSONAL,
     KEY_REFUSED,
     KEY_DRY_RUN,
     KEY_ALL,
@@ -116,6 +118,7 @@ enum ctl_key {
     KEY_PACKAGE,
     KEY_SPELLING,
     KEY_WAITING,
+    KEY_ACCEPT,
     KEYS_END,
 };
 #define OWN(key) ((option_set)1 << ((key)-KEY_OWN))
@@ -164,7 +167,9 @@ struct ctl {
     char decimal_mark;   /* '.' or ','; 0 if it is not given. */
     uint32_t date_order; /* An `enum date_order` (tools/dates.h). */
     bool dry_run;
-    const char *with;         /* For `member replace`. */
+    const char *with;                 /* For `member replace`. */
+    const char *accepts[FILTERS_MAX]; /* Kinds of hazards, separated by commas. */
+    uint32_t accepts_count;
     const char *keep, *hold;  /* For `backup follow`. */
     uint64_t expect_capacity; /* For `resource put`. */
     const char *kind, *book;  /* For `resource put`. */

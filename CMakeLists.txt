@@ -48,7 +48,9 @@ if(NOT QUORDER_CLIENT_ONLY)
     pkg_check_modules(GNUTLS REQUIRED IMPORTED_TARGET gnutls) # The TLS library of libmicrohttpd.
     pkg_check_modules(CJOSE REQUIRED IMPORTED_TARGET cjose)
     pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
-    find_library(AIO aio REQUIRED) # It has no pkg-config file.
+    # These have no pkg-config files.
+    find_library(AIO aio REQUIRED)
+    find_library(WSLAY wslay REQUIRED)
 endif()
 
 # For all that is compiled here, headers that are compiled alone included.
@@ -75,7 +77,7 @@ endif()
 add_subdirectory(tools)
 set(shared docs=docs include/PROTOCOL.md=include/PROTOCOL.md)
 foreach(name machines monitoring examples quorderd.service quorder-gate.service quorderd.yaml
-        quorder-relay@.service Containerfile container-node kubernetes.yaml)
+        quorder-relay@.service Containerfile container-node kubernetes.yaml nginx.conf)
     list(APPEND shared cluster/${name}=${name})
 endforeach()
 install(CODE "include(\"${PROJECT_SOURCE_DIR}/cluster/packaging/pages.cmake\")

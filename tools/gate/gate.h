@@ -2,11 +2,12 @@
  * gate: the state that all requests of the HTTP gateway share.
  *
  * Threads: main waits for signals and runs the periodic tasks. Up to GATE_THREADS_MAX
- * threads of libmicrohttpd serve connections. The gateway calls the cluster through several
+ * loops (http/loop.h) serve connections. The gateway calls the cluster through several
  * libquorder clients, each with its own thread. There is one client for ordinary calls, one for
  * each token in use, one for the feed, one for webhooks, and up to GATE_WAITING_CLIENTS_MAX for
  * long polling (waiting.h). One more thread polls the status of members, one calls the identity
- * provider, and another delivers webhooks. src/decisions/0015-gate.md has the reasons.
+ * provider, one delivers webhooks, and one exports spans. src/decisions/0015-gate.md has the
+ * reasons.
  */
 #ifndef GATE_GATE_H
 #define GATE_GATE_H
@@ -18,11 +19,13 @@
 #include "common/bytes.h"
 #include "feed/addresses.h"
 #include "gate_limits.h"
+#include "http/proxies.h"
 #include "quorder.h"
 #include "tools/monitor.h"
 
 struct callers;
 struct cluster;
+struct loop;
 struct machines;
 struct oidc;
 struct rates;
@@ -49,6 +52,10 @@ struct gate {
     json_t *public_kinds;             /* --public-resources, as the keys of an object; or NULL. */
     struct roles_check roles_checks[GATE_OIDC_MAPS_MAX];
 
+    struct loop *loops[GATE_THREADS_MAX];
+    uint32_t loops_count;
+    _Atomic int64_t files_left; /* Descriptors that further connections may use. */
+
     struct qo_client *client;
     struct waiting *waiting; /* Clients for long polls (`wait_ms`) that have no token. */
     struct callers *callers; /* One client for each access token that HTTP callers use. */
@@ -64,6 +71,9 @@ struct gate {
     _Atomic bool stopping; /* While this is set, every response closes its connection. */
 
     struct rates *rates; /* Counts requests per HTTP client; NULL if there is no rate limit. */
+    struct rates *address_rates; /* The same for addresses. */
+    struct rates *write_rates;   /* Only with --owners. */
+    struct proxies proxies;
     uint32_t address_streams_max;
     pthread_mutex_t addresses_mutex;
     struct addresses addresses;

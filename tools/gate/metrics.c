@@ -12,6 +12,7 @@
 #include "http/route.h"
 #include "tools/monitor.h"
 #include "tools/text.h"
+#include "traces/exporter.h"
 #include "watch/watch.h"
 
 #define PREFIX "quorder_gate_"
@@ -207,7 +208,7 @@ write_gauges(struct gate *gate, struct buf *out)
     monitor_describe(out, PREFIX, "requests_in_progress", "gauge",
                      "Requests without a complete response, except streams and long polls.");
     text_format(out, PREFIX "requests_in_progress %u\n", atomic_load(&gate->requests));
-    monitor_describe(out, PREFIX, "streams", "gauge", "Open streams of server-sent events.");
+    monitor_describe(out, PREFIX, "streams", "gauge", "Open streams.");
     text_format(out, PREFIX "streams{type=\"feed\"} %u\n", streams_count(gate->streams));
     text_format(out, PREFIX "streams{type=\"watch\"} %u\n", watches);
     monitor_describe(out, PREFIX, "watched_resources", "gauge", "Resources that streams watch.");
@@ -233,5 +234,9 @@ metrics_write(void *gate, struct buf *out)
     write_webhooks(out);
     pthread_mutex_unlock(&mutex);
     write_gauges(gate, out);
+    monitor_describe(out, PREFIX, "spans_dropped_total", "counter",
+                     "Spans that did not reach the collector.");
+    text_format(out, PREFIX "spans_dropped_total %llu\n",
+                (unsigned long long)exporter_count_dropped());
     metrics_write_expiry(gate, out);
 }

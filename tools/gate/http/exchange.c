@@ -7,7 +7,9 @@
 #include "callers.h"
 #include "common/assert.h"
 #include "common/clock.h"
-#include "feed/sse.h"
+#include "feed/outlet.h"
+#include "feed/streams.h"
+#include "feed/websocket.h"
 #include "gate.h"
 #include "headers.h"
 #include "metrics.h"
@@ -17,6 +19,7 @@
 #include "route.h"
 #include "tools/json.h"
 #include "tools/print.h"
+#include "traces/spans.h"
 #include "waiting.h"
 #include "watch/watch.h"
 
@@ -41,10 +44,24 @@ exchange_suspend(struct exchange *exchange, exchange_fn then)
     MHD_suspend_connection(exchange->connection);
 }
 
+static void
+resume_on_loop(void *context)
+{
+    struct exchange *exchange = context;
+    watcher_free(exchange->hangup);
+    exchange->hangup = NULL;
+    if (exchange->websocket != NULL) {
+        websocket_resume(exchange->websocket);
+    } else {
+        MHD_resume_connection(exchange->connection);
+    }
+}
+
 void
 exchange_resume(struct exchange *exchange)
 {
-    MHD_resume_connection(exchange->connection);
+    exchange->resumption = (struct loop_task){.run = resume_on_loop, .context = exchange};
+    loop_post(exchange->loop, &exchange->resumption);
 }
 
 void
@@ -84,6 +101,23 @@ receive_result(struct qo_result *result, void *context)
     exchange_resume(exchange);
 }
 
+/* libmicrohttpd does not read a suspended connection, so it cannot notice that a worker has left.
+ */
+static void
+cancel_wait(void *context, int events)
+{
+    struct exchange *exchange = context;
+    if (events == WATCHER_TICK) {
+        return;
+    }
+    watcher_set(exchange->hangup, 0);
+    pthread_rwlock_rdlock(&exchange->gate->open_lock);
+    if (exchange->gate->open) {
+        qo_cancel_wait(exchange->client, exchange);
+    }
+    pthread_rwlock_unlock(&exchange->gate->open_lock);
+}
+
 enum MHD_Result
 exchange_try(struct exchange *exchange, struct qo_request *request, exchange_fn then)
 {
@@ -114,6 +148,10 @@ exchange_try(struct exchange *exchange, struct qo_request *request, exchange_fn 
         exchange->refused = code;
         end_waiting(exchange);
         exchange_resume(exchange);
+    } else if (wait_ms > 0) {
+        exchange->client = client;
+        exchange->hangup =
+            watcher_new(socket_of(exchange->connection), cancel_wait, exchange, WATCHER_HANGUP);
     }
     return MHD_YES;
 }
@@ -157,6 +195,7 @@ exchange_respond(struct exchange *exchange, unsigned status, struct MHD_Response
     if (exchange->allow != NULL) {
         (void)MHD_add_response_header(response, "Allow", exchange->allow);
     }
+    span_record_request(exchange, status);
     metrics_count_request(exchange->route, status, clock_monotonic_us() - exchange->began_us);
     enum MHD_Result queued = MHD_queue_response(exchange->connection, status, response);
     MHD_destroy_response(response);
@@ -218,7 +257,7 @@ has_version(const struct exchange *exchange, uint64_t version)
         return false;
     }
     char *text = headers_join(exchange->connection, "If-None-Match");
-    bool has = text != NULL && etags_read(text, false, &etags) && etags_have(&etags, version);
+    bool has = text != NULL && etags_read(text, &etags) && etags_have(&etags, version);
     mem_free(text);
     return has;
 }
@@ -281,6 +320,7 @@ exchange_respond_problem(struct exchange *exchange, unsigned status, json_t *pro
     if (exchange->gate->for_owners) {
         owner_limit_problem(exchange, &shown);
     }
+    exchange->error_code = json_incref(json_object_get(shown.json, "code"));
     struct MHD_Response *response =
         make_response(print_tree(exchange, shown.json), "application/problem+json");
     if (shown.status == MHD_HTTP_UNAUTHORIZED) {
@@ -330,8 +370,10 @@ void
 exchange_free(struct exchange *exchange)
 {
     exchange_count(exchange, false);
+    websocket_free(exchange->websocket);
+    stream_free(exchange->stream);
     watch_free(exchange->watch);
-    sse_release(exchange);
+    outlet_release(exchange);
     caller_release(exchange->caller);
     mem_free(exchange->user);
     buf_free(&exchange->session);
@@ -344,6 +386,7 @@ exchange_free(struct exchange *exchange)
     mem_free(exchange->operations);
     buf_free(&exchange->body);
     json_decref(exchange->given);
+    json_decref(exchange->error_code);
     json_decref(exchange->kept);
     qo_result_free(exchange->result);
     mem_free(exchange);

@@ -3,6 +3,7 @@
 
 #include "feed/streams.h"
 #include "health.h"
+#include "http/allowance.h"
 #include "http/named.h"
 #include "http/openapi.h"
 #include "oidc/user.h"
@@ -21,6 +22,11 @@ read_as_owner(struct exchange *exchange)
 static enum MHD_Result
 send_as_owner(struct exchange *exchange)
 {
+    uint32_t retry_after_s = allowance_count_write(exchange);
+    if (retry_after_s > 0) {
+        return exchange_problem(exchange, MHD_HTTP_TOO_MANY_REQUESTS, "overloaded", NULL,
+                                retry_after_s);
+    }
     json_set(exchange->given, "actor", json_text(exchange->user->actor));
     json_set(exchange->given, "as_owner", json_true());
     return named_call(exchange);
@@ -42,9 +48,10 @@ static const struct wire_param feed_params[] = {
      .required = true,
      .about = "The name of the machine."},
     {.name = "id", .type = WIRE_TYPE_IDS, .about = "Only events of these orders."},
+    FEED_NOTICES_PARAM,
     {.name = OWNER_TOKEN_PARAM,
      .type = WIRE_TYPE_TEXT,
-     .about = "The JWT, for an `EventSource`, which cannot send the header Authorization."},
+     .about = "The JWT, for a browser's stream, which cannot send the header Authorization."},
     {.name = NULL},
 };
 
@@ -93,7 +100,7 @@ const struct route owner_routes[] = {
      .own = feed_params,
      .begin = follow_as_owner,
      .type = "text/event-stream",
-     .about = "Follow the events of your orders as server-sent events; `Last-Event-ID` resumes."},
+     .about = "Follow the events of your orders over a WebSocket or as server-sent events."},
     {.method = "GET",
      .path = "/resources/{kind}",
      .name = "watchResources",

@@ -98,6 +98,8 @@ class Event(Record):
     # Only from a consumer with `include`: the order when the event was leased; None if it was removed. Keys:
     # state, version, attributes.
     order: Optional[Dict[str, Any]]
+    # Next to `owners`: the owners that have lost the order through this event, if any.
+    former_owners: Optional[List[str]]
     # True if `levels`, and possibly `resources` or `not_done`, were omitted so that the event fits into a
     # message.
     shortened: Optional[bool]
@@ -105,7 +107,7 @@ class Event(Record):
     # The old name, if the migration has renamed the state. `from` and `to` then both have the new name.
     renamed_from: Optional[str]
     may_lack = frozenset({"cause", "resources", "levels", "not_done", "principal", "attempt", "order",
-                          "shortened", "migration", "renamed_from"})
+                          "former_owners", "shortened", "migration", "renamed_from"})
 
 
 class Counts(Record):

@@ -181,9 +181,8 @@
 #define GATE_WEBHOOK_AUTHORITIES_S 60
 
 /* -- Traces (traces/exporter.h) -------------------------------------------------------------- */
-#define GATE_SPANS_BYTES_MAX                                                                       \
-    QO_MIB(1u)                   /* Spans that wait for export. Further ones are dropped.          \
-                                  */
+/* Spans that wait for export. Further ones are dropped. */
+#define GATE_SPANS_BYTES_MAX QO_MIB(1u)
 #define GATE_EXPORT_PAUSE_MS 200 /* Between two exports. */
 #define GATE_EXPORT_MS 10000     /* Time for one export; OpenTelemetry's default. */
 #define GATE_EXPORT_LAST_MS 1000 /* Time for all remaining exports during shutdown. */

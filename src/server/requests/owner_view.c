@@ -5,6 +5,7 @@
 #include "common/attributes.h"
 #include "common/level.h"
 #include "feed/feed.h"
+#include "machine/lineage.h"
 #include "machine/owners.h"
 #include "store/principals.h"
 #include "wire/writer.h"
@@ -152,7 +153,8 @@ sets_an_owner(struct ownership client, const struct event_record *event)
     while (attributes_next(&iterator, &one)) {
         for (uint32_t role = 0; role < MACHINE_OWNERS_MAX; role++) {
             if ((client.roles >> role & 1) != 0 &&
-                bytes_equal(owners_attribute(client.latest, role), one.name)) {
+                lineage_is_same(client.latest, LINEAGE_ATTRIBUTE,
+                                owners_attribute(client.latest, role), one.name)) {
                 return true;
             }
         }

@@ -112,6 +112,17 @@ class Secure(Plain):
         self.assertEqual(sockets[0].next()["data"]["id"], "n-1")
 
 
+class Renames(market.MarketTest):
+    def test_an_order_of_an_older_version_loses_its_owner(self):
+        self.market.create("o-1", driver="a")
+        source = re.sub(r"(is: |accepts: \[|set: \{)driver|driver(?=: +\{type)", r"\1courier", market.TRIP)
+        self.market.call("machine.put", source=source.replace(
+            "version: 1", "version: 2\nmigrate: {attributes: {driver: courier}}"))
+        socket = self.socket("a driver")
+        self.market.assign("o-1", driver="b")
+        self.assertEqual(socket.next()["event"], "gone")
+
+
 class Endings(market.MarketTest):
     def test_no_event_is_lost_while_the_jwt_is_renewed(self):
         first = self.socket("e", exp=time.time() + 5)

@@ -43,6 +43,16 @@ class Plain(market.MarketTest):
         self.assertEqual([next(events) for _ in messages], messages)
         self.assertEqual([old.next(), old.next()], messages[::2])
 
+    def test_another_epoch_does_not_reveal_a_lost_order(self):
+        live = self.socket("p driver")  # Keeps the events in the gateway's window.
+        self.market.create("p-1", driver="p")
+        self.market.assign("p-1", driver="other")
+        self.assertEqual([live.next()["event"], live.next()["event"]], ["order", "gone"])
+        resumed = self.socket("p driver", "&epoch=1&from_seq=1")
+        self.assertEqual(resumed.next()["event"], "position_lost")
+        self.market.create("p-2", driver="p")
+        self.assertEqual(resumed.next()["data"]["id"], "p-2")
+
     def test_an_owner_in_another_role_keeps_the_order(self):
         self.market.create("k-1", driver="k", customer="k")
         socket = self.socket("k all")
@@ -66,6 +76,13 @@ class Plain(market.MarketTest):
         self.assertEqual([one.status for one in sockets], [101, 101, 101, 429])
         sockets[0].socket.close()
         eventually(lambda: self.socket("l").status == 101)
+
+    def test_the_gateway_ends_a_closed_connection(self):
+        sockets = [self.socket("z") for _ in range(3)]
+        sockets[0].protocol.send_close(1000)
+        next(sockets[0].frames(Opcode.CLOSE))
+        self.assertEqual(sockets[0].socket.recv(1), b"")
+        eventually(lambda: self.socket("z").status == 101)
 
     def test_frames_of_clients(self):
         polite, talking, flooding, invalid = (self.socket(f"f-{n}") for n in range(4))

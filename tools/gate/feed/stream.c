@@ -147,7 +147,12 @@ put_lost(struct stream *stream, struct room *room, const struct qo_failure *fail
     put_text(stream, room, data, strlen(data));
     put_text(stream, room, "\n\n", 2);
     stream->outdated = !filter_fits_epoch(stream->filter, failure->epoch);
-    stream->window_seq = failure->epoch != stream->epoch ? 0 : stream->window_seq;
+    if (failure->epoch != stream->epoch) {
+        /* A restore reuses sequence numbers, but a client can also name any epoch. */
+        const struct source *source = stream->source;
+        bool has_past_events = source->caller != NULL && source->window.epoch == failure->epoch;
+        stream->window_seq = has_past_events ? source->window.next_seq : 0;
+    }
     stream->epoch = failure->epoch;
     stream->next_seq = first;
     free(data);

@@ -32,7 +32,7 @@ struct websocket {
     size_t out_sent;
     size_t input_bytes; /* Since the last ping. */
     uint32_t age_s, silent_s, closing_s;
-    bool is_closing, is_broken;
+    bool is_closing, is_broken, has_tls_ended;
 };
 
 static const struct ending {
@@ -179,6 +179,17 @@ watch_sockets(struct websocket *websocket, int events)
     watcher_set(websocket->watcher, events);
 }
 
+/* libmicrohttpd 0.9.75 keeps an upgraded TLS connection until its socket reports the end. */
+static void
+end_tls(struct websocket *websocket)
+{
+    if (websocket->tls != NULL && !websocket->has_tls_ended) {
+        websocket->has_tls_ended = true;
+        (void)gnutls_bye(websocket->tls, GNUTLS_SHUT_WR);
+        (void)shutdown(socket_of(websocket->exchange->connection), SHUT_RDWR);
+    }
+}
+
 /* Returns the connection to libmicrohttpd, which then frees the exchange. */
 static void
 release_connection(struct websocket *websocket)
@@ -187,6 +198,7 @@ release_connection(struct websocket *websocket)
     atomic_store(&websocket->exchange->is_closed, true);
     watch_sockets(websocket, 0);
     (void)shutdown(websocket->fd, SHUT_WR);
+    end_tls(websocket);
     if (!websocket->is_waiting && websocket->upgrade != NULL) {
         (void)MHD_upgrade_action(websocket->upgrade, MHD_UPGRADE_ACTION_CLOSE);
         websocket->upgrade = NULL;

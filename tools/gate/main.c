@@ -413,7 +413,8 @@ read_line(struct gate *gate, struct line *line, int argc, char **argv)
         return EXIT_USAGE;
     }
     line->oidc.for_owners = gate->for_owners;
-    if (!choose_certificate(gate) || !owner_settings_check(gate, &line->oidc) ||
+    if (!choose_certificate(gate) ||
+        !owner_settings_check(gate, &line->oidc, line->write_kib_per_hour != 0) ||
         !oidc_settings_complete(&line->oidc)) {
         return EXIT_USAGE;
     }
@@ -621,8 +622,9 @@ serve_until_signal(struct gate *gate, const struct line *line)
     gate->rates = rates_new(line->requests_per_s, line->requests_per_minute);
     gate->address_rates = rates_new(0, line->address_requests_per_minute);
     if (gate->for_owners) {
-        gate->write_rates =
-            rates_new_hourly(line->write_kib_per_hour * (1024 / GATE_OWNER_WRITE_UNIT));
+        uint32_t kib = line->write_kib_per_hour != 0 ? line->write_kib_per_hour
+                                                     : GATE_OWNER_WRITE_KIB_PER_HOUR;
+        gate->write_rates = rates_new_hourly(kib * (1024 / GATE_OWNER_WRITE_UNIT));
     }
     gate->openapi = openapi_make(gate->routes);
     gate->page_policy = page_make_policy();
@@ -648,7 +650,6 @@ main(int argc, char **argv)
     static struct gate gate = {
         .listen = LISTEN_DEFAULT, .address_streams_max = UINT32_MAX, .routes = routes};
     static struct line line;
-    line.write_kib_per_hour = GATE_OWNER_WRITE_KIB_PER_HOUR;
     line.threads = threads_default();
     int status = read_line(&gate, &line, argc, argv);
     return status == EXIT_OK ? serve_until_signal(&gate, &line) : status < 0 ? EXIT_OK : status;

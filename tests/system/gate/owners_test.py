@@ -264,9 +264,14 @@ class Admission(market.MarketTest):
             self.market.ctl("--token-file", self.market.file("customer"), "order", "transition", "w-1",
                             "change")
 
+    def test_errors_name_the_origin_and_the_size(self):
+        self.assertIn("--allow-origin", self.get("c", "/orders/x", Origin="https://x.example").json["detail"])
+        self.assertIn("too large", self.send("c", "x", "change", Content_Length="65537").json["detail"])
+
     def test_wrong_options(self):
         for options, message in ((["--owners"], "needs --oidc-issuer"),
                                  (["--public-resources", "stock"], "needs --owners"),
+                                 (["--write-kib-per-hour", "200"], "needs --owners"),
                                  (["--public-resources", "a,,b"], "needs kinds of resources")):
             done = harness.run([self.gate.program, *options], capture_output=True, text=True, check=False)
             self.assertEqual(done.returncode, 2)

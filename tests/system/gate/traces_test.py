@@ -77,7 +77,7 @@ class Exports(TracesTest):
         self.collector.answers.put((503, {}))
         self.traced.ask("GET", "/livez", traceparent=SAMPLED)
         eventually(lambda: self.traced.metrics()["quorder_gate_spans_dropped_total"] == 1)
-        self.assertIn("cannot export spans: status 503", self.traced.log.read_text())
+        self.assertIn("cannot export spans: status 503; check the collector", self.traced.log.read_text())
 
     def test_a_collector_that_never_answers(self):
         for _ in range(100):
@@ -89,6 +89,7 @@ class Exports(TracesTest):
                 connection.sendall(request * 200)
                 self.assertEqual(len(list(itertools.islice(answers, 200))), 200)
         self.assertEqual(self.traced.stop(), 0)
+        self.assertIn("cannot export spans: Timeout", self.traced.log.read_text())
 
 
 @pytest.mark.step("brokers")

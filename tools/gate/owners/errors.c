@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "http/origins.h"
 #include "oidc/user.h"
 #include "tools/json.h"
 
@@ -30,8 +31,17 @@ static const struct {
 };
 
 static const char *
-find_sentence(const struct exchange *exchange, const char *code)
+find_sentence(const struct exchange *exchange, unsigned status, const char *code)
 {
+    const char *origin =
+        MHD_lookup_connection_value(exchange->connection, MHD_HEADER_KIND, "Origin");
+    if (status == MHD_HTTP_FORBIDDEN &&
+        !origin_allowed(exchange->gate, exchange->connection, origin, "")) {
+        return "Pages of this origin are not allowed. Add it with --allow-origin.";
+    }
+    if (status == MHD_HTTP_CONTENT_TOO_LARGE) {
+        return "The body is too large.";
+    }
     if (exchange->invalid_jwt != NULL && strcmp(code, "unauthorized") == 0) {
         return exchange->invalid_jwt;
     }
@@ -69,7 +79,7 @@ limit_error(const struct exchange *exchange, unsigned status, const json_t *full
 {
     const char *code = text_at(full, "code");
     const char *attribute = text_at(full, "attribute");
-    json_t *error = problem_make(status, code, find_sentence(exchange, code));
+    json_t *error = problem_make(status, code, find_sentence(exchange, status, code));
     json_set(error, "applied", json_incref(json_object_get(full, "applied")));
     /* With `order`, the attribute belongs to another order, which has refused an effect. */
     if (json_object_get(json_object_get(exchange->given, "attributes"), attribute) != NULL &&

@@ -28,11 +28,14 @@ owner_settings_add_kinds(struct gate *gate, const char *list)
 }
 
 bool
-owner_settings_check(const struct gate *gate, const struct oidc_settings *oidc)
+owner_settings_check(const struct gate *gate, const struct oidc_settings *oidc,
+                     bool has_write_limit)
 {
     const char *problem = NULL;
     if (!gate->for_owners && gate->public_kinds != NULL) {
         problem = "--public-resources needs --owners";
+    } else if (!gate->for_owners && has_write_limit) {
+        problem = "--write-kib-per-hour needs --owners";
     } else if (gate->for_owners && oidc->maps_count == 0) {
         problem = "--owners needs --oidc-issuer, --oidc-audience and --oidc-map, because owners "
                   "identify themselves with JWTs";

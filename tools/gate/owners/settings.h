@@ -9,6 +9,7 @@
 /* Reads one value of --public-resources. */
 bool owner_settings_add_kinds(struct gate *gate, const char *list);
 /* Checks --owners and --public-resources together with the other options. */
-bool owner_settings_check(const struct gate *gate, const struct oidc_settings *oidc);
+bool owner_settings_check(const struct gate *gate, const struct oidc_settings *oidc,
+                          bool has_write_limit);
 
 #endif

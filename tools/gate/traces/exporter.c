@@ -71,8 +71,11 @@ export_batch(const struct batch *batch)
     bool has_failed = status / 100 != 2;
     if (has_failed && !exporter.is_failing) {
         char answer[32];
+        code = code == CURLE_ABORTED_BY_CALLBACK ? CURLE_OPERATION_TIMEDOUT : code;
         (void)snprintf(answer, sizeof answer, "status %ld", status);
-        (void)fprintf(stderr, "quorder-gate: warning: cannot export spans: %s\n",
+        (void)fprintf(stderr,
+                      "quorder-gate: warning: cannot export spans: %s; check the collector at "
+                      "OTEL_EXPORTER_OTLP_ENDPOINT\n",
                       status != 0 ? answer : curl_easy_strerror(code));
     }
     exporter.is_failing = has_failed;

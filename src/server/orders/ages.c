@@ -2,6 +2,7 @@
 #include "orders/ages.h"
 
 #include "common/assert.h"
+#include "machine/lineage.h"
 #include "machine/machine.h"
 #include "requests/reading.h"
 #include "store/registry.h"
@@ -30,6 +31,8 @@ struct state_ages {
     uint32_t states_count, next_state;
     uint32_t definitions; /* The states of this many definitions have been added. */
     uint32_t reads_left;
+    uint64_t last_renamed;
+    bool is_renaming; /* Since the previous call, a migration has renamed an order's state. */
 
     struct state_age published[STATE_AGES_MAX];
     uint32_t published_count;
@@ -132,14 +135,35 @@ is_result_current(const struct watched_state *watched, struct store_view *view)
     return is_there;
 }
 
+/* A search for such a name would read all orders with the new name, because they share a list. */
+static bool
+is_unused_old_name(const struct watched_state *watched, struct store *store)
+{
+    const struct definition *latest =
+        registry_find(store_registry(store), REGISTRY_PUBLISHED, watched->machine_name, 0);
+    return latest != NULL &&
+           !bytes_equal(lineage_last_name(latest->machine, LINEAGE_STATE, watched->state_name),
+                        watched->state_name) &&
+           store_state_count(store, watched->machine, watched->state) == 0;
+}
+
 static void
 visit_state(struct state_ages *ages, struct watched_state *watched, struct store_view *view,
             uint64_t last_imported)
 {
+    if (is_unused_old_name(watched, store_view_store(view))) {
+        watched->is_searching = false;
+        watched->has_result = true;
+        watched->result = (struct oldest){0};
+        return;
+    }
+    if (watched->is_searching && ages->is_renaming) {
+        return; /* A long search would slow the migration, and must start again afterwards. */
+    }
     if (!watched->is_searching) {
-        if (store_last_renamed(store_view_store(view)) > watched->searched_seq) {
-            watched->left_seq = watched->last_imported =
-                0; /* Older orders may have got this name. */
+        if (ages->last_renamed > watched->searched_seq) {
+            /* Older orders may have got this name. */
+            watched->left_seq = watched->last_imported = 0;
         }
         /* Only a search through imported orders is more expensive than this check. */
         if (watched->last_imported == last_imported && watched->left_seq < last_imported &&
@@ -165,6 +189,9 @@ state_ages_search(struct state_ages *ages, struct store *store)
     }
     struct store_view *view = store_view_begin(store);
     uint64_t last_imported = store_view_last_imported(view);
+    uint64_t last_renamed = store_last_renamed(store);
+    ages->is_renaming = last_renamed != ages->last_renamed;
+    ages->last_renamed = last_renamed;
     ages->reads_left = STATE_AGES_READS_MAX;
     for (uint32_t i = 0; i < ages->states_count && ages->reads_left > 0; i++) {
         visit_state(ages, &ages->states[ages->next_state], view, last_imported);

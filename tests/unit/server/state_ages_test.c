@@ -114,6 +114,41 @@ finds_the_oldest_imported_order_in_steps(void **state)
 }
 
 static void
+migrate(struct world *world, const char *id)
+{
+    struct operation operation = {.kind = OPERATION_MIGRATE,
+                                  .id = bytes_text(id),
+                                  .machine = bytes_text("parcel"),
+                                  .machine_version = 2};
+    const struct command command = command_of(&operation, 1, NULL);
+    assert_applied(world_outcome(world, &command));
+}
+
+static void
+follows_a_rename(void **state)
+{
+    struct world world;
+    struct state_ages *ages = open_with_parcels(&world);
+    (void)state;
+    int64_t first = create(&world, "p-1", 0);
+    int64_t second = create(&world, "p-2", 0);
+    assert_true(world_define(&world, "machine: parcel\nversion: 2\ninitial: READY\n"
+                                     "migrate: {states: {PACKED: READY}}\n"
+                                     "states: {READY: {}, DONE: {final: true}}\n"
+                                     "events: {end: {from: READY, to: DONE}}\n")
+                    ->changed);
+    assert_int_equal(search(ages, &world, "READY"), NO_ORDER);
+    migrate(&world, "p-2");
+    assert_int_equal(search(ages, &world, "READY"), second);
+    assert_int_equal(search(ages, &world, "PACKED"), first);
+    migrate(&world, "p-1");
+    assert_int_equal(search(ages, &world, "READY"), first);
+    assert_int_equal(search(ages, &world, "PACKED"), NO_ORDER);
+    mem_free(ages);
+    world_close(&world);
+}
+
+static void
 the_number_of_states_is_limited(void **state)
 {
     enum { STATES = 128 };
@@ -149,6 +184,7 @@ main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(follows_the_oldest_order),
         cmocka_unit_test(finds_the_oldest_imported_order_in_steps),
+        cmocka_unit_test(follows_a_rename),
         cmocka_unit_test(the_number_of_states_is_limited),
     };
     return cmocka_run_group_tests_name("server/state_ages", tests, NULL, NULL);

@@ -106,7 +106,7 @@ def pack(order_id, _):
 
 
 def pay_back(_, refund):
-    print("pay back", refund["payment_id"], flush=True)
+    print(f"pay back {refund['payment_id']}", flush=True)
 
 
 def write(_, notice):

@@ -271,12 +271,12 @@ func (cl *cluster) pace(n *node) (interval, patience time.Duration) {
 }
 
 // knowsEpoch reports whether position_lost can be trusted. A node with data of an older epoch gives
-// this answer too. So the client must have tried all endpoints, and be connected to the leader.
+// this answer too. So the client must have tried all addresses, and a node must name a leader.
 func (cl *cluster) knowsEpoch() bool {
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
-	untried := func(n *node) bool { return n.configured && n.isUntried() }
-	return !slices.ContainsFunc(cl.nodes, untried) && cl.leader != nil && cl.leader.conn != nil
+	knowsLeader := func(n *node) bool { return n.conn != nil && n.knowsLeader }
+	return !slices.ContainsFunc(cl.nodes, (*node).isUntried) && slices.ContainsFunc(cl.nodes, knowsLeader)
 }
 
 // whyNoAnswer explains why a call has received no answer at all.

@@ -3,7 +3,6 @@ package quorder
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/binary"
@@ -176,16 +175,4 @@ func (c *Config) tlsConfig() (*tls.Config, error) {
 		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &own, nil }
 	}
 	return config, nil
-}
-
-func (c *Config) dial(ctx context.Context, address string) (net.Conn, error) {
-	config, err := c.tlsConfig()
-	if err != nil {
-		return nil, err
-	}
-	dialer := &net.Dialer{Timeout: c.ConnectTimeout, Control: reuseAddress}
-	if config == nil {
-		return dialer.DialContext(ctx, "tcp", address)
-	}
-	return (&tls.Dialer{NetDialer: dialer, Config: config}).DialContext(ctx, "tcp", address)
 }

@@ -26,6 +26,7 @@ type node struct {
 	address    string
 	configured bool // The program has passed this address, so it is never dropped.
 	stop       context.CancelFunc
+	dialer     dialer
 
 	conn         *conn  // Not nil once the node has answered hello.
 	failures     int    // Lost connections and failed attempts since the last hello.
@@ -69,7 +70,7 @@ func (cl *cluster) connect(ctx context.Context, n *node) *Error {
 	if err != nil {
 		return unreachable(n.address, err)
 	}
-	socket, err := cl.config.dial(ctx, n.address)
+	socket, err := n.dialer.dial(ctx, &cl.config, n.address)
 	if err != nil {
 		return unreachable(n.address, err)
 	}
@@ -82,6 +83,9 @@ func (cl *cluster) connect(ctx context.Context, n *node) *Error {
 	w := watcher{cluster: cl, node: n, conn: c}
 	why := w.run(ctx, token)
 	c.fail(why)
+	if w.ready {
+		n.dialer.reset()
+	}
 	return why
 }
 

@@ -204,13 +204,24 @@ cluster_suspect(struct node *node)
     }
 }
 
+/* Returns whether a connected node has named a leader in its last answer to hello. The leader's own
+ * address may be unreachable for this client. */
+static bool
+has_leader(const struct cluster *cluster)
+{
+    for (uint32_t i = 0; i < QO_CLIENT_NODES_MAX; i++) {
+        if (cluster->nodes[i].state == NODE_READY && cluster->nodes[i].alone_since_us == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool
 cluster_is_cut_off(const struct node *node)
 {
     const struct cluster *cluster = node->cluster;
-    const struct node *leader = cluster->leader;
-    return node->alone_since_us != 0 && leader != NULL && leader != node &&
-           leader->state == NODE_READY &&
+    return node->alone_since_us != 0 && has_leader(cluster) &&
            cluster->now_us - node->alone_since_us > (int64_t)QO_CLIENT_ALONE_MS * 1000;
 }
 
@@ -250,12 +261,11 @@ cluster_knows_epoch(const struct cluster *cluster)
 {
     for (uint32_t i = 0; i < QO_CLIENT_NODES_MAX; i++) {
         const struct node *node = &cluster->nodes[i];
-        bool is_endpoint = node->address[0] != '\0' && !node->learned;
-        if (is_endpoint && node->state != NODE_READY && node->failures == 0) {
+        if (node->address[0] != '\0' && node->state != NODE_READY && node->failures == 0) {
             return false;
         }
     }
-    return cluster->leader != NULL && cluster->leader->state == NODE_READY;
+    return has_leader(cluster);
 }
 
 const char *

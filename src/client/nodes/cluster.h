@@ -109,6 +109,8 @@ struct node {
 
     struct sockaddr_storage sockets[NODE_SOCKETS_MAX];
     uint32_t sockets_count, sockets_next;
+    /* The address with which the last attempt began. It counts only while `unreachable` is set. */
+    struct sockaddr_storage first_socket;
     struct lookup *lookup; /* The DNS lookup in progress (resolve.h), or NULL. */
 
     /* The connection (node.c). */
@@ -182,8 +184,8 @@ const char *cluster_greeted(struct node *node, const struct wire_hello *hello);
 /* Returns whether the node has an older epoch than another node. Such a node has the data from
  * before the cluster was restored or recovered, so its answers are outdated. */
 bool cluster_is_outdated(const struct node *node);
-/* Returns whether the client knows the cluster's current epoch: it has tried all endpoints and is
- * connected to the leader. Only then can it trust the error `position_lost`, which means that a
+/* Returns whether the client knows the cluster's current epoch: it has tried all addresses, and a
+ * node names a leader. Only then can it trust the error `position_lost`, which means that a
  * position in the feed no longer exists. Before that, the error may come from a node with outdated
  * data. */
 bool cluster_knows_epoch(const struct cluster *cluster);
@@ -197,7 +199,7 @@ void cluster_log_outage(struct cluster *cluster);
 /* Logs that the outage has ended, if there was one. */
 void cluster_log_recovery(struct node *node);
 /* Returns whether the node seems to be cut off from the leader: its answers to hello have named no
- * leader for QO_CLIENT_ALONE_MS, although the client itself is connected to one. */
+ * leader for QO_CLIENT_ALONE_MS, although another node names one. */
 bool cluster_is_cut_off(const struct node *node);
 
 #endif

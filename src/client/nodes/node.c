@@ -315,6 +315,7 @@ connect_next(struct node *node, const char *why)
 static void
 connect_resolved(struct node *node)
 {
+    resolve_take_turns(node);
     connect_next(node, "the host name cannot be resolved");
 }
 

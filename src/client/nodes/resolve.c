@@ -4,6 +4,7 @@
 #include <netdb.h>
 #include <pthread.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/assert.h"
@@ -137,6 +138,33 @@ resolve_ended(struct node *node)
         mem_free(lookup);
     }
     return done;
+}
+
+static int
+compare_sockets(const void *a, const void *b)
+{
+    return memcmp(a, b, sizeof(struct sockaddr_storage));
+}
+
+void
+resolve_take_turns(struct node *node)
+{
+    uint32_t count = node->sockets_count;
+    if (node->unreachable) {
+        struct sockaddr_storage sorted[NODE_SOCKETS_MAX];
+        memcpy(sorted, node->sockets, sizeof sorted);
+        qsort(sorted, count, sizeof *sorted, compare_sockets);
+        uint32_t first = 0;
+        while (first < count && compare_sockets(&sorted[first], &node->first_socket) <= 0) {
+            first++;
+        }
+        for (uint32_t i = 0; i < count; i++) {
+            node->sockets[i] = sorted[(first + i) % count];
+        }
+    }
+    if (count > 0) {
+        node->first_socket = node->sockets[0];
+    }
 }
 
 void

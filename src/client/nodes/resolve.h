@@ -16,6 +16,9 @@
 bool resolve_start(struct node *node, const char *host, const char *port);
 /* Returns true if the lookup has ended, with the result in `node->sockets`. */
 bool resolve_ended(struct node *node);
+/* After a failed attempt, reorders `node->sockets` so that the next address in sorted order is
+ * first. Otherwise an address that accepts connections but hangs would hide the others. */
+void resolve_take_turns(struct node *node);
 /* Abandons the node's lookup, if there is one. If the lookup's thread is still running, that thread
  * frees the lookup when it ends. */
 void resolve_abandon(struct node *node);

@@ -536,8 +536,8 @@ start_feed(struct question *question)
         .states = json_object_get(said, "states") == NULL ? NULL : states,
         .states_count = names(said, "states", states),
     };
-    const struct qo_feed_options options = {.from_seq = number(said, "from_seq"),
-                                            .filter = &filter};
+    const struct qo_feed_options options = {
+        .from_seq = number(said, "from_seq"), .epoch = number(said, "epoch"), .filter = &filter};
     question->count = number(said, "count");
     (void)pthread_mutex_lock(&opening);
     question->feed = qo_feed_open_orders(question->client, &options,

@@ -382,16 +382,17 @@ retries_after_a_temporary_error(void **state)
 /* The node is cut off from its cluster. It still answers the client and sends it heartbeats, but
  * gets no new events. */
 static void
-leaves_a_node_that_is_cut_off(void **state)
+leave_a_node_that_is_cut_off(bool reaches_leader)
 {
-    (void)state;
-    world_open(2, (struct qo_options){0});
+    world_open_nodes(3);
+    world_down(2);
+    world_open_client((struct qo_options){0});
     struct qo_feed *feed = open_feed(0, (struct qo_feed_options){0});
     struct arrival *first = peer_next();
     accept_subscription(first, EVENTS);
     send_events(5, 5);
     world.nodes[first->node].alone = true;
-    world.leader = world.nodes[1 - first->node].address;
+    world.leader = world.nodes[reaches_leader ? 1 - first->node : 2].address;
     struct arrival *second = peer_next();
     assert_int_equal(second->node, 1 - first->node);
     assert_int_equal(second->request.from_seq, 6);
@@ -399,6 +400,20 @@ leaves_a_node_that_is_cut_off(void **state)
     send_events(9, EVENTS);
     serve_until(10, EVENTS);
     close_feed(feed);
+}
+
+static void
+leaves_a_node_that_is_cut_off(void **state)
+{
+    (void)state;
+    leave_a_node_that_is_cut_off(true);
+}
+
+static void
+leaves_it_even_if_the_leader_is_unreachable(void **state)
+{
+    (void)state;
+    leave_a_node_that_is_cut_off(false);
 }
 
 static void
@@ -495,6 +510,7 @@ main(void)
         cmocka_unit_test(can_be_closed_in_its_callback),
         cmocka_unit_test(retries_after_a_temporary_error),
         cmocka_unit_test(leaves_a_node_that_is_cut_off),
+        cmocka_unit_test(leaves_it_even_if_the_leader_is_unreachable),
         cmocka_unit_test(sends_its_filter_and_rejects_an_invalid_one),
         cmocka_unit_test(sends_its_resources),
         cmocka_unit_test(limits_the_number_of_feeds),

@@ -120,12 +120,16 @@ class Cluster {
 
   /**
    * Whether to trust an answer that a position of the feed is lost. A node with outdated data, from an older
-   * epoch, gives this answer too. To rule that out, the client must have tried all endpoints, so that it
-   * knows the highest epoch, and must be connected to the leader.
+   * epoch, gives this answer too. To rule that out, the client must have tried all addresses, so that it
+   * knows the highest epoch, and a node must name a leader.
    */
   knowsEpoch() {
-    const endpoints = [...this.#nodes.values()].filter((node) => !node.learned);
-    return !!this.leader?.ready && endpoints.every((node) => node.ready || node.failures > 0);
+    return this.hasLeader() && [...this.#nodes.values()].every((node) => node.ready || node.failures > 0);
+  }
+
+  /** Whether a connected node names a leader. The leader's own address may be unreachable for this client. */
+  hasLeader() {
+    return [...this.#nodes.values()].some((node) => node.knowsLeader);
   }
 
   /** @param {string | null | undefined} address */

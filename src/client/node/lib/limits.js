@@ -31,8 +31,8 @@ exports.HELLO_BUSY = 500; // The interval between hellos to a node while there a
 exports.HELLO_IDLE = 10_000; // The interval while there are no calls or feeds.
 exports.SILENCE = 3_000; // A node that sends nothing for this time after a hello counts as lost.
 exports.DEPOSED_SILENCE = 1_000; // Replaces SILENCE if the client knows that another node leads.
-// A node counts as cut off from the other members if it has known no leader for this time, although the
-// client is connected to the leader.
+// A node counts as cut off from the other members if it has known no leader for this time, although
+// another node knows one.
 exports.ALONE = 3_000;
 // After a node has failed to act as the leader, the client does not accept it as the leader for this time.
 exports.SUSPECT = 1_000;

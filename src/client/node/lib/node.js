@@ -3,7 +3,7 @@
 
 const { backoff } = require('./judge.js');
 const limits = require('./limits.js');
-const { monotonic, net, setImmediate } = require('./system.js');
+const { dns, monotonic, net, setImmediate } = require('./system.js');
 const { decodeMessages, encodeNotification, Message } = require('./values.js');
 
 /**
@@ -51,6 +51,7 @@ class Node {
   #msgid = 0;
   #retryAt = 0;
   #connectBy = 0;
+  #firstIp = ''; // The address with which the last attempt to connect began.
   #bytesRead = 0;
   #heardAt = 0;
   #askedAt = 0;
@@ -77,6 +78,10 @@ class Node {
     return this.#socket === null;
   }
 
+  get knowsLeader() {
+    return this.ready && this.#aloneSince === 0;
+  }
+
   hasRoom() {
     return (
       this.#slots.size < limits.CONNECTION_CALLS &&
@@ -86,18 +91,33 @@ class Node {
 
   /**
    * Whether this node seems cut off from its cluster: for a while it has reported that there is no leader,
-   * although the client is connected to another node that leads.
+   * although another node names one.
    */
   isAlone() {
-    const { leader } = this.cluster;
-    const since = this.#aloneSince;
-    return since > 0 && !!leader?.ready && leader !== this && monotonic() - since > limits.ALONE;
+    return this.#aloneSince > 0 && monotonic() - this.#aloneSince > limits.ALONE && this.cluster.hasLeader();
   }
+
+  /**
+   * Resolves the host name. After a failed attempt, the next address in sorted order comes first. Otherwise
+   * an address that accepts connections but hangs would hide the others.
+   * @type {import('node:net').LookupFunction}
+   */
+  #lookup = (host, options, done) => {
+    dns.lookup(host, { ...options, all: true }, (error, found) => {
+      if (error) return done(error, []);
+      if (this.isUnreachable) {
+        found.sort((a, b) => (a.address < b.address ? -1 : 1));
+        found.push(...found.splice(0, found.filter(({ address }) => address <= this.#firstIp).length));
+      }
+      this.#firstIp = found[0].address;
+      return options.all ? done(null, found) : done(null, found[0].address, found[0].family);
+    });
+  };
 
   connect() {
     const to = /** @type {{ host: string, port: number }} */ (parseAddress(this.address));
     // autoSelectFamily makes Node.js try all addresses of the name.
-    const socket = net.connect({ ...to, noDelay: true, autoSelectFamily: true });
+    const socket = net.connect({ ...to, noDelay: true, autoSelectFamily: true, lookup: this.#lookup });
     this.#socket = this.#transport = socket;
     this.#slots = new Map();
     this.subscriptions = new Map();

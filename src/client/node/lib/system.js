@@ -8,6 +8,7 @@ const imported = require('./imported.js');
 
 const { spawn } = imported.childProcess ?? require('node:child_process');
 const { randomUUID } = imported.crypto ?? require('node:crypto');
+const dns = imported.dns ?? require('node:dns');
 const { readFileSync } = imported.fs ?? require('node:fs');
 const net = imported.net ?? require('node:net');
 const { performance } = imported.perfHooks ?? require('node:perf_hooks');
@@ -22,6 +23,6 @@ const monotonic = performance.now.bind(performance);
 const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 module.exports = {
-  clearInterval, clearTimeout, monotonic, net, pause, randomUUID, readFileSync, setImmediate, setInterval,
-  setTimeout, spawn, tls, types,
+  clearInterval, clearTimeout, dns, monotonic, net, pause, randomUUID, readFileSync, setImmediate,
+  setInterval, setTimeout, spawn, tls, types,
 };

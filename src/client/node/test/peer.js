@@ -14,6 +14,7 @@ export class Peer {
   /** @type {{ method: string, params: any }[]} */
   requests = []; // All requests except hello.
   isLeader = true;
+  advertised = ''; // If set, replaces its own address as that of the leader.
   /** @type {Set<import('node:net').Socket>} */
   #sockets = new Set();
   #server;
@@ -53,7 +54,7 @@ export class Peer {
       for await (const message of decodeMultiStream(socket)) {
         const [, msgid, method, [params] = [{}]] = /** @type {any} */ (message);
         if (method !== 'hello') this.requests.push({ method, params });
-        const leader = this.isLeader ? this.address : null;
+        const leader = this.isLeader ? this.advertised || this.address : null;
         const hello = { protocol: 1, cluster_id: 'c', leader, epoch: 1 };
         const said = method === 'hello' ? { result: hello } : answer(params, { method, lose });
         void Promise.resolve(said).then(({ error = null, result = null }) => {

@@ -3,6 +3,8 @@
 
 import assert from 'node:assert/strict';
 import dns from 'node:dns';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
 import { test } from 'node:test';
 import { Client } from 'quorder';
 import { Mailbox } from '../lib/feed.js';
@@ -359,6 +361,24 @@ test('the silence of a feed counts from its subscription, not from the outage be
   const subscribedAt = performance.now();
   mailbox.open(/** @type {any} */ ({ subscriptions: new Map() }), { subscription: 1 });
   assert.ok(mailbox.heardAt >= subscribedAt);
+});
+
+test('a feed leaves a cut-off node, even if the leader is unreachable', { timeout: 120_000 }, async (t) => {
+  const hanging = createServer((socket) => socket.on('error', () => {}).resume()).listen(0, '127.0.0.1');
+  await once(hanging, 'listening');
+  /** @type {Peer[]} */
+  const peers = [0, 1].map((n) => new Peer(() => {
+    if (!peers[1 - n].isLeader) return { error: [103, 'Moved.', { code: 'forbidden', applied: false }] };
+    peers[n].isLeader = false;
+    return { result: { subscription: 1 } };
+  }));
+  for (const peer of peers) {
+    peer.advertised = `127.0.0.1:${/** @type {any} */ (hanging.address()).port}`;
+    await peer.listen();
+  }
+  const client = new Client(peers.map((peer) => peer.address));
+  t.after(() => [client, hanging, ...peers].forEach((one) => void one.close()));
+  await assert.rejects(client.feed({ fromSeq: 1 }).next(), { code: 'forbidden' });
 });
 
 test('a feed rejects an invalid `node`', { timeout: 30_000 }, async (t) => {

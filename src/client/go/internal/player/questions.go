@@ -42,6 +42,7 @@ var optionByKey = map[string]func(question, string) quorder.Option{
 	"match":           option(quorder.WithMatch),
 	"entered_after":   option(quorder.WithEnteredAfter),
 	"from_seq":        option(quorder.WithFromSeq),
+	"epoch":           option(quorder.WithEpoch),
 	"limit":           option(quorder.WithLimit),
 	"wait_ms":         option(quorder.WithWait),
 	"states":          listOption(quorder.WithStates),

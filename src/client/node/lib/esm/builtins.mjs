@@ -1,5 +1,6 @@
 import childProcess from 'node:child_process';
 import crypto from 'node:crypto';
+import dns from 'node:dns';
 import fs from 'node:fs';
 import net from 'node:net';
 import perfHooks from 'node:perf_hooks';
@@ -8,4 +9,4 @@ import tls from 'node:tls';
 import util from 'node:util';
 import imported from '../imported.js';
 
-Object.assign(imported, { childProcess, crypto, fs, net, perfHooks, timers, tls, util });
+Object.assign(imported, { childProcess, crypto, dns, fs, net, perfHooks, timers, tls, util });

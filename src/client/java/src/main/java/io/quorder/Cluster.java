@@ -138,12 +138,11 @@ final class Cluster {
 
   /**
    * Reports whether to trust an answer that a position is lost. A node of an older epoch gives this
-   * answer too, so the client must have tried all endpoints and reached the leader.
+   * answer too, so the client must have tried all addresses, and a node must name a leader.
    */
   boolean knowsEpoch() {
-    return leader != null
-        && leader.isReady
-        && nodes.stream().allMatch(node -> !node.isConfigured || node.isReady || node.failures > 0);
+    return nodes.stream().anyMatch(node -> node.knowsLeader)
+        && nodes.stream().allMatch(node -> node.isReady || node.failures > 0);
   }
 
   /**
@@ -335,6 +334,7 @@ final class Cluster {
     node.isReady = true;
     node.isUnreachable = false;
     node.failures = 0;
+    node.firstIp = null;
     if (loggedOutage) {
       loggedOutage = false;
       LOG.log(Level.INFO, "{0} responds.", node.address);

@@ -14,6 +14,8 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.security.GeneralSecurityException;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import javax.net.ssl.SSLEngine;
 import org.msgpack.core.MessageInsufficientBufferException;
@@ -63,6 +65,7 @@ final class Connection {
     token = security.readToken();
     SSLEngine engine = security.newEngine(target.getHostString(), target.getPort());
     InetAddress[] addresses = InetAddress.getAllByName(target.getHostString());
+    takeTurns(addresses);
     int share = (int) Math.max(1, Math.min(Integer.MAX_VALUE, timeoutMillis / addresses.length));
     IOException failure = null;
     for (InetAddress address : addresses) {
@@ -77,6 +80,20 @@ final class Connection {
       }
     }
     throw failure;
+  }
+
+  /**
+   * After a failed attempt, moves the next address in sorted order to the front. Otherwise an
+   * address that accepts connections but hangs would hide the others.
+   */
+  private void takeTurns(InetAddress[] addresses) {
+    String last = node.firstIp;
+    if (last != null) {
+      Comparator<String> hadTurn = Comparator.comparing(ip -> ip.compareTo(last) <= 0);
+      Comparator<String> order = hadTurn.thenComparing(Comparator.naturalOrder());
+      Arrays.sort(addresses, Comparator.comparing(InetAddress::getHostAddress, order));
+    }
+    node.firstIp = addresses[0].getHostAddress();
   }
 
   private synchronized SocketChannel open() throws IOException {

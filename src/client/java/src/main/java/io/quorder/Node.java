@@ -53,6 +53,9 @@ final class Node {
   /** A message if the last connection has reached another cluster, else null. */
   String otherCluster;
 
+  /** The address with which a helper thread began the last attempt, or null after a success. */
+  volatile String firstIp;
+
   int failures;
   long epoch;
   long connectAt;

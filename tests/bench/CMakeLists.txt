@@ -6,15 +6,6 @@ target_link_libraries(qo_cost_lives PRIVATE qo_apply qo_store qo_machine qo_wire
 add_executable(wire_benchmark wire.c)
 target_link_libraries(wire_benchmark PRIVATE qo_wire qo_common qo_flags)
 
-add_executable(qo_pace clients/pace.c ../system/clients/walk.c)
-target_include_directories(qo_pace PRIVATE "${PROJECT_SOURCE_DIR}/include" ../system/clients)
-target_link_libraries(qo_pace PRIVATE qo_flags quorder PkgConfig::JANSSON Threads::Threads)
-set_target_properties(qo_pace PROPERTIES OUTPUT_NAME pace)
-
-add_executable(qo_gate_pace gate/pace.c gate/keepalive.c)
-target_link_libraries(qo_gate_pace PRIVATE qo_client qo_common Threads::Threads qo_flags)
-set_target_properties(qo_gate_pace PROPERTIES OUTPUT_NAME gate_pace)
-
 add_executable(qo_gate_bearers gate/bearers.c gate/keepalive.c)
 target_link_libraries(qo_gate_bearers PRIVATE qo_common qo_flags)
 set_target_properties(qo_gate_bearers PROPERTIES OUTPUT_NAME bearers)

@@ -1,5 +1,6 @@
-"""Builds a commit and runs a cluster of it, for tests/bench/compare and tests/compare-shop."""
+"""Builds a commit and runs a cluster of it, for the benchmarks that compare."""
 
+import ctypes
 import json
 import os
 import pathlib
@@ -7,6 +8,7 @@ import shlex
 import shutil
 import subprocess
 import sys
+import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 AREA = ROOT / "run" / "compare"
@@ -83,3 +85,11 @@ def unpack(commit):
     command = f"git archive {name} | tar -x -C {shlex.quote(str(tree))}"
     subprocess.run(["bash", "-o", "pipefail", "-c", command], cwd=ROOT, check=True)
     return name, tree
+
+
+def cpu_seconds(pid):
+    """Returns the CPU time of all threads of a process. /proc would round it to 10 ms."""
+    clock = ctypes.c_int()
+    if error := ctypes.CDLL(None).clock_getcpuclockid(pid, ctypes.byref(clock)):
+        raise OSError(error, os.strerror(error))
+    return time.clock_gettime(clock.value)

@@ -17,8 +17,8 @@ FOLDER = ROOT / "tests" / "bench"
 MISSED_GOAL = 3  # An exit status.
 # The arguments of each program. A comma separates several runs.
 TINY = {
+    "applications": "--rounds 1 --seconds 0.05 --chart {data}.svg",
     "away": "--mb 50 --runs 1 --rate 100 --seconds 2",
-    "clients-speed": "1 --calls 2 --rounds 1",
     "cold": "1",
     "compare": "HEAD --pairs 2 --seconds 1 --load '-c 1 -n 1 --orders 100' --data {data}",
     "compare-shop": "--build {build} --rounds 1 --seconds 1",
@@ -26,7 +26,7 @@ TINY = {
     "explore": "100",
     "failover": "--times 2, --times 2 --silent, --times 2 --dropped",
     "fairness": "0.1",
-    "gateway": "{build}/tools/gate/quorder-gate",
+    "gateway": "--requests 100 {build}/tools/gate/quorder-gate {build}/tools/gate/quorder-gate",
     "growth": "--orders 10000,20000 --active 10000 --seconds 1 --data {data}",
     "indexes": "1",
     "jwt-speed": "1 1",

@@ -87,6 +87,7 @@
           <additionalSourceDirectories>
             <directory>${project.basedir}/examples</directory>
             <directory>${project.basedir}/../../../cluster/examples</directory>
+            <directory>${project.basedir}/../../../tests/bench/drivers</directory>
           </additionalSourceDirectories>
         </configuration>
       </plugin>
@@ -99,6 +100,7 @@
             <directory>${project.basedir}/src</directory>
             <directory>${project.basedir}/examples</directory>
             <directory>${project.basedir}/../../../cluster/examples</directory>
+            <directory>${project.basedir}/../../../tests/bench/drivers</directory>
           </sourceDirectories>
         </configuration>
         <dependencies>

@@ -8,7 +8,7 @@ import unittest
 
 import pytest
 
-from harness import BUILD, jvm
+from harness import BUILD, ROOT, jvm
 from harness.needs import GO, NODE, passes
 
 pytestmark = [pytest.mark.no_asan, pytest.mark.slow]
@@ -29,7 +29,9 @@ class Go(unittest.TestCase):
 
     @pytest.mark.step("packages")
     def test_lint(self):
-        self.assertEqual(passes("gofmt", "-l", ".", cwd=GO), "")
+        drivers = ROOT / "tests/bench/drivers"
+        self.assertEqual(passes("gofmt", "-l", ".", drivers, cwd=GO), "")
+        passes("go", "vet", ".", cwd=drivers)
         passes("go", "mod", "tidy", "-diff", cwd=GO)
         # Also reports any use of a library that is newer than the version in go.mod.
         passes("go", "vet", "./...", cwd=GO)

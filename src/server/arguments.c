@@ -55,42 +55,10 @@ static const char help_text[] =
     "      --drop-tokens removes the tokens of all principals, which may include revoked ones.\n"
     "  quorderd check-config FILE\n"
     "      Check a configuration file.\n"
-    "\n";
+    "\n"
+    "Settings, in a file or as flags (flags take precedence):\n";
 
-/* The second part of the help. It is separate from `help_text` because the C standard limits the
- * length of a string constant. */
-static const char settings_text[] =
-    "Settings, in a file or as flags (flags take precedence):\n"
-    "  --data DIR            node directory\n"
-    "  --listen HOST:PORT    address to listen on; default: the member's own address, to which\n"
-    "                        clients and members always connect\n"
-    "  --secret-file FILE    the cluster's secret: 16 to 1024 bytes, the same on every member,\n"
-    "                        readable by its owner only, or a file of root that the node's group\n"
-    "                        may read; members authenticate each other with it\n"
-    "  --old-secret-file FILE  a second secret that other members may use while it is replaced;\n"
-    "                        an empty file: members without a secret\n"
-    "  --tls-cert-file FILE, --tls-key-file FILE\n"
-    "                        certificate and key (PEM): the port also accepts TLS; changed files\n"
-    "                        are used without a restart\n"
-    "  --tls-client-ca-file FILE  authorities (PEM) that verify certificates of clients\n"
-    "  --tls-required BOOL   true: refuse plain connections; default false\n"
-    "  --log-level LEVEL     debug, info (default), warn, error\n"
-    "  --pause-timeouts ORDER  as the leader, fire no timeout of this order until it is amended;\n"
-    "                        repeatable\n"
-    "  --disk-reserve BYTES  reject writes when less disk is free; default: the smaller of 1 GiB\n"
-    "                        and 5 %\n"
-    "  --memory-bytes BYTES  memory of the node, from which the next four defaults derive;\n"
-    "                        default: 3/4 of the first 4 GiB available, and 1/4 of the rest\n"
-    "  --log-bytes BYTES     log between two snapshots, by default up to 268435456\n"
-    "  --cache-bytes BYTES   cache of recently used orders, by default the rest of the memory\n"
-    "  --block-cache-bytes BYTES  cache of the store's files, by default up to 268435456\n"
-    "  --memtable-bytes BYTES     rows that are not in files yet, by default up to 16777216\n"
-    "  --compaction-bytes-per-s BYTES  limit for writing files, default 134217728\n"
-    "  --transfer-bytes-per-s BYTES    limit for backups and for copying a state to another\n"
-    "                        member, default 52428800\n"
-    "  --heartbeat-ms N      default 50\n"
-    "  --election-ms N       default 500\n"
-    "  --leads-last BOOL     true: lead only if no other voter can; default false\n"
+static const char help_end[] =
     "\n"
     "  --help, --version\n"
     "\n"
@@ -102,7 +70,8 @@ void
 arguments_print_help(void)
 {
     (void)fputs(help_text, stdout);
-    (void)fputs(settings_text, stdout);
+    config_print_help();
+    (void)fputs(help_end, stdout);
 }
 
 _Noreturn void
@@ -114,46 +83,25 @@ arguments_reject(const char *message, const char *argument)
 }
 
 static const struct option options[] = {
-    {"help", no_argument, NULL, 'h'},
-    {"version", no_argument, NULL, 'v'},
-    {"dev", no_argument, NULL, 'd'},
-    {"temporary", no_argument, NULL, 't'},
-    {"clock", required_argument, NULL, 'T'},
-    {"config", required_argument, NULL, 'c'},
-    {"cluster", required_argument, NULL, 'C'},
-    {"id", required_argument, NULL, 'i'},
-    {"member", required_argument, NULL, 'm'},
-    {"shards", required_argument, NULL, 's'},
-    {"from", required_argument, NULL, 'f'},
-    {"standby", no_argument, NULL, 'y'},
-    {"no-start", no_argument, NULL, 'n'},
-    {"look", no_argument, NULL, 'l'},
-    {"until", required_argument, NULL, 'u'},
-    {"drop-tokens", no_argument, NULL, 'k'},
-    /* Settings have the same names as in the configuration file, with dashes for underscores. */
-    {"data", required_argument, NULL, 'S'},
-    {"listen", required_argument, NULL, 'S'},
-    {"secret-file", required_argument, NULL, 'S'},
-    {"old-secret-file", required_argument, NULL, 'S'},
-    {"tls-cert-file", required_argument, NULL, 'S'},
-    {"tls-key-file", required_argument, NULL, 'S'},
-    {"tls-client-ca-file", required_argument, NULL, 'S'},
-    {"tls-required", required_argument, NULL, 'S'},
-    {"log-level", required_argument, NULL, 'S'},
-    {"pause-timeouts", required_argument, NULL, 'S'},
-    {"disk-reserve", required_argument, NULL, 'S'},
-    {"memory-bytes", required_argument, NULL, 'S'},
-    {"log-bytes", required_argument, NULL, 'S'},
-    {"cache-bytes", required_argument, NULL, 'S'},
-    {"block-cache-bytes", required_argument, NULL, 'S'},
-    {"memtable-bytes", required_argument, NULL, 'S'},
-    {"compaction-bytes-per-s", required_argument, NULL, 'S'},
-    {"transfer-bytes-per-s", required_argument, NULL, 'S'},
-    {"heartbeat-ms", required_argument, NULL, 'S'},
-    {"election-ms", required_argument, NULL, 'S'},
-    {"leads-last", required_argument, NULL, 'S'},
-    {NULL, 0, NULL, 0},
+    {"help", no_argument, NULL, 'h'},          {"version", no_argument, NULL, 'v'},
+    {"dev", no_argument, NULL, 'd'},           {"temporary", no_argument, NULL, 't'},
+    {"clock", required_argument, NULL, 'T'},   {"config", required_argument, NULL, 'c'},
+    {"cluster", required_argument, NULL, 'C'}, {"id", required_argument, NULL, 'i'},
+    {"member", required_argument, NULL, 'm'},  {"shards", required_argument, NULL, 's'},
+    {"from", required_argument, NULL, 'f'},    {"standby", no_argument, NULL, 'y'},
+    {"no-start", no_argument, NULL, 'n'},      {"look", no_argument, NULL, 'l'},
+    {"until", required_argument, NULL, 'u'},   {"drop-tokens", no_argument, NULL, 'k'},
 };
+
+/* Counts through `options`, and then the settings. After them, the name is NULL. */
+static struct option
+option_at(size_t number)
+{
+    enum { OPTIONS = sizeof options / sizeof options[0] };
+    return number < OPTIONS
+               ? options[number]
+               : (struct option){config_flag(number - OPTIONS), required_argument, NULL, 'S'};
+}
 
 /* A fixed list: see common/abbreviation.h. */
 static const char abbreviations[] =
@@ -169,13 +117,14 @@ next_option(int count, char **values, const char **name_out)
 {
     struct bytes typed = abbreviation_next_typed(count, values, optind);
     struct option meant[2] = {{0}};
-    for (const struct option *option = options; option->name != NULL; option++) {
-        if (bytes_equal(typed, bytes_text(option->name))) {
-            meant[0] = *option;
+    struct option option;
+    for (size_t i = 0; (option = option_at(i)).name != NULL; i++) {
+        if (bytes_equal(typed, bytes_text(option.name))) {
+            meant[0] = option;
             break;
         }
-        if (abbreviation_means(abbreviations, typed, option->name)) {
-            meant[0] = *option;
+        if (abbreviation_means(abbreviations, typed, option.name)) {
+            meant[0] = option;
         }
     }
     *name_out = meant[0].name;

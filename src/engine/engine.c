@@ -79,6 +79,12 @@ engine_applied_index(const struct engine *engine)
     return executor_applied_index(engine->executor);
 }
 
+bool
+engine_is_idle(const struct engine *engine)
+{
+    return executor_is_idle(engine->executor);
+}
+
 const struct engine_counts *
 engine_counts(const struct engine *engine)
 {
@@ -114,7 +120,17 @@ engine_set_disk_low(struct engine *engine, bool low)
 void
 engine_begin(struct engine *engine, struct engine_request *request)
 {
+    request->stage_since_ms = engine->host->now_ms(engine->host->context);
     list_prepend(&engine->requests, &request->link);
+}
+
+void
+engine_enter(const struct engine *engine, struct engine_request *request, enum engine_stage stage)
+{
+    uint64_t now_ms = engine->host->now_ms(engine->host->context);
+    request->stage_ms[request->stage] += (uint32_t)(now_ms - request->stage_since_ms);
+    request->stage_since_ms = now_ms;
+    request->stage = stage;
 }
 
 void
@@ -279,6 +295,7 @@ entry_delivered(void *context, uint64_t index, uint64_t term, struct bytes entry
 {
     struct engine *engine = context;
     note_level_entry(engine, index, entry);
+    writes_committed(engine, entry);
     executor_push(engine->executor, index, term, entry,
                   engine->host->monotonic_us(engine->host->context));
 }

@@ -226,6 +226,12 @@ executor_applied_index(const struct executor *executor)
     return executor->applied_index;
 }
 
+bool
+executor_is_idle(const struct executor *executor)
+{
+    return executor->items_count == 0 && executor->applied_index == executor->taken_index;
+}
+
 /* -- Entries ----------------------------------------------------------------------------------- */
 
 static struct item *

@@ -101,6 +101,8 @@ void executor_stay_awake(struct executor *executor);
 /* Returns the last index up to which everything is executed, written to the store and taken back,
  * including Raft's own entries. */
 uint64_t executor_applied_index(const struct executor *executor);
+/* Reports whether that index covers all pushed entries. */
+bool executor_is_idle(const struct executor *executor);
 
 /* Returns the size in bytes of the queue items that are kept for reuse. */
 uint64_t executor_pool_bytes(const struct executor *executor);

@@ -109,6 +109,7 @@ engine_can_forward(const struct engine *engine)
 void
 engine_forward(struct engine *engine, struct engine_request *request, struct bytes message)
 {
+    engine_enter(engine, request, STAGE_LEADER);
     struct forward *forward = engine->forward;
     bool room = forward->count < QO_FORWARDS_MAX &&
                 forward->waiting.size + message.size <= QO_LINK_PARCELS_BYTES_MAX;

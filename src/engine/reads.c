@@ -21,6 +21,7 @@ engine_read(struct engine *engine, struct engine_read *read)
 #if defined(QO_MUTANT_FOLLOWER_READ)
     continue_read(engine, read, QO_OK);
 #else
+    engine_enter(engine, read->request, STAGE_MAJORITY);
     list_append(&engine->reads.arrived, &read->link);
 #endif
 }
@@ -42,6 +43,9 @@ read_point_known(void *context, enum qo_error status, uint64_t index)
     QO_ASSERT(round->reads.count > 0 && round->index == 0);
     if (status == QO_OK) {
         round->index = index;
+        LIST_EACH (struct engine_read, read, &round->reads, link) {
+            engine_enter(round->engine, read->request, STAGE_EXECUTION);
+        }
     } else {
         end_round(round, QO_UNAVAILABLE);
     }

@@ -97,6 +97,7 @@ engine_write(struct engine *engine, struct engine_request *request, const struct
              uint32_t count)
 {
     QO_PRE(engine->view.ready && request->write);
+    engine_enter(engine, request, STAGE_QUEUE);
     return pending_add(&engine->writes->pending, (struct proposer){.request = request}, commands,
                        count);
 }
@@ -272,6 +273,7 @@ collect_class(struct engine *engine, enum pending_class kind, struct batch *batc
         batch->bulk_operations += kind == PENDING_BULK ? part.operations : 0;
         if (request != NULL) {
             request->proposed = true;
+            engine_enter(engine, request, STAGE_MAJORITY);
         }
     }
     return true;
@@ -438,16 +440,35 @@ remove_batch(struct writes *writes, struct batch **at)
     return batch;
 }
 
-/* Removes and returns the batch with this counter. Returns NULL if writes_expire() has already
- * removed the batch, or if it was proposed before this node restarted. */
-static struct batch *
-remove_named(struct writes *writes, uint64_t counter)
+/* Returns the link to the batch of an entry. Returns NULL if another member has proposed the entry,
+ * or this one before its restart, or if writes_expire() has removed the batch. */
+static struct batch **
+find_batch(struct engine *engine, const struct entry_name *name)
 {
-    struct batch **at = &writes->batches;
-    while (*at != NULL && (*at)->counter != counter) {
+    struct batch **at = &engine->writes->batches;
+    while (*at != NULL && (*at)->counter != name->counter) {
         at = &(*at)->next;
     }
-    return *at == NULL ? NULL : remove_batch(writes, at);
+    bool is_own = name->node == engine->identity->node_id &&
+                  name->incarnation == engine->identity->incarnation;
+    return is_own && *at != NULL ? at : NULL;
+}
+
+void
+writes_committed(struct engine *engine, struct bytes entry)
+{
+    struct entry_header header;
+    struct cursor commands;
+    if (engine->writes->batches == NULL || !entry_open(entry, &header, &commands)) {
+        return;
+    }
+    struct batch **at = find_batch(engine, &header.name);
+    for (uint32_t i = 0; at != NULL && i < (*at)->slots_count; i++) {
+        struct engine_request *request = (*at)->slots[i].part.proposer.request;
+        if (request != NULL) {
+            engine_enter(engine, request, STAGE_EXECUTION);
+        }
+    }
 }
 
 /* Reports the results of the first `count` commands of a slot as its last ones. */
@@ -486,6 +507,7 @@ put_slot_back(struct engine *engine, const struct batch *batch, const struct slo
     }
     if (proposer->request != NULL) {
         proposer->request->proposed = proposer->request->begun;
+        engine_enter(engine, proposer->request, STAGE_QUEUE);
     }
     pending_put_back(&engine->writes->pending, slot->part, batch->entry.data + slot->at, executed);
 }
@@ -554,10 +576,8 @@ writes_executed(struct engine *engine, const struct executed *executed)
 {
     struct writes *writes = engine->writes;
     const struct apply_results *results = executed->results;
-    const struct entry_name *name = &results->header.name;
-    bool is_own = !results->skipped && name->node == engine->identity->node_id &&
-                  name->incarnation == engine->identity->incarnation;
-    struct batch *batch = is_own ? remove_named(writes, name->counter) : NULL;
+    struct batch **at = results->skipped ? NULL : find_batch(engine, &results->header.name);
+    struct batch *batch = at != NULL ? remove_batch(writes, at) : NULL;
     bool is_cut = writes->cut_tag != 0 && writes->cut_tag != executed->cut_tag;
     writes->cut_tag = executed->cut_tag;
     if (is_cut) {

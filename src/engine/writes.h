@@ -57,6 +57,8 @@ bool writes_are_executed(const struct engine *engine);
 
 /* Proposes the waiting commands. Called at the end of each turn. */
 void writes_flush(struct engine *engine);
+/* Moves the requests of a committed entry to STAGE_EXECUTION. */
+void writes_committed(struct engine *engine, struct bytes entry);
 /* Answers the requests of an executed entry. */
 void writes_executed(struct engine *engine, const struct executed *executed);
 /* Called when this node has become ready to lead, or has stopped leading. */

@@ -73,6 +73,13 @@ store_view_get_order_cached(struct store_view *view, struct bytes id, struct buf
 }
 
 bool
+store_get_order_if_cached(struct store *store, struct bytes id, struct buf *out)
+{
+    const struct read_cache_key key = {id, hash_xxh64(id), store->applied.index};
+    return read_cache_get(store->read_cache, &key, out);
+}
+
+bool
 view_find_order(struct store_view *view, struct bytes id, const char *referenced, struct buf *bytes,
                 struct order_record *record)
 {

@@ -42,14 +42,17 @@ audit_wants(const struct request *request)
 }
 
 void
-audit_asked(struct node *node, const struct request *request, const struct wire_request *wire)
+audit_asked(struct node *node, struct request *request, const struct wire_request *wire)
 {
     QO_PRE(request->method == wire->method && !request->core.answered);
+    const struct wire_operation *first = wire->operations_count > 0 ? wire->operations : NULL;
+    struct bytes id = first != NULL ? first->id : wire->id;
+    buf_append(&request->label, id.data, id.size);
+    buf_append(&request->label, wire->trace.data, wire->trace.size);
+    request->id_size = (uint32_t)id.size;
     if (!audit_wants(request)) {
         return;
     }
-    const struct wire_operation *first = wire->operations_count > 0 ? wire->operations : NULL;
-    struct bytes id = first != NULL ? first->id : wire->id;
     struct bytes request_id = first != NULL && !wire->atomic ? first->request_id : wire->request_id;
     log_line(log_level_of(request), "asked", "%s method=%.*s msgid=%u%s%s%s%s",
              client_label_of(node, request).text, BYTES_FORMAT(wire_method_name(wire->method)),
@@ -103,4 +106,33 @@ audit_answered(struct node *node, const struct request *request, struct bytes re
              client_label_of(node, request).text, BYTES_FORMAT(wire_method_name(request->method)),
              request->msgid, error_code(request->error),
              (long long)((int64_t)(uv_hrtime() / 1000) - request->started_us), result);
+}
+
+void
+audit_duration(struct node *node, struct request *request, int64_t took_us, const char *outcome)
+{
+    static const char *const stages[STAGES] = {
+        [STAGE_METHOD] = "method",     [STAGE_LEADER] = "leader",       [STAGE_QUEUE] = "queue",
+        [STAGE_MAJORITY] = "majority", [STAGE_EXECUTION] = "execution", [STAGE_READER] = "reader"};
+    static struct log_limit limit;
+    request->was_timed = true;
+    if (took_us / 1000 - request->wait_ms < node->options.slow_request_ms ||
+        request->handler == NULL) {
+        return;
+    }
+    engine_enter(node->engine, &request->core, request->core.stage);
+    const uint32_t *stage_ms = request->core.stage_ms;
+    int longest = 0;
+    for (int stage = 0; stage < STAGES; stage++) {
+        longest = stage_ms[stage] > stage_ms[longest] ? stage : longest;
+    }
+    struct cursor label =
+        cursor_of(request->label.size > 0 ? buf_bytes(&request->label) : bytes_text(""));
+    struct bytes id = cursor_bytes(&label, request->id_size);
+    struct bytes trace = cursor_bytes(&label, request->label.size - id.size);
+    log_limited(&limit, LOG_INFO, "slow_request",
+                "method=%.*s took_ms=%lld waited_for=%s waited_ms=%u outcome=%s id=%s trace=%s %s",
+                BYTES_FORMAT(wire_method_name(request->method)), (long long)(took_us / 1000),
+                stages[longest], stage_ms[longest], outcome, log_quote(id).text,
+                log_quote(trace).text, client_label_of(node, request).text);
 }

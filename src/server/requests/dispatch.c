@@ -135,6 +135,7 @@ begin_request(struct node *node, struct request *request, const struct wire_requ
     request->method = wire->method;
     request->handler = node->handlers[wire->method];
     request->msgid = wire->msgid;
+    request->wait_ms = wire->wait_ms;
     request->has_owner = wire->owner.data != NULL;
     request->core.write = wire->class == WIRE_CLASS_WRITE;
     audit_asked(node, request, wire);
@@ -208,7 +209,6 @@ dispatch_request(struct node *node, const struct arrival *arrival, const struct 
     request->core.connection = arrival->session.slot + 1;
     request->names_connection = arrival->names_connection;
     request->operations = wire->operations_count > 0 ? count_operations(wire) : 1;
-    request->may_wait = wire->wait_ms > 0;
     session_count_request(node, arrival->session, request->operations);
     request->core.deadline_us =
         arrival->started_us + ((int64_t)wire->timeout_ms + wire->wait_ms) * 1000;

@@ -183,7 +183,20 @@ park_job(struct node *node, struct read_job *job)
     }
     jobs->waiting_bytes += job->bytes;
     job->request->wait.context = job;
+    engine_enter(node->engine, &job->request->core, STAGE_EXECUTION);
     wait_park(queue, job->request, job->until_us);
+}
+
+static void
+run_or_submit(struct node *node, struct read_job *job)
+{
+    /* A parked job resumes after this iteration's answers to other members were sent. */
+    bool was_parked = job->request->wait.context == job;
+    if (!was_parked && readers_run_here(node, job)) {
+        job->done(node, job);
+    } else {
+        readers_submit(node, job);
+    }
 }
 
 void
@@ -194,7 +207,7 @@ read_job_start(struct node *node, struct read_job *job)
     } else if (job->min_seq > node->view->seq && node_now_us(node) < job->until_us) {
         park_job(node, job);
     } else if (guard_admits_read(node, job)) {
-        readers_submit(node, job);
+        run_or_submit(node, job);
     }
 }
 

@@ -42,6 +42,7 @@ struct readers {
 
     /* Used by the loop only: */
     struct list submitted; /* Jobs that were submitted in this loop iteration. */
+    uint32_t tried_here;   /* Jobs that readers_run_here() has tried in this loop iteration. */
     /* Indexed by engine_queue_of(). The last one is for jobs without a request. */
     struct connection_reads connections[QO_CONNECTION_QUEUES + 1];
 };
@@ -233,6 +234,17 @@ is_lookup(const struct request *request)
            request->method == WIRE_CONSUMER_TAKE || request->method == WIRE_CLUSTER_STATUS;
 }
 
+bool
+readers_run_here(struct node *node, struct read_job *job)
+{
+    if (!job->is_plain_get || !engine_is_idle(node->engine) ||
+        node->readers->tried_here == QO_READ_CHUNK_MAX) {
+        return false;
+    }
+    node->readers->tried_here++;
+    return reading_run_cached(job, node->store);
+}
+
 void
 readers_submit(struct node *node, struct read_job *job)
 {
@@ -246,6 +258,9 @@ readers_submit(struct node *node, struct read_job *job)
                                         : POOL_SHORT_SCANS;
     connection->jobs[job->pool]++;
     list_append(&node->readers->submitted, &job->link);
+    if (job->request != NULL) {
+        engine_enter(node->engine, &job->request->core, STAGE_READER);
+    }
 }
 
 static enum queue_kind
@@ -278,6 +293,7 @@ readers_flush(struct node *node)
 {
     struct readers *readers = node->readers;
     struct read_job *job;
+    readers->tried_here = 0;
     if (readers->submitted.count == 0) {
         return;
     }

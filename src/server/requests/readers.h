@@ -32,6 +32,10 @@
 
 struct readers *readers_start(struct node *node);
 
+/* Runs the order.get of a cached order on the loop, which saves two wake-ups, and returns whether
+ * it did. Tries QO_READ_CHUNK_MAX jobs in each loop iteration, so that bursts still use all cores.
+ */
+bool readers_run_here(struct node *node, struct read_job *job);
 /* Queues a job. It starts after the next readers_flush(). */
 void readers_submit(struct node *node, struct read_job *job);
 /* Passes the jobs of this loop iteration to the readers. */

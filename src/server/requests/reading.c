@@ -46,17 +46,16 @@ request_of_job(struct read_job *job)
     return &job->wire;
 }
 
-void
-reading_run(struct read_job *job, struct store *store, struct store_view *view)
+static void
+run_job(struct read_job *job, struct store *store, struct store_view *view, uint64_t applied_seq)
 {
-    QO_PRE(thread_is(THREAD_READER) && view != NULL);
     struct reading reading = {.job = job,
                               .store = store,
                               .view = view,
                               .registry = store_registry(store),
                               .wire = request_of_job(job),
                               .out = &job->out,
-                              .applied_seq = store_view_applied(view)->seq,
+                              .applied_seq = applied_seq,
                               .record = scratch.record};
     if (job->run != NULL) {
         job->run(&reading);
@@ -66,6 +65,26 @@ reading_run(struct read_job *job, struct store *store, struct store_view *view)
         buf_free(&reading.record);
     }
     scratch.record = reading.record;
+}
+
+void
+reading_run(struct read_job *job, struct store *store, struct store_view *view)
+{
+    QO_PRE(thread_is(THREAD_READER) && view != NULL);
+    run_job(job, store, view, store_view_applied(view)->seq);
+}
+
+bool
+reading_run_cached(struct read_job *job, struct store *store)
+{
+    QO_PRE(thread_is(THREAD_LOOP) && job->is_plain_get);
+    buf_clear(&scratch.record);
+    if (!store_get_order_if_cached(store, buf_bytes(&job->message), &scratch.record) ||
+        scratch.record.size > QO_SMALL_ANSWER_MAX) {
+        return false;
+    }
+    run_job(job, store, NULL, store_applied(store)->seq);
+    return true;
 }
 
 void
@@ -133,9 +152,11 @@ reading_admits(struct reading *reading, struct bytes machine)
 static bool
 get_named_record(struct reading *reading, struct bytes id, struct order_record *record_out)
 {
-    buf_clear(&reading->record);
-    if (!store_view_get_order_cached(reading->view, id, &reading->record)) {
-        return false;
+    if (reading->view != NULL) {
+        buf_clear(&reading->record);
+        if (!store_view_get_order_cached(reading->view, id, &reading->record)) {
+            return false;
+        }
     }
     reading_decode(id, buf_bytes(&reading->record), record_out);
     return true;

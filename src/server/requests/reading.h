@@ -24,7 +24,7 @@ struct ownership {
 struct reading {
     struct read_job *job;
     struct store *store;
-    struct store_view *view;
+    struct store_view *view; /* NULL in reading_run_cached(). */
     const struct registry *registry;
     const struct wire_request *wire;
     struct buf *out;
@@ -35,6 +35,9 @@ struct reading {
 
 /* Calls the job's `run`, if it has one. */
 void reading_run(struct read_job *job, struct store *store, struct store_view *view);
+/* Runs a job with `is_plain_get` if its order is cached and small, and returns whether it did.
+ * Thread: loop, while the state thread is idle. */
+bool reading_run_cached(struct read_job *job, struct store *store);
 
 /* These functions replace the response by an error. `not_found` becomes `unavailable` if this node
  * may be missing log entries, because the object may then exist on other nodes. */

@@ -87,9 +87,12 @@ request_renew(struct node *node, struct request *request)
     again->core.connection = request->core.connection;
     again->core.write = request->core.write;
     again->core.deadline_us = request->core.deadline_us;
+    engine_enter(node->engine, &request->core, STAGE_METHOD);
+    memcpy(again->core.stage_ms, request->core.stage_ms, sizeof core.stage_ms);
     request->state = NULL;
     request->identity = NULL;
-    request->target = (struct buf){0};
+    request->target = request->label = (struct buf){0};
+    request->was_timed = true;
     request->core.answered = true;
     return again;
 }
@@ -107,15 +110,25 @@ request_awaited(struct node *node, const struct request *request)
     return !request->core.answered && request_present(node, request);
 }
 
+static int64_t
+elapsed_us(const struct request *request)
+{
+    return (int64_t)(uv_hrtime() / 1000) - request->started_us;
+}
+
 void
 request_release(struct node *node, struct request *request)
 {
     struct requests *requests = node->requests;
     QO_PRE(request->in_use && request->wait.queue == NULL);
     QO_PRE(request->core.answered || !request_present(node, request));
+    if (!request->was_timed) {
+        audit_duration(node, request, elapsed_us(request), "client_gone");
+    }
     request->in_use = false;
     engine_end(node->engine, &request->core);
     buf_free(&request->target);
+    buf_free(&request->label);
     identity_release(request->identity);
     if (request->state != NULL && request->handler->free_state != NULL) {
         request->handler->free_state(node, request->state);
@@ -220,7 +233,8 @@ request_answer_end(struct node *node, struct request *request)
     if (!requests->has_listener) {
         return;
     }
-    int64_t took_us = (int64_t)(uv_hrtime() / 1000) - request->started_us;
+    int64_t took_us = elapsed_us(request);
+    audit_duration(node, request, took_us, error_code(request->error));
     metrics_answered(node->metrics, request->method, request->error, took_us);
     if (audit_wants(request)) {
         audit_answered(node, request,
@@ -232,7 +246,7 @@ request_answer_end(struct node *node, struct request *request)
     } else {
         const struct usage usage = {.requests = 1,
                                     .operations = request->operations,
-                                    .time_us = request->may_wait ? 0 : (uint64_t)took_us,
+                                    .time_us = request->wait_ms > 0 ? 0 : (uint64_t)took_us,
                                     .answer_bytes = requests->out->size - requests->answer_at,
                                     .overloaded = request->error == QO_OVERLOADED};
         session_count_answer(node, request->session, &usage);

@@ -28,7 +28,7 @@ struct request {
     bool peer;             /* Forwarded by another node; must not be forwarded again. */
     bool names_connection; /* See struct arrival. */
     uint32_t operations;   /* At least 1, once the request counts for its session's usage. */
-    bool may_wait;         /* It has `wait_ms`, so its duration is no measure of work. */
+    uint32_t wait_ms;      /* If it is not 0, the duration is no measure of work. */
     bool has_owner;        /* It is a read with `owner`. */
     enum wire_method method;
     const struct handler *handler; /* NULL until the request is decoded. */
@@ -43,6 +43,10 @@ struct request {
     struct buf target;
     /* The request's audit record has been written, or will be when its command is executed. */
     bool recorded;
+    /* For the log of slow requests: the id of the first order, and then the trace. */
+    struct buf label;
+    uint32_t id_size;
+    bool was_timed;
     struct {
         struct wait_queue *queue; /* NULL unless the request is parked (wait.h). */
         int64_t until_us;

@@ -160,6 +160,21 @@ class Reads(harness.Test):
               "write", flush=True)
         self.assertGreater(sum(r.newer for r in registers), 0, "no read was concurrent with a write")
 
+    def test_cached_order_has_the_same_answer(self):
+        """A reader answers the first read and fills the cache. The loop answers the later ones, and a
+        part of the burst."""
+        params = {"id": "cached", "consistency": "local", "min_seq": self.create("cached")["seq"]}
+        for version in (1, 2):
+            for n in self.cluster.all():
+                with self.cluster.connect(n, harness.HANG) as connection:
+                    first = connection.call("order.get", **params)
+                    self.assertEqual(first["version"], version)
+                    for msgid in connection.send_many([("order.get", params)] * 200):
+                        self.assertEqual(connection.wait(msgid), first)
+            with self.cluster.client(self.rng) as client:
+                params["min_seq"] = client.call("order.transition", id="cached", request_id=f"c{version}",
+                                                event=toggle_event(version + 1))["seq"]
+
     def read_during_pause(self, order, n, write):
         """Stops node n, calls `write`, sends linearizable reads to the node, and resumes it."""
         with self.cluster.connect(n, 20.0) as connection:

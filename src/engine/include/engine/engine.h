@@ -41,6 +41,17 @@ struct engine_origin {
     uint64_t id;
 };
 
+/* The places where a request waits. The log of slow requests names them. */
+enum engine_stage {
+    STAGE_METHOD,    /* Work that only its method has, such as a backup. */
+    STAGE_LEADER,    /* Forwarded. */
+    STAGE_QUEUE,     /* A write that is not proposed yet. */
+    STAGE_MAJORITY,  /* A write that is not committed, or a read without a read point. */
+    STAGE_EXECUTION, /* Of its own entry, or of those that a read must see. */
+    STAGE_READER,
+    STAGES,
+};
+
 /* A request. The client embeds it in its own request struct. */
 struct engine_request {
     struct engine_origin origin;
@@ -53,8 +64,15 @@ struct engine_request {
     bool forwarded; /* Sent to the leader. */
     bool answered;
     int64_t deadline_us; /* On the clock of engine_now_us(). */
+    enum engine_stage stage;
+    uint64_t stage_since_ms;
+    uint32_t stage_ms[STAGES]; /* The time in each stage, until `stage_since_ms`. */
     struct list_link link;
 };
+
+/* Ends the request's current stage, and begins `stage`. */
+void engine_enter(const struct engine *engine, struct engine_request *request,
+                  enum engine_stage stage);
 
 /* Returns the number of the queue in which the request waits, below QO_CONNECTION_QUEUES. */
 uint32_t engine_queue_of(const struct engine_request *request);
@@ -177,6 +195,9 @@ const struct engine_view *engine_view(const struct engine *engine);
 /* Returns the index up to which the results of all entries are in the store, including Raft's own
  * entries (barriers, configurations). */
 uint64_t engine_applied_index(const struct engine *engine);
+/* Reports whether no entry is being executed, so that the store has exactly the state of the view.
+ */
+bool engine_is_idle(const struct engine *engine);
 int64_t engine_now_us(const struct engine *engine);
 
 /* Returns the timestamp that a new log entry would get now. A follower can only estimate it: it

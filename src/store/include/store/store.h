@@ -229,6 +229,9 @@ bool store_view_get_order(struct store_view *view, struct bytes id, struct buf *
 /* Returns the same as store_view_get_order(), and keeps the record in memory for later views. For
  * orders that a client asks for by id; a scan would only displace them. */
 bool store_view_get_order_cached(struct store_view *view, struct bytes id, struct buf *out);
+/* Returns that record if it is in memory. Needs no view, and never waits for a disk. Thread: any,
+ * while the state thread is idle. */
+bool store_get_order_if_cached(struct store *store, struct bytes id, struct buf *out);
 bool store_view_get_event(struct store_view *view, uint64_t seq, struct buf *out);
 bool store_view_get_unique(struct store_view *view, uint16_t machine, uint16_t attribute,
                            struct bytes value, struct buf *id_out);

@@ -1,13 +1,11 @@
 """
-Goal: the Python client reports two problems immediately: that it is used in a child process after
-os.fork(), where it does not work, and that no node responds. A client without arguments connects to the
+Goal: the Python client reports at once that no node responds. A client without arguments connects to the
 endpoints in QUORDER_ENDPOINTS. Calls end in time, even if the clock is coarse.
 Method: connect clients to closed ports, and to listeners that never answer. The test needs no cluster.
 """
 
 import asyncio
 import os
-import signal
 import socket
 import unittest
 from unittest import mock
@@ -20,37 +18,8 @@ import quorder
 HANG_S = 30
 
 
-def in_child(check):
-    """Runs `check` in a child process. Returns whether `check` returned True within HANG_S seconds."""
-    child = os.fork()
-    if child == 0:
-        signal.alarm(HANG_S)
-        os._exit(0 if check() else 1)
-    return os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]) == 0
-
-
-def raises_closed(call, *args):
-    try:
-        call(*args)
-    except quorder.Closed as error:
-        return "fork" in str(error)
-    return False
-
-
 @pytest.mark.tsan
 class Blocking(unittest.TestCase):
-    def test_calls_end_in_a_child_process(self):
-        with quorder.Client("127.0.0.1:1", timeout=1) as client:
-            def check():
-                client.close()  # Has no effect in the child process.
-                return (raises_closed(client.get, "o-1") and raises_closed(next, client.orders("order"))
-                        and raises_closed(client.submit, quorder.AsyncClient.get, "o-1"))
-            self.assertTrue(in_child(check))
-            with client._lock:  # pylint: disable=protected-access
-                self.assertTrue(in_child(check), "another thread held the lock")
-            with self.assertRaises(quorder.Unreachable):
-                client.get("o-1")
-
     def test_outage_is_logged_at_once(self):
         """The client logs the outage at once, but the call keeps waiting, because the node may start
         soon."""

@@ -14,7 +14,7 @@ from unittest import mock
 import pytest
 
 import quorder
-from quorder import connections, security
+from quorder import connections, core, security
 
 
 def listen(port=0):
@@ -29,9 +29,13 @@ def listen(port=0):
     return listener
 
 
+def dial(host, port):
+    return asyncio.run(connections.dial(core.Node(f"{host}:{port}", given=True)))
+
+
 def is_free(node):
     """Connects to `node`. Returns whether another node could listen at the local port of this connection."""
-    with asyncio.run(connections.dial("localhost", node.getsockname()[1])) as end:
+    with dial("localhost", node.getsockname()[1]) as end:
         try:
             listen(end.getsockname()[1]).close()
             return True
@@ -50,15 +54,14 @@ class Dial(unittest.TestCase):
         with socket.socket() as silent:  # Reserves a port, but does not listen.
             silent.bind(("127.0.0.1", 0))
             with self.assertRaises(ConnectionRefusedError):
-                asyncio.run(connections.dial("127.0.0.1", silent.getsockname()[1]))
+                dial("127.0.0.1", silent.getsockname()[1])
 
     def test_an_unsupported_address_is_skipped(self):
         with listen() as node:
             address = node.getsockname()
             families = (socket.AF_UNSPEC, socket.AF_INET)
             found = [(family, socket.SOCK_STREAM, 0, "", address) for family in families]
-            with mock.patch("socket.getaddrinfo", return_value=found), \
-                    asyncio.run(connections.dial("localhost", address[1])) as end:
+            with mock.patch("socket.getaddrinfo", return_value=found), dial("localhost", address[1]) as end:
                 self.assertEqual(end.getpeername(), address)
 
     def test_an_error_of_tls_has_its_own_message(self):

@@ -4,10 +4,11 @@
 The test writes the calls to standard input and reads the results from standard output, in the formats of
 src/client/scenarios.md.
 
-    player.py [--believe-refusals] ENDPOINTS COPY_MS CALL_MS
+    player.py [--believe-refusals | --blocking] ENDPOINTS COPY_MS CALL_MS
 
 COPY_MS is the time limit of each copy of a request, and CALL_MS is the time limit of the whole call.
-With --believe-refusals the client has a defect: it treats every refusal as final.
+With --believe-refusals the client has a defect: it treats every refusal as final. With --blocking, the
+calls use the connections of a Client instead of an AsyncClient.
 """
 
 import asyncio
@@ -116,13 +117,12 @@ async def answer(client, question):
     print(json.dumps(dict(result, n=number)), flush=True)
 
 
-async def main(endpoints, copy_ms, call_ms):
+async def play(client):
     lines = asyncio.StreamReader(limit=1 << 24)
     await asyncio.get_running_loop().connect_read_pipe(
         lambda: asyncio.StreamReaderProtocol(lines), sys.stdin)
     tasks = set()
-    async with quorder.AsyncClient(endpoints, copy_timeout=int(copy_ms) / 1000,
-                                   timeout=int(call_ms) / 1000) as client:
+    async with client:
         async for line in lines:
             task = asyncio.ensure_future(answer(client, json.loads(line)))
             tasks.add(task)
@@ -130,10 +130,18 @@ async def main(endpoints, copy_ms, call_ms):
     await asyncio.gather(*tasks)
 
 
-if __name__ == "__main__":
-    words = sys.argv[1:]
-    if words[:1] == ["--believe-refusals"]:
+def main():
+    *flags, endpoints, copy_ms, call_ms = sys.argv[1:]
+    options = {"copy_timeout": int(copy_ms) / 1000, "timeout": int(call_ms) / 1000}
+    if flags == ["--believe-refusals"]:
         right = judge.judge
         judge.judge = lambda error, live, unrecognised: right(error, False, unrecognised)
-        del words[0]
-    asyncio.run(main(*words))
+    if flags == ["--blocking"]:
+        with quorder.Client(endpoints, **options) as blocking:
+            blocking.wait(play(blocking.client))
+    else:
+        asyncio.run(play(quorder.AsyncClient(endpoints, **options)))
+
+
+if __name__ == "__main__":
+    main()

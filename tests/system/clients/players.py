@@ -22,6 +22,10 @@ class Python(Played):
     player_line = (ROOT / "tests/system/clients/player.py",)
 
 
+class BlockingPython(Played):
+    player_line = (*Python.player_line, "--blocking")
+
+
 @pytest.mark.needs("node")
 class Node(Played):
     player_line = ("node", needs.NODE / "test/player.js")

@@ -1,22 +1,21 @@
 """The client for programs without asyncio: the methods of AsyncClient, but each waits for its answer."""
 
-import asyncio
 import contextlib
 import inspect
-import logging
 import os
-import queue
-import threading
+import time
+import weakref
 from concurrent.futures import Future
 from functools import partial, wraps
-from typing import TYPE_CHECKING, Any, Callable, Coroutine, Generic, Iterator, Optional, Set, Tuple, TypeVar
+from typing import TYPE_CHECKING, Any, Callable, Coroutine, Dict, Generic, Iterator, Optional, TypeVar
 
-from . import clock
 from .client import DEFAULT_ENDPOINTS, AsyncClient, Endpoints
-from .consume import is_shutdown
 from .errors import Closed
+from .handoff import Handoff, Submitted
 from .pages import Pages
+from .poller import Poller, Waiter
 from .records import Event
+from .session import Session
 
 if TYPE_CHECKING:
     from typing_extensions import Concatenate, ParamSpec
@@ -25,7 +24,17 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
-_log = logging.getLogger("quorder")
+# pylint: disable=protected-access
+
+
+def _run(call: Coroutine[Any, Any, T]) -> T:
+    """Returns the result of a coroutine of _Direct."""
+    try:
+        call.send(None)
+    except StopIteration as end:
+        result: T = end.value
+        return result
+    raise AssertionError("a blocking call never suspends")
 
 
 def _blocking(method: "Callable[Concatenate[AsyncClient, P], Coroutine[Any, Any, T]]",
@@ -33,7 +42,7 @@ def _blocking(method: "Callable[Concatenate[AsyncClient, P], Coroutine[Any, Any,
     """Turns a method of AsyncClient into one that waits for the answer."""
     @wraps(method)
     def call(self: "Client", /, *args: "P.args", **options: "P.kwargs") -> T:
-        return self.wait(method(self.client, *args, **options))
+        return _run(method(self._direct, *args, **options))
     return call
 
 
@@ -42,15 +51,14 @@ def _iterated(method: "Callable[Concatenate[AsyncClient, P], Pages[T]]",
     """Turns a method of AsyncClient into one that returns an ordinary iterator."""
     @wraps(method)
     def call(self: "Client", /, *args: "P.args", **options: "P.kwargs") -> "Items[T]":
-        return Items(self, method(self.client, *args, **options))
+        return Items(method(self._direct, *args, **options))
     return call
 
 
 class Items(Iterator[T], Generic[T]):
     """Iterates over the items of all pages. For one thread at a time."""
 
-    def __init__(self, client: "Client", pages: Pages[T]) -> None:
-        self._client = client
+    def __init__(self, pages: Pages[T]) -> None:
         self._pages = pages
 
     @property
@@ -60,126 +68,105 @@ class Items(Iterator[T], Generic[T]):
 
     def __next__(self) -> T:
         if not self._pages.items:
-            self._client.wait(self._pages.fill())
+            _run(self._pages.fill())
         if not self._pages.items:
             raise StopIteration
         return self._pages.items.popleft()
 
 
-class Submitted(Future[T]):
-    """The future of Client.submit(). An ordinary one would run its callbacks on the event loop."""
+class _Direct(AsyncClient):
+    """Its coroutines block instead of suspending, so they need no event loop."""
 
-    def __init__(self, call: "Future[T]", run_callback: Callable[..., None]) -> None:
-        super().__init__()
-        self._call: "Optional[Future[T]]" = call
-        self._run_callback = run_callback
-        call.add_done_callback(self._complete)
+    def __init__(self, endpoints: Endpoints, **options: Any) -> None:
+        super().__init__(endpoints, **options)
+        # By process id. A forked child keeps its parent's session, whose finalizers must not run there.
+        self._sessions: Dict[int, Session] = {}
+        _clients.add(self)
 
-    def _complete(self, call: "Future[T]") -> None:
-        self._call = None  # Breaks a reference cycle.
-        if call.cancelled():
-            super().cancel()
-            self.set_running_or_notify_cancel()
-        elif call.exception() is not None:
-            self.set_exception(call.exception())
-        else:
-            self.set_result(call.result())
+    def session(self) -> Session:
+        """Returns the session of this process. It is created at the first use, because a worker of gunicorn
+        lets gevent replace locks and sockets only after the fork."""
+        process = os.getpid()
+        session = self._sessions.get(process)
+        if session is None and not self._is_closed:
+            # A repeat in the child must reach the cluster that knows the request id.
+            earlier = list(self._sessions.values())
+            poller = earlier[-1].poller.sibling() if earlier else Poller(self._settings)
+            session = self._sessions.setdefault(process, Session(poller))
+        if session is None or self._is_closed:
+            raise Closed("The client is closed.")
+        return session
 
-    def cancel(self) -> bool:
-        call = self._call
-        return call.cancel() if call else self.cancelled()
+    def end(self, on_loop: AsyncClient) -> None:
+        if session := self._sessions.get(os.getpid()):
+            session.check_thread()
+        self._is_closed = on_loop._is_closed = True
+        if session := self._sessions.get(os.getpid()):  # Another thread may have created it meanwhile.
+            session.close()
 
-    def add_done_callback(self, fn: "Callable[[Future[T]], object]") -> None:
-        super().add_done_callback(partial(self._run_callback, fn))
-
-
-class Handoff:
-    """Runs the handler of Client.consume() on the thread that called it, so that the handler may block and
-    use the client. Meanwhile the event loop renews this worker's lease on the events, so that no other worker
-    gets them."""
-
-    def __init__(self, handler: Callable[[Event], Any], awaited: "Set[asyncio.Future[Any]]") -> None:
-        self._handler = handler
-        self._awaited = awaited
-        # Each item is an event and the future for its result. None means that consume() has ended.
-        self._events: "queue.SimpleQueue[Optional[Tuple[Event, asyncio.Future[Any]]]]" = queue.SimpleQueue()
-        self.fatal: Optional[BaseException] = None  # The handler's last error that is no Exception.
-
-    async def handle(self, event: Event) -> Any:
-        """Called on the event loop: passes an event to run(), and waits for the result of the handler."""
-        future = asyncio.get_running_loop().create_future()
-        self._awaited.add(future)
-        future.add_done_callback(self._awaited.discard)
-        self._events.put((event, future))
-        return await future
-
-    async def consume(self, consuming: Coroutine[Any, Any, None]) -> None:
-        """Awaits `consuming`, and then makes run() return."""
+    async def _call(self, method: str, params: Dict[str, Any], *, to: Optional[str] = None,
+                    timeout: Optional[float] = None, is_limited: bool = True) -> Any:
+        session, waiter = self.session(), Waiter()
+        call = self._prepare(method, params, to, timeout, waiter.finish)
+        if session.loop:
+            session.wait_for_starts()
+        session.poller.run(call, is_limited, waiter)
+        assert call.outcome
+        result, error = call.outcome
+        if error is None:
+            return result
         try:
-            await consuming
-        except BaseException as error:  # pylint: disable=broad-exception-caught
-            if self.fatal is None or isinstance(error, Exception):
-                raise  # Otherwise Client.consume() raises it; here, SystemExit would end the event loop.
+            raise error
         finally:
-            self._events.put(None)
+            del call, error  # Breaks a reference cycle: the error's traceback holds this frame.
 
-    def run(self) -> None:
-        """Calls the handler for each event that handle() passes in, until consume() has ended."""
-        for event, future in iter(self._events.get, None):
-            result = None
-            error: Optional[BaseException] = None
-            try:
-                result = self._handler(event)
-            except Exception as raised:  # pylint: disable=broad-exception-caught
-                error = raised
-            except BaseException as raised:  # pylint: disable=broad-exception-caught
-                if is_shutdown(raised):
-                    raise
-                error = self.fatal = raised
-            with contextlib.suppress(RuntimeError):  # The client and its event loop have been closed.
-                future.get_loop().call_soon_threadsafe(self._complete, future, result, error)
-            del event, future, error  # Avoids a reference cycle: the error's traceback refers to this frame.
+    async def _sleep(self, delay: float) -> None:
+        time.sleep(delay)
 
-    @staticmethod
-    def _complete(future: "asyncio.Future[Any]", result: Any, error: Optional[BaseException]) -> None:
-        if future.done():
-            return  # Cancelled.
-        if isinstance(error, StopIteration):  # A future does not accept this exception.
-            error = RuntimeError("the handler raised StopIteration")
-        if error is not None:
-            future.set_exception(error)
-        else:
-            future.set_result(result)
 
-    def drain(self) -> None:
-        """Waits for the end of consume() after it was cancelled."""
-        while self._events.get():
-            pass
+_clients: "weakref.WeakSet[_Direct]" = weakref.WeakSet()
+
+
+def _disown_sessions() -> None:
+    """A descendant can get the id of a process that has ended. Ids are still needed, because servers that
+    fork in C, such as uWSGI, may not call this hook."""
+    for client in _clients:
+        client._sessions = {-index: one for index, one in enumerate(client._sessions.values())}
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_disown_sessions)
+
+
+class _OnLoop(AsyncClient):
+    """Client.client. Its coroutines run on the session's event loop, and use the session's connections."""
+
+    def __init__(self, direct: _Direct, endpoints: Endpoints, **options: Any) -> None:
+        super().__init__(endpoints, **options)
+        self._direct = direct
+
+    async def close(self) -> None:
+        self._is_closed = True
+        with contextlib.suppress(Closed):
+            self._direct.session().poller.close()
+
+    async def _call(self, method: str, params: Dict[str, Any], *, to: Optional[str] = None,
+                    timeout: Optional[float] = None, is_limited: bool = True) -> Any:
+        prepare = partial(self._prepare, method, params, to, timeout)
+        return await self._direct.session().call(prepare, is_limited)
 
 
 class Client:
     """AsyncClient for programs without asyncio, with the same options.
 
-    Any thread may use it. It runs an event loop on a separate thread, and does not work in the child
-    process after os.fork().
+    Any thread or greenlet may use it. They share one connection to each node, and do the I/O themselves.
+    After os.fork(), the child opens its own connections. Only submit(), wait() and consume() start an event
+    loop, on a separate thread.
     """
 
     def __init__(self, endpoints: Endpoints = DEFAULT_ENDPOINTS, **options: Any) -> None:
-        self.client = AsyncClient(endpoints, **options)
-        self._process = os.getpid()
-        self._lock = threading.Lock()
-        self._is_closed = False  # Guarded by the lock, so that no call starts after the loop has ended.
-        # The results that workers await from their handlers. Only the event loop uses this set.
-        self._awaited: "Set[asyncio.Future[Any]]" = set()
-        self._loop = asyncio.new_event_loop()
-        setattr(self._loop, "time", clock.now)  # Another thread may freeze the usual clock at any moment.
-        self._thread = threading.Thread(target=self._loop.run_forever, name="quorder", daemon=True)
-        self._thread.start()
-        # The callbacks of submit()'s futures that are due. None ends their thread.
-        self._callbacks: "queue.SimpleQueue[Optional[Callable[[], object]]]" = queue.SimpleQueue()
-        self._callback_thread = threading.Thread(target=self._run_callbacks, name="quorder-callbacks",
-                                                 daemon=True)
-        self._callback_thread.start()
+        self._direct = _Direct(endpoints, **options)
+        self.client: AsyncClient = _OnLoop(self._direct, self._direct._settings.addresses, **options)
 
     def __enter__(self) -> "Client":
         return self
@@ -189,77 +176,24 @@ class Client:
 
     def close(self) -> None:
         """Closes all connections. Calls in progress end with an error that shows their outcome."""
-        if self._is_forked():
-            return
-        self._check_thread()
-        with self._lock:
-            if self._is_closed:
-                return
-            self._is_closed = True
-        asyncio.run_coroutine_threadsafe(self._end(), self._loop).result()
-        self._loop.call_soon_threadsafe(self._loop.stop)
-        self._thread.join()
-        self._loop.close()
-        self._callbacks.put(None)
-        if threading.current_thread() is not self._callback_thread:
-            self._callback_thread.join()
-
-    async def _end(self) -> None:
-        await self.client.close()
-        for result in self._awaited:
-            result.cancel()  # A handler that has called close() cannot return until close() does.
-        others = asyncio.all_tasks() - {asyncio.current_task()}
-        await asyncio.gather(*others, return_exceptions=True)
+        self._direct.end(self.client)
 
     def submit(self, method: "Callable[Concatenate[AsyncClient, P], Coroutine[Any, Any, T]]", /,
                *args: "P.args", **options: "P.kwargs") -> "Future[T]":
         """Starts a call without waiting for it: `q.submit(AsyncClient.send, "o-1", "pay").result()`. This
         way, one thread can have many calls in progress. Do not change the arguments until the call has ended.
         The callbacks of all futures run one at a time on a separate thread, and may use the client."""
-        return Submitted(self._start(method(self.client, *args, **options)), self._run_callback)
-
-    def _run_callback(self, callback: Callable[[Any], object], future: "Future[Any]") -> None:
-        if threading.current_thread() is self._thread:
-            self._callbacks.put(partial(callback, future))
-        else:
-            callback(future)
-
-    def _run_callbacks(self) -> None:
-        for callback in iter(self._callbacks.get, None):
-            try:
-                callback()
-            except BaseException:  # pylint: disable=broad-exception-caught
-                _log.exception("A callback of submit() has failed.")
-
-    def _check_thread(self) -> None:
-        if threading.current_thread() is self._thread:
-            raise RuntimeError("a blocking call on the client's own thread, for example in a log handler, "
-                               "would never end; use submit()")
-
-    def _is_forked(self) -> bool:
-        """Whether the client was created in a parent process, before os.fork(). The client is unusable in
-        the child: the event loop's thread does not exist, and the lock may stay locked forever."""
-        return os.getpid() != self._process
-
-    def _start(self, call: Coroutine[Any, Any, T]) -> "Future[T]":
-        if self._is_forked():
-            call.close()
-            raise Closed("The client was created before os.fork(); create a new one in this process.")
-        with self._lock:
-            if not self._is_closed:
-                return asyncio.run_coroutine_threadsafe(call, self._loop)
-        call.close()
-        raise Closed("The client is closed.")
+        session = self._direct.session()
+        return Submitted(session.start(method(self.client, *args, **options)), session.run_callback)
 
     def wait(self, call: Coroutine[Any, Any, T]) -> T:
         """Runs a coroutine of `self.client` on the event loop, waits for it, and returns its result."""
-        self._check_thread()
-        future = self._start(call)
         try:
-            return future.result()
-        finally:
-            future.cancel()  # Has an effect only if this thread was interrupted.
-            del future  # Avoids a reference cycle: the future has the error, whose traceback has this frame.
+            session = self._direct.session()
+        except Closed:
+            call.close()
+            raise
+        return session.wait(call)
 
     def consume(self, name: str, handler: Callable[[Event], Any], /, *, wait: Optional[float] = None,
                 limit: Optional[int] = None, actor: Optional[str] = None) -> None:
@@ -267,10 +201,11 @@ class Client:
         thread, one event at a time."""
         if inspect.iscoroutinefunction(handler):  # It would never run, but its events would count as done.
             raise TypeError("the handler is an async function; use AsyncClient.consume()")
-        handoff = Handoff(handler, self._awaited)
+        session = self._direct.session()
+        handoff = Handoff(handler, session.awaited)
         consuming = self.client.consume(name, handoff.handle, wait=wait, limit=limit, actor=actor,
                                         max_concurrency=1)
-        future = self._start(handoff.consume(consuming))
+        future = session.start(handoff.consume(consuming))
         try:
             handoff.run()
             future.result()

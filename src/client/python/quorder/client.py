@@ -9,16 +9,18 @@ from functools import partial, wraps
 from typing import (Any, Callable, Coroutine, Dict, Iterable, List, Mapping, Optional, Sequence, TypeVar,
                     Union, cast)
 
-from .connections import Connections, host_and_port
+from . import clock
+from .connections import Connections
 from .consume import Handler, Worker
-from .core import ANY, LEADER, Call
+from .core import ANY, LEADER, Call, Done
 from .errors import Closed, InvalidAttribute, QuorderError
 from .methods import METHODS, UNKNOWN, add_request_ids, check_call, scoped_ids
 from .pages import Feed, History, Listing, Orders, Pages
 from .records import (Consumer, Counts, Erasure, Event, FailedEvent, Machine, Order, Receipt, Record, Refusal,
                       Resource, ResourceChange, Retention, Status)
 from .security import Security
-from .values import plain
+from .sockets import Settings, host_and_port
+from .values import is_plain, plain
 from .wire import Request
 
 _log = logging.getLogger("quorder")
@@ -70,7 +72,7 @@ def _cluster_of(cluster: Optional[str]) -> str:
     return cluster
 
 
-def _complete_future(future: "Future[Any]", result: Any, error: Optional[QuorderError]) -> None:
+def complete_future(future: "Future[Any]", result: Any, error: Optional[QuorderError]) -> None:
     if future.done():
         return  # Cancelled.
     if error:
@@ -145,7 +147,7 @@ class AsyncClient:
         if not 0.001 <= copy_timeout <= COPY_TIMEOUT_MAX:
             raise ValueError(f"copy_timeout must be from 0.001 to {COPY_TIMEOUT_MAX} seconds")
         security = Security(token, token_file, ca_file, cert_file, key_file, server_name)
-        self._connect = partial(Connections, addresses, name, connect_timeout, security, _cluster_of(cluster))
+        self._settings = Settings(addresses, name, connect_timeout, security, _cluster_of(cluster))
         self._connections: Optional[Connections] = None
         self._process = 0  # The id of the process that opened the connections.
         self._is_closed = False
@@ -168,44 +170,47 @@ class AsyncClient:
         if self._is_closed:
             raise Closed("The client is closed.")
         if self._connections is None:
-            self._connections, self._process = self._connect(), os.getpid()
+            self._connections, self._process = Connections(self._settings), os.getpid()
         if self._process != os.getpid():
             raise Closed("The client was used before os.fork(); create a new one in this process.")
         return self._connections
+
+    def _prepare(self, method: str, given: Dict[str, Any], to: Optional[str], timeout: Optional[float],
+                 done: Done) -> Call:
+        params = {key: one for key, one in given.items() if one is not None}
+        kind, repeat = METHODS.get(method, UNKNOWN)
+        is_write = kind == "write" and not params.get("dry_run")
+        ids = add_request_ids(repeat, params) if is_write else ()
+        if not is_plain(params):
+            params = plain(params)
+        wait = params["wait_ms"] / 1000 if "wait_ms" in params else 0.0
+        to = to or (ANY if kind == "local" or params.get("consistency") == "local" else LEADER)
+        deadline = clock.now() + wait + (self._timeout if timeout is None else timeout)
+        return Call(Request(method, params), to, done, self._copy_timeout, deadline, wait, is_write, ids,
+                    params.get("request_id", params.get("lease")), scoped_ids(repeat, params) if ids else (),
+                    repeat == "idempotent")
 
     async def _call(self, method: str, params: Dict[str, Any], *, to: Optional[str] = None,
                     timeout: Optional[float] = None, is_limited: bool = True) -> Any:
         """Sends a request and repeats it until the outcome is known or the call times out."""
         connections = self._connected()
-        params = {key: one for key, one in params.items() if one is not None}
-        kind, repeat = METHODS.get(method, UNKNOWN)
-        is_write = kind == "write" and not params.get("dry_run")
-        ids = add_request_ids(repeat, params) if is_write else []
-        check_call(method, params)
-        params = plain(params)
-        core, future = connections.core, connections.loop.create_future()
-        connections.wake()
-        wait = params.get("wait_ms", 0) / 1000
-        call = Call(Request(method, params),
-                    to=to or (ANY if kind == "local" or params.get("consistency") == "local" else LEADER),
-                    done=partial(_complete_future, future), copy_timeout=self._copy_timeout, wait=wait,
-                    deadline=core.now + wait + (self._timeout if timeout is None else timeout),
-                    is_write=is_write, request_ids=ids, scoped_ids=scoped_ids(repeat, params) if ids else (),
-                    request_id=params.get("request_id", params.get("lease")),
-                    is_recognised=repeat == "idempotent")
-        core.begin(call, is_limited)
+        future = connections.loop.create_future()
+        call = self._prepare(method, params, to, timeout, partial(complete_future, future))
+        connections.begin(call, is_limited)
         try:
             return await future
         finally:
-            if future.cancelled() and wait > 0:
-                connections.wake()  # Sends wait.cancel.
-            core.abandon(call)
+            if call.outcome is None:
+                connections.abandon(call)
             # Breaks a reference cycle: both variables refer to the error, whose traceback holds this frame.
             del future, call
 
+    async def _sleep(self, delay: float) -> None:
+        await clock.sleep(delay)
+
     async def _write(self, method: str, timeout: Optional[float], attributes: Attributes,
-                     more: Mapping[str, Any], **params: Any) -> Receipt:
-        params["attributes"] = {**(attributes or {}), **more} or None
+                     more: Mapping[str, Any], params: Dict[str, Any]) -> Receipt:
+        params["attributes"] = {**attributes, **more} if attributes else more or None
         params["request_id"] = params["request_id"] or None
         return Receipt(await self._call(method, params, timeout=timeout))
 
@@ -220,7 +225,9 @@ class AsyncClient:
         """
         if node is not None:
             host_and_port(node)
-        result = await self._call(method, dict(params or {}), to=node, timeout=timeout)
+        params = dict(params or {})
+        check_call(method, params)
+        result = await self._call(method, params, to=node, timeout=timeout)
         if isinstance(result, list):  # The core has judged each operation of a batch that is not atomic.
             return Record(results=[{"error" if isinstance(one, QuorderError) else "receipt": one}
                                    for one in result])
@@ -239,9 +246,9 @@ class AsyncClient:
         64 values for one attribute: strings, lists or counts, such as {"driver_id": ["d-7", "d-3"]}. Each
         value names resources, and the order gets the first value whose resources are free. The receipt has
         this value in `chosen`."""
-        return await self._write("order.create", timeout, attributes, more, id=order, machine=machine,
-                                 first_of=first_of, machine_version=machine_version, actor=actor,
-                                 reason=reason, request_id=request_id, trace=trace)
+        return await self._write("order.create", timeout, attributes, more, {
+            "id": order, "machine": machine, "first_of": first_of, "machine_version": machine_version,
+            "actor": actor, "reason": reason, "request_id": request_id, "trace": trace})
 
     @_explains_options
     async def send(self, order: str, event: str, /, attributes: Attributes = None, *,
@@ -252,10 +259,10 @@ class AsyncClient:
                    **more: Any) -> Receipt:
         """Sends an event to an order, which may move it to another state. The keyword arguments work as in
         create()."""
-        return await self._write("order.transition", timeout, attributes, more, id=order, event=event,
-                                 first_of=first_of, expect_version=expect_version,
-                                 expect_state=expect_state, actor=actor, reason=reason,
-                                 request_id=request_id, trace=trace)
+        return await self._write("order.transition", timeout, attributes, more, {
+            "id": order, "event": event, "first_of": first_of, "expect_version": expect_version,
+            "expect_state": expect_state, "actor": actor, "reason": reason, "request_id": request_id,
+            "trace": trace})
 
     @_explains_options
     async def amend(self, order: str, reason: str, /, attributes: Attributes = None, *,
@@ -270,8 +277,8 @@ class AsyncClient:
             "id": order, "reason": reason, "state": state, "machine_version": machine_version,
             "expect_version": expect_version, "actor": actor, "trace": trace}
         if not dry_run:
-            return await self._write("order.amend", timeout, attributes, more, request_id=request_id,
-                                     **params)
+            params["request_id"] = request_id
+            return await self._write("order.amend", timeout, attributes, more, params)
         params.update(attributes={**(attributes or {}), **more} or None, dry_run=True)
         return Order(await self._call("order.amend", params, timeout=timeout))
 
@@ -383,7 +390,7 @@ class AsyncClient:
                   "entered_after": entered_after, "entered_before": entered_before,
                   "descending": descending or None, "attribute": attribute, "value": value,
                   "consistency": consistency, "min_seq": min_seq}
-        return Orders(partial(self._call, "order.list"), params, self._timeout)
+        return Orders(partial(self._call, "order.list"), params, self._timeout, self._sleep)
 
     async def count(self, machine: str, /, *, match: Match = None, consistency: Optional[str] = None,
                     min_seq: Optional[int] = None, timeout: Optional[float] = None) -> Counts:

@@ -3,26 +3,22 @@ request in real time, so the client must do the same."""
 
 import asyncio
 import contextlib
-import inspect
 import threading
 import time
 from functools import partial
+from types import BuiltinFunctionType
 from typing import Callable, Union
 
 Timer = Union[asyncio.TimerHandle, threading.Timer]
 
 # freezegun replaces time.monotonic in all modules, but neither clock_gettime nor the function in a partial.
-_read = (partial(time.clock_gettime, time.CLOCK_MONOTONIC) if hasattr(time, "clock_gettime")
-         else partial(time.monotonic))
-
-
-def now() -> float:
-    return _read()
+now: Callable[[], float] = (partial(time.clock_gettime, time.CLOCK_MONOTONIC)
+                            if hasattr(time, "clock_gettime") else partial(time.monotonic))
 
 
 def is_frozen() -> bool:
     """Whether the clock of event loops has been replaced, so that their timers may never fire."""
-    return not inspect.isbuiltin(time.monotonic)
+    return not isinstance(time.monotonic, BuiltinFunctionType)
 
 
 def call_later(delay: float, callback: Callable[[], object]) -> Timer:

@@ -1,75 +1,31 @@
-"""Provides the sockets and the clock for core.py. That module decides what a client sends to which node,
-but does no I/O. Everything here runs on asyncio's event loop."""
+"""The driver for asyncio: provides the sockets and the clock for core.py, on the running event loop."""
 
 import asyncio
-import os
 import socket
-import ssl
-import struct
-from typing import Optional, Sequence, Tuple, cast
+from typing import Optional, cast
 
-from . import clock
-from .core import Core, Link, Node
-from .errors import Unreachable
-from .security import Security
-
-RESET = struct.pack("ii", 1, 0)  # SO_LINGER: closing the socket drops unsent bytes and sends a reset.
+from . import clock, sockets
+from .core import Call, Core, Link, Node
+from .sockets import Settings
 
 
-def host_and_port(address: str) -> Tuple[str, int]:
-    """Splits "host:port" or "[::1]:port". Raises ValueError for anything else."""
-    host, _, port = address.rpartition(":")
-    bracketed = host.startswith("[") and host.endswith("]")
-    host = host[1:-1] if bracketed else host
-    if not host or (":" in host) != bracketed or not port.isascii() or not port.isdigit():
-        raise ValueError(f"'{address}' is not host:port")
-    if not 1 <= int(port) <= 65535:
-        raise ValueError(f"'{address}' has no port from 1 to 65535")
-    return host, int(port)
-
-
-def _reason(fault: Exception) -> str:
-    """Returns the operating system's message for an error. asyncio replaces it with messages of its own."""
-    number = getattr(fault, "errno", None) or 0
-    # DNS errors have negative numbers, and TLS errors have those of OpenSSL.
-    if number > 0 and not isinstance(fault, ssl.SSLError):
-        return os.strerror(number)
-    return getattr(fault, "strerror", None) or str(fault) or "the node closed the connection"
-
-
-async def dial(host: str, port: int) -> socket.socket:
-    """Connects to a host. Raises OSError if none of its addresses accepts the connection.
-
-    If a node on this host is stopped, the kernel may choose the node's port as the local port of this
-    connection. With SO_REUSEADDR, the node can nevertheless listen on that port when it starts again.
-    """
+async def dial(node: Node) -> socket.socket:
+    """Connects to a node. Raises OSError if none of its IP addresses accepts the connection."""
     loop = asyncio.get_running_loop()
     fault = OSError("the name has no address")
-    for family, kind, protocol, _, address in await loop.getaddrinfo(host, port, type=socket.SOCK_STREAM):
+    found = await loop.getaddrinfo(*sockets.host_and_port(node.address), type=socket.SOCK_STREAM)
+    for family, address in sockets.in_turn(node, found):
         try:
-            end = socket.socket(family, kind, protocol)
-        except OSError as why:  # For example, IPv6 is disabled on this host.
-            fault = why
-            continue
-        try:
-            end.setblocking(False)
-            if os.name == "posix":  # On Windows the option has another meaning.
-                end.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-            await loop.sock_connect(end, address)
-            if end.getsockname() != end.getpeername():
-                return end
-            end.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, RESET)
-            fault = ConnectionRefusedError("connection refused")  # The socket has connected to itself.
+            with sockets.connecting(family) as end:
+                end.setblocking(False)
+                await loop.sock_connect(end, address)
+            return end
         except OSError as why:
             fault = why
-        except BaseException:
-            end.close()
-            raise
-        end.close()
     raise fault
 
 
-class Connection(asyncio.Protocol, Link):
+class Connection(asyncio.BufferedProtocol, Link):
     """One connection to a node. write() passes bytes to the socket at once. While the socket accepts no
     more, `is_full` is set, and further output stays in the Core (core.py). If the connection is lost, the
     Core therefore knows that this output was never sent."""
@@ -79,6 +35,7 @@ class Connection(asyncio.Protocol, Link):
         self.node = node
         self.transport: Optional[asyncio.Transport] = None
         self.token = ""
+        self.buffer = memoryview(bytearray(sockets.READ_BYTES))
         self.task = asyncio.ensure_future(self.connect())
 
     async def connect(self) -> None:
@@ -87,19 +44,17 @@ class Connection(asyncio.Protocol, Link):
             self.token = security.token()
             context = security.context()
         except (OSError, ValueError) as fault:
-            self.lost(_reason(fault), settings=True)
+            self.lost(fault, is_settings=True)
             return
         self.node.why_no_token = "" if self.token else security.explain_missing_token()
         try:
-            host, port = host_and_port(self.node.address)
-            end = await dial(host, port)
+            host, _ = sockets.host_and_port(self.node.address)
+            end = await dial(self.node)
             await asyncio.get_running_loop().create_connection(
                 lambda: self, sock=end, ssl=context,
                 server_hostname=security.expected_name(host) if context else None)
-        except ssl.SSLCertVerificationError as fault:
-            self.lost(f"the certificate was rejected: {fault.verify_message}", settings=True)
         except (OSError, ValueError) as fault:
-            self.lost(_reason(fault))
+            self.lost(fault)
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self.transport = cast(asyncio.Transport, transport)  # Some event loops use another class.
@@ -114,10 +69,18 @@ class Connection(asyncio.Protocol, Link):
         else:
             self.abort()  # The core has given up this connection in the meantime.
 
-    def data_received(self, data: bytes) -> None:
+    def get_buffer(self, sizehint: int) -> memoryview:
+        return self.buffer
+
+    def buffer_updated(self, nbytes: int) -> None:
         if self.node.link is self:
-            self.connections.wake()
-            self.connections.core.received(self.node, data)
+            core = self.connections.core
+            core.now = clock.now()
+            try:
+                core.received(self.node, self.buffer[:nbytes])
+            finally:
+                if core.queues or core.now >= core.nodes_due:
+                    self.connections.wake()
 
     def pause_writing(self) -> None:
         self.is_full = True
@@ -127,12 +90,12 @@ class Connection(asyncio.Protocol, Link):
         self.connections.wake()
 
     def connection_lost(self, exc: Optional[Exception]) -> None:
-        self.lost(_reason(exc) if exc else "the node closed the connection")
+        self.lost(exc or EOFError())
 
-    def lost(self, why: str, **details: bool) -> None:
+    def lost(self, fault: Exception, is_settings: bool = False) -> None:
         if self.node.link is self:
             self.connections.wake()
-            self.connections.core.lose(self.node, Unreachable(f"{self.node.address}: {why}.", details))
+            self.connections.core.lose(self.node, sockets.unreachable(self.node, fault, is_settings))
 
     def write(self, data: bytes) -> None:
         assert self.transport
@@ -143,17 +106,17 @@ class Connection(asyncio.Protocol, Link):
         if self.transport:
             end = self.transport.get_extra_info("socket")
             if end is not None:
-                end.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, RESET)
+                end.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, sockets.RESET)
             self.transport.abort()
 
 
 class Connections:
-    """Runs a Core (core.py): calls its turn() after every socket event, and when a timer is due."""
+    """Runs a Core (core.py): calls its turn() after socket events, and when a timer is due."""
 
-    def __init__(self, addresses: Sequence[str], name: str, connect_timeout: float,
-                 security: Security, cluster: str) -> None:
-        self.security = security
-        self.core = Core(addresses, lambda node: Connection(self, node), name, connect_timeout, cluster)
+    def __init__(self, settings: Settings) -> None:
+        self.security = settings.security
+        self.core = Core(settings.addresses, lambda node: Connection(self, node), settings.name,
+                         settings.connect_timeout, settings.cluster)
         self.loop = asyncio.get_running_loop()
         self.timer: Optional[clock.Timer] = None
         self.timer_at = 0.0  # When the timer fires; 0 after it has fired.
@@ -161,6 +124,21 @@ class Connections:
         self.is_woken = False
         self.is_closed = False
         self.wake()
+
+    def begin(self, call: Call, is_limited: bool) -> None:
+        """Starts a call. A single call is sent at once. Concurrent calls share one system call."""
+        core = self.core
+        core.now = clock.now()
+        core.begin(call, is_limited)
+        if call.node and len(core.calls) == 1:
+            self.set_timer(core.turn())
+        elif not self.is_woken:
+            self.wake()
+
+    def abandon(self, call: Call) -> None:
+        if not self.loop.is_closed():
+            self.wake()  # Sends wait.cancel.
+            self.core.abandon(call)
 
     def wake(self) -> None:
         """Sets the core's clock, and schedules turn() after the events that are already queued."""
@@ -174,7 +152,9 @@ class Connections:
             return
         self.is_woken = False
         self.core.now = clock.now()
-        due = self.core.turn()
+        self.set_timer(self.core.turn())
+
+    def set_timer(self, due: float) -> None:
         if not self.core.now < self.timer_at <= due or self.was_frozen != clock.is_frozen():
             if self.timer:
                 self.timer.cancel()

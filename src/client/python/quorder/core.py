@@ -1,7 +1,8 @@
 """Makes all decisions of a client about its calls, the nodes and the leader. Uses no sockets and no clock.
 
-connections.py reports the time and the events of its sockets, and then calls turn(). When a call ends, its
-function `done` receives the result. A node is `ready` when it is connected and has answered hello.
+A driver reports the time and the events of its sockets, and then calls turn(): connections.py for asyncio,
+and poller.py for threads. When a call ends, its function `done` receives the result. A node is `ready` when
+it is connected and has answered hello.
 
 A copy is one transmission of a call's request. A copy is in doubt if its effect is unknown, and it is live
 while a node may still execute it. judge.py has the rules that follow from this.
@@ -11,7 +12,7 @@ import logging
 import random
 from collections import OrderedDict
 from copy import copy
-from typing import Any, Callable, Dict, Iterable, List, Optional, Sequence, Tuple
+from typing import Any, Callable, Dict, Iterable, List, Optional, Sequence, Set, Tuple
 
 from . import judge
 from .cluster_id import ClusterId
@@ -19,7 +20,7 @@ from .errors import (Closed, LocalOverloaded, NotFound, NotLeader, PositionLost,
                      Timeout, Unavailable, UnknownOutcome, Unreachable, WrongCluster, error_of, explain)
 from .judge import Verdict
 from .records import Receipt
-from .wire import Messages, Request
+from .wire import MSGID_MAX, Messages, Request
 
 NODES_MAX = 16  # Configured endpoints plus the addresses that the client has learned from nodes.
 CALLS_MAX = 65_536  # Calls in progress.
@@ -53,14 +54,16 @@ _log = logging.getLogger("quorder")
 # Errors with which a node answers if it has lost the leadership or its majority.
 _NOT_LEADING = (NotLeader, Unavailable, UnknownOutcome, Timeout)
 
+Done = Callable[[Any, Optional[QuorderError]], None]
+
 
 class Call:
     """A request of the application that is in progress. It ends when `done` receives its result or error."""
 
-    def __init__(self, request: Request, *, to: str, done: Callable[[Any, Optional[QuorderError]], None],
-                 copy_timeout: float, deadline: float, wait: float = 0.0, is_write: bool = False,
-                 request_ids: Sequence[str] = (), request_id: Optional[str] = None,
-                 scoped_ids: Sequence[Tuple[str, str]] = (), is_recognised: bool = False) -> None:
+    def __init__(self, request: Request, to: str, done: Done, copy_timeout: float, deadline: float,
+                 wait: float = 0.0, is_write: bool = False, request_ids: Sequence[str] = (),
+                 request_id: Optional[str] = None, scoped_ids: Sequence[Tuple[str, str]] = (),
+                 is_recognised: bool = False) -> None:
         self.request = request
         self.to = to
         self.done = done
@@ -80,6 +83,7 @@ class Call:
         self.results: List[Any] = []  # For a batch, the known result of each operation.
         self.doubt = False
         self.live_until = 0.0
+        self.outcome: Optional[Tuple[Any, Optional[QuorderError]]] = None  # The arguments for `done`.
         # The state of the copy in flight.
         self.node: Optional["Node"] = None
         self.msgid = 0
@@ -99,7 +103,7 @@ class Slot:
 
 
 class Link:
-    """One connection. connections.py has the real implementation; tests have their own."""
+    """One connection. Each driver has an implementation."""
 
     is_full = True  # The connection accepts no more bytes for now.
 
@@ -122,6 +126,7 @@ class Node:
         self.failures = 0
         self.is_unreachable = False  # The last attempt to connect has failed.
         self.connect_at = 0.0
+        self.last_ip = ""  # The last IP address that was dialled.
         self.suspect_until = 0.0
         self.epoch = 0  # From the node's last answer to hello.
         self.other_cluster = ""  # A message, if the last connection has reached another cluster.
@@ -135,6 +140,7 @@ class Node:
         self.messages = Messages()
         self.slots: Dict[int, Slot] = {}
         self.slots_due = FOREVER  # At or before the earliest `due` of a slot.
+        self.abandoned: Set[int] = set()  # The msgids of unanswered writes whose calls have ended.
         self.out: List[bytes] = []
         self.queued = self.written = 0  # Total bytes added to `out`, and total bytes passed to the link.
         self.last_msgid = 0
@@ -149,13 +155,14 @@ class Node:
 
     def send(self, request: Request, timeout_ms: int, call: Optional[Call], due: float) -> int:
         """Appends a copy to the output and returns its msgid."""
-        self.last_msgid = self.last_msgid % (2**32 - 1) + 1
-        data = request.copy(self.last_msgid, timeout_ms)
+        self.last_msgid = msgid = self.last_msgid + 1 if self.last_msgid < MSGID_MAX else 1
+        data = request.copy(msgid, timeout_ms)
         self.out.append(data)
         self.queued += len(data)
-        self.slots[self.last_msgid] = Slot(call, self.queued, due)
-        self.slots_due = min(self.slots_due, due)
-        return self.last_msgid
+        self.slots[msgid] = Slot(call, self.queued, due)
+        if due < self.slots_due:
+            self.slots_due = due
+        return msgid
 
     def flush(self) -> None:
         if self.out and self.link and not self.link.is_full:
@@ -188,6 +195,8 @@ class Core:
         self.bytes = 0
         self.queues: Dict[str, "OrderedDict[Call, None]"] = {}  # Calls to be sent, by destination.
         self.calls_due = FOREVER  # At or before the next time at which a call is due.
+        self.nodes_due = 0.0  # The same for the nodes. A change of a node or of the leader resets it.
+        self.was_idle = True  # There were no calls when `nodes_due` was computed.
         # For the `scoped_ids` of calls that ended with an unknown outcome: the time at which their copies
         # cease to be live.
         self.late: "OrderedDict[Tuple[str, str], float]" = OrderedDict()
@@ -205,30 +214,43 @@ class Core:
             raise LocalOverloaded(f"{len(self.calls)} calls are in progress; wait for some of them.")
         self.calls[call] = None
         self.bytes += call.request.size
-        if call.scoped_ids:
+        if self.late and call.scoped_ids:
             call.live_until = max(self.late.get(one, 0.0) for one in call.scoped_ids)
             call.live_until = max(call.live_until, self.late_dropped)
             call.doubt = call.live_until > self.now
-        self.calls_due = min(self.calls_due, call.deadline)
-        self.enqueue(call)
+        if call.deadline < self.calls_due:
+            self.calls_due = call.deadline
+        if self.was_idle:
+            self.nodes_due = 0.0
+        # The call skips the queue unless turn() has work to do first.
+        is_next = not self.queues and self.now < self.nodes_due and self.now < self.calls_due
+        node = self.choose_node(call.to) if is_next and self.cluster_id.is_settled else None
+        if node and node.has_room():
+            self.send(call, node)
+        else:
+            self.enqueue(call)
 
     def end_call(self, call: Call, result: Any, error: Optional[QuorderError]) -> None:
-        assert call in self.calls, "a call ends once"
+        assert call.outcome is None, "a call ends once"
+        if error:
+            error.request_id = call.request_id
+            error.request_ids = list(call.request_ids)
+        if error and isinstance(error, NotFound):
+            explain(error, call.request.params)
+        elif call.results:
+            self.explain_results(call)
+        # recover() relies on the sequence of the next three lines.
+        call.outcome = result, error
+        call.done(result, error)
         del self.calls[call]
         self.bytes -= call.request.size
         if call.to in self.queues:
             self.queues[call.to].pop(call, None)
-        if error:
-            error.request_id = call.request_id
-            error.request_ids = list(call.request_ids)
-        if isinstance(error, NotFound):
-            explain(error, call.request.params)
-        elif any(isinstance(one, NotFound) for one in call.results):
-            self.explain_results(call)
-        call.done(result, error)
 
     @staticmethod
     def explain_results(call: Call) -> None:
+        if not any(isinstance(one, NotFound) for one in call.results):
+            return
         for one, operation in zip(call.results, call.request.params["operations"]):
             if isinstance(one, NotFound):
                 explain(one, operation)
@@ -237,6 +259,8 @@ class Core:
         """Ends a call that has no final answer."""
         if call.node:  # A copy has been sent, or may be sent at any moment.
             call.node.slots[call.msgid].call = None
+            if call.is_write:
+                call.node.abandoned.add(call.msgid)
             self.put_in_doubt(call)
         # Copied, because all calls of a lost connection share one error.
         error = copy(call.error or self.trouble)
@@ -289,8 +313,6 @@ class Core:
     def dispatch(self) -> None:
         """Sends the calls whose node is ready and has room."""
         for to, queue in list(self.queues.items()):
-            if not queue:
-                del self.queues[to]
             while queue:
                 node = self.choose_node(to)
                 if node is None or not self.cluster_id.settle(self.now):
@@ -299,6 +321,8 @@ class Core:
                 if not node.has_room():
                     break
                 self.send(queue.popitem(last=False)[0], node)
+            if not queue:
+                del self.queues[to]
 
     def reject_if_wrong_cluster(self, to: str, queue: Iterable[Call]) -> None:
         why = self.cluster_id.rejection([one for one in self.nodes if to in (LEADER, ANY, one.address)])
@@ -315,12 +339,14 @@ class Core:
             # that has already given up.
             call.wait = max(left, 0.0) / 2
             call.request = call.request.waiting(int(1000 * call.wait))
-        timeout_ms = judge.copy_timeout_ms(call.copy_timeout, call.deadline - call.wait - self.now)
+        timeout_ms = judge.copy_timeout_ms(call.copy_timeout, left - call.wait)
         call.copy_time = timeout_ms / 1000
         call.node = node
         call.sent_live = self.now < call.live_until
-        call.msgid = node.send(call.request, timeout_ms, call,
-                               self.now + call.wait + call.copy_time + ANSWER_GRACE)
+        due = self.now + call.wait + call.copy_time + ANSWER_GRACE
+        call.msgid = node.send(call.request, timeout_ms, call, due)
+        if due < self.nodes_due:
+            self.nodes_due = due
 
     def put_in_doubt(self, call: Call) -> None:
         """Notes that the effect of the call's last copy is unknown."""
@@ -400,30 +426,31 @@ class Core:
             if not unused:
                 return None
             self.nodes.remove(unused[0])
-        self.calls_due = self.now  # Makes turn() run again, which connects to the node.
+        self.nodes_due = 0.0  # Makes turn() run again, which connects to the node.
         self.nodes.append(Node(address, given=False))
         return self.nodes[-1]
 
     def choose_node(self, to: str) -> Optional[Node]:
         """Returns the node to which a call should be sent now, or None if the call has to wait."""
-        if to not in (LEADER, ANY):
-            node = self.find_node(to)
-            return node if node and node.ready else None
         if to is LEADER and self.leader:
             if self.leader.ready:
                 return self.leader
             if self.leader.failures == 0:
                 return None  # The client is still connecting to the leader.
+        if to not in (LEADER, ANY):
+            node = self.find_node(to)
+            return node if node and node.ready else None
         ready = [node for node in self.nodes if node.ready]
         good = [node for node in ready if node.knows_leader and self.now >= node.suspect_until]
         return next(iter(good or ready), None)
 
     def knows_epoch(self) -> bool:
         """Whether to trust an answer that a position of the feed is lost. A node with outdated data, from an
-        older epoch, gives this answer too. To rule that out, the client must have tried all endpoints, so
-        that it knows the highest epoch, and must be connected to the leader."""
-        tried = all(node.ready or node.failures for node in self.nodes if node.given)
-        return tried and self.leader is not None and self.leader.ready
+        older epoch, gives this answer too. To rule that out, the client must have tried all addresses, so
+        that it knows the highest epoch, and a node must name a leader. The leader's own address may be
+        unreachable for this client."""
+        return (all(node.ready or node.failures for node in self.nodes)
+                and any(node.ready and node.knows_leader for node in self.nodes))
 
     def learn_leader(self, address: Optional[str]) -> None:
         node = self.find_node(address) if address else None
@@ -458,6 +485,7 @@ class Core:
     def send_hello(self, node: Node, token: str = "") -> None:
         """Sends hello. Only the first hello of a connection has the token, because the node remembers the
         client's identity."""
+        self.nodes_due = 0.0
         node.asked_at = self.now
         node.shows_token = bool(token)
         hello = Request("hello", {**self.hello.params, "token": token}) if token else self.hello
@@ -515,12 +543,18 @@ class Core:
                 slot = node.slots.get(msgid)
                 if slot is None:
                     raise ValueError("it answered a request that was never sent")
+                if error is None and slot.call and "results" not in result:  # A success is always final.
+                    del node.slots[msgid]
+                    self.end_call(slot.call, result, None)
+                    continue
+                self.nodes_due = 0.0
                 if error and node.why_no_token and error[2]["code"] == "unauthorized":
                     error = (error[0], node.why_no_token, error[2])
                 if slot.call:
                     self.answered(slot.call, node, result, error_of(error) if error else None)
                 else:
                     del node.slots[msgid]
+                    node.abandoned.discard(msgid)
                     if msgid == node.hello_msgid and error:
                         self.refused(node, error_of(error))
                     elif msgid == node.hello_msgid:
@@ -535,6 +569,7 @@ class Core:
         completely had no effect; every other copy is in doubt."""
         link, slots, written = node.link, node.slots, node.written
         assert written <= node.queued
+        self.nodes_due = 0.0
         node.is_unreachable = not node.ready
         node.disconnect()
         if link:
@@ -561,15 +596,23 @@ class Core:
 
     def turn(self) -> float:
         """Does everything that is due, and sends requests. Returns when it must be called again."""
-        due = min(self.check_node(node) for node in self.nodes)
-        if self.now >= self.calls_due:
+        now = self.now
+        if now >= self.nodes_due:
+            self.was_idle = not self.calls
+            self.nodes_due = FOREVER
+            due = min(map(self.check_node, self.nodes))
+            self.nodes_due = min(self.nodes_due, due)
+        if now >= self.calls_due:
             self.check_calls()
-        self.dispatch()
+        if self.queues:
+            self.dispatch()
         for node in self.nodes:
-            node.flush()
-        if not self.cluster_id.is_settled and self.now < self.cluster_id.wait_until:
+            if node.out:
+                node.flush()
+        due = self.nodes_due if self.nodes_due < self.calls_due else self.calls_due
+        if not self.cluster_id.is_settled and now < self.cluster_id.wait_until:
             due = min(due, self.cluster_id.wait_until)
-        return max(min(due, self.calls_due), self.now + TICK)
+        return due if due > now + TICK else now + TICK
 
     def check_node(self, node: Node) -> float:
         """Connects, sends hello, or closes a connection that does not respond. Returns when to check
@@ -610,6 +653,45 @@ class Core:
             if call.not_before is not None and self.now >= call.not_before:
                 self.enqueue(call)
             self.calls_due = min(self.calls_due, call.deadline, call.not_before or FOREVER)
+
+    # -- For a driver that runs only during calls --------------------------------------------------
+
+    def pause(self) -> None:
+        """Prepares for a time without calls and without turn(). No timer could then reset the connection to a
+        stuck node, which might execute an abandoned write long after its timeout. So this resets it now."""
+        for node in self.nodes:
+            if node.abandoned:
+                self.lose(node, Unreachable(f"{node.address}: a request was not answered."))
+
+    def resume(self) -> None:
+        """Discards outdated knowledge. A node that has missed its regular hello must answer one before it
+        gets a request, because a write to a dead connection would be in doubt."""
+        for node in self.nodes:
+            if self.now > node.asked_at + HELLO_IDLE:
+                self.leaderless_since = FOREVER
+                node.other_cluster = ""
+                if node.ready and not node.hello_msgid:
+                    node.ready = False
+                    self.send_hello(node)
+
+    def recover(self) -> None:
+        """Restores a consistent state after an exception, such as KeyboardInterrupt, at any point of another
+        method. All connections count as lost. The `done` of a call may receive the same result twice."""
+        for node in self.nodes:
+            if node.link:
+                node.link.abort()
+            node.disconnect()
+        self.queues.clear()
+        self.nodes_due = self.calls_due = 0.0
+        for call in list(self.calls):
+            if call.outcome:
+                call.done(*call.outcome)
+                del self.calls[call]
+                continue
+            if call.copy_time:
+                self.put_in_doubt(call)
+            self.enqueue(call)
+        self.bytes = sum(call.request.size for call in self.calls)
 
     def close(self) -> None:
         """Ends all calls and connections."""

@@ -73,7 +73,9 @@ def live_until(now: float, copy_timeout: float) -> float:
 def copy_timeout_ms(wanted: float, left: float) -> int:
     """Returns the timeout for one copy: `wanted`, but at most 7/8 of the time `left` for the call. The margin
     lets a node report "no effect" before the call ends."""
-    return max(1, int(1000 * min(wanted, left * 7 / 8)))
+    most = left * 0.875
+    timeout_ms = int(1000.0 * (most if most < wanted else wanted))
+    return timeout_ms if timeout_ms > 0 else 1
 
 
 def backoff(attempts: int, least: float, most: float, chance: float) -> float:

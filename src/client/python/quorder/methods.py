@@ -88,9 +88,9 @@ def check_call(method: str, params: Mapping[str, Any]) -> None:
     """Raises BadRequest for a request that would interfere with the client's own use of a connection."""
     if method in _SUBSCRIPTIONS or method.startswith("peer."):
         raise BadRequest(f"call() cannot send `{method}`; feed() follows events.", {"field": "method"})
-    if "timeout_ms" in params:
+    if params.get("timeout_ms") is not None:
         raise BadRequest("The client sets `timeout_ms`; use the option `timeout`.", {"field": "timeout_ms"})
-    if len(params) > PARAMS_MAX:
+    if sum(one is not None for one in params.values()) > PARAMS_MAX:
         raise BadRequest(f"No method has more than {PARAMS_MAX} parameters.",
                          {"field": "params", "limit": PARAMS_MAX})
 
@@ -111,6 +111,8 @@ def add_request_ids(repeat: str, params: Dict[str, Any]) -> List[str]:
 def scoped_ids(repeat: str, params: Mapping[str, Any]) -> List[Tuple[str, str]]:
     """Returns each request id of a write together with the order or consumer to which it belongs. The values
     become strings, because the node has not checked their types yet."""
+    if repeat == "order_request":
+        return [(str(params.get("id")), str(params["request_id"]))]
     operations = params.get("operations") if repeat == "batch_request" else None
     scope = "name" if repeat in ("consumer_request", "lease") else "id"
     key = "lease" if repeat == "lease" else "request_id"

@@ -90,9 +90,11 @@ class Listing(Pages[T]):
 class Orders(Listing[Order]):
     """The orders of a machine. Waits up to `timeout` seconds for an index that is being built."""
 
-    def __init__(self, ask: Ask, params: Dict[str, Any], timeout: float) -> None:
+    def __init__(self, ask: Ask, params: Dict[str, Any], timeout: float,
+                 sleep: Callable[[float], Awaitable[None]]) -> None:
         super().__init__(ask, params, "orders", Order)
         self.timeout = timeout
+        self.sleep = sleep
 
     async def fetch(self) -> Any:
         deadline = clock.now() + self.timeout
@@ -104,7 +106,7 @@ class Orders(Listing[Order]):
                 _log.warning("%s: orders may be missing, because an index is still being built",
                              self.params["machine"])
                 return page
-            await clock.sleep(INDEX_PAUSE)
+            await self.sleep(INDEX_PAUSE)
 
 
 class Feed(Pages[Event]):

@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from datetime import date, datetime, timedelta, timezone
 from enum import Enum
 from numbers import Number
-from typing import Any, Tuple, Union
+from typing import Any, Dict, Tuple, Union
 
 from .errors import BadRequest
 
@@ -59,6 +59,24 @@ def _number(value: Any, path: Path) -> Any:
         return (value - EPOCH) // timedelta(microseconds=1)
     remedy = next(remedy for kind, remedy in _REMEDIES if isinstance(value, kind))
     raise _rejection(path, f"cannot have the type {type(value).__name__}; {remedy}")
+
+
+def is_plain(values: Dict[Any, Any], depth: int = 0) -> bool:
+    """A quick test for the usual parameters. If it returns True, plain() would return an equal map."""
+    # pylint: disable=unidiomatic-typecheck
+    for key, one in values.items():
+        kind = type(one)
+        if kind is str:
+            is_valid = one.isascii()
+        elif kind is int:
+            is_valid = -2**63 <= one < 2**63
+        elif kind is dict:
+            is_valid = depth < DEPTH_MAX - 1 and is_plain(one, depth + 1)
+        else:
+            is_valid = kind is bool or one is None
+        if not (is_valid and type(key) is str and key.isascii()):
+            return False
+    return True
 
 
 def plain(value: Any, path: Path = ()) -> Any:

@@ -1,6 +1,7 @@
 """Encodes requests and decodes answers: MessagePack-RPC, as in PROTOCOL.md."""
 
-from typing import Any, Dict, Iterator, Tuple, cast
+import struct
+from typing import Any, Dict, Iterator, List, Tuple
 
 import msgpack
 
@@ -8,9 +9,11 @@ from .errors import BadRequest
 
 MESSAGE_MAX = 1_048_576  # Bytes, in both directions.
 MSGID_MAX = 2**32 - 1
-PARAMS_MAX = 14  # Parameters of one request besides `timeout_ms`: see Request.copy().
-_LONGEST_HEAD = 64  # The most bytes that a message needs in addition to its parameters.
-_TIMEOUT_KEY = msgpack.packb("timeout_ms")
+PARAMS_MAX = 14  # Parameters of one request besides `timeout_ms`.
+_OVERHEAD = 45  # Bytes that are reserved for the msgid and the name of the method.
+_UINT32 = struct.Struct(">I").pack
+# Encoders that are not in use. A new one allocates up to 1 MiB, and threads cannot share one.
+_packers: List[Any] = []
 
 
 class Request:
@@ -18,34 +21,36 @@ class Request:
     even if the program has changed the lists and maps that it passed. values.py prepares the parameters."""
 
     def __init__(self, method: str, params: Dict[str, Any]) -> None:
-        self._method = msgpack.packb(method)
-        self._params = msgpack.packb(params)
-        self.size = len(self._params) + _LONGEST_HEAD
+        try:
+            packer = _packers.pop()
+        except IndexError:
+            packer = msgpack.Packer()
+        # The last value needs all 32 bits, so that copy() can replace its four bytes.
+        self._body: bytes = packer.pack((method, ({**params, "timeout_ms": 2**32 - 1},)))
+        self.size = len(self._body) - len(method) + _OVERHEAD
         if self.size > MESSAGE_MAX:
             raise BadRequest(f"The message must be at most {MESSAGE_MAX} bytes.",
                              {"field": "message", "limit": MESSAGE_MAX})
+        _packers.append(packer)
 
     @property
     def params(self) -> Dict[str, Any]:
         """The parameters as they were sent."""
-        return cast(Dict[str, Any], msgpack.unpackb(self._params, strict_map_key=False))
+        params: Dict[str, Any] = msgpack.unpackb(self._body)[1][0]
+        del params["timeout_ms"]
+        return params
 
     def waiting(self, wait_ms: int) -> "Request":
         """Returns the same request with a different `wait_ms`. It keeps the original `size`, because the
         client has added that number to the total size of its requests, and must subtract the same number
         when the call ends."""
-        other = Request(msgpack.unpackb(self._method), dict(self.params, wait_ms=wait_ms))
+        other = Request(msgpack.unpackb(self._body)[0], dict(self.params, wait_ms=wait_ms))
         other.size = self.size
         return other
 
     def copy(self, msgid: int, timeout_ms: int) -> bytes:
-        """Returns the message `[0, msgid, method, [params]]`, with `timeout_ms` appended to the encoded map
-        of parameters. The first byte of a MessagePack map with at most 15 keys is 0x80 plus the number of
-        keys, so adding a key increments that byte. This always works, because no method has more than 14
-        parameters besides `timeout_ms`."""
-        return b"".join((b"\x94\x00", msgpack.packb(msgid), self._method, b"\x91",
-                         bytes((self._params[0] + 1,)), self._params[1:],
-                         _TIMEOUT_KEY, msgpack.packb(timeout_ms)))
+        """Returns the message `[0, msgid, method, [params]]`, with `timeout_ms` as the last parameter."""
+        return b"".join((b"\x94\x00\xce", _UINT32(msgid), self._body[1:-4], _UINT32(timeout_ms)))
 
 
 class Messages:

@@ -1,0 +1,61 @@
+"""Confines an event loop to its greenlet. Under gevent, all "threads" share one thread of the system, so each
+would see the loop as running. Django would then reject its queries, and no second loop could start."""
+
+import asyncio
+import contextlib
+import os
+import sys
+from typing import Any, Dict, Iterator, Set, Tuple
+
+_loops: Dict[Any, asyncio.AbstractEventLoop] = {}  # By greenlet.
+_inherited: Set[Any] = set()
+
+
+def is_patched() -> bool:
+    monkey = sys.modules.get("gevent.monkey")
+    return bool(monkey and monkey.is_module_patched("threading"))
+
+
+class _Tracer:
+    """Called at each switch between greenlets."""
+
+    def __init__(self, previous: Any) -> None:
+        self.previous = previous
+
+    def __call__(self, event: str, greenlets: Tuple[Any, Any]) -> None:
+        origin, target = greenlets
+        if origin in _loops or target in _loops:
+            asyncio._set_running_loop(_loops.get(target))  # pylint: disable=protected-access
+        if self.previous:
+            self.previous(event, greenlets)
+
+
+def _end_inherited() -> None:
+    """Unlike a thread, a greenlet survives a fork. It would repeat the parent's calls in the child."""
+    for greenlet in _loops.keys() - _inherited:
+        _inherited.add(greenlet)
+        sys.modules["gevent"].kill(greenlet)
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_end_inherited)
+
+
+@contextlib.contextmanager
+def confined(loop: asyncio.AbstractEventLoop) -> Iterator[None]:
+    if not is_patched():
+        yield
+        return
+    module = sys.modules["greenlet"]
+    if not isinstance(module.gettrace(), _Tracer):
+        module.settrace(_Tracer(module.gettrace()))
+    current = module.getcurrent()
+    _loops[current] = loop
+    try:
+        yield
+    except module.GreenletExit:
+        if current in _inherited:  # Never ends, because `threading` has forgotten it and would complain.
+            sys.modules["gevent"].get_hub().switch()
+    finally:
+        del _loops[current]
+        asyncio._set_running_loop(None)  # pylint: disable=protected-access

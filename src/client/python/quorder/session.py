@@ -1,0 +1,162 @@
+"""The state of a Client in one process: its poller, and the threads for submit(), wait() and consume()."""
+
+import asyncio
+import contextlib
+import logging
+import queue
+import threading
+from concurrent.futures import Future
+from functools import partial
+from typing import Any, Callable, Coroutine, List, Optional, Set, TypeVar
+
+from . import clock, greenlets
+from .client import complete_future
+from .core import Call, Done
+from .errors import Closed, QuorderError
+from .poller import Poller, Waiter
+
+T = TypeVar("T")
+
+_log = logging.getLogger("quorder")
+
+
+class Session:
+    """The first coroutine starts three threads. One runs the event loop, one waits in the poller on behalf of
+    the loop's calls, and one runs the callbacks of futures."""
+
+    def __init__(self, poller: Poller) -> None:
+        self.poller = poller
+        self.lock = threading.RLock()
+        self.is_closed = False  # Guarded by the lock, so that no call starts after the loop has ended.
+        self.loop: Optional[asyncio.AbstractEventLoop] = None
+        self.threads: List[threading.Thread] = []  # The loop's thread is the first.
+        self.submitted = self.started = 0  # Numbers of coroutines. `started` is a lower bound.
+        # Work for the two other threads. None ends a thread.
+        self.waits: "queue.SimpleQueue[Optional[Callable[[], object]]]" = queue.SimpleQueue()
+        self.callbacks: "queue.SimpleQueue[Optional[Callable[[], object]]]" = queue.SimpleQueue()
+        # Only the event loop uses the following fields.
+        self.awaited: "Set[asyncio.Future[Any]]" = set()  # Results that workers await from their handlers.
+        self.pending = 0  # Calls in progress.
+        self.idle = Waiter()  # Done when `pending` has returned to 0.
+
+    def ensure_loop(self) -> asyncio.AbstractEventLoop:
+        with self.lock:
+            if self.is_closed:
+                raise Closed("The client is closed.")
+            if self.loop is None:
+                loop = asyncio.new_event_loop()
+                setattr(loop, "time", clock.now)  # Another thread may freeze the usual clock at any moment.
+                self.threads = [threading.Thread(target=run, name=name, daemon=True) for name, run in (
+                    ("quorder", partial(self.run_loop, loop)),
+                    ("quorder-poller", partial(self.work, self.waits)),
+                    ("quorder-callbacks", partial(self.work, self.callbacks)))]
+                for thread in self.threads:
+                    thread.start()
+                self.loop = loop
+            return self.loop
+
+    def run_loop(self, loop: asyncio.AbstractEventLoop) -> None:
+        with greenlets.confined(loop):
+            loop.run_forever()
+            loop.close()
+            self.waits.put(None)
+            self.callbacks.put(None)
+
+    @staticmethod
+    def work(tasks: "queue.SimpleQueue[Optional[Callable[[], object]]]") -> None:
+        for task in iter(tasks.get, None):
+            try:
+                task()
+            except BaseException:  # pylint: disable=broad-exception-caught
+                _log.exception("A callback of submit() has failed.")
+
+    def start(self, call: Coroutine[Any, Any, T]) -> "Future[T]":
+        with self.lock:
+            if self.is_closed:
+                call.close()
+            future = asyncio.run_coroutine_threadsafe(call, self.ensure_loop())
+            self.submitted += 1
+            return future
+
+    def wait(self, call: Coroutine[Any, Any, T]) -> T:
+        self.check_thread()
+        future = self.start(call)
+        try:
+            return future.result()
+        finally:
+            future.cancel()  # Has an effect only if this thread was interrupted.
+            del future  # Avoids a reference cycle: the future has the error, whose traceback has this frame.
+
+    def wait_for_starts(self) -> None:
+        """Keeps a blocking call from overtaking a call that was submitted before it."""
+        self.check_thread()
+        submitted = self.submitted
+        if self.started < submitted:
+            with self.lock:
+                loop = self.ensure_loop()
+                barrier = asyncio.run_coroutine_threadsafe(asyncio.sleep(0), loop)
+            barrier.result()
+            self.started = submitted
+
+    def is_on_loop(self) -> bool:
+        return bool(self.threads) and threading.current_thread() is self.threads[0]
+
+    def check_thread(self) -> None:
+        if self.is_on_loop():
+            raise RuntimeError("a blocking call on the client's own thread, for example in a log handler, "
+                               "would never end; use submit()")
+
+    def run_callback(self, callback: Callable[[Any], object], future: "Future[Any]") -> None:
+        if self.is_on_loop():
+            self.callbacks.put(partial(callback, future))
+        else:
+            callback(future)
+
+    async def call(self, prepare: Callable[[Done], Call], is_limited: bool) -> Any:
+        """Makes a call on the event loop."""
+        if self.loop is None:
+            self.ensure_loop()
+        future = asyncio.get_running_loop().create_future()
+        call = prepare(partial(self.complete, future))
+        self.poller.post(self.poller.begin, call, is_limited)
+        self.pending += 1
+        if self.pending == 1:
+            self.idle = Waiter()
+            self.waits.put(partial(self.poller.wait, self.idle))
+        try:
+            return await future
+        finally:
+            if call.outcome is None:
+                self.poller.post(self.poller.core.abandon, call)
+            self.pending -= 1
+            if self.pending == 0:
+                self.poller.post(self.idle.finish)
+            del future, call  # Breaks a reference cycle through the error's traceback.
+
+    @staticmethod
+    def complete(future: "asyncio.Future[Any]", result: Any, error: Optional[QuorderError]) -> None:
+        with contextlib.suppress(RuntimeError):  # The call was cancelled, and the loop has been closed.
+            future.get_loop().call_soon_threadsafe(complete_future, future, result, error)
+
+    def close(self) -> None:
+        with self.lock:
+            if self.is_closed:
+                return
+            self.is_closed = True
+        self.poller.close()
+        if self.loop:
+            ending = asyncio.run_coroutine_threadsafe(self.end_tasks(), self.loop)
+            ending.add_done_callback(partial(self.stop_loop, self.loop))
+        for thread in self.threads if not self.poller.is_reentered() else ():
+            if thread is not threading.current_thread():
+                thread.join()
+
+    async def end_tasks(self) -> None:
+        for result in self.awaited:
+            result.cancel()  # A handler that has called close() cannot return until close() does.
+        others = asyncio.all_tasks() - {asyncio.current_task()}
+        await asyncio.gather(*others, return_exceptions=True)
+
+    @staticmethod
+    def stop_loop(loop: asyncio.AbstractEventLoop, _: object) -> None:
+        loop.call_soon_threadsafe(loop.stop)

@@ -1,0 +1,222 @@
+"""
+Goal: the callers of the blocking Python client do its I/O, and nothing that happens to one of them harms
+another: an interruption, a signal handler, a fork, or close(). A client that was idle is as safe as a busy
+one. Both Python clients reach a node that has unusable addresses.
+Method: use a real node. A profiler function interrupts a call at each point where a signal could.
+"""
+
+import asyncio
+import concurrent.futures
+import itertools
+import os
+import select
+import signal
+import socket
+import sys
+import threading
+from unittest import mock
+
+import pytest
+
+import harness
+import quorder
+from harness import HANG
+
+pytestmark = pytest.mark.no_asan
+
+COUNTER = """{machine: counter, version: 1, initial: OPEN,
+states: {OPEN: {}, UNUSED: {}, DONE: {final: true}},
+events: {count: {from: OPEN, to: OPEN}, park: {from: OPEN, to: UNUSED}, end: {from: UNUSED, to: DONE}}}"""
+
+
+def poller_of(client):
+    return client._direct.session().poller
+
+
+def connection_of(client):
+    return next(iter(poller_of(client).streams)).end
+
+
+class Base(harness.Test):
+    nodes = 1
+    machines = (COUNTER,)
+    flags = harness.CALM
+
+    def setUp(self):
+        self.pool = self.enterContext(concurrent.futures.ThreadPoolExecutor(64))
+        self.q = self.enterContext(quorder.Client(self.cluster.addresses(), timeout=HANG))
+        self.order = self._testMethodName[:60]
+        self.q.create(self.order, "counter")
+
+    def count(self):
+        return self.q.send(self.order, "count").version
+
+    def block(self):
+        self.q.take("counter", "UNUSED", "end", wait=60)
+
+    def await_blocked(self, count):
+        poller = poller_of(self.q)
+        harness.eventually(lambda: sum(bool(call.node) for call in poller.core.calls.copy()) == count
+                           and poller.is_polling and not poller.lock.locked(), what="waiting calls")
+
+
+class Threads(Base):
+    def test_calls_need_no_other_thread(self):
+        self.assertEqual([event.version for event in self.q.history(self.order)], [1])
+        harness.eventually(lambda: not any(one.name.startswith("quorder") for one in threading.enumerate()),
+                           what="no thread of the client")
+
+    def test_threads_share_one_connection(self):
+        with mock.patch("quorder.poller.STALLED", 3600):  # A missed wake-up would hang.
+            versions = list(self.pool.map(lambda _: self.count(), range(1000)))
+        self.assertEqual(sorted(versions), list(range(2, 1002)))
+        self.assertEqual(len(poller_of(self.q).streams), 1)
+
+    def test_a_call_does_not_overtake_a_submitted_one(self):
+        with mock.patch("quorder.core.SILENCE", HANG), \
+                quorder.Client(self.cluster.addresses(), copy_timeout=60, timeout=HANG) as q:
+            for _ in range(20):
+                first = q.submit(quorder.AsyncClient.send, self.order, "count")
+                self.assertEqual(q.send(self.order, "count").version, first.result().version + 1)
+
+    def test_a_request_that_exceeds_the_socket_buffer_without_poll(self):
+        operations = [{"op": "transition", "id": self.order, "event": "count", "reason": "x" * 200}] * 500
+        connection_of(self.q).setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 4096)
+        with mock.patch.dict(vars(select)):
+            del select.poll
+            self.assertEqual(self.q.batch(operations)[-1].version, 501)
+
+    def test_close_ends_the_calls_of_other_threads(self):
+        calls = [self.pool.submit(self.block) for _ in range(3)]
+        self.await_blocked(3)
+        self.q.close()
+        for call in calls:
+            self.assertIsInstance(call.exception(HANG).__cause__, quorder.Closed)
+        self.assertRaises(quorder.Closed, self.count)
+
+    def test_too_many_calls(self):
+        self.pool.submit(self.block)
+        self.await_blocked(1)
+        with mock.patch("quorder.core.CALLS_MAX", 1):
+            self.assertRaises(quorder.LocalOverloaded, self.count)
+
+    def is_interrupted(self, point, request_id):
+        points = itertools.count()
+
+        def interrupt(_frame, event, _argument):
+            if event in ("call", "c_return") and next(points) == point:
+                raise KeyboardInterrupt
+
+        try:
+            sys.setprofile(interrupt)
+            self.q.send(self.order, "count", request_id=request_id)
+            sys.setprofile(None)
+        except KeyboardInterrupt:
+            pass
+        return next(points) > point
+
+    def test_an_interruption_at_any_point(self):
+        for point in itertools.count():
+            other = self.pool.submit(self.count)
+            if point % 2:
+                other.result(HANG)
+            is_interrupted = self.is_interrupted(point // 2, f"r-{point}")
+            other.result(HANG)
+            self.q.send(self.order, "count", request_id=f"r-{point}")
+            self.assertEqual(self.q.get(self.order).version, 3 + 2 * point)
+            if point % 2 and not is_interrupted:
+                break
+        self.assertGreater(point, 50)
+        self.assertEqual(poller_of(self.q).core.bytes, 0)
+
+    def test_a_signal_handler_can_call_wait_for_threads_and_close(self):
+        versions, poller = [], poller_of(self.q)
+
+        def handle(*_):
+            if poller.lock.locked():
+                self.pool.submit(send_signal)
+                return
+            versions.extend((self.count(), self.pool.submit(self.count).result(HANG)))
+            self.q.close()
+
+        def send_signal():
+            self.await_blocked(1)
+            signal.pthread_kill(threading.main_thread().ident, signal.SIGUSR1)
+
+        self.addCleanup(signal.signal, signal.SIGUSR1, signal.signal(signal.SIGUSR1, handle))
+        self.pool.submit(send_signal)
+        self.assertRaises(quorder.UnknownOutcome, self.block)
+        self.assertEqual(versions, [2, 3])
+
+    def test_a_child_shares_no_socket_lock_or_request_id(self):
+        self.q.submit(quorder.AsyncClient.get, self.order).result()
+        session, inherited = self.q._direct.session(), connection_of(self.q)
+        with session.lock, session.poller.lock:
+            child = os.fork()
+            if child == 0:
+                try:
+                    self.assertEqual(inherited.fileno(), -1)
+                    self.count()
+                    self.q.submit(quorder.AsyncClient.send, self.order, "count").result(HANG)
+                    self.q.close()
+                    os._exit(0)
+                finally:
+                    os._exit(1)
+        self.assertEqual(os.waitpid(child, 0)[1], 0)
+        self.assertEqual(self.count(), 4)
+
+
+class Idle(Base):
+    def test_a_closed_connection_puts_no_write_in_doubt(self):
+        """The cluster cannot recognise a repeat of this write, so a lost copy would hide the refusal."""
+        with mock.patch("quorder.core.SILENCE", HANG), \
+                quorder.Client(self.cluster.addresses(), copy_timeout=60, timeout=HANG) as q:
+            q.machines()
+            self.cluster.kill(1)
+            self.cluster.restart(1)
+            self.cluster.leader()
+            self.assertRaises(quorder.NotFound, q.remove_consumer, "missing")
+
+    def suspend(self):
+        self.cluster.suspend([1])
+        self.addCleanup(self.cluster.resume, [1])
+
+    def test_a_node_that_has_frozen_meanwhile_gets_no_write(self):
+        self.suspend()
+        with mock.patch("quorder.clock.now", lambda now=quorder.clock.now: now() + 60):
+            self.assertRaises(quorder.Failed, self.q.send, self.order, "count", timeout=0.2)
+
+    def test_an_abandoned_write_resets_its_connection(self):
+        """Otherwise the node would execute the write whenever it resumes."""
+        end = connection_of(self.q)
+        self.suspend()
+        with self.assertRaises(quorder.QuorderError) as raised:
+            self.q.send(self.order, "count", timeout=0.5)
+        # On a stalled host, the call can end before it was sent.
+        self.assertTrue(end.fileno() == -1 or isinstance(raised.exception, quorder.Failed))
+
+
+class Addresses(Base):
+    def test_each_address_of_a_name_gets_its_turn(self):
+        async def with_asyncio():
+            async with quorder.AsyncClient("name:1", **options) as q:
+                return await q.get(self.order)
+
+        options = {"connect_timeout": 0.5, "timeout": HANG}
+        dead = self.enterContext(socket.socket())
+        dead.bind(("127.0.0.2", 0))
+        hanging = self.enterContext(socket.create_server(("127.0.0.3", 0)))
+        addresses = dead.getsockname(), hanging.getsockname(), connection_of(self.q).getpeername()
+        found = [(socket.AF_INET, socket.SOCK_STREAM, 0, "", one) for one in addresses]
+        with mock.patch("socket.getaddrinfo", return_value=found), quorder.Client("name:1", **options) as q:
+            self.assertEqual(q.get(self.order).id, self.order)
+            self.assertEqual(asyncio.run(with_asyncio()).id, self.order)
+
+    def test_a_lost_position_ends_a_feed_although_the_leader_is_unreachable(self):
+        def resolve(host, *_, **__):
+            return [(socket.AF_INET, socket.SOCK_STREAM, 0, "", real)] if host == "published" else []
+
+        real, epoch = connection_of(self.q).getpeername(), self.q.status().epoch
+        with mock.patch("socket.getaddrinfo", resolve), quorder.Client("published:1") as q:
+            feed = self.pool.submit(next, q.feed(from_seq=3, epoch=epoch - 1))
+            self.assertRaises(quorder.PositionLost, feed.result, HANG)

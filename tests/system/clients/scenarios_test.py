@@ -365,6 +365,13 @@ class Python(Scenarios, players.Python):
     pass
 
 
+@with_scenarios(Stage.play, "leader is halted")
+@with_scenarios(Stage.play, "two clusters")
+@with_scenarios(Stage.play, "late copy of an earlier call")
+class BlockingPython(Stage, players.BlockingPython):
+    """It has the same core, so only scenarios that depend on sockets and timers are repeated."""
+
+
 class Node(Scenarios, players.Node):
     pass
 

@@ -116,6 +116,10 @@ class C(Tls, players.C):
     pass
 
 
+class BlockingPython(Tls, players.BlockingPython):
+    pass
+
+
 class Python(Tls, players.Python):
     pass
 

@@ -131,6 +131,8 @@ def _disown_sessions() -> None:
     """A descendant can get the id of a process that has ended. Ids are still needed, because servers that
     fork in C, such as uWSGI, may not call this hook."""
     for client in _clients:
+        for session in client._sessions.values():
+            session.poller.is_inherited = True
         client._sessions = {-index: one for index, one in enumerate(client._sessions.values())}
 
 

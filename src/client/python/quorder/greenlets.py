@@ -5,6 +5,7 @@ import asyncio
 import contextlib
 import os
 import sys
+from asyncio.events import _set_running_loop
 from typing import Any, Dict, Iterator, Set, Tuple
 
 _loops: Dict[Any, asyncio.AbstractEventLoop] = {}  # By greenlet.
@@ -25,7 +26,7 @@ class _Tracer:
     def __call__(self, event: str, greenlets: Tuple[Any, Any]) -> None:
         origin, target = greenlets
         if origin in _loops or target in _loops:
-            asyncio._set_running_loop(_loops.get(target))  # pylint: disable=protected-access
+            _set_running_loop(_loops.get(target))
         if self.previous:
             self.previous(event, greenlets)
 
@@ -58,4 +59,4 @@ def confined(loop: asyncio.AbstractEventLoop) -> Iterator[None]:
             sys.modules["gevent"].get_hub().switch()
     finally:
         del _loops[current]
-        asyncio._set_running_loop(None)  # pylint: disable=protected-access
+        _set_running_loop(None)

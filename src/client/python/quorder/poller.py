@@ -18,7 +18,7 @@ import time
 from collections import deque
 from typing import Any, Callable, Deque, Dict, List, Optional, Sequence, Set, Tuple
 
-from . import clock, sockets
+from . import clock, greenlets, sockets
 from .core import Call, Core
 from .errors import Closed, LocalOverloaded, QuorderError, UnknownOutcome
 from .sockets import Settings
@@ -82,6 +82,8 @@ class Poller:
     def __init__(self, settings: Settings) -> None:
         self.settings = settings
         self.process = os.getpid()
+        self.has_greenlets = greenlets.is_patched()
+        self.is_inherited = False  # This is the copy in a forked child.
         self.is_apart = False  # run_apart() is in progress.
         # Any thread may change these three, with atomic operations.
         self.inbox: Deque[Tuple[Callable[..., None], Tuple[Any, ...]]] = deque()
@@ -94,6 +96,7 @@ class Poller:
                          settings.connect_timeout, settings.cluster)
         self.owner: Optional[Waiter] = None
         self.streams: Set[Stream] = set()
+        self.buffer = memoryview(bytearray(sockets.READ_BYTES))
         self.by_number: Dict[int, Stream] = {}
         self.watched: Any = None  # A poll object for the streams. None after a change.
         self.watching_thread = 0  # Threads cannot share a poll object.
@@ -166,7 +169,7 @@ class Poller:
         thread = threading.get_ident()
         try:
             self.waiters[thread] = waiter
-            while not waiter.is_done and self.process == os.getpid():
+            while not waiter.is_done and not self.is_inherited:
                 if self.owner is None or clock.now() > self.core.now + STALLED:
                     self.serve(waiter, thread)
                 else:
@@ -214,7 +217,7 @@ class Poller:
             if self.inbox:
                 timeout = 0.0
             events = watched.poll(1000.0 * (timeout if timeout < POLL_MOST else POLL_MOST))
-            if self.process != os.getpid():
+            if self.is_inherited:
                 return
 
     def step(self, events: Events, now: float) -> float:
@@ -230,17 +233,23 @@ class Poller:
                 if stream.unsent:
                     stream.write(stream.unsent)
             elif self.pipe:
-                with contextlib.suppress(BlockingIOError):
+                try:
                     self.pipe[0].recv(256)
+                except BlockingIOError:
+                    pass
         while inbox:
             action, args = inbox[0]
             action(*args)
             inbox.popleft()
-        return now + UNWATCHED if self.is_closed else core.turn()
+        if self.is_closed:
+            return now + UNWATCHED
+        return core.turn() if core.calls or now >= core.nodes_due else core.nodes_due
 
     def catch_up(self) -> None:
         """Reads all that has arrived, above all the end of a connection: a write to it would be in doubt."""
-        for stream in list(self.streams):
+        # One system call usually shows that nothing has. The poll() of gevent cannot check without waiting.
+        can_poll = self.watched and self.watching_thread == threading.get_ident() and not self.has_greenlets
+        for stream in () if can_poll and not self.watched.poll(0) else list(self.streams):
             reads = 1
             while stream.read() and reads < READS_MAX:
                 reads += 1

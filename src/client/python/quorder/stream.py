@@ -117,7 +117,7 @@ class Stream(Link):
         if self.end is None:
             return False
         try:
-            data = self.end.recv(sockets.READ_BYTES)
+            size = self.end.recv_into(self.poller.buffer)
         except _WOULD_BLOCK:
             return False
         except OSError as fault:
@@ -125,10 +125,10 @@ class Stream(Link):
                 raise  # From a signal handler, such as TimeoutError.
             self.lose(sockets.unreachable(self.node, fault))
             return False
-        if not data:
+        if not size:
             self.lose(sockets.unreachable(self.node, EOFError()))
             return False
-        self.poller.core.received(self.node, data)
+        self.poller.core.received(self.node, self.poller.buffer[:size])
         return True
 
     def write(self, data: bytes) -> None:

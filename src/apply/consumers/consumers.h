@@ -115,7 +115,9 @@ void consumer_failed_pass(struct consumer *consumer, uint64_t seq,
 void consumer_count_lost(struct consumer *consumer, uint64_t lost, uint64_t first_seq);
 
 /* Delivers an event once more, even if it is done. Returns false if the event does not exist, or
- * the filters do not select it. */
+ * the filters do not select it. An event that is leased now is repeated after its lease. One that
+ * the consumer has not reached, or that already waits for its repeat, is delivered only once.
+ * Repeats never displace dead letters or each other. */
 bool consumer_deliver_again(struct consumer *consumer, const struct consumer_filters *filters,
                             uint64_t seq);
 

@@ -1,6 +1,10 @@
 /*
  * choices: lists the commands that a search tries on an order.
  *
+ * Entries with `roles: []` are skipped. The actors are: none, each actor in the flows, and the
+ * strings that a condition reads together with `actor`. If such a string is in the order, the
+ * stranger `actor-1` is tried too.
+ *
  * Thread: main.
  */
 #ifndef CTL_EXPLORE_CHOICES_H

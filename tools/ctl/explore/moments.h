@@ -1,6 +1,7 @@
 /*
  * moments: finds the times at which a situation changes without a command or a timeout, because an
- * expression compares `now` with another time.
+ * expression compares `now` with another time. With `set: {taken_at: now}`, a rule on
+ * `taken_at > due` counts too.
  *
  * Thread: main.
  */

@@ -1,6 +1,9 @@
 /*
  * traps: finds the visits from which an order can no longer end.
  *
+ * A search that stops at its bound still reports a trap if the definitions prove it, as when `paid`
+ * only grows and has passed the `total` that the exit needs.
+ *
  * Thread: main.
  */
 #ifndef CTL_EXPLORE_TRAPS_H

@@ -1,6 +1,20 @@
 /*
- * values: chooses the values that a search sends for an attribute. "Values" in
- * docs/build/explore.md lists them.
+ * values: chooses the values that a search sends for an attribute.
+ *
+ * An attribute under `accepts` is also omitted, and sent as nil. If its value can influence a
+ * decision or a `never` rule, an attribute gets:
+ *   - the values that the flows send for an attribute of this name;
+ *   - all values of an enum or a boolean; the numbers -1, 0 and 1; a past time;
+ *   - the constants and the order's other values in the conditions, bounds and rules that name it,
+ *     and in formulas that subtract or compare. Numbers are also tried plus and minus 1, and times
+ *     plus and minus a second, or a duration in the condition;
+ *   - the same for each attribute that it reaches through `set` and `with`, in any machine;
+ *   - for an integer alone on one side of a comparison, as in `amount = net + tax`: the result of
+ *     the other side, plus and minus 1;
+ *   - for a list, counts or amounts: one item with such a string or number. Counts and amounts also
+ *     get one unit of each name in the order, and one more than the counts they are compared with;
+ *   - one unit of each resource that a flow has `put`, if it names resources and no flow sends it;
+ *   - an unused value such as `code-1`, if it is `unique` or has too few other values.
  *
  * Thread: main. Memory: everything is in the arena that each call is given.
  */

@@ -63,9 +63,10 @@ const struct situation_order *situation_next_due(const struct situation *situati
  * also means the order `m-1.trip.3`. */
 bool situation_order_matches(const struct situation_order *order, struct bytes id);
 
-/* Returns a hash that is the same for situations that count as the same: see "Situations" in
- * docs/build/explore.md. `weights` has an item for each definition, by its number. Overwrites
- * `scratch`. */
+/* Returns a hash of the orders, the resources and the time until each deadline. It omits versions,
+ * and attributes that cannot influence a decision or a rule. Past times are all equal, once they
+ * are older than the durations that the definition adds to them. `weights` has an item for each
+ * definition, by its number. Overwrites `scratch`. */
 struct digest situation_digest(const struct situation *situation,
                                const struct probe_weights *weights, struct buf *scratch);
 

@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
+import collections
 import pathlib
 import re
 
 import blocks
 from description import ROOT
-from pages import REFERENCE
+from pages import REFERENCE, quoted
 from programs import output_of
 
 COMMON_OPTIONS = re.compile(r"^Options of every command:\n((?:.+\n)+)\n?", re.M)
+OPTION = re.compile(r"^  (?:-\w,|   ) (--[\w-]+).*\n(?: {7,}.*\n)*", re.M)
+SHARED_FROM = 3  # An option with the same help in this many commands is described only once.
+SETTING_FLAGS = re.compile(r"^Settings, in a file.*?--help, --version\n\n", re.M | re.S)
 # Matches the arguments before the event, the event or a choice of two, and the format.
 LOG_CALL = re.compile(r'\blog_(?:line|limited)\(([^";]*)"(\w+)"(?:\s*:\s*"(\w+)")?,'
                       r'((?:\s*(?:"(?:[^"\\]|\\.)*"|PRI\w+))+)')
@@ -24,6 +28,22 @@ def fenced(text: str) -> str:
     return f"```text\n{text.strip(chr(10))}\n```\n"
 
 
+def shared_options(helps: list[str]) -> dict[str, str]:
+    """Returns the most frequent help of each option that enough commands share."""
+    counts = collections.Counter((one[1], one[0]) for text in helps for one in OPTION.finditer(text))
+    return dict(option for option, count in reversed(counts.most_common()) if count >= SHARED_FROM)
+
+
+def command_section(name: str, text: str, shared: dict[str, str]) -> str:
+    names = [one[1] for one in OPTION.finditer(text) if shared.get(one[1]) == one[0]]
+    text = OPTION.sub(lambda one: "" if one[1] in names else one[0], text).replace("Options:\n\n", "")
+    # This example would only repeat the usage.
+    text = re.sub(rf"\nExamples:\n  quorderctl {name}\n(?! )", "", text)
+    summary, details = text.split("\n\n", 1)
+    also = f"[Shared options](#shared-options): {quoted(names)}.\n" if names else ""
+    return f"\n### {name}\n{summary}\n{fenced(details)}{also}"
+
+
 def commands(_argument: str, _present: str) -> str:
     overview = help_of("quorderctl")
     listing = overview.split("\n\n")[2]
@@ -35,11 +55,12 @@ def commands(_argument: str, _present: str) -> str:
     text = "| noun | commands |\n| --- | --- |\n"
     text += "".join(f"| `{noun}` | {', '.join(links)} |\n" for noun, links in nouns.items())
     text += "\n## Options of every command\n" + fenced(COMMON_OPTIONS.findall(overview)[0])
+    helps = {name: COMMON_OPTIONS.sub("", help_of("quorderctl", *name.split())) for name in names}
+    shared = shared_options(list(helps.values()))
+    text += "\n## Shared options\nEach command lists those that it accepts.\n"
+    text += fenced("".join(shared[name] for name in sorted(shared)))
     text += "\n## Exit status\n" + overview.split("Exit status: ")[1] + "\n## Commands\n"
-    for name in names:
-        summary, details = COMMON_OPTIONS.sub("", help_of("quorderctl", *name.split())).split("\n\n", 1)
-        text += f"\n### {name}\n{summary}\n{fenced(details)}"
-    return text
+    return text + "".join(command_section(name, helps[name], shared) for name in names)
 
 
 def described_settings() -> list[tuple[list[str], str]]:
@@ -93,7 +114,7 @@ def files(metrics_page: str) -> dict[pathlib.Path, str]:
     generators: dict[str, blocks.Generator] = {
         "commands": commands, "settings": settings, "events": events,
         "metrics": lambda *_: metrics(metrics_page),
-        "help": lambda program, _present: fenced(help_of(program))}
+        "help": lambda program, _present: fenced(SETTING_FLAGS.sub("", help_of(program)))}
     paths = [REFERENCE / f"{name}.md"
              for name in ("quorderctl", "settings", "relay", "metrics", "log-events")]
     return {path: blocks.filled(path.read_text(), generators) for path in paths}

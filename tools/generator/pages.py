@@ -15,7 +15,12 @@ from programs import EVERYWHERE
 from text import from_level
 
 REFERENCE = ROOT / "docs" / "reference"
-SHARED = ("Receipt", "Order", "Event", "Resource")  # The records that types.md describes.
+SHARED = ("Receipt", "Preview", "Order", "Event", "Resource", "Hazard")  # The records of types.md.
+# methods.md describes these parameters once, for all methods that have them as `order.list` does.
+OF_READS = ("limit", "cursor", "consistency", "min_seq")
+# The pages of these methods refer to another method's parameters, instead of repeating them.
+PARAMS_AS_IN = {"feed.subscribe": "feed.read"}
+KEYS_AS_IN = {"consumers[].": "consumer.put"}
 REPEATS = {"none": "repeats are not recognised", "idempotent": "a repeat changes nothing more",
            "lease": "repeats are recognised by `lease`",
            **dict.fromkeys(("order_request", "batch_request", "consumer_request"),
@@ -51,10 +56,9 @@ def type_of_param(param: dict[str, Any]) -> str:
     return f"{param['type']}, {least:,} to {most:,}" + (" bytes" if param["type"] == "string" else "")
 
 
-def table_of_params(params: list[dict[str, Any]], level: int) -> str:
+def table_of_params(params: list[dict[str, Any]]) -> str:
     return table("parameter, type, meaning", (
-        (f"`{one['name']}`" + ("" if one["required"] else "?"), type_of_param(one),
-         from_level(one["about"], one["level"], level))
+        (f"`{one['name']}`" + ("" if one["required"] else "?"), type_of_param(one), one["about"])
         for one in sorted(params, key=lambda one: not one["required"])))
 
 
@@ -67,6 +71,7 @@ class Pages:
         self._methods = {one["name"]: one for one in tables["methods"]}
         self._errors = [one for one in description.errors.values() if one.is_from_node]
         self._examples = {one.method: one for one in answers if one.is_example}
+        self._of_reads = [one for one in self._methods["order.list"]["params"] if one["name"] in OF_READS]
         self._routes = routes
         self._path = REFERENCE  # The page that is being filled.
         others = ("methods", "types", "errors", "limits", "routes")
@@ -80,8 +85,8 @@ class Pages:
         return blocks.filled(path.read_text(), {
             "method": self._method, "example": self._example, "index": self._index, "type": self._type,
             "everywhere": self._everywhere, "errors": self._errors_table, "details": self._details,
-            "rights": self._rights, "recorded": self._recorded, "levels": self._levels,
-            "limits": self._limits, "routes": lambda *_: self._routes})
+            "rights": self._rights, "reads": lambda *_: table_of_params(self._of_reads),
+            "levels": self._levels, "limits": self._limits, "routes": self._routes_table})
 
     def _link(self, text: str, page: pathlib.Path, anchor: str = "") -> str:
         target = "" if page == self._path else os.path.relpath(page, self._path.parent)
@@ -89,6 +94,10 @@ class Pages:
 
     def _link_to_method(self, name: str) -> str:
         return self._link(f"`{name}`", self.homes[name], name.replace(".", ""))
+
+    def _names_of_params(self, method: str) -> set[str]:
+        params = self._methods[method]["params"] if method else []
+        return {one["name"] for one in params} - set(EVERYWHERE)
 
     # -- Results -----------------------------------------------------------------------------------
 
@@ -109,7 +118,8 @@ class Pages:
 
     def _rows(self, record: Record, prefix: str, level: int) -> Iterator[tuple[str, str, str]]:
         """Yields a row for each key, followed by the keys of the records inside it."""
-        for key in record.keys:
+        repeated = self._names_of_params(KEYS_AS_IN.get(prefix, ""))
+        for key in (one for one in record.keys if one.name not in repeated):
             yield (f"`{prefix}{key.name}`" + "?" * key.optional, self._in_words(key.type),
                    from_level(key.about, key.level, level))
             for name in key.type.names():
@@ -137,25 +147,47 @@ class Pages:
                  *[f"from level {method['level']} on"] * (method["level"] > 1),
                  *[REPEATS[method["repeat"]]] * (method["kind"] == "write"),
                  *["leaves an audit record"] * method["recorded"]]
-        params = [one for one in method["params"] if one["name"] not in EVERYWHERE]
         errors = self._link("Errors", REFERENCE / "errors.md")
         return "\n".join((
-            f"{result.summary}\n", "; ".join(facts) + ".\n",
-            table_of_params(params, method["level"]) if params else "**Parameters:** none.\n",
+            f"{result.summary}\n", "; ".join(facts) + ".\n", *self._params(method),
             self._result(self._description.records[result.record], method["level"]),
-            f"**{errors}:** {quoted(result.errors) or 'only those of every method'}.\n"))
+            *[f"**{errors}:** {quoted(result.errors)}.\n"] * bool(result.errors)))
+
+    def _params(self, method: dict[str, Any]) -> Iterator[str]:
+        link = self._link("Shared parameters", REFERENCE / "methods.md", "shared-parameters")
+        described = self._of_reads
+        if other := PARAMS_AS_IN.get(method["name"]):
+            link, described = f"As in {self._link_to_method(other)}", self._methods[other]["params"]
+        shared = [one["name"] for one in method["params"]
+                  if one in described and one["name"] not in EVERYWHERE]
+        if own := [one for one in method["params"] if one["name"] not in (*EVERYWHERE, *shared)]:
+            yield table_of_params(own)
+        if shared:
+            yield f"{link}: {quoted(shared)}.\n"
 
     def _example(self, name: str, present: str) -> str:
         return examples.example(self._description, self._examples[name], present)
 
     def _index(self, *_: str) -> str:
-        return table("method, kind, right, level, purpose", (
-            (self._link_to_method(name), method["kind"], f"`{method['right']}`" if method["right"] else "",
-             method["level"], self._description.methods[name].summary)
-            for name, method in self._methods.items()))
+        paths = dict.fromkeys(self.homes[name] for name in self._methods)
+        return table("subject, methods", (
+            (self._link(path.read_text().splitlines()[0].removeprefix("# Methods: "), path),
+             ", ".join(self._link_to_method(name) for name, home in self.homes.items() if home == path))
+            for path in paths))
+
+    def _routes_table(self, *_: str) -> str:
+        """Links each route to its method, and lists its parameters only if they differ from the method's."""
+        rows = []
+        for line in self._routes.splitlines()[2:]:
+            request, params, method, about = (cell.strip() for cell in line.split("|")[1:-1])
+            names, expected = set(re.findall(r"`(\w+)`", params)), self._names_of_params(method.strip("`"))
+            if not names <= expected or len(names) + request.count("{") != len(expected):
+                about += f" Parameters: {params or 'none'}."
+            rows.append((request, method and self._link_to_method(method.strip("`")), about))
+        return table("request, method, purpose", rows)
 
     def _everywhere(self, *_: str) -> str:
-        return table_of_params(self._methods["ping"]["params"], 1)
+        return table_of_params(self._methods["ping"]["params"])
 
     def _rights(self, *_: str) -> str:
         rights = dict.fromkeys(one["right"] for one in self._methods.values())
@@ -163,10 +195,6 @@ class Pages:
             (f"`{right}`" if right else "none",
              quoted(name for name, one in self._methods.items() if one["right"] == right))
             for right in rights))
-
-    def _recorded(self, *_: str) -> str:
-        names = quoted(name for name, one in self._methods.items() if one["recorded"])
-        return f"These methods leave a record for each success: {names}.\n"
 
     def _levels(self, *_: str) -> str:
         methods = self._methods.values()

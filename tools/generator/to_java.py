@@ -61,9 +61,11 @@ SPECIAL: dict[str, Reading] = {
 BASIC: dict[str, Reading] = {
     "string": ("String", "from.string(%s)"), "int": ("long", "from.integer(%s)"),
     "bool": ("boolean", "from.bool(%s)"), "time": ("Instant", "from.time(%s)"),
+    "bin": ("byte[]", "(byte[]) from.get(%s)"),
     "choice": ("Object", "from.get(%s)"), "duration": ("Duration", "from.duration(%s)"),
     "attributes": ("Map<String, Object>", "from.map(%s)"), "map": ("Map<String, Object>", "from.map(%s)")}
-LISTS = {"string": "from.strings(%s)", "map": "from.maps(%s)", "duration": "from.durations(%s)"}
+LISTS = {"string": "from.strings(%s)", "map": "from.maps(%s)", "duration": "from.durations(%s)",
+         "integer": "from.integers(%s)", "time": "from.times(%s)"}
 BOXED = {"long": "Long", "boolean": "Boolean"}
 EMPTY = {"long": "0", "boolean": "false", "List": "List.of()", "Map": "Map.of()"}
 IMPORTS = ("java.time.Duration", "java.time.Instant", "java.util.List", "java.util.Map", "java.util.Objects")

@@ -6,7 +6,9 @@ key and error must occur in some answer.
 """
 
 import difflib
+import pathlib
 import re
+import tempfile
 import unittest
 
 import pytest
@@ -104,6 +106,19 @@ class Reference(unittest.TestCase):
     def test_every_limit_is_explained(self):
         rows = self.manual.pages.filled(REFERENCE / "limits.md").splitlines()
         self.assertEqual([row for row in rows if row.endswith("| |")], [])
+
+    def test_a_new_key_can_be_binary_or_a_list_of_numbers(self):
+        keys = "    sizes  [int]  New.\n    visits  [time]  New.\n    photo  bin  New.\n"
+        with tempfile.TemporaryDirectory() as folder:
+            path = pathlib.Path(folder, "results.txt")
+            path.write_text(re.sub(r"type Order:.*\n", lambda line: line[0] + keys, RESULTS.read_text()))
+            code = "".join(sources.files(Description(path, ERRORS), self.manual.tables).values())
+        declarations = ("List<Long> sizes", "List<Instant> visits", "byte[] photo", "Visits []time.Time",
+                        "photo: Uint8Array", "photo: bytes")
+        self.assertEqual([one for one in declarations if one not in code], [])
+        fields = (ROOT / "src/client/java/src/main/java/io/quorder/Fields.java").read_text()
+        for method in re.findall(r'from\.(\w+)\("', code):
+            self.assertIn(f" {method}(String key", fields)
 
     def test_generated_files_are_current(self):
         changes = []

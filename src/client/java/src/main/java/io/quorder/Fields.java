@@ -59,8 +59,16 @@ record Fields(Map<String, Object> values) {
     return list(key).stream().map(String.class::cast).toList();
   }
 
+  List<Long> integers(String key) {
+    return list(key).stream().map(Long.class::cast).toList();
+  }
+
+  List<Instant> times(String key) {
+    return integers(key).stream().map(Times::toInstant).toList();
+  }
+
   List<Duration> durations(String key) {
-    return list(key).stream().map(millis -> Duration.ofMillis((Long) millis)).toList();
+    return integers(key).stream().map(Duration::ofMillis).toList();
   }
 
   List<Map<String, Object>> maps(String key) {

@@ -398,6 +398,62 @@ claims_settled(struct apply *apply, const struct change *change, struct outcome 
     return true;
 }
 
+/* -- expect_capacity ----------------------------------------------------------------------- */
+
+static bool
+reject_expected(struct outcome *outcome)
+{
+    outcome->error = QO_BAD_REQUEST;
+    outcome->field = "expect_capacity";
+    return false;
+}
+
+static bool
+check_capacities_of_kind(struct apply *apply, uint16_t kind, const struct attribute *expected,
+                         struct outcome *outcome)
+{
+    struct wire_reader reader = wire_reader_of(expected->value);
+    for (uint32_t left = wire_read_map(&reader); left > 0; left--) {
+        struct bytes name = wire_read_text(&reader);
+        int64_t capacity = wire_read_integer(&reader);
+        if (reader.failed || name.size < 1 || name.size > QO_RESOURCE_NAME_MAX) {
+            return reject_expected(outcome);
+        }
+        struct resource_record record = resource_load(apply, resource_key(apply, kind, name));
+        cost_add(apply, resource_cost(name, &record));
+        if (record.capacity != capacity) {
+            outcome->error = QO_VERSION_CONFLICT;
+            outcome->resource = resource_text(apply, expected->name, name);
+            outcome->available = record.capacity; /* A stored refusal has no `capacity`. */
+            return false;
+        }
+    }
+    return true;
+}
+
+bool
+claims_check_capacities(struct apply *apply, const struct definition *definition,
+                        struct bytes expected, struct outcome *outcome)
+{
+    struct attributes_iterator iterator = attributes_begin(expected);
+    struct attribute one;
+    while (attributes_next(&iterator, &one)) {
+        /* Only the machine's own kinds, because a conflict reveals a capacity. */
+        uint16_t kind = 0, count = machine_kind_count(definition->machine);
+        while (kind < count &&
+               !bytes_equal(machine_kind_name(definition->machine, kind), one.name)) {
+            kind++;
+        }
+        if (kind == count || one.type != VALUE_MAP) {
+            return reject_expected(outcome);
+        }
+        if (!check_capacities_of_kind(apply, definition->kind_numbers[kind], &one, outcome)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* -- first_of: sets an attribute to the first value of a list whose resources are free ----- */
 
 /* Returns the number of units of this resource that the order itself holds. `own` lists all

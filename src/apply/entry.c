@@ -105,6 +105,7 @@ static const struct field operation_table[] = {
     FIELD(operation, LE64, created),
     FIELD(operation, FLAG, is_migration),
     FIELD(operation, U8, accepted),
+    FIELD(operation, BYTES32, expect_capacity),
 };
 static const struct fields operation_fields = FIELDS(operation_table);
 
@@ -199,6 +200,7 @@ operation_shape_valid(const struct operation *operation)
     bool places = operation->kind == OPERATION_CREATE && operation->state.data != NULL;
     if (operation->created < 0 || (operation->created != 0 && !places) ||
         (operation->is_migration && operation->kind != OPERATION_AMEND) ||
+        (operation->expect_capacity.data != NULL && operation->kind != OPERATION_CREATE) ||
         (operation->accepted != 0 && operation->kind != OPERATION_MIGRATE)) {
         return false;
     }
@@ -230,6 +232,7 @@ operation_valid(const struct operation *operation)
            operation->event.size <= QO_NAME_MAX && operation->state.size <= QO_NAME_MAX &&
            operation->actor.size <= QO_ACTOR_MAX && operation->reason.size <= QO_REASON_MAX &&
            operation->since >= 0 && attributes_valid(operation->attributes) &&
+           attributes_valid(operation->expect_capacity) &&
            (operation->first_of.data == NULL || attributes_valid(operation->first_of));
 }
 

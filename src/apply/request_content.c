@@ -42,6 +42,7 @@ wire_operation_of(const struct operation *operation)
         .actor = operation->actor,
         .reason = operation->reason,
         .first_of = operation->first_of,
+        .expect_capacity = operation->expect_capacity,
     };
 }
 

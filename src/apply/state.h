@@ -410,6 +410,10 @@ claims_may_owe(const struct apply *apply, const struct machine_step *step)
 /* Called after the effects of the change. Reports whether the effects have freed everything that
  * the change claims. Otherwise fills `outcome` as claims_decide() does. */
 bool claims_settled(struct apply *apply, const struct change *change, struct outcome *outcome);
+/* Checks `expect_capacity` of an operation. Returns false and fills `outcome` if it is invalid, or
+ * if a capacity differs. */
+bool claims_check_capacities(struct apply *apply, const struct definition *definition,
+                             struct bytes expected, struct outcome *outcome);
 /* With `first_of`, a client offers several values for one attribute. Adds the first possible value
  * to the attributes of `command`. A value is possible if its resources are free and, from LEVEL_5
  * on, the conditions of the machine allow it. `record` is the order before the step. Returns false

@@ -479,7 +479,8 @@ step_decide(struct apply *apply, const struct operation *operation, struct machi
     if (operation->kind == OPERATION_AMEND) {
         step.stays = amend_stays(apply, change, record->state, step.to);
     }
-    if (!claims_decide(apply, record, &step, change, outcome)) {
+    if (!claims_check_capacities(apply, change->definition, operation->expect_capacity, outcome) ||
+        !claims_decide(apply, record, &step, change, outcome)) {
         return false;
     }
     if (operation->first_of.data != NULL) {

@@ -46,6 +46,7 @@ render_operation(const struct wire_operation *wire)
         .reason = wire->reason,
         .attributes = wire->attributes,
         .first_of = wire->first_of,
+        .expect_capacity = wire->expect_capacity,
         .since = (int64_t)wire->since,
         .created = (int64_t)wire->created,
         .is_migration = wire->migration,
@@ -235,6 +236,9 @@ limit_sentence(const char *field)
            : strcmp(field, "resources") == 0
                ? bytes_text("The event's list of changed resources would exceed 768 KiB: change "
                             "them in several events.")
+           : strcmp(field, "expect_capacity") == 0
+               ? bytes_text(
+                     "`expect_capacity` must map kinds of the machine to names and capacities.")
            : strcmp(field, "since") == 0 ? bytes_text("`since` is in the future.")
            : strcmp(field, "created_at") == 0
                ? bytes_text("The order cannot enter its state before it was created.")
@@ -303,6 +307,9 @@ render_failure(const struct command_result *result, int operation, struct arena 
     } else if (outcome->error == QO_VERSION_CONFLICT && result->kind == COMMAND_RESOURCE) {
         failure.has_capacity = true;
         failure.capacity = outcome->capacity;
+    } else if (outcome->error == QO_VERSION_CONFLICT && outcome->resource.data != NULL) {
+        failure.has_capacity = true;
+        failure.capacity = outcome->available;
     } else if (outcome->error == QO_POSITION_LOST) {
         failure.epoch = outcome->receipt.epoch;
         failure.first_seq = outcome->seq;

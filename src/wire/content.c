@@ -55,16 +55,18 @@ put_operation(struct buf *buf, const struct wire_operation *o, bool in_batch)
     bool machine_version = (creates || amends) && o->has_machine_version;
     bool expect_state = !creates && o->expect_state.data != NULL;
     bool first_of = attributes_count(o->first_of) > 0;
+    bool capacities = attributes_count(o->expect_capacity) > 0;
     bool state = o->state.data != NULL;
     bool since = o->since != 0, created = o->created != 0;
     uint32_t pairs = 1u /* id */ + !amends /* machine or event */ + state + in_batch + attributes +
                      expect_version + machine_version + expect_state + first_of + since + created +
-                     o->migration + (o->actor.data != NULL) + (o->reason.data != NULL);
+                     capacities + o->migration + (o->actor.data != NULL) + (o->reason.data != NULL);
     wire_put_map(buf, pairs);
     PUT_IF(o->actor.data != NULL, buf, "actor", wire_put_text(buf, o->actor));
     PUT_IF(attributes, buf, "attributes", put_attributes(buf, o->attributes));
     PUT_IF(created, buf, "created_at", wire_put_natural(buf, o->created));
     PUT_IF(!creates && !amends, buf, "event", wire_put_text(buf, o->event));
+    PUT_IF(capacities, buf, "expect_capacity", put_attributes(buf, o->expect_capacity));
     PUT_IF(expect_state, buf, "expect_state", wire_put_text(buf, o->expect_state));
     PUT_IF(expect_version, buf, "expect_version", wire_put_natural(buf, o->expect_version));
     PUT_IF(first_of, buf, "first_of", put_attributes(buf, o->first_of));

@@ -272,6 +272,10 @@ forbidden_sentence(const struct wire_failure *f, char *out, size_t size)
 static int
 conflict_sentence(const struct wire_failure *f, char *out, size_t size)
 {
+    if (f->has_capacity && f->resource.data != NULL) {
+        return snprintf(out, size, "The capacity of `%.*s` is %lld, not as expected.",
+                        SHOWN(f->resource, "?"), (long long)f->capacity);
+    }
     if (f->has_capacity) {
         return snprintf(out, size, "The capacity is %lld, not as expected.",
                         (long long)f->capacity);

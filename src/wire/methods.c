@@ -131,6 +131,9 @@
 #define FIRST_OF                                                                                   \
     KEY("first_of", TYPE(FIRST_OF), OPERATION(first_of),                                           \
         "An attribute, set to the first possible value.")
+#define EXPECT_CAPACITIES                                                                          \
+    KEY("expect_capacity", TYPE(ATTRIBUTES), OPERATION(expect_capacity),                           \
+        "The capacities that resources must have before, by kind and name.")
 #define SINCE                                                                                      \
     KEY("since", TYPE_TO(TIME, 1, INT64_MAX), OPERATION(since),                                    \
         "When an order from another system entered this state.")

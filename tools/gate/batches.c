@@ -48,7 +48,8 @@ make_attributes(json_t *given)
 bool
 batch_supports(const char *name)
 {
-    return strcmp(name, "state") != 0 && strcmp(name, "created_at") != 0;
+    return strcmp(name, "state") != 0 && strcmp(name, "created_at") != 0 &&
+           strcmp(name, "expect_capacity") != 0;
 }
 
 /* Validates the operation `object` and copies its members to `given`, with times converted to

@@ -11,7 +11,7 @@
 enum MHD_Result order_batch(struct exchange *exchange);
 
 /* Reports whether an operation of a batch can have the protocol's parameter `name`. struct
- * qo_operation has no fields for the parameters that place an order from another system. */
+ * qo_operation has no fields for `expect_capacity`, or for placing an order from another system. */
 bool batch_supports(const char *name);
 
 #endif

@@ -119,6 +119,8 @@ class Tour:
         self.fail("not_found", "order.refusals", codes=["none"])
         self.fail("not_found", "resource.put", kind="none", name="mug", capacity=1)
         self.fail("version_conflict", "resource.put", kind="stock", name="mug", capacity=1, expect_capacity=9)
+        self.fail("version_conflict", "order.create", id="o-4", machine="order", attributes=MUG,
+                  expect_capacity={"stock": {"mug": 9}})
         self.fail("not_found", "resource.get", kind="none", names=["mug"])
         self.fail("not_found", "resource.list", kind="none")
         self.fail("not_found", "resource.history", kind="none", name="mug")

@@ -86,6 +86,9 @@ struct operation {
     int64_t created;
     bool is_migration; /* LEVEL_8, for amend: see apply/migration.h. */
     uint8_t accepted;  /* For migrate: the hazards that do not prevent it, as in struct hazards. */
+    /* LEVEL_8, for create: optional. A canonical list with a map for each kind of resources, from
+     * names to the capacities that they must have. */
+    struct bytes expect_capacity;
 };
 
 enum command_kind {

@@ -78,7 +78,8 @@ enum wire_repeat {
       OPERATION_PARAMS({ACTOR}, {ATTRIBUTES}, {CREATED_AT, FROM_LEVEL(5)},                         \
                        {FIRST_OF, FROM_LEVEL(4)}, {OPERATION_ID, REQUIRED},                        \
                        {OPERATION_MACHINE, REQUIRED}, {MACHINE_VERSION}, {REASON}, {REQUEST_ID},   \
-                       {SINCE, FROM_LEVEL(4)}, {PLACED_STATE, FROM_LEVEL(5)}))                     \
+                       {SINCE, FROM_LEVEL(4)}, {PLACED_STATE, FROM_LEVEL(5)},                      \
+                       {EXPECT_CAPACITIES, FROM_LEVEL(8)}))                                        \
     X(WIRE_ORDER_TRANSITION, "order.transition", WRITE, ORDER_REQUEST, 1, WRITE, SILENT,           \
       OPERATION_PARAMS({ACTOR}, {ATTRIBUTES}, {EVENT, REQUIRED}, {EXPECT_STATE}, {EXPECT_VERSION}, \
                        {FIRST_OF, FROM_LEVEL(4)}, {OPERATION_ID, REQUIRED}, {REASON},              \

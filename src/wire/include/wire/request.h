@@ -52,6 +52,8 @@ struct wire_operation {
      * canonical attribute list with a single item, whose value is an array of the 1 to
      * QO_FIRST_OF_MAX candidates: strings, lists of strings or maps of counts. */
     struct bytes first_of;
+    /* create: a canonical list with a map of capacities for each kind of resources. */
+    struct bytes expect_capacity;
     uint64_t since;   /* create, transition; 0: missing. */
     uint64_t created; /* create with `state`; 0: missing. */
     bool migration;   /* amend */

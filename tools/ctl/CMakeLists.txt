@@ -11,7 +11,7 @@ add_library(qo_ctl STATIC
     explore/never.c explore/report.c explore/samples.c explore/search.c explore/traps.c
     explore/tried.c explore/values.c
     files/bookings.c files/capacities.c files/export.c files/forecast.c files/import.c files/lookups.c files/mirror.c
-    files/needs.c files/refused.c files/replays.c files/send.c files/writes.c
+    files/needs.c files/new_names.c files/refused.c files/replays.c files/send.c files/writes.c
     generate/folder.c generate/generate.c generate/go.c generate/java.c generate/model.c generate/names.c
     generate/python.c generate/typescript.c generate/writer.c
     machines/cache.c machines/check.c machines/definitions.c machines/flow.c

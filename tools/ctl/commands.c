@@ -138,7 +138,8 @@ const struct command commands[] = {
      "If an import is interrupted, repeat the command: orders that are imported do not change.\n",
      run_order_import},
     {"order", "send", "FILE|-", 1, 1,
-     OWN(KEY_MACHINE) | OWN(KEY_STATE) | OWN(KEY_ACTOR) | ORDER_TABLES,
+     OWN(KEY_MACHINE) | OWN(KEY_STATE) | OWN(KEY_EVENT) | OWN(KEY_ACTOR) | OWN(KEY_REASON) |
+         ORDER_TABLES,
      "Move existing orders to the states in a table (CSV) or JSON.",
      "  quorderctl order send shipped.csv --machine order --map Order=id --map Parcel=tracking_id "
      "\\\n"

@@ -171,8 +171,11 @@ static const struct {
     {run_order_send, KEY_STATE,
      "state that all orders without one have reached; OLD=NEW replaces\na state of the file; "
      "repeatable"},
+    {run_order_send, KEY_EVENT,
+     "event to send if several lead to the state; no other is sent;\nrepeatable"},
     {run_resource_put, KEY_MAP,
-     "read a column or JSON key as the name, kind, capacity or\nexpect_capacity; repeatable"},
+     "read a column or JSON key as the name, kind, capacity or\nexpect_capacity; COLUMN=name? "
+     "skips rows without a name; repeatable"},
     {run_resource_put, KEY_ID, "with --book: name of the booking; a repeat changes nothing"},
     {run_resource_put, KEY_ACTOR, "with --book: person or program that books"},
     {run_resource_put, KEY_REASON, "with --book: reason, for the history"},

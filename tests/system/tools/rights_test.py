@@ -145,7 +145,10 @@ class Operator(harness.Test):
         self.enter("resource put count.csv --kind stock --book counted --id march", token)
         self.assertIn("march-1", self.enter("resource history stock/mug").stdout)
         self.enter("order amend march-1 --reason hide", token, status=7)
-        # Without the right to read, the losses are not checked first.
+        # Without the right to read, only the cluster checks expected capacities and losses.
+        self.write("count.csv", "name,capacity,expect_capacity\nstock/mug,9,10\n")
+        self.assertRegex(self.enter("resource put count.csv --book counted --id may", token, status=4).stderr,
+                         "Not checking for new names.*\n.*The capacity of `stock/mug` is 7, not as expected")
         self.write("goods.csv", rows := "name,capacity\n" + "".join(f"a-{i},1\n" for i in range(300)))
         self.enter("resource put goods.csv --kind stock --book received --id note", token)
         lose = "resource put goods.csv --kind stock --book lost --id fire"

@@ -175,6 +175,74 @@ class Stock(harness.Test):
         capacities = self.capacities("stock")
         return {name: capacities.get(name, 0) for name in names}
 
+    def count(self, status, name, text, *words):
+        """Books a count. Returns all that the command prints."""
+        return "".join(self.ctl("resource", "put", "-", "--kind", "stock", "--book", "counted", "--id", name,
+                                *words, input=text, status=status))
+
+    def test_rows_of_one_article_add_up(self):
+        table = "name,capacity,expect_capacity\nr-1,2,\nr-2,0,\nr-1,3,0\nr-2,4,\nr-1,3,0\n"
+        self.assertIn("line 7: an earlier row of 'r-1' has another", self.count(1, "r", table + "r-1,1,1"))
+        self.assertIn("is 0, not 1", self.count(4, "r", table + "r-2,1,1"))
+        self.assertIn("Adding 3 rows to an earlier row of the same article", self.count(0, "r", table))
+        self.assertIn("2 booked before", self.count(0, "r", table))
+        self.assertEqual(self.levels(["r-1", "r-2"]), {"r-1": 8, "r-2": 4})
+
+    def test_rows_without_a_name_can_be_skipped(self):
+        table = "SKU,capacity,title\nu,2,Mug\n,,Photo\n,-7,Gift\n"
+        objects = '{"SKU": "u", "capacity": 2}\n{"SKU": "", "capacity": 1}\n{"capacity": 1}\n'
+        for text, malformed in (table, ",v,3,Tea\n"), (objects, '{"SKU": [1], "capacity": 3}\n'):
+            self.assertIn("COLUMN=name?", self.count(1, "u", text, "--map", "SKU=name"))
+            self.count(1, "u", text + malformed, "--map", "SKU=name?")
+            self.assertIn("Ignoring 2 rows without a name", self.count(0, "u", text, "--map", "SKU=name?"))
+        self.assertEqual(self.levels(["u"]), {"u": 2})
+
+    def test_new_and_similar_names_are_reported(self):
+        # The last names are on the second page of the list.
+        known = ["00417", "blue plate", "sold out", *(f"n-{i}" for i in range(1000)), "ÖL-1"]
+        self.book(0, "counted", "n", dict.fromkeys(known, 0))
+        table = "name,capacity\n417,1\nöl-1,1\nblue\xa0plate,1\nsold out,1\nfork,1\nFork,1\n"
+        for err in (self.put(0, table, "--kind", "stock", "--dry-run")[1],
+                    self.count(0, "n2", table, "--dry-run"), self.count(0, "n2", table)):
+            self.assertEqual(re.findall(r"line (\d): warning: .* same as '(.*)'", err),
+                             [("2", "00417"), ("3", "ÖL-1"), ("4", "blue plate"), ("7", "fork")])
+        self.assertIn("5 articles are new to the cluster, first '417' in line 2.", err)
+        self.assertNotIn("new", self.count(0, "n3", table))
+        err = self.book(0, "received", "n4", {f"N-{i}": 1 for i in range(30)}, "--dry-run")[1]
+        self.assertEqual((err.count("warning"), "In all, 30 new names" in err), (20, True))
+
+    def test_a_count_does_not_undo_a_shipment(self):
+        self.book(0, "received", "s", {"s": 10})
+        self.ctl("order", "create", "sold", "sale", "-a", "goods=s=4", "-a", "tray=sold")
+        self.ctl("order", "transition", "sold", "ship")
+        table = "name,capacity,expect_capacity\n" + "".join(f"s-{i},1,0\n" for i in range(300))
+        for words in (), ("--dry-run",):
+            self.assertRegex(self.count(4, "s2", table + "s,9,10", *words),
+                             "(?s)line 302: the capacity of 's' is 6, not 10.*booked nothing")
+        self.assertEqual(self.levels(["s", "s-0"]), {"s": 6, "s-0": 0})
+        for report in "301 booked,", "301 booked before":
+            self.assertIn(report, self.count(0, "s2", table + "s,5,6"))
+        self.assertEqual(self.levels(["s", "s-0"]), {"s": 5, "s-0": 1})
+
+    def test_the_node_checks_capacities_in_the_same_step(self):
+        count = {"id": "x", "machine": "stock", "attributes": {"counted": {"x": 9}},
+                 "expect_capacity": {"stock": {"x": 0}}}
+        delivery = {"id": "x-in", "machine": "stock", "attributes": {"received": {"x": 2}}}
+        with self.cluster.client() as client:
+            details = self.refused(203, client.call, "order.batch", atomic=True,
+                                   operations=[{"op": "create", **one} for one in (delivery, count)])
+            self.assertEqual((details["capacity"], details["index"]), (2, 1))
+            self.assertEqual(client.call("order.refusals", id="x")["refusals"][0]["details"]["capacity"], 2)
+            for wrong in ({"tray": {"x": 1}}, {"stock": 0}, {"stock": None}, {"stock": {"x": "0"}},
+                          {"stock": {"": 0}}, {"stock": {"x" * 129: 0}}):
+                details = self.refused(100, client.call, "order.create", **count | {"expect_capacity": wrong})
+                self.assertIn("expect_capacity", details["field"])
+            client.call("order.create", **count, request_id="x")
+            self.assertTrue(client.call("order.create", **count, request_id="x")["replayed"])
+            self.refused(206, client.call, "order.create", **count | {"expect_capacity": {}}, request_id="x")
+            self.refused(203, client.call, "order.create", **count | {"id": "x2"}, state="BOOKED")
+        self.assertEqual(self.levels(["x"]), {"x": 9})
+
     def test_a_booking_happens_once(self):
         goods = {f"b-{i}": i + 1000 for i in range(513)}
         sums = {"articles": 513, "orders": 3}
@@ -271,7 +339,7 @@ class Stock(harness.Test):
 
     def test_an_invalid_booking_sends_nothing(self):
         for row, problem in (("stock,*,1,", "cannot be booked"), ("tray,a,1,", "only the kind 'stock'"),
-                             ("stock,a,1,0", "no `expect_capacity`"), ("stock,a,,", "capacity is missing")):
+                             (f"stock,good,{2**53},", "too large"), ("stock,a,,", "capacity is missing")):
             err = self.ctl("resource", "put", "-", "--book", "received", "--id", "bad",
                            input=f"kind,name,capacity,expect_capacity\nstock,good,1,\n{row}\n",
                            status=1).stderr
@@ -400,7 +468,8 @@ class DryRuns(harness.Test):
         rows = [{"id": "s-2", "state": "BOOKED", "bus": "s"}, {"id": "s-1", "state": "DONE"},
                 {"id": "s-2", "state": "BOOKED", "bus": "s", "code": "s"}, {"id": "s-2", "state": "DONE"},
                 {"id": "s-2", "state": "DONE"}]
-        self.assertEqual(self.compare("send", rows)[0], {"rows": 5, "moved": 3, "unchanged": 1, "refused": 1})
+        self.assertEqual(self.compare("send", rows)[0],
+                         {"rows": 5, "moved": 3, "events": {"book": 1, "end": 2}, "unchanged": 1, "refused": 1})
 
     def test_rows_of_states_that_an_order_has_passed_change_nothing(self):
         self.create("past-1")
@@ -408,7 +477,8 @@ class DryRuns(harness.Test):
         self.client.call("order.transition", id="past-2", event="back")
         booked = {"id": "past-1", "state": "BOOKED", "bus": "past"}
         rows = [booked, {"id": "past-1", "state": "DONE"}, booked, dict(booked, id="past-2")]
-        self.assertEqual(self.compare("send", rows)[0], {"rows": 4, "moved": 2, "unchanged": 1, "refused": 1})
+        self.assertEqual(self.compare("send", rows)[0],
+                         {"rows": 4, "moved": 2, "events": {"book": 1, "end": 1}, "unchanged": 1, "refused": 1})
         sums, reasons = self.compare("send", rows)
         self.assertEqual((sums["unchanged"], list(reasons)), (3, ["past-2"]))
 

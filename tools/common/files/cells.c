@@ -224,19 +224,32 @@ read_timestamp(const struct records *records, int32_t attribute, struct bytes te
     return NULL;
 }
 
-/* Rejects the record if the values of the attribute have two currencies. */
-static void
-check_currencies(const struct records *records, struct record *record, int32_t attribute)
+static bool
+is_money(const struct records *records, const struct field *field)
 {
+    return machine_attribute_money(records->machine, (uint16_t)field->content).data != NULL;
+}
+
+static const char *
+suggest_factor(const struct records *records, const struct field *field)
+{
+    return is_money(records, field) ? MONEY_FACTOR : "*100";
+}
+
+/* Rejects the record if the values of the attribute have two currencies, but one factor. */
+static void
+check_currencies(const struct records *records, struct record *record, const struct field *field)
+{
+    int32_t attribute = field->content;
     const struct survey_currencies *found = &survey_of(records)->currencies[attribute];
-    if (found->lines[1] != 0) {
+    if (found->lines[1] != 0 && field->zeros != ZEROS_OF_MONEY) {
         (void)record_reject(
-            record,
-            "`%.*s` has two currencies, %s in line %llu and %s in line %llu; "
-            "import each currency from a file of its own",
+            record, "`%.*s` has two currencies, %s in line %llu and %s in line %llu; %s",
             BYTES_FORMAT(machine_attribute_name(records->machine, (uint16_t)attribute)),
             found->names[0], (unsigned long long)found->lines[0], found->names[1],
-            (unsigned long long)found->lines[1]);
+            (unsigned long long)found->lines[1],
+            is_money(records, field) ? "write " MONEY_FACTOR " after the column in its --map"
+                                     : "import each currency from a file of its own");
     }
 }
 
@@ -287,7 +300,7 @@ reject_ambiguous(const struct records *records, struct record *record, uint32_t 
 }
 
 /* Rejects a cell because its column has decimals, but the attribute is a whole number. The message
- * assumes an amount of money, and suggests multiplying the column by 100. It suggests nothing if
+ * assumes an amount of money, and suggests a factor for the column. It suggests nothing if
  * the column is the capacity of a resource, because half a resource does not exist. */
 static void
 reject_decimals(const struct records *records, struct record *record, uint32_t column,
@@ -303,7 +316,8 @@ reject_decimals(const struct records *records, struct record *record, uint32_t c
     bool is_whole = decimals == &records->survey->money[column];
     struct buf remedy = {0}, rest = {0};
     if (!records->options->rows_are_resources) {
-        text_format(&rest, "*100%s=%.*s", field->is_sum ? "+" : "", BYTES_FORMAT(name));
+        text_format(&rest, "%s%s=%.*s", suggest_factor(records, field), field->is_sum ? "+" : "",
+                    BYTES_FORMAT(name));
         if (field->has_name) {
             text_format(&rest, "[%.*s]", BYTES_FORMAT(csv_title(records->csv, field->name_source)));
         }
@@ -343,11 +357,12 @@ read_multiplied(const struct records *records, const struct field *field, struct
                 char why[VALUE_WHY_SIZE])
 {
     struct buf shifted = {0};
-    uint32_t zeros = field->zeros;
+    bool by_currency = field->zeros == ZEROS_OF_MONEY;
+    uint32_t zeros = by_currency ? MONEY_DECIMALS_MAX : field->zeros;
     struct bytes product = amount_shift(number, zeros, &shifted);
     int64_t integer = 0;
     json_t *value = NULL;
-    if (!field->has_name) {
+    if (!field->has_name && !by_currency) {
         value = typed_read_cell(records->machine, (uint16_t)field->content, product, why);
     } else if (value_read_integer(product, &integer, why)) {
         value = json_integer(integer);
@@ -363,9 +378,11 @@ read_multiplied(const struct records *records, const struct field *field, struct
                        BYTES_FORMAT(number));
     } else if (value == NULL && zeros > 0 && amount_has_fraction(product)) {
         (void)snprintf(why, VALUE_WHY_SIZE,
-                       "must be a whole number, but '%.*s' has more than %u decimals; round it, or "
-                       "use a larger factor",
-                       BYTES_FORMAT(number), zeros);
+                       "must be a whole number, but '%.*s' has more than %u decimals; round it%s",
+                       BYTES_FORMAT(number), zeros,
+                       by_currency                ? ""
+                       : is_money(records, field) ? ", or use the factor " MONEY_FACTOR
+                                                  : ", or use a larger factor");
     }
     buf_free(&shifted);
     return value;
@@ -379,7 +396,7 @@ read_number_cell(const struct records *records, struct record *record, uint32_t 
 {
     const struct field *field = &records->layout.fields[index];
     const struct survey_decimals *decimals = find_decimals(records, index);
-    check_currencies(records, record, field->content);
+    check_currencies(records, record, field);
     if (decimals != NULL) {
         reject_decimals(records, record, index, decimals);
         return NULL;
@@ -452,6 +469,7 @@ records_read_cell(const struct records *records, struct record *record, uint32_t
     } else {
         value = typed_read_cell(records->machine, attribute, cell, why);
     }
+    records_note_money(records, record, field, value_from_sheet(cell), value);
     set_attribute(records, record, field, item_name, value, why);
 }
 
@@ -537,15 +555,16 @@ read_member_value(const struct records *records, struct record *record, const st
     if (!field_is_number(records->machine, field) || records->items_survey == NULL) {
         return convert_member(records, member, why);
     }
-    check_currencies(records, record, field->content);
+    check_currencies(records, record, field);
     json_t *value = read_number_member(records, member, why);
     const struct survey_decimals *decimals =
         field->zeros == 0 ? find_decimals(records, (uint32_t)field->content) : NULL;
     if (value != NULL && decimals != NULL) {
         (void)snprintf(why, VALUE_WHY_SIZE,
                        "is a whole number, but has decimals in line %llu (%s), so all its values "
-                       "may be amounts; convert them with *100 in a --map",
-                       (unsigned long long)decimals->line, decimals->text);
+                       "may be amounts; convert them with %s in a --map",
+                       (unsigned long long)decimals->line, decimals->text,
+                       suggest_factor(records, field));
         json_decref(value);
         return NULL;
     }
@@ -575,6 +594,7 @@ records_read_member(const struct records *records, struct record *record,
     }
     if (!is_missing) {
         json_t *value = read_member_value(records, record, member, why);
+        records_note_money(records, record, field, bytes_text(text != NULL ? text : ""), value);
         set_attribute(records, record, field, item_name, value, why);
     }
     json_decref(name);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/assert.h"
+#include "machine/outline.h"
 #include "tools/counts.h"
 #include "tools/csv.h"
 
@@ -107,7 +108,11 @@ find_content(const struct columns *columns, struct bytes name, int32_t *content_
 static uint8_t
 cut_factor(struct bytes *name)
 {
-    size_t zeros = 0;
+    size_t zeros = 0, word = sizeof MONEY_FACTOR - 1;
+    if (name->size > word && memcmp(name->data + name->size - word, MONEY_FACTOR, word) == 0) {
+        name->size -= word;
+        return ZEROS_OF_MONEY;
+    }
     while (zeros < name->size && name->data[name->size - zeros - 1] == '0') {
         zeros++;
     }
@@ -172,6 +177,11 @@ add_map_field(struct columns *columns, struct field field)
                                                     columns->machine, (uint16_t)field.content)))) {
         return "only counts and amounts have items";
     }
+    if (field.zeros == ZEROS_OF_MONEY &&
+        (!field_is_number(columns->machine, &field) ||
+         machine_attribute_money(columns->machine, (uint16_t)field.content).data == NULL)) {
+        return MONEY_FACTOR " needs a column of numbers, and an attribute that declares `money`";
+    }
     if (field.has_name || field.is_sum) {
         columns->items[columns->items_count++] = field;
     } else if (*content == COLUMN_IGNORED) {
@@ -194,6 +204,10 @@ add_map(struct columns *columns, const struct record_options *options, const cha
     }
     struct bytes name = bytes_make(map, (size_t)(equals - map)), target = bytes_text(equals + 1);
     cut_item_name(columns, &target, &field);
+    if (options->rows_are_resources && bytes_equal(target, bytes_text("name?"))) {
+        columns->skips_unnamed = true;
+        target.size--;
+    }
     if (!find_content(columns, target, &field.content)) {
         report_unknown_map(columns, options, target);
         return false;
@@ -202,9 +216,10 @@ add_map(struct columns *columns, const struct record_options *options, const cha
     name.size -= field.is_sum ? 1 : 0;
     field.zeros = field.content >= 0 ? cut_factor(&name) : 0;
     field.source = use_name(columns, name);
-    const char *problem = field.is_sum && options->rows_are_resources
-                              ? "the rows of resources cannot be added up"
-                              : add_map_field(columns, field);
+    const char *problem =
+        field.is_sum && options->rows_are_resources
+            ? "the rows of resources cannot be added up with +=; --book adds them up"
+            : add_map_field(columns, field);
     if (problem != NULL) {
         fprintf(stderr, "--map '%s': %s.\n", map, problem);
     }

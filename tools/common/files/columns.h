@@ -34,6 +34,11 @@ enum {
 
 enum { COLUMNS_MAX = 2 * RECORD_MAPS_MAX + 5 + 2 * (int)QO_DECLARED_ATTRIBUTES_MAX };
 
+/* The factor that depends on the order's currency, and its value in `zeros`. Such numbers have
+ * MONEY_DECIMALS_MAX decimals until record_convert_money(). */
+#define MONEY_FACTOR "*money"
+enum { ZEROS_OF_MONEY = UINT8_MAX, MONEY_DECIMALS_MAX = 4 };
+
 /* One use of a column or key. */
 struct field {
     int32_t content;
@@ -57,6 +62,7 @@ struct columns {
     uint32_t count, maps_count;          /* The first `maps_count` names come from the maps. */
     struct field items[RECORD_MAPS_MAX]; /* The item maps. */
     uint32_t items_count;
+    bool skips_unnamed; /* `SKU=name?`: a row without a name is not a resource. */
 };
 
 /* Builds the list of column names. If a map is invalid, prints it and returns false. */

@@ -126,7 +126,7 @@ records_put_sum_map(const struct records *records, uint16_t attribute, struct bu
     const struct field *field = find_field(records, attribute);
     char rest[QO_NAME_MAX + 32];
     (void)snprintf(rest, sizeof rest, "%.*s+=%.*s", field->zeros > 0 ? field->zeros + 2 : 0,
-                   "*1000000000",
+                   field->zeros == ZEROS_OF_MONEY ? MONEY_FACTOR : "*1000000000",
                    BYTES_FORMAT(machine_attribute_name(records->machine, attribute)));
     records_put_word(out, csv_title(records->csv, field->source), rest);
 }
@@ -240,6 +240,7 @@ records_join(struct records *records, struct record *record, struct record *more
     } else {
         (void)json_array_extend(record->unknown_terms, more->unknown_terms);
     }
+    buf_append(&record->money_notes, more->money_notes.data, more->money_notes.size);
     if (record->rows == NULL) {
         record->rows = json_array();
         record->lines = json_object();

@@ -540,19 +540,16 @@ plan_place(const struct machine *machine, uint16_t state, json_t *attributes,
     return is_valid;
 }
 
-bool
-plan_event(const struct machine *machine, struct bytes from, struct bytes to, json_t *held,
-           json_t *brought, const char *id, const char *actor, uint16_t *event_out,
-           char why[PLAN_WHY_SIZE])
+uint32_t
+plan_events(const struct machine *machine, struct bytes from, struct bytes to, json_t *held,
+            json_t *brought, const char *id, const char *actor, uint16_t out[QO_EVENTS_MAX])
 {
     struct search old = {.machine = machine, .attributes = held};
     struct search new = {.machine = machine, .attributes = brought};
     int32_t state = machine_state_find(machine, from), wanted = machine_state_find(machine, to);
-    bool is_found = false;
+    uint32_t count = 0;
     search_put_known(&old);
     search_put_known(&new);
-    (void)snprintf(why, PLAN_WHY_SIZE, "no event leads from %.*s to %.*s with these attributes",
-                   BYTES_FORMAT(from), BYTES_FORMAT(to));
     struct machine_command command = {.state = (uint16_t)state,
                                       .held = search_make_list(&old, &old.known, &old.held),
                                       .brought = search_make_list(&new, &new.known, &new.brought),
@@ -560,20 +557,20 @@ plan_event(const struct machine *machine, struct bytes from, struct bytes to, js
                                       .actor = actor != NULL ? bytes_text(actor) : BYTES_NONE,
                                       .now = clock_wall_us(),
                                       .arena = &new.arena};
-    for (uint16_t i = 0; state >= 0 && wanted >= 0 && !is_found && i < machine_event_count(machine);
-         i++) {
+    for (uint16_t i = 0; state >= 0 && wanted >= 0 && i < machine_event_count(machine); i++) {
         struct machine_step step;
         struct machine_refusal refusal;
         command.event = i;
         buf_clear(&new.scratch);
-        is_found = machine_accepts(machine, command.state, i) &&
-                   machine_transition(machine, &command, &new.scratch, &step, &refusal) == QO_OK &&
-                   step.to == wanted;
-        *event_out = i;
+        if (machine_accepts(machine, command.state, i) &&
+            machine_transition(machine, &command, &new.scratch, &step, &refusal) == QO_OK &&
+            step.to == wanted) {
+            out[count++] = i;
+        }
     }
     free_search(&old);
     free_search(&new);
-    return is_found;
+    return count;
 }
 
 bool

@@ -25,6 +25,7 @@ record_release(struct record *record)
     json_decref(record->rows);
     json_decref(record->lines);
     json_decref(record->unknown_terms);
+    buf_free(&record->money_notes);
     *record = (struct record){.line = 0};
 }
 
@@ -227,6 +228,8 @@ read_row(const struct records *records, struct record *record, const struct csv_
             records_check_id(records, record, cell);
         }
     }
+    record->is_skipped =
+        records->columns.skips_unnamed && row->problem == NULL && record->id == NULL;
 }
 
 struct reader {
@@ -281,6 +284,8 @@ read_object(const struct records *records, struct record *record, const struct i
                             item->problem != NULL ? item->problem : "is not an object");
     }
     members_visit(&records->columns, item->value, read_member, &reader);
+    record->is_skipped = records->columns.skips_unnamed &&
+                         (record->id != NULL ? record->id[0] == '\0' : record->problem == NULL);
 }
 
 /* Checks that the order did not enter its state before its creation. A date without a time of day
@@ -579,6 +584,9 @@ records_next(struct records *records, struct record *record_out)
     }
     compare_times(record_out);
     records_check_sums(records, record_out);
+    if (!records->options->rows_are_steps) {
+        (void)record_convert_money(record_out, NULL);
+    }
     if (record_out->state < 0 && state != NULL) {
         set_state(records, record_out, bytes_text(state));
     }

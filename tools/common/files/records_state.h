@@ -77,6 +77,9 @@ void records_read_member(const struct records *records, struct record *record,
 /* Remembers a cell such as n/a if its field is added up. */
 void records_note_term(struct record *record, const struct field *field, struct bytes cell,
                        struct bytes item_name);
+/* Remembers the factor and the currency of a value that was read from `text`, if it is money. */
+void records_note_money(const struct records *records, struct record *record,
+                        const struct field *field, struct bytes text, json_t *value);
 /* Rejects a complete order if one of its sums has both numbers and such a cell. */
 void records_check_sums(const struct records *records, struct record *record);
 /* Reads a time for an attribute, COLUMN_CREATED or COLUMN_ENTERED. */

@@ -5,8 +5,9 @@
  * each is a hash of its articles. So a repeat continues where an earlier run stopped, even if later
  * rows were corrected. If a booked row differs, its order fails before a new one is sent.
  *
- * Before the first order, reads find the existing orders and the losses that would be refused. A
- * principal without the right `read` skips these checks, and relies on the request ids.
+ * Before the first order, reads find the existing orders and the rows that would be refused. A
+ * principal without the right `read` skips these checks, and relies on the request ids. The
+ * cluster checks `expect_capacity` again in the step that books an order.
  */
 #include "files/bookings.h"
 
@@ -18,6 +19,7 @@
 #include "common/hash.h"
 #include "ctl.h"
 #include "failures.h"
+#include "files/new_names.h"
 #include "output.h"
 #include "tools/json.h"
 #include "tools/results.h"
@@ -45,8 +47,9 @@ struct booking {
     uint32_t orders;           /* Orders that exist, or would after a dry run. */
     uint32_t booked, repeated; /* Articles that this run has booked, and that an earlier one has. */
     bool may_read;
-    json_t *changes; /* Rows for `change_columns`; empty without --dry-run. */
-    json_t *error;   /* Why the booking has failed, or NULL. */
+    int64_t default_capacity; /* Of the kind. */
+    json_t *changes;          /* Rows for `change_columns`; empty without --dry-run. */
+    json_t *error;            /* Why the booking has failed, or NULL. */
 };
 
 static const struct table_column change_columns[] = {
@@ -138,19 +141,49 @@ make_request_id(const struct booking *booking, char out[2 * HASH_BYTES + 1])
     buf_free(&all);
 }
 
-static struct qo_attributes *
-make_attributes(const struct booking *booking)
+/* Sets the parameter `key` to {name: counts}, unless `counts` is empty. Takes ownership of it. */
+static void
+set_counts(struct qo_request *request, const char *key, const char *name, json_t *counts)
 {
-    const char *names[QO_COUNTS_MAX];
-    int64_t quantities[QO_COUNTS_MAX];
-    for (uint32_t i = 0; i < booking->order.count; i++) {
-        names[i] = booking->order.articles[i].name;
-        quantities[i] = booking->order.articles[i].quantity;
+    struct buf raw = {0};
+    json_t *value = json_pack("{s:O}", name, counts);
+    if (json_object_size(counts) > 0) {
+        (void)json_to_messagepack(value, &raw);
+        (void)qo_request_set_raw(request, key, raw.data, raw.size);
     }
-    struct qo_attributes *attributes = qo_attributes_new();
-    (void)qo_attributes_add_counts(attributes, booking->ctl->book, names, quantities,
-                                   booking->order.count);
-    return attributes;
+    json_decref(value);
+    json_decref(counts);
+    buf_free(&raw);
+}
+
+static struct qo_request *
+make_request(const struct booking *booking)
+{
+    const struct ctl *ctl = booking->ctl;
+    char request_id[2 * HASH_BYTES + 1];
+    make_request_id(booking, request_id);
+    struct qo_request *request = qo_request_new("order.create", QO_EFFECT_WRITE);
+    const char *const texts[][2] = {{"id", booking->order.id},
+                                    {"machine", booking->kind},
+                                    {"request_id", request_id},
+                                    {"actor", ctl->actor},
+                                    {"reason", ctl->reason}};
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
+        if (texts[i][1] != NULL) {
+            (void)qo_request_set_text(request, texts[i][0], texts[i][1]);
+        }
+    }
+    json_t *quantities = json_object(), *expected = json_object();
+    for (uint32_t i = 0; i < booking->order.count; i++) {
+        const struct article *article = &booking->order.articles[i];
+        json_set(quantities, article->name, json_integer(article->quantity));
+        if (article->expected >= 0) {
+            json_set(expected, article->name, json_integer(article->expected));
+        }
+    }
+    set_counts(request, "attributes", ctl->book, quantities);
+    set_counts(request, "expect_capacity", booking->kind, expected);
+    return request;
 }
 
 /* -- Failures -------------------------------------------------------------------------------- */
@@ -207,7 +240,14 @@ report_failure(struct booking *booking, enum qo_outcome outcome, struct qo_failu
         buf_put_u8(&message, 0);
         failure.message = (const char *)message.data;
     }
-    ctl_explain_failure(booking->ctl, outcome, &failure, NULL);
+    if (failure.code == QO_CODE_VERSION_CONFLICT) {
+        fprintf(stderr,
+                "quorderctl: version_conflict: %s\nSee what has moved with quorderctl "
+                "resource history, then correct the quantity and `expect_capacity`.\n",
+                failure.message);
+    } else {
+        ctl_explain_failure(booking->ctl, outcome, &failure, NULL);
+    }
     booking->error = json_of_failure(&failure);
     buf_free(&message);
     if (failure.code == QO_CODE_NOT_FOUND) {
@@ -297,6 +337,12 @@ skip_booked_orders(struct booking *booking)
     return status;
 }
 
+static int64_t
+number_at(json_t *resources, size_t index, const char *key)
+{
+    return json_integer_value(json_object_get(json_array_get(resources, index), key));
+}
+
 /* Appends the resources of the articles that are not booked to the list `resources`. */
 static int
 read_resources(struct booking *booking, json_t *resources)
@@ -304,8 +350,8 @@ read_resources(struct booking *booking, json_t *resources)
     int status = EXIT_OK;
     uint32_t next = count_done(booking);
     while (next < booking->count && status == EXIT_OK && booking->may_read) {
-        const char *names[QO_IDS_MAX];
-        uint32_t count = 0;
+        const char *names[QO_IDS_MAX] = {"*"};
+        uint32_t count = 1;
         while (next < booking->count && count < QO_IDS_MAX) {
             names[count++] = booking->articles[next++].name;
         }
@@ -316,6 +362,8 @@ read_resources(struct booking *booking, json_t *resources)
         status = check_read(booking, result);
         if (status == EXIT_OK && booking->may_read) {
             json_t *page = json_of_key(result, "resources");
+            booking->default_capacity = number_at(page, 0, "capacity");
+            (void)json_array_remove(page, 0);
             (void)json_array_extend(resources, page);
             json_decref(page);
         }
@@ -323,12 +371,6 @@ read_resources(struct booking *booking, json_t *resources)
         qo_request_free(request);
     }
     return status;
-}
-
-static int64_t
-number_at(json_t *resources, size_t index, const char *key)
-{
-    return json_integer_value(json_object_get(json_array_get(resources, index), key));
 }
 
 /* Lists the losses that exceed their capacity, and fails as the first of them would. */
@@ -358,6 +400,62 @@ check_losses(struct booking *booking, json_t *resources)
         fprintf(stderr, "In all, %u losses exceed their capacity.\n", count);
     }
     return count == 0 ? EXIT_OK : report_failure(booking, QO_OUTCOME_REFUSED, failure);
+}
+
+/* Lists the articles that do not have their expected capacity, and fails as the first would. */
+static int
+check_expected(struct booking *booking, json_t *resources)
+{
+    const struct article *articles = booking->articles + count_done(booking);
+    char message[64];
+    struct qo_failure failure = {
+        .code = QO_CODE_VERSION_CONFLICT, .message = message, .has_capacity = true};
+    uint32_t count = 0;
+    for (size_t i = 0; i < json_array_size(resources); i++) {
+        int64_t capacity = number_at(resources, i, "capacity");
+        if (articles[i].expected >= 0 && articles[i].expected != capacity) {
+            failure.capacity = count++ == 0 ? capacity : failure.capacity;
+            fprintf(stderr, "line %llu: the capacity of '%s' is %lld, not %lld.\n",
+                    (unsigned long long)articles[i].line, articles[i].name, (long long)capacity,
+                    (long long)articles[i].expected);
+        }
+    }
+    (void)snprintf(message, sizeof message, "%u %s not as expected.", count,
+                   count == 1 ? "capacity is" : "capacities are");
+    return count == 0 ? EXIT_OK : report_failure(booking, QO_OUTCOME_REFUSED, failure);
+}
+
+/* Fails before the first order, and in a dry run, if the cluster would reject `expect_capacity`. */
+static int
+check_level(struct booking *booking)
+{
+    bool expects = false;
+    for (uint32_t i = count_done(booking); i < booking->count; i++) {
+        expects = expects || booking->articles[i].expected >= 0;
+    }
+    const struct qo_failure failure = {
+        .code = QO_CODE_BAD_REQUEST,
+        .field = "expect_capacity",
+        .message =
+            "`expect_capacity` needs a higher cluster level: run `quorderctl cluster upgrade`."};
+    return !expects || ctl_can_migrate(booking->ctl)
+               ? EXIT_OK
+               : report_failure(booking, QO_OUTCOME_REFUSED, failure);
+}
+
+static void
+report_new_articles(const struct booking *booking, json_t *resources)
+{
+    const struct article *articles = booking->articles + count_done(booking);
+    json_t *lines = json_object();
+    for (size_t i = 0; i < booking->count - count_done(booking); i++) {
+        if (!booking->may_read ||
+            number_at(resources, i, "capacity") == booking->default_capacity) {
+            json_set(lines, articles[i].name, json_natural(articles[i].line));
+        }
+    }
+    new_names_report(booking->ctl, booking->kind, lines);
+    json_decref(lines);
 }
 
 /* Adds the capacities that would change to `booking->changes`. */
@@ -393,8 +491,11 @@ check_booking(struct booking *booking)
     if (status == EXIT_OK && booking->may_read) {
         status = skip_booked_orders(booking);
     }
-    if (status == EXIT_OK && (is_loss || booking->ctl->dry_run)) {
-        status = read_resources(booking, resources);
+    status = status == EXIT_OK ? check_level(booking) : status;
+    status = status == EXIT_OK ? read_resources(booking, resources) : status;
+    if (status == EXIT_OK) {
+        report_new_articles(booking, resources);
+        status = check_expected(booking, resources);
     }
     if (status == EXIT_OK && is_loss) {
         status = check_losses(booking, resources);
@@ -411,29 +512,21 @@ check_booking(struct booking *booking)
 static int
 send_order(struct booking *booking)
 {
-    struct ctl *ctl = booking->ctl;
-    char request_id[2 * HASH_BYTES + 1];
-    make_request_id(booking, request_id);
-    struct qo_attributes *attributes = make_attributes(booking);
-    struct qo_request request = {.method = QO_METHOD_CREATE,
-                                 .id = booking->order.id,
-                                 .machine = booking->kind,
-                                 .attributes = attributes,
-                                 .actor = ctl->actor,
-                                 .reason = ctl->reason,
-                                 .request_id = request_id};
-    struct qo_result *result = ctl_call(ctl, &request);
+    struct qo_request *request = make_request(booking);
+    ctl_set_subject(booking->ctl,
+                    &(struct qo_request){.id = booking->order.id, .machine = booking->kind});
+    struct qo_result *result = ctl_call(booking->ctl, request);
     int status = EXIT_OK;
     if (result != NULL && qo_result_outcome(result) == QO_OUTCOME_OK) {
         end_order(booking,
                   qo_result_receipt(result)->replayed ? &booking->repeated : &booking->booked);
     } else if (result != NULL && qo_result_code(result) == QO_CODE_REQUEST_ID_REUSED) {
-        end_order(booking, &booking->repeated); /* The same rows, with another reason or actor. */
+        end_order(booking, &booking->repeated); /* The same rows, with other options. */
     } else {
         status = check_booking_result(booking, result);
     }
     qo_result_free(result);
-    qo_attributes_free(attributes);
+    qo_request_free(request);
     return status;
 }
 

@@ -15,7 +15,8 @@ struct ctl;
 struct article {
     const char *name;
     int64_t quantity;
-    uint64_t line; /* In the file. */
+    int64_t expected; /* The capacity that it must have before, or -1 for any. */
+    uint64_t line;    /* Of its first row. */
 };
 
 /* Checks the options --book and --id. Returns false after printing the problem. */

@@ -6,7 +6,7 @@
  * not sent if its resource has this capacity already (`may_inherit` below is the exception). The
  * whole file is read before anything is sent, because if several rows name the same resource, all
  * of them are rejected. Many requests are in flight at a time; their results are reported in the
- * order of the file. With --book, bookings.h sends the rows instead.
+ * order of the file. With --book, such rows are added up, and bookings.h sends them.
  *
  * Thread: main. Memory: the file, and about 1 KiB for each row.
  */
@@ -21,6 +21,7 @@
 #include "failures.h"
 #include "files/bookings.h"
 #include "files/capacities.h"
+#include "files/new_names.h"
 #include "files/refused.h"
 #include "machines/definitions.h"
 #include "output.h"
@@ -65,6 +66,7 @@ struct capacity_row {
      * make sure that it gets its own, the row is sent even if `is_equal` is set. */
     bool may_inherit;
     bool is_sent;
+    bool is_added; /* An earlier row of the same article includes this quantity. */
     struct pending pending;
 };
 
@@ -133,11 +135,30 @@ check_row(struct capacity_row *row, const char *common_kind)
     }
 }
 
-/* If a resource appears in several rows, rejects all of them. */
 static void
-reject_repeated(struct capacity_file *file)
+add_up_rows(struct capacity_row *first, struct capacity_row *row)
+{
+    if (first->expected >= 0 && row->expected >= 0 && first->expected != row->expected) {
+        (void)record_reject(&row->record,
+                            "an earlier row of '%s' has another `expect_capacity`; write the "
+                            "capacity of the whole article",
+                            row->name);
+    } else if (row->capacity > QO_COUNT_MAX - first->capacity) {
+        (void)record_reject(&row->record, "the sum of '%s' is too large", row->name);
+    } else {
+        first->capacity += row->capacity;
+        first->expected = first->expected >= 0 ? first->expected : row->expected;
+        row->is_added = true;
+    }
+}
+
+/* If a resource appears in several rows, adds them up for a booking, and otherwise rejects them. */
+static void
+resolve_repeated(struct capacity_file *file)
 {
     struct seen seen = {.count = 0};
+    const struct capacity_row *first_added = NULL;
+    uint32_t added = 0;
     for (uint32_t i = 0; i < file->count; i++) {
         struct capacity_row *row = &file->all[i];
         char whole[QO_NAME_MAX + QO_ID_MAX + 2];
@@ -146,7 +167,10 @@ reject_repeated(struct capacity_file *file)
         }
         (void)snprintf(whole, sizeof whole, "%s/%s", row->kind, row->name);
         uint64_t before = seen_add(&seen, whole, i + 1);
-        if (before != 0) {
+        if (before != 0 && file->ctl->book != NULL) {
+            add_up_rows(&file->all[before - 1], row);
+            first_added = added++ == 0 ? row : first_added;
+        } else if (before != 0) {
             struct capacity_row *both[] = {&file->all[before - 1], row};
             for (size_t j = 0; j < 2; j++) {
                 (void)record_reject(&both[j]->record,
@@ -155,6 +179,12 @@ reject_repeated(struct capacity_file *file)
                                     (unsigned long long)both[1]->record.line);
             }
         }
+    }
+    if (first_added != NULL) {
+        fprintf(stderr,
+                "Adding %u row%s to an earlier row of the same article, first '%s' in line %llu.\n",
+                added, added == 1 ? "" : "s", first_added->name,
+                (unsigned long long)first_added->record.line);
     }
     seen_free(&seen);
 }
@@ -165,7 +195,13 @@ read_capacities(struct capacity_file *file)
 {
     const char *path = file->ctl->arguments[0];
     struct record record;
+    unsigned long long skipped = 0, first_skipped = 0;
     while (records_next(file->records, &record)) {
+        if (record.is_skipped) {
+            first_skipped = skipped++ == 0 ? record.line : first_skipped;
+            record_release(&record);
+            continue;
+        }
         if (file->count == ROWS_MAX) {
             record_release(&record);
             fprintf(stderr, "quorderctl: '%s' has more than %d rows; split it.\n", path,
@@ -185,7 +221,11 @@ read_capacities(struct capacity_file *file)
         fprintf(stderr, "quorderctl: '%s' %s. Nothing was changed.\n", path, failure);
         return EXIT_ERROR;
     }
-    reject_repeated(file);
+    if (skipped > 0) {
+        fprintf(stderr, "Ignoring %llu row%s without a name, first in line %llu.\n", skipped,
+                skipped == 1 ? "" : "s", first_skipped);
+    }
+    resolve_repeated(file);
     return EXIT_OK;
 }
 
@@ -267,6 +307,27 @@ compare_all(struct capacity_file *file)
         compared[count++] = row;
     }
     return status == EXIT_OK && count > 0 ? compare_capacities(file, compared, count) : status;
+}
+
+static void
+report_new_resources(struct capacity_file *file)
+{
+    json_t *kinds = json_object(), *lines = NULL;
+    const char *kind = NULL;
+    for (uint32_t i = 0; i < file->count; i++) {
+        const struct capacity_row *row = &file->all[i];
+        if (row->record.problem == NULL && row->may_inherit) {
+            if (json_object_get(kinds, row->kind) == NULL) {
+                json_set(kinds, row->kind, json_object());
+            }
+            json_set(json_object_get(kinds, row->kind), row->name, json_natural(row->record.line));
+        }
+    }
+    json_object_foreach(kinds, kind, lines)
+    {
+        new_names_report(file->ctl, kind, lines);
+    }
+    json_decref(kinds);
 }
 
 /* -- Sending --------------------------------------------------------------------------------- */
@@ -374,8 +435,6 @@ check_booked_row(struct capacity_row *row, const char *kind)
                             row->kind, kind);
     } else if (strcmp(row->name, "*") == 0) {
         (void)record_reject(&row->record, "the default `*` cannot be booked");
-    } else if (row->expected >= 0) {
-        (void)record_reject(&row->record, "a booking has no `expect_capacity`");
     }
 }
 
@@ -385,6 +444,7 @@ book_rows(struct capacity_file *file)
 {
     struct article *articles = mem_zalloc((file->count + 1) * sizeof *articles);
     const char *kind = NULL;
+    bool has_unnamed = false;
     uint32_t count = 0;
     for (uint32_t i = 0; i < file->count; i++) {
         struct capacity_row *row = &file->all[i];
@@ -394,14 +454,18 @@ book_rows(struct capacity_file *file)
         }
         if (row->record.problem != NULL) {
             refused_add(&file->refused, &row->record);
-        } else if (bookings_include(file->ctl, row->capacity)) {
-            articles[count++] = (struct article){row->name, row->capacity, row->record.line};
+            has_unnamed = has_unnamed || row->record.id == NULL;
+        } else if (!row->is_added && bookings_include(file->ctl, row->capacity)) {
+            articles[count++] =
+                (struct article){row->name, row->capacity, row->expected, row->record.line};
         }
     }
     int status = EXIT_ERROR;
     if (file->refused.count > 0) {
-        fprintf(stderr, "quorderctl: nothing was booked. Correct these rows, and send the whole "
-                        "file again with the same --id.\n");
+        fprintf(stderr,
+                "quorderctl: nothing was booked. Correct these rows, and send the whole "
+                "file again with the same --id.\n%s",
+                has_unnamed ? "To skip rows without a name, write --map 'COLUMN=name?'.\n" : "");
     } else {
         status = bookings_send(file->ctl, kind != NULL ? kind : "", articles, count);
     }
@@ -444,6 +508,7 @@ set_capacities(struct capacity_file *file)
 {
     int status = compare_all(file);
     if (status == EXIT_OK) {
+        report_new_resources(file);
         status = send_capacities(file);
         print_sums(file);
     }

@@ -30,6 +30,7 @@
 #include "tools/records.h"
 #include "tools/results.h"
 #include "tools/seen.h"
+#include "tools/text.h"
 
 /* The maximum size, as JSON, of the attributes in one batch. It is well below the limit of a
  * message, because `1.0,` has 4 bytes in JSON but 9 in MessagePack, and rows have other fields. */
@@ -53,6 +54,8 @@ struct sending {
     struct refused_rows refused;
     struct forecast *forecast;  /* NULL unless this is a dry run. */
     struct seen forecast_steps; /* In a dry run: the step_key() of each row that can be moved. */
+    struct seen warnings;       /* The choices between events that have been reported. */
+    json_t *events;             /* The number of moved rows, by event. */
     struct row rows[QO_IDS_MAX];
     uint32_t count;
     size_t bytes; /* The size of the attributes of `rows`, as JSON. */
@@ -126,6 +129,54 @@ report_times(struct sending *sending)
     }
 }
 
+static bool
+is_event_allowed(const struct ctl *ctl, struct bytes event)
+{
+    for (uint32_t i = 0; i < ctl->events_count; i++) {
+        if (bytes_equal(event, bytes_text(ctl->events[i]))) {
+            return true;
+        }
+    }
+    return ctl->events_count == 0;
+}
+
+/* Returns the first event by name that leads the order to `wanted`, or -1. Warns once of each
+ * choice, because the events may differ in their effects, such as a refund. */
+static int32_t
+choose_event(struct sending *sending, const struct machine *machine, const struct record *record,
+             json_t *order, struct bytes wanted)
+{
+    uint16_t events[QO_EVENTS_MAX];
+    const char *state = json_string_value(json_object_get(order, "state"));
+    uint32_t found =
+        plan_events(machine, bytes_text(state), wanted, json_object_get(order, "attributes"),
+                    record->attributes, record->id, json_string_value(sending->actor), events);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < found; i++) {
+        if (is_event_allowed(sending->ctl, machine_event_name(machine, events[i]))) {
+            events[count++] = events[i];
+        }
+    }
+    if (count > 1) {
+        struct buf choice = {0};
+        text_format(&choice, "from %s to %.*s", state, BYTES_FORMAT(wanted));
+        for (uint32_t i = 0; i < count; i++) {
+            text_format(&choice, "%s `%.*s`",
+                        i == 0   ? "; using"
+                        : i == 1 ? ", not"
+                                 : " or",
+                        BYTES_FORMAT(machine_event_name(machine, events[i])));
+        }
+        buf_put_u8(&choice, '\0');
+        if (seen_add(&sending->warnings, (const char *)choice.data, record->line) == 0) {
+            fprintf(stderr, "line %llu: warning: several events lead %s. Choose with --event.\n",
+                    (unsigned long long)record->line, (const char *)choice.data);
+        }
+        buf_free(&choice);
+    }
+    return count > 0 ? events[0] : -1;
+}
+
 /* Finds the event that brings the order into the state of its row. `order` is JSON null if the
  * order does not exist. */
 static void
@@ -133,7 +184,6 @@ plan_row(struct sending *sending, struct row *row, json_t *order)
 {
     struct record *record = &row->record;
     char why[PLAN_WHY_SIZE];
-    uint16_t event = 0;
     struct bytes wanted = machine_state_name(sending->machine, (uint16_t)record->state);
     const char *name = json_string_value(json_object_get(order, "machine"));
     const char *state = json_string_value(json_object_get(order, "state"));
@@ -148,15 +198,21 @@ plan_row(struct sending *sending, struct row *row, json_t *order)
     const struct machine *machine =
         machine_cache_get(&sending->cache, name,
                           (uint64_t)json_integer_value(json_object_get(order, "machine_version")));
-    json_t *held = json_object_get(order, "attributes");
     if (machine == NULL) {
         (void)record_reject(record, "the machine of order '%s' cannot be read", record->id);
-    } else if (!plan_event(machine, bytes_text(state), wanted, held, record->attributes, record->id,
-                           json_string_value(sending->actor), &event, why)) {
+        return;
+    }
+    if (!record_convert_money(record, json_object_get(order, "attributes"))) {
+        return;
+    }
+    int32_t event = choose_event(sending, machine, record, order, wanted);
+    if (event < 0) {
         if (has_passed(sending, record, wanted)) {
             sending->unchanged++;
         } else {
-            (void)record_reject(record, "%s", why);
+            (void)record_reject(record, "no %s leads from %s to %.*s with these attributes",
+                                sending->ctl->events_count > 0 ? "--event" : "event", state,
+                                BYTES_FORMAT(wanted));
         }
     } else {
         struct plan_step step = {.event = event};
@@ -169,7 +225,7 @@ plan_row(struct sending *sending, struct row *row, json_t *order)
         row->attributes =
             plan_step_attributes(machine, &step, record->attributes, row->since_us, why);
         (void)snprintf(row->event, sizeof row->event, "%.*s",
-                       BYTES_FORMAT(machine_event_name(machine, event)));
+                       BYTES_FORMAT(machine_event_name(machine, (uint16_t)event)));
         (void)snprintf(row->from, sizeof row->from, "%s", state);
         if (row->attributes == NULL) {
             (void)record_reject(record, "%s", why);
@@ -214,13 +270,21 @@ plan_rows(struct sending *sending)
     return EXIT_OK;
 }
 
+static void
+count_moved(struct sending *sending, const struct row *row)
+{
+    json_int_t before = json_integer_value(json_object_get(sending->events, row->event));
+    json_set(sending->events, row->event, json_integer(before + 1));
+    sending->moved++;
+    sending->early += row->is_early ? 1 : 0;
+}
+
 /* Counts or rejects a row. A row without a final answer is neither moved nor refused. */
 static void
 handle_item(struct sending *sending, struct row *row, const struct qo_item *item)
 {
     if (item->outcome == QO_OUTCOME_OK) {
-        sending->moved++;
-        sending->early += row->is_early ? 1 : 0;
+        count_moved(sending, row);
     } else if (item->outcome == QO_OUTCOME_REFUSED) {
         refused_set_reason(&row->record, item->failure->message);
     }
@@ -232,10 +296,11 @@ try_rows(struct sending *sending, struct row **rows, uint32_t count)
 {
     json_t *writes = json_array();
     for (uint32_t i = 0; i < count; i++) {
-        json_add(writes, json_pack("[{s:s,s:s,s:s,s:s,s:O,s:o}]", "op", "transition", "id",
+        json_add(writes, json_pack("[{s:s,s:s,s:s,s:s,s:O,s:o,s:o}]", "op", "transition", "id",
                                    rows[i]->record.id, "event", rows[i]->event, "expect_state",
                                    rows[i]->from, "attributes", rows[i]->record.attributes, "actor",
-                                   json_text(sending->ctl->actor)));
+                                   json_text(sending->ctl->actor), "reason",
+                                   json_text(sending->ctl->reason)));
         if (rows[i]->since_us != 0) {
             json_set(json_array_get(json_array_get(writes, i), 0), "since",
                      json_integer(rows[i]->since_us));
@@ -249,8 +314,7 @@ try_rows(struct sending *sending, struct row **rows, uint32_t count)
         if (prediction.code != QO_CODE_OK) {
             refused_set_reason(&rows[i]->record, prediction.message);
         } else if (status == EXIT_OK) {
-            sending->moved++;
-            sending->early += rows[i]->is_early ? 1 : 0;
+            count_moved(sending, rows[i]);
             (void)seen_add(&sending->forecast_steps, step_key(&rows[i]->record).text, 1);
         }
     }
@@ -274,7 +338,8 @@ send_rows(struct sending *sending)
                                                         .event = row->event,
                                                         .expect_state = row->from,
                                                         .attributes = row->attributes,
-                                                        .actor = sending->ctl->actor};
+                                                        .actor = sending->ctl->actor,
+                                                        .reason = sending->ctl->reason};
         }
     }
     if (count == 0) {
@@ -368,6 +433,7 @@ print_sums(const struct sending *sending)
         json_set(sums, "moved", json_natural(sending->moved));
         json_set(sums, "unchanged", json_natural(sending->unchanged));
         json_set(sums, "refused", json_natural(sending->refused.count));
+        json_set(sums, "events", json_incref(sending->events));
         json_set(sums, "dry_run", json_boolean(ctl->dry_run));
         ctl_print_json(ctl, sums);
         json_decref(sums);
@@ -377,6 +443,12 @@ print_sums(const struct sending *sending)
            (unsigned long long)sending->total, sending->total == 1 ? "" : "s",
            (unsigned long long)sending->moved, ctl->dry_run ? "can be moved" : "moved",
            (unsigned long long)sending->unchanged, (unsigned long long)sending->refused.count);
+    const char *event = NULL;
+    json_t *count = NULL;
+    json_object_foreach(sending->events, event, count)
+    {
+        printf("  %lld by the event `%s`\n", (long long)json_integer_value(count), event);
+    }
 }
 
 /* Finds the machine of the order in the first row. `out` gets its name, or "" if there is no such
@@ -483,6 +555,7 @@ run_order_send(struct ctl *ctl)
         forecast_limit_log();
     }
     sending->ctl = ctl;
+    sending->events = json_object();
     sending->cache.ctl = ctl;
     int status = open_rows(sending, &options);
     status = status == EXIT_OK ? find_actor(sending) : status;
@@ -497,6 +570,8 @@ run_order_send(struct ctl *ctl)
     status = status == EXIT_OK && sending->refused.count > 0 ? EXIT_ERROR : status;
     records_close(sending->records);
     json_decref(sending->actor);
+    json_decref(sending->events);
+    seen_free(&sending->warnings);
     machine_cache_free(&sending->cache);
     mem_free(sending);
     return status;

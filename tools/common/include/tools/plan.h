@@ -71,13 +71,13 @@ bool plan_find(struct plans *plans, uint16_t state, json_t *attributes,
  * `why`. */
 bool plan_place(const struct machine *machine, uint16_t state, json_t *attributes,
                 struct plan_step *step_out, char why[PLAN_WHY_SIZE]);
-/* Finds an event that leads an order from the state `from` into the state `to`. `held` are the
- * attributes that the order has, and `brought` are those that the request will contain. Conditions
- * can read the order's `id` and the `actor`, which may be NULL. If there is no such event, returns
- * false with the reason in `why`. */
-bool plan_event(const struct machine *machine, struct bytes from, struct bytes to, json_t *held,
-                json_t *brought, const char *id, const char *actor, uint16_t *event_out,
-                char why[PLAN_WHY_SIZE]);
+/* Finds the events that lead an order from the state `from` into the state `to`, sorted by name,
+ * and returns their number. `held` are the attributes that the order has, and `brought` are those
+ * that the request will contain. Conditions can read the `id` and the `actor`, which may be NULL.
+ */
+uint32_t plan_events(const struct machine *machine, struct bytes from, struct bytes to,
+                     json_t *held, json_t *brought, const char *id, const char *actor,
+                     uint16_t out[QO_EVENTS_MAX]);
 void plans_free(struct plans *plans);
 
 /* Returns the attributes for the request of a step: those that the step brings and the order has.

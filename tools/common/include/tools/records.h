@@ -66,6 +66,8 @@ struct record {
     json_t *rows;                   /* Further rows of the same order, or NULL. */
     json_t *lines;                  /* If `rows` is set, maps each row's text to its line. */
     json_t *unknown_terms;          /* Cells such as n/a in sums, or NULL. */
+    struct buf money_notes;         /* For record_convert_money(). */
+    bool is_skipped;                /* A resource without a name, with the map `SKU=name?`. */
     char *problem;                  /* A phrase without a full stop; NULL if the record is valid. */
 
     /* The calendar dates of `created_us` and `entered_us` as written in the file, ignoring any
@@ -76,6 +78,10 @@ void record_release(struct record *record);
 /* Sets the problem of the record, unless it already has one. Returns false. */
 bool record_reject(struct record *record, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+/* Checks the amounts against the `money` of their attributes, and completes the factor `*money`.
+ * Returns false if the record has a problem. records_next() does this, except with
+ * `rows_are_steps`: the currency may then be in `stored`, the attributes of the existing order. */
+bool record_convert_money(struct record *record, json_t *stored);
 
 struct records;
 

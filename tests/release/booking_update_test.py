@@ -29,6 +29,11 @@ class BookingUpdate(updates.Updates):
         self.stop_and_update()
         for words in (), ("--dry-run",):
             self.assertRegex(self.book(BUILD, "new", "5", *words), "(?s)cluster upgrade.*booked nothing")
+        create = {"id": "x", "machine": "stock", "expect_capacity": {"stock": {"mug": 5}}}
+        with self.cluster.client() as client:
+            batch = {"atomic": True, "operations": [{"op": "create", **create}]}
+            for method, params in ("order.create", create), ("order.batch", batch):
+                self.assertEqual(self.refused(100, client.call, method, **params)["reason"], "level")
         harness.eventually(self.upgrade, what="an upgrade of the level")
         # After an amendment, only the request ids show the repeat.
         self.ctl("order", "amend", "old-1", "-a", "received=a-0=1", "--reason", "typo")

@@ -38,7 +38,7 @@ target_link_libraries(qo_tools_monitor PUBLIC qo_tools PRIVATE PkgConfig::MICROH
 qo_module(tools_records
     SOURCES
         files/amounts.c files/bounds.c files/cells.c files/columns.c files/counts.c files/dates.c
-        files/join.c files/members.c files/money.c files/rows.c
+        files/join.c files/members.c files/money.c files/record.c files/rows.c
         files/plan.c files/records.c files/refused.c files/search.c files/seen.c files/survey.c
         files/table.c files/versions.c files/typed.c operations.c renames.c
     HEADERS

@@ -248,7 +248,7 @@ check_currencies(const struct records *records, struct record *record, const str
             BYTES_FORMAT(machine_attribute_name(records->machine, (uint16_t)attribute)),
             found->names[0], (unsigned long long)found->lines[0], found->names[1],
             (unsigned long long)found->lines[1],
-            is_money(records, field) ? "write " MONEY_FACTOR " after the column in its --map"
+            is_money(records, field) ? "use the factor " MONEY_FACTOR " in its --map"
                                      : "import each currency from a file of its own");
     }
 }

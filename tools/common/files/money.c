@@ -53,7 +53,7 @@ read_code(struct bytes text, char out[CODE_SIZE])
             out[0] = '\0';
             return;
         }
-        out[i] = (char)toupper(text.data[i]);
+        out[i] = (char)(text.data[i] & ~0x20);
     }
 }
 
@@ -169,7 +169,7 @@ check_note(struct record *record, const struct money_note *note, json_t *stored)
     } else if (note->zeros != ZEROS_OF_MONEY && note->zeros != decimals) {
         (void)record_reject(record,
                             "`%.*s` is in %s, which has %d decimals, so the factor %.*s is wrong; "
-                            "write " MONEY_FACTOR " after the column in its --map",
+                            "use the factor " MONEY_FACTOR " in its --map",
                             BYTES_FORMAT(name), code, decimals, note->zeros + 1, "1000000000");
     }
 }

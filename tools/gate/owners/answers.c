@@ -1,13 +1,13 @@
 /* See answers.h. Thread: see answers.h. */
 #include "owners/answers.h"
 
-#include "common/assert.h"
 #include "gate.h"
 #include "http/named.h"
-#include "tools/json.h"
 #include "tools/print.h"
 #include "tools/results.h"
 #include "tools/text.h"
+#include "wire/reader.h"
+#include "wire/writer.h"
 
 /* A key that owners see. A list of keys ends with a NULL name. schemas.txt describes the keys. */
 struct key {
@@ -35,45 +35,80 @@ static const struct key receipt_keys[] = {CHANGE, PLAIN("replayed"), END};
 static const struct key orders_keys[] = {{"orders", order_keys}, PLAIN("cursor"), END};
 static const struct key history_keys[] = {{"events", event_keys}, PLAIN("more"), END};
 
-/* `value` is a record, a list of records, or null. */
-static json_t *
-/* NOLINTNEXTLINE(misc-no-recursion): only as deep as `keys`. */
-select_keys(json_t *value, const struct key *keys)
+/* Returns the encoded value of a key, or BYTES_NONE. */
+static struct bytes
+find_value(struct bytes map, struct bytes name)
 {
-    if (value == NULL || json_is_null(value)) {
-        return json_null();
+    struct wire_reader reader = wire_reader_of(map);
+    for (uint32_t left = wire_read_map(&reader); left > 0 && !reader.failed; left--) {
+        struct bytes key = wire_read_text(&reader), value;
+        if (wire_skip(&reader, &value) && bytes_equal(key, name)) {
+            return value;
+        }
     }
-    if (keys == NULL) {
-        return json_incref(value);
-    }
-    json_t *selected = json_is_array(value) ? json_array() : json_object();
-    for (size_t i = 0; i < json_array_size(value); i++) {
-        json_add(selected, select_keys(json_array_get(value, i), keys));
-    }
-    for (const struct key *key = keys; json_is_object(value) && key->name != NULL; key++) {
-        json_set(selected, key->name, select_keys(json_object_get(value, key->name), key->inside));
-    }
-    return selected;
+    return BYTES_NONE;
 }
 
-/* Takes ownership of `full`. The caller frees the result, which is MessagePack. */
-static struct buf
-pack_keys(json_t *full, const struct key *keys)
+static void
+put_visible(struct buf *out, struct bytes attributes, const json_t *visible)
 {
-    struct buf packed = {0};
-    json_t *selected = select_keys(full, keys);
-    bool fits = json_to_messagepack(selected, &packed);
-    QO_ASSERT(fits);
-    json_decref(selected);
-    json_decref(full);
-    return packed;
+    struct buf pairs = {0};
+    uint32_t count = 0;
+    for (size_t i = 0; i < json_array_size(visible); i++) {
+        struct bytes name = bytes_text(json_string_value(json_array_get(visible, i)));
+        struct bytes value = find_value(attributes, name);
+        if (value.data != NULL) {
+            wire_put_text(&pairs, name);
+            wire_put_object(&pairs, value);
+            count++;
+        }
+    }
+    wire_put_map(out, count);
+    buf_append(out, pairs.data, pairs.size);
+    buf_free(&pairs);
+}
+
+/* Copies `keys` of a record, or of each record in a list, as MessagePack. A missing value becomes
+ * nil. For `visible`, see owner_put_event(). */
+static void
+/* NOLINTNEXTLINE(misc-no-recursion): only as deep as `keys`. */
+put_keys(struct buf *out, struct bytes value, const struct key *keys, const json_t *visible)
+{
+    struct wire_reader reader = wire_reader_of(value);
+    struct wire_token head;
+    if (!wire_next(&reader, &head) || head.kind == WIRE_NIL) {
+        wire_put_nil(out);
+    } else if (keys == NULL) {
+        wire_put_object(out, value);
+    } else if (head.kind == WIRE_ARRAY) {
+        wire_put_array(out, head.count);
+        for (struct bytes record; wire_skip(&reader, &record);) {
+            put_keys(out, record, keys, visible);
+        }
+    } else {
+        uint32_t count = 0;
+        while (keys[count].name != NULL) {
+            count++;
+        }
+        wire_put_map(out, count);
+        for (const struct key *key = keys; key->name != NULL; key++) {
+            struct bytes name = bytes_text(key->name);
+            wire_put_text(out, name);
+            if (visible != NULL && strcmp(key->name, "attributes") == 0) {
+                put_visible(out, find_value(value, name), visible);
+            } else {
+                put_keys(out, find_value(value, name), key->inside, visible);
+            }
+        }
+    }
 }
 
 /* `version` is 0 for a page of a list, which has no ETag. */
 static enum MHD_Result
 answer_keys(struct exchange *exchange, const struct key *keys, uint64_t version)
 {
-    struct buf packed = pack_keys(json_of_result(exchange->result), keys);
+    struct buf packed = {0};
+    put_keys(&packed, bytes_of_result(exchange->result), keys, NULL);
     enum MHD_Result queued =
         version == 0
             ? named_answer_page(exchange, buf_bytes(&packed))
@@ -117,35 +152,33 @@ owner_answer_receipt(struct exchange *exchange)
     return answer_keys(exchange, receipt_keys, receipt->version);
 }
 
-void
-owner_put_event(struct buf *out, const struct qo_event *event, const json_t *visible)
+static void
+put_data_line(struct buf *out, const struct qo_event *event, const struct key *keys,
+              const json_t *visible)
 {
-    json_t *full = json_of_event(event);
-    if (visible != NULL) {
-        json_t *attributes = json_object();
-        for (size_t i = 0; i < json_array_size(visible); i++) {
-            const char *name = json_string_value(json_array_get(visible, i));
-            (void)json_object_set(attributes, name,
-                                  json_object_get(json_object_get(full, "attributes"), name));
-        }
-        json_set(full, "attributes", attributes);
-    }
-    struct buf packed = pack_keys(full, event_keys);
-    text_format(out, "id: %llu-%llu\nevent: order\ndata: ", (unsigned long long)event->epoch,
-                (unsigned long long)event->seq);
+    struct qo_value map = {0};
+    struct buf packed = {0};
+    (void)qo_event_value(event, NULL, &map);
+    put_keys(&packed, bytes_make(map.raw, map.raw_size), keys, visible);
+    buf_append(out, "data: ", 6);
     (void)print_messagepack(out, buf_bytes(&packed), (struct print_options){.times = NULL});
     buf_append(out, "\n\n", 2);
     buf_free(&packed);
 }
 
 void
+owner_put_event(struct buf *out, const struct qo_event *event, const json_t *visible)
+{
+    text_format(out, "id: %llu-%llu\nevent: order\n", (unsigned long long)event->epoch,
+                (unsigned long long)event->seq);
+    put_data_line(out, event, event_keys, visible);
+}
+
+void
 owner_put_gone(struct buf *out, const struct qo_event *event)
 {
     static const struct key keys[] = {PLAIN("id"), END};
-    struct buf packed = pack_keys(json_of_event(event), keys);
-    text_format(out, OWNER_GONE_LINE "id: %llu-%llu\ndata: ", (unsigned long long)event->epoch,
+    text_format(out, OWNER_GONE_LINE "id: %llu-%llu\n", (unsigned long long)event->epoch,
                 (unsigned long long)event->seq);
-    (void)print_messagepack(out, buf_bytes(&packed), (struct print_options){.times = NULL});
-    buf_append(out, "\n\n", 2);
-    buf_free(&packed);
+    put_data_line(out, event, keys, NULL);
 }

@@ -118,8 +118,9 @@ cancel_wait(void *context, int events)
     pthread_rwlock_unlock(&exchange->gate->open_lock);
 }
 
-enum MHD_Result
-exchange_try(struct exchange *exchange, struct qo_request *request, exchange_fn then)
+/* The connection must be suspended, because the result may arrive at once. */
+static void
+start_call(struct exchange *exchange, struct qo_request *request)
 {
     struct gate *gate = exchange->gate;
     qo_result_free(exchange->result);
@@ -135,7 +136,6 @@ exchange_try(struct exchange *exchange, struct qo_request *request, exchange_fn 
     }
     request->trace = param_text(exchange, "trace");
     request->deadline_ms = request->timeout_ms != 0 ? request->timeout_ms + (uint32_t)wait_ms : 0;
-    exchange_suspend(exchange, then); /* Before the call, as the result may arrive at once. */
     struct qo_client *client =
         exchange->caller != NULL ? caller_client(exchange->caller) : gate->client;
     if (wait_ms > 0) {
@@ -153,6 +153,32 @@ exchange_try(struct exchange *exchange, struct qo_request *request, exchange_fn 
         exchange->hangup =
             watcher_new(socket_of(exchange->connection), cancel_wait, exchange, WATCHER_HANGUP);
     }
+}
+
+enum MHD_Result
+exchange_try(struct exchange *exchange, struct qo_request *request, exchange_fn then)
+{
+    exchange_suspend(exchange, then);
+    start_call(exchange, request);
+    return MHD_YES;
+}
+
+static void
+start_deferred_call(void *context)
+{
+    struct exchange *exchange = context;
+    start_call(exchange, exchange->deferred);
+    qo_request_free(exchange->deferred);
+    exchange->deferred = NULL;
+}
+
+enum MHD_Result
+exchange_try_deferred(struct exchange *exchange, struct qo_request *request, exchange_fn then)
+{
+    exchange_suspend(exchange, then);
+    exchange->deferred = request;
+    exchange->submission = (struct loop_task){.run = start_deferred_call, .context = exchange};
+    loop_defer(&exchange->submission);
     return MHD_YES;
 }
 

@@ -17,6 +17,7 @@ struct loop {
     uv_timer_t timeout;
     uv_async_t posted;
     struct loop_task stop_listening, stop;
+    struct list deferred;
     pthread_mutex_t mutex; /* Protects `tasks`. */
     struct list tasks;
 };
@@ -41,15 +42,28 @@ loop_post(struct loop *loop, struct loop_task *task)
 }
 
 static void
+drain_tasks(struct list *tasks)
+{
+    LIST_EACH (struct loop_task, task, tasks, link) {
+        task->run(task->context);
+    }
+    *tasks = (struct list){0};
+}
+
+static void
 run_tasks(struct loop *loop)
 {
     struct list tasks = {0};
     pthread_mutex_lock(&loop->mutex);
     list_move(&tasks, &loop->tasks);
     pthread_mutex_unlock(&loop->mutex);
-    LIST_EACH (struct loop_task, task, &tasks, link) {
-        task->run(task->context);
-    }
+    drain_tasks(&tasks);
+}
+
+void
+loop_defer(struct loop_task *task)
+{
+    list_append(&current->deferred, &task->link);
 }
 
 static void
@@ -72,6 +86,7 @@ run_turn(uv_prepare_t *turn)
     MHD_UNSIGNED_LONG_LONG wait_ms = 0;
     run_tasks(loop);
     (void)MHD_run(loop->daemon);
+    drain_tasks(&loop->deferred);
     /* The library's timeout omits some work: freeing a closed WebSocket with TLS, and listening
      * again after the limit of connections. */
     if (MHD_get_timeout(loop->daemon, &wait_ms) == MHD_NO || wait_ms > GATE_TICK_MS) {

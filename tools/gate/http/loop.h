@@ -40,6 +40,10 @@ void loop_post(struct loop *loop, struct loop_task *task);
 
 struct loop *loop_current(void);
 
+/* Runs the task once libmicrohttpd has served all connections that are ready. Only for the handler
+ * of a request. */
+void loop_defer(struct loop_task *task);
+
 /* A watcher reports the events of a connection's socket while libmicrohttpd ignores it. An error
  * counts as all three events. In addition, the callback gets WATCHER_TICK once a second. */
 struct watcher;

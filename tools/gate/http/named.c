@@ -91,9 +91,7 @@ named_call(struct exchange *exchange)
         }
     }
     buf_free(&raw);
-    enum MHD_Result queued = exchange_try(exchange, request, continue_named);
-    qo_request_free(request);
-    return queued;
+    return exchange_try_deferred(exchange, request, continue_named);
 }
 
 /* -- The next page --------------------------------------------------------------------------- */

@@ -92,16 +92,15 @@ class Client {
     if (timeoutMs !== undefined) checkRange('timeoutMs', timeoutMs, limits.TIMEOUT);
     if (deadlineMs !== undefined) checkRange('deadlineMs', deadlineMs, limits.DEADLINE);
     checkNode(node);
-    const all = { ...params, ...toParams(more) };
+    // Spreading objects is slow in V8, and every call passes here.
+    const all = Object.assign({}, params, toParams(more));
     const kind = kindOf(method, all);
-    const frame = {
-      ...kind,
-      ...own,
+    const frame = Object.assign(kind, own, {
       node,
       signal,
       timeoutMs: timeoutMs ?? settings.timeoutMs,
       deadlineMs: deadlineMs ?? settings.deadlineMs + kind.waitMs,
-    };
+    });
     return new Call(this.#cluster, method, all, frame).run();
   }
 

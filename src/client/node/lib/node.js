@@ -1,10 +1,11 @@
 // Manages the connection to one node: connects, sends hello, sends requests, reads answers, and reconnects.
 'use strict';
 
+const { Cutter } = require('./cutter.js');
 const { backoff } = require('./judge.js');
 const limits = require('./limits.js');
 const { dns, monotonic, net, setImmediate } = require('./system.js');
-const { decodeMessages, encodeNotification, Message } = require('./values.js');
+const { decodeMessage, encodeNotification, Message } = require('./values.js');
 
 /**
  * A request that the node has not answered yet, found by its msgid.
@@ -160,7 +161,7 @@ class Node {
       const token = security.token();
       this.#whyNoToken = token ? '' : security.explainMissingToken();
       this.#sendHello(token);
-      void this.#read(socket);
+      this.#read(socket);
     } catch (error) {
       // The error is reported later, because the constructor may still be running, and then the cluster does
       // not know this node yet.
@@ -169,17 +170,20 @@ class Node {
   }
 
   /** @param {import('node:net').Socket} socket */
-  async #read(socket) {
-    try {
-      for await (const message of decodeMessages(socket)) {
-        if (this.#socket !== socket) return;
-        const why = this.#take(message);
-        if (why) return this.lose(why);
+  #read(socket) {
+    const cutter = new Cutter();
+    socket.on('data', (chunk) => {
+      try {
+        cutter.add(chunk);
+        for (let message = cutter.next(); message && this.#socket === socket; message = cutter.next()) {
+          const why = this.#take(decodeMessage(message));
+          if (why) this.#loseIf(socket, why);
+        }
+      } catch (error) {
+        this.#loseIf(socket, /** @type {Error} */ (error).message);
       }
-      this.#loseIf(socket, 'the node closed the connection');
-    } catch (error) {
-      this.#loseIf(socket, /** @type {Error} */ (error).message);
-    }
+    });
+    socket.on('end', () => this.#loseIf(socket, 'the node closed the connection'));
   }
 
   /**

@@ -111,9 +111,13 @@ class Message {
    * @param {object} params with the protocol's names; `undefined` is omitted
    */
   constructor(method, params) {
-    const { wait_ms, ...map } = /** @type {Record<string, unknown>} */ (toWire(params, '', 0));
+    const map = /** @type {Record<string, unknown>} */ (toWire(params, '', 0));
     // These two keys come last, so that copy() finds their values at the end.
-    if (wait_ms !== undefined) map.wait_ms = wait_ms;
+    const { wait_ms } = map;
+    if (wait_ms !== undefined) {
+      delete map.wait_ms;
+      map.wait_ms = wait_ms;
+    }
     map.timeout_ms = 0xffff;
     this.bytes = Buffer.from(encoder.encodeSharedRef([0, 0xffffffff, method, [map]]));
     if (this.bytes.length > MESSAGE_BYTES) {
@@ -175,31 +179,25 @@ function decodeStrings(value) {
   return value;
 }
 
+const plainDecoder = new Decoder({ useBigInt64: true });
+const rawDecoder = new Decoder({ useBigInt64: true, rawStrings: true, keyDecoder });
+// Both workarounds are slow, so they apply only to a message that has one of these.
+const NEEDS_WORKAROUND = /\xef\xbb\xbf|__proto__/;
+
 /**
- * Yields the messages of a connection.
- * @param {AsyncIterable<Uint8Array>} stream
- * @returns {AsyncIterable<unknown>}
+ * @param {Buffer} encoded one complete message
+ * @returns {unknown}
  */
-async function* decodeMessages(stream) {
-  const decoder = new Decoder({
-    useBigInt64: true,
-    rawStrings: true,
-    keyDecoder,
-    maxStrLength: MESSAGE_BYTES,
-    maxBinLength: MESSAGE_BYTES,
-    maxArrayLength: MESSAGE_BYTES,
-    maxMapLength: MESSAGE_BYTES,
-    maxExtLength: 0,
-  });
-  for await (const message of decoder.decodeStream(stream)) {
-    // The decoder returns strings and binary values alike. Only the key `bytes` of a result can be binary.
-    const result = /** @type {any} */ (message)?.[3];
-    const bytes = isBytes(result?.bytes) ? Buffer.from(result.bytes) : undefined;
-    if (bytes) delete result.bytes;
-    const decoded = decodeStrings(message);
-    if (bytes) result.bytes = bytes;
-    yield decoded;
-  }
+function decodeMessage(encoded) {
+  const isRaw = NEEDS_WORKAROUND.test(encoded.toString('latin1'));
+  const message = (isRaw ? rawDecoder : plainDecoder).decode(encoded);
+  // rawDecoder returns strings and binary values alike. Only the key `bytes` of a result can be binary.
+  const result = /** @type {any} */ (message)?.[3];
+  const bytes = isBytes(result?.bytes) ? Buffer.from(result.bytes) : undefined;
+  if (bytes) delete result.bytes;
+  const decoded = isRaw ? decodeStrings(message) : message;
+  if (bytes) result.bytes = bytes;
+  return decoded;
 }
 
 const KEYS_WITH_NAMES = new Set(['attributes', 'chosen', 'headers', 'limits', 'match', 'store', 'states']);
@@ -212,6 +210,7 @@ const KEYS_WITH_NAMES = new Set(['attributes', 'chosen', 'headers', 'limits', 'm
  * @param {unknown} value
  */
 function depthOfNames(key, value) {
+  if (typeof value !== 'object') return 0;
   if (key === 'levels') return 2;
   if (key === 'owners') return 1;
   return KEYS_WITH_NAMES.has(key) || (key === 'resources' && !Array.isArray(value)) ? Infinity : 0;
@@ -243,7 +242,8 @@ function fromWire(value, named = 0) {
   if (Array.isArray(value)) return value.map((item) => fromWire(item, named));
   /** @type {Record<string, unknown>} */
   const made = {};
-  for (const [key, item] of Object.entries(value)) {
+  for (const key of Object.keys(value)) {
+    const item = /** @type {Record<string, unknown>} */ (value)[key];
     const its = fromWire(item, named > 0 ? named - 1 : depthOfNames(key, item));
     if (named > 0) setOwn(made, key === PROTO ? '__proto__' : key, its);
     else made[camelCase.get(key) ?? toCamelCase(key)] = its;
@@ -278,4 +278,4 @@ function copyOperations(operations) {
   return /** @type {object[]} */ (toWire(operations.map(toParams), 'operations', 1));
 }
 
-module.exports = { copyOperations, decodeMessages, encodeNotification, fromWire, isDate, Message, toParams };
+module.exports = { copyOperations, decodeMessage, encodeNotification, fromWire, isDate, Message, toParams };

@@ -217,6 +217,7 @@ func (k *call) send(ctx context.Context, c *conn, now time.Time) *exchange {
 		x.wait = k.wait
 	}
 	x.isCall, x.deadline, x.due = true, k.deadline, now.Add(k.wait+x.timeout+answerGrace)
+	x.isAlone = k.client.cluster.calls.Load() == 1
 	c.send(k.request, x)
 	if canceled := ctx.Done(); canceled != nil {
 		select {

@@ -20,6 +20,8 @@ const (
 	// The protocol allows 1,024 unanswered requests on a connection. The rest is reserved for hello.
 	connCallsMax = 1000
 	bufferSize   = 64 << 10
+	// An empty socket accepts a request of this size without blocking.
+	directMax = 2 << 10
 	// A node that has not answered this long after a copy's timeout is stuck.
 	answerGrace = time.Second
 )
@@ -32,6 +34,7 @@ type exchange struct {
 	msgid         uint32
 	end           int64 // The offset of the request's end in the connection's output.
 	isCall        bool  // It holds a unit of conn.room.
+	isAlone       bool  // The client has no other call that could share a write.
 
 	// done receives one signal, after the following fields have been set.
 	done    chan struct{}
@@ -63,6 +66,9 @@ type conn struct {
 	// If set, the token file that was empty when the connection was opened.
 	emptyTokenFile string
 
+	writing sync.Mutex // Held from takeBatch to the end of writeBatch.
+	batch   []byte
+
 	mu      sync.Mutex
 	err     *Error // The reason why the connection is closed.
 	pending map[uint32]*exchange
@@ -87,12 +93,19 @@ func newConn(address string, socket net.Conn) *conn {
 
 // send queues a copy of a request from encodeRequest. x.done will receive a signal.
 func (c *conn) send(request []byte, x *exchange) {
+	if c.enqueue(request, x) {
+		c.writeBatch()
+	}
+}
+
+// enqueue reports whether the caller must call writeBatch, which is cheaper than waking the writer.
+func (c *conn) enqueue(request []byte, x *exchange) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.err != nil {
 		x.lost = c.err
 		x.done <- struct{}{}
-		return
+		return false
 	}
 	for c.lastID++; c.lastID == 0 || c.pending[c.lastID] != nil; {
 		c.lastID++
@@ -103,12 +116,18 @@ func (c *conn) send(request []byte, x *exchange) {
 	c.queued += int64(len(c.out) - before)
 	x.end = c.queued
 	c.pending[x.msgid] = x
+	// If all earlier requests are answered, the socket is empty.
+	if x.isAlone && len(c.pending) == 1 && len(c.out) <= directMax && c.writing.TryLock() {
+		c.takeBatch()
+		return true
+	}
 	if before == 0 {
 		select {
 		case c.wake <- struct{}{}:
 		default:
 		}
 	}
+	return false
 }
 
 // appendCopy appends [0, msgid, method, [params]], and completes params with the times of x.
@@ -191,7 +210,6 @@ func reset(socket net.Conn) {
 }
 
 func (c *conn) writeLoop() {
-	var batch []byte
 	for {
 		select {
 		case <-c.wake:
@@ -201,21 +219,28 @@ func (c *conn) writeLoop() {
 		// Answers arrive in groups, so other callers are probably about to send. Letting them run
 		// first saves a system call for each of them.
 		runtime.Gosched()
+		c.writing.Lock()
 		c.mu.Lock()
-		if c.err != nil {
-			c.mu.Unlock()
-			return
-		}
-		batch, c.out = c.out, batch[:0]
-		c.written = c.queued
+		c.takeBatch()
 		c.mu.Unlock()
-		if _, err := c.socket.Write(batch); err != nil {
-			c.fail(unreachable(c.address, err))
-			return
-		}
-		if cap(batch) > messageMax {
-			batch = nil
-		}
+		c.writeBatch()
+	}
+}
+
+// takeBatch moves the queued requests to batch. The caller holds both mutexes.
+func (c *conn) takeBatch() {
+	c.batch, c.out = c.out, c.batch[:0]
+	c.written = c.queued
+}
+
+// writeBatch writes batch, and unlocks writing. After fail, the closed socket accepts nothing.
+func (c *conn) writeBatch() {
+	defer c.writing.Unlock()
+	if _, err := c.socket.Write(c.batch); err != nil {
+		c.fail(unreachable(c.address, err))
+	}
+	if cap(c.batch) > messageMax {
+		c.batch = nil
 	}
 }
 

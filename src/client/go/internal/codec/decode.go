@@ -194,10 +194,9 @@ func (d *Decoder) value(v reflect.Value, at place) error {
 	case kind == reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))
 		err = d.value(v.Elem(), at.inside())
-	case kind == reflect.Interface && v.NumMethod() == 0:
-		natural := reflect.New(d.naturalType(code)).Elem()
-		err = d.value(natural, at)
-		v.Set(natural)
+	case kind == reflect.Interface && v.NumMethod() == 0,
+		isMap(code) && kind == reflect.Map && objectType.AssignableTo(v.Type()):
+		err = d.setNatural(v, at)
 	case kind == reflect.Slice || kind == reflect.Array:
 		err = d.list(v, at.inside())
 	case kind == reflect.Map && isMap(code):
@@ -212,25 +211,60 @@ var errUnexported = errors.New("cannot set an embedded field whose type is not e
 
 func misfit(v reflect.Value) error { return fmt.Errorf("the value does not fit into %s", v.Type()) }
 
-// naturalType returns the type that an interface receives for the next value.
-func (d *Decoder) naturalType(code byte) reflect.Type {
-	switch {
-	case msgpcode.IsString(code):
-		return reflect.TypeFor[string]()
-	case msgpcode.IsBin(code):
-		return reflect.TypeFor[[]byte]()
-	case isList(code):
-		return reflect.TypeFor[[]any]()
-	case isMap(code):
-		return reflect.TypeFor[map[string]any]()
-	case code == msgpcode.True || code == msgpcode.False:
-		return reflect.TypeFor[bool]()
-	case code == msgpcode.Float || code == msgpcode.Double:
-		return reflect.TypeFor[float64]()
-	case code == msgpcode.Uint64 && d.pos+1 < len(d.data) && d.data[d.pos+1] > math.MaxInt8:
-		return reflect.TypeFor[uint64]()
+func (d *Decoder) setNatural(v reflect.Value, at place) error {
+	value, err := d.natural(at)
+	if err == nil {
+		v.Set(reflect.ValueOf(value))
 	}
-	return reflect.TypeFor[int64]()
+	return err
+}
+
+// natural reads a value for an interface. Attributes are most of an order, so it avoids reflection.
+func (d *Decoder) natural(at place) (any, error) {
+	switch code, err := d.mp.PeekCode(); {
+	case err != nil:
+		return nil, err
+	case at.depth > depthMax:
+		return nil, errDepth
+	case msgpcode.IsString(code):
+		return d.string()
+	case msgpcode.IsBin(code):
+		b, err := d.bytes()
+		return bytes.Clone(b), err
+	case isList(code):
+		n, err := d.List()
+		list := make([]any, n)
+		for i := 0; i < n && err == nil; i++ {
+			list[i], err = d.natural(at.inside())
+		}
+		return list, err
+	case isMap(code):
+		return d.object(at.inside())
+	case code == msgpcode.Nil:
+		return nil, d.mp.DecodeNil()
+	case code == msgpcode.True || code == msgpcode.False:
+		return d.mp.DecodeBool()
+	case code == msgpcode.Float || code == msgpcode.Double:
+		return d.mp.DecodeFloat64()
+	case code == msgpcode.Uint64 && d.pos+1 < len(d.data) && d.data[d.pos+1] > math.MaxInt8:
+		return d.mp.DecodeUint64()
+	}
+	return d.Int()
+}
+
+func (d *Decoder) object(at place) (map[string]any, error) {
+	n, err := d.bounded(d.mp.DecodeMapLen())
+	object := make(map[string]any, n)
+	for i := 0; i < n && err == nil; i++ {
+		var key string
+		if key, err = d.string(); err == nil {
+			object[key], err = d.natural(at)
+		}
+	}
+	if err == nil && len(object) != n {
+		err = fmt.Errorf("two keys are equal in %s", objectType)
+	}
+	return object, err
 }
 
 func (d *Decoder) integer(v reflect.Value, code byte, at place) error {

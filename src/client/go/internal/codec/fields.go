@@ -31,6 +31,7 @@ var (
 	timeType     = reflect.TypeFor[time.Time]()
 	durationType = reflect.TypeFor[time.Duration]()
 	numberType   = reflect.TypeFor[json.Number]()
+	objectType   = reflect.TypeFor[map[string]any]()
 	rawType      = reflect.TypeFor[Raw]()
 )
 

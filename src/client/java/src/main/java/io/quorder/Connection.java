@@ -167,7 +167,10 @@ final class Connection {
     } finally {
       output.compact();
     }
-    key.interestOps(blocked ? SelectionKey.OP_READ | SelectionKey.OP_WRITE : SelectionKey.OP_READ);
+    int wanted = blocked ? SelectionKey.OP_READ | SelectionKey.OP_WRITE : SelectionKey.OP_READ;
+    if (key.interestOps() != wanted) {
+      key.interestOps(wanted).selector().wakeup(); // A selection in progress ignores the change.
+    }
   }
 
   /** Reads from the socket once. */

@@ -12,12 +12,16 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 
 /**
  * The I/O thread of a client. Other threads encode their requests and leave them in an inbox. Each
  * turn empties the inbox, so concurrent calls share one write to the socket. No code of the program
  * runs here, so a slow callback cannot delay a timer or an answer.
+ *
+ * <p>If a blocking call is the only call, its thread writes the request, which saves waking the I/O
+ * thread. For the other classes, the thread that holds {@link #turnLock} is the I/O thread.
  */
 final class EventLoop {
   static final int MAX_CALLS = 65_536;
@@ -25,6 +29,7 @@ final class EventLoop {
 
   private final Settings settings;
   private final Selector selector;
+  private final List<SelectionKey> selected = new ArrayList<>();
   private final Cluster cluster;
   private final Thread thread;
 
@@ -34,8 +39,14 @@ final class EventLoop {
   private final Completions completions =
       new Completions(task -> helpers.execute(() -> runCallbacks(task)));
 
+  /** Guards the cluster with its calls and connections, {@link #ended} and {@link #wakeAt}. */
+  private final ReentrantLock turnLock = new ReentrantLock();
+
   /** The calls that have ended in this turn. */
-  private final List<Call<?>> ended = new ArrayList<>();
+  private List<Call<?>> ended = new ArrayList<>();
+
+  /** The latest time of the next turn. */
+  private long wakeAt;
 
   // Guarded by this.
   private List<Runnable> inbox = new ArrayList<>();
@@ -70,6 +81,7 @@ final class EventLoop {
   /** Starts a call. Throws a QuorderException if it cannot be sent. */
   <T> Call<T> start(Command command, Function<Fields, T> convert, boolean isInternal) {
     Call<T> call = new Call<>(this, command, timeoutOf(command), convert, isInternal);
+    boolean isAlone;
     boolean wake;
     synchronized (this) {
       if (isClosed) {
@@ -84,12 +96,28 @@ final class EventLoop {
       callCount++;
       requestBytes += call.request.size();
       wake = inbox.isEmpty();
-      inbox.add(() -> cluster.calls.begin(call, Clock.now()));
+      isAlone = isInternal && callCount == 1 && turnLock.tryLock();
+      if (!isAlone) {
+        inbox.add(() -> cluster.calls.begin(call, Clock.now()));
+      }
     }
-    if (wake) {
+    if (isAlone ? sendAndUnlock(call) : wake) {
       selector.wakeup();
     }
     return call;
+  }
+
+  /** Returns whether the I/O thread has work before its next turn. */
+  private boolean sendAndUnlock(Call<?> call) {
+    try {
+      long now = Clock.now();
+      cluster.calls.begin(call, now);
+      long planned = wakeAt;
+      wakeAt = Math.min(planned, cluster.run(now));
+      return wakeAt < planned || !ended.isEmpty();
+    } finally {
+      turnLock.unlock();
+    }
   }
 
   /** Makes a call and waits for its result. */
@@ -165,9 +193,10 @@ final class EventLoop {
         }
       } finally {
         isClosed = true;
+        turnLock.lock(); // Never released: no further call may begin.
         runInbox();
         cluster.close();
-        publish();
+        publish(ended);
         helpers.shutdown();
       }
     } catch (IOException e) {
@@ -176,11 +205,24 @@ final class EventLoop {
   }
 
   private void turn() throws IOException {
-    runInbox();
-    long due = cluster.run(Clock.now());
-    due = Math.min(due, publish());
-    selector.select(this::ready, Math.max(1, due - Clock.now()));
-    publish();
+    List<Call<?>> finished;
+    long due;
+    turnLock.lock();
+    try {
+      selected.forEach(this::ready);
+      selected.clear();
+      runInbox();
+      long now = Clock.now();
+      // A planned turn is never postponed, or each call would have to bring it forward again.
+      due = Math.min(cluster.run(now), wakeAt > now ? wakeAt : Clock.NEVER);
+      wakeAt = due;
+      finished = ended;
+      ended = new ArrayList<>();
+    } finally {
+      turnLock.unlock();
+    }
+    due = Math.min(due, publish(finished));
+    selector.select(selected::add, Math.max(1, due - Clock.now()));
   }
 
   private void ready(SelectionKey key) {
@@ -199,23 +241,22 @@ final class EventLoop {
   }
 
   /** Completes the futures of the ended calls. Returns when to run again. */
-  private long publish() {
-    if (!ended.isEmpty()) {
+  private long publish(List<Call<?>> finished) {
+    if (!finished.isEmpty()) {
       synchronized (this) {
-        callCount -= ended.size();
-        for (Call<?> call : ended) {
+        callCount -= finished.size();
+        for (Call<?> call : finished) {
           requestBytes -= call.request.size();
         }
       }
     }
-    for (Call<?> call : ended) {
+    for (Call<?> call : finished) {
       if (call.isInternal) {
         call.publish();
       } else {
         completions.add(call);
       }
     }
-    ended.clear();
     return completions.run(Clock.now());
   }
 

@@ -209,7 +209,8 @@ public final class Player {
           Map.of(
               "events",
               client
-                  .feed(copy(q, new FeedOptions(), "from_seq", "epoch", "machines", "states", "ids"))
+                  .feed(
+                      copy(q, new FeedOptions(), "from_seq", "epoch", "machines", "states", "ids"))
                   .stream()
                   .limit(q.integer("count"))
                   .map(Player::event)

@@ -194,10 +194,9 @@ time_set_now(int64_t us)
 
 /* Reads `now`, `2h ago` or `in 30m`. */
 static bool
-read_relative(struct scan scan, int64_t *us_out)
+read_distance(struct scan scan, int64_t *us_out)
 {
     int64_t span_us = 0;
-    now_us = now_us != 0 ? now_us : clock_wall_us();
     if (scan_word(&scan, "in")) {
         scan_spaces(&scan);
         if (!read_span(&scan, &span_us)) {
@@ -213,8 +212,19 @@ read_relative(struct scan scan, int64_t *us_out)
         }
         span_us = -span_us;
     }
-    *us_out = now_us + span_us;
-    return scan.at == scan.end && *us_out > 0;
+    *us_out = span_us;
+    return scan.at == scan.end;
+}
+
+static bool
+read_relative(struct scan scan, int64_t *us_out)
+{
+    now_us = now_us != 0 ? now_us : clock_wall_us();
+    if (!read_distance(scan, us_out)) {
+        return false;
+    }
+    *us_out += now_us;
+    return *us_out > 0;
 }
 
 /* -- Messages -------------------------------------------------------------------------------- */
@@ -310,6 +320,12 @@ scan_start(struct bytes text)
         scan.end--;
     }
     return scan;
+}
+
+bool
+time_read_distance(struct bytes text, int64_t *us_out)
+{
+    return read_distance(scan_start(text), us_out);
 }
 
 bool

@@ -1,35 +1,18 @@
 /* See relative_time.h. Thread: the worker. */
 #include "in/relative_time.h"
 
-#include "common/clock.h"
 #include "in/source.h"
 #include "tools/times.h"
-
-/* Reports whether `value` is a time that depends on `now`, and sets its distance from `now`. */
-static bool
-read_distance(const json_t *value, int64_t *distance_us_out)
-{
-    char why[TIME_WHY_SIZE];
-    int64_t now_us = clock_wall_us(), times_us[2] = {0, 0};
-    for (int i = 0; i < 2; i++) {
-        time_set_now(now_us + i);
-        if (!json_is_string(value) ||
-            !time_read(bytes_text(json_string_value(value)), &times_us[i], why)) {
-            return false;
-        }
-    }
-    *distance_us_out = times_us[0] - now_us;
-    return times_us[1] != times_us[0];
-}
 
 static int64_t
 find_now_of_event(const struct qo_event *event, const json_t *attributes)
 {
     for (size_t i = 0; i < event->attributes_count; i++) {
         const struct qo_attribute *stored = &event->attributes[i];
+        const char *sent = json_string_value(json_object_get(attributes, stored->name));
         int64_t distance_us = 0, now_us = 0;
-        if (stored->value.type == QO_TYPE_INTEGER &&
-            read_distance(json_object_get(attributes, stored->name), &distance_us) &&
+        if (stored->value.type == QO_TYPE_INTEGER && sent != NULL &&
+            time_read_distance(bytes_text(sent), &distance_us) &&
             !__builtin_sub_overflow(stored->value.integer, distance_us, &now_us)) {
             return incoming_time_us(now_us, 1);
         }

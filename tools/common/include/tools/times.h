@@ -56,6 +56,9 @@ bool time_read_iso(struct bytes text, int64_t *us_out);
 /* Reads a duration: 30m, 2h, 7d. */
 bool time_read_span(struct bytes text, int64_t *us_out);
 
+/* Reads `now`, `2h ago` or `in 30m` as its distance from now. Thread: any. */
+bool time_read_distance(struct bytes text, int64_t *us_out);
+
 /* Sets the time that `now` means, for programs that simulate a clock. */
 void time_set_now(int64_t us);
 

@@ -304,11 +304,13 @@ groups:
           summary: "The consumer {{ $labels.consumer }} is {{ $value | humanizeDuration }} behind"
           description: "It has too few workers, or none."
 
-      # An idle relay counts as making progress. QuorderConsumerStopped covers a stopped consumer.
+      # An idle relay counts as making progress. QuorderConsumerStopped covers a stopped consumer,
+      # but not a Kafka group or the lock of a schema, which have the same reason.
       - alert: QuorderRelayStalled
         expr: >-
           quorder_relay_stalled_seconds > 300
-          unless on (job, instance) quorder_relay_waiting{reason="consumer"} == 1
+          unless on (job, instance) (quorder_relay_waiting{reason="consumer"} == 1
+            and on (name) label_replace(quorder_consumer_stopped == 1, "name", "$1", "consumer", "(.*)"))
         for: 1m
         labels: {severity: ticket}
         annotations:

@@ -60,7 +60,7 @@ class Relay:
     numbers = itertools.count(1)
     running = set()
 
-    def __init__(self, cluster, *arguments, token_file="", watched=False):
+    def __init__(self, cluster, *arguments, token_file="", watched=False, with_clock=False):
         self.port = cluster.base + 11  # For --metrics-listen; one relay at a time can use it.
         if watched:
             arguments += ("--metrics-listen", f"127.0.0.1:{self.port}")
@@ -68,7 +68,16 @@ class Relay:
         self.environment = dict(os.environ, QUORDER_ENDPOINTS=",".join(cluster.addresses()),
                                 QUORDER_TOKEN_FILE=str(token_file))
         self.path = cluster.directory / f"relay-{next(self.numbers)}.log"
+        if with_clock:
+            self.environment.update(
+                LD_PRELOAD=str(harness.preloaded("late_clock.so")),
+                QO_MINUTE_FILE=str(self.path.with_suffix(".minute")),
+                ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
         self.start()
+
+    def pass_minute(self):
+        """Moves the relay's clock, once. Needs `with_clock`."""
+        self.path.with_suffix(".minute").touch()
 
     def start(self):
         self.size_at_start = self.path.stat().st_size if self.path.exists() else 0

@@ -36,6 +36,7 @@ struct relay {
     /* Only the worker uses the following fields. */
     void *connection;        /* The open sink or source (out/sink.h, in/source.h), or NULL. */
     bool has_reached_broker; /* The address, TLS and the login have worked once. */
+    bool has_no_streams;     /* The AMQP broker does not know this type of queue. */
     /* Keeps `connection` open while the worker waits for the cluster. May be NULL. */
     void (*keep_alive)(void *connection);
 };

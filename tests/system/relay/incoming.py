@@ -319,6 +319,20 @@ class Kafka(Common):
         running.stop()
         self.assertEqual(self.feed(ids=["torn-2"]), [])
 
+    def test_in_reports_a_stuck_group_and_reconnects(self):
+        self.create_both("stuck", 1)
+        settings = self.broker.settings(**{"group.id": "stuck", "enable.auto.commit": False})
+        with contextlib.closing(confluent_kafka.Consumer(settings)) as busy:
+            busy.subscribe(["stuck"], on_revoke=lambda *_: None)  # A rebalance waits for its next poll.
+            eventually(lambda: busy.poll(0.1) is None and busy.assignment())
+            running = self.into("stuck", watched=True, with_clock=True)
+            running.says("waiting to join the group")
+            running.pass_minute()
+            running.says("cannot join the group in 60 s; reconnecting")
+            self.assertGreater(running.metric("stalled_seconds"), 60)
+        self.send("stuck", line("stuck-1"))
+        self.wait_for_order("stuck-1")
+
     def test_other_group_repeats_without_an_effect(self):
         name = "long." * 20 + "topic"  # Too long for a request id.
         for topic in name, "first.refused", "second.refused":
@@ -417,6 +431,15 @@ class RabbitMQ(Common):
         self.broker.set_memory_alarm(False)
         self.wait_for_order("blocked-1")
         self.assertTrue([one.body for one in self.broker.read("blocked.refused")] == [large])
+
+    def test_in_refuses_a_stream(self):
+        self.broker.create("stream", **{"x-queue-type": "stream"})
+        self.into("stream").fails("the queue 'stream' is a stream")
+        # The check costs no delivery, and accepts a message that a shovel has taken from a stream.
+        self.create_both("shovelled", **{"x-queue-type": "quorum", "x-delivery-limit": 0})
+        self.publish("shovelled", (line("shovelled-1"), {"x-stream-offset": 7}))
+        self.into("shovelled")
+        self.wait_for_order("shovelled-1")
 
     def test_message_ids(self):
         for name in "ids", "ids.refused":

@@ -396,7 +396,10 @@ tests:
       - {series: 'quorder_relay_stalled_seconds{job="quorder-relay", instance="idle"}', values: '0.9x30'}
       - {series: 'quorder_relay_stalled_seconds{job="quorder-relay", instance="brief"}', values: '0x5 60+60x4 0x20'}
       - {series: 'quorder_relay_stalled_seconds{job="quorder-relay", instance="stopped"}', values: '0+60x30'}
-      - {series: 'quorder_relay_waiting{job="quorder-relay", instance="stopped", reason="consumer"}', values: '1x30'}
+      - {series: 'quorder_relay_waiting{job="quorder-relay", instance="stopped", name="mail", reason="consumer"}', values: '1x30'}
+      - {series: 'quorder_consumer_stopped{job="quorder", instance="a", consumer="mail"}', values: '1x30'}
+      - {series: 'quorder_relay_stalled_seconds{job="quorder-relay", instance="group"}', values: '0+60x15 0x15'}
+      - {series: 'quorder_relay_waiting{job="quorder-relay", instance="group", name="payments", reason="consumer"}', values: '1x15 0x15'}
       - {series: 'quorder_relay_stalled_seconds{job="quorder-relay", instance="stalled"}', values: '0+60x15 0x15'}
       - {series: 'quorder_relay_waiting{job="quorder-relay", instance="stalled", reason="consumer"}', values: '0x30'}
       - {series: 'quorder_relay_waiting{job="quorder-relay", instance="stalled", reason="broker"}', values: '1x15 0x15'}
@@ -406,5 +409,6 @@ tests:
         eval_time: 10m
         exp_samples:
           - {labels: '{alertname="QuorderRelayStalled", instance="stalled"}', value: 1}
+          - {labels: '{alertname="QuorderRelayStalled", instance="group"}', value: 1}
           - {labels: '{alertname="QuorderRelayDown", instance="down"}', value: 1}
       - {expr: 'count(ALERTS{job="quorder-relay"})', eval_time: 20m}

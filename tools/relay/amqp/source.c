@@ -1,5 +1,6 @@
 /* Reads an AMQP queue as its only consumer. Refused messages use a second connection, so that their
  * confirmations do not mix with deliveries. Thread: the worker. */
+#include <stdio.h>
 #include <string.h>
 
 #include "amqp/refused.h"
@@ -19,7 +20,8 @@ struct amqp_in {
     struct rabbit *consumer;
     struct rabbit *publisher; /* For --refused; NULL until it is needed. */
     bool is_publishing;
-    bool is_unreadable;       /* The library cannot decode a message. */
+    bool is_unreadable; /* The library cannot decode a message. */
+    bool is_stream;
     uint32_t consumers_count; /* Of the queue, at the last confirm_queue(). */
     /* Deliveries that the caller has not received yet; at most IN_MESSAGES_MAX. */
     struct delivery *first, *last;
@@ -247,12 +249,43 @@ check_consumers(struct amqp_in *in, uint32_t own)
     return in->consumers_count <= own;
 }
 
-static bool
-is_access_refused(amqp_rpc_reply_t reply)
+/* Returns NULL unless the broker has answered the last call by closing the channel with `code`. */
+static const amqp_channel_close_t *
+find_refusal(const struct rabbit *rabbit, uint16_t code)
 {
-    return reply.reply_type == AMQP_RESPONSE_SERVER_EXCEPTION &&
-           reply.reply.id == AMQP_CHANNEL_CLOSE_METHOD &&
-           ((const amqp_channel_close_t *)reply.reply.decoded)->reply_code == AMQP_ACCESS_REFUSED;
+    amqp_rpc_reply_t reply = amqp_get_rpc_reply(rabbit->state);
+    const amqp_channel_close_t *refusal = reply.reply.decoded;
+    bool is_closed = reply.reply_type == AMQP_RESPONSE_SERVER_EXCEPTION &&
+                     reply.reply.id == AMQP_CHANNEL_CLOSE_METHOD;
+    return is_closed && refusal->reply_code == code ? refusal : NULL;
+}
+
+/* AMQP cannot ask for the type of a queue, and a stream's headers also appear in forwarded
+ * messages. So the relay requests a consumer that all types reject before they deliver a message: a
+ * stream because it has no prefetch count, and the other types because it has an offset. */
+static bool
+check_queue_type(struct amqp_in *in)
+{
+    struct rabbit *rabbit = in->consumer;
+    amqp_table_entry_t offset = {
+        amqp_cstring_bytes("x-stream-offset"),
+        {.kind = AMQP_FIELD_KIND_UTF8, .value.bytes = amqp_cstring_bytes("next")}};
+    if (amqp_basic_qos(rabbit->state, RABBIT_CHANNEL, 0, 0, 0) != NULL) {
+        (void)amqp_basic_consume(rabbit->state, RABBIT_CHANNEL,
+                                 amqp_cstring_bytes(rabbit->relay->address.name), amqp_empty_bytes,
+                                 0, 0, 0, (amqp_table_t){1, &offset});
+    }
+    const amqp_channel_close_t *refusal = find_refusal(rabbit, AMQP_PRECONDITION_FAILED);
+    if (refusal != NULL) {
+        char reason[RELAY_LOG_SIZE];
+        (void)snprintf(reason, sizeof reason, "%.*s", (int)refusal->reply_text.len,
+                       (const char *)refusal->reply_text.bytes);
+        in->is_stream = strstr(reason, "prefetch count is not set") != NULL;
+    } else { /* An older broker ignores the offset. The next connection omits this check. */
+        rabbit->relay->has_no_streams = rabbit_check_reply(rabbit);
+    }
+    rabbit->is_broken = true;
+    return refusal != NULL && !in->is_stream && rabbit_reopen_channel(rabbit);
 }
 
 /* Quorum queues ignore the flag `exclusive`, so the relay also counts the consumers. If the broker
@@ -265,7 +298,8 @@ start_consuming(struct amqp_in *in, bool *is_exclusive)
     /* RabbitMQ ignores the agreed frame size when it delivers headers, and adds some of its own. */
     int status = amqp_tune_connection(state, amqp_get_channel_max(state), IN_AMQP_FRAME_MAX,
                                       amqp_get_heartbeat(state));
-    if (!rabbit_check_status(rabbit, status) || !check_consumers(in, 0)) {
+    if (!rabbit_check_status(rabbit, status) || !check_consumers(in, 0) ||
+        (!rabbit->relay->has_no_streams && !check_queue_type(in))) {
         return false;
     }
     if (amqp_basic_qos(state, RABBIT_CHANNEL, 0, IN_MESSAGES_MAX, 0) != NULL) {
@@ -273,7 +307,7 @@ start_consuming(struct amqp_in *in, bool *is_exclusive)
             state, RABBIT_CHANNEL, amqp_cstring_bytes(rabbit->relay->address.name),
             amqp_cstring_bytes(rabbit->relay->name), 0, 0, *is_exclusive, amqp_empty_table);
     }
-    if (*is_exclusive && is_access_refused(amqp_get_rpc_reply(state))) {
+    if (*is_exclusive && find_refusal(rabbit, AMQP_ACCESS_REFUSED) != NULL) {
         *is_exclusive = false;
         rabbit->is_broken = true;
         return false;
@@ -285,7 +319,12 @@ static bool
 close_queue(void *connection)
 {
     struct amqp_in *in = connection;
-    bool can_continue = !in->is_unreadable;
+    bool can_continue = !in->is_unreadable && !in->is_stream;
+    if (in->is_stream) {
+        relay_log("the queue '%s' is a stream, so each restart of the relay would skip messages; "
+                  "use a quorum queue or a classic queue",
+                  in->consumer->relay->address.name);
+    }
     if (in->is_unreadable) {
         /* Each new connection would count towards the delivery limit of the other messages. */
         relay_log("cannot decode the headers of a message in the queue '%s'; move this message "
@@ -312,8 +351,8 @@ open_consumer(struct relay *relay, bool *is_exclusive)
     }
     struct amqp_in *in = mem_zalloc(sizeof *in);
     in->consumer = consumer;
-    /* After an unreadable message, the first receive fails, which ends the relay. */
-    if (!start_consuming(in, is_exclusive) && !in->is_unreadable) {
+    /* With a stream or an unreadable message, the first receive fails, which ends the relay. */
+    if (!start_consuming(in, is_exclusive) && !in->is_unreadable && !in->is_stream) {
         (void)close_queue(in);
         return NULL;
     }

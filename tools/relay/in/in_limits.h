@@ -13,8 +13,10 @@
 
 /* Longest wait for Kafka to store offsets, or to deliver the next message of --refused. */
 #define IN_KAFKA_WAIT_MS 15000
-/* Joining a consumer group may take this long before the relay logs it. */
+/* A relay that cannot join its group logs this after the first time, and reconnects after the
+ * second. */
 #define IN_JOIN_MS 5000
+#define IN_JOIN_MS_MAX 60000
 
 /* The error of a refusal in the metadata of an offset. Kafka accepts 4,096 bytes by default. */
 #define IN_STORED_ERROR_MAX 1024

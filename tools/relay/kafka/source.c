@@ -167,7 +167,7 @@ has_caught_up(const struct group *group)
     return group->state == GROUP_JOINED;
 }
 
-/* Finds out why a poll has ended without a message. Returns false after a failed commit. */
+/* Finds out why a poll has ended without a message. Returns false if the relay must reconnect. */
 static bool
 handle_silence(struct kafka_in *in)
 {
@@ -183,13 +183,17 @@ handle_silence(struct kafka_in *in)
     }
     in->read_error = RD_KAFKA_RESP_ERR_NO_ERROR;
     if (group->state == GROUP_JOINING) {
-        if (clock_monotonic_us() - group->joining_us > IN_JOIN_MS * INT64_C(1000)) {
+        int64_t waited_ms = (clock_monotonic_us() - group->joining_us) / 1000;
+        if (waited_ms > IN_JOIN_MS) {
             relay_problem(SUBJECT_CONSUMER,
-                          "waiting to join the group '%s': another member may be busy, or may "
-                          "have been killed",
+                          "waiting to join the group '%s': another member may be busy or killed, "
+                          "or Kafka's topic __consumer_offsets may be unavailable",
                           in->relay->name);
         }
-        return true;
+        if (waited_ms > IN_JOIN_MS_MAX) {
+            relay_log("cannot join the group in %d s; reconnecting", IN_JOIN_MS_MAX / 1000);
+        }
+        return waited_ms <= IN_JOIN_MS_MAX;
     }
     if (group->needs_commit && !group_commit(group)) {
         return false;

@@ -18,7 +18,7 @@
 /* A problem that lasts is logged again after the first time, a different one after the second. */
 #define RELAY_LOG_SAME_MS 60000
 #define RELAY_LOG_OTHER_MS 2000
-#define RELAY_LOG_SIZE 768
+#define RELAY_LOG_SIZE 1536
 
 /* Events in memory. Each lease is also limited to one message of the protocol, 1 MiB. */
 #define RELAY_LEASES_MAX 8

@@ -19,6 +19,18 @@ from harness.relay import eventually
 SETTINGS = {"listen_addresses": "127.0.0.1", "unix_socket_directories": "", "timezone": "UTC"}
 # A killed process loses no written data, so the tests need no syncs.
 TEST_SETTINGS = {"fsync": "off", "shared_buffers": "32MB", "max_connections": 20}
+POOL = """
+[databases]
+shop = host=127.0.0.1 port={server.port} user=relay password={server.password}
+[pgbouncer]
+listen_addr = 127.0.0.1
+listen_port = {port}
+unix_socket_dir =
+auth_type = any
+pool_mode = transaction
+default_pool_size = 3
+server_round_robin = 1
+"""
 
 ORDER_KEYS = ("id", "machine", "machine_version", "state", "final", "version", "created_at", "entered_at",
               "updated_at", "attributes")
@@ -81,6 +93,33 @@ class Server:
         self.run(f"CREATE USER relay PASSWORD '{self.password}'; CREATE DATABASE shop;"
                  "GRANT CREATE ON DATABASE shop TO relay", "postgres")
 
+    def follow(self, primary):
+        """Starts as a standby, instead of create()."""
+        self.password = self.environment["PGPASSWORD"] = primary.password
+        harness.run([*self.as_owner, self.programs / "pg_basebackup", "-D", "data", "-R", "-N", "-c", "fast"],
+                    cwd=self.directory, env=dict(primary.environment, PGSSLMODE="disable"), check=True)
+        self.start()
+
+    @contextlib.contextmanager
+    def pool(self):
+        """Runs PgBouncer in transaction mode, with three connections that take turns. Yields its URI."""
+        program = shutil.which("pgbouncer", path=f"{os.environ['PATH']}:/usr/sbin")
+        if program is None:
+            raise unittest.SkipTest("needs PgBouncer; run `cluster/packages ci`")
+        settings = self.directory / "pool.ini"
+        settings.write_text(POOL.format(server=self, port=self.port + 1))
+        settings.chmod(0o644)
+        uri = f"postgres://relay@127.0.0.1:{self.port + 1}/shop"
+        with harness.Process([*self.as_owner, program, "-q", settings], cwd=self.directory) as process:
+            try:
+                eventually(lambda: harness.run([self.programs / "pg_isready", "-q", "-d", uri],
+                                               check=False).returncode == 0, what="the start of PgBouncer")
+                with self.transaction("", uri), self.transaction("", uri):
+                    self.run("SELECT", uri)
+                yield uri
+            finally:
+                process.kill()
+
     def uri(self, database="shop"):
         return f"postgres://relay:{self.password}@127.0.0.1:{self.port}/{database}"
 
@@ -97,13 +136,16 @@ class Server:
                                env=self.environment, check=False).returncode == 0
         eventually(is_ready, what=f"the start of PostgreSQL; see {self.directory}/log")
 
-    def kill(self):
+    def signal_all(self, number):
         self.process.send_signal(signal.SIGSTOP)
         children = harness.run(["pgrep", "-P", str(self.process.pid)], capture_output=True, check=False)
         for child in children.stdout.split():
             with contextlib.suppress(ProcessLookupError):
-                os.kill(int(child), signal.SIGKILL)
-        self.process.kill()
+                os.kill(int(child), number)
+        self.process.send_signal(number)
+
+    def kill(self):
+        self.signal_all(signal.SIGKILL)
         self.process.wait()
 
     def restart(self):
@@ -129,13 +171,14 @@ class Server:
         return json.loads(self.run(f"SELECT coalesce(json_agg(r), '[]') FROM ({sql}) r", database))
 
     @contextlib.contextmanager
-    def transaction(self, sql):
+    def transaction(self, sql, database="shop"):
         """Keeps the locks of some statements."""
-        with harness.Process(self.psql(), env=self.environment, stdin=subprocess.PIPE,
+        with harness.Process(self.psql(database), env=self.environment, stdin=subprocess.PIPE,
                              stdout=subprocess.PIPE, text=True) as session:
             print(f"BEGIN; {sql}; SELECT 'locked';", file=session.stdin, flush=True)
             assert "locked\n" in iter(session.stdout.readline, ""), sql
             yield
+            print("ROLLBACK;", file=session.stdin, flush=True)  # A pool then keeps the connection.
 
     def dump(self, schema):
         return harness.run([self.programs / "pg_dump", "--schema", f'"{schema}"'], env=self.environment,

@@ -11,15 +11,17 @@ import os
 import random
 import re
 import shutil
+import signal
 import sys
 import threading
+import time
 import unittest
 from unittest import mock
 
 import pytest
 
 import harness
-from harness import BUILD, ROOT, relay
+from harness import BUILD, ROOT, pki, relay
 from harness.relay import PROGRAM, eventually
 from system.manual import page, reader
 from system.relay import postgres
@@ -67,6 +69,7 @@ states: {DUE: {timeout: {after: 1ms, event: print}}, PRINTED: {final: true}}
 events: {print: {from: DUE, to: PRINTED}}
 """
 RECIPE = ROOT / "docs/recipes/reports.md"
+MANUAL = (ROOT / "docs/operate/postgres.md").read_text()
 LONG_AGO = 1_500_000_000_000_000
 
 server = None
@@ -188,14 +191,14 @@ class Tables(Base):
         self.assertEqual(row["cluster"], self.call("hello")["cluster_id"])
         self.sale("a-1", "pay")
         self.assertGreater(self.caught_up()["written_at"], row["written_at"])
-        text, bigint, time, jsonb = "text", "bigint", "timestamp with time zone", "jsonb"
+        text, bigint, moment, jsonb = "text", "bigint", "timestamp with time zone", "jsonb"
         self.assertEqual(self.columns("position"),
-                         [("cluster", text), ("epoch", bigint), ("seq", bigint), ("written_at", time)])
+                         [("cluster", text), ("epoch", bigint), ("seq", bigint), ("written_at", moment)])
         self.assertEqual(self.columns("orders"), list(zip(
-            postgres.ORDER_KEYS, (text, text, bigint, text, "boolean", bigint, time, time, time, jsonb))))
+            postgres.ORDER_KEYS, (text, text, bigint, text, "boolean", bigint, *[moment] * 3, jsonb))))
         self.assertEqual(self.columns("events"), [
             ("epoch", bigint), ("seq", bigint), ("id", text), ("machine", text), ("version", bigint),
-            ("event", text), ("from_state", text), ("to_state", text), ("at", time), ("actor", text),
+            ("event", text), ("from_state", text), ("to_state", text), ("at", moment), ("actor", text),
             ("reason", text), ("attributes", jsonb), ("levels", jsonb)])
         keys = self.sql("""SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE contype = 'p'
                            AND conrelid IN ('@.orders'::regclass, '@.events'::regclass) ORDER BY 1""")
@@ -457,51 +460,44 @@ class Outages(Base):
         self.check_equal()  # Without a new event.
         running.says("PostgreSQL is available")
 
-    def test_second_relay_waits(self):
-        first = self.copy()
+    def test_errors_quote_no_value(self):
+        running = self.copy()
         self.caught_up()
-        second, third = self.copy(), self.copy("--start-over")
-        for waiting in second, third:
-            waiting.says("another relay writes to the schema")
-        held = self.hold()
-        self.sale("g-1")
-        self.caught_up()
-        third.stop()
-        self.assertEqual(self.hold(), held)
-        first.kill()
-        self.sale("g-2")
-        self.check_equal()
-        second.says("the other relay has ended")
+        self.sql("CREATE INDEX zip ON @.orders (((attributes ->> 'address')::int)) WHERE id = 'e-2'")
+        self.trigger("AFTER INSERT ON @.orders FOR EACH ROW",
+                     "RAISE check_violation USING MESSAGE = NEW.attributes")
+        self.sale("e-2", attributes={"address": "Hill Road"})
+        running.says("error 22P02")
+        self.sql("DROP INDEX @.zip")
+        running.says("error 23514")
+        self.assertNotIn("Hill Road", running.log())
 
-    def copy_with_clock(self):
-        """Returns a relay, and a function that lets a minute pass for it."""
-        minute = self.cluster.directory / f"minute-{self.name}"
-        with mock.patch.dict(os.environ, LD_PRELOAD=str(harness.preloaded("late_clock.so")),
-                             QO_MINUTE_FILE=str(minute),
-                             ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"):
-            return self.copy(), minute.touch
+    def test_log_has_the_error_of_each_host(self):
+        closed = f"127.0.0.1:{server.port + 2}," * 5
+        running = self.copy(uri=server.uri("misspelt").replace("@", "@" + closed))
+        running.says('database "misspelt" does not exist')
+        self.assertIn("Connection refused", running.log())
 
     def test_statement_without_an_answer(self):
-        running, pass_minute = self.copy_with_clock()
+        running = self.copy()
         seq = self.caught_up()["seq"]
         with self.blocked_orders():
             self.sale("r-1")
             self.wait_until_blocked()
-            pass_minute()
-            running.says("a statement has not finished")
+            running.says("waiting for PostgreSQL")
             running.stop()
         self.assertEqual(server.position(self.name)["seq"], seq)
         running.start()
         self.check_equal()
 
     def test_hold_moves_each_minute_and_at_the_end(self):
-        running, pass_minute = self.copy_with_clock()
+        running = self.copy(with_clock=True)
         self.sale("h-1")
         self.caught_up()
         eventually(self.hold)
         self.sale("h-2")
         seq = self.caught_up()["seq"]
-        pass_minute()
+        running.pass_minute()
         eventually(lambda: self.hold() == seq)
         self.sale("h-3")
         running.stop()
@@ -547,7 +543,128 @@ class Outages(Base):
         self.copy(token_file=token).says("the first copy is complete")
 
 
+class Servers(Base):
+    def test_standby_as_first_host_and_frozen_primary(self):
+        standby = postgres.Server()
+        self.addCleanup(standby.end)
+        standby.follow(server)
+        self.sale("u-1")
+        running = self.copy(uri=server.uri().replace("@", f"@127.0.0.1:{standby.port},"), with_clock=True)
+        eventually(lambda: standby.position(self.name))
+        self.addCleanup(server.signal_all, signal.SIGCONT)
+        server.signal_all(signal.SIGSTOP)
+        standby.run("SELECT pg_promote()")
+        self.sale("u-2")
+        running.says("waiting for PostgreSQL")
+        running.pass_minute()
+        eventually(lambda: standby.tables(self.name)[1:] == read_cluster(self.client))
+
+    def test_service_connects_with_tls(self):
+        certificates = pki.Pki(server.directory / "data")
+        certificates.issue("server")
+        for path in certificates.cert("server"), certificates.key("server"):
+            os.chown(path, server.directory.stat().st_uid, -1)
+        server.settings.update(ssl="on", ssl_cert_file="server.pem")
+        server.restart()
+        unit = (ROOT / "cluster/quorder-relay@.service").read_text()
+        unreadable = self.cluster.directory / "home"
+        unreadable.symlink_to(unreadable)  # Unlike permissions, a loop also stops root.
+        variables = {name: value.replace("/var/lib/quorder-relay", str(self.cluster.directory))
+                     for name, value in re.findall(r"^Environment=(\w+)=(.*)", unit, re.M)}
+        with mock.patch.dict(os.environ, {"HOME": str(unreadable), **variables}):
+            self.copy()
+        self.caught_up()
+        sql = "SELECT ssl FROM pg_stat_ssl JOIN pg_stat_activity USING (pid) WHERE usename = 'relay' LIMIT 1"
+        self.assertEqual(eventually(lambda: self.sql(sql)), "t")
+
+    def test_pool_keeps_no_state(self):
+        with server.pool() as uri:
+            for order in "v-1", "v-2":
+                running = self.copy(uri=uri)
+                self.sale(order, "pay")
+                self.check_equal()
+                running.stop()
+            for _ in range(3):
+                self.assertEqual(server.run("""SELECT name FROM pg_settings WHERE source = 'session'
+                    AND name NOT IN ('application_name', 'client_encoding')""", uri), "")
+            eventually(lambda: not self.sql("SELECT 1 FROM pg_locks WHERE locktype = 'advisory'"))
+
+
+class SeveralRelays(Base):
+    def test_relay_without_the_cluster_blocks_no_other(self):
+        tokens = [self.principal(name, "read", "operate") for name in ("first", "second")]
+        self.turn_access_on()
+        first = self.copy(token_file=tokens[0])
+        first.says("the first copy is complete")
+        self.as_root("access.remove", name="first")
+        first.says("waiting for the cluster")
+        self.copy(token_file=tokens[1])
+        self.as_root("order.create", id="g-1", machine="sale")
+        eventually(lambda: "g-1" in server.tables(self.name)[1])
+
+    def test_transaction_of_a_frozen_relay_expires(self):
+        first = self.copy()
+        self.caught_up()
+        with self.blocked_orders():
+            self.sale("g-2")
+            self.wait_until_blocked()
+            first.process.send_signal(signal.SIGSTOP)
+        second = self.copy()
+        self.send("g-2", "pay")
+        self.check_equal()
+        second.stop()
+        first.process.send_signal(signal.SIGCONT)
+        self.send("g-2", "send")
+        self.check_equal()
+
+    def test_lock_of_an_older_relay(self):
+        self.name = "older"
+        running = self.copy(watched=True)
+        seq = self.caught_up()["seq"]
+        with server.transaction("SELECT pg_advisory_lock(5186324883859497338)"):  # As in release 0.3.0.
+            running.says("another relay writes to the schema")
+            running.wait_until_ready()
+            self.sale("g-3")
+            eventually(lambda: running.metric("stalled_seconds") > 2)
+            eventually(lambda: running.metric("waiting", "consumer"))
+            self.assertEqual(server.position(self.name)["seq"], seq)
+        self.check_equal()
+
+
+class Statistics(Base):
+    def test_empty_statistics_cause_no_scans(self):
+        def count_reads():
+            eventually(lambda: not self.sql("SELECT 1 FROM pg_stat_activity WHERE usename = 'relay'"))
+            return int(self.sql(f"""SELECT sum(seq_tup_read + idx_tup_fetch) FROM pg_stat_user_tables
+                                    WHERE schemaname = '{self.name}' AND relname <> 'position'"""))
+
+        self.batch([{"op": "create", "id": f"s-{n}", "machine": "sale"} for n in range(1000)])
+        running = self.copy()
+        self.caught_up()
+        running.stop()
+        for table in "orders", "events":  # ANALYZE finds pages without rows, as during a first copy.
+            self.sql(f"""ALTER TABLE @.{table} SET (autovacuum_enabled = false);
+                         CREATE TEMP TABLE saved AS TABLE @.{table}; DELETE FROM @.{table}; ANALYZE @.{table};
+                         INSERT INTO @.{table} TABLE saved; SELECT pg_stat_force_next_flush()""")
+        before = count_reads()
+        self.batch([{"op": "transition", "id": f"s-{n}", "event": "pay"} for n in range(20)])
+        for n in range(20):
+            self.call("order.forget", id=f"s-{n}", reason="request")
+        running.start()
+        self.caught_up()
+        running.stop()
+        self.assertIn(eventually(lambda: count_reads() - before), range(20, 1000))
+
+
 class FirstCopy(Base):
+    def test_failing_attempts_are_no_progress(self):
+        self.empty_tables()
+        self.sale("w-1")
+        self.sql("ALTER TABLE @.orders ADD CONSTRAINT picky CHECK (id <> 'w-1')")
+        running = self.copy(watched=True)
+        running.says("picky")
+        eventually(lambda: self.send("w-1", "edit") and running.metric("stalled_seconds") > 3)
+
     def test_changes_during_the_first_copy(self):
         for first in 0, 1010:
             self.batch([{"op": "create", "id": f"k-{n}", "machine": "sale", "actor": f"<{n}>",
@@ -559,6 +676,7 @@ class FirstCopy(Base):
         with self.blocked_orders():
             running.start()
             self.wait_until_blocked()
+            self.assertIn("<0>", server.dump(self.name))
             # The events and the first page of orders have been read, but not the third page.
             for _ in range(6):  # More than one transaction, after which the lists are still ahead.
                 self.batch([{"op": "transition", "id": "k-2017", "event": "edit"}] * 1000)
@@ -570,7 +688,6 @@ class FirstCopy(Base):
             self.send("k-2018", "edit", attributes={"note": "new"})
             self.sale("k-new", "pay", "send")
             listed_seq = self.last_seq()
-            self.assertIn("<0>", server.dump(self.name))
         self.check_equal()
         self.assertNotRegex(server.dump(self.name), "<0>|<2019>")
         self.assertEqual(positions(), {listed_seq})
@@ -664,6 +781,34 @@ class Retention(Base):
         self.caught_up()
         self.assertEqual(server.tables(self.name)[1:], wanted)
 
+    def test_loading_a_dump(self):
+        def load(*options):
+            harness.run([server.programs / "pg_restore", "-d", "shop", *options, dump],
+                        env=server.environment, check=True)
+
+        running = self.copy()
+        self.create("dumped", "hour")
+        self.send("dumped", "end")
+        self.caught_up()
+        running.stop()
+        self.cluster.advance(7200)
+        self.assertNotIn("dumped", read_cluster(self.client)[0])
+        row, dump = server.tables(self.name)[1]["dumped"], server.directory / "dump"
+        harness.run([server.programs / "pg_dump", "-Fc", "-n", self.name, "-f", dump],
+                    env=server.environment, check=True)
+        self.sql(f"DROP SCHEMA {self.name} CASCADE")
+        load("--section=pre-data")
+        load("--data-only", "-t", "orders")
+        running.start()
+        running.says("finish loading the dump")
+        load("--data-only", "-t", "events", "-t", "position")
+        load("--section=post-data")
+        running.says("PostgreSQL is available")
+        self.assertEqual(running.log().count("the first copy is complete"), 1)
+        self.sql("DELETE FROM @.position")
+        self.caught_up()
+        self.assertEqual(server.tables(self.name)[1]["dumped"], row)
+
     def test_rows_stay_and_ids_return(self):
         running = self.copy()
         for order in "n-1", "n-2":
@@ -690,6 +835,7 @@ class Retention(Base):
         running.stop()
         again = self.copy("--start-over")  # No effect while the position is valid.
         self.sale("n-5")
+        self.create("n-0", "hour")
         self.caught_up()
         again.stop()
         _, orders, events = server.tables(self.name)
@@ -697,6 +843,7 @@ class Retention(Base):
 
         self.release()
         self.sale("n-6")
+        self.send("n-0", "end")
         self.create("n-7", "hour")
         self.cluster.advance(7200)
         running.start()
@@ -704,8 +851,11 @@ class Retention(Base):
         again.start()
         self.caught_up()
         wanted_orders, remaining = read_cluster(self.client)
-        self.assertEqual(server.tables(self.name)[1:],
-                         (wanted_orders, events + [event for event in remaining if event not in events]))
+        self.assertEqual(server.tables(self.name)[1:], (
+            {**orders, **wanted_orders}, events + [event for event in remaining if event not in events]))
+        kept = orders.keys() - wanted_orders.keys()
+        self.assertRegex(again.log(), f"keeping {len(kept)} orders .*: 1 are not final .*, 1 have personal")
+        self.assertEqual({row["id"] for row in self.rows(re.findall("SELECT .*", again.log())[-1])}, kept)
         self.assertEqual(self.sql("SELECT id FROM @.events WHERE id > 'n-5' AND id < 'o'"), "n-6")
 
 
@@ -755,6 +905,8 @@ class Restore(Base):
         self.call("order.forget", id="o-1", reason="request")
         self.caught_up()
         self.assertNotIn("secret", server.dump(self.name))
+        self.sql(re.search("^DELETE FROM shop.events.*?;", MANUAL, re.M | re.S)[0].replace("shop.", "@."))
+        self.check_equal()
 
         self.back_up()
         self.restore("renamed")
@@ -763,6 +915,46 @@ class Restore(Base):
         running.start()
         self.assertEqual(self.caught_up()["cluster"], "renamed")
         self.assertEqual(server.tables(self.name)[1], read_cluster(self.client)[0])
+
+    def test_start_over_deletes_only_lost_orders(self):
+        def copy_ids():
+            running = self.copy("--start-over")
+            self.caught_up()
+            running.stop()
+            return self.sql("SELECT id FROM @.orders WHERE id LIKE 'x-%' ORDER BY id").split()
+
+        def remove(order):
+            self.send(order, "end")
+            copy_ids()
+            eventually(lambda: self.call("order.get_many", ids=[order])["orders"] == [None])
+
+        self.call("machine.put", source=simple("brief", more="keep: 1s"))
+        copy_ids()
+        self.sql("""CREATE TRIGGER lazy BEFORE UPDATE ON @.orders FOR EACH ROW
+                    EXECUTE FUNCTION suppress_redundant_updates_trigger()""")
+        self.sale("unchanged")
+        self.create("x-old", "brief")
+        remove("x-old")
+        self.back_up()
+        early = self.backup
+        self.create("x-back", "brief")
+        self.back_up()
+        late = self.backup
+        self.sale("x-lost")
+        self.assertEqual(copy_ids(), ["x-back", "x-lost", "x-old"])
+        self.backup = early
+        self.restore()
+        self.assertEqual(copy_ids(), ["x-old"])  # The new epoch has no event yet.
+        self.sale("x-side")
+        self.assertEqual(copy_ids(), ["x-old", "x-side"])
+        eventually(lambda: time.time() > self.call("hello")["epoch"] + 1)  # The next epoch must differ.
+        self.backup = late
+        self.restore()
+        remove("x-back")
+        self.back_up()
+        self.restore()
+        self.assertEqual(copy_ids(), ["x-back", "x-old"])
+        self.assertIn("unchanged", server.tables(self.name)[1])
 
 
 class Load(threading.Thread):
@@ -831,6 +1023,7 @@ class Kills(Base):
         self.addCleanup(load.ending.set)
         load.continue_for(50)
         running = self.copy()
+        self.copy(uri=self.enterContext(server.pool()))
         for fault in (running.restart, server.restart, self.kill_leader) * harness.scale(1, 2, 20):
             load.continue_for(self.rng.randrange(40))
             fault()
@@ -862,17 +1055,28 @@ class Reports(Base):
                              PATH=f"{server.programs}:{os.environ['PATH']}"):
             reader.check(RECIPE)
 
-    def test_time_to_ship(self):
-        """The page cannot wait for hours, so its query also runs on a node whose clock the test moves."""
+    def test_queries(self):
+        """The warehouse reports all its shipments at once, with their times."""
         self.name = "shop"
         for n in range(22):
             self.create(f"q-{n}", "marketplace", attributes={"customer_id": "c"})
-            self.send(f"q-{n}", "approve", attributes={"approved_at": 1})
+            self.send(f"q-{n}", "approve", attributes={"approved_at": LONG_AGO})
         for n in range(21):
-            self.cluster.advance(3600)
-            self.send(f"q-{n}", "ship", attributes={"carrier_at": 1})
+            self.send(f"q-{n}", "ship", attributes={"carrier_at": LONG_AGO + (n + 1) * 3600 * 10**6})
         self.copy()
         self.caught_up()
         (query,) = [step.text for step in page.steps_of(RECIPE.read_text())
                     if isinstance(step, page.File) and step.name == "shipping.sql"]
         self.assertEqual(server.run(query), "21|11:00:00|20:00:00")
+
+        for order, event in ("unpaid", None), ("paid", "invoice"), ("canceled", "cancel"):
+            self.create(order, "marketplace",
+                        attributes={"customer_id": "c", "seller_id": "ann", "total_cents": 5})
+            if event:
+                self.send(order, "approve", attributes={"approved_at": LONG_AGO})
+                self.send(order, event)
+        self.caught_up()
+        self.assertIn("ann|5", server.run(re.search('psql reports -c "(.*?)"', MANUAL, re.S)[1]).split())
+        server.run(re.search("^CREATE INDEX.*", MANUAL, re.M)[0])
+        self.assertRegex(server.run("""SET enable_seqscan = off;
+            EXPLAIN SELECT FROM shop.marketplace_view WHERE seller_id >= 'ann'"""), "Index Cond")

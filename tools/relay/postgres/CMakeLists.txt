@@ -6,5 +6,6 @@ if(NOT LIBPQ_FOUND)
     return()
 endif()
 target_sources(quorder-relay PRIVATE
-    catalog.c cluster.c columns.c database.c events.c first_copy.c orders.c postgres.c schema.c views.c)
+    catalog.c cluster.c columns.c database.c events.c first_copy.c leftovers.c orders.c postgres.c
+    schema.c views.c)
 target_link_libraries(quorder-relay PRIVATE PkgConfig::LIBPQ)

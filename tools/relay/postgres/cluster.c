@@ -86,6 +86,17 @@ cluster_identify(struct copy *copy, uint64_t *high_seq_out)
     return true;
 }
 
+json_t *
+cluster_read_retention(struct copy *copy)
+{
+    struct qo_request *request = qo_request_new("keep.status", QO_EFFECT_NONE);
+    struct qo_result *status = cluster_call(copy, "read the machines for", request);
+    json_t *machines = status != NULL ? json_of_key(status, "machines") : NULL;
+    qo_request_free(request);
+    qo_result_free(status);
+    return machines;
+}
+
 /* -- The hold -------------------------------------------------------------------------------- */
 
 /* The relay's hold covers all machines, so a hold for one machine has another purpose. */

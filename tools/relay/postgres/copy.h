@@ -2,10 +2,10 @@
  * copy: the state of a copy in PostgreSQL, and the functions that its files share. postgres.c has
  * the main loop. src/decisions/0023-postgresql.md explains the design.
  *
- * Failures  A *session* lasts as long as one connection to PostgreSQL. A function that returns
- * false or NULL has logged the reason, and ends the session, which rolls back its transaction. The
- * next session begins with the position in the database, so no function has to undo anything. If
- * waiting cannot resolve the problem, the function also sets `status`. Thread    the worker.
+ * A *session* begins with the position in the database, and lasts until a function returns false or
+ * NULL. That function has logged the reason, or has set `is_overtaken`. The open transaction is
+ * rolled back, so no function has to undo anything. If waiting cannot resolve the problem, the
+ * function also sets `status`. Thread: the worker.
  */
 #ifndef RELAY_POSTGRES_COPY_H
 #define RELAY_POSTGRES_COPY_H
@@ -56,7 +56,14 @@ struct copy {
     uint64_t held_seq;
     int64_t held_us; /* 0 if the hold has no seq, or was not set. */
 
+    /* Work that fails or is repeated must not count as progress, or no alert would fire. */
+    uint64_t awaited_seq; /* The position that shows that another relay works. */
+    uint64_t best_stage;  /* The highest `stage` since the last commit of a position. */
+
     /* Each session sets the remaining fields. */
+    bool is_overtaken;     /* Another relay has the lock, or the tables have changed. */
+    uint64_t stage;        /* Grows with each page of the first copy. */
+    uint64_t events_seq;   /* The last row of the present epoch in `events`, or 0. */
     bool has_new_id;       /* The tables were created under another id of the cluster. */
     bool has_position;     /* The table `position` has its row. */
     uint64_t position_seq; /* The last commit. */
@@ -79,6 +86,8 @@ struct qo_result *cluster_call(struct copy *copy, const char *action,
 struct qo_result *cluster_read(struct copy *copy, const struct qo_request *request);
 /* Sets `cluster_id` and `epoch`, and gets the seq of a recent event. */
 bool cluster_identify(struct copy *copy, uint64_t *high_seq_out);
+/* Returns the `machines` of keep.status. */
+json_t *cluster_read_retention(struct copy *copy);
 bool cluster_hold_everything(struct copy *copy);
 /* Moves the hold to `position_seq`. A read must have confirmed the epoch just before. */
 bool cluster_move_hold(struct copy *copy);
@@ -94,15 +103,15 @@ const json_t *catalog_omitted(const struct copy *copy, const char *machine);
 
 /* -- schema.c: the tables, and the position ---------------------------------------------------- */
 
-/* Waits until no other relay uses the schema, and creates the tables if they are missing. */
 bool schema_open(struct copy *copy);
-/* Sets `has_position` and `position_seq`. Sets `is_lost` if the position is from before a restore.
- */
+/* Begins the first transaction of a session, and creates the tables if they are missing. Sets
+ * `is_overtaken`, `has_position` and `position_seq`, and `is_lost` after a restore. */
 bool schema_read_position(struct copy *copy);
-/* Deletes the position and all orders. Sets `has_old_events`, and `next_seq` to the first event
- * that may be missing. */
+/* Begins a later transaction, unless one is open. Fails if the relay is overtaken. */
+bool schema_lock(struct copy *copy);
+/* Deletes the position, and commits. Sets `has_old_events`, `events_seq`, and `next_seq` to the
+ * first event that may be missing. */
 bool schema_begin_copy(struct copy *copy);
-/* Stores `seq`, or only checks the row if it has not changed. */
 bool schema_write_position(struct copy *copy, uint64_t seq);
 
 /* -- The rows ---------------------------------------------------------------------------------- */
@@ -114,6 +123,11 @@ bool events_write(struct copy *copy, const struct qo_event *events, size_t count
 bool orders_write(struct copy *copy, const struct qo_order *orders, size_t count);
 bool orders_apply(struct copy *copy, const struct qo_event *events, size_t count);
 
+/* leftovers.c: the open transaction must have written all orders of the cluster. Of the other rows,
+ * these delete those whose creation a restore has lost, and log the number of the rest. */
+bool leftovers_delete_lost(struct copy *copy);
+bool leftovers_report(struct copy *copy);
+
 /* views.c: creates or extends the views that are outdated. A view that cannot be changed now is
  * tried again later. */
 bool views_update(struct copy *copy);
@@ -121,5 +135,7 @@ bool views_update(struct copy *copy);
 /* first_copy.c: copies the remaining events and all orders. The caller continues with the feed at
  * `next_seq`. */
 bool first_copy_run(struct copy *copy, uint64_t high_seq);
+/* Records progress for a page, unless an earlier attempt has got as far. */
+void first_copy_count_page(struct copy *copy);
 
 #endif

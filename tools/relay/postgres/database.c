@@ -1,6 +1,7 @@
 /* See database.h. Thread: the worker. */
 #include "postgres/database.h"
 
+#include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,19 +16,26 @@ enum { HASH_BYTES = 4 };
 
 /* These override the settings of the server, the database and the user.
  * - A commit must be durable before the hold moves.
- * - The timeout for locks lets the relay report them. The first copy has long statements.
- * - The server must notice a dead relay, whose session would keep another one waiting.
- * - Each statement finds a few rows by a key, even if the statistics show an empty table. */
+ * - The timeout for locks lets the relay report them.
+ * - The server must notice a relay that dies while it sends a statement.
+ * - Statements find their rows by a key, even if the statistics show an empty table. For the same
+ *   reason, joins use `= ANY (ARRAY[x])` or OFFSET 0: with a plain `=`, the planner may read a
+ *   whole index instead. */
 static const char settings[] =
-    "SELECT set_config('synchronous_commit', 'local', false)"
+    "SELECT set_config('synchronous_commit', 'local', true)"
     "  WHERE current_setting('synchronous_commit') = 'off';"
-    "SET default_transaction_isolation = 'read committed';"
-    "SET lock_timeout = '2s'; SET statement_timeout = 0;"
-    "SET idle_in_transaction_session_timeout = 0;"
-    "SET tcp_keepalives_idle = 5; SET tcp_keepalives_interval = 5; SET tcp_keepalives_count = 3;"
-    "SET tcp_user_timeout = 20000;"
-    "SET enable_seqscan = off; SET enable_hashjoin = off; SET enable_mergejoin = off;"
-    "SET jit = off";
+    "SET LOCAL lock_timeout = '2s';"
+    "SET LOCAL tcp_keepalives_idle = 5; SET LOCAL tcp_keepalives_interval = 5;"
+    "SET LOCAL tcp_keepalives_count = 3; SET LOCAL tcp_user_timeout = 20000;"
+    "SET LOCAL enable_seqscan = off; SET LOCAL jit = off";
+
+struct number
+database_number(uint64_t value)
+{
+    struct number number;
+    (void)snprintf(number.text, sizeof number.text, "%" PRIu64, value);
+    return number;
+}
 
 void
 database_identifier(const char *name, const char *suffix, char out[IDENTIFIER_MAX + 1])
@@ -55,7 +63,30 @@ describe_error(const struct database *database, const PGresult *result, char out
         text = "another session holds a lock; pg_locks shows which";
     }
     text = text != NULL ? text : PQerrorMessage(database->connection);
-    (void)snprintf(out, RELAY_LOG_SIZE, "%.*s", (int)strcspn(text, "\n"), text);
+    out[0] = '\0';
+    /* libpq reports each address that it has tried on separate lines. */
+    for (size_t used = 0; *text != '\0' && used < RELAY_LOG_SIZE; text += strspn(text, "\n\t")) {
+        int size = (int)strcspn(text, "\n");
+        used += (size_t)snprintf(out + used, RELAY_LOG_SIZE - used, "%s%.*s", used > 0 ? "; " : "",
+                                 size, text);
+        text += size;
+    }
+}
+
+/* A cast in a user's index, or a trigger, can put a value into the message itself. PostgreSQL's own
+ * messages about connections, constraints, transactions, rights and resources have only names. */
+static bool
+may_quote_value(const PGresult *result)
+{
+    static const char *const safe[] = {"08", "23", "25", "40", "42501", "5"};
+    const char *state = PQresultErrorField(result, PG_DIAG_SQLSTATE);
+    const char *origin = PQresultErrorField(result, PG_DIAG_SOURCE_FUNCTION);
+    for (size_t i = 0; state != NULL && i < sizeof safe / sizeof safe[0]; i++) {
+        if (strncmp(state, safe[i], strlen(safe[i])) == 0) {
+            return origin != NULL && strcmp(origin, "exec_stmt_raise") == 0;
+        }
+    }
+    return state != NULL;
 }
 
 static void
@@ -63,7 +94,12 @@ report_error(const struct database *database, const PGresult *result)
 {
     char text[RELAY_LOG_SIZE];
     describe_error(database, result, text);
-    if (text[0] != '\0') { /* Otherwise the relay has stopped waiting, after a signal. */
+    if (database->has_values && may_quote_value(result)) {
+        relay_problem(SUBJECT_BROKER,
+                      "waiting for PostgreSQL: error %s, possibly from your index or trigger; the "
+                      "server's log has the message, which may quote an order",
+                      PQresultErrorField(result, PG_DIAG_SQLSTATE));
+    } else if (text[0] != '\0') { /* Otherwise await_server() has given up. */
         relay_problem(SUBJECT_BROKER, "waiting for PostgreSQL: %s", text);
     }
 }
@@ -91,12 +127,22 @@ postgres_check_uri(const char *uri)
 bool
 database_open(struct database *database, struct relay *relay)
 {
+    if (database->connection != NULL) {
+        return true;
+    }
+    const char *target = getenv("PGTARGETSESSIONATTRS") != NULL ? NULL : "read-write";
     const char *timeout = getenv("PGCONNECT_TIMEOUT") != NULL ? NULL : "5";
     /* The URI overrides the settings before it. */
-    const char *const names[] = {
-        "fallback_application_name", "connect_timeout", "keepalives_idle", "keepalives_interval",
-        "tcp_user_timeout",          "dbname",          "client_encoding", NULL};
-    const char *const values[] = {"quorder-relay",    timeout, "5", "5", "20000",
+    const char *const names[] = {"fallback_application_name",
+                                 "connect_timeout",
+                                 "keepalives_idle",
+                                 "keepalives_interval",
+                                 "tcp_user_timeout",
+                                 "target_session_attrs",
+                                 "dbname",
+                                 "client_encoding",
+                                 NULL};
+    const char *const values[] = {"quorder-relay",    timeout, "5", "5", "20000", target,
                                   relay->address.uri, "UTF8",  NULL};
     *database =
         (struct database){.relay = relay, .connection = PQconnectdbParams(names, values, 1)};
@@ -107,7 +153,9 @@ database_open(struct database *database, struct relay *relay)
         return false;
     }
     (void)PQsetNoticeProcessor(database->connection, ignore_notice, NULL);
-    return database_run(database, settings);
+    /* Keeps the server's messages out of PQerrorMessage(). */
+    (void)PQsetErrorVerbosity(database->connection, PQERRORS_SQLSTATE);
+    return true;
 }
 
 void
@@ -125,7 +173,7 @@ static bool
 await_server(struct database *database, bool needs_result)
 {
     PGconn *connection = database->connection;
-    int64_t slow_us = clock_monotonic_us() + (RELAY_CALL_MS * INT64_C(1000));
+    int64_t began_us = clock_monotonic_us();
     int unsent = PQflush(connection);
     while (unsent > 0 || (unsent == 0 && needs_result && PQisBusy(connection))) {
         struct pollfd socket = {.fd = PQsocket(connection),
@@ -134,7 +182,13 @@ await_server(struct database *database, bool needs_result)
         if (!PQconsumeInput(connection) || (!is_ready && relay_is_overdue(database->relay))) {
             return false;
         }
-        if (!is_ready && clock_monotonic_us() > slow_us) {
+        int64_t waited_ms = (clock_monotonic_us() - began_us) / 1000;
+        if (!is_ready && waited_ms > database->limit_ms) {
+            relay_problem(SUBJECT_BROKER, "waiting for PostgreSQL: no answer in %d s; reconnecting",
+                          database->limit_ms / 1000);
+            return false;
+        }
+        if (!is_ready && waited_ms > RELAY_CALL_MS) {
             relay_problem(SUBJECT_BROKER, "waiting for PostgreSQL: a statement has not finished");
         }
         unsent = PQflush(connection);
@@ -246,6 +300,29 @@ database_query(struct database *database, const char *sql, const char *const *pa
                                                   : NULL;
 }
 
+static bool
+set_limit(struct database *database, int limit_ms)
+{
+    char sql[sizeof "SET LOCAL statement_timeout = " + sizeof(struct number)];
+    (void)snprintf(sql, sizeof sql, "SET LOCAL statement_timeout = %d", limit_ms);
+    database->limit_ms = DATABASE_STATEMENT_MS;
+    bool is_set = database_run(database, sql);
+    database->limit_ms = limit_ms;
+    return is_set;
+}
+
+PGresult *
+database_scan(struct database *database, const char *sql, const char *const *parameters)
+{
+    PGresult *result =
+        set_limit(database, DATABASE_SCAN_MS) ? database_query(database, sql, parameters) : NULL;
+    if (result != NULL && !set_limit(database, DATABASE_STATEMENT_MS)) {
+        PQclear(result);
+        return NULL;
+    }
+    return result;
+}
+
 bool
 database_write(struct database *database, const char *sql, struct columns *columns)
 {
@@ -261,6 +338,7 @@ database_write(struct database *database, const char *sql, struct columns *colum
         formats[i] = 1;
     }
     const struct parameters arrays = {(int)columns->count, values, sizes, formats};
+    database->has_values = true;
     database->is_writing = send_statement(database, sql, arrays);
     return database->is_writing;
 }
@@ -269,7 +347,7 @@ bool
 database_attempt(struct database *database, const char *sql, char error[RELAY_LOG_SIZE])
 {
     error[0] = '\0';
-    if (!database_begin(database) || !database_run(database, "SAVEPOINT attempt") ||
+    if (!database_run(database, "SAVEPOINT attempt") ||
         !send_statement(database, sql, (struct parameters){0})) {
         return false;
     }
@@ -282,17 +360,43 @@ database_attempt(struct database *database, const char *sql, char error[RELAY_LO
     return database_run(database, "ROLLBACK TO attempt; RELEASE attempt");
 }
 
+/* A relay of release 0.3.0 holds the same lock for its whole connection. */
 bool
-database_begin(struct database *database)
+database_begin(struct database *database, bool *has_lock_out)
 {
-    return finish_write(database) &&
-           (PQtransactionStatus(database->connection) == PQTRANS_INTRANS ||
-            database_run(database, "BEGIN"));
+    char name[sizeof "quorder-relay " + IDENTIFIER_MAX];
+    struct buf sql = {0};
+    (void)snprintf(name, sizeof name, "quorder-relay %s", database->schema);
+    database->limit_ms = DATABASE_STATEMENT_MS;
+    database->has_values = false;
+    text_format(&sql,
+                "BEGIN ISOLATION LEVEL READ COMMITTED; %s; SET LOCAL statement_timeout = %d;"
+                "SET LOCAL idle_in_transaction_session_timeout = %d;"
+                "SELECT WHERE pg_try_advisory_xact_lock(%" PRIu64 ")%c",
+                settings, DATABASE_STATEMENT_MS, DATABASE_IDLE_MS,
+                hash_xxh64(bytes_text(name)) >> 1, '\0');
+    PGresult *result = database_query(database, (const char *)sql.data, (const char *[]){NULL});
+    bool has_begun = result != NULL;
+    *has_lock_out = PQntuples(result) > 0;
+    PQclear(result);
+    buf_free(&sql);
+    return has_begun;
+}
+
+bool
+database_keep_alive(struct database *database)
+{
+    return database_run(database, "SELECT");
+}
+
+bool
+database_is_idle(const struct database *database)
+{
+    return !database->is_writing && PQtransactionStatus(database->connection) == PQTRANS_IDLE;
 }
 
 bool
 database_commit(struct database *database)
 {
-    return finish_write(database) && (PQtransactionStatus(database->connection) == PQTRANS_IDLE ||
-                                      database_run(database, "COMMIT"));
+    return database_is_idle(database) || database_run(database, "COMMIT");
 }

@@ -20,9 +20,11 @@ static const char erase[] =
     "FROM (SELECT id, max(epoch) AS epoch, max(seq) AS seq, max(present) AS present,"
     "        array_remove(array_agg(name), NULL) AS names"
     "      FROM unnest($1::bigint[], $2::bigint[], $3::bigint[]) AS u (epoch, seq, present)"
-    "      JOIN @.events USING (epoch, seq)"
+    "      CROSS JOIN LATERAL (SELECT id, attributes FROM @.events"
+    "        WHERE (epoch, seq) = (u.epoch, u.seq) OFFSET 0) AS forget"
     "      LEFT JOIN jsonb_object_keys(attributes) AS name ON true GROUP BY id) f "
-    "WHERE e.id = f.id AND ((e.epoch, e.seq) < (f.epoch, f.seq) OR e.epoch > f.present)";
+    "WHERE e.id = ANY (ARRAY[f.id])"
+    "  AND ((e.epoch, e.seq) < (f.epoch, f.seq) OR e.epoch > f.present) IS TRUE";
 
 static bool
 is_forget(const struct qo_event *event)
@@ -70,6 +72,9 @@ add_event(const struct copy *copy, const struct qo_event *event, struct buf *jso
 bool
 events_write(struct copy *copy, const struct qo_event *events, size_t count)
 {
+    if (!schema_lock(copy)) {
+        return false;
+    }
     struct columns rows = {0}, forgets = {0};
     struct buf json = {0};
     for (const struct qo_event *event = events; event < events + count; event++) {
@@ -77,6 +82,7 @@ events_write(struct copy *copy, const struct qo_event *events, size_t count)
             continue;
         }
         add_event(copy, event, &json, &rows);
+        copy->events_seq = event->epoch == copy->epoch ? event->seq : 0;
         if (is_forget(event)) {
             columns_bigint(&forgets, event->epoch);
             columns_bigint(&forgets, event->seq);
@@ -86,8 +92,7 @@ events_write(struct copy *copy, const struct qo_event *events, size_t count)
     }
     const char *insert =
         copy->has_old_events ? INSERT_EVENTS " ON CONFLICT (epoch, seq) DO NOTHING" : INSERT_EVENTS;
-    bool is_written = database_begin(&copy->database) &&
-                      database_write(&copy->database, insert, &rows) &&
+    bool is_written = database_write(&copy->database, insert, &rows) &&
                       database_write(&copy->database, erase, &forgets);
     buf_free(&json);
     columns_free(&rows);

@@ -8,23 +8,38 @@
  *   3. The caller applies the later events as usual. A row that was listed after some of them gets
  *      them a second time. Once the feed has reached the last list, each value is that of its last
  *      event, so the rows are consistent, and the caller stores the position.
+ *
+ * Parts 2 and 3 are one transaction, so that no other relay can write an older row in between.
  */
 #include "archive/older.h"
 #include "metrics.h"
 #include "postgres/copy.h"
-#include "tools/results.h"
+
+#define STAGE_LISTS (UINT64_C(1) << 63) /* In part 1, the stage is a seq. */
+
+void
+first_copy_count_page(struct copy *copy)
+{
+    if (++copy->stage > copy->best_stage) {
+        copy->best_stage = copy->stage;
+        metrics_progress();
+    }
+}
 
 /* Commits the page that PostgreSQL has written while the relay was reading the next one. Returns
- * false if the copy must end here. */
+ * false if the copy must end here. A copy cannot resume among the events of earlier epochs, so
+ * their transaction is only kept alive: two relays could otherwise restart each other forever. */
 static bool
 commit_previous_page(struct copy *copy)
 {
-    if (!database_commit(&copy->database)) {
+    if (copy->events_seq == 0 ? !schema_lock(copy) || !database_keep_alive(&copy->database)
+                              : !database_commit(&copy->database)) {
         return false;
     }
     metrics_count(COUNTER_EVENTS, copy->uncommitted);
     copy->uncommitted = 0;
-    metrics_progress();
+    copy->stage = copy->next_seq;
+    first_copy_count_page(copy);
     return !relay_is_stopping(copy->relay);
 }
 
@@ -72,7 +87,10 @@ copy_orders(struct copy *copy, const char *machine)
         }
         size_t count = 0;
         const struct qo_order *orders = qo_result_orders(page, &count);
-        is_copied = commit_previous_page(copy) && orders_write(copy, orders, count);
+        is_copied =
+            !relay_is_stopping(copy->relay) &&
+            (count > 0 ? orders_write(copy, orders, count) : database_keep_alive(&copy->database));
+        first_copy_count_page(copy);
         copy->listed_seq = qo_result_page(page)->applied_seq;
         list.cursor = qo_result_page(page)->cursor;
     } while (is_copied && list.cursor != NULL);
@@ -87,24 +105,23 @@ first_copy_run(struct copy *copy, uint64_t high_seq)
         return false;
     }
     /* A machine that is added after this call has no event up to the start seq. */
-    struct qo_request *request = qo_request_new("keep.status", QO_EFFECT_NONE);
-    struct qo_result *status = cluster_call(copy, "read the machines for", request);
-    qo_request_free(request);
-    if (status == NULL) {
+    json_t *machines = cluster_read_retention(copy);
+    if (machines == NULL) {
         return false;
     }
-    json_t *machines = json_of_key(status, "machines");
-    qo_result_free(status);
     uint64_t start_seq = high_seq > copy->held_seq ? high_seq : copy->held_seq;
     bool is_copied = true;
     while (is_copied && copy->next_seq <= start_seq) {
         is_copied = copy_old_page(copy, machines, start_seq);
     }
     copy->position_seq = copy->listed_seq = copy->next_seq - 1;
+    is_copied = is_copied && commit_previous_page(copy) && schema_lock(copy);
+    copy->stage = STAGE_LISTS;
     for (size_t i = 0; is_copied && i < json_array_size(machines); i++) {
         const json_t *name = json_object_get(json_array_get(machines, i), "machine");
         is_copied = copy_orders(copy, json_string_value(name));
     }
     json_decref(machines);
-    return is_copied;
+    return is_copied && (!copy->has_old_events || leftovers_delete_lost(copy)) &&
+           leftovers_report(copy);
 }

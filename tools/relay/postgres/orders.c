@@ -34,7 +34,7 @@ static const char change_rows[] =
     "  version = c.version, entered_at = coalesce(c.entered_at, o.entered_at),"
     "  updated_at = c.updated_at,"
     "  attributes = (o.attributes || c.attributes) - string_to_array(c.removed, ',') "
-    "FROM " ROWS "WHERE o.id = c.id";
+    "FROM " ROWS "WHERE o.id = ANY (ARRAY[c.id])";
 
 /* The attributes of one row, while they are collected. */
 struct delta {

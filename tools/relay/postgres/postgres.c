@@ -25,23 +25,23 @@ write_events(struct copy *copy, const struct qo_event *events, size_t count)
 static bool
 commit_until(struct copy *copy, uint64_t seq)
 {
-    bool is_complete = copy->has_position || seq >= copy->listed_seq;
-    if (!copy->has_position && !database_begin(&copy->database)) {
-        return false; /* The position must not appear before the views. */
+    if (!copy->has_position && seq < copy->listed_seq) {
+        first_copy_count_page(copy);
+        return true;
     }
     /* The views come last, because their locks block queries until the commit. */
-    if ((is_complete && !schema_write_position(copy, seq)) || !views_update(copy) ||
+    if (!schema_lock(copy) || !schema_write_position(copy, seq) || !views_update(copy) ||
         !database_commit(&copy->database)) {
         return false;
     }
-    if (is_complete && !copy->has_position) {
+    if (!copy->has_position) {
         relay_log("the first copy is complete at seq %" PRIu64, seq);
     }
-    copy->has_position = is_complete;
+    copy->has_position = true;
     copy->position_seq = seq;
     metrics_count(COUNTER_EVENTS, copy->uncommitted);
     metrics_progress();
-    copy->uncommitted = 0;
+    copy->uncommitted = copy->best_stage = 0;
     relay_resolved(SUBJECT_BROKER, "PostgreSQL is available");
     return true;
 }
@@ -132,13 +132,24 @@ report_loss(struct copy *copy, bool may_start_over, const char *problem)
     if (may_start_over) {
         relay_log("%s; starting over", problem);
     } else {
-        relay_log("%s; run the relay with --start-over, which replaces all rows of `orders`, and "
-                  "keeps those of `events`",
-                  problem);
+        relay_log("%s; run the relay with --start-over, which copies all orders again", problem);
         copy->status = EXIT_ERROR;
     }
     copy->is_lost = copy->holds_everything = false;
     return may_start_over;
+}
+
+/* The holder of the lock may hang, so only a position that follows the feed counts as progress. */
+static void
+stand_by(struct copy *copy, uint64_t high_seq)
+{
+    relay_problem(SUBJECT_CONSUMER, "waiting: another relay writes to the schema '%s'",
+                  copy->database.schema);
+    if (copy->has_position && !copy->is_lost && copy->position_seq >= copy->awaited_seq) {
+        metrics_progress();
+    }
+    copy->awaited_seq = copy->position_seq + (copy->position_seq < high_seq);
+    copy->holds_everything = false; /* The other relay may move the hold. */
 }
 
 /* Finds the position, or makes the first copy. */
@@ -147,6 +158,10 @@ start_session(struct copy *copy, bool may_start_over)
 {
     uint64_t high_seq = 0;
     if (!schema_open(copy) || !cluster_identify(copy, &high_seq) || !schema_read_position(copy)) {
+        return false;
+    }
+    if (copy->is_overtaken) {
+        stand_by(copy, high_seq);
         return false;
     }
     if (copy->is_lost) {
@@ -159,17 +174,22 @@ start_session(struct copy *copy, bool may_start_over)
     copy->next_seq = copy->position_seq + 1;
     /* If PostgreSQL has lost commits, the hold moves back. This fails if the events are gone. */
     bool is_held = copy->held_us != 0 && copy->held_seq <= copy->position_seq;
-    return is_held || cluster_move_hold(copy) ||
-           (copy->is_lost &&
-            report_loss(copy, may_start_over,
-                        "the position is lost: retention has removed events after it") &&
-            first_copy_run(copy, high_seq));
+    if (is_held || cluster_move_hold(copy)) {
+        return true;
+    }
+    /* If the transaction has expired meanwhile, another relay may have moved the position. */
+    return copy->is_lost && database_keep_alive(&copy->database) &&
+           report_loss(copy, may_start_over,
+                       "the position is lost: retention has removed events after it") &&
+           first_copy_run(copy, high_seq);
 }
 
 static void
 end_session(struct copy *copy)
 {
-    database_close(&copy->database);
+    if (!copy->is_overtaken || !database_run(&copy->database, "ROLLBACK")) {
+        database_close(&copy->database);
+    }
     if (copy->is_lost && !copy->has_position) {
         relay_log("a restore or a released hold has interrupted the first copy; repeating it");
     }
@@ -177,6 +197,7 @@ end_session(struct copy *copy)
         copy->is_lost = copy->holds_everything = false;
         copy->held_us = 0;
     }
+    copy->is_overtaken = false;
     copy->uncommitted = 0;
     for (size_t i = 0; i < copy->catalog.count; i++) {
         copy->catalog.machines[i].has_view = false;
@@ -194,6 +215,7 @@ postgres_run(struct relay *relay, bool may_start_over)
         end_session(&copy);
         relay_pause(relay, copy.status == EXIT_OK ? RELAY_RETRY_MS : 0);
     }
+    database_close(&copy.database);
     catalog_clear(&copy.catalog);
     return copy.status;
 }

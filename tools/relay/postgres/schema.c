@@ -1,11 +1,8 @@
 /* Creates the tables, and reads and writes the position. See copy.h. Thread: the worker. */
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/hash.h"
-#include "metrics.h"
 #include "postgres/copy.h"
 #include "tools/options.h"
 #include "tools/text.h"
@@ -49,25 +46,21 @@ static const char functions[] =
         " + $1::bigint % 86400000000 * interval '1 microsecond') AT TIME ZONE 'UTC'"));
 /* clang-format on */
 
-/* Returns whether the schema exists, whether the tables do, and the id of their cluster. The id is
- * the default of `position.cluster`, so that it is known before the table has its row. */
+/* A dump creates the key of a table after its rows. Until then, any row may be missing. */
+#define HAS_KEYS                                                                                   \
+    "(SELECT count(DISTINCT indrelid) = 3 FROM pg_index WHERE indisunique AND indrelid IN"         \
+    "  (to_regclass('@.orders'), to_regclass('@.events'), to_regclass('@.position')))"
+
+/* Events are copied in sequence, so the last one of the epoch $1 shows where to resume. */
+#define EVENTS_SEQ "(SELECT seq FROM @.events WHERE epoch = $1 ORDER BY seq DESC LIMIT 1)"
+
+/* Returns whether the schema exists, whether the tables do, the id of their cluster, and HAS_KEYS.
+ * The id is the default of `position.cluster`, so that it is known before the table has its row. */
 static const char inspect[] =
     "SELECT to_regnamespace(quote_ident($1)) IS NOT NULL, to_regclass('@.position') IS NOT NULL,"
     "  (SELECT split_part(pg_get_expr(adbin, adrelid), '''', 2)"
     "   FROM pg_attrdef JOIN pg_attribute ON (attrelid, attnum) = (adrelid, adnum)"
-    "   WHERE adrelid = to_regclass('@.position') AND attname = 'cluster')";
-
-struct number {
-    char text[24];
-};
-
-static struct number
-format_number(uint64_t value)
-{
-    struct number number;
-    (void)snprintf(number.text, sizeof number.text, "%" PRIu64, value);
-    return number;
-}
+    "   WHERE adrelid = to_regclass('@.position') AND attname = 'cluster')," HAS_KEYS;
 
 static uint64_t
 read_number(const PGresult *result, int column)
@@ -96,40 +89,10 @@ check_encoding(struct copy *copy)
     return copy->status == EXIT_OK;
 }
 
-/* The lock ends with the connection that writes, so a relay cannot write after it has lost it. */
-static bool
-lock_schema(struct copy *copy)
-{
-    char name[sizeof "quorder-relay " + IDENTIFIER_MAX];
-    (void)snprintf(name, sizeof name, "quorder-relay %s", copy->database.schema);
-    const struct number key = format_number(hash_xxh64(bytes_text(name)) >> 1);
-    while (!relay_is_stopping(copy->relay)) {
-        PGresult *result =
-            database_query(&copy->database, "SELECT pg_try_advisory_lock($1::bigint)",
-                           (const char *[]){key.text, NULL});
-        if (result == NULL) {
-            return false;
-        }
-        bool is_locked = read_boolean(result, 0);
-        PQclear(result);
-        if (is_locked) {
-            relay_resolved(SUBJECT_CONSUMER, "the other relay has ended");
-            return true;
-        }
-        relay_problem(SUBJECT_CONSUMER, "waiting: another relay writes to the schema '%s'",
-                      copy->database.schema);
-        metrics_progress();
-        copy->holds_everything = false; /* The other relay sets the hold. */
-        copy->held_us = 0;
-        relay_pause(copy->relay, RELAY_RETRY_MS);
-    }
-    return false;
-}
-
 bool
 schema_open(struct copy *copy)
 {
-    return database_open(&copy->database, copy->relay) && check_encoding(copy) && lock_schema(copy);
+    return database_open(&copy->database, copy->relay) && check_encoding(copy);
 }
 
 /* -- The cluster of the tables --------------------------------------------------------------- */
@@ -154,9 +117,8 @@ create_tables(struct copy *copy, bool has_schema)
     char create[sizeof "CREATE SCHEMA \"\"" + IDENTIFIER_MAX];
     struct database *database = &copy->database;
     (void)snprintf(create, sizeof create, "CREATE SCHEMA \"%s\"", database->schema);
-    return database_begin(database) && (has_schema || database_run(database, create)) &&
-           database_run(database, tables) && database_run(database, functions) &&
-           store_cluster_id(copy) && database_commit(database);
+    return (has_schema || database_run(database, create)) && database_run(database, tables) &&
+           database_run(database, functions) && store_cluster_id(copy);
 }
 
 /* A restore can give the cluster a new id. Its oldest event then shows where it comes from. */
@@ -171,8 +133,8 @@ check_origin(struct copy *copy, const char *cluster_id)
     size_t count = 0;
     const struct qo_event *events = qo_result_events(page, &count);
     const struct qo_event oldest = count > 0 ? events[0] : (struct qo_event){.id = ""};
-    const struct number epoch = format_number(oldest.epoch), seq = format_number(oldest.seq),
-                        at = format_number((uint64_t)oldest.at_us);
+    const struct number epoch = database_number(oldest.epoch), seq = database_number(oldest.seq),
+                        at = database_number((uint64_t)oldest.at_us);
     PGresult *result = database_query(
         &copy->database,
         "SELECT FROM @.events WHERE (epoch, seq, id, at) = ($1, $2, $3, @.as_timestamptz($4))",
@@ -215,6 +177,10 @@ read_row(struct copy *copy, const char *default_id)
 bool
 schema_read_position(struct copy *copy)
 {
+    bool has_lock = false;
+    if (!database_begin(&copy->database, &has_lock)) {
+        return false;
+    }
     PGresult *found =
         database_query(&copy->database, inspect, (const char *[]){copy->database.schema, NULL});
     bool is_read = false;
@@ -223,49 +189,82 @@ schema_read_position(struct copy *copy)
         return false;
     }
     if (!read_boolean(found, 1)) {
-        is_read = copy->has_new_tables = create_tables(copy, read_boolean(found, 0));
+        copy->has_new_tables = has_lock;
+        is_read = !has_lock || create_tables(copy, read_boolean(found, 0));
     } else if (PQgetisnull(found, 0, 2)) {
         relay_log("the table `position` in the schema '%s' is not from a relay; use another NAME",
                   copy->database.schema);
         copy->status = EXIT_ERROR;
+    } else if (!read_boolean(found, 3)) {
+        relay_problem(SUBJECT_BROKER,
+                      "waiting for PostgreSQL: a table of the schema '%s' or its primary key is "
+                      "missing; finish loading the dump",
+                      copy->database.schema);
     } else {
         is_read = read_row(copy, PQgetvalue(found, 0, 2));
     }
     PQclear(found);
+    copy->is_overtaken = is_read && !has_lock;
     return is_read;
+}
+
+bool
+schema_lock(struct copy *copy)
+{
+    bool has_lock = false;
+    if (!database_is_idle(&copy->database)) {
+        return true;
+    }
+    if (!database_begin(&copy->database, &has_lock)) {
+        return false;
+    }
+    /* Behind a pool, this may also be a new server that has lost commits. */
+    const struct number epoch = database_number(copy->epoch);
+    PGresult *row = database_query(&copy->database,
+                                   "SELECT coalesce(max(epoch), 0), coalesce(max(seq), " EVENTS_SEQ
+                                   ", 0), " HAS_KEYS " FROM @.position",
+                                   (const char *[]){epoch.text, NULL});
+    if (row == NULL) {
+        return false;
+    }
+    bool is_same =
+        read_number(row, 0) == (copy->has_position ? copy->epoch : 0) &&
+        read_number(row, 1) == (copy->has_position ? copy->position_seq : copy->events_seq);
+    copy->is_overtaken = !has_lock || !is_same || !read_boolean(row, 2);
+    PQclear(row);
+    return !copy->is_overtaken;
 }
 
 bool
 schema_begin_copy(struct copy *copy)
 {
     struct database *database = &copy->database;
-    const struct number epoch = format_number(copy->epoch);
-    /* TRUNCATE would wait for all readers, and show them an empty table with an old position. */
-    if (!database_run(database, "DELETE FROM @.position; DELETE FROM @.orders") ||
+    const struct number epoch = database_number(copy->epoch);
+    if ((copy->has_position && !database_run(database, "DELETE FROM @.position")) ||
         (copy->has_new_id && !store_cluster_id(copy))) {
         return false;
     }
     copy->has_position = false;
-    /* Events are copied in sequence, so the last one shows where to resume. */
     PGresult *result =
         database_query(database,
-                       "SELECT coalesce((SELECT max(seq) FROM @.events WHERE epoch = $1), 0),"
+                       "SELECT coalesce(" EVENTS_SEQ ", 0),"
                        "  (SELECT min(epoch) <> $1 OR max(epoch) <> $1 FROM @.events)",
                        (const char *[]){epoch.text, NULL});
     if (result == NULL) {
         return false;
     }
-    copy->next_seq = read_number(result, 0) + 1;
+    copy->events_seq = read_number(result, 0);
+    copy->next_seq = copy->events_seq + 1;
     copy->has_old_events = read_boolean(result, 1);
     PQclear(result);
-    return true;
+    return database_commit(database);
 }
 
 bool
 schema_write_position(struct copy *copy, uint64_t seq)
 {
-    const struct number epoch = format_number(copy->epoch),
-                        from = format_number(copy->position_seq), to = format_number(seq);
+    const struct number epoch = database_number(copy->epoch),
+                        from = database_number(copy->position_seq), to = database_number(seq);
     struct database *database = &copy->database;
     PGresult *result = NULL;
     if (!copy->has_position) {
@@ -278,9 +277,8 @@ schema_write_position(struct copy *copy, uint64_t seq)
                                 "UPDATE @.position SET seq = $3, written_at = clock_timestamp()"
                                 " WHERE epoch = $1 AND seq = $2",
                                 (const char *[]){epoch.text, from.text, to.text, NULL});
-    } else { /* An idle relay must notice a new server, which may have lost commits. */
-        result = database_query(database, "SELECT FROM @.position WHERE epoch = $1 AND seq = $2",
-                                (const char *[]){epoch.text, from.text, NULL});
+    } else {
+        return true;
     }
     bool is_written = result != NULL && strcmp(PQcmdTuples(result), "1") == 0;
     if (result != NULL && !is_written) {

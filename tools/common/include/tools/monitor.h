@@ -13,7 +13,7 @@
 
 #define MONITOR_CONNECTIONS_MAX 64U
 #define MONITOR_SILENCE_S 10U /* An idle connection is closed after this time. */
-#define MONITOR_REASON_SIZE 768
+#define MONITOR_REASON_SIZE 1536
 
 struct monitor {
     /* Appends all metrics in the text format of Prometheus. */

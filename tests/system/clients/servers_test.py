@@ -7,6 +7,7 @@ Method: start the real servers. Each request or task creates an order and sends 
 import concurrent.futures
 import http.client
 import os
+import signal
 import socket
 import sys
 
@@ -56,15 +57,21 @@ gevent.spawn(other.consume, "mail", events.put)
 with gevent.Timeout(0.05, False):
     next(q.feed())
 work("parent")
-if os.fork() == 0:
+if (child := os.fork()) == 0:
     work("child")
     os._exit(0 if all(event.id == "parent" for event in events.queue) else 1)
-assert os.waitpid(-1, 0)[1] == 0
+assert os.waitpid(child, 0)[1] == 0
 seen = set()
 while len(seen) < 6:
     seen.add(events.get().seq)
 q.close()
 """
+
+
+def kill_with_workers(process):
+    if process.poll() is None:
+        os.killpg(process.pid, signal.SIGKILL)
+        process.wait()
 
 
 @pytest.mark.no_asan
@@ -79,9 +86,9 @@ class Servers(harness.Test):
             (folder / f"{name}.py").write_text(source)
         variables = dict(os.environ, PYTHONPATH=str(ROOT / "src/client/python"),
                          QUORDER_ENDPOINTS=self.cluster.address(1))
-        process = harness.Process([sys.executable, *arguments], cwd=folder, env=variables, **options)
-        self.addCleanup(process.wait, HANG)
-        self.addCleanup(process.terminate)
+        process = harness.Process([sys.executable, *arguments], cwd=folder, env=variables,
+                                  start_new_session=True, **options)
+        self.addCleanup(kill_with_workers, process)
         return process
 
     def check_gunicorn(self, *arguments):
@@ -91,8 +98,7 @@ class Servers(harness.Test):
             return connection.getresponse().read()
 
         listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))
-        # A worker that is still starting misses SIGTERM.
-        self.start("-m", "gunicorn", "--workers=2", "--graceful-timeout=1", f"--timeout={HANG:.0f}",
+        self.start("-m", "gunicorn", "--workers=2", f"--timeout={HANG:.0f}",
                    f"--bind=fd://{listener.fileno()}", *arguments, pass_fds=[listener.fileno()])
         with concurrent.futures.ThreadPoolExecutor(8) as pool:
             self.assertEqual(list(pool.map(post, range(ORDERS))), [b"3"] * ORDERS)

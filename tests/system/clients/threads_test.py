@@ -44,7 +44,9 @@ class Base(harness.Test):
 
     def setUp(self):
         self.pool = self.enterContext(concurrent.futures.ThreadPoolExecutor(64))
-        self.q = self.enterContext(quorder.Client(self.cluster.addresses(), timeout=HANG))
+        self.enterContext(mock.patch("quorder.core.SILENCE", HANG))  # A slow host must not end a connection.
+        self.q = self.enterContext(
+            quorder.Client(self.cluster.addresses(), timeout=HANG, copy_timeout=60, connect_timeout=HANG))
         self.order = self._testMethodName[:60]
         self.q.create(self.order, "counter")
 
@@ -73,11 +75,9 @@ class Threads(Base):
         self.assertEqual(len(poller_of(self.q).streams), 1)
 
     def test_a_call_does_not_overtake_a_submitted_one(self):
-        with mock.patch("quorder.core.SILENCE", HANG), \
-                quorder.Client(self.cluster.addresses(), copy_timeout=60, timeout=HANG) as q:
-            for _ in range(20):
-                first = q.submit(quorder.AsyncClient.send, self.order, "count")
-                self.assertEqual(q.send(self.order, "count").version, first.result().version + 1)
+        for _ in range(20):
+            first = self.q.submit(quorder.AsyncClient.send, self.order, "count")
+            self.assertEqual(self.q.send(self.order, "count").version, first.result().version + 1)
 
     def test_a_request_that_exceeds_the_socket_buffer_without_poll(self):
         operations = [{"op": "transition", "id": self.order, "event": "count", "reason": "x" * 200}] * 500
@@ -85,6 +85,13 @@ class Threads(Base):
         with mock.patch.dict(vars(select)):
             del select.poll
             self.assertEqual(self.q.batch(operations)[-1].version, 501)
+
+    def test_the_core_adopts_a_call_without_sending_it_again(self):
+        for wait_ms in (0, 1000) * 10:
+            with mock.patch("quorder.poller.ALONE_MS", wait_ms):
+                self.assertFalse(self.q.send(self.order, "count").replayed)
+                self.assertRaises(quorder.InvalidTransition, self.q.send, self.order, "end")
+        self.assertEqual(len(list(self.q.history(self.order))), 21)
 
     def test_close_ends_the_calls_of_other_threads(self):
         calls = [self.pool.submit(self.block) for _ in range(3)]
@@ -120,13 +127,14 @@ class Threads(Base):
             other = self.pool.submit(self.count)
             if point % 2:
                 other.result(HANG)
+                for _ in range(2):  # The next call is alone, and finds everything prepared.
+                    self.q.get(self.order)
             is_interrupted = self.is_interrupted(point // 2, f"r-{point}")
             other.result(HANG)
             self.q.send(self.order, "count", request_id=f"r-{point}")
             self.assertEqual(self.q.get(self.order).version, 3 + 2 * point)
-            if point % 2 and not is_interrupted:
+            if point >= 200 and not is_interrupted:
                 break
-        self.assertGreater(point, 50)
         self.assertEqual(poller_of(self.q).core.bytes, 0)
 
     def test_a_signal_handler_can_call_wait_for_threads_and_close(self):
@@ -169,13 +177,10 @@ class Threads(Base):
 class Idle(Base):
     def test_a_closed_connection_puts_no_write_in_doubt(self):
         """The cluster cannot recognise a repeat of this write, so a lost copy would hide the refusal."""
-        with mock.patch("quorder.core.SILENCE", HANG), \
-                quorder.Client(self.cluster.addresses(), copy_timeout=60, timeout=HANG) as q:
-            q.machines()
-            self.cluster.kill(1)
-            self.cluster.restart(1)
-            self.cluster.leader()
-            self.assertRaises(quorder.NotFound, q.remove_consumer, "missing")
+        self.cluster.kill(1)
+        self.cluster.restart(1)
+        self.cluster.leader()
+        self.assertRaises(quorder.NotFound, self.q.remove_consumer, "missing")
 
     def suspend(self):
         self.cluster.suspend([1])

@@ -143,7 +143,7 @@ class Node:
         self.abandoned: Set[int] = set()  # The msgids of unanswered writes whose calls have ended.
         self.out: List[bytes] = []
         self.queued = self.written = 0  # Total bytes added to `out`, and total bytes passed to the link.
-        self.last_msgid = 0
+        self.next_msgid = 1
         self.hello_msgid = 0  # The msgid of the unanswered hello, or 0.
         self.why_no_token = ""  # If set, replaces the message of the error `unauthorized`.
         self.shows_token = False  # The last hello that was sent contained the token.
@@ -155,7 +155,8 @@ class Node:
 
     def send(self, request: Request, timeout_ms: int, call: Optional[Call], due: float) -> int:
         """Appends a copy to the output and returns its msgid."""
-        self.last_msgid = msgid = self.last_msgid + 1 if self.last_msgid < MSGID_MAX else 1
+        msgid = self.next_msgid
+        self.next_msgid = msgid % MSGID_MAX + 1
         data = request.copy(msgid, timeout_ms)
         self.out.append(data)
         self.queued += len(data)
@@ -655,6 +656,26 @@ class Core:
             self.calls_due = min(self.calls_due, call.deadline, call.not_before or FOREVER)
 
     # -- For a driver that runs only during calls --------------------------------------------------
+
+    def first_copy(self, call: Call) -> Optional[bytes]:
+        """If the client has no other work, returns the bytes that begin() would send to the leader. The
+        driver may send them itself. Unless they succeed at once, it must then call adopt()."""
+        node, now = self.leader, self.now
+        if self.calls or self.queues or self.was_idle or call.wait or call.to is not LEADER:
+            return None
+        if not (node and node.ready and self.cluster_id.is_settled) or node.slots:
+            return None
+        if now >= self.nodes_due or now >= self.calls_due or now >= call.deadline:
+            return None
+        timeout_ms = judge.copy_timeout_ms(call.copy_timeout, call.deadline - now)
+        return call.request.copy(node.next_msgid, timeout_ms)
+
+    def adopt(self, call: Call) -> None:
+        """Begins a call whose first_copy() has been sent. `now` must not have changed since then."""
+        self.begin(call, is_limited=False)
+        assert call.node
+        call.node.out.clear()
+        call.node.written = call.node.queued
 
     def pause(self) -> None:
         """Prepares for a time without calls and without turn(). No timer could then reset the connection to a

@@ -4,6 +4,7 @@ would see the loop as running. Django would then reject its queries, and no seco
 import asyncio
 import contextlib
 import os
+import select
 import sys
 from asyncio.events import _set_running_loop
 from typing import Any, Dict, Iterator, Set, Tuple
@@ -15,6 +16,14 @@ _inherited: Set[Any] = set()
 def is_patched() -> bool:
     monkey = sys.modules.get("gevent.monkey")
     return bool(monkey and monkey.is_module_patched("threading"))
+
+
+def poll_class() -> Any:
+    """Returns select.poll, or None. It may switch greenlets only if the locks of `threading` do so too."""
+    monkey = sys.modules.get("gevent.monkey")
+    if monkey and not is_patched() and monkey.is_object_patched("select", "poll"):
+        return monkey.get_original("select", "poll")
+    return getattr(select, "poll", None)
 
 
 class _Tracer:

@@ -5,8 +5,8 @@ its inbox and sleep. When the owner's own call has ended, it wakes a successor. 
 switches threads, and the requests of many callers share system calls. Without a caller, nothing runs.
 
 A signal handler can run at any point on the main thread. If it raises an exception within the core, the core
-recovers. If it makes a call, that call gets temporary connections. If it blocks while its thread polls,
-another thread takes over.
+recovers. If it makes a call, that call gets temporary connections. If it blocks while its thread polls in
+serve(), another thread takes over.
 """
 
 import contextlib
@@ -23,11 +23,13 @@ from .core import Call, Core
 from .errors import Closed, LocalOverloaded, QuorderError, UnknownOutcome
 from .sockets import Settings
 from .stream import Stream
+from .wire import MSGID_MAX, sole_success
 
 # All times are in seconds.
 UNWATCHED = 0.001  # After this time without polling, the sockets are read before a request is sent.
 POLL_MOST = 0.5  # The longest wait of the owner.
 STALLED = 1.0  # An owner that has not run the core for this time is replaced.
+ALONE_MS = 10  # The longest wait of run_alone(), in milliseconds. Another caller ends it early.
 READS_MAX = 64  # From one socket in catch_up().
 
 _IN, _OUT = getattr(select, "POLLIN", 1), getattr(select, "POLLOUT", 4)
@@ -91,7 +93,7 @@ class Poller:
         self.is_polling = False  # The owner reads the inbox only after a byte on `pipe`.
         self.pipe: List[socket.socket] = []
         self.pipe_lock = threading.RLock()  # Keeps the pipe open during a write.
-        self.lock = threading.Lock()  # Guards the following fields. It is free while the owner polls.
+        self.lock = threading.Lock()  # Guards the following fields. It is free while serve() polls.
         self.core = Core(settings.addresses, lambda node: Stream(self, node), settings.name,
                          settings.connect_timeout, settings.cluster)
         self.owner: Optional[Waiter] = None
@@ -122,6 +124,8 @@ class Poller:
             self.run_apart(call, waiter)
             return
         try:
+            if not self.waiters and not self.has_greenlets and self.run_alone(call, waiter):
+                return
             self.post(self.begin, call, is_limited)
             self.wait(waiter)
         except BaseException:
@@ -130,6 +134,52 @@ class Poller:
             raise
         if call.outcome is None:
             call.outcome = None, UnknownOutcome("The call began before os.fork(); the parent completes it.")
+
+    def run_alone(self, call: Call, waiter: Waiter) -> bool:
+        """A shortcut for the usual call, which is alone and soon succeeds: it skips the core's bookkeeping.
+        Returns False if the call must continue in the core."""
+        thread, core = threading.get_ident(), self.core
+        self.waiters[thread] = waiter
+        with self.lock:
+            now = clock.now()
+            if self.owner or self.inbox or not self.watched or self.watching_thread != thread:
+                return False
+            if now - core.now > UNWATCHED and (now >= core.nodes_due or not self.is_quiet()):
+                return False
+            core.now = now
+            data = core.first_copy(call)
+            if data is None:
+                return False
+            try:
+                self.exchange(call, data)
+            except BaseException:
+                core.now, call.copy_time = clock.now(), call.copy_timeout
+                core.put_in_doubt(call)
+                core.remember_late(call)
+                self.recover()
+                raise
+        if call.outcome is None:
+            return False
+        self.leave(thread)
+        return True
+
+    def exchange(self, call: Call, data: bytes) -> None:
+        node: Any = self.core.leader
+        watched, stream, answer = self.watched, node.link, b""
+        self.is_polling = True
+        stream.write(data)
+        if not stream.is_full and not self.inbox and len(watched.poll(ALONE_MS)) == 1:
+            answer = stream.receive()
+        self.is_polling = False
+        result = sole_success(answer, node.next_msgid)
+        if result is not None:
+            call.outcome = result, None
+            node.next_msgid = node.next_msgid % MSGID_MAX + 1
+            return
+        self.core.adopt(call)
+        if answer:
+            self.core.now = clock.now()
+            self.core.received(node, answer)
 
     def run_apart(self, call: Call, waiter: Waiter) -> None:
         if self.is_apart:
@@ -245,11 +295,14 @@ class Poller:
             return now + UNWATCHED
         return core.turn() if core.calls or now >= core.nodes_due else core.nodes_due
 
+    def is_quiet(self) -> bool:
+        """True if nothing has arrived. The poll() of gevent cannot check this without waiting."""
+        can_poll = self.watched and self.watching_thread == threading.get_ident() and not self.has_greenlets
+        return bool(can_poll and not self.watched.poll(0))
+
     def catch_up(self) -> None:
         """Reads all that has arrived, above all the end of a connection: a write to it would be in doubt."""
-        # One system call usually shows that nothing has. The poll() of gevent cannot check without waiting.
-        can_poll = self.watched and self.watching_thread == threading.get_ident() and not self.has_greenlets
-        for stream in () if can_poll and not self.watched.poll(0) else list(self.streams):
+        for stream in () if self.is_quiet() else list(self.streams):
             reads = 1
             while stream.read() and reads < READS_MAX:
                 reads += 1
@@ -262,7 +315,7 @@ class Poller:
                 sockets.opened.add(end)
                 end.setblocking(False)
             self.pipe = list(pipe)
-        watched = getattr(select, "poll", _Select)()
+        watched = (greenlets.poll_class() or _Select)()
         self.by_number = {one.end.fileno(): one for one in self.streams if one.end}
         for number, stream in self.by_number.items():
             watched.register(number, _IN | _OUT if stream.is_full else _IN)

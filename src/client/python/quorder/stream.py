@@ -112,24 +112,32 @@ class Stream(Link):
         if self.node.link is self:
             self.poller.core.lose(self.node, error)
 
-    def read(self) -> bool:
-        """Passes received bytes, or the end of the connection, to the core. Returns whether bytes arrived."""
+    def receive(self) -> bytes:
+        """Returns the bytes that have arrived, if any. They are valid until the next read of any stream."""
         if self.end is None:
-            return False
+            return b""
         try:
-            size = self.end.recv_into(self.poller.buffer)
+            if size := self.end.recv_into(self.poller.buffer):
+                return self.poller.buffer[:size]
+            self.fail(EOFError())
         except _WOULD_BLOCK:
-            return False
+            pass
         except OSError as fault:
-            if fault.errno is None:
-                raise  # From a signal handler, such as TimeoutError.
-            self.lose(sockets.unreachable(self.node, fault))
-            return False
-        if not size:
-            self.lose(sockets.unreachable(self.node, EOFError()))
-            return False
-        self.poller.core.received(self.node, self.poller.buffer[:size])
-        return True
+            self.fail(fault)
+        return b""
+
+    def fail(self, fault: Exception) -> None:
+        """Reports the end of the connection before any further call begins."""
+        if isinstance(fault, OSError) and fault.errno is None:
+            raise fault  # From a signal handler, such as TimeoutError.
+        self.poller.inbox.appendleft((self.lose, (sockets.unreachable(self.node, fault),)))
+
+    def read(self) -> bool:
+        """Passes received bytes to the core. Returns whether there were any."""
+        data = self.receive()
+        if data:
+            self.poller.core.received(self.node, data)
+        return bool(data)
 
     def write(self, data: bytes) -> None:
         assert self.end
@@ -138,10 +146,8 @@ class Stream(Link):
         except _WOULD_BLOCK:
             sent = 0
         except OSError as fault:
-            if fault.errno is None:
-                raise
             sent = 0
-            self.poller.post(self.lose, sockets.unreachable(self.node, fault))
+            self.fail(fault)
         if self.is_full or sent < len(data):
             self.is_full = sent < len(data)
             self.unsent = memoryview(data)[sent:] if self.is_full else b""

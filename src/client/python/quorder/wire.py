@@ -53,6 +53,17 @@ class Request:
         return b"".join((b"\x94\x00\xce", _UINT32(msgid), self._body[1:-4], _UINT32(timeout_ms)))
 
 
+def sole_success(data: bytes, msgid: int) -> Any:
+    """Returns the result if `data` is exactly one successful answer to `msgid`, or else None. The answer to a
+    batch can contain errors, so it does not count."""
+    try:
+        kind, answered, error, result = msgpack.unpackb(data)
+        is_success = kind == 1 and answered == msgid and error is None and "results" not in result
+    except (ValueError, TypeError, msgpack.UnpackException):
+        return None
+    return result if is_success else None
+
+
 class Messages:
     """Splits the bytes from a node into messages."""
 

@@ -64,6 +64,14 @@ class C(Addresses, players.C):
     pass
 
 
+class Python(Addresses, players.Python):
+    pass
+
+
+class BlockingPython(Addresses, players.BlockingPython):
+    pass
+
+
 class Node(Addresses, players.Node):
     pass
 

@@ -1,11 +1,10 @@
 """
 Goal: the callers of the blocking Python client do its I/O, and nothing that happens to one of them harms
 another: an interruption, a signal handler, a fork, or close(). A client that was idle is as safe as a busy
-one. Both Python clients reach a node that has unusable addresses.
+one.
 Method: use a real node. A profiler function interrupts a call at each point where a signal could.
 """
 
-import asyncio
 import concurrent.futures
 import itertools
 import os
@@ -199,29 +198,3 @@ class Idle(Base):
             self.q.send(self.order, "count", timeout=0.5)
         # On a stalled host, the call can end before it was sent.
         self.assertTrue(end.fileno() == -1 or isinstance(raised.exception, quorder.Failed))
-
-
-class Addresses(Base):
-    def test_each_address_of_a_name_gets_its_turn(self):
-        async def with_asyncio():
-            async with quorder.AsyncClient("name:1", **options) as q:
-                return await q.get(self.order)
-
-        options = {"connect_timeout": 0.5, "timeout": HANG}
-        dead = self.enterContext(socket.socket())
-        dead.bind(("127.0.0.2", 0))
-        hanging = self.enterContext(socket.create_server(("127.0.0.3", 0)))
-        addresses = dead.getsockname(), hanging.getsockname(), connection_of(self.q).getpeername()
-        found = [(socket.AF_INET, socket.SOCK_STREAM, 0, "", one) for one in addresses]
-        with mock.patch("socket.getaddrinfo", return_value=found), quorder.Client("name:1", **options) as q:
-            self.assertEqual(q.get(self.order).id, self.order)
-            self.assertEqual(asyncio.run(with_asyncio()).id, self.order)
-
-    def test_a_lost_position_ends_a_feed_although_the_leader_is_unreachable(self):
-        def resolve(host, *_, **__):
-            return [(socket.AF_INET, socket.SOCK_STREAM, 0, "", real)] if host == "published" else []
-
-        real, epoch = connection_of(self.q).getpeername(), self.q.status().epoch
-        with mock.patch("socket.getaddrinfo", resolve), quorder.Client("published:1") as q:
-            feed = self.pool.submit(next, q.feed(from_seq=3, epoch=epoch - 1))
-            self.assertRaises(quorder.PositionLost, feed.result, HANG)

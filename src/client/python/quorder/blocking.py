@@ -3,10 +3,10 @@
 import contextlib
 import inspect
 import os
-import time
 import weakref
 from concurrent.futures import Future
 from functools import partial, wraps
+from operator import attrgetter
 from typing import TYPE_CHECKING, Any, Callable, Coroutine, Dict, Generic, Iterator, Optional, TypeVar
 
 from .client import DEFAULT_ENDPOINTS, AsyncClient, Endpoints
@@ -26,13 +26,15 @@ T = TypeVar("T")
 
 # pylint: disable=protected-access
 
+_value_of = attrgetter("value")  # From `.value`, pylint would infer a wrong type for the result of each call.
+
 
 def _run(call: Coroutine[Any, Any, T]) -> T:
     """Returns the result of a coroutine of _Direct."""
     try:
         call.send(None)
     except StopIteration as end:
-        result: T = end.value
+        result: T = _value_of(end)
         return result
     raise AssertionError("a blocking call never suspends")
 
@@ -121,7 +123,7 @@ class _Direct(AsyncClient):
             del call, error  # Breaks a reference cycle: the error's traceback holds this frame.
 
     async def _sleep(self, delay: float) -> None:
-        time.sleep(delay)
+        self.session().closed.wait(delay)
 
 
 _clients: "weakref.WeakSet[_Direct]" = weakref.WeakSet()

@@ -14,7 +14,6 @@ import os
 import select
 import socket
 import threading
-import time
 from collections import deque
 from typing import Any, Callable, Deque, Dict, List, Optional, Sequence, Set, Tuple
 
@@ -45,8 +44,7 @@ class _Select:
         self.register = self.masks.__setitem__
 
     def poll(self, timeout_ms: float) -> Events:
-        if not self.masks:
-            time.sleep(timeout_ms / 1000)
+        if not self.masks:  # The client is closing.
             return ()
         full = [number for number, mask in self.masks.items() if mask & _OUT]
         readable, writable, _ = select.select(list(self.masks), full, [], timeout_ms / 1000)

@@ -27,7 +27,7 @@ class Session:
     def __init__(self, poller: Poller) -> None:
         self.poller = poller
         self.lock = threading.RLock()
-        self.is_closed = False  # Guarded by the lock, so that no call starts after the loop has ended.
+        self.closed = threading.Event()  # Set under the lock, so no call starts after the loop has ended.
         self.loop: Optional[asyncio.AbstractEventLoop] = None
         self.threads: List[threading.Thread] = []  # The loop's thread is the first.
         self.submitted = self.started = 0  # Numbers of coroutines. `started` is a lower bound.
@@ -41,7 +41,7 @@ class Session:
 
     def ensure_loop(self) -> asyncio.AbstractEventLoop:
         with self.lock:
-            if self.is_closed:
+            if self.closed.is_set():
                 raise Closed("The client is closed.")
             if self.loop is None:
                 loop = asyncio.new_event_loop()
@@ -72,7 +72,7 @@ class Session:
 
     def start(self, call: Coroutine[Any, Any, T]) -> "Future[T]":
         with self.lock:
-            if self.is_closed:
+            if self.closed.is_set():
                 call.close()
             future = asyncio.run_coroutine_threadsafe(call, self.ensure_loop())
             self.submitted += 1
@@ -140,9 +140,9 @@ class Session:
 
     def close(self) -> None:
         with self.lock:
-            if self.is_closed:
+            if self.closed.is_set():
                 return
-            self.is_closed = True
+            self.closed.set()
         self.poller.close()
         if self.loop:
             ending = asyncio.run_coroutine_threadsafe(self.end_tasks(), self.loop)

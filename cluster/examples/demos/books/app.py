@@ -1,0 +1,71 @@
+"""The delivery service. It turns the messages of other systems into events, and events into messages.
+
+Each message may arrive twice. A step happens once in a delivery's life, so its name is its request id.
+Customers confirm at the gateway for owners, and operators use the gateway's page.
+"""
+
+from pathlib import Path
+from typing import Literal
+
+from fastapi import Body, Depends, HTTPException
+from pydantic import BaseModel
+from quorder import Event
+
+from demos.backend import api, call, caller, q, serve
+from demos.books import PRICES
+
+PAYMENTS, PARTNER = Depends(caller("payments")), Depends(caller("partner"))
+
+
+class Payment(BaseModel):
+    purchase: str
+    customer: str
+    title: str
+    format: Literal["print", "ebook"]
+    cents: int
+
+
+@api.post("/payments", dependencies=[PAYMENTS])
+async def paid(payment: Payment) -> None:
+    if payment.format == "print":
+        await q.create(f"delivery-{payment.purchase}", "delivery", ordering_id=payment.purchase,
+                       customer_id=payment.customer, title=payment.title, cents=payment.cents,
+                       request_id="create")
+
+
+async def delivery_of(number: str) -> str:
+    async for delivery in q.orders("delivery", match={"delivery_order_number": number}):
+        return delivery.id
+    raise HTTPException(404, "No parcel with this number was picked up.")
+
+
+@api.post("/parcels/{number}/picked-up", dependencies=[PARTNER])
+async def picked_up(number: str, delivery: str = Body(embed=True)) -> None:
+    await q.send(delivery, "pick_up", delivery_order_number=number, request_id="pick_up")
+
+
+@api.post("/parcels/{number}/delivered", dependencies=[PARTNER])
+async def delivered(number: str) -> None:
+    await q.send(await delivery_of(number), "deliver", request_id="deliver")
+
+
+@api.post("/parcels/{number}/failed", dependencies=[PARTNER])
+async def failed(number: str, reason: str = Body(embed=True)) -> None:
+    await q.send(await delivery_of(number), "fail", failure_reason=reason, request_id="fail")
+
+
+async def contact_partner(event: Event) -> None:
+    await call("parcel", key=event.id, about=event.id, to=event.attributes["customer_id"],
+               text=event.attributes["title"])
+
+
+async def notify_order_management(event: Event) -> None:
+    assert event.order
+    delivery = event.order["attributes"]
+    await call("mail", key=event.id, about=delivery["ordering_id"], to=delivery["customer_id"],
+               text=f"{delivery['title']} has arrived. The purchase is complete.")
+
+
+if __name__ == "__main__":
+    serve(Path(__file__).parent, PRICES,
+          q.consume("partner", contact_partner), q.consume("order-management", notify_order_management))

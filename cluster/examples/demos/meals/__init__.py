@@ -1,0 +1,19 @@
+"""A delivery service for meals: its menu, its map, and the settings of its cluster."""
+
+from quorder import AsyncClient
+
+PRICES = {"ramen": 1350, "curry": 1200, "dumplings": 850}
+NEARBY_DRIVERS = {
+    "restaurant-0": ["driver-0", "driver-1"],
+    "restaurant-1": ["driver-1", "driver-2", "driver-3"],
+    "restaurant-2": ["driver-3", "driver-4"],
+    "restaurant-3": ["driver-5"],
+    "visitor-restaurant": ["visitor-driver"],
+}
+OWNERS = ["customer", "restaurant", "driver"]
+ROLES = {"backend": ["service"], "staff": ["support"]}
+
+
+async def install(q: AsyncClient) -> None:
+    await q.put_resource("kitchen", "*", 20)
+    await q.create("cards", "provider", request_id="create")

@@ -1,0 +1,1 @@
+../../../machines/meals/guest@2.yaml

@@ -1,0 +1,86 @@
+"""The backend of the shop. It creates carts and checkouts, moves money and sends mail.
+
+All other requests of customers go to the gateway for owners. Any number of instances can run.
+"""
+
+from pathlib import Path
+from typing import Any
+
+from fastapi import Depends, HTTPException
+from pydantic import BaseModel, Field
+from quorder import Event, Insufficient, InvalidTransition
+
+from demos.backend import CUSTOMER, Declined, api, call, q, request_key, serve
+from demos.shop import PRICES
+
+Operations = list[dict[str, Any]]
+
+
+class Item(BaseModel):
+    article: str
+    count: int = Field(ge=1, le=1000)
+
+
+@api.post("/cart")
+async def add_to_cart(item: Item, customer: str = CUSTOMER, key: str = Depends(request_key)) -> None:
+    if item.article not in PRICES:
+        raise HTTPException(404, "We do not sell this article.")
+    cart = f"cart-{customer}"
+    await q.create(cart, "cart", customer_id=customer, request_id="create")
+    try:
+        await q.send(cart, "add", items={item.article: item.count}, prices=PRICES, request_id=key)
+    except Insufficient as error:
+        # `error.available` would include the pieces that are already in this cart.
+        [stock] = await q.get_resources("stock", [item.article])
+        raise HTTPException(409, f"Not enough in stock: {stock.available} left.") from error
+
+
+@api.post("/checkouts")
+async def begin_checkout(customer: str = CUSTOMER, key: str = Depends(request_key)) -> None:
+    await q.create(f"checkout-{key}", "checkout", customer_id=customer, cart=f"cart-{customer}",
+                   request_id="create")
+
+
+def transition(event: Event, name: str, **attributes: str) -> Operations:
+    """If a handler returns this, the cluster executes it in the step that marks `event` as done."""
+    return [{"op": "transition", "id": event.id, "event": name, "attributes": attributes}]
+
+
+async def place(event: Event) -> Operations:
+    """Verifies the card. `confirm` then empties the cart, and creates the order and its tracking."""
+    assert event.order
+    order = event.id.replace("checkout", "order")
+    try:
+        await call("verify", key=f"{event.id}.{event.version}", about=order, **event.order["attributes"])
+        await q.send(event.id, "confirm", order=order, expect_version=event.version, request_id="confirm")
+    except Declined:
+        return transition(event, "fail", error="CARD_DECLINED")
+    except InvalidTransition:
+        return transition(event, "fail", error="CART_CHANGED")
+    return []
+
+
+async def bill(event: Event) -> Operations:
+    """The events of an order arrive in sequence, so a refund never overtakes its payment."""
+    assert event.order
+    customer = event.order["attributes"]["customer_id"]
+    if event.event == "create":
+        cents = event.attributes["total_cents"]
+        payment = await call("capture", key=event.id, about=event.id, to=customer, amount=cents)
+        return transition(event, "pay", payment_id=payment)
+    if cents := event.attributes.get("refund_cents"):
+        await call("refund", key=event.id, about=event.id, to=customer, amount=cents)
+    return []
+
+
+async def mail(event: Event) -> None:
+    assert event.order
+    if event["from"] != event.to:
+        tracking = event.order["attributes"]
+        await call("mail", key=f"{event.epoch}-{event.seq}", about=tracking["order"],
+                   to=tracking["customer_id"], text=f"Your order is {event.to.lower().replace('_', ' ')}.")
+
+
+if __name__ == "__main__":
+    serve(Path(__file__).parent, PRICES,
+          q.consume("placing", place), q.consume("billing", bill), q.consume("mail", mail))

@@ -1,0 +1,63 @@
+# The money and the goods of an order. An event that sets `refund_cents` makes the shop pay it back.
+#
+# The payment arrives after the customer has cancelled.
+#> put stock/mug 1
+#> o-1 create order {customer_id: c-1, goods: {mug: 1}, total_cents: 900} -> CREATED
+#> o-1 cancel by c-1 as customer -> CANCELLED {refund_cents: nil}
+#> stock/mug = 1 free
+#> o-1 pay {payment_id: p-1} -> CANCELLED {refund_cents: 900}
+#
+# The shop keeps the money exactly if the customer keeps the goods.
+#> put stock/mug 1
+#> o-1 create order {customer_id: c-1, goods: {mug: 1}, total_cents: 900} -> CREATED
+#> never o-1 = CANCELLED and o-1 where payment_id != nil and refund_cents != total_cents
+#> never o-1 = RETURNED and o-1 where refund_cents != total_cents
+#> never o-1 = COMPLETED and o-1 where payment_id = nil or refund_cents != nil
+#> explore
+machine: order
+version: 5
+description: An order in a shop with stock, payment, shipping and return
+initial: CREATED
+attributes:
+  customer_id:  {type: string, required: true, immutable: true, indexed: true}
+  goods:        {type: counts, required: true, immutable: true}
+  total_cents:  {type: integer, required: true, immutable: true, min: 0, money: EUR}
+  address:      {type: map, personal: true}
+  payment_id:   {type: string, indexed: true}
+  refund_cents: {type: integer, money: EUR}
+  tracking:     {type: string}
+owners:
+  customer: {is: customer_id, sees: [goods, total_cents, refund_cents, tracking]}
+resources: {stock: goods}
+states:
+  CREATED:   {holds: [stock], timeout: {after: 30m, event: cancel}}
+  PAID:      {holds: [stock], has: [payment_id]}
+  SHIPPED:   {}
+  DELIVERED: {timeout: {after: 30d, event: complete}}
+  CANCELLED: {timeout: {after: 30d, event: close}}    # a payment may still arrive
+  RETURNING: {}
+  COMPLETED: {final: true}
+  RETURNED:  {final: true}
+  CLOSED:    {final: true}
+events:
+  create:
+    accepts: [address]
+    roles: []
+    then: [{create: order-tracking, id: tracking, with: {customer_id: customer_id, order: id}}]
+  pay:
+    - {from: CREATED, to: PAID, requires: [payment_id], roles: [shop], then: [{order: tracking, event: confirm}]}
+    - {from: CANCELLED, when: refund_cents = nil, requires: [payment_id], set: {refund_cents: total_cents}, roles: [shop]}
+  cancel:
+    - {from: CREATED, to: CANCELLED, roles: [customer, support], then: [{order: tracking, event: cancel, optional: true}]}
+    - from: PAID
+      to: CANCELLED
+      set: {refund_cents: total_cents}
+      roles: [customer, support]
+      then: [{order: tracking, event: cancel}]
+  ship:     {from: PAID, to: SHIPPED, spends: [stock], roles: []}
+  deliver:  {from: SHIPPED, to: DELIVERED, roles: []}
+  complete: {from: DELIVERED, to: COMPLETED, roles: [customer, support]}
+  # The customer announces a return. The refund waits until the warehouse has the goods.
+  send_back: {from: DELIVERED, to: RETURNING, roles: [customer, support]}
+  return:   {from: RETURNING, to: RETURNED, set: {refund_cents: total_cents}, supplies: {stock: goods}, roles: [warehouse]}
+  close:    {from: CANCELLED, to: CLOSED, roles: []}

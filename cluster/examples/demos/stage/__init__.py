@@ -1,0 +1,1 @@
+"""Simulates everything around a backend: its hosts, other companies, and people."""

@@ -1,0 +1,67 @@
+// Elements that the three pages share.
+const ERROR_MS = 8000;
+const TONES = {
+  good: ['DELIVERED', 'COMPLETED', 'DELIVERY_CONFIRMED'],
+  bad: ['CANCELLED', 'RETURNED', 'DELIVERY_FAILED', 'PENDING_BY_OPERATOR'],
+  over: ['OVER', 'REPLACED', 'CLOSED'],
+};
+
+export const $ = (selector) => document.querySelector(selector);
+export const euros = (cents) => (cents / 100).toLocaleString('en', { style: 'currency', currency: 'EUR' });
+export const clock = (microseconds) => new Date(microseconds / 1000).toLocaleTimeString('en-GB');
+export const words = (name) => name[0].toUpperCase() + name.slice(1).toLowerCase().replaceAll('_', ' ');
+export const number = (id) => `#${id.split('-').at(-1).slice(0, 6)}`;
+export const goods = (counts) => Object.entries(counts).map(([name, n]) => `${n} × ${words(name)}`).join(', ');
+
+/* Creates an element such as 'p.note'. Strings become text, never markup. Empty children are omitted. */
+export function h(kind, ...children) {
+  const [tag, ...classes] = kind.split('.');
+  const element = document.createElement(tag);
+  element.classList.add(...classes);
+  element.append(...children.flat().filter(Boolean));
+  return element;
+}
+
+export const row = (...children) => h('div.row', ...children);
+export const note = (...children) => h('p.note', ...children);
+export const actions = (...children) => h('div.actions', ...children);
+export const card = (order, title, ...children) =>
+  h('article', row(h('h3', title, ' ', h('small', number(order.id))), badge(order.state)), ...children);
+
+export function badge(state) {
+  return h(`span.badge.${Object.keys(TONES).find((tone) => TONES[tone].includes(state)) ?? 'busy'}`, words(state));
+}
+
+let errorTimer;
+export function button(label, action, style = 'main') {
+  const element = h(`button.${style}`, label);
+  element.onclick = async () => {
+    element.disabled = true;
+    clearTimeout(errorTimer);
+    $('#error').textContent = '';
+    try {
+      await action();
+    } catch (error) {
+      $('#error').textContent = error.message;
+      errorTimer = setTimeout(() => { $('#error').textContent = ''; }, ERROR_MS);
+    }
+    element.disabled = false;
+  };
+  return element;
+}
+
+/* Replaces the content of an element. Unchanged content stays, with its focus and typed text. */
+export function draw(selector, ...children) {
+  const next = h('div', ...children);
+  if (next.innerHTML !== $(selector).innerHTML) $(selector).replaceChildren(...next.childNodes);
+}
+
+/* Shows an article with its drawing from the page's template. */
+export function product(name, title, cents, ...children) {
+  const drawing = $('template').content.querySelector(`[data-name="${name}"]`).cloneNode(true);
+  return h('div.product', drawing, row(h('h3', title), h('span', euros(cents))), ...children);
+}
+
+export function select(label, options) {
+  return h('label', label, h('select', Object.entries(options).map(([value, text]) => new Option(text, value))));
+}

@@ -1,0 +1,60 @@
+"""
+Goal: the records of each demo agree after crashes, and `--check` notices a payment that is made twice.
+Method: run cluster/demo. The deliberate mistake is a new idempotency key for each attempt.
+"""
+
+import unittest
+
+import pytest
+
+import harness
+from system.demos.demo import DEMOS, Demo
+
+pytestmark = pytest.mark.no_asan
+
+
+class Agreement(unittest.TestCase):
+    def check(self, name, sums):
+        status, output = Demo(name).run("--check")
+        self.assertEqual(status, 0, output)
+        self.assertRegex(output, "Killed the backend.*\nKilled the leader")
+        self.assertRegex(output.splitlines()[-1], sums)
+
+    def test_shop(self):
+        self.check("shop", "orders 12 = 12, money 33000 = 33000, refunds 5200 = 5200, stock 23 = 23, mess")
+
+    def test_meals(self):
+        # On a slow host, offers expire, so that more payments are voided.
+        self.check("meals", r"orders 11 = 11, authorised 12250 = 12250, money [1-9].*stock.*messages")
+
+    def test_books(self):
+        self.check("books", "money 15400 = 15400, stock 12 = 12, messages 10 = 10")
+
+
+class Mistakes(unittest.TestCase):
+    def test_paying_twice_fails_the_check(self):
+        mistake = "app.py", '"capture", key=event.id', '"capture", key=__import__("uuid").uuid4().hex'
+        status, output = Demo("shop", mistake).run("--check")
+        self.assertEqual(status, 1, output)
+        self.assertRegex(output.splitlines()[-1], r"FAILED: .* money 33000 != \d+, refunds 5200 = 5200")
+
+    def test_other_directories_stay_untouched(self):
+        demo = Demo("shop")
+        (demo.data / "node-1").mkdir(parents=True)
+        status, output = demo.run()
+        self.assertEqual((status, [path.name for path in demo.data.iterdir()]), (1, ["node-1"]))
+        self.assertIn("has other files", output)
+
+    def test_wrong_arguments(self):
+        for words in (["books"], ["--base-port=65500"], ["--data"], ["--chek"]):
+            self.assertEqual(Demo("shop").run(*words)[0], 2, words)
+
+    def test_definitions_are_explored_and_have_no_warnings(self):
+        for name in ("shop", "meals", "books"):
+            files = sorted((harness.ROOT / DEMOS / name).glob("*.yaml"))
+            for path in files:
+                self.assertRegex(path.read_text(), "(?s)#> never.*#> explore", path)
+            for command in ("check", "test"):
+                done = harness.run([harness.CTL, "machine", command, *files], capture_output=True, text=True)
+                self.assertEqual(done.returncode, 0, done.stderr)
+                self.assertNotRegex(done.stderr, "warning(?!.*access control)")

@@ -1,0 +1,157 @@
+"""
+Goal: a visitor can play each demo to its end, also while the leader is killed.
+Method: Chromium clicks through the pages. With QO_PICTURES=DIRECTORY, the screenshots go there;
+docs/pictures/demo.webp is shop-1280.webp.
+"""
+
+import base64
+import http.client
+import json
+import os
+import pathlib
+import unittest
+
+import pytest
+
+from harness import eventually
+from harness.browser import Browser, Loading
+from system.demos.demo import Demo
+
+pytestmark = [pytest.mark.no_asan, pytest.mark.needs("chromium")]
+
+
+class Visit(unittest.TestCase):
+    def visit(self, name, *changes):
+        self.demo = Demo(name, *changes)
+        self.addCleanup(lambda: self.assertEqual(self.demo.stop(), 0, self.demo.log.read_text()))
+        self.demo.show()
+        self.browser = Browser()
+        self.addCleanup(self.browser.end)
+        self.browser.look_at(self.demo.url)
+
+    def tearDown(self):
+        self.assertEqual([one for one in self.browser.complaints() if one.get("source") != "network"], [])
+
+    def find(self, selector, text, action="true"):
+        """Waits for an element with this text. Evaluates `action` before the page can replace it."""
+        def attempt():
+            try:
+                return self.browser.run(f"""{{
+                    const one = [...document.querySelectorAll({json.dumps(selector)})]
+                      .find((one) => one.textContent.includes({json.dumps(text)}) && !one.disabled);
+                    one && (({action}) ?? true) }}""")
+            except Loading:
+                return False
+        return eventually(attempt, what=f"'{text}' in {selector}")
+
+    def click(self, within, *labels):
+        for label in labels:
+            self.find(f"{within} button", label, "one.click()")
+
+    def see_error(self, within, label, error):
+        """An error disappears after some seconds, so the page itself waits for it."""
+        shown = "one.onclick().then(() => document.querySelector('#error').textContent || 'no error')"
+        self.assertEqual(self.find(f"{within} button", label, shown), error)
+
+    def take_pictures(self):
+        folder = os.environ.get("QO_PICTURES", self.demo.folder)
+        for width in (390, 1280):
+            self.browser.call("Emulation.setDeviceMetricsOverride", width=width, height=800,
+                              deviceScaleFactor=1, mobile=False)
+            self.assertEqual(self.browser.run("document.documentElement.scrollWidth"), width)
+            picture = self.browser.call("Page.captureScreenshot", format="webp", quality=90,
+                                        captureBeyondViewport=True)["data"]
+            pathlib.Path(folder, f"{self.demo.name}-{width}.webp").write_bytes(base64.b64decode(picture))
+
+
+class Shop(Visit):
+    def test_from_the_cart_to_the_return(self):
+        self.visit("shop")
+        vase = ".product:has(.vase)"
+        for left in (2, 1):
+            self.find(vase, f"{left} left")
+            self.click(vase, "Add")
+        self.see_error(vase, "Add", "Not enough in stock: 0 left.")
+        self.find("#cart", "€136.00Reserved until")
+        self.click("main", "Check out")
+        self.find("input", "", "one.value = '<b>Mill Lane'")
+        self.click("#checkout", "To payment")
+        self.find("select", "", "one.value = 'declined'")
+        self.click("#checkout", "To review", "Place order", "Try again", "To review")
+        self.find("#checkout", "Place order")
+        self.browser.look_at(self.demo.url)
+        self.find("#checkout", "€136.00, to <b>Mill Lane")
+        self.click("#checkout", "Back", "To review", "Place order")
+        self.find("#cart:empty", "")
+        self.find("#orders .history", "Delivered")
+        for step in ("created", "confirmed", "packed", "shipped", "out for delivery", "delivered"):
+            self.find("#inbox", f"Your order is {step}.")
+        self.click("#orders", "Return")
+        self.find("#orders", "refund of €136.00")
+        self.click("main", "Add", "Check out")
+        self.find("#checkout", "Address")
+        self.take_pictures()
+
+
+class Meals(Visit):
+    def test_three_owners_and_a_killed_leader(self):
+        self.visit("meals", ("trip@3.yaml", "after: 20s", "after: 1h"))
+        self.find("select", "", "one.value = 'declined'")
+        self.see_error("#products", "Order", "Your card was declined.")
+        self.find("select", "", "one.value = 'valid'")
+        self.click("main", "Order", "Confirm: 15", "Accept")
+        self.click("aside", "Kill the leader")
+        eventually(lambda: "Killed the leader" in self.demo.log.read_text())
+        self.click("main", "Ready", "Pick up", "Deliver")
+        self.find("#customer", "Delivered")
+        self.find("#inbox", "Enjoy your meal")
+        self.click(".product:nth-child(2)", "Order")
+        self.click("main", "Confirm: 30")
+        self.find("#driver", "Decline")
+        self.take_pictures()
+        self.click("#driver", "Decline")
+        self.find("#inbox", "We found no driver. You pay nothing.")
+
+
+class Books(Visit):
+    def test_an_operator_repeats_a_delivery_after_a_restart(self):
+        self.visit("books")
+        self.click("main", "E-book")
+        self.find("#receipt", "needs no delivery")
+        self.click("main", "Buy in print", "Pick up", "Damaged")
+        link = self.find("#customer a", "operator", "one.href")
+        self.assertEqual(self.browser.run("document.querySelectorAll('#customer article').length"), 1)
+        self.check_that_other_sites_cannot_kill()
+        errors = self.browser.run("""import('/web/owner.js').then(({ logIn, request }) => Promise.all(
+          [request, logIn('customer', 'visitor').post].map((post) =>
+            post('/parcels/R-1/delivered', { body: {} }).catch((error) => error.message))))""")
+        self.assertEqual(errors, ["Log in first.", "This needs the role partner."])
+
+        self.browser.look_at("about:blank")
+        self.assertEqual(self.demo.stop(), 0)
+        self.demo.show()
+        self.browser.look_at(link)
+        self.click("#events", "try_again")
+        self.find("#preview", "REPLACED")
+        self.click("#ask", "Send")
+        self.find("#order", ".next.")
+
+        self.browser.look_at(self.demo.url)
+        self.click("main", "Pick up")
+        self.find("#partner", "Lost")
+        self.take_pictures()
+        self.click("main", "Deliver", "Confirm")
+        self.find("#inbox", "Moby-Dick has arrived")
+
+    def check_that_other_sites_cannot_kill(self):
+        def request(method, path, **headers):
+            connection = http.client.HTTPConnection("127.0.0.1", self.demo.port + 83)
+            self.addCleanup(connection.close)
+            connection.request(method, path, headers=headers)
+            return connection.getresponse()
+
+        for origin in ("https://other.example", "null", "http://127.0.0.1"):
+            self.assertEqual(request("POST", "/kill-leader", Origin=origin).status, 403)
+        self.assertEqual(request("POST", "/kill-leader", Host="other.example").status, 400)
+        self.assertEqual(request("GET", "/kill-leader").status, 405)
+        self.assertFalse(json.load(request("GET", "/status?person=visitor"))["is_killing"])

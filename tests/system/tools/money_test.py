@@ -114,6 +114,13 @@ class Money(harness.Test):
             self.assertEqual(err, "line 2: warning: several events lead from PAID to CANCELLED; using "
                                   "`abandon`, not `cancel`. Choose with --event.\n")
 
+    def test_an_import_reports_its_choice_of_events(self) -> None:
+        table = "id,state,total,refund\ni1,RETURNED,9,9\ni2,CANCELLED,9,\ni3,CANCELLED,8,\n"
+        self.assertEqual(self.load(0, table, more="--dry-run"), "")
+        for more in "--events --dry-run", "--events":
+            (warning,) = self.load(0, table, more=more).splitlines()
+            self.assertIn("line 3: warning: using the event `abandon`, not `cancel`, to reach", warning)
+
     def test_event_and_reason(self) -> None:
         self.load(0, "id,total\nh,900\n")
         for event in "cancle", "return":

@@ -213,6 +213,26 @@ add_next_nodes(struct search *search, uint32_t at)
     }
 }
 
+/* Sets the alternatives in the plan of the path that ends at the node `last`. */
+static void
+find_alternatives(struct search *search, uint32_t last, struct plan *plan)
+{
+    for (const struct node *node = &search->nodes[last]; node->parent != NO_NODE;
+         node = &search->nodes[node->parent]) {
+        struct plan_step *step = &plan->steps[node->depth];
+        uint16_t events[QO_EVENTS_MAX];
+        uint32_t count =
+            machine_allowed(search->machine, search->nodes[node->parent].state, events);
+        for (uint32_t i = 0; i < count && !step->has_alternative; i++) {
+            struct node other;
+            step->alternative = events[i];
+            step->has_alternative = events[i] != node->event &&
+                                    try_event(search, node->parent, events[i], &other) &&
+                                    other.state == node->state;
+        }
+    }
+}
+
 /* Searches breadth first, so the first path found is a shortest one. */
 static bool
 find_path(struct search *search, uint16_t wanted, struct plan *plan,
@@ -223,6 +243,7 @@ find_path(struct search *search, uint16_t wanted, struct plan *plan,
     }
     for (uint32_t at = 0; at < search->count; at++) {
         if (search->nodes[at].state == wanted && check_path(search, (int32_t)at, plan, refusal)) {
+            find_alternatives(search, at, plan);
             return true;
         }
         add_next_nodes(search, at);
@@ -591,6 +612,25 @@ plan_find(struct plans *plans, uint16_t state, json_t *attributes, const struct 
     }
     free_search(&search);
     return *plan_out != NULL;
+}
+
+void
+plan_warn_of_choices(struct plans *plans, const struct plan *plan, uint16_t state, uint64_t line)
+{
+    const struct machine *machine = plans->machine;
+    for (const struct plan_step *step = plan->steps + 1; step < plan->steps + plan->count; step++) {
+        if (step->has_alternative && !plans->has_warned[step->event]) {
+            plans->has_warned[step->event] = true;
+            fprintf(
+                stderr,
+                "line %llu: warning: using the event `%.*s`, not `%.*s`, to reach %.*s. To choose, "
+                "import such orders in an earlier state, then use `order send --event`.\n",
+                (unsigned long long)line,
+                BYTES_FORMAT(machine_event_name(machine, (uint16_t)step->event)),
+                BYTES_FORMAT(machine_event_name(machine, step->alternative)),
+                BYTES_FORMAT(machine_state_name(machine, state)));
+        }
+    }
 }
 
 struct qo_attributes *

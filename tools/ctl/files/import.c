@@ -307,6 +307,7 @@ start_transfer(struct import *import, struct transfer *transfer)
         (void)record_reject(record, "%s", why);
         return;
     }
+    plan_warn_of_choices(&import->plans, plan, (uint16_t)record->state, record->line);
     transfer->since_us = time_of_step(import, record, plan, plan->count - 1);
     if (plan->count == 1 && transfer->since_us != 0) {
         transfer->replaces_created =

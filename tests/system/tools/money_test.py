@@ -123,9 +123,9 @@ class Money(harness.Test):
 
     def test_event_and_reason(self) -> None:
         self.load(0, "id,total\nh,900\n")
-        for event in "cancle", "return":
-            self.assertIn("no --event leads from PAID to CANCELLED",
-                          self.send(1, "id\nh\n", f"--state CANCELLED --event {event}").stderr)
+        for event, problem in (("cancle", "version 1 of 'bill' has no event `cancle`"),
+                               ("return", "no --event leads from PAID to CANCELLED")):
+            self.assertIn(problem, self.send(1, "id\nh\n", f"--state CANCELLED --event {event}").stderr)
         for more, events in ("--dry-run", {"cancel": 1}), ("", {"cancel": 1}), ("", {}):
             out, err = self.send(0, "id\nh\n", f"-s CANCELLED --event cancel --reason closed -o json {more}")
             self.assertEqual((json.loads(out)["events"], err), (events, ""))

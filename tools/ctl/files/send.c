@@ -177,6 +177,21 @@ choose_event(struct sending *sending, const struct machine *machine, const struc
     return count > 0 ? events[0] : -1;
 }
 
+static void
+reject_without_event(const struct ctl *ctl, const struct machine *machine, struct record *record,
+                     const char *state, struct bytes wanted)
+{
+    for (uint32_t i = 0; i < ctl->events_count; i++) {
+        if (machine_event_find(machine, bytes_text(ctl->events[i])) < 0) {
+            (void)record_reject(record, "version %u of '%.*s' has no event `%s`; correct --event",
+                                machine_version(machine), BYTES_FORMAT(machine_name(machine)),
+                                ctl->events[i]);
+        }
+    }
+    (void)record_reject(record, "no %s leads from %s to %.*s with these attributes",
+                        ctl->events_count > 0 ? "--event" : "event", state, BYTES_FORMAT(wanted));
+}
+
 /* Finds the event that brings the order into the state of its row. `order` is JSON null if the
  * order does not exist. */
 static void
@@ -210,9 +225,7 @@ plan_row(struct sending *sending, struct row *row, json_t *order)
         if (has_passed(sending, record, wanted)) {
             sending->unchanged++;
         } else {
-            (void)record_reject(record, "no %s leads from %s to %.*s with these attributes",
-                                sending->ctl->events_count > 0 ? "--event" : "event", state,
-                                BYTES_FORMAT(wanted));
+            reject_without_event(sending->ctl, machine, record, state, wanted);
         }
     } else {
         struct plan_step step = {.event = event};

@@ -622,7 +622,7 @@ class SeveralRelays(Base):
         running = self.copy(watched=True)
         seq = self.caught_up()["seq"]
         with server.transaction("SELECT pg_advisory_lock(5186324883859497338)"):  # As in release 0.3.0.
-            running.says("another relay writes to the schema")
+            running.says("another relay writes to the schema 'older'; taking turns")
             running.wait_until_ready()
             self.sale("g-3")
             eventually(lambda: running.metric("stalled_seconds") > 2)

@@ -143,7 +143,7 @@ report_loss(struct copy *copy, bool may_start_over, const char *problem)
 static void
 stand_by(struct copy *copy, uint64_t high_seq)
 {
-    relay_problem(SUBJECT_CONSUMER, "waiting: another relay writes to the schema '%s'",
+    relay_problem(SUBJECT_CONSUMER, "another relay writes to the schema '%s'; taking turns with it",
                   copy->database.schema);
     if (copy->has_position && !copy->is_lost && copy->position_seq >= copy->awaited_seq) {
         metrics_progress();

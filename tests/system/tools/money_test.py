@@ -64,6 +64,7 @@ class Money(harness.Test):
     def test_signs(self) -> None:
         for cell in "20.00 USD", "$20", "$20 USD", "£20", "20 zł":
             self.assertIn("is in EUR, but the file has", self.load(1, f"id,fee\nc0,{cell}\n", "fee*100=fee"))
+        self.assertIn("'fee*money=fee', or write only digits", self.load(1, "id,fee\nc0,20 EUR\n"))
         self.assertIn("factor 1 is wrong", self.load(1, "id;fee\nc0;20,00 €\n", more="--decimal-mark comma"))
         self.assertIn("is in JPY", self.load(1, "id,total\nc0,1500 JPY\n", "total*100=total"))
         self.load(1, "id,total,currency\nc1,$20,CAD\nc2,¥20,JPY\nc3,€20,EUR\nc4,€20,USD\n",
@@ -71,7 +72,7 @@ class Money(harness.Test):
         self.assertEqual(self.stored("total", "c0 c1 c2 c3 c4"), [None, 2000, 20, 2000, None])
 
     def test_nothing_is_rounded_or_guessed(self) -> None:
-        for row, problem in (("1.5,JPY", "0 decimals; round"), ("0.00001,EUR", "round it"),
+        for row, problem in (("1.5,JPY", "0 decimals; round"), ("0.00001,EUR", "than its currency"),
                              ("1,", "is missing"), ("1,XYZ", "not a code"), ("9" * 17 + ",JPY", "`total`")):
             self.assertIn(problem, self.load(1, f"id,total,currency\nd,{row}\n", "total*money=total"))
         self.assertIn("all columns", self.load(1, "id,a,b\nd,1,1\n", "a*money+=fee", "b*100+=fee"))

@@ -324,7 +324,11 @@ reject_decimals(const struct records *records, struct record *record, uint32_t c
         buf_put_u8(&rest, '\0');
         text_format(&remedy, "; convert all of them with --map ");
         records_put_word(&remedy, title, (const char *)rest.data);
-        text_format(&remedy, "%s", is_whole ? ", or keep them unchanged with --decimal-mark" : "");
+        if (is_whole) {
+            text_format(&remedy, ", or %s",
+                        is_money(records, field) ? "write only digits if they are minor units"
+                                                 : "keep them unchanged with --decimal-mark");
+        }
     }
     (void)record_reject(
         record, "column '%.*s' has %s (%s in line %llu), but `%.*s` is a whole number%.*s",
@@ -376,13 +380,16 @@ read_multiplied(const struct records *records, const struct field *field, struct
                        "cannot be multiplied, because the comma in '%.*s' is neither the file's "
                        "decimal mark nor a thousands separator",
                        BYTES_FORMAT(number));
+    } else if (value == NULL && by_currency && amount_has_fraction(product)) {
+        (void)snprintf(why, VALUE_WHY_SIZE,
+                       "has more decimals than its currency ('%.*s'); round it",
+                       BYTES_FORMAT(number));
     } else if (value == NULL && zeros > 0 && amount_has_fraction(product)) {
         (void)snprintf(why, VALUE_WHY_SIZE,
                        "must be a whole number, but '%.*s' has more than %u decimals; round it%s",
                        BYTES_FORMAT(number), zeros,
-                       by_currency                ? ""
-                       : is_money(records, field) ? ", or use the factor " MONEY_FACTOR
-                                                  : ", or use a larger factor");
+                       is_money(records, field) ? ", or use the factor " MONEY_FACTOR
+                                                : ", or use a larger factor");
     }
     buf_free(&shifted);
     return value;

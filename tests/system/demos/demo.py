@@ -20,7 +20,8 @@ class Demo:
         self.url = f"http://127.0.0.1:{self.port + 82}/"
         if changes:
             self.root = self.folder / "copy"
-            shutil.copytree(ROOT / "cluster", self.root / "cluster")
+            shutil.copytree(ROOT / "cluster", self.root / "cluster",
+                            ignore=shutil.ignore_patterns("__pycache__"))  # Other tests write there.
             (self.root / "src").symlink_to(ROOT / "src")
         for file, old, new in changes:
             path = self.root / DEMOS / name / file

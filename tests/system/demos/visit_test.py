@@ -54,11 +54,13 @@ class Visit(unittest.TestCase):
         self.assertEqual(self.find(f"{within} button", label, shown), error)
 
     def take_pictures(self):
-        folder = os.environ.get("QO_PICTURES", self.demo.folder)
+        folder = os.environ.get("QO_PICTURES")
         for width in (390, 1280):
             self.browser.call("Emulation.setDeviceMetricsOverride", width=width, height=800,
                               deviceScaleFactor=1, mobile=False)
             self.assertEqual(self.browser.run("document.documentElement.scrollWidth"), width)
+            if not folder:
+                continue
             picture = self.browser.call("Page.captureScreenshot", format="webp", quality=90,
                                         captureBeyondViewport=True)["data"]
             pathlib.Path(folder, f"{self.demo.name}-{width}.webp").write_bytes(base64.b64decode(picture))

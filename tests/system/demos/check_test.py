@@ -3,6 +3,7 @@ Goal: the records of each demo agree after crashes, and `--check` notices a paym
 Method: run cluster/demo. The deliberate mistake is a new idempotency key for each attempt.
 """
 
+import socket
 import unittest
 
 import pytest
@@ -44,6 +45,14 @@ class Mistakes(unittest.TestCase):
         status, output = demo.run()
         self.assertEqual((status, [path.name for path in demo.data.iterdir()]), (1, ["node-1"]))
         self.assertIn("has other files", output)
+
+    def test_a_port_in_use_leaves_no_files(self):
+        demo = Demo("shop")
+        with socket.create_server(("127.0.0.1", demo.port + 2)):
+            demo.start("--check")
+            self.assertEqual(demo.process.wait(harness.HANG), 1)
+        self.assertIn(f"port {demo.port + 2} is not available", demo.log.read_text())
+        self.assertFalse(demo.data.exists())
 
     def test_wrong_arguments(self):
         for words in (["books"], ["--base-port=65500"], ["--data"], ["--chek"]):

@@ -29,10 +29,12 @@ class Demo:
             path.write_text(path.read_text().replace(old, new))
 
     def start(self, *options):
+        if not (self.data / "cluster").exists():  # A later start must find its ports.
+            options = ("--base-port", str(self.port), *options)
         self.log.write_text("")
         self.process = harness.Process(
             ["env", f"QUORDER_BUILD={harness.BUILD}", self.root / "cluster/demo", self.name,
-             "--data", self.data, "--base-port", str(self.port), *options], log=self.log)
+             "--data", self.data, *options], log=self.log)
 
     def show(self):
         self.start()

@@ -16,7 +16,7 @@ import uvicorn
 from quorder import QuorderError
 
 from demos.stage import play
-from demos.stage.hosts import DemoError, Hosts
+from demos.stage.hosts import DemoError, Hosts, check_ports
 from demos.stage.outside import Outside
 from demos.stage.world import World
 
@@ -85,12 +85,14 @@ def main(name: str, mode: str, directory: str, base_port: str) -> None:
     os.umask(0o077)
     data, is_check = Path(directory), mode == "check"
     if is_check:
+        check_ports(int(base_port), has_cluster=False)
         data.mkdir(parents=True, exist_ok=True)
         data = Path(tempfile.mkdtemp(prefix="check-", dir=data))
-    claim(data, name)
+    else:
+        claim(data, name)
+        check_ports(int(base_port), has_cluster=(data / "cluster").exists())
     logging.basicConfig(filename=data / "stage.log")
     hosts = Hosts(name, data, int(base_port))
-    hosts.check_ports()
     print(asyncio.run(run(hosts, is_check)))
     if is_check:
         shutil.rmtree(data)

@@ -37,6 +37,16 @@ async def run(*line: object) -> str:
     return output.decode()
 
 
+def check_ports(base_port: int, has_cluster: bool) -> None:
+    """An existing cluster cannot move to other ports, and its nodes may have outlived a killed demo."""
+    for offset in (*OFFSETS.values(), *(() if has_cluster else NODES)):
+        try:
+            socket.create_server(("127.0.0.1", base_port + offset)).close()
+        except OSError as error:
+            options = "--base-port and --data" if has_cluster else "--base-port"
+            raise DemoError(f"port {base_port + offset} is not available; use another {options}") from error
+
+
 class Hosts:
     def __init__(self, name: str, data: Path, base_port: int) -> None:
         self.name, self.data, self.base_port = name, data, base_port
@@ -50,13 +60,6 @@ class Hosts:
         os.environ["QUORDER_ENDPOINTS"] = ",".join(f"127.0.0.1:{base_port + node}" for node in NODES)
         os.environ["QUORDER_POINTER"] = str(data / "current")  # `cluster/local stop` keeps its meaning.
         self.q = AsyncClient(token_file=str(data / "staff.token"), timeout=PATIENCE_SECONDS)
-
-    def check_ports(self) -> None:
-        for port in self.ports.values():
-            try:
-                socket.create_server(("127.0.0.1", port)).close()
-            except OSError as error:
-                raise DemoError(f"port {port} is not available; use another --base-port") from error
 
     async def local(self, *words: object) -> None:
         await run(DEMOS.parents[1] / "local", *words, "--data", self.data)

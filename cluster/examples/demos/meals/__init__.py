@@ -1,6 +1,8 @@
 """A delivery service for meals: its menu, its map, and the settings of its cluster."""
 
-from quorder import AsyncClient
+from contextlib import suppress
+
+from quorder import AlreadyExists, AsyncClient
 
 PRICES = {"ramen": 1350, "curry": 1200, "dumplings": 850}
 NEARBY_DRIVERS = {
@@ -16,4 +18,5 @@ ROLES = {"backend": ["service"], "staff": ["support"]}
 
 async def install(q: AsyncClient) -> None:
     await q.put_resource("kitchen", "*", 20)
-    await q.create("cards", "provider", request_id="create")
+    with suppress(AlreadyExists):
+        await q.create("cards", "provider")

@@ -12,7 +12,7 @@ from pathlib import Path
 import httpx
 from fastapi import Depends, HTTPException
 from pydantic import BaseModel
-from quorder import InvalidTransition, Order, VersionConflict
+from quorder import AlreadyExists, InvalidTransition, Order, VersionConflict
 
 from demos.backend import CUSTOMER, Declined, api, call, q, request_key, serve
 from demos.meals import NEARBY_DRIVERS, PRICES
@@ -32,7 +32,8 @@ async def order_meal(meal: Meal, customer: str = CUSTOMER, key: str = Depends(re
     """A repeat continues where the first request stopped. A charge that gets no meal voids itself."""
     if meal.dish not in PRICES or meal.restaurant not in NEARBY_DRIVERS:
         raise HTTPException(404, "This dish is not on the menu.")
-    await q.create(customer, "guest", request_id="create")
+    with suppress(AlreadyExists):  # A request id would expire after `keep`, but the guest stays.
+        await q.create(customer, "guest")
     charge = await q.create(f"charge-{key}", "charge", provider="cards", card=meal.card,
                             cents=PRICES[meal.dish], request_id="create")
     answers = q.feed(from_seq=charge.seq, ids=[charge.id], states=["AUTHORISED", "DECLINED"])

@@ -6,6 +6,7 @@ GATEWAY_URL (the gateway for owners) and OUTSIDE_URL (the other companies).
 
 import asyncio
 import hashlib
+import logging
 import os
 from collections.abc import Awaitable, Callable
 from pathlib import Path
@@ -17,7 +18,7 @@ import uvicorn
 from fastapi import Depends, FastAPI, Header, HTTPException, Request
 from fastapi.responses import FileResponse, JSONResponse
 from fastapi.staticfiles import StaticFiles
-from quorder import AsyncClient, QuorderError, Refused
+from quorder import AsyncClient, Forbidden, QuorderError, Refused, Unauthorized
 
 CALL_SECONDS = 5  # Shorter than the timeouts of the work queues.
 URLS = {"gateway": os.environ["GATEWAY_URL"], "outside": os.environ["OUTSIDE_URL"]}
@@ -65,10 +66,12 @@ async def request_key(customer: str = CUSTOMER, idempotency_key: str = Header())
 
 @api.exception_handler(QuorderError)
 async def report(_: Request, error: QuorderError) -> JSONResponse:
-    """A refusal is final. After any other error, the caller repeats its request."""
+    """A refusal is final, unless the backend's own token has caused it. The caller repeats after a 503."""
+    is_final = isinstance(error, Refused) and not isinstance(error, (Unauthorized, Forbidden))
+    if not is_final:
+        logging.error("a request has failed: %s", error)
     # The error's message may name the orders of other customers.
-    return JSONResponse({"detail": "This is not possible now.", "code": error.code},
-                        409 if isinstance(error, Refused) else 503)
+    return JSONResponse({"detail": "This is not possible now.", "code": error.code}, 409 if is_final else 503)
 
 
 def serve(folder: Path, catalogue: object, *workers: Awaitable[None]) -> None:

@@ -13,7 +13,7 @@ import unittest
 
 import pytest
 
-from harness import eventually
+from harness import CTL, HANG, eventually, run
 from harness.browser import Browser, Loading
 from system.demos.demo import Demo
 
@@ -128,6 +128,7 @@ class Books(Visit):
           [request, logIn('customer', 'visitor').post].map((post) =>
             post('/parcels/R-1/delivered', { body: {} }).catch((error) => error.message))))""")
         self.assertEqual(errors, ["Log in first.", "This needs the role partner."])
+        self.check_that_a_missing_role_loses_no_payment()
 
         self.browser.look_at("about:blank")
         self.assertEqual(self.demo.stop(), 0)
@@ -144,6 +145,20 @@ class Books(Visit):
         self.take_pictures()
         self.click("main", "Deliver", "Confirm")
         self.find("#inbox", "Moby-Dick has arrived")
+
+    def check_that_a_missing_role_loses_no_payment(self):
+        """The provider repeats its message after a 503. The next start of the demo restores the role."""
+        run([CTL, "--endpoints", f"127.0.0.1:{self.demo.port + 1}", "--timeout", f"{HANG:.0f}s",
+             "--token-file", self.demo.data / "admin.token",
+             "access", "put", "backend", "--may", "read,write", "--role", "partner"], check=True)
+        status = self.browser.run("""import('/web/owner.js').then(async ({ request, settings }) => {
+          const jwt = await request(`${settings.outside}/login`,
+            { body: { role: 'payments', person: 'visitor' } });
+          const headers = { Authorization: `Bearer ${jwt}`, 'Content-Type': 'application/json' };
+          const body = JSON.stringify(
+            { purchase: 'p', customer: 'c', title: 't', format: 'print', cents: 1 });
+          return (await fetch('/payments', { method: 'POST', headers, body })).status; })""")
+        self.assertEqual(status, 503)
 
     def check_that_other_sites_cannot_kill(self):
         def request(method, path, **headers):

@@ -18,8 +18,9 @@ function checkoutStep() {
   const { address = { street: 'Hill Road 1' }, error } = checkout.attributes;
   switch (checkout.state) {
     case 'SHIPPING':
-      return [h('label', 'Address', Object.assign(h('input'), { value: address.street, maxLength: 100 })),
-        actions(button('To payment', () => send('enter_shipping', { address: { street: $('input').value } })), back)];
+      return [h('label', 'Address', Object.assign(h('input'), { value: address.street, maxLength: 100, required: true })),
+        actions(button('To payment', () =>
+          $('input').reportValidity() && send('enter_shipping', { address: { street: $('input').value } })), back)];
     case 'PAYMENT':
       return [select('Card', { valid: 'A valid card', declined: 'A card that is declined' }),
         actions(button('To review', () => send('enter_payment', { card: $('select').value })), back)];

@@ -103,6 +103,7 @@ static const struct binding bindings[KEYS_END] = {
     [KEY_FAILED] = STRING(failed),
     [KEY_EVENT] = LIST(events, FILTERS_MAX),
     [KEY_RETRY] = STRING(retry),
+    [KEY_LEASE] = STRING(lease),
     [KEY_URL] = STRING(url),
     [KEY_ENTERS] = LIST(enters, FILTERS_MAX),
     [KEY_RESOURCE] = LIST(resources, FILTERS_MAX),

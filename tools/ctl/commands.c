@@ -233,7 +233,7 @@ const struct command commands[] = {
      OWN(KEY_MACHINE) | OWN(KEY_STATE) | OWN(KEY_EVENT) | OWN(KEY_RETRY) | OWN(KEY_URL) |
          OWN(KEY_FROM_SEQ) | OWN(KEY_ENTERS) | OWN(KEY_SKIP_IMPORTED) | OWN(KEY_MATCH) |
          OWN(KEY_INCLUDE) | OWN(KEY_CONCURRENCY) | OWN(KEY_HEADER) | OWN(KEY_WORKER) |
-         OWN(KEY_NEW_SECRET) | OWN(KEY_RESOURCE),
+         OWN(KEY_NEW_SECRET) | OWN(KEY_RESOURCE) | OWN(KEY_LEASE),
      "Create or change a consumer, whose events workers share.",
      "  quorderctl consumer put mail --machine order --enters SHIPPED --include customer_id\n"
      "  quorderctl consumer put mail --machine order --enters PAID --enters SHIPPED --retry "

@@ -96,6 +96,7 @@ enum ctl_key {
     KEY_HOLD,
     KEY_EVENT,
     KEY_RETRY,
+    KEY_LEASE,
     KEY_URL,
     KEY_ENTERS,
     KEY_RESOURCE,
@@ -180,7 +181,7 @@ struct ctl {
     const char *events[FILTERS_MAX], *enters[FILTERS_MAX], *headers[FILTERS_MAX],
         *workers[FILTERS_MAX], *resources[FILTERS_MAX];
     uint32_t events_count, enters_count, headers_count, workers_count, resources_count;
-    const char *retry, *url, *include;
+    const char *retry, *lease, *url, *include;
     uint64_t concurrency;
     int64_t since_us;     /* For `consumer reset`. */
     const char *key_path; /* For `consumer secret`. */

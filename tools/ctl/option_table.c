@@ -119,6 +119,7 @@ const struct option_spec option_specs[] = {
     {KEY_EVENT, 0, "event", "NAME", "only events with this name; repeatable"},
     {KEY_RETRY, 0, "retry", "DURATION,...",
      "delays before each retry, such as 1s,10s,1h (default:\n1s,10s,1m,10m,1h)"},
+    {KEY_LEASE, 0, "lease", "DURATION", "how long a crashed worker keeps its events (default 30s)"},
     {KEY_URL, 0, "url", "URL", "address to which a gateway sends the events"},
     {KEY_ENTERS, 0, "enters", "STATE",
      "only events by which an order enters this state, without\nimports; repeatable"},

@@ -61,6 +61,14 @@ class Consuming(harness.Test):
         self.ctl("consumer", "remove", "mail")
         self.assertIn("consumer", self.ctl("consumer", "start", "mail", status=1).output)
 
+    def test_the_length_of_a_lease(self):
+        self.ctl("consumer", "put", "leased", "--lease", "5s")
+        self.addCleanup(self.ctl, "consumer", "remove", "leased")
+        for wrong in ("999ms", "61m", "soon"):
+            output = self.ctl("consumer", "put", "leased", "--lease", wrong, status=2).output
+            self.assertIn("--lease must be", output)
+        self.assertRegex(self.ctl("consumer", "list", "leased", "-o", "json").output, r'"lease_ms": ?5000\b')
+
     def test_failure_is_reported_if_the_last_line_is_unprintable(self):
         self.ctl("consumer", "put", "post", "--event", "create", "--retry", "1h")
         self.ctl("order", "create", "refused", "toggle")

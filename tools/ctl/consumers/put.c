@@ -114,6 +114,21 @@ set_delays(const struct ctl *ctl, struct qo_request *request)
 }
 
 static bool
+set_lease(const struct ctl *ctl, struct qo_request *request)
+{
+    uint64_t ms = 0;
+    if (!parse_duration_ms("--lease", ctl->lease, QO_CONSUMER_LEASE_MS_MAX, &ms)) {
+        return false;
+    }
+    if (ms < QO_CONSUMER_LEASE_MS_MIN) {
+        fprintf(stderr, "quorderctl: --lease must be at least %ums\n", QO_CONSUMER_LEASE_MS_MIN);
+        return false;
+    }
+    (void)qo_request_set_integer(request, "lease_ms", (int64_t)ms);
+    return true;
+}
+
+static bool
 set_match(struct ctl *ctl, struct qo_request *request)
 {
     struct qo_attributes *match = NULL;
@@ -163,6 +178,7 @@ set_options(struct ctl *ctl, struct qo_request *request)
         (void)qo_request_set_integer(request, "from_seq", (int64_t)ctl->from_seq);
     }
     return (ctl->retry == NULL || set_delays(ctl, request)) &&
+           (ctl->lease == NULL || set_lease(ctl, request)) &&
            (ctl->headers_count == 0 || set_headers(ctl, request)) &&
            (ctl->matches_count == 0 || set_match(ctl, request));
 }

@@ -81,11 +81,21 @@ flush_output(void)
     return poll(&out, 1, 0) > 0 && (out.revents & POLLERR) != 0 ? EPIPE : EIO;
 }
 
+static void
+exit_as_if_killed(int number)
+{
+    _exit(128 + number);
+}
+
 int
 main(int argc, char **argv)
 {
     /* If the reader goes away (`| head`), a write fails, and the program ends without a message. */
     (void)signal(SIGPIPE, SIG_IGN);
+    if (getpid() == 1) { /* The first process of a container ignores signals without a handler. */
+        (void)signal(SIGTERM, exit_as_if_killed);
+        (void)signal(SIGINT, exit_as_if_killed);
+    }
     stderr = text_guard(stderr);
     struct ctl *ctl = mem_zalloc(sizeof *ctl);
     ctl->argc = argc;

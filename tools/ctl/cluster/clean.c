@@ -27,35 +27,52 @@ clean_member(struct ctl *ctl, const char *address, uint32_t timeout_ms)
 {
     struct qo_request *request = qo_request_new("keep.clean", QO_EFFECT_NONE);
     request->node = address;
+    const uint32_t given_ms = ctl->timeout_ms;
     ctl->timeout_ms = timeout_ms;
     struct qo_result *result = ctl_call(ctl, request);
+    ctl->timeout_ms = given_ms;
     qo_request_free(request);
     return result;
 }
 
-/* Waits until a member has cleaned its files, and returns the exit status. If the member is down,
- * reports that at once, because a request would be retried silently for WAIT_MS. */
+/* Waits until a node has cleaned its files, and returns the exit status. Pings the node first,
+ * because a request that it does not answer would be retried silently for WAIT_MS. */
 static int
-await_member(struct ctl *ctl, const char *address)
+await_node(struct ctl *ctl, const char *endpoint)
 {
-    const char *node = ctl->node;
-    ctl->node = address;
-    int status = ctl_check_node(ctl);
-    if (status == EXIT_OK) {
-        struct qo_result *result = clean_member(ctl, address, WAIT_MS);
-        status = ctl_check_result(ctl, result);
+    struct qo_request ping = {.method = QO_METHOD_PING, .node = endpoint};
+    struct qo_result *result = ctl_call(ctl, &ping);
+    if (result != NULL && qo_result_outcome(result) == QO_OUTCOME_OK) {
         qo_result_free(result);
+        result = clean_member(ctl, endpoint, WAIT_MS);
     }
-    ctl->node = node;
+    int status = ctl_check_result(ctl, result);
+    qo_result_free(result);
+    return status;
+}
+
+static int
+report_unreachable_member(struct ctl *ctl, const char *address)
+{
+    char message[ENDPOINT_SIZE + 160];
+    (void)snprintf(message, sizeof message,
+                   "%s: this member does not answer, so its files may not be clean. If it has "
+                   "another address from here, add that to --endpoints.",
+                   address);
+    const struct qo_failure failure = {.code = QO_CODE_UNREACHABLE, .message = message};
+    ctl->node = address; /* Selects the advice. */
+    int status = ctl_report_failure(ctl, QO_OUTCOME_FAILED, &failure, NULL);
+    ctl->node = NULL;
     return status;
 }
 
 /* Sends two requests to each member. The first ones start the cleaning on all members, so that they
  * work at the same time. The second ones wait until it is done. */
 static int
-clean_all(struct ctl *ctl, json_t *members)
+clean_all(struct ctl *ctl)
 {
     int status = EXIT_OK;
+    json_t *members = members_fetch(ctl, false, &status);
     for (int round = 0; round < 2; round++) {
         size_t index = 0;
         json_t *member = NULL;
@@ -66,32 +83,27 @@ clean_all(struct ctl *ctl, json_t *members)
             if (address == NULL || (role != NULL && strcmp(role, "spare") == 0)) {
                 continue; /* This member has no data yet. */
             }
-            if (round == 0) {
-                qo_result_free(clean_member(ctl, address, START_MS));
-            } else {
-                int one = await_member(ctl, address);
+            const char *endpoint = members_locate(ctl, address, PROBE_TIMEOUT_MS);
+            if (round == 0 && endpoint != NULL) {
+                qo_result_free(clean_member(ctl, endpoint, START_MS));
+            } else if (round == 1) {
+                /* A busy member may need more time. */
+                endpoint =
+                    endpoint != NULL ? endpoint : members_locate(ctl, address, ctl->timeout_ms);
+                int one = endpoint != NULL ? await_node(ctl, endpoint)
+                                           : report_unreachable_member(ctl, address);
                 status = one != EXIT_OK ? one : status;
             }
         }
     }
+    json_decref(members);
     return status;
 }
 
 int
 run_keep_clean(struct ctl *ctl)
 {
-    int status = EXIT_OK;
-    json_t *members = ctl->node != NULL ? json_array() : members_fetch(ctl, false, &status);
-    if (ctl->node != NULL) {
-        json_t *member = json_object();
-        json_set(member, "address", json_string(ctl->node));
-        json_add(members, member);
-    }
-    if (members == NULL) {
-        return status;
-    }
-    status = clean_all(ctl, members);
-    json_decref(members);
+    int status = ctl->node != NULL ? await_node(ctl, ctl->node) : clean_all(ctl);
     if (status == EXIT_OK && ctl->format != FORMAT_TABLE) {
         json_t *result = json_object();
         ctl_print_json(ctl, result);

@@ -262,10 +262,12 @@ prefer_refusal(struct ctl *ctl, struct qo_result *result)
     json_array_foreach(members, index, member)
     {
         const char *address = json_string_value(json_object_get(member, "address"));
-        if (address == NULL || endpoints_probe(address, PROBE_TIMEOUT_MS) != 0) {
+        const char *endpoint =
+            address != NULL ? members_locate(ctl, address, ctl->timeout_ms) : NULL;
+        if (endpoint == NULL) {
             continue;
         }
-        struct qo_result *other = request_upgrade(ctl, address);
+        struct qo_result *other = request_upgrade(ctl, endpoint);
         if (other != NULL && qo_result_outcome(other) == QO_OUTCOME_REFUSED &&
             qo_result_failure(other)->code == QO_CODE_BAD_REQUEST) {
             qo_result_free(result);

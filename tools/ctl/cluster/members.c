@@ -23,17 +23,46 @@ ask_status(struct ctl *ctl, const char *node)
     return ctl_call(ctl, &request);
 }
 
-/* Returns whether the answering node is the leader. */
+/* Returns whether the answering node advertises `address`, which may be NULL. */
 static bool
-is_leader(const struct qo_status *status)
+advertises(const struct qo_status *status, const char *address)
 {
-    for (size_t i = 0; i < status->members_count && status->leader != NULL; i++) {
+    for (size_t i = 0; i < status->members_count && address != NULL; i++) {
         if (status->members[i].id == status->node_id &&
-            strcmp(status->members[i].address, status->leader) == 0) {
+            strcmp(status->members[i].address, address) == 0) {
             return true;
         }
     }
     return false;
+}
+
+static bool
+reaches_member(struct ctl *ctl, const char *endpoint, const char *address)
+{
+    if (endpoints_probe(endpoint, PROBE_TIMEOUT_MS) != 0) {
+        return false;
+    }
+    struct qo_request request = {.method = QO_METHOD_STATUS, .node = endpoint};
+    struct qo_result *result = ctl_look_up(ctl, &request);
+    bool reaches = result != NULL && advertises(qo_result_status(result), address);
+    qo_result_free(result);
+    return reaches;
+}
+
+const char *
+members_locate(struct ctl *ctl, const char *address, uint32_t timeout_ms)
+{
+    const uint32_t given_ms = ctl->timeout_ms;
+    ctl->timeout_ms = timeout_ms < given_ms ? timeout_ms : given_ms;
+    const char *found = reaches_member(ctl, address, address) ? address : NULL;
+    for (uint32_t i = 0; i < ctl->endpoints.count && found == NULL; i++) {
+        const char *endpoint = ctl->endpoints.items[i];
+        if (strcmp(endpoint, address) != 0 && reaches_member(ctl, endpoint, address)) {
+            found = endpoint;
+        }
+    }
+    ctl->timeout_ms = given_ms;
+    return found;
 }
 
 /* Returns the leader's list of members, or with --node the list of that node. `first` is the answer
@@ -47,12 +76,11 @@ find_newest_members(struct ctl *ctl, const struct qo_result *first, json_t **cha
     const struct qo_status *status = qo_result_status(first);
     const char *leader = status->leader;
     *change_out = json_of_key(first, "change");
-    if (ctl->node != NULL || is_leader(status)) {
+    if (ctl->node != NULL || advertises(status, leader)) {
         return json_of_key(first, "members");
     }
-    bool answers = leader != NULL && endpoints_probe(leader, PROBE_TIMEOUT_MS) == 0 &&
-                   ctl_node_answers(ctl, leader);
-    struct qo_result *result = answers ? ask_status(ctl, leader) : NULL;
+    const char *endpoint = leader != NULL ? members_locate(ctl, leader, PROBE_TIMEOUT_MS) : NULL;
+    struct qo_result *result = endpoint != NULL ? ask_status(ctl, endpoint) : NULL;
     bool is_ok = result != NULL && qo_result_outcome(result) == QO_OUTCOME_OK;
     json_t *members = is_ok ? json_of_key(result, "members") : view_members(ctl, first);
     if (is_ok) {

@@ -19,6 +19,11 @@ void size_to_text(int64_t bytes, char out[SIZE_TEXT_SIZE]);
  * returns NULL with the exit status in `status_out`, and prints the problem unless `quiet`. */
 json_t *members_fetch(struct ctl *ctl, bool quiet, int *status_out);
 
+/* Returns the endpoint of the member that advertises `address`, or NULL if it answers at none. This
+ * is `address` itself or one of --endpoints: outside a container, the advertised address may be
+ * unreachable, or belong to another node. Each endpoint has `timeout_ms`, at most --timeout. */
+const char *members_locate(struct ctl *ctl, const char *address, uint32_t timeout_ms);
+
 /* Appends a progress report such as
  * "member 4 fetches its state: 120.0 MiB of 500.0 MiB, 20.0 MiB/s, 19 s left".
  * Returns false if the member is not fetching a snapshot from another member. */

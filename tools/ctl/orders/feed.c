@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "calls.h"
+#include "cluster/members.h"
 #include "commands.h"
 #include "common/clock.h"
 #include "failures.h"
@@ -333,15 +334,17 @@ static const char *
 find_leader(struct ctl *ctl, char out[ENDPOINT_SIZE])
 {
     int64_t end_us = clock_monotonic_us() + (int64_t)ctl->timeout_ms * 1000;
-    bool listens, answers;
+    bool hangs, answers;
     do {
         struct qo_result *result = probe_cluster(ctl, QO_METHOD_HELLO, ctl->timeout_ms);
         const char *leader = is_ok(result) ? qo_result_hello(result)->leader : NULL;
-        (void)snprintf(out, ENDPOINT_SIZE, "%s", leader != NULL ? leader : "");
-        listens = leader != NULL && endpoints_probe(out, PROBE_TIMEOUT_MS) == 0;
-        answers = listens && ctl_node_answers(ctl, out);
+        const char *endpoint =
+            leader != NULL ? members_locate(ctl, leader, PROBE_TIMEOUT_MS) : NULL;
+        answers = endpoint != NULL;
+        hangs = leader != NULL && !answers && endpoints_probe(leader, PROBE_TIMEOUT_MS) == 0;
+        (void)snprintf(out, ENDPOINT_SIZE, "%s", answers ? endpoint : "");
         qo_result_free(result);
-    } while (listens && !answers && clock_monotonic_us() < end_us);
+    } while (hangs && clock_monotonic_us() < end_us);
     return answers ? out : NULL;
 }
 

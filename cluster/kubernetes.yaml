@@ -68,15 +68,20 @@ spec:
           args: [--listen, "0.0.0.0:7401"]
           env:
             - {name: QUORDER_CLUSTER, value: orders}
+            - name: NAMESPACE
+              valueFrom:
+                fieldRef: {fieldPath: metadata.namespace}
+            # Members advertise full names, which clients in other namespaces can resolve.
+            - {name: DOMAIN, value: "quorder.$(NAMESPACE).svc.cluster.local"}
             - name: QUORDER_MEMBERS
-              value: 1=quorder-0.quorder:7401 2=quorder-1.quorder:7401 3=quorder-2.quorder:7401
+              value: 1=quorder-0.$(DOMAIN):7401 2=quorder-1.$(DOMAIN):7401 3=quorder-2.$(DOMAIN):7401
             - name: QUORDER_BIRTH
               valueFrom:
                 configMapKeyRef: {name: quorder-birth, key: birth, optional: true}
             - name: POD
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
-            - {name: QUORDER_ADDRESS, value: "$(POD).quorder:7401"}
+            - {name: QUORDER_ADDRESS, value: "$(POD).$(DOMAIN):7401"}
             - name: QUORDER_JOIN
               value: quorder-0.quorder:7401,quorder-1.quorder:7401,quorder-2.quorder:7401
             - {name: QUORDER_ENDPOINTS, value: "$(QUORDER_JOIN)"} # For quorderctl in `kubectl exec`.

@@ -125,6 +125,7 @@ class Pods(Processes):
 
     def translate(self, pod, text):
         """Replaces the addresses and the path of the secret, as they are seen inside a pod."""
+        text = text.replace(".shop.svc.cluster.local:", ":")
         text = re.sub(r"(quorder-\d)\.quorder:7401", lambda at: f"127.0.0.1:{self.port(at[1], 7401)}", text)
         text = re.sub(r"0\.0\.0\.0:(\d+)", lambda at: f"127.0.0.1:{self.port(pod, int(at[1]))}", text)
         mounts = {one["name"]: one["mountPath"] for one in container_of(NODES)["volumeMounts"]}
@@ -135,13 +136,16 @@ class Pods(Processes):
         for variable in container_of(workload)["env"]:
             source = variable.get("valueFrom", {})
             if "fieldRef" in source:
-                value = {"metadata.name": pod}[source["fieldRef"]["fieldPath"]]
+                value = {"metadata.name": pod, "metadata.namespace": "shop"}[source["fieldRef"]["fieldPath"]]
             elif "configMapKeyRef" in source:
                 key = source["configMapKeyRef"]
                 value = self.config_maps.get(key["name"], {}).get(key["key"], "")
             else:
                 value = re.sub(r"\$\((\w+)\)", lambda name: values[name[1]], variable["value"])
             values[variable["name"]] = value
+        if workload is NODES:
+            self.assertEqual(values["QUORDER_ADDRESS"], f"{pod}.quorder.shop.svc.cluster.local:7401")
+            self.assertIn(f"={values['QUORDER_ADDRESS']}", values["QUORDER_MEMBERS"])
         return {"PATH": self.path, "HOSTNAME": pod, "QUORDER_DATA": str(self.directory / pod / "node"),
                 **{name: self.translate(pod, value) for name, value in values.items()}}
 

@@ -189,6 +189,10 @@ class Debian(unittest.TestCase):
 
     def check_image(self):
         self.assertIn(f"project(quorder VERSION {self.tag} ", (ROOT / "CMakeLists.txt").read_text())
+        (docker,) = json.loads((self.folder / "image/manifest.json").read_text())
+        self.assertEqual(docker["RepoTags"], [f"quorder:{self.tag}"])
+        for path in docker["Config"], *docker["Layers"]:
+            self.assertTrue((self.folder / "image" / path).is_file(), path)
         self.assertEqual(self.process["args"], ["container-node"])
         self.assertEqual(self.process["user"], {"uid": 7401, "gid": 7401})
         self.assertFalse((self.debian / "etc/hostname").exists(), "the name of the build host")
@@ -247,9 +251,8 @@ class Debian(unittest.TestCase):
                              f"cancel: now in canceled, version 2, event 2{again}\n")
 
     def check_relay(self):
-        """Only the package of the relay brings the libraries for brokers."""
-        self.assertNotIn("librdkafka", self.inside("dpkg-query", "--show"))
-        self.install(f"/tmp/{self.packages[2].name}")
+        """The image has the relay. Only its package needs the libraries for brokers."""
+        self.assertNotIn("librdkafka", self.inside("dpkg-query", "--status", "quorder"))
         for path in ("/usr/lib/systemd/system/quorder-relay@.service", "/etc/quorder/relay",
                      "/usr/share/man/man8/quorder-relay.8.gz"):
             self.inside("test", "-e", path)

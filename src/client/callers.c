@@ -8,9 +8,9 @@
 
 /* -- Calls ------------------------------------------------------------------------------------- */
 
-enum qo_code
-qo_call_async(struct qo_client *client, const struct qo_request *request, qo_result_fn callback,
-              void *context)
+static enum qo_code
+add_call(struct qo_client *client, const struct qo_request *request, qo_result_fn callback,
+         void *context, bool wakes)
 {
     QO_PRE(client != NULL && request != NULL && callback != NULL);
     if (client_is_forked(client)) {
@@ -21,11 +21,41 @@ qo_call_async(struct qo_client *client, const struct qo_request *request, qo_res
     call->context = context;
     inbox_lock(&client->inbox);
     enum qo_code code = inbox_add_call(&client->inbox, &call->all, call->request.encoded_bytes);
+    if (wakes && code == QO_CODE_OK) {
+        inbox_wake(&client->inbox);
+    }
     inbox_unlock(&client->inbox);
     if (code != QO_CODE_OK) {
         call_free(call);
     }
     return code;
+}
+
+enum qo_code
+qo_call_async(struct qo_client *client, const struct qo_request *request, qo_result_fn callback,
+              void *context)
+{
+    return add_call(client, request, callback, context, true);
+}
+
+enum qo_code
+qo_call_queued(struct qo_client *client, const struct qo_request *request, qo_result_fn callback,
+               void *context)
+{
+    return add_call(client, request, callback, context, false);
+}
+
+void
+qo_flush(struct qo_client *client)
+{
+    if (client_is_forked(client)) {
+        return;
+    }
+    inbox_lock(&client->inbox);
+    if (!list_empty(&client->inbox.calls)) {
+        inbox_wake(&client->inbox);
+    }
+    inbox_unlock(&client->inbox);
 }
 
 void

@@ -92,7 +92,6 @@ inbox_add_call(struct inbox *inbox, struct link *call, size_t bytes)
     inbox->calls_count++;
     inbox->bytes_count += bytes;
     list_append(&inbox->calls, call);
-    inbox_wake(inbox);
     return QO_CODE_OK;
 }
 
@@ -106,6 +105,9 @@ inbox_add_call_when_room(struct inbox *inbox, struct link *call, size_t bytes, i
         (void)pthread_cond_timedwait(&inbox->changed, &inbox->lock, &until);
         inbox->room_waiters--;
         code = inbox_add_call(inbox, call, bytes);
+    }
+    if (code == QO_CODE_OK) {
+        inbox_wake(inbox);
     }
     return code;
 }

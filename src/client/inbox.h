@@ -52,9 +52,10 @@ void inbox_wake(struct inbox *inbox);
 /* -- Callers ----------------------------------------------------------------------------------- */
 
 /* Adds a call whose encoded size is `bytes`. Returns QO_CODE_OK, QO_CODE_LOCAL_OVERLOADED or
- * QO_CODE_CLOSED. After an error, the caller still owns the call. The caller holds the lock. */
+ * QO_CODE_CLOSED. After an error, the caller still owns the call. The caller holds the lock, and
+ * wakes the I/O thread. */
 enum qo_code inbox_add_call(struct inbox *inbox, struct link *call, size_t bytes);
-/* Like inbox_add_call(), but waits for room until `until_us` (monotonic). */
+/* Like inbox_add_call(), but waits for room until `until_us` (monotonic), and wakes the thread. */
 enum qo_code inbox_add_call_when_room(struct inbox *inbox, struct link *call, size_t bytes,
                                       int64_t until_us);
 /* Returns false if the client has the maximum number of feeds. */

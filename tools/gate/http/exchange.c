@@ -118,9 +118,34 @@ cancel_wait(void *context, int events)
     pthread_rwlock_unlock(&exchange->gate->open_lock);
 }
 
-/* The connection must be suspended, because the result may arrive at once. */
 static void
-start_call(struct exchange *exchange, struct qo_request *request)
+flush_calls(void *context)
+{
+    struct exchange *exchange = context;
+    pthread_rwlock_rdlock(&exchange->gate->open_lock);
+    if (exchange->gate->open) {
+        qo_flush(exchange->client);
+    }
+    pthread_rwlock_unlock(&exchange->gate->open_lock);
+}
+
+/* The calls of one turn of the loop start together. No exchange resumes before that. */
+static enum qo_code
+queue_call(struct exchange *exchange, struct qo_client *client, const struct qo_request *request)
+{
+    struct gate *gate = exchange->gate;
+    exchange->client = client;
+    exchange->flush = (struct loop_task){.run = flush_calls, .context = exchange};
+    loop_defer(&exchange->flush);
+    pthread_rwlock_rdlock(&gate->open_lock);
+    enum qo_code code =
+        gate->open ? qo_call_queued(client, request, receive_result, exchange) : QO_CODE_CLOSED;
+    pthread_rwlock_unlock(&gate->open_lock);
+    return code;
+}
+
+enum MHD_Result
+exchange_try(struct exchange *exchange, struct qo_request *request, exchange_fn then)
 {
     struct gate *gate = exchange->gate;
     qo_result_free(exchange->result);
@@ -136,49 +161,23 @@ start_call(struct exchange *exchange, struct qo_request *request)
     }
     request->trace = param_text(exchange, "trace");
     request->deadline_ms = request->timeout_ms != 0 ? request->timeout_ms + (uint32_t)wait_ms : 0;
+    exchange_suspend(exchange, then); /* Before the call, as the result may arrive at once. */
     struct qo_client *client =
         exchange->caller != NULL ? caller_client(exchange->caller) : gate->client;
     if (wait_ms > 0) {
         exchange->waits_with = waiting_acquire(waiting_of(exchange), &client);
         exchange_count(exchange, exchange->waits_with == NULL);
     }
-    enum qo_code code = client != NULL ? gate_call(gate, client, request, receive_result, exchange)
-                                       : QO_CODE_LOCAL_OVERLOADED;
+    enum qo_code code =
+        client != NULL ? queue_call(exchange, client, request) : QO_CODE_LOCAL_OVERLOADED;
     if (code != QO_CODE_OK) {
         exchange->refused = code;
         end_waiting(exchange);
         exchange_resume(exchange);
     } else if (wait_ms > 0) {
-        exchange->client = client;
         exchange->hangup =
             watcher_new(socket_of(exchange->connection), cancel_wait, exchange, WATCHER_HANGUP);
     }
-}
-
-enum MHD_Result
-exchange_try(struct exchange *exchange, struct qo_request *request, exchange_fn then)
-{
-    exchange_suspend(exchange, then);
-    start_call(exchange, request);
-    return MHD_YES;
-}
-
-static void
-start_deferred_call(void *context)
-{
-    struct exchange *exchange = context;
-    start_call(exchange, exchange->deferred);
-    qo_request_free(exchange->deferred);
-    exchange->deferred = NULL;
-}
-
-enum MHD_Result
-exchange_try_deferred(struct exchange *exchange, struct qo_request *request, exchange_fn then)
-{
-    exchange_suspend(exchange, then);
-    exchange->deferred = request;
-    exchange->submission = (struct loop_task){.run = start_deferred_call, .context = exchange};
-    loop_defer(&exchange->submission);
     return MHD_YES;
 }
 

@@ -42,7 +42,7 @@ struct exchange {
     struct gate *gate;
     struct MHD_Connection *connection;
     struct loop *loop;
-    struct loop_task submission, resumption;
+    struct loop_task flush, resumption;
     const struct route *route;
     char *words[PATH_WORDS_MAX]; /* The values of the route's placeholders, such as {id}. */
     const char *origin;          /* The header Origin of a cross-origin request, or NULL. */
@@ -73,10 +73,9 @@ struct exchange {
     struct qo_operation *operations; /* The operations of a batch. */
     size_t operations_count;
 
-    exchange_fn then;            /* Continues when the connection is resumed, or NULL. */
-    exchange_fn answer;          /* Continues after a successful exchange_call(). */
-    struct caller *caller;       /* The client for the request's token (callers.h), or NULL. */
-    struct qo_request *deferred; /* See exchange_try_deferred(). */
+    exchange_fn then;      /* Continues when the connection is resumed, or NULL. */
+    exchange_fn answer;    /* Continues after a successful exchange_call(). */
+    struct caller *caller; /* The client for the request's token (callers.h), or NULL. */
     struct qo_result *result;
     enum qo_code refused;              /* Why libquorder did not accept the call, or QO_CODE_OK. */
     struct waiting_client *waits_with; /* The pooled client of a long poll (waiting.h). */
@@ -103,10 +102,6 @@ enum MHD_Result exchange_call(struct exchange *exchange, struct qo_request *requ
 /* Calls the cluster and continues with `then`, whether or not the call succeeds. */
 enum MHD_Result exchange_try(struct exchange *exchange, struct qo_request *request,
                              exchange_fn then);
-/* Like exchange_try(), but takes ownership of `request`, which is from qo_request_new(). The loop
- * starts all such calls of a turn together, so they share a wake-up of libquorder and a packet. */
-enum MHD_Result exchange_try_deferred(struct exchange *exchange, struct qo_request *request,
-                                      exchange_fn then);
 
 /* Suspends the connection. Exactly one call of exchange_resume(), from any thread, must follow;
  * after it, `then` continues the exchange. */

@@ -91,7 +91,9 @@ named_call(struct exchange *exchange)
         }
     }
     buf_free(&raw);
-    return exchange_try_deferred(exchange, request, continue_named);
+    enum MHD_Result queued = exchange_try(exchange, request, continue_named);
+    qo_request_free(request);
+    return queued;
 }
 
 /* -- The next page --------------------------------------------------------------------------- */

@@ -122,7 +122,7 @@ put_principal(struct apply *apply, const struct access *access, struct outcome *
         principal = *before;
     }
     change_principal(access, &principal);
-    if (apply->applied.level >= LEVEL_6) {
+    if (apply->applied.level >= FEATURE_NEWEST_TOKEN) {
         principal.newest_token = find_newest_token(before, &principal);
     }
     if (principal.machines_count > 0 && (principal.rights & (RIGHT_OPERATE | RIGHT_ADMIN)) != 0) {
@@ -288,7 +288,7 @@ caller_admitted(struct apply *apply, uint32_t number, const struct command *comm
     if (writes && (principal->rights & RIGHT_WRITE) == 0) {
         return refuse_caller(apply, number, QO_FORBIDDEN, RIGHT_WRITE, result);
     }
-    if (command->dry_run && apply->applied.level >= LEVEL_6 &&
+    if (command->dry_run && apply->applied.level >= FEATURE_GUARDED_DETAILS &&
         (principal->rights & RIGHT_READ) == 0) {
         return refuse_caller(apply, number, QO_FORBIDDEN, RIGHT_READ, result);
     }

@@ -319,7 +319,7 @@ uint16_t
 apply_cut_tag(const struct apply *apply)
 {
     /* A leader is never UINT16_MAX cuts behind: it has only a few entries left to execute. */
-    return apply->applied.level >= LEVEL_8 ? (uint16_t)(apply->cuts % UINT16_MAX + 1) : 0;
+    return apply->applied.level >= FEATURE_COST ? (uint16_t)(apply->cuts % UINT16_MAX + 1) : 0;
 }
 
 /* Executes the commands of an entry, up to a cut. */

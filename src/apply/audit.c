@@ -47,7 +47,7 @@ audit_keep(struct apply *apply, uint32_t number, const struct command *command,
     buf_put_bytes8(out, caller->method);
     buf_put_bytes8(out, target);
     enum audit_series series = AUDIT_GENERAL;
-    if (command->kind == COMMAND_RESOURCE && apply->applied.level >= LEVEL_7) {
+    if (command->kind == COMMAND_RESOURCE && apply->applied.level >= FEATURE_CAPACITY_AUDIT) {
         series = AUDIT_CAPACITIES;
         buf_put_le64(out, apply->audits[AUDIT_GENERAL]);
         buf_put_le64(out, (uint64_t)result->capacity_before);

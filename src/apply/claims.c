@@ -242,7 +242,7 @@ claim_settle(struct apply *apply, const struct machine_step *step, const struct 
     struct bytes key = resource_key(apply, claim->kind, claim->name);
     struct resource_record record = resource_load(apply, key);
     charge_claim(apply, claim, &record);
-    if (kind.counts && apply->applied.level >= LEVEL_7) {
+    if (kind.counts && apply->applied.level >= FEATURE_STOCK_HISTORY) {
         resource_load_history(apply, key, &record);
     }
     const struct history_link before = resource_history_link(&record);
@@ -279,7 +279,7 @@ claim_settle(struct apply *apply, const struct machine_step *step, const struct 
 static struct bytes
 keep_movements(struct apply *apply, const struct buf *list)
 {
-    if (list->size > 0 && apply->applied.level < LEVEL_7) {
+    if (list->size > 0 && apply->applied.level < FEATURE_STOCK_HISTORY) {
         buf_clear(&apply->encoded);
         movements_put(&apply->encoded, MOVEMENTS_RESOURCES, buf_bytes(list), apply->next_seq);
         list = &apply->encoded;
@@ -305,7 +305,8 @@ check_event_size(struct apply *apply, const struct machine_step *step, const str
                  struct outcome *outcome)
 {
     /* The key has less than three times the size of the stored list. */
-    if (change->movements.size <= QO_EVENT_RESOURCES_MAX / 3 || apply->applied.level < LEVEL_8 ||
+    if (change->movements.size <= QO_EVENT_RESOURCES_MAX / 3 ||
+        apply->applied.level < FEATURE_COST ||
         machine_state_final(change->definition->machine, step->to)) {
         return true;
     }
@@ -487,7 +488,8 @@ is_resource_available(struct apply *apply, uint16_t kind, const struct machine_u
     struct bytes key = resource_key(apply, kind, name);
     struct resource_record resource = resource_load(apply, key);
     cost_add(apply, resource_cost(name, &resource));
-    if (apply->applied.level < LEVEL_5 && resource.held == 0 && !resource.has_own_capacity) {
+    if (apply->applied.level < FEATURE_FULL_CHOICES && resource.held == 0 &&
+        !resource.has_own_capacity) {
         /* The resource has no row in the store. Older releases treat such a resource as available,
          * even if its capacity is 0 (the default once another machine has made the kind countable).
          * Until the cluster reaches LEVEL_5 (common/level.h), a member may run such a release, so
@@ -568,9 +570,9 @@ static bool
 is_attribute_of_choice(const struct apply *apply, const struct machine *machine, int32_t attribute)
 {
     int32_t kind = -1;
-    return attribute < 0 ||
-           (machine_names_resource(machine, (uint16_t)attribute, &kind) &&
-            (apply->applied.level >= LEVEL_5 || !machine_kind_counts(machine, (uint16_t)kind)));
+    return attribute < 0 || (machine_names_resource(machine, (uint16_t)attribute, &kind) &&
+                             (apply->applied.level >= FEATURE_FULL_CHOICES ||
+                              !machine_kind_counts(machine, (uint16_t)kind)));
 }
 
 /* Adds one value of the `first_of` list to the attributes of `command`. Reports whether the
@@ -583,7 +585,7 @@ try_choice(struct apply *apply, const struct machine *machine, const struct oper
     struct machine_refusal refusal;
     command->brought = with_attribute(apply, operation->attributes, choice->name, value);
     cost_add(apply, COST_ROW + command->brought.size + command->held.size);
-    if (apply->applied.level < LEVEL_5) {
+    if (apply->applied.level < FEATURE_FULL_CHOICES) {
         return true;
     }
     buf_clear(&apply->machine_out);

@@ -38,15 +38,15 @@ cost_add(struct apply *apply, uint64_t cost)
 static inline bool
 cost_exceeds(const struct apply *apply, uint64_t since, uint64_t limit)
 {
-    return apply->cost.spent - since > limit && apply->applied.level >= LEVEL_8;
+    return apply->cost.spent - since > limit && apply->applied.level >= FEATURE_COST;
 }
 
 static inline void
 cost_begin_group(struct apply *apply)
 {
     apply->cost.limit =
-        apply->applied.level >= LEVEL_8 ? apply->cost.spent + QO_GROUP_COST_MAX : UINT64_MAX;
-    apply->releases_freely = apply->applied.level >= LEVEL_8;
+        apply->applied.level >= FEATURE_COST ? apply->cost.spent + QO_GROUP_COST_MAX : UINT64_MAX;
+    apply->releases_freely = apply->applied.level >= FEATURE_COST;
 }
 
 static inline bool

@@ -41,7 +41,7 @@ apply_admits_definition(const struct registry *registry, uint32_t level, struct 
         registry_find(registry, REGISTRY_STATE, machine_name(machine), 0);
     uint32_t version = machine_version(machine);
     uint32_t next = latest == NULL ? 1 : machine_version(latest->machine) + 1;
-    bool any = latest == NULL && level >= LEVEL_5;
+    bool any = latest == NULL && level >= FEATURE_ANY_FIRST_VERSION;
     if (latest != NULL && version < next &&
         registry_find(registry, REGISTRY_STATE, machine_name(machine), version) == NULL) {
         (void)snprintf(sentence, sentence_size,
@@ -85,7 +85,7 @@ apply_admits_definition(const struct registry *registry, uint32_t level, struct 
                        QO_DEFINITIONS_BYTES_MAX >> 20);
         return false;
     }
-    return level < LEVEL_5 || kinds_agree(registry, machine, sentence, sentence_size);
+    return level < FEATURE_CHECKED_KINDS || kinds_agree(registry, machine, sentence, sentence_size);
 }
 
 static void

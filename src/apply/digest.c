@@ -74,7 +74,7 @@ void
 digest_add_change(struct apply *apply, const struct change *change)
 {
     struct digest *shard = &apply->applied.shards[change->shard];
-    if (apply->applied.level < LEVEL_8) {
+    if (apply->applied.level < FEATURE_SUMMED_DIGESTS) {
         *shard = hash_digest(*shard, bytes_make(change->chain.bytes, sizeof change->chain.bytes));
         return;
     }

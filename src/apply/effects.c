@@ -234,7 +234,7 @@ run_effect(struct apply *apply, struct changes *changes, struct reach *reach,
 static struct bytes
 refused_id(struct apply *apply, const struct cause *root, struct bytes id)
 {
-    bool whole = root->dry_run && apply->applied.level < LEVEL_5;
+    bool whole = root->dry_run && apply->applied.level < FEATURE_REFUSAL_DETAILS;
     return arena_copy(apply->results, whole ? id : wire_cut_text(id, UINT8_MAX));
 }
 

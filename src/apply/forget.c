@@ -172,7 +172,7 @@ erase_versions(struct apply *apply, const struct forgetting *forgetting,
         *chain = event.chain;
     }
     const struct failing_consumer *failing =
-        apply->applied.level >= LEVEL_6 ? consumers_list_failing(apply) : NULL;
+        apply->applied.level >= FEATURE_FULL_ERASURE ? consumers_list_failing(apply) : NULL;
     for (uint32_t i = left; i < count; i++) {
         erase_event(apply, forgetting, record, seqs[i], chain);
         consumers_erase_error(apply, failing, seqs[i]);
@@ -222,7 +222,7 @@ add_forget_event(struct apply *apply, const struct forgetting *forgetting,
     step_make_change(apply, record, &step, &cause, &change);
     change.before = erased_chain; /* This hash must leave the shard's digest. */
     change_write(apply, &change);
-    if (apply->applied.level < LEVEL_8) {
+    if (apply->applied.level < FEATURE_SUMMED_DIGESTS) {
         digest_restart(apply, change.shard);
     }
     const struct store_forgotten forgotten = {.version = change.version,
@@ -287,9 +287,10 @@ read_waiting(struct apply *apply, struct forgetting *forgetting)
     if (forgetting->waits) {
         forgetting->next_version = waiting.next_version;
         forgetting->actor = arena_copy(&apply->scratch, waiting.actor);
-        forgetting->reason = waiting.reason.size == 0 && apply->applied.level >= LEVEL_6
-                                 ? BYTES_NONE
-                                 : arena_copy(&apply->scratch, waiting.reason);
+        forgetting->reason =
+            waiting.reason.size == 0 && apply->applied.level >= FEATURE_FULL_ERASURE
+                ? BYTES_NONE
+                : arena_copy(&apply->scratch, waiting.reason);
     }
 }
 
@@ -299,7 +300,7 @@ erase_later_refusals(struct apply *apply, const struct forgetting *forgetting,
                      const struct order_record *record)
 {
     struct store_forgotten forgotten;
-    if (apply->applied.level >= LEVEL_6 && !is_outdated(forgetting) &&
+    if (apply->applied.level >= FEATURE_FULL_ERASURE && !is_outdated(forgetting) &&
         store_get_forgotten(apply->store, forgetting->id, &forgotten) &&
         forgotten.seq == record->seq && forgotten.refusals < apply->refusals) {
         forgotten.refusals = apply->refusals;
@@ -375,7 +376,7 @@ forget_execute(struct apply *apply, uint32_t number, const struct command *comma
         if (forgetting.waits) {
             store_delete_waiting(apply->store, forget->id);
         }
-        if (apply->applied.level >= LEVEL_6) {
+        if (apply->applied.level >= FEATURE_FULL_ERASURE) {
             drop_forgotten(apply, forget->id);
         }
         outcome->error = QO_NOT_FOUND;
@@ -474,7 +475,7 @@ forget_by_time(struct apply *apply, const struct keep *command)
     /* A new definition may have a longer period, and a new hold may cover the order. */
     if (latest == NULL || latest->number != command->definition ||
         command->seq > forget_limit(&apply->keep, latest->machine_number) ||
-        (apply->applied.level >= LEVEL_8 &&
+        (apply->applied.level >= FEATURE_CHECKED_LEADER &&
          !is_erasure_due(apply, latest->machine_number, command))) {
         return 0;
     }
@@ -505,8 +506,8 @@ static void
 erase_orphan(struct apply *apply, uint64_t seq)
 {
     struct event_record event;
-    if (!event_find(apply, seq, &event) ||
-        (apply->applied.level >= LEVEL_8 && event_find_order(apply, &event, &apply->record))) {
+    if (!event_find(apply, seq, &event) || (apply->applied.level >= FEATURE_CHECKED_LEADER &&
+                                            event_find_order(apply, &event, &apply->record))) {
         return;
     }
     const struct definition *definition =

@@ -137,7 +137,7 @@ group_refused(struct apply *apply, const struct group *group, uint32_t index,
     /* From level 6 on, the stored refusal matches the client's answer. The refusal of an effect is
      * stored as it is, because operators need its cause; order.refusals conceals it if necessary.
      */
-    if (apply->applied.level >= LEVEL_6 && group->outcomes[0].order.data == NULL) {
+    if (apply->applied.level >= FEATURE_GUARDED_DETAILS && group->outcomes[0].order.data == NULL) {
         (void)outcome_conceal(apply->principal, &group->outcomes[0]);
     }
     trail_refusal(apply, group->number, index, &group->outcomes[0]);

@@ -115,8 +115,8 @@ put_hold(struct apply *apply, uint32_t number, const struct keep *command,
                 (keep->holds_count - at) * sizeof keep->holds[0]);
         keep->holds_count++;
     }
-    result->unaudited =
-        known && apply->applied.level >= LEVEL_6 && is_move(&keep->holds[at], &hold);
+    result->unaudited = known && apply->applied.level >= FEATURE_SILENT_HOLD_MOVES &&
+                        is_move(&keep->holds[at], &hold);
     memcpy(hold.name, command->name.data, command->name.size);
     keep->holds[at] = hold;
     store_put_keep(apply->store, keep);
@@ -188,7 +188,7 @@ must_be_forgotten_first(struct apply *apply, struct bytes id, const struct order
         store_get_waiting(apply->store, id, &apply->fetched, &waiting)) {
         return true;
     }
-    if (apply->applied.level < LEVEL_6 || !has_personal_amendments(apply, record)) {
+    if (apply->applied.level < FEATURE_FULL_ERASURE || !has_personal_amendments(apply, record)) {
         return false;
     }
     waiting = (struct store_waiting){.next_version = 1, .reason = bytes_text("retention")};
@@ -266,7 +266,7 @@ remove_ended(struct apply *apply, uint16_t machine, uint64_t from, uint64_t end)
 static bool
 is_removal_due(struct apply *apply, uint16_t machine, uint64_t end)
 {
-    return apply->applied.level < LEVEL_8 ||
+    return apply->applied.level < FEATURE_CHECKED_LEADER ||
            events_have_expired(
                apply, end,
                keep_period(apply->registry, REGISTRY_STATE, machine, apply->applied.time));
@@ -314,7 +314,7 @@ lower_first(struct apply *apply, const struct keep *command)
     int32_t machine = registry_machine(apply->registry, REGISTRY_STATE, command->machine);
     if (machine < 0 || keep_first(&apply->keep, (uint16_t)machine) != command->seq ||
         command->from == 0 || command->from >= command->seq ||
-        (apply->applied.level >= LEVEL_8 && !passes_only_kept(apply, command))) {
+        (apply->applied.level >= FEATURE_CHECKED_LEADER && !passes_only_kept(apply, command))) {
         return 0;
     }
     keep_lower_first(&apply->keep, (uint16_t)machine, command->from);

@@ -30,10 +30,10 @@ level_execute(struct apply *apply, uint32_t number, const struct command *comman
     result->outcomes = outcome;
     result->outcomes_count = 1;
     outcome->changed = command->level > applied->level;
-    if (applied->level == LEVEL_5 && command->level >= LEVEL_6) {
+    if (applied->level == FEATURE_RETENTION && command->level >= FEATURE_REPAIRS) {
         forget_begin_repair(apply);
     }
-    if (applied->level < LEVEL_8 && command->level >= LEVEL_8) {
+    if (applied->level < FEATURE_SUMMED_DIGESTS && command->level >= FEATURE_SUMMED_DIGESTS) {
         digest_begin_sums(apply);
     }
     if (outcome->changed) {

@@ -74,7 +74,7 @@ put_refusal(struct apply *apply, const struct refusal *refusal)
     buf_put_bytes16(out, refusal->actor);
     buf_put_bytes8(out, refusal->request_id);
     encode_outcome(out, &refusal->outcome);
-    if (refusal->outcome.origin != NULL && apply->applied.level >= LEVEL_5) {
+    if (refusal->outcome.origin != NULL && apply->applied.level >= FEATURE_REFUSAL_DETAILS) {
         buf_put_le16(out, refusal->outcome.origin->number);
     }
     if (refusal->effect.data != NULL) {
@@ -88,7 +88,7 @@ refusal_keep(struct apply *apply, const struct operation *operation, struct byte
              const struct outcome *outcome)
 {
     /* The orders that a migration leaves would displace all refusals of applications. */
-    if (apply->applied.level < LEVEL_4 || operation->kind == OPERATION_MIGRATE) {
+    if (apply->applied.level < FEATURE_STORED_REFUSALS || operation->kind == OPERATION_MIGRATE) {
         return;
     }
     struct bytes event = operation->kind == OPERATION_CREATE  ? bytes_text("create")
@@ -107,7 +107,7 @@ refusal_keep_effect(struct apply *apply, struct bytes id, const struct refused_e
 {
     const struct effect_loss *loss = refused->loss;
     QO_PRE(loss != NULL && loss->outcome.origin != NULL);
-    if (apply->applied.level < LEVEL_7) {
+    if (apply->applied.level < FEATURE_LOST_EFFECTS) {
         return;
     }
     const struct refusal refusal = {.id = id,

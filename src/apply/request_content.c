@@ -81,7 +81,7 @@ struct content_digest
 request_event_content(struct apply *apply, const struct command *command,
                       const struct operation *operation)
 {
-    if (apply->applied.level < LEVEL_5) {
+    if (apply->applied.level < FEATURE_CONTENT_BY_OPERATION) {
         return command->content;
     }
     if (command->request_id.data == NULL) {
@@ -146,9 +146,10 @@ request_content_equal(struct apply *apply, const struct command *command,
     if (command->operations_count == 1 && is_erased(&hit->content)) {
         return true;
     }
-    if (apply->applied.level >= LEVEL_5 && command->operations_count > 1 &&
+    if (apply->applied.level >= FEATURE_CONTENT_BY_OPERATION && command->operations_count > 1 &&
         equal_operations(apply, command, hit->first)) {
         return true;
     }
-    return apply->applied.level >= LEVEL_4 && equal_with_recorded(apply, command, hit);
+    return apply->applied.level >= FEATURE_REPEATS_BY_OTHERS &&
+           equal_with_recorded(apply, command, hit);
 }

@@ -26,7 +26,8 @@ struct resource_kind
 resource_kind(struct apply *apply, uint16_t number)
 {
     struct resource_kind kind = {.counts = registry_kind_at(apply->registry, number)->counts,
-                                 .keeps_own_capacity = apply->applied.level >= LEVEL_6};
+                                 .keeps_own_capacity =
+                                     apply->applied.level >= FEATURE_OWN_CAPACITY};
     int64_t *known = &apply->kind_capacities[number];
     if (*known == 0) {
         struct buf row = {0};
@@ -130,7 +131,7 @@ static void
 put_capacity(struct apply *apply, struct bytes key, const struct resource_kind *kind,
              struct resource_record *record, int64_t capacity)
 {
-    if (kind->counts && apply->applied.level >= LEVEL_7) {
+    if (kind->counts && apply->applied.level >= FEATURE_STOCK_HISTORY) {
         resource_load_history(apply, key, record);
         if (record->capacity != capacity) {
             record->history.put_at = apply->applied.time;
@@ -173,7 +174,7 @@ resource_execute(struct apply *apply, uint32_t number, const struct command *com
     }
     overlay_reset(&apply->group_resources);
     const struct resource_kind of = resource_kind(apply, (uint16_t)kind);
-    bool is_kind = apply->applied.level >= LEVEL_5 &&
+    bool is_kind = apply->applied.level >= FEATURE_DEFAULT_CAPACITY &&
                    bytes_equal(command->resource_name, bytes_text(WIRE_EACH_RESOURCE));
     struct bytes key = resource_key(apply, (uint16_t)kind, command->resource_name);
     struct resource_record record =

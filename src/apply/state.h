@@ -275,7 +275,7 @@ void events_drop(struct apply *apply);
 static inline void
 order_encode(const struct apply *apply, const struct order_record *record, struct buf *out)
 {
-    if (apply->applied.level >= LEVEL_5) {
+    if (apply->applied.level >= FEATURE_PACKED_RECORDS) {
         order_record_pack(record, out);
     } else {
         order_record_encode(record, out);
@@ -405,7 +405,7 @@ bool claims_decide(struct apply *apply, const struct order_record *record,
 static inline bool
 claims_may_owe(const struct apply *apply, const struct machine_step *step)
 {
-    return step->effects_count > 0 && apply->applied.level >= LEVEL_5;
+    return step->effects_count > 0 && apply->applied.level >= FEATURE_FREED_BY_EFFECTS;
 }
 /* Called after the effects of the change. Reports whether the effects have freed everything that
  * the change claims. Otherwise fills `outcome` as claims_decide() does. */

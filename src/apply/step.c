@@ -221,7 +221,8 @@ change_event(struct apply *apply, const struct order_record *record,
         .cause_id = cause->cause_id,
         .cause_seq = cause->cause_seq,
     };
-    *(apply->applied.level >= LEVEL_7 ? &event.movements : &event.resources) = change->movements;
+    *(apply->applied.level >= FEATURE_STOCK_HISTORY ? &event.movements : &event.resources) =
+        change->movements;
     struct event_place *place = event_next_place(apply);
     place->at = apply->events.size;
     change->before = record->chain;
@@ -339,8 +340,8 @@ static bool
 read_empty_list(struct apply *apply, const struct machine *machine,
                 const struct machine_refusal *refusal, struct machine_command *command)
 {
-    return apply->applied.level >= LEVEL_4 && refusal->error == QO_INVALID_ATTRIBUTE &&
-           refusal->why == MACHINE_TYPE &&
+    return apply->applied.level >= FEATURE_LENIENT_VALUES &&
+           refusal->error == QO_INVALID_ATTRIBUTE && refusal->why == MACHINE_TYPE &&
            machine_read_empty(machine, &apply->scratch, &command->brought);
 }
 
@@ -381,7 +382,7 @@ has_room(const struct apply *apply, bool timer, const struct order_record *recor
 {
     size_t size = attributes_encoded_size(held);
     return size <= (timer ? 2 * QO_ATTRIBUTES_MAX : QO_ATTRIBUTES_MAX) ||
-           (apply->applied.level >= LEVEL_7 && record->version > 0 &&
+           (apply->applied.level >= FEATURE_OVERSIZED_ORDERS && record->version > 0 &&
             size <= attributes_encoded_size(record->attributes));
 }
 
@@ -421,7 +422,7 @@ amend_stays(const struct apply *apply, const struct change *change, uint16_t fro
     bool ends = !machine_state_final(change->left->machine, from) &&
                 machine_state_final(change->definition->machine, to);
     return change->definition->state_numbers[to] == change->left->state_numbers[from] &&
-           !(ends && apply->applied.level >= LEVEL_5);
+           !(ends && apply->applied.level >= FEATURE_RETENTION);
 }
 
 /* Fills `step` if the machine accepts the command. Otherwise returns false and fills `outcome`,
@@ -447,7 +448,8 @@ find_step(struct apply *apply, const struct operation *operation, struct machine
         outcome->when = refusal.when;
         /* All members must store the refusal with the same bytes. Older releases omit the
          * attribute, so it is omitted until the cluster reaches LEVEL_5 (common/level.h). */
-        outcome->attribute = apply->applied.level >= LEVEL_5 ? refusal.attribute : BYTES_NONE;
+        outcome->attribute =
+            apply->applied.level >= FEATURE_REFUSAL_DETAILS ? refusal.attribute : BYTES_NONE;
         return operation->kind == OPERATION_CREATE
                    ? refuse_creation(outcome)
                    : step_refuse_event(apply, operation, definition, record, outcome);

@@ -123,7 +123,7 @@ take_row(struct apply *apply, struct taking *taking, const struct store_listed *
                                                 &prepared, &changes, outcome);
         taking->result->outcomes_count += taken;
         taking->bytes += taken ? outcome->record.size : 0;
-        if (apply->applied.level >= LEVEL_8) {
+        if (apply->applied.level >= FEATURE_COST) {
             *(taken ? &taking->taken_cost : &taking->skipped_cost) +=
                 apply->cost.spent - cost_before;
         }

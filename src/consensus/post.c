@@ -21,6 +21,6 @@ consensus_send_parcel(struct consensus *consensus, uint32_t to, uint8_t kind, st
     /* A member that runs the first release would close the connection if it received a parcel, so
      * the receiver must support LEVEL_4. */
     return (consensus->started || consensus->without_log) &&
-           levels_of(&consensus->levels, to) >= LEVEL_4 &&
+           levels_of(&consensus->levels, to) >= FEATURE_MEMBER_MESSAGES &&
            transport->parcel(transport->context, to, kind, body);
 }

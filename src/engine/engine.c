@@ -231,7 +231,7 @@ first_level(const struct engine *engine)
     consensus_status(engine->consensus, &status);
     for (uint32_t i = 0; i < status.members_count; i++) {
         uint8_t level = consensus_level_of(engine->consensus, status.members[i].id);
-        lowest = level >= LEVEL_4 && level < lowest ? level : lowest;
+        lowest = level >= FEATURE_MEMBER_MESSAGES && level < lowest ? level : lowest;
     }
     return lowest;
 }

@@ -226,7 +226,7 @@ run_scan(struct host_work *work)
     if (has_periods(forgets, store_registry(engine->store))) {
         scan_periods(forgets, view);
     }
-    if (forgets->level >= LEVEL_6 && store_view_keep(view)->machines_count > 0) {
+    if (forgets->level >= FEATURE_FULL_ERASURE && store_view_keep(view)->machines_count > 0) {
         scan_rows(forgets, view, STORE_FORGOTTEN, QO_FORGOTTEN_LOOK_MAX);
         if (forgets->count == 0) {
             scan_events(forgets, view);
@@ -264,7 +264,7 @@ forgets_tick(struct engine *engine)
 {
     struct forgets *forgets = engine->forgets;
     int64_t now_us = engine_now_us(engine);
-    if (!engine->view.ready || engine->view.level < LEVEL_5 || forgets->busy ||
+    if (!engine->view.ready || engine->view.level < FEATURE_PERSONAL || forgets->busy ||
         now_us < forgets->next_us) {
         return;
     }

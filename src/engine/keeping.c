@@ -152,7 +152,7 @@ search_lowering(struct keeping *keeping, struct store_view *view, uint16_t machi
 {
     const struct registry *registry = store_registry(store_view_store(view));
     uint64_t first = keep_first(store_view_keep(view), machine), lower = first;
-    if (!keeping->leads || keeping->level < LEVEL_6) {
+    if (!keeping->leads || keeping->level < FEATURE_REPAIRS) {
         return false;
     }
     uint64_t lowest = first > QO_KEEP_LOWER_MAX ? first - QO_KEEP_LOWER_MAX : 1;
@@ -225,7 +225,7 @@ search_removal(struct keeping *keeping, struct store_view *view, uint16_t machin
                                   .has_seq = true,
                                   .seq = end,
                                   .definition = latest->number,
-                                  .from = keeping->level >= LEVEL_6 ? start : 0};
+                                  .from = keeping->level >= FEATURE_REPAIRS ? start : 0};
     return true;
 }
 
@@ -357,7 +357,7 @@ keeping_tick(struct engine *engine)
         stop_round(engine);
         continue_round(engine);
     }
-    if (keeping->busy || engine->view.level < LEVEL_5 ||
+    if (keeping->busy || engine->view.level < FEATURE_RETENTION ||
         (!keeping->in_round && now_us < keeping->next_us) || !keeps_for_a_time(engine)) {
         return;
     }

@@ -90,11 +90,11 @@ uint32_t
 machine_level(struct bytes compiled)
 {
     QO_PRE(compiled.size > COMPILED_HEADER_SIZE);
-    return compiled.data[0] >= COMPILED_FORMAT_7         ? LEVEL_8
-           : compiled.data[0] >= COMPILED_FORMAT_6       ? LEVEL_7
-           : compiled.data[0] >= COMPILED_FORMAT_5       ? LEVEL_6
-           : compiled.data[0] >= COMPILED_FORMAT_EARLIER ? LEVEL_5
-           : compiled.data[0] == COMPILED_FORMAT_RULES   ? LEVEL_4
+    return compiled.data[0] >= COMPILED_FORMAT_7         ? FEATURE_MIGRATIONS
+           : compiled.data[0] >= COMPILED_FORMAT_6       ? FEATURE_OWNERS
+           : compiled.data[0] >= COMPILED_FORMAT_5       ? FEATURE_FUNCTIONS
+           : compiled.data[0] >= COMPILED_FORMAT_EARLIER ? FEATURE_PERSONAL
+           : compiled.data[0] == COMPILED_FORMAT_RULES   ? FEATURE_RULES
                                                          : LEVEL_1;
 }
 

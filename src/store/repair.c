@@ -55,7 +55,8 @@ repair_open(struct store *store)
     int failed = pthread_mutex_init(&repair->writing, NULL);
     QO_ASSERT(failed == 0);
     bool due = read_number(store, META_REPAIR_DUE) != 0;
-    if (!due && applied->level < LEVEL_6 && read_number(store, META_TRUSTED) != applied->index) {
+    if (!due && applied->level < FEATURE_REPAIRS &&
+        read_number(store, META_TRUSTED) != applied->index) {
         due = true;
         write_due(store, true); /* It is durable before any later commit. */
     }
@@ -84,7 +85,7 @@ repair_close(struct store *store)
 void
 repair_commit(struct store *store, const struct applied_point *applied)
 {
-    if (applied->level < LEVEL_6) {
+    if (applied->level < FEATURE_REPAIRS) {
         struct key key = key_meta(META_TRUSTED);
         batch_put_number(&store->batch, &key, applied->index);
     }

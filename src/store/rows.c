@@ -91,7 +91,8 @@ row_get_applied(struct rocks *rocks, const struct rocks_snapshot *snapshot, uint
                      "newer release",
                      applied->level, LEVEL_NEWEST);
         }
-        bool is_known = (applied->level < LEVEL_8 || cursor_u8(&cursor) == APPLIED_CHECKS_LEVEL) &&
+        bool is_known = (applied->level < FEATURE_GUARDED_STORE ||
+                         cursor_u8(&cursor) == APPLIED_CHECKS_LEVEL) &&
                         (cursor_done(&cursor) || cursor_u8(&cursor) == APPLIED_HAS_JOURNAL);
         if (!is_known || !cursor_done(&cursor) || digest.data == NULL || digests.data == NULL) {
             qo_fatal(FATAL_CORRUPT, "store: the applied point does not decode");

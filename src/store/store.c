@@ -395,11 +395,11 @@ put_applied(struct store *store, const struct applied_point *applied)
     if (applied->level > LEVEL_1) {
         buf_put_u8(value, applied->level);
     }
-    if (applied->level >= LEVEL_8) {
+    if (applied->level >= FEATURE_GUARDED_STORE) {
         buf_put_u8(value, APPLIED_CHECKS_LEVEL);
     }
     if (resource_journal_exists(&store->journal)) {
-        QO_ASSERT(applied->level >= LEVEL_6);
+        QO_ASSERT(applied->level >= FEATURE_RESOURCE_JOURNAL);
         buf_put_u8(value, APPLIED_HAS_JOURNAL);
     }
     row_put(store, FAMILY_META, &key, buf_bytes(value));
@@ -534,8 +534,8 @@ store_commit(struct store *store, const struct applied_point *applied)
     store->counters.commits++;
     note_erasures(store, applied->time);
     /* A new cluster needs no flush: an older release ends at the first entry of its log. */
-    bool is_upgrade = applied->level > store->applied.level && applied->level >= LEVEL_8 &&
-                      store->applied.entry_index != 0;
+    bool is_upgrade = applied->level > store->applied.level &&
+                      applied->level >= FEATURE_GUARDED_STORE && store->applied.entry_index != 0;
     copy_applied(&store->applied, applied, store->shards);
     sweep_committed(store);
     if (is_upgrade) {

@@ -227,7 +227,7 @@ canonical_value(struct wire_decoder *decoder, struct wire_reader *reader, enum v
                 struct canonical_fault *fault)
 {
     struct buf *out = &decoder->values, *entries = &decoder->entries;
-    const uint32_t controls = decoder->level >= LEVEL_4 ? TEXT_LINES : TEXT_ONE_LINE;
+    const uint32_t controls = decoder->level >= FEATURE_LENIENT_VALUES ? TEXT_LINES : TEXT_ONE_LINE;
     const size_t start_size = out->size;
     struct frame frames[QO_NESTING_MAX];
     uint32_t depth = 0;
@@ -281,7 +281,7 @@ canonical_make_whole(struct wire_decoder *decoder, size_t start, enum value_type
 {
     struct buf *values = &decoder->values;
     QO_PRE(start < values->size);
-    if (decoder->level < LEVEL_4 || *type != VALUE_NUMBER) {
+    if (decoder->level < FEATURE_LENIENT_VALUES || *type != VALUE_NUMBER) {
         return;
     }
     double number = value_number(bytes_make(values->data + start, values->size - start));

@@ -458,7 +458,7 @@ check_choices(struct decoding *d, struct bytes field, struct bytes value)
                                    "must be a list of 1 to 64 strings of 1 to 128 bytes, of lists "
                                    "of such strings, or of maps of counts");
     }
-    return d->buffers->level >= LEVEL_5 || are_names(list, count) ||
+    return d->buffers->level >= FEATURE_FULL_CHOICES || are_names(list, count) ||
            decode_reject_as(d, (struct wire_failure){.error = QO_BAD_REQUEST,
                                                      .field = field,
                                                      .reason = bytes_text(WIRE_REASON_LEVEL)});

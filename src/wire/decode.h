@@ -81,7 +81,7 @@ param_name(const struct wire_param *param)
 static inline bool
 decode_is_lenient(const struct decoding *d)
 {
-    return d->buffers->level >= LEVEL_4;
+    return d->buffers->level >= FEATURE_LENIENT_VALUES;
 }
 
 /* Reports whether the token begins a map. From LEVEL_4 on, an empty array counts as an empty map,

@@ -97,7 +97,7 @@ int64_t
 ctl_confirm_level(struct ctl *ctl, const struct qo_result *status)
 {
     int64_t level = integer_of_key(status, "level");
-    if (level >= LEVEL_5) {
+    if (level >= FEATURE_RETENTION) {
         return level;
     }
     struct qo_request *request = qo_request_new("keep.status", QO_EFFECT_NONE);
@@ -107,7 +107,7 @@ ctl_confirm_level(struct ctl *ctl, const struct qo_result *status)
                                           qo_result_failure(result)->code == QO_CODE_FORBIDDEN);
     qo_result_free(result);
     qo_request_free(request);
-    return has_level_5 ? LEVEL_5 : level;
+    return has_level_5 ? FEATURE_RETENTION : level;
 }
 
 bool

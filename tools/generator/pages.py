@@ -86,7 +86,8 @@ class Pages:
             "method": self._method, "example": self._example, "index": self._index, "type": self._type,
             "everywhere": self._everywhere, "errors": self._errors_table, "details": self._details,
             "rights": self._rights, "reads": lambda *_: table_of_params(self._of_reads),
-            "levels": self._levels, "limits": self._limits, "routes": self._routes_table})
+            "levels": self._levels, "features": self._features, "limits": self._limits,
+            "routes": self._routes_table})
 
     def _link(self, text: str, page: pathlib.Path, anchor: str = "") -> str:
         target = "" if page == self._path else os.path.relpath(page, self._path.parent)
@@ -208,6 +209,15 @@ class Pages:
             rows.append((level, quoted(one["name"] for one in methods if one["level"] == level),
                          "; ".join(f"{quoted(names)} in `{name}`" for name, names in added.items())))
         return table("level, new methods, new parameters", rows)
+
+    @staticmethod
+    def _features(*_: str) -> str:
+        header = (ROOT / "src/common/include/common/level.h").read_text().split("-- */")[1]
+        numbers = re.findall(r"#define FEATURE_\w+ LEVEL_(\d+)", header)
+        levels: dict[str, list[str]] = {}
+        for level, comment in zip(numbers, re.findall(r"/\* (.*?)\s+\*/", header, re.S), strict=True):
+            levels.setdefault(level, []).append(re.sub(r"\n +\* ", " ", comment))
+        return "".join(f"- **Level {level}**: {' '.join(texts)}\n" for level, texts in levels.items())
 
     # -- Errors and limits -------------------------------------------------------------------------
 

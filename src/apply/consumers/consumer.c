@@ -425,7 +425,7 @@ deliver_events_again(struct consumer *consumer, struct bytes list, struct consum
 static bool
 exceeds_again_limit(const struct consumer *consumer, const struct consumer_command *command)
 {
-    return command->again && consumer->apply->applied.level >= LEVEL_7 &&
+    return command->again && consumer->apply->applied.level >= FEATURE_KEPT_DEAD_LETTERS &&
            consumer->record.waiting + command->seqs.size / sizeof(uint64_t) > QO_CONSUMER_AGAIN_MAX;
 }
 
@@ -462,7 +462,8 @@ consumers_stop_all(struct apply *apply, const char *reason)
         QO_ASSERT(found);
         /* A stopped consumer keeps its reason, so that the operator does not start it with the
          * others. */
-        bool keeps = consumer.record.stopped.data != NULL && apply->applied.level >= LEVEL_7;
+        bool keeps = consumer.record.stopped.data != NULL &&
+                     apply->applied.level >= FEATURE_KEPT_STOP_REASON;
         consumer_stop(&consumer, keeps ? consumer.record.stopped : bytes_text(reason));
         consumer_save(&consumer);
     }

@@ -100,7 +100,7 @@ consumer_lease(struct consumer *consumer, const struct consumer_command *command
         return;
     }
     if (command->shard >= consumer->apply->shards ||
-        (consumer->apply->applied.level >= LEVEL_8 &&
+        (consumer->apply->applied.level >= FEATURE_CHECKED_LEADER &&
          !is_lease_possible(consumer->apply, command, shard.position))) {
         return;
     }
@@ -143,7 +143,7 @@ static bool
 has_expired(const struct apply *apply, const struct consumer_shard *shard)
 {
     return shard->until < apply->applied.time ||
-           (shard->until == apply->applied.time && apply->applied.level >= LEVEL_6);
+           (shard->until == apply->applied.time && apply->applied.level >= FEATURE_EXACT_LEASE_END);
 }
 
 /* Ends an expired lease. One of its events may have crashed the worker. To find out which one, the

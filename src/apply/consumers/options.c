@@ -111,7 +111,7 @@ const char *
 consumer_denies_caller(const struct consumer *consumer)
 {
     const struct apply *apply = consumer->apply;
-    if (apply->principal == NULL || apply->applied.level < LEVEL_6) {
+    if (apply->principal == NULL || apply->applied.level < FEATURE_WORKER_RIGHTS) {
         return NULL;
     }
     const struct consumer_filters filters =
@@ -148,7 +148,8 @@ consumer_secret_retire(const struct consumer *consumer)
     struct consumer_key key = consumer_key_secret(consumer->name);
     uint32_t version = consumer->record.definition.secret_version;
     uint8_t value[4];
-    if (consumer->apply->applied.level >= LEVEL_6 && version > load_retired(consumer)) {
+    if (consumer->apply->applied.level >= FEATURE_CONSUMER_OPTIONS &&
+        version > load_retired(consumer)) {
         put_le32(value, version);
         consumer_row_put(consumer->apply, &key, bytes_make(value, sizeof value));
     }

@@ -174,7 +174,8 @@ add_letter(struct consumer *consumer, uint64_t seq)
     put_le64(value, seq);
     struct consumer_key key = consumer_key_number(CONSUMER_LETTER, record->number, number);
     consumer_row_put(consumer->apply, &key, bytes_make(value, sizeof value));
-    if (consumer->apply->applied.level < LEVEL_7 && number > QO_CONSUMER_LETTERS_MAX) {
+    if (consumer->apply->applied.level < FEATURE_KEPT_DEAD_LETTERS &&
+        number > QO_CONSUMER_LETTERS_MAX) {
         key =
             consumer_key_number(CONSUMER_LETTER, record->number, number - QO_CONSUMER_LETTERS_MAX);
         struct bytes old = consumer_row_get(consumer->apply, &key);
@@ -222,7 +223,8 @@ void
 consumer_count_lost(struct consumer *consumer, uint64_t lost, uint64_t first_seq)
 {
     if (lost > 0) {
-        consumer->record.lost += consumer->apply->applied.level >= LEVEL_6 ? lost : 0;
+        consumer->record.lost +=
+            consumer->apply->applied.level >= FEATURE_CONSUMER_OPTIONS ? lost : 0;
         log_line(LOG_WARN, "consumer_events_lost", "consumer=%.*s events=%llu first_seq=%llu",
                  BYTES_FORMAT(consumer->name), (unsigned long long)lost,
                  (unsigned long long)first_seq);
@@ -411,7 +413,7 @@ fail_event(struct consumer *consumer, const struct reported *event,
         .error = failure->error,
     };
     /* The worker may have received the event before its personal data was erased. */
-    if (consumer->apply->applied.level >= LEVEL_6 &&
+    if (consumer->apply->applied.level >= FEATURE_FULL_ERASURE &&
         forget_has_erased(consumer->apply, event->id, event->seq)) {
         failed.error = BYTES_NONE;
     }
@@ -538,7 +540,7 @@ consumer_settle(struct consumer *consumer, const struct consumer_report *report)
             count_streamed(consumer, report->seqs[i]);
         }
     }
-    if (consumer->apply->applied.level >= LEVEL_7) {
+    if (consumer->apply->applied.level >= FEATURE_KEPT_DEAD_LETTERS) {
         retry_dead_repeats(consumer, report);
         if (has_too_many_letters(consumer)) {
             drop_oldest_letters(consumer);

@@ -105,7 +105,7 @@ accept_offered(struct node *node, struct offered_token *token)
 struct identity *
 hello_identify(struct node *node, const char *name, struct offered_token *token)
 {
-    if (node->view->level < LEVEL_5) {
+    if (node->view->level < FEATURE_ACCESS_CONTROL) {
         return NULL;
     }
     struct identity *identity = accept_offered(node, token);
@@ -192,7 +192,7 @@ answer_now(struct node *node, struct request *request, const struct wire_request
         return;
     }
     const struct identity *identity = session_identity(node, request->session);
-    bool is_checked = node->view->level >= LEVEL_5 && store_access_on(node->store);
+    bool is_checked = node->view->level >= FEATURE_ACCESS_CONTROL && store_access_on(node->store);
     session_set_client_name(node, request->session, wire->client);
     if (!session_admit(node, request->session,
                        admission_of(node, identity, is_checked, wire->client))) {
@@ -224,7 +224,7 @@ answer_now(struct node *node, struct request *request, const struct wire_request
         .epoch = node->view->epoch,
         .members = members,
         .members_count = list_members(&status, members),
-        .has_principal = node->view->level >= LEVEL_5,
+        .has_principal = node->view->level >= FEATURE_ACCESS_CONTROL,
         .principal = identity == NULL ? BYTES_NONE : bytes_text(identity->name),
         .grants = is_checked ? &grants : NULL,
         .has_owners_role = has_owners_role(node, principal),
@@ -314,7 +314,7 @@ static void
 start_hello(struct node *node, struct request *request, const struct wire_request *wire)
 {
     struct bytes token = wire->token;
-    if (token.size == 0 || node->view->level < LEVEL_5) {
+    if (token.size == 0 || node->view->level < FEATURE_ACCESS_CONTROL) {
         answer_without_token(node, request, wire);
         return;
     }

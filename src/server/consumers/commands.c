@@ -111,7 +111,7 @@ write_definition(struct node *node, struct request *request, const struct wire_r
         return;
     }
     request->state = mem_zalloc(sizeof(struct consumer_warnings));
-    if (node->view->level >= LEVEL_6) {
+    if (node->view->level >= FEATURE_CONSUMER_OPTIONS) {
         consumer_put_warnings(node, wire, request->state);
     }
     consumer_write(node, request, &command, 1, wire);
@@ -235,8 +235,8 @@ HANDLER(WIRE_CONSUMER_REMOVE) = {.start = write_consumer, .action = CONSUMER_REM
 HANDLER(WIRE_CONSUMER_RENEW) = {.start = write_consumer,
                                 .put_result = put_renewed,
                                 .action = CONSUMER_RENEW,
-                                .all_machines_below = LEVEL_6};
+                                .all_machines_below = FEATURE_WORKER_RIGHTS};
 HANDLER(WIRE_CONSUMER_DONE) = {.start = write_consumer,
                                .decided = done_decided,
                                .action = CONSUMER_DONE,
-                               .all_machines_below = LEVEL_6};
+                               .all_machines_below = FEATURE_WORKER_RIGHTS};

@@ -95,7 +95,9 @@ definition_of(const struct wire_request *wire, uint32_t level)
         .max_failures = wire->max_failures == 0 ? QO_CONSUMER_FAILURES_DEFAULT : wire->max_failures,
         .skip_dead = wire->has_skip_dead ? wire->skip_dead : wire->url.data != NULL,
         .url = wire->url,
-        .secret_version = wire->secret_version == 0 && level < LEVEL_6 ? 1 : wire->secret_version,
+        .secret_version = wire->secret_version == 0 && level < FEATURE_CONSUMER_OPTIONS
+                              ? 1
+                              : wire->secret_version,
     };
     set_default_delays(&definition);
     if (wire->retry_ms.present) {
@@ -116,7 +118,7 @@ consumer_put_command(struct node *node, const struct wire_request *wire)
                                        .filters = encode_filters(node, wire),
                                        .has_from_seq = wire->has_from_seq,
                                        .from_seq = wire->from_seq};
-    if (node->view->level >= LEVEL_6) {
+    if (node->view->level >= FEATURE_CONSUMER_OPTIONS) {
         command.options = encode_options(node, wire);
     }
     return command;

@@ -140,13 +140,13 @@ static void
 answer_lease(struct node *node, struct request *request, const char *lease, int64_t until)
 {
     const struct leasing *leasing = request->state;
-    const struct wire_leased leased = {.lease = bytes_text(lease),
-                                       .until = until,
-                                       .shard = leasing->shard,
-                                       .events = buf_bytes(&leasing->events),
-                                       .events_count = leasing->events_count,
-                                       .concurrency =
-                                           node->view->level >= LEVEL_6 ? leasing->concurrency : 0};
+    const struct wire_leased leased = {
+        .lease = bytes_text(lease),
+        .until = until,
+        .shard = leasing->shard,
+        .events = buf_bytes(&leasing->events),
+        .events_count = leasing->events_count,
+        .concurrency = node->view->level >= FEATURE_CONSUMER_OPTIONS ? leasing->concurrency : 0};
     wire_put_leased(request_result_begin(node, request), &leased);
     request_answer_end(node, request);
 }
@@ -201,7 +201,7 @@ choose_events(struct reading *reading)
 {
     struct choosing *choosing = reading->job->context;
     choosing->reading = reading;
-    if (store_view_applied(reading->view)->level >= LEVEL_6) {
+    if (store_view_applied(reading->view)->level >= FEATURE_WORKER_RIGHTS) {
         choosing->request.principal = reading->job->principal;
     }
     consumers_choose(reading->view, &choosing->request, &reading->job->arena, append_chosen,
@@ -411,7 +411,7 @@ HANDLER(WIRE_CONSUMER_TAKE) = {.prepare = prepare_take,
                                .start = start_take,
                                .decided = take_decided,
                                .free_state = free_leasing,
-                               .all_machines_below = LEVEL_6};
+                               .all_machines_below = FEATURE_WORKER_RIGHTS};
 
 /* -- Workers that wait ------------------------------------------------------------------------- */
 

@@ -102,7 +102,7 @@ add_level_6(struct reading *reading, struct consumer_state *state, struct wire_c
     consumer->enters = filter_of(&state->filters.enters);
     consumer->skip_imported = state->filters.skip_imported;
     consumer->match = state->filters.match;
-    consumer->has_level_7 = store_view_applied(reading->view)->level >= LEVEL_7;
+    consumer->has_level_7 = store_view_applied(reading->view)->level >= FEATURE_STOCK_HISTORY;
     consumer->resources = filter_of(&state->filters.resources);
     consumer->include = filter_of(&state->options.include);
     consumer->concurrency = state->options.concurrency;
@@ -145,7 +145,7 @@ append_consumer(struct reading *reading, struct bytes name, struct consumer_stat
     };
     consumer.lag = consumer_state_lag(state, &consumer.oldest_at);
     add_leases(state, &consumer);
-    if (store_view_applied(reading->view)->level >= LEVEL_6) {
+    if (store_view_applied(reading->view)->level >= FEATURE_CONSUMER_OPTIONS) {
         add_level_6(reading, state, &consumer);
     }
     wire_put_consumer(reading->out, &consumer);
@@ -175,7 +175,7 @@ static struct bytes
 read_page(struct reading *reading, struct wire_list *list)
 {
     const struct bytes cursor = reading->wire->cursor;
-    const bool has_pages = store_view_applied(reading->view)->level >= LEVEL_6;
+    const bool has_pages = store_view_applied(reading->view)->level >= FEATURE_CONSUMER_OPTIONS;
     struct consumer_key prefix = consumer_key_kind(CONSUMER_MAIN);
     struct consumer_key from = cursor.size > 0 ? consumer_key_main(cursor) : prefix;
     struct bytes key, value, next = BYTES_NONE;
@@ -380,4 +380,4 @@ read_parked(struct reading *reading)
 }
 
 HANDLER(WIRE_CONSUMER_LIST) = {.start = start_list};
-HANDLER(WIRE_CONSUMER_PARKED) = {.read = read_parked, .all_machines_below = LEVEL_6};
+HANDLER(WIRE_CONSUMER_PARKED) = {.read = read_parked, .all_machines_below = FEATURE_WORKER_RIGHTS};

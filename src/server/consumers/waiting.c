@@ -81,7 +81,7 @@ void
 waiting_tick(struct node *node, int64_t now_us)
 {
     struct waiting_workers *waiting = node->waiting_workers;
-    if (node->view->level < LEVEL_6) {
+    if (node->view->level < FEATURE_CONSUMER_OPTIONS) {
         return;
     }
     buf_clear(&waiting->current);

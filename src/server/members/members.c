@@ -503,7 +503,7 @@ members_reject_if_fixed(struct node *node, struct request *request)
                              "with `quorderd init`.");
         return true;
     }
-    if (node->view->level >= LEVEL_4) {
+    if (node->view->level >= FEATURE_MEMBER_CHANGES) {
         return false;
     }
     if (!engine_level_is_known(node->engine)) {
@@ -590,7 +590,7 @@ static void
 add_client(struct node *node, const struct request *request, const struct wire_request *wire,
            struct buf *out)
 {
-    if (node->view->level < LEVEL_5 || wire->client.size > 0) {
+    if (node->view->level < FEATURE_ACCESS_CONTROL || wire->client.size > 0) {
         buf_append(out, wire->encoded.data, wire->encoded.size);
         return;
     }

@@ -183,8 +183,9 @@ static struct identity *
 identity_of_arrival(struct node *node, const struct arrival *arrival)
 {
     const struct offered_token *token = arrival->unchecked_token;
-    bool is_root = arrival->is_above_level && token != NULL && token->is_root &&
-                   consensus_level_of(node->consensus, node_leader_id(node)) >= LEVEL_5;
+    bool is_root =
+        arrival->is_above_level && token != NULL && token->is_root &&
+        consensus_level_of(node->consensus, node_leader_id(node)) >= FEATURE_ACCESS_CONTROL;
     return is_root ? identity_new_root() : identity_share(arrival->identity);
 }
 

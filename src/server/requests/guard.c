@@ -46,7 +46,7 @@ guard_is_valid(struct node *node, const struct identity *identity)
 static bool
 is_checked(struct node *node, enum right right)
 {
-    return right != RIGHT_NONE && node->view->level >= LEVEL_5 &&
+    return right != RIGHT_NONE && node->view->level >= FEATURE_ACCESS_CONTROL &&
            (right == RIGHT_ADMIN || store_access_on(node->store));
 }
 
@@ -59,7 +59,7 @@ has_member_with_open_status(struct node *node)
     bool found = false;
     consensus_status(node->consensus, &status);
     for (uint32_t i = 0; i < status.members_count && !found; i++) {
-        found = consensus_level_of(node->consensus, status.members[i].id) == LEVEL_5;
+        found = consensus_level_of(node->consensus, status.members[i].id) == FEATURE_ACCESS_CONTROL;
     }
     return found;
 }
@@ -72,7 +72,7 @@ needs_principal(struct node *node, enum wire_method method)
         return is_checked(node, wire_method_right(method));
     }
     return is_checked(node, RIGHT_READ) &&
-           (node->view->level >= LEVEL_6 || !has_member_with_open_status(node));
+           (node->view->level >= FEATURE_GUARDED_DETAILS || !has_member_with_open_status(node));
 }
 
 const struct principal *
@@ -304,7 +304,7 @@ guard_caller(struct node *node, struct request *request, const struct command *c
     const struct identity *identity = request->identity;
     bool recorded =
         wire_method_recorded_at(request->method, node->view->level) && is_recorded_by_log(command);
-    if (node->view->level < LEVEL_5 || (identity == NULL && !recorded)) {
+    if (node->view->level < FEATURE_ACCESS_CONTROL || (identity == NULL && !recorded)) {
         return NULL;
     }
     *storage = (struct caller){.right = (uint8_t)wire_method_right(request->method)};

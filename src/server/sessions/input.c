@@ -39,7 +39,8 @@ may_read(const struct session *session)
 static const struct offered_token *
 unchecked_token(const struct session *session)
 {
-    bool is_unchecked = session->offered.exists && session->node->view->level < LEVEL_5;
+    bool is_unchecked =
+        session->offered.exists && session->node->view->level < FEATURE_ACCESS_CONTROL;
     return is_unchecked ? &session->offered : NULL;
 }
 
@@ -96,7 +97,7 @@ handle_message(struct session *session, struct bytes message)
         return false;
     }
     if (session->msgids.count == 0) { /* Otherwise a write could overtake a pending one. */
-        session->names_connection = node->view->level >= LEVEL_7;
+        session->names_connection = node->view->level >= FEATURE_NAMED_CONNECTIONS;
     }
     if (!wire.notification && !msgids_add(&session->msgids, wire.msgid)) {
         const struct wire_failure failure = {

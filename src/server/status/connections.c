@@ -227,7 +227,7 @@ connection_reports_tick(struct node *node, int64_t now_us)
         return;
     }
     reports->next_us = now_us + QO_REPORT_MS * INT64_C(1000);
-    if (node->view->level >= LEVEL_7) {
+    if (node->view->level >= FEATURE_NAMED_CONNECTIONS) {
         send_report(node);
     }
     uint64_t overloaded = sessions_overloaded(node);

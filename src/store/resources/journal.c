@@ -295,7 +295,7 @@ must_merge_all(const struct store *store, const struct applied_point *applied, s
 #else
     (void)store;
 #endif
-    return applied->level < LEVEL_6 || size > JOURNAL_BYTES_MAX;
+    return applied->level < FEATURE_RESOURCE_JOURNAL || size > JOURNAL_BYTES_MAX;
 }
 
 void

@@ -123,7 +123,7 @@ read_level(struct import *import)
     int status = ctl_check_result(import->ctl, result);
     import->level = status == EXIT_OK ? ctl_confirm_level(import->ctl, result) : 0;
     bool wants_events = (import->ctl->given & OWN(KEY_EVENTS)) != 0;
-    import->places_orders = !wants_events && import->level >= LEVEL_5;
+    import->places_orders = !wants_events && import->level >= FEATURE_IMPORTED_STATES;
     if (status == EXIT_OK && import->keeps_versions && !import->places_orders) {
         fprintf(stderr, "--keep-versions works only after `quorderctl cluster upgrade`.\n");
         status = EXIT_ERROR;
@@ -143,7 +143,7 @@ read_level(struct import *import)
 static bool
 accepts_times(struct import *import)
 {
-    bool accepts = import->level >= LEVEL_4;
+    bool accepts = import->level >= FEATURE_IMPORTED_TIMES;
     if (!accepts && !import->ignores_times) {
         import->ignores_times = true;
         fprintf(stderr, "Ignoring the times of the orders: this cluster accepts them only after "
@@ -333,7 +333,7 @@ has_existing_order(const struct qo_result *result)
 static bool
 differs_in_time(const struct import *import, int64_t file_us, int64_t cluster_us)
 {
-    return import->level >= LEVEL_4 && file_us != 0 && file_us != cluster_us;
+    return import->level >= FEATURE_IMPORTED_TIMES && file_us != 0 && file_us != cluster_us;
 }
 
 static bool

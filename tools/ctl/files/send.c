@@ -117,7 +117,7 @@ report_times(struct sending *sending)
     if (sending->has_created) {
         fprintf(stderr, "Ignoring `created_at`, which an event cannot change.\n");
     }
-    if (sending->has_entered && cluster_level(sending) < LEVEL_4) {
+    if (sending->has_entered && cluster_level(sending) < FEATURE_IMPORTED_TIMES) {
         fprintf(stderr, "Ignoring `entered_at`: this cluster accepts it only after `quorderctl "
                         "cluster upgrade`.\n");
     }
@@ -230,10 +230,11 @@ plan_row(struct sending *sending, struct row *row, json_t *order)
     } else {
         struct plan_step step = {.event = event};
         memset(&step.brings, 0xff, sizeof step.brings);
-        row->since_us =
-            record->entered_us > 0 && cluster_level(sending) >= LEVEL_4 ? record->entered_us : 0;
+        row->since_us = record->entered_us > 0 && cluster_level(sending) >= FEATURE_IMPORTED_TIMES
+                            ? record->entered_us
+                            : 0;
         row->is_early =
-            record->entered_us != 0 && cluster_level(sending) >= LEVEL_4 &&
+            record->entered_us != 0 && cluster_level(sending) >= FEATURE_IMPORTED_TIMES &&
             record->entered_us < json_integer_value(json_object_get(order, "entered_at"));
         row->attributes =
             plan_step_attributes(machine, &step, record->attributes, row->since_us, why);

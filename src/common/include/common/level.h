@@ -6,7 +6,7 @@
  * raises it. So all members begin to use a feature at the same entry, and members that run
  * different releases never execute an entry differently. Requests for a feature of a higher level
  * are refused with `reason: level`. Before the code uses a feature, it checks the level, for
- * example with `level >= LEVEL_4`. include/PROTOCOL.md, "Level", lists the features.
+ * example with `level >= FEATURE_COST`.
  */
 #ifndef COMMON_LEVEL_H
 #define COMMON_LEVEL_H
@@ -20,5 +20,92 @@
 
 /* The highest level that this build supports, which is the level of a new cluster. */
 #define LEVEL_NEWEST LEVEL_8
+
+/* -- Features: the first level of each. Their comments become the list in PROTOCOL.md. --------- */
+
+/* Definitions with rules: conditions, sums, resources, effects on other orders, times in
+ * attributes. */
+#define FEATURE_RULES LEVEL_4
+#define FEATURE_MEMBER_CHANGES LEVEL_4    /* `member.change` and `member.join`. */
+#define FEATURE_REPEATS_BY_OTHERS LEVEL_4 /* A repeat may have another `actor` or `reason`. */
+/* Newlines and tabs in attributes and in `reason`; a float that equals an integer for an integer;
+ * an empty array for a map. */
+#define FEATURE_LENIENT_VALUES LEVEL_4
+#define FEATURE_STORED_REFUSALS LEVEL_4 /* Refusals are stored. */
+#define FEATURE_IMPORTED_TIMES LEVEL_4  /* Imported orders keep their times. */
+/* Members report their levels, and exchange messages apart from Raft's. */
+#define FEATURE_MEMBER_MESSAGES LEVEL_4
+
+/* Definitions with `personal` attributes, `keep`, `roles` for the creation, lists of resources, or
+ * a timeout before a time (`at: due_at - 45m`). */
+#define FEATURE_PERSONAL LEVEL_5
+/* Retention removes orders, so an order that ends enters the list of its state again. */
+#define FEATURE_RETENTION LEVEL_5
+#define FEATURE_ACCESS_CONTROL LEVEL_5 /* Principals and audit records. */
+/* The first definition of a machine may have any version. */
+#define FEATURE_ANY_FIRST_VERSION LEVEL_5
+/* `invalid_machine` for a definition that uses a kind with names while others use it with counts,
+ * or the reverse. */
+#define FEATURE_CHECKED_KINDS LEVEL_5
+#define FEATURE_DEFAULT_CAPACITY LEVEL_5 /* The name `*` in `resource.put`. */
+/* `first_of` takes lists and counts, and considers conditions and default capacities. */
+#define FEATURE_FULL_CHOICES LEVEL_5
+/* An order can use the resources that its own effects free. */
+#define FEATURE_FREED_BY_EFFECTS LEVEL_5
+/* Refusals name their attribute and origin, and shorten the id of an effect. */
+#define FEATURE_REFUSAL_DETAILS LEVEL_5
+#define FEATURE_CONTENT_BY_OPERATION LEVEL_5 /* Each event has the content of its own operation.   \
+                                              */
+#define FEATURE_PACKED_RECORDS LEVEL_5       /* Orders take less space. */
+#define FEATURE_IMPORTED_STATES LEVEL_5      /* An import creates orders in their states. */
+
+/* Definitions with `amounts`, `timeouts`, `forget`, list and loose indexes, `*`, `/`, `in` or
+ * functions. */
+#define FEATURE_FUNCTIONS LEVEL_6
+/* `order.forget` erases later refusals, and the errors of consumers' failed events. Retention
+ * forgets an order that was amended after its end before it removes it. */
+#define FEATURE_FULL_ERASURE LEVEL_6
+#define FEATURE_REPAIRS LEVEL_6 /* Members repair the data that retention has left at level 5. */
+/* A resource keeps its individual capacity even if that equals the default. */
+#define FEATURE_OWN_CAPACITY LEVEL_6
+#define FEATURE_RESOURCE_JOURNAL LEVEL_6 /* The store has a journal of resources. */
+#define FEATURE_NEWEST_TOKEN LEVEL_6     /* `newest_token` for principals with several tokens. */
+/* A dry run needs the right `read`, and the status a principal. A stored refusal conceals as much
+ * as its answer. */
+#define FEATURE_GUARDED_DETAILS LEVEL_6
+#define FEATURE_SILENT_HOLD_MOVES LEVEL_6 /* Moving a hold leaves no audit record. */
+/* Consumers have `enters`, `match`, `include`, `concurrency`, `headers`, pauses, `lost`, pages,
+ * retired secrets and audit records. */
+#define FEATURE_CONSUMER_OPTIONS LEVEL_6
+#define FEATURE_WORKER_RIGHTS LEVEL_6   /* Consumers check the principals of their `workers`. */
+#define FEATURE_EXACT_LEASE_END LEVEL_6 /* A lease expires at its time, not after it. */
+/* The leader checks the level of another member's local read. */
+#define FEATURE_LEADER_CHECKS_LEVEL LEVEL_6
+
+#define FEATURE_OWNERS LEVEL_7        /* Definitions with `removes`, `sets`, `owners` or `money`. */
+#define FEATURE_STOCK_HISTORY LEVEL_7 /* `levels` in events, and the history of resources. */
+/* A consumer drops a dead letter only above 10,000, and counts it in `lost`. `again` in
+ * `consumer.retry` displaces no event, and has a limit. */
+#define FEATURE_KEPT_DEAD_LETTERS LEVEL_7
+#define FEATURE_KEPT_STOP_REASON LEVEL_7 /* A stopped consumer keeps its reason after a restore.   \
+                                          */
+#define FEATURE_LOST_EFFECTS LEVEL_7     /* `order.refusals` lists lost effects. */
+/* An order above the size limit accepts commands that do not enlarge it. */
+#define FEATURE_OVERSIZED_ORDERS LEVEL_7
+/* Audit records of `resource.put` have the capacities, and displace no others. */
+#define FEATURE_CAPACITY_AUDIT LEVEL_7
+/* Members report their clients' connections to each other. */
+#define FEATURE_NAMED_CONNECTIONS LEVEL_7
+
+#define FEATURE_MIGRATIONS LEVEL_8 /* Definitions with `migrate`. */
+/* The cost of a command and the size of an event are limited, and a costly batch takes several
+ * entries. */
+#define FEATURE_COST LEVEL_8
+/* Members check the leader's leases, removals and erasures. */
+#define FEATURE_CHECKED_LEADER LEVEL_8
+/* An erasure hides no difference between the members' digests. */
+#define FEATURE_SUMMED_DIGESTS LEVEL_8
+#define FEATURE_GUARDED_STORE LEVEL_8 /* Earlier releases refuse to open the store. */
+#define FEATURE_FORMER_OWNERS LEVEL_8 /* The gateway learns which owners an event has replaced. */
 
 #endif

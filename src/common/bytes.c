@@ -1,6 +1,8 @@
 /* See common/bytes.h. Thread: any, one at a time per buffer. */
 #include "common/bytes.h"
 
+#include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "common/assert.h"
@@ -129,4 +131,17 @@ buf_put_bytes32(struct buf *buf, struct bytes bytes)
     QO_PRE(bytes.size <= UINT32_MAX);
     buf_put_le32(buf, (uint32_t)bytes.size);
     buf_append(buf, bytes.data, bytes.size);
+}
+
+void
+buf_format(struct buf *out, const char *format, ...)
+{
+    enum { LINE_MAX_BYTES = 512 };
+    va_list arguments;
+    va_start(arguments, format);
+    int size =
+        vsnprintf((char *)buf_reserve(out, LINE_MAX_BYTES), LINE_MAX_BYTES, format, arguments);
+    va_end(arguments);
+    QO_ASSERT(size >= 0 && size < LINE_MAX_BYTES);
+    out->size += (size_t)size;
 }

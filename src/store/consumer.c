@@ -9,6 +9,7 @@
 #include "common/attributes.h"
 #include "machine/machine.h"
 #include "store/movement.h"
+#include "varint.h"
 
 /* -- Keys ---------------------------------------------------------------------------------- */
 
@@ -315,8 +316,7 @@ consumer_order_decode(struct bytes encoded, struct consumer_order *order)
 
 /* A lease lists the seqs of its events. Each seq is stored as its difference to the previous one:
  * the absolute value shifted left by one bit, plus 1 if the difference is negative. This number is
- * written as a varint, with 7 bits in each byte and the lowest bits first. Bit 7 of a byte is set
- * if another byte follows. */
+ * written as a varint. */
 
 void
 consumer_seq_put(struct buf *out, uint64_t previous, uint64_t seq)
@@ -324,21 +324,14 @@ consumer_seq_put(struct buf *out, uint64_t previous, uint64_t seq)
     bool down = seq < previous;
     uint64_t rest = (down ? previous - seq : seq - previous) << 1 | down;
     QO_PRE(seq < UINT64_C(1) << 62);
-    for (; rest >= 0x80; rest >>= 7) {
-        buf_put_u8(out, (uint8_t)(rest | 0x80));
-    }
-    buf_put_u8(out, (uint8_t)rest);
+    uint8_t *at = buf_reserve(out, VARINT_MAX);
+    out->size += (size_t)(varint_put(at, rest) - at);
 }
 
 uint64_t
 consumer_seq_next(struct cursor *events, uint64_t previous)
 {
-    uint64_t difference = 0;
-    uint8_t byte = 0x80;
-    for (uint32_t shift = 0; (byte & 0x80) != 0 && shift < 64; shift += 7) {
-        byte = cursor_u8(events);
-        difference |= (uint64_t)(byte & 0x7f) << shift;
-    }
+    uint64_t difference = varint_read(events);
     return (difference & 1) != 0 ? previous - (difference >> 1) : previous + (difference >> 1);
 }
 

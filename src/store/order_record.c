@@ -36,7 +36,8 @@
  * left by k bits. The lowest k - 1 bits are 0 and the next bit is 1, so the trailing zeros of the
  * first byte show the size. A larger number is stored as a zero byte and le64. The numbers come
  * before `chain`, so that every number can be read and written with an access of eight bytes
- * without passing the end of the record.
+ * without passing the end of the record. Unlike varint.h, this needs no loop, and both encodings
+ * are in released data.
  */
 #include "store/record.h"
 

@@ -127,21 +127,12 @@ write_durations(struct buf *out, const char *name, const char *labels,
                 const struct histogram *durations)
 {
     uint64_t count = 0;
-    uint64_t up_to = 0;
     for (uint32_t i = 0; i <= histogram_us.count; i++) {
         count += durations->counts[i];
     }
-    if (count == 0) {
-        return;
+    if (count > 0) {
+        histogram_put(out, PREFIX, name, labels, durations, &histogram_us);
     }
-    for (uint32_t i = 0; i < histogram_us.count; i++) {
-        up_to += durations->counts[i];
-        text_format(out, PREFIX "%s_bucket{%s,le=\"%g\"} %" PRIu64 "\n", name, labels,
-                    (double)histogram_us.bounds[i] / 1e6, up_to);
-    }
-    text_format(out, PREFIX "%s_bucket{%s,le=\"+Inf\"} %" PRIu64 "\n", name, labels, count);
-    text_format(out, PREFIX "%s_sum{%s} %.6f\n", name, labels, (double)durations->sum / 1e6);
-    text_format(out, PREFIX "%s_count{%s} %" PRIu64 "\n", name, labels, count);
 }
 
 /* Prometheus does not see an increase if a counter first appears with the value 1. So the statuses

@@ -2,7 +2,6 @@
 #include "metrics_page.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 
 #include "common/assert.h"
@@ -32,56 +31,16 @@ struct metrics_sources {
 
 /* -- Samples ----------------------------------------------------------------------------------- */
 
-static void append_line(struct buf *out, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-
-static void
-append_line(struct buf *out, const char *format, ...)
-{
-    enum { LINE_MAX_BYTES = 512 };
-    va_list arguments;
-    va_start(arguments, format);
-    int size =
-        vsnprintf((char *)buf_reserve(out, LINE_MAX_BYTES), LINE_MAX_BYTES, format, arguments);
-    va_end(arguments);
-    QO_ASSERT(size >= 0 && size < LINE_MAX_BYTES);
-    out->size += (size_t)size;
-}
-
 static void
 sample_integer(const struct metrics_sources *r, uint64_t value)
 {
-    append_line(r->out, "quorder_%s %" PRIu64 "\n", r->name, value);
+    buf_format(r->out, "quorder_%s %" PRIu64 "\n", r->name, value);
 }
 
 static void
 sample_seconds(const struct metrics_sources *r, int64_t value_us)
 {
-    append_line(r->out, "quorder_%s %.6f\n", r->name, (double)value_us / 1e6);
-}
-
-/* Writes the lines of a histogram. `label` has the form `name="value"`, or is empty. The sum and
- * the bounds of the buckets are multiplied by `unit`, such as 1e-6 to convert microseconds to
- * seconds. */
-static void
-sample_histogram(const struct metrics_sources *r, const char *label,
-                 const struct histogram *histogram, const struct histogram_scale *scale,
-                 double unit)
-{
-    const char *comma = label[0] == 0 ? "" : ",", *open = label[0] == 0 ? "" : "{",
-               *close = label[0] == 0 ? "" : "}";
-    uint64_t up_to = 0;
-    for (uint32_t i = 0; i < scale->count; i++) {
-        up_to += histogram->counts[i];
-        append_line(r->out, "quorder_%s_bucket{%s%sle=\"%g\"} %" PRIu64 "\n", r->name, label, comma,
-                    (double)scale->bounds[i] * unit, up_to);
-    }
-    up_to += histogram->counts[scale->count];
-    append_line(r->out, "quorder_%s_bucket{%s%sle=\"+Inf\"} %" PRIu64 "\n", r->name, label, comma,
-                up_to);
-    append_line(r->out, "quorder_%s_sum%s%s%s %.6f\n", r->name, open, label, close,
-                (double)histogram->sum * unit);
-    append_line(r->out, "quorder_%s_count%s%s%s %" PRIu64 "\n", r->name, open, label, close, up_to);
+    buf_format(r->out, "quorder_%s %.6f\n", r->name, (double)value_us / 1e6);
 }
 
 /* `histogram` is NULL on a member that has no log yet, because it is still copying the state of
@@ -90,7 +49,7 @@ static void
 sample_durations(const struct metrics_sources *r, const struct histogram *histogram)
 {
     if (histogram != NULL) {
-        sample_histogram(r, "", histogram, &histogram_us, 1e-6);
+        histogram_put(r->out, "quorder_", r->name, "", histogram, &histogram_us);
     }
 }
 
@@ -105,8 +64,7 @@ sample_member_lag(const struct metrics_sources *r)
             uint64_t lag = r->log.last_index > member->match_index
                                ? r->log.last_index - member->match_index
                                : 0;
-            append_line(r->out, "quorder_%s{member=\"%u\"} %" PRIu64 "\n", r->name, member->id,
-                        lag);
+            buf_format(r->out, "quorder_%s{member=\"%u\"} %" PRIu64 "\n", r->name, member->id, lag);
         }
     }
 }
@@ -120,9 +78,9 @@ sample_requests(const struct metrics_sources *r)
     for (uint32_t method = 0; method < WIRE_METHODS_COUNT; method++) {
         struct bytes name = wire_method_name((enum wire_method)method);
         for (uint32_t i = 0; i < METRICS_ERRORS; i++) {
-            append_line(r->out, "quorder_%s{method=\"%.*s\",code=\"%s\"} %" PRIu64 "\n", r->name,
-                        BYTES_FORMAT(name), error_code(metrics_error(i)),
-                        metrics->answers[method][i]);
+            buf_format(r->out, "quorder_%s{method=\"%.*s\",code=\"%s\"} %" PRIu64 "\n", r->name,
+                       BYTES_FORMAT(name), error_code(metrics_error(i)),
+                       metrics->answers[method][i]);
         }
     }
 }
@@ -140,7 +98,8 @@ sample_request_durations(const struct metrics_sources *r)
         }
         if (asked) {
             (void)snprintf(label, sizeof label, "method=\"%.*s\"", BYTES_FORMAT(name));
-            sample_histogram(r, label, &metrics->durations[method], &histogram_us, 1e-6);
+            histogram_put(r->out, "quorder_", r->name, label, &metrics->durations[method],
+                          &histogram_us);
         }
     }
 }
@@ -154,12 +113,12 @@ sample_tally(const struct metrics_sources *r, const struct tally *tally, const c
     const struct tally_row *row;
     uint32_t place = 0;
     while (tally != NULL && (row = tally_next(tally, &place)) != NULL) {
-        append_line(r->out, "quorder_%s{machine=\"%.*s\",%s=\"%.*s\"", r->name,
-                    BYTES_FORMAT(row->machine), second, BYTES_FORMAT(row->name));
+        buf_format(r->out, "quorder_%s{machine=\"%.*s\",%s=\"%.*s\"", r->name,
+                   BYTES_FORMAT(row->machine), second, BYTES_FORMAT(row->name));
         if (row->result != NULL) {
-            append_line(r->out, ",result=\"%s\"", row->result);
+            buf_format(r->out, ",result=\"%s\"", row->result);
         }
-        append_line(r->out, "} %.0f\n", row->sum);
+        buf_format(r->out, "} %.0f\n", row->sum);
     }
 }
 
@@ -173,9 +132,9 @@ sample_stays(const struct metrics_sources *r)
     uint32_t place = 0;
     while ((row = tally_next(tally, &place)) != NULL) {
         bool counts = row->result == ENGINE_STAYS_COUNT;
-        append_line(r->out, "quorder_%s_%s{machine=\"%.*s\",state=\"%.*s\"} %.*f\n", r->name,
-                    counts ? "count" : "sum", BYTES_FORMAT(row->machine), BYTES_FORMAT(row->name),
-                    counts ? 0 : 6, row->sum * (counts ? 1 : 1e-6));
+        buf_format(r->out, "quorder_%s_%s{machine=\"%.*s\",state=\"%.*s\"} %.*f\n", r->name,
+                   counts ? "count" : "sum", BYTES_FORMAT(row->machine), BYTES_FORMAT(row->name),
+                   counts ? 0 : 6, row->sum * (counts ? 1 : 1e-6));
     }
 }
 
@@ -188,9 +147,9 @@ sample_state_ages(const struct metrics_sources *r)
     for (uint32_t i = 0; i < count; i++) {
         int64_t age_us =
             ages[i].has_order && ages[i].entered_at < now ? now - ages[i].entered_at : 0;
-        append_line(r->out, "quorder_%s{machine=\"%.*s\",state=\"%.*s\"} %.3f\n", r->name,
-                    BYTES_FORMAT(ages[i].machine), BYTES_FORMAT(ages[i].state),
-                    (double)age_us / 1e6);
+        buf_format(r->out, "quorder_%s{machine=\"%.*s\",state=\"%.*s\"} %.3f\n", r->name,
+                   BYTES_FORMAT(ages[i].machine), BYTES_FORMAT(ages[i].state),
+                   (double)age_us / 1e6);
     }
 }
 
@@ -206,8 +165,8 @@ sample_resources(const struct metrics_sources *r, enum resource_value value)
         double number = value == RESOURCES_HELD   ? sums[i].held
                         : value == RESOURCES_FREE ? sums[i].free
                                                   : (double)sums[i].exhausted;
-        append_line(r->out, "quorder_%s{kind=\"%.*s\"} %.0f\n", r->name,
-                    BYTES_FORMAT(registry_kind_at(registry, (uint16_t)i)->name), number);
+        buf_format(r->out, "quorder_%s{kind=\"%.*s\"} %.0f\n", r->name,
+                   BYTES_FORMAT(registry_kind_at(registry, (uint16_t)i)->name), number);
     }
 }
 
@@ -251,8 +210,8 @@ sample_consumers(const struct metrics_sources *r, enum consumer_gauge_kind kind)
     uint32_t count = 0;
     const struct consumer_gauge *gauges = consumer_gauges_get(r->node->consumer_gauges, &count);
     for (uint32_t i = 0; i < count; i++) {
-        append_line(r->out, "quorder_%s{consumer=\"%s\"} %.*f\n", r->name, gauges[i].name,
-                    kind == CONSUMER_GAUGE_SECONDS ? 3 : 0, gauge_value(r, &gauges[i], kind));
+        buf_format(r->out, "quorder_%s{consumer=\"%s\"} %.*f\n", r->name, gauges[i].name,
+                   kind == CONSUMER_GAUGE_SECONDS ? 3 : 0, gauge_value(r, &gauges[i], kind));
     }
 }
 
@@ -293,8 +252,8 @@ sample_clients(const struct metrics_sources *r, enum client_value value)
         char principal[2 * QO_NAME_MAX + 1], name[2 * QO_NAME_MAX + 1];
         escape_label(account->principal, principal);
         escape_label(account->name, name);
-        append_line(r->out, "quorder_%s{principal=\"%s\",name=\"%s\"} %.*f\n", r->name, principal,
-                    name, value == CLIENT_SECONDS ? 6 : 0, values[value]);
+        buf_format(r->out, "quorder_%s{principal=\"%s\",name=\"%s\"} %.*f\n", r->name, principal,
+                   name, value == CLIENT_SECONDS ? 6 : 0, values[value]);
     }
 }
 
@@ -305,8 +264,8 @@ sample_overdue(const struct metrics_sources *r)
     uint32_t machine = 0;
     int64_t overdue_us;
     while ((definition = engine_overdue(r->node->engine, &machine, &overdue_us)) != NULL) {
-        append_line(r->out, "quorder_%s{machine=\"%.*s\"} %.6f\n", r->name,
-                    BYTES_FORMAT(machine_name(definition->machine)), (double)overdue_us / 1e6);
+        buf_format(r->out, "quorder_%s{machine=\"%.*s\"} %.6f\n", r->name,
+                   BYTES_FORMAT(machine_name(definition->machine)), (double)overdue_us / 1e6);
     }
 }
 
@@ -334,8 +293,8 @@ sample_certificate_expiry(const struct metrics_sources *r)
 {
     const struct certificate *certificate = r->node->certificate;
     if (certificate != NULL) {
-        append_line(r->out, "quorder_%s %" PRId64 "\n", r->name,
-                    tls_context_expiry_s(certificate_context(certificate)));
+        buf_format(r->out, "quorder_%s %" PRId64 "\n", r->name,
+                   tls_context_expiry_s(certificate_context(certificate)));
     }
 }
 
@@ -367,7 +326,7 @@ sample_certificate_expiry(const struct metrics_sources *r)
       "Duration of appends to the log on this node's disk.",                                       \
       sample_durations(r, consensus_appends(n->consensus)))                                        \
     X("batch_commands", "histogram", "Commands per log entry. Leader only.",                       \
-      sample_histogram(r, "", &r->counts->batches, &histogram_counts, 1))                          \
+      histogram_put(r->out, "quorder_", r->name, "", &r->counts->batches, &histogram_counts))      \
     X("commit_to_answer_duration_seconds", "histogram",                                            \
       "Time from the commit of an entry to the answers to its commands. Leader only.",             \
       sample_durations(r, &r->counts->answers))                                                    \
@@ -515,7 +474,7 @@ metrics_write(struct node *n, struct buf *out)
     struct metrics_sources sources = collect_sources(n, out), *r = &sources;
 #define X(called, type, help, samples)                                                             \
     r->name = called;                                                                              \
-    append_line(out, "# HELP quorder_%s %s\n# TYPE quorder_%s %s\n", called, help, called, type);  \
+    buf_format(out, "# HELP quorder_%s %s\n# TYPE quorder_%s %s\n", called, help, called, type);   \
     samples;
     METRICS(X)
 #undef X

@@ -9,12 +9,15 @@
 
 #include <stdint.h>
 
+#include "common/bytes.h"
+
 enum { HISTOGRAM_BOUNDS_MAX = 16 };
 
 struct histogram_scale {
     uint32_t count;
     /* The inclusive upper bounds of the buckets, in ascending order. */
     int64_t bounds[HISTOGRAM_BOUNDS_MAX];
+    double unit; /* A value of 1 in Prometheus's base unit. */
 };
 extern const struct histogram_scale histogram_us;     /* Durations, in microseconds. */
 extern const struct histogram_scale histogram_counts; /* Numbers up to 1,024. */
@@ -26,5 +29,9 @@ struct histogram {
 
 /* A value below 0 counts as 0. */
 void histogram_add(struct histogram *histogram, const struct histogram_scale *scale, int64_t value);
+
+/* Appends the lines of Prometheus's text format. `labels` is like `a="1",b="2"`, or empty. */
+void histogram_put(struct buf *out, const char *prefix, const char *name, const char *labels,
+                   const struct histogram *histogram, const struct histogram_scale *scale);
 
 #endif

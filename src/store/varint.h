@@ -1,8 +1,8 @@
 /* varint: numbers with 7 bits in each byte, the lowest bits first. Bit 7 is set in all bytes but
  * the last. A signed number has its sign in the lowest bit. Thread: any; pure.
  */
-#ifndef STORE_RESOURCES_VARINT_H
-#define STORE_RESOURCES_VARINT_H
+#ifndef STORE_VARINT_H
+#define STORE_VARINT_H
 
 #include "common/bytes.h"
 

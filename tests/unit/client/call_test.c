@@ -566,6 +566,27 @@ calls_end_at_once_in_a_child_process(void **state)
 }
 
 static void
+count_result(struct qo_result *result, void *count)
+{
+    ++*(int *)count;
+    qo_result_free(result);
+}
+
+static void
+queued_calls_end_after_a_flush_or_at_the_close(void **state)
+{
+    int count = 0;
+    (void)state;
+    world_open(1, (struct qo_options){0});
+    assert_int_equal(qo_call_queued(world.client, &pay, count_result, &count), QO_CODE_OK);
+    qo_flush(world.client);
+    peer_receipt(peer_next(), 1, false);
+    assert_int_equal(qo_call_queued(world.client, &pay, count_result, &count), QO_CODE_OK);
+    world_close_client();
+    assert_int_equal(count, 2);
+}
+
+static void
 ends_calls_when_the_client_is_closed(void **state)
 {
     (void)state;
@@ -754,6 +775,7 @@ main(void)
         cmocka_unit_test(limits_the_bytes_of_all_calls),
         cmocka_unit_test(calls_end_at_once_in_a_child_process),
         cmocka_unit_test(ends_calls_when_the_client_is_closed),
+        cmocka_unit_test(queued_calls_end_after_a_flush_or_at_the_close),
         cmocka_unit_test(releases_a_waiting_thread_when_the_client_is_closed),
         cmocka_unit_test(reads_endpoints_from_the_environment),
         cmocka_unit_test(shows_its_token_to_each_node),

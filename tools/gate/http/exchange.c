@@ -135,6 +135,10 @@ queue_call(struct exchange *exchange, struct qo_client *client, const struct qo_
 {
     struct gate *gate = exchange->gate;
     exchange->client = client;
+    if (exchange->waits_with !=
+        NULL) { /* Its result releases the client, possibly before a flush. */
+        return gate_call(gate, client, request, receive_result, exchange);
+    }
     exchange->flush = (struct loop_task){.run = flush_calls, .context = exchange};
     loop_defer(&exchange->flush);
     pthread_rwlock_rdlock(&gate->open_lock);

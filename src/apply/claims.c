@@ -416,8 +416,8 @@ check_capacities_of_kind(struct apply *apply, uint16_t kind, const struct attrib
     struct wire_reader reader = wire_reader_of(expected->value);
     for (uint32_t left = wire_read_map(&reader); left > 0; left--) {
         struct bytes name = wire_read_text(&reader);
-        int64_t capacity = wire_read_integer(&reader);
-        if (reader.failed || name.size < 1 || name.size > QO_RESOURCE_NAME_MAX) {
+        int64_t capacity = wire_read_nil(&reader) ? -1 : wire_read_integer(&reader);
+        if (reader.failed || capacity < 0 || name.size < 1 || name.size > QO_RESOURCE_NAME_MAX) {
             return reject_expected(outcome);
         }
         struct resource_record record = resource_load(apply, resource_key(apply, kind, name));

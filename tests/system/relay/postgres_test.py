@@ -859,7 +859,7 @@ class Retention(Base):
         self.assertEqual(self.sql("SELECT id FROM @.events WHERE id > 'n-5' AND id < 'o'"), "n-6")
 
 
-class Restore(Base):
+class Restoring(Base):
     def back_up(self):
         self.backup = self.cluster.directory / f"backup-{next(self.numbers)}.tar"
         harness.run([relay.QUORDERCTL, "-e", self.cluster.address(1), "backup", "create", self.backup],
@@ -878,6 +878,19 @@ class Restore(Base):
         self.cluster.start()
         self.client.close()
 
+
+class EmptyCluster(Restoring):
+    def test_start_over_keeps_all_orders(self):
+        self.back_up()
+        self.sale("y-1")
+        running = self.copy()
+        self.caught_up()
+        running.stop()
+        self.restore()
+        self.copy("--start-over").says("keeping 1 orders")
+
+
+class Restore(Restoring):
     def test_start_over(self):
         self.call("machine.put", source=simple("grown", a="string"))
         self.create("o-1", "sale", attributes={"address": "secret 1"}, actor="secret")

@@ -234,7 +234,7 @@ class Stock(harness.Test):
             self.assertEqual((details["capacity"], details["index"]), (2, 1))
             self.assertEqual(client.call("order.refusals", id="x")["refusals"][0]["details"]["capacity"], 2)
             for wrong in ({"tray": {"x": 1}}, {"stock": 0}, {"stock": None}, {"stock": {"x": "0"}},
-                          {"stock": {"": 0}}, {"stock": {"x" * 129: 0}}):
+                          {"stock": {"x": None}}, {"stock": {"": 0}}, {"stock": {"x" * 129: 0}}):
                 details = self.refused(100, client.call, "order.create", **count | {"expect_capacity": wrong})
                 self.assertIn("expect_capacity", details["field"])
             client.call("order.create", **count, request_id="x")

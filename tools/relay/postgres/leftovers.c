@@ -13,15 +13,19 @@
  * update that would change nothing. */
 #define IS_UNLISTED " age(o.xmin) <> 0 AND age(o.xmax) <> 0 "
 
+/* The first seq of the present epoch $1. It is $2 if the epoch has no event yet. */
+#define EPOCH_START "(SELECT coalesce(min(seq), $2) FROM @.events WHERE epoch = $1)"
+
 /* A missing order is lost if retention has not reached the seq of its creation, or if the present
- * epoch $1 began before that seq. $2 is its first seq if it has no event yet. */
+ * epoch began before that seq. A cluster that has inherited no event proves nothing: it may be a
+ * new one with the old id. */
 static const char delete_lost[] =
     "WITH kept AS MATERIALIZED"
     "  (SELECT * FROM jsonb_to_recordset($3) AS m (machine text, first_seq bigint)) "
     "DELETE FROM @.orders o USING @.events e "
     "WHERE o.id = ANY (ARRAY[e.id]) AND from_state IS NULL AND epoch <> $1"
     "  AND (seq >= ALL (SELECT first_seq FROM kept WHERE machine = e.machine)"
-    "    OR seq >= (SELECT coalesce(min(seq), $2) FROM @.events WHERE epoch = $1))"
+    "    OR seq >= " EPOCH_START ") AND " EPOCH_START " > 1"
     "  AND CASE WHEN" IS_UNLISTED
     /* The row belongs to the latest order with its id. */
     "    THEN (SELECT bool_and(epoch <> $1 AND (epoch, seq) <= (e.epoch, e.seq))"

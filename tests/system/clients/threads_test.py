@@ -42,6 +42,7 @@ class Base(harness.Test):
     flags = harness.CALM
 
     def setUp(self):
+        self.earlier_threads = set(threading.enumerate())
         self.pool = self.enterContext(concurrent.futures.ThreadPoolExecutor(64))
         self.enterContext(mock.patch("quorder.core.SILENCE", HANG))  # A slow host must not end a connection.
         self.q = self.enterContext(
@@ -64,7 +65,7 @@ class Base(harness.Test):
 class Threads(Base):
     def test_calls_need_no_other_thread(self):
         self.assertEqual([event.version for event in self.q.history(self.order)], [1])
-        harness.eventually(lambda: not any(one.name.startswith("quorder") for one in threading.enumerate()),
+        harness.eventually(lambda: set(threading.enumerate()) <= self.earlier_threads,
                            what="no thread of the client")
 
     def test_threads_share_one_connection(self):
@@ -181,13 +182,25 @@ class Idle(Base):
         self.cluster.leader()
         self.assertRaises(quorder.NotFound, self.q.remove_consumer, "missing")
 
+    @staticmethod
+    def much_later():
+        """Exceeds SILENCE, because a hello may still be unanswered."""
+        return mock.patch("quorder.clock.now", lambda now=quorder.clock.now: now() + 2 * HANG)
+
+    def test_a_past_restart_is_not_logged_as_an_outage(self):
+        self.cluster.kill(1)
+        self.cluster.restart(1)
+        self.cluster.leader()
+        with self.much_later(), self.assertNoLogs("quorder", "WARNING"):
+            self.assertEqual(self.count(), 2)
+
     def suspend(self):
         self.cluster.suspend([1])
         self.addCleanup(self.cluster.resume, [1])
 
     def test_a_node_that_has_frozen_meanwhile_gets_no_write(self):
         self.suspend()
-        with mock.patch("quorder.clock.now", lambda now=quorder.clock.now: now() + 60):
+        with self.much_later():
             self.assertRaises(quorder.Failed, self.q.send, self.order, "count", timeout=0.2)
 
     def test_an_abandoned_write_resets_its_connection(self):

@@ -300,11 +300,11 @@ class Poller:
 
     def catch_up(self) -> None:
         """Reads all that has arrived, above all the end of a connection: a write to it would be in doubt."""
+        self.inbox.appendleft((self.core.resume, ()))  # Runs after the losses that the reads report.
         for stream in () if self.is_quiet() else list(self.streams):
             reads = 1
             while stream.read() and reads < READS_MAX:
                 reads += 1
-        self.core.resume()
 
     def watch(self, thread: int) -> None:
         if not self.pipe and not self.is_closed:

@@ -115,15 +115,18 @@ audit_duration(struct node *node, struct request *request, int64_t took_us, cons
         [STAGE_METHOD] = "method",     [STAGE_LEADER] = "leader",       [STAGE_QUEUE] = "queue",
         [STAGE_MAJORITY] = "majority", [STAGE_EXECUTION] = "execution", [STAGE_READER] = "reader"};
     static struct log_limit limit;
+    bool is_exempt = request->was_timed || request->handler == NULL;
     request->was_timed = true;
-    if (took_us / 1000 - request->wait_ms < node->options.slow_request_ms ||
-        request->handler == NULL) {
+    if (is_exempt || took_us / 1000 - request->wait_ms < node->options.slow_request_ms) {
         return;
     }
     engine_enter(node->engine, &request->core, request->core.stage);
     const uint32_t *stage_ms = request->core.stage_ms;
+    if (took_us / 1000 - stage_ms[STAGE_LONG_POLL] < node->options.slow_request_ms) {
+        return; /* A long poll ends only at the tick after its `wait_ms`. */
+    }
     int longest = 0;
-    for (int stage = 0; stage < STAGES; stage++) {
+    for (int stage = 0; stage < STAGE_LONG_POLL; stage++) {
         longest = stage_ms[stage] > stage_ms[longest] ? stage : longest;
     }
     struct cursor label =

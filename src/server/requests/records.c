@@ -220,6 +220,7 @@ records_accept(struct node *node, struct request *request, struct bytes message)
     request->method = WIRE_ACCESS_SET; /* The record is answered like access.set. */
     request->handler = node->handlers[request->method];
     request->recorded = true;
+    request->was_timed = true; /* By the other member, under the name of its real method. */
     if (!propose_record(node, request, message)) {
         request_refuse_for_now(node, request, QO_UNAVAILABLE);
     }

@@ -17,7 +17,8 @@ wait_queue_of(struct node *node, const struct wait_kind *kind, struct bytes key)
     if (key.size > 0) {
         memcpy(copy, key.data, key.size);
     }
-    *queue = (struct wait_queue){.kind = kind, .key = bytes_make(copy, key.size)};
+    *queue = (struct wait_queue){
+        .engine = node->engine, .kind = kind, .key = bytes_make(copy, key.size)};
     list_append(&node->wait_queues, &queue->link);
     return queue;
 }
@@ -41,6 +42,10 @@ wait_park(struct wait_queue *queue, struct request *request, int64_t until_us)
     request->wait.queue = queue;
     request->wait.until_us = until_us;
     list_append(&queue->requests, &request->wait.link);
+    if (request->wait_ms > 0) {
+        engine_enter(queue->engine, &request->core,
+                     until_us == WAIT_FOREVER ? STAGE_QUEUE : STAGE_LONG_POLL);
+    }
 }
 
 struct request *

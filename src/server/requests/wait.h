@@ -31,6 +31,7 @@ struct wait_kind {
 };
 
 struct wait_queue {
+    const struct engine *engine;
     const struct wait_kind *kind;
     struct bytes key;
     struct list requests; /* Linked by `wait.link`. */

@@ -28,13 +28,12 @@ class Slow(harness.Test):
     def test_line_and_rate(self):
         def logged():
             self.ask(1, "order.get", 200, id='o "1"', trace="t=1", **NEVER)
-            return self.lines(1, "t=1")
+            return self.lines(1, r'method=order.get took_ms=\d+ waited_for=execution waited_ms=\d+ '
+                                 r'outcome=timeout id="o \\"1\\"" trace="t=1" client=127')
 
         began = time.monotonic()
-        lines = eventually(logged, what="a line")
-        self.assertLessEqual(len(lines), time.monotonic() - began + 1)
-        self.assertRegex(lines[0], r'method=order.get took_ms=\d+ waited_for=execution waited_ms=\d+ '
-                                   r'outcome=timeout id="o \\"1\\"" trace="t=1" client=127')
+        eventually(logged, what="a line")
+        self.assertLessEqual(len(self.lines(1, 'trace="t=1"')), time.monotonic() - began + 1)
 
     def test_suspended_members(self):
         def logged(stage, method, params):
@@ -62,4 +61,25 @@ class Slow(harness.Test):
                 connection.reset()
             return self.lines(2, 'outcome=client_gone id="abandoned"')
 
+        self.cluster.caught_up()  # A node rejects feed.read until it has executed an entry.
         eventually(logged, what="a line")
+
+
+class FalseLines(harness.Test):
+    flags = ("--slow-request-ms", "1")
+    machines = (harness.TOGGLE,)
+
+    def test_long_poll_does_not_wait_for_execution(self):
+        """It ends at the tick after its `wait_ms`, by when the rate allows another line."""
+        with self.cluster.at(1) as client:
+            client.call("feed.read", wait_ms=1001)
+        self.assertNotRegex(self.cluster.log(1).read_text(), "method=feed.read .* waited_for=execution")
+
+    def test_audit_record_of_a_follower_is_not_a_request(self):
+        leader = self.cluster.leader()
+        follower = self.cluster.others(leader)[0]
+        self.cluster.caught_up()
+        self.cluster.outlast(follower, 1000)  # The leader's rate then allows a line.
+        with self.cluster.at(follower) as client:
+            client.call("backup.begin", backup=1)
+        self.assertNotIn("method=access.set", self.cluster.log(leader).read_text())

@@ -49,6 +49,7 @@ enum engine_stage {
     STAGE_MAJORITY,  /* A write that is not committed, or a read without a read point. */
     STAGE_EXECUTION, /* Of its own entry, or of those that a read must see. */
     STAGE_READER,
+    STAGE_LONG_POLL, /* The client has asked for this wait, so the log never names it. */
     STAGES,
 };
 

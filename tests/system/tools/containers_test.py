@@ -105,6 +105,10 @@ class EntryPoint(Containers):
         self.start("node", QUORDER_MEMBERS="7=127.0.0.1:7401", QUORDER_SECRET_FILE=secrets[0], **self.BIRTH)
         harness.eventually(lambda: is_ready("127.0.0.1:7401"))
         self.ctl("access", "put", "ann", "--may", "admin", "--secret-file", secrets[0])
+        self.ctl("access", "on", "--secret-file", secrets[0])
+        # A missing token must not look like a leader that cannot be found.
+        harness.eventually(lambda: self.ctl("feed", "tail", "--no-follow", status=None)
+                           .stderr.startswith("quorderctl: unauthorized"))
 
     def test_process_1_ends_on_a_signal(self):
         self.start("dev", "--dev")

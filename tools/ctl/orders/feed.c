@@ -334,17 +334,20 @@ static const char *
 find_leader(struct ctl *ctl, char out[ENDPOINT_SIZE])
 {
     int64_t end_us = clock_monotonic_us() + (int64_t)ctl->timeout_ms * 1000;
-    bool hangs, answers;
+    bool listens, answers;
     do {
         struct qo_result *result = probe_cluster(ctl, QO_METHOD_HELLO, ctl->timeout_ms);
         const char *leader = is_ok(result) ? qo_result_hello(result)->leader : NULL;
-        const char *endpoint =
-            leader != NULL ? members_locate(ctl, leader, PROBE_TIMEOUT_MS) : NULL;
+        const char *endpoint = leader;
+        listens = leader != NULL && endpoints_probe(leader, PROBE_TIMEOUT_MS) == 0;
+        /* Pings first: without a valid token, members_locate() finds no member. */
+        if (leader != NULL && !(listens && ctl_node_answers(ctl, leader))) {
+            endpoint = members_locate(ctl, leader, PROBE_TIMEOUT_MS);
+        }
         answers = endpoint != NULL;
-        hangs = leader != NULL && !answers && endpoints_probe(leader, PROBE_TIMEOUT_MS) == 0;
         (void)snprintf(out, ENDPOINT_SIZE, "%s", answers ? endpoint : "");
         qo_result_free(result);
-    } while (hangs && clock_monotonic_us() < end_us);
+    } while (listens && !answers && clock_monotonic_us() < end_us);
     return answers ? out : NULL;
 }
 

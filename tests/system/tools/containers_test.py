@@ -200,11 +200,11 @@ class Compose(Containers):
                            and "is the address of member 2" in self.log("2"))
         self.assertFalse((self.directory / "2/node").exists())
 
-        def has_voters(*ids):
+        def roles():
             rows = map(json.loads, self.ctl("member", "list", "-o", "jsonl").stdout.splitlines())
-            return {row["id"]: row["role"] for row in rows} == dict.fromkeys(ids, "voter")
+            return {row["id"]: row["role"] for row in rows}
 
-        harness.eventually(lambda: self.ctl("member", "remove", 2, status=None) and has_voters(1, 3))
+        harness.eventually(lambda: self.ctl("member", "remove", 2, status=None) and set(roles()) == {1, 3})
         # After it has fetched the state, the node restarts, and reads its copy of the secret again.
         (self.directory / "2/secret").chmod(0o644)
         nodes = [self.start_service("node-2")]
@@ -212,7 +212,8 @@ class Compose(Containers):
         def has_joined():
             if nodes[-1].poll() == 11:  # An election can fail the join. The engine restarts the node.
                 nodes.append(self.start_service("node-2"))
-            return has_voters(1, 3, 4)
+            members = roles()  # Each interrupted join uses up an id.
+            return 2 not in members and list(members.values()) == ["voter"] * 3
 
         harness.eventually(has_joined)
         self.ctl("order", "get", "o-1")

@@ -80,8 +80,8 @@ class EntryPoint(Containers):
     BIRTH = {"QUORDER_BIRTH": "yes", "QUORDER_CLUSTER": "one"}
 
     def test_dev_listens_on_all_addresses(self):
-        for options in ["--dev"], ["--dev"], ["--dev", "--temporary"]:
-            node = self.start("dev", *options)
+        for options in [], [], ["--data", self.directory / "other"], ["--temporary"]:
+            node = self.start("dev", "--dev", *options)
             harness.eventually(lambda: is_ready("127.0.0.9:7401"))
             self.stop(node)
 

@@ -122,6 +122,7 @@ class Threads(Base):
             pass
         return next(points) > point
 
+    @mock.patch("quorder.session.Session.must_hand_off", lambda _: False)
     def test_an_interruption_at_any_point(self):
         for point in itertools.count():
             other = self.pool.submit(self.count)
@@ -136,6 +137,28 @@ class Threads(Base):
             if point >= 200 and not is_interrupted:
                 break
         self.assertEqual(poller_of(self.q).core.bytes, 0)
+
+    def test_a_handler_can_wait_for_the_first_calls_of_other_threads(self):
+        poller, versions = poller_of(self.q), []
+
+        def handle(frame, event, _argument):
+            if event == "call" and frame.f_code.co_name == "write" and not versions:
+                self.assertTrue(poller.lock.locked())
+                versions.append(self.pool.submit(self.count).result(HANG))
+                versions.append(self.q.submit(quorder.AsyncClient.get, self.order).result(HANG).version)
+
+        sys.setprofile(handle)
+        self.addCleanup(sys.setprofile, None)
+        self.q.get(self.order)
+        self.assertEqual(versions, [2, 2])
+
+    def test_the_main_thread_does_not_poll_for_others(self):
+        self.pool.submit(self.count).result(HANG)
+        files = set()
+        sys.setprofile(lambda frame, *_: files.add(os.path.basename(frame.f_code.co_filename)))
+        self.addCleanup(sys.setprofile, None)
+        self.assertEqual(self.count(), 3)
+        self.assertEqual(files & {"session.py", "core.py"}, {"session.py"})
 
     def test_a_signal_handler_can_call_wait_for_threads_and_close(self):
         versions, poller = [], poller_of(self.q)

@@ -109,6 +109,9 @@ class _Direct(AsyncClient):
     async def _call(self, method: str, params: Dict[str, Any], *, to: Optional[str] = None,
                     timeout: Optional[float] = None, is_limited: bool = True) -> Any:
         session, waiter = self.session(), Waiter()
+        if session.must_hand_off():
+            prepare = partial(self._prepare, method, params, to, timeout)
+            return session.wait(session.call(prepare, is_limited))
         call = self._prepare(method, params, to, timeout, waiter.finish)
         if session.loop:
             session.wait_for_starts()
@@ -164,8 +167,8 @@ class Client:
     """AsyncClient for programs without asyncio, with the same options.
 
     Any thread or greenlet may use it. They share one connection to each node, and do the I/O themselves.
-    After os.fork(), the child opens its own connections. Only submit(), wait() and consume() start an event
-    loop, on a separate thread.
+    After os.fork(), the child opens its own connections. submit(), wait() and consume() start an event loop
+    on a separate thread. So does the main thread, if it shares the client with other threads.
     """
 
     def __init__(self, endpoints: Endpoints = DEFAULT_ENDPOINTS, **options: Any) -> None:

@@ -84,7 +84,8 @@ class Poller:
         self.process = os.getpid()
         self.has_greenlets = greenlets.is_patched()
         self.is_inherited = False  # This is the copy in a forked child.
-        self.is_apart = False  # run_apart() is in progress.
+        self.main_thread = threading.main_thread().ident
+        self.apart: Set[int] = set()  # The threads in run_apart().
         # Any thread may change these three, with atomic operations.
         self.inbox: Deque[Tuple[Callable[..., None], Tuple[Any, ...]]] = deque()
         self.waiters: Dict[int, Waiter] = {}  # By thread.
@@ -116,9 +117,17 @@ class Poller:
         """Whether a handler of a signal or of the log has interrupted this thread in wait()."""
         return threading.get_ident() in self.waiters
 
+    def is_stuck(self) -> bool:
+        """Whether a signal handler blocks the main thread, in a call from before the client was shared."""
+        if self.main_thread not in self.waiters:
+            return False
+        if is_free := self.lock.acquire(timeout=STALLED):  # pylint: disable=consider-using-with
+            self.lock.release()
+        return not is_free
+
     def run(self, call: Call, is_limited: bool, waiter: Waiter) -> None:
         """Returns when the call has its outcome."""
-        if self.waiters and self.is_reentered():
+        if self.waiters and (self.is_reentered() or self.is_stuck()):
             self.run_apart(call, waiter)
             return
         try:
@@ -180,14 +189,15 @@ class Poller:
             self.core.received(node, answer)
 
     def run_apart(self, call: Call, waiter: Waiter) -> None:
-        if self.is_apart:
+        thread = threading.get_ident()
+        if thread in self.apart:
             raise RuntimeError("a log handler would call the client recursively; use submit()")
         other = self.sibling()
         try:
-            self.is_apart = True
+            self.apart.add(thread)
             other.run(call, False, waiter)
         finally:
-            self.is_apart = False
+            self.apart.discard(thread)
             other.close()
             self.post(self.core.remember_late, call)
 

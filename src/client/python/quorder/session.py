@@ -26,6 +26,7 @@ class Session:
 
     def __init__(self, poller: Poller) -> None:
         self.poller = poller
+        self.is_shared = False  # A thread other than the main thread has made a call.
         self.lock = threading.RLock()
         self.closed = threading.Event()  # Set under the lock, so no call starts after the loop has ended.
         self.loop: Optional[asyncio.AbstractEventLoop] = None
@@ -38,6 +39,17 @@ class Session:
         self.awaited: "Set[asyncio.Future[Any]]" = set()  # Results that workers await from their handlers.
         self.pending = 0  # Calls in progress.
         self.idle = Waiter()  # Done when `pending` has returned to 0.
+
+    def must_hand_off(self) -> bool:
+        """The main thread must not poll for others, because its signal handlers may wait for them."""
+        poller = self.poller
+        if threading.get_ident() != poller.main_thread:
+            self.is_shared = True
+            return False
+        if not (self.is_shared or self.loop) or poller.has_greenlets or poller.is_reentered():
+            return False
+        # No thread can start while the interpreter exits.
+        return threading.active_count() > 1 and threading.main_thread().is_alive()
 
     def ensure_loop(self) -> asyncio.AbstractEventLoop:
         with self.lock:
@@ -117,6 +129,13 @@ class Session:
         if self.loop is None:
             self.ensure_loop()
         future = asyncio.get_running_loop().create_future()
+        if self.poller.is_stuck():
+            waiter = Waiter()
+            call = prepare(waiter.finish)
+            self.poller.run_apart(call, waiter)
+            assert call.outcome
+            complete_future(future, *call.outcome)
+            return await future
         call = prepare(partial(self.complete, future))
         self.poller.post(self.poller.begin, call, is_limited)
         self.pending += 1

@@ -66,6 +66,14 @@ run_job(void *context)
     event_plan(reader_delay_us(), member_running(), finish_job, context);
 }
 
+bool
+readers_run_here(struct node *node, struct read_job *job)
+{
+    (void)node;
+    QO_PRE(!job->is_plain_get); /* `handlers` has no order.get. */
+    return false;
+}
+
 void
 readers_submit(struct node *node, struct read_job *job)
 {
@@ -146,6 +154,7 @@ real_node_open(struct engine *engine, struct consensus *consensus, struct store 
     node->identity = consensus_identity(consensus);
     node->store = store;
     node->handlers = handlers;
+    node->options.slow_request_ms = UINT32_MAX; /* That log uses the real clock. */
     node->metrics = metrics_open();
     node->requests = requests_open();
     node->sessions = connections_open();

@@ -54,10 +54,10 @@
 #define FEATURE_FREED_BY_EFFECTS LEVEL_5
 /* Refusals name their attribute and origin, and shorten the id of an effect. */
 #define FEATURE_REFUSAL_DETAILS LEVEL_5
-#define FEATURE_CONTENT_BY_OPERATION LEVEL_5 /* Each event has the content of its own operation.   \
-                                              */
-#define FEATURE_PACKED_RECORDS LEVEL_5       /* Orders take less space. */
-#define FEATURE_IMPORTED_STATES LEVEL_5      /* An import creates orders in their states. */
+/* Each event has the content of its own operation. */
+#define FEATURE_CONTENT_BY_OPERATION LEVEL_5
+#define FEATURE_PACKED_RECORDS LEVEL_5  /* Orders take less space. */
+#define FEATURE_IMPORTED_STATES LEVEL_5 /* An import creates orders in their states. */
 
 /* Definitions with `amounts`, `timeouts`, `forget`, list and loose indexes, `*`, `/`, `in` or
  * functions. */
@@ -87,9 +87,9 @@
 /* A consumer drops a dead letter only above 10,000, and counts it in `lost`. `again` in
  * `consumer.retry` displaces no event, and has a limit. */
 #define FEATURE_KEPT_DEAD_LETTERS LEVEL_7
-#define FEATURE_KEPT_STOP_REASON LEVEL_7 /* A stopped consumer keeps its reason after a restore.   \
-                                          */
-#define FEATURE_LOST_EFFECTS LEVEL_7     /* `order.refusals` lists lost effects. */
+/* A stopped consumer keeps its reason after a restore. */
+#define FEATURE_KEPT_STOP_REASON LEVEL_7
+#define FEATURE_LOST_EFFECTS LEVEL_7 /* `order.refusals` lists lost effects. */
 /* An order above the size limit accepts commands that do not enlarge it. */
 #define FEATURE_OVERSIZED_ORDERS LEVEL_7
 /* Audit records of `resource.put` have the capacities, and displace no others. */

@@ -16,6 +16,16 @@
 #include "requests/readers.h"
 #include "requests/reading.h"
 
+/* The test's node has no engine, so the linker redirects engine_enter() here. */
+void enter_stage(const struct engine *engine, struct engine_request *request,
+                 enum engine_stage stage) __asm__("__wrap_engine_enter");
+void
+enter_stage(const struct engine *engine, struct engine_request *request, enum engine_stage stage)
+{
+    (void)engine;
+    request->stage = stage;
+}
+
 enum { JOBS = 3000, MAX_PER_ITERATION = 200, OVERDUE_MS = 60000 };
 
 static struct {

@@ -16,6 +16,7 @@ qo_unit_test(server/own_address LINKS ${node})
 target_include_directories(server_own_address_test PRIVATE "${PROJECT_SOURCE_DIR}/src/consensus"
     "${PROJECT_SOURCE_DIR}/src/consensus/links/include")
 qo_unit_test(server/readers LINKS ${node})
+target_link_options(server_readers_test PRIVATE "-Wl,--wrap=engine_enter")
 qo_unit_test(server/reads LINKS ${node})
 qo_unit_test(server/resource_sums LINKS ${node})
 qo_unit_test(server/restore_history LINKS qo_backup qo_consumers ${node})

@@ -85,6 +85,7 @@ logs_administrative_requests_and_results(void **state)
     audit_answered(NULL, &request, buf_bytes(&response));
     assert_non_null(strstr(captured_log(ends, before), " outcome=invalid_machine took_us="));
     buf_free(&response);
+    buf_free(&request.label);
 }
 
 static void
@@ -106,6 +107,7 @@ logs_other_requests_at_level_debug(void **state)
     assert_string_equal(
         captured_log(ends, before),
         "debug asked member=2 method=order.create msgid=7 id=\"o-1\" request_id=\"r\"\n");
+    buf_free(&request.label);
 }
 
 static void

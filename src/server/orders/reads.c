@@ -1,4 +1,5 @@
-/* Answers order.get, order.get_many and order.history. Thread: reader. */
+/* Answers order.get, order.get_many and order.history. Thread: reader; a cached order.get may run
+ * on the loop, without a view. */
 #include "common/assert.h"
 #include "common/limits.h"
 #include "feed/feed.h"

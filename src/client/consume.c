@@ -9,6 +9,7 @@
 #include "client.h"
 #include "common/assert.h"
 #include "common/clock.h"
+#include "common/entropy.h"
 #include "requests/params.h"
 #include "wire/reader.h"
 #include "wire/writer.h"
@@ -159,7 +160,7 @@ static struct qo_result *
 take_events(struct worker *worker, int64_t end_us, enum qo_code *code_out)
 {
     char request_id[PARAMS_ID_SIZE];
-    params_make_id(request_id);
+    entropy_hex(request_id, sizeof request_id);
     for (;;) {
         struct qo_value stopped = {0};
         size_t count = 0;
@@ -182,7 +183,7 @@ take_events(struct worker *worker, int64_t end_us, enum qo_code *code_out)
         /* A new request id is needed only after a success. After a failure, the repeat uses the
          * same id, so that it gets the same lease if the failed request did create one. */
         if (outcome == QO_OUTCOME_OK) {
-            params_make_id(request_id);
+            entropy_hex(request_id, sizeof request_id);
         }
         if (pauses) {
             int64_t until_us = now_us + QO_CLIENT_CONSUMER_STOPPED_MS * INT64_C(1000);

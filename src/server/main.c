@@ -5,13 +5,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "arguments.h"
 #include "backup/restore.h"
 #include "common/assert.h"
+#include "common/entropy.h"
 #include "common/limits.h"
 #include "common/log.h"
 #include "consensus/consensus.h"
@@ -361,9 +361,7 @@ prepare_dev(struct arguments *arguments)
         check_dev_directory(&arguments->config);
         return;
     }
-    if (getrandom(&random, sizeof random, 0) != (ssize_t)sizeof random) {
-        qo_fatal(FATAL_CONFIG, "no random bytes: %s", strerror(errno));
-    }
+    entropy_fill(&random, sizeof random);
     struct consensus_identity *identity = &arguments->identity;
     (void)snprintf(identity->cluster_id, sizeof identity->cluster_id, "dev-%016llx",
                    (unsigned long long)random);

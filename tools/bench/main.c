@@ -8,10 +8,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 
-#include "common/assert.h"
 #include "common/clock.h"
+#include "common/entropy.h"
 #include "load.h"
 #include "report.h"
 #include "stock.h"
@@ -378,8 +377,7 @@ make_nonce(char nonce[OP_NONCE_SIZE])
     const struct op_world world = {.cycle = NULL};
     char request_id[OP_REQUEST_ID_SIZE];
     uint64_t random = 0;
-    ssize_t got = getrandom(&random, sizeof random, 0);
-    QO_ASSERT(got == (ssize_t)sizeof random);
+    entropy_fill(&random, sizeof random);
     /* The nonce is the random prefix of all request ids. op_request_id() is called here only to
      * make `random` printable: the second half of its result encodes 48 bits of `random`. */
     op_request_id(&world, random, request_id);

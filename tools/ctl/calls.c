@@ -4,10 +4,9 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/random.h>
 
 #include "common/assert.h"
-#include "common/hash.h"
+#include "common/entropy.h"
 #include "common/level.h"
 #include "tools/results.h"
 
@@ -129,10 +128,7 @@ ctl_make_request_id(struct ctl *ctl, const char *label)
     if (ctl->request_id != NULL) {
         return;
     }
-    uint8_t random_bytes[16];
-    ssize_t got = getrandom(random_bytes, sizeof random_bytes, 0);
-    QO_ASSERT(got == (ssize_t)sizeof random_bytes);
-    hash_hex(bytes_make(random_bytes, sizeof random_bytes), ctl->request_id_made);
+    entropy_hex(ctl->request_id_made, sizeof ctl->request_id_made);
     ctl->request_id = ctl->request_id_made;
     fprintf(stderr, "%s %s\n", label, ctl->request_id);
 }

@@ -3,9 +3,8 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <sys/random.h>
 
-#include "common/assert.h"
+#include "common/entropy.h"
 #include "common/hash.h"
 
 /* Formats a UUID and sets its version and variant. */
@@ -49,8 +48,7 @@ id_new(int64_t now_us)
 {
     uint8_t bytes[16];
     uint64_t ms = (uint64_t)now_us / 1000;
-    ssize_t got = getrandom(bytes, sizeof bytes, 0);
-    QO_ASSERT(got == (ssize_t)sizeof bytes);
+    entropy_fill(bytes, sizeof bytes);
     for (int i = 0; i < 6; i++) {
         bytes[i] = (uint8_t)(ms >> (8 * (5 - i)));
     }

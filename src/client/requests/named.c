@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/assert.h"
+#include "common/entropy.h"
 #include "requests/attributes.h"
 #include "requests/params.h"
 #include "requests/repeats.h"
@@ -242,7 +243,7 @@ copy_params(struct prepared *prepared, const struct named_request *from, bool ne
     prepared->named.count = from->count;
     if (needs_id && prepared->wire.request_id.data == NULL) {
         char id[PARAMS_ID_SIZE];
-        params_make_id(id);
+        entropy_hex(id, sizeof id);
         prepared->wire.request_id = params_text(&prepared->arena, id);
         wire_put_key(&params, "request_id");
         wire_put_text(&params, prepared->wire.request_id);

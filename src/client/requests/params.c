@@ -1,12 +1,9 @@
 /* See params.h. Thread: any, one at a time per arena. */
 #include "requests/params.h"
 
-#include <errno.h>
 #include <string.h>
-#include <sys/random.h>
 
 #include "common/assert.h"
-#include "common/hash.h"
 #include "common/limits.h"
 #include "wire/reader.h"
 
@@ -14,23 +11,6 @@ struct bytes
 params_text(struct arena *arena, const char *text)
 {
     return text == NULL ? BYTES_NONE : arena_copy(arena, bytes_text(text));
-}
-
-void
-params_make_id(char out[PARAMS_ID_SIZE])
-{
-    uint8_t random[16];
-    size_t filled = 0;
-    while (filled < sizeof random) {
-        ssize_t got = getrandom(random + filled, sizeof random - filled, 0);
-        if (got > 0) {
-            filled += (size_t)got;
-        } else if (errno != EINTR) {
-            /* Only Linux before 3.17 has no getrandom(). */
-            qo_fatal(FATAL_CONFIG, "getrandom: %s", strerror(errno));
-        }
-    }
-    hash_hex(bytes_make(random, sizeof random), out);
 }
 
 struct wire_names

@@ -11,12 +11,10 @@
 #include "quorder.h"
 #include "wire/request.h"
 
-enum { PARAMS_ID_SIZE = 33 }; /* 32 lower-case hex digits and a NUL. */
+enum { PARAMS_ID_SIZE = 33 }; /* A generated request id: 32 hex digits and a NUL. */
 
 /* Copies a NUL-terminated string. Returns BYTES_NONE for NULL. */
 struct bytes params_text(struct arena *arena, const char *text);
-/* Writes a new request id: 16 bytes from getrandom(), in hex. */
-void params_make_id(char out[PARAMS_ID_SIZE]);
 /* Copies a list of names. If `names` is NULL, the result has `present` set to false. */
 struct wire_names params_names(struct arena *arena, const char *const *names, size_t count);
 /* Copies a filter for the feed into `request`. `filter` may be NULL. Returns NULL, or the name of

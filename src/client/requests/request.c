@@ -7,6 +7,7 @@
 #include "address.h"
 #include "common/assert.h"
 #include "common/clock.h"
+#include "common/entropy.h"
 #include "requests/attributes.h"
 #include "requests/named.h"
 #include "requests/params.h"
@@ -39,7 +40,7 @@ request_id_or_new(struct preparation *preparation, const char *given)
     if (given != NULL) {
         return params_text(preparation->arena, given);
     }
-    params_make_id(id);
+    entropy_hex(id, sizeof id);
     return params_text(preparation->arena, id);
 }
 

@@ -1,9 +1,7 @@
 /* See link_hello.h. Thread: any. */
 #include "link_hello.h"
 
-#include <errno.h>
 #include <stdio.h>
-#include <sys/random.h>
 
 #include "common/assert.h"
 
@@ -36,14 +34,6 @@ hello_refusal_name(uint8_t reason)
     };
     bool known = reason < sizeof names / sizeof names[0] && names[reason] != NULL;
     return known ? names[reason] : "unknown";
-}
-
-void
-hello_random(void *out, size_t size)
-{
-    if (getrandom(out, size, 0) != (ssize_t)size) { /* Impossible for up to 256 bytes on Linux. */
-        qo_fatal(FATAL_CONFIG, "getrandom: %s", strerror(errno));
-    }
 }
 
 void

@@ -11,7 +11,7 @@
  * Releases before 0.4.0 must stop for `recovered` too, but do not know it. So it is sent as
  * `removed`, with its own number as one more byte after the sentence.
  *
- * Thread: any. Only hello_random() has side effects.
+ * Thread: any; pure.
  */
 #ifndef CONSENSUS_LINKS_LINK_HELLO_H
 #define CONSENSUS_LINKS_LINK_HELLO_H
@@ -71,8 +71,6 @@ const char *hello_refusal_name(uint8_t reason);
 /* The first bytes of every link. They are followed by one byte with the size of the hello. */
 extern const uint8_t hello_prefix[HELLO_PREFIX_BYTES];
 
-/* Fills `out` with random bytes from the kernel. */
-void hello_random(void *out, size_t size);
 void hello_write(const struct hello *hello, uint8_t out[HELLO_BYTES]);
 
 /* Returns false if the bytes are not a hello. If the hello has an unknown version, returns true and

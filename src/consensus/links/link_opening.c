@@ -2,6 +2,7 @@
  * sends a hello, then a proof that it knows the cluster's secret. Finally the decider, which is the
  * member with the lower id, opens the link. See links.h and link_hello.h. Thread: loop. */
 #include "common/assert.h"
+#include "common/entropy.h"
 #include "frame.h"
 #include "link_state.h"
 #include "links/incarnations.h"
@@ -125,7 +126,7 @@ make_hello(struct conn *conn, uint32_t to)
         .incarnation = links->incarnation,
     };
     memcpy(conn->own.cluster_id, links->cluster_id, sizeof conn->own.cluster_id);
-    hello_random(conn->own.nonce, sizeof conn->own.nonce);
+    entropy_fill(conn->own.nonce, sizeof conn->own.nonce);
     hello_write(&conn->own, conn->own_bytes);
 }
 

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "common/assert.h"
+#include "common/entropy.h"
 #include "link_state.h"
 #include "tls/stream.h"
 
@@ -453,8 +454,8 @@ links_open(const struct links_options *options)
     links->silence_ms =
         options->peer_timeout_ms != 0 ? options->peer_timeout_ms : QO_LINK_SILENCE_MS;
     links->opening_ms = options->opening_ms != 0 ? options->opening_ms : QO_LINK_OPENING_MS;
-    hello_random(&links->process, sizeof links->process);
-    hello_random(&links->random, sizeof links->random);
+    entropy_fill(&links->process, sizeof links->process);
+    entropy_fill(&links->random, sizeof links->random);
     links->random |= 1; /* From 0, xorshift would only return 0. */
     for (uint32_t i = 0; i < QO_MEMBERS_MAX; i++) {
         init_peer(links, &links->peers[i]);

@@ -1,11 +1,11 @@
 /* Implements host.h with clocks, random numbers, ticks and threads from libuv and the kernel.
  * Thread: the loop; run_work(): a thread of the pool. */
-#include <sys/random.h>
 #include <uv.h>
 
 #include "common/assert.h"
 #include "common/bytes.h"
 #include "common/clock.h"
+#include "common/entropy.h"
 #include "consensus/host.h"
 
 struct host_uv {
@@ -52,9 +52,7 @@ random_between(void *context, int min, int max)
     (void)context;
     QO_PRE(min < max);
     /* This system call is slow, but random numbers are rarely needed, mostly for elections. */
-    if (getrandom(&number, sizeof number, 0) != (ssize_t)sizeof number) {
-        qo_fatal(FATAL_MEMORY, "cannot get a random number");
-    }
+    entropy_fill(&number, sizeof number);
     return min + (int)(number % (uint64_t)(max - min));
 }
 

@@ -8,12 +8,12 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/assert.h"
 #include "common/directory.h"
+#include "common/entropy.h"
 #include "fetched_state.h"
 #include "files/checked.h"
 #include "files/path.h"
@@ -218,10 +218,7 @@ consensus_init_with_role(const char *directory, const struct consensus_identity 
     if (!node_directory_can_create(path, text_out)) {
         return false;
     }
-    if (getrandom(&complete.incarnation, sizeof complete.incarnation, 0) !=
-        sizeof complete.incarnation) {
-        return write_reason(text_out, "cannot get a random number: %s", strerror(errno));
-    }
+    entropy_fill(&complete.incarnation, sizeof complete.incarnation);
     bool is_new = mkdir(path, 0700) == 0;
     if (!is_new && errno != EEXIST) {
         return write_reason(text_out, "cannot create %.300s: %s", path,

@@ -5,9 +5,9 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/random.h>
 
 #include "common/assert.h"
+#include "common/entropy.h"
 #include "discarded_state.h"
 #include "fetched_state.h"
 #include "files/checked.h"
@@ -161,10 +161,7 @@ recovery_finish(const struct recovery *recovery, uint64_t kept_index, const char
     identity.joined_index = identity.joined_index == 0 ? 1 : identity.joined_index;
     identity.recovered = true;
     identity.epoch = 0;
-    if (getrandom(&identity.joined_origin, sizeof identity.joined_origin, 0) !=
-        sizeof identity.joined_origin) {
-        return write_reason(text_out, "cannot get a random number: %s", strerror(errno));
-    }
+    entropy_fill(&identity.joined_origin, sizeof identity.joined_origin);
     /* The identity, the file with this node's id and origin, is written before the log. After a
      * crash in between, no other member accepts this node, because its origin is new. If the log
      * came first, the node could lead alone under the origin of the old cluster. */

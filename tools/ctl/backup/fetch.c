@@ -5,13 +5,12 @@
 #include <semaphore.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/random.h>
 #include <unistd.h>
 
 #include "backup/archive.h"
 #include "calls.h"
-#include "common/assert.h"
 #include "common/clock.h"
+#include "common/entropy.h"
 #include "common/hash.h"
 #include "common/limits.h"
 #include "failures.h"
@@ -452,8 +451,7 @@ fetch_once(struct backup_fetch *fetch, int fd)
     uint32_t random_number, files_count = 0;
     int64_t index;
     char connected[ENDPOINT_SIZE];
-    ssize_t got = getrandom(&random_number, sizeof random_number, 0);
-    QO_ASSERT(got == (ssize_t)sizeof random_number);
+    entropy_fill(&random_number, sizeof random_number);
     fetch->number = (int64_t)random_number + 1;
     fetch->must_repeat = false;
     int status = read_point(fetch, &index, connected);

@@ -3,11 +3,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 
 #include "calls.h"
 #include "commands.h"
 #include "common/assert.h"
+#include "common/entropy.h"
 #include "common/hash.h"
 #include "failures.h"
 #include "output.h"
@@ -98,11 +98,8 @@ fetch_principal(struct ctl *ctl, const char *name, int *status_out)
 static void
 make_token(json_t *tokens, char token[TOKEN_TEXT_SIZE])
 {
-    uint8_t random_bytes[TOKEN_BYTES];
     char digest[2 * sizeof(struct sha256) + 1];
-    ssize_t got = getrandom(random_bytes, sizeof random_bytes, 0);
-    QO_ASSERT(got == (ssize_t)sizeof random_bytes);
-    hash_hex(bytes_make(random_bytes, sizeof random_bytes), token);
+    entropy_hex(token, TOKEN_TEXT_SIZE);
     struct sha256 hash = hash_sha256(bytes_text(token));
     hash_hex(bytes_make(hash.bytes, sizeof hash.bytes), digest);
     (void)json_array_append_new(tokens, json_string(digest));

@@ -14,14 +14,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 #include <sys/wait.h>
 
 #include "calls.h"
 #include "commands.h"
 #include "common/assert.h"
 #include "common/clock.h"
-#include "common/hash.h"
+#include "common/entropy.h"
 #include "failures.h"
 #include "program.h"
 #include "queue/job.h"
@@ -368,11 +367,8 @@ take_events(struct ctl *ctl, uint64_t limit, uint32_t wait_ms)
 {
     struct qo_request *request = qo_request_new("consumer.take", QO_EFFECT_WRITE);
     uint32_t timeout_ms = ctl->timeout_ms;
-    uint8_t random_bytes[16];
-    char id[2 * sizeof random_bytes + 1];
-    ssize_t got = getrandom(random_bytes, sizeof random_bytes, 0);
-    QO_ASSERT(got == (ssize_t)sizeof random_bytes);
-    hash_hex(bytes_make(random_bytes, sizeof random_bytes), id);
+    char id[sizeof ctl->request_id_made];
+    entropy_hex(id, sizeof id);
     (void)qo_request_set_text(request, "name", ctl->arguments[0]);
     (void)qo_request_set_text(request, "request_id", id);
     (void)qo_request_set_integer(request, "limit", (int64_t)limit);

@@ -6,10 +6,9 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/random.h>
 
 #include "base64url.h"
-#include "common/assert.h"
+#include "common/entropy.h"
 #include "common/hash.h"
 #include "http/origins.h"
 #include "http/params.h"
@@ -174,8 +173,7 @@ static json_t *
 make_verifier(void)
 {
     uint8_t random[VERIFIER_BYTES];
-    ssize_t got = getrandom(random, sizeof random, 0);
-    QO_ASSERT(got == sizeof random);
+    entropy_fill(random, sizeof random);
     char *text = base64url_write(bytes_make(random, sizeof random));
     json_t *verifier = json_text(text);
     free(text);

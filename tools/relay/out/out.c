@@ -14,10 +14,10 @@
  */
 #include <stdio.h>
 #include <string.h>
-#include <sys/random.h>
 
 #include "common/assert.h"
 #include "common/clock.h"
+#include "common/entropy.h"
 #include "common/hash.h"
 #include "metrics.h"
 #include "out/announce.h"
@@ -162,10 +162,7 @@ static struct qo_request *
 make_take(const struct out *out, struct lease *lease, size_t limit, int64_t wait_ms)
 {
     if (lease->request_id[0] == '\0') {
-        uint8_t bytes[sizeof lease->request_id / 2];
-        ssize_t got = getrandom(bytes, sizeof bytes, 0);
-        QO_ASSERT(got == (ssize_t)sizeof bytes);
-        hash_hex(bytes_make(bytes, sizeof bytes), lease->request_id);
+        entropy_hex(lease->request_id, sizeof lease->request_id);
     }
     struct qo_request *take = qo_request_new("consumer.take", QO_EFFECT_WRITE);
     (void)qo_request_set_text(take, "name", out->relay->name);

@@ -15,6 +15,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/entropy.h"
 #include "files/path.h"
 #include "link_state.h"
 #include "links/incarnations.h"
@@ -284,9 +285,9 @@ a_proof_is_valid_for_one_connection_and_role(void **state)
     struct hello hello = valid_hello();
     uint8_t dial[HELLO_BYTES], accept[HELLO_BYTES];
     (void)state;
-    hello_random(hello.nonce, sizeof hello.nonce);
+    entropy_fill(hello.nonce, sizeof hello.nonce);
     hello_write(&hello, dial);
-    hello_random(hello.nonce, sizeof hello.nonce);
+    entropy_fill(hello.nonce, sizeof hello.nonce);
     hello_write(&hello, accept);
     struct sha256 proof = hello_prove(bytes_text("s"), true, dial, accept, BYTES_NONE);
     struct sha256 same = hello_prove(bytes_text("s"), true, dial, accept, BYTES_NONE);

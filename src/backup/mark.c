@@ -10,9 +10,9 @@
 #include <unistd.h>
 
 #include "common/assert.h"
+#include "common/directory.h"
 #include "common/hash.h"
 #include "common/moment.h"
-#include "sync.h"
 
 enum { TEXT_SIZE = 160 };
 
@@ -85,5 +85,5 @@ mark_write(const struct segment *segment, int64_t time)
     /* If the directory were not synced, a crash could bring back an older mark. A restore tolerates
      * missing entries after the mark, so it would not notice damage to the entries between the
      * older mark and this one. */
-    return written && rename(part, path) == 0 && sync_directory(segment->directory);
+    return written && rename(part, path) == 0 && directory_sync(segment->directory);
 }

@@ -10,8 +10,8 @@
 
 #include "backup/series.h"
 #include "common/assert.h"
+#include "common/directory.h"
 #include "mark.h"
-#include "sync.h"
 
 static void
 segment_path(const struct segment *segment, bool ended, char out[SERIES_PATH_MAX])
@@ -52,7 +52,7 @@ segment_begin(struct segment *segment)
     segment->size = segment->synced_size = 0;
     segment_path(segment, false, path);
     int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    if (fd >= 0 && !sync_directory(segment->directory)) {
+    if (fd >= 0 && !directory_sync(segment->directory)) {
         int error = errno;
         (void)close(fd);
         errno = error;
@@ -197,5 +197,5 @@ segment_end(struct segment *segment)
      * again. */
     (void)close(segment->fd);
     segment->fd = -1;
-    return sync_directory(segment->directory);
+    return directory_sync(segment->directory);
 }

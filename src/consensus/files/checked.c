@@ -8,21 +8,11 @@
 #include <unistd.h>
 
 #include "common/assert.h"
+#include "common/directory.h"
 #include "common/hash.h"
 #include "files/path.h"
 
 enum { HEAD_BYTES = 8 };
-
-bool
-checked_sync_directory(const char *path)
-{
-    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    bool synced = fd >= 0 && fsync(fd) == 0;
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-    return synced;
-}
 
 bool
 checked_write(const char *directory, const char *name, uint32_t magic, struct bytes content)
@@ -42,7 +32,7 @@ checked_write(const char *directory, const char *name, uint32_t magic, struct by
     bool written = write(fd, head, sizeof head) == (ssize_t)sizeof head &&
                    write(fd, content.data, content.size) == (ssize_t)content.size && fsync(fd) == 0;
     written = close(fd) == 0 && written;
-    return written && rename(fresh, path) == 0 && checked_sync_directory(directory);
+    return written && rename(fresh, path) == 0 && directory_sync(directory);
 }
 
 void

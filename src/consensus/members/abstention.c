@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "common/assert.h"
+#include "common/directory.h"
 #include "common/log.h"
 #include "files/checked.h"
 #include "files/path.h"
@@ -34,7 +35,7 @@ abstention_erase(const char *directory)
 {
     char path[QO_PATH_MAX];
     path_in(directory, file_name, path);
-    return tree_remove(path) && checked_sync_directory(directory);
+    return tree_remove(path) && directory_sync(directory);
 }
 
 static void

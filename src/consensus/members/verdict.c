@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "common/assert.h"
-#include "files/checked.h"
+#include "common/directory.h"
 #include "files/path.h"
 #include "files/trees.h"
 #include "start/reason.h"
@@ -28,7 +28,7 @@ record_verdict(const char *directory)
     bool is_synced = fsync(file) == 0;
     (void)close(file);
     path_in(directory, "store", path);
-    return is_synced && checked_sync_directory(path);
+    return is_synced && directory_sync(path);
 }
 
 void

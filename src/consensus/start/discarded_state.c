@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "common/assert.h"
+#include "common/directory.h"
 #include "consensus/consensus.h"
-#include "files/checked.h"
 #include "files/path.h"
 #include "files/trees.h"
 #include "log/log.h"
@@ -82,7 +82,7 @@ consensus_discard_state(const char *directory, char *text_out)
         return false;
     }
     abstention_record(directory);
-    if (rename(store, discarded) != 0 || !checked_sync_directory(directory)) {
+    if (rename(store, discarded) != 0 || !directory_sync(directory)) {
         return write_reason(text_out, "cannot rename %.300s: %s", store, strerror(errno));
     }
     return true;
@@ -93,7 +93,7 @@ discarded_state_remove(const char *directory)
 {
     char discarded[QO_PATH_MAX];
     path_in(directory, discarded_name, discarded);
-    if (!tree_remove(discarded) || !checked_sync_directory(directory)) {
+    if (!tree_remove(discarded) || !directory_sync(directory)) {
         qo_fatal(FATAL_STORAGE, "cannot remove %s: %s", discarded, strerror(errno));
     }
 }

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "common/directory.h"
 #include "consensus/consensus.h"
 #include "files/path.h"
 #include "files/trees.h"
@@ -25,9 +26,8 @@ consensus_prepare_install(const char *directory, struct bytes start)
     char incoming[QO_PATH_MAX], ready[QO_PATH_MAX];
     path_in(directory, INCOMING_DIRECTORY, incoming);
     path_in(directory, READY_DIRECTORY, ready);
-    return checked_write(incoming, start_name, start_magic, start) &&
-           checked_sync_directory(incoming) && rename(incoming, ready) == 0 &&
-           checked_sync_directory(directory);
+    return checked_write(incoming, start_name, start_magic, start) && directory_sync(incoming) &&
+           rename(incoming, ready) == 0 && directory_sync(directory);
 }
 
 bool

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "common/assert.h"
+#include "common/directory.h"
 #include "discarded_state.h"
 #include "fetched_state.h"
 #include "files/checked.h"
@@ -105,7 +106,7 @@ create_new_log(void *context, const struct log_base *base)
         qo_fatal(failure.reason, "%s: %s", temporary, failure.text);
     }
     log_disk_close(disk, NULL, NULL);
-    if (rename(temporary, path) != 0 || !checked_sync_directory(install->ready)) {
+    if (rename(temporary, path) != 0 || !directory_sync(install->ready)) {
         end_process("create", path);
     }
 }
@@ -120,8 +121,8 @@ replace_part(void *context, enum install_part part)
     }
     path_in(install->ready, part_names[part], from);
     path_in(install->directory, part_names[part], to);
-    if (!tree_remove(to) || rename(from, to) != 0 || !checked_sync_directory(install->directory) ||
-        !checked_sync_directory(install->ready)) {
+    if (!tree_remove(to) || rename(from, to) != 0 || !directory_sync(install->directory) ||
+        !directory_sync(install->ready)) {
         end_process("replace", to);
     }
 }
@@ -131,7 +132,7 @@ remove_leftovers(void *context)
 {
     const struct install *install = context;
     discarded_state_remove(install->directory);
-    if (!tree_remove(install->ready) || !checked_sync_directory(install->directory)) {
+    if (!tree_remove(install->ready) || !directory_sync(install->directory)) {
         end_process("remove", install->ready);
     }
 }
@@ -143,7 +144,7 @@ return_to_incoming(void *context)
     char incoming[QO_PATH_MAX];
     path_in(install->directory, INCOMING_DIRECTORY, incoming);
     if (!tree_remove(incoming) || rename(install->ready, incoming) != 0 ||
-        !checked_sync_directory(install->directory)) {
+        !directory_sync(install->directory)) {
         end_process("rename", install->ready);
     }
 }

@@ -107,7 +107,7 @@ sync_parent(const char *directory)
     } else {
         slash[slash == parent ? 1 : 0] = '\0';
     }
-    return checked_sync_directory(parent);
+    return directory_sync(parent);
 }
 
 /* Writes the identity last, because a directory counts as a node directory once it has that

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/assert.h"
+#include "common/directory.h"
 #include "common/entropy.h"
 #include "discarded_state.h"
 #include "fetched_state.h"
@@ -143,7 +144,7 @@ remove_marker(const char *directory, const char *name)
 {
     char path[QO_PATH_MAX];
     path_in(directory, name, path);
-    return tree_remove(path) && checked_sync_directory(directory);
+    return tree_remove(path) && directory_sync(directory);
 }
 
 bool

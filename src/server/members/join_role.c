@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "common/assert.h"
+#include "common/directory.h"
 #include "common/limits.h"
 
 enum { ROLE_PATH_SIZE = QO_PATH_MAX + 16 };
@@ -34,18 +35,6 @@ write_synced(const char *path, const char *line)
     return fclose(file) == 0 && written;
 }
 
-static bool
-sync_directory(const char *directory)
-{
-    int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0) {
-        return false;
-    }
-    bool synced = fsync(fd) == 0;
-    (void)close(fd);
-    return synced;
-}
-
 bool
 join_role_write(const char *directory, enum join_role role)
 {
@@ -58,7 +47,7 @@ join_role_write(const char *directory, enum join_role role)
         errno = reason;
         return false;
     }
-    return sync_directory(directory);
+    return directory_sync(directory);
 }
 
 enum join_role

@@ -3,7 +3,6 @@
 
 #include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
@@ -74,11 +73,9 @@ sync_parent_directory(const char *path)
     QO_PRE(end != NULL && end - path <= QO_PATH_MAX);
     memcpy(parent, path, (size_t)(end - path));
     parent[end - path] = '\0';
-    int fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0 || fsync(fd) != 0) {
+    if (!directory_sync(parent)) {
         qo_fatal(FATAL_STORAGE, "cannot sync directory %s: %s", parent, strerror(errno));
     }
-    close(fd);
 }
 
 bool

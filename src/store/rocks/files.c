@@ -29,17 +29,6 @@ file_path(const char *directory, const char *name, bool part)
     return path;
 }
 
-static bool
-files_sync_directory(const char *directory)
-{
-    int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    bool synced = fd >= 0 && fsync(fd) == 0;
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-    return synced;
-}
-
 /* -- Reading ------------------------------------------------------------------------------- */
 
 bool
@@ -156,7 +145,7 @@ files_finish(const char *directory, const char *name)
     if (fd >= 0) {
         (void)close(fd);
     }
-    return synced && rename(part.text, whole.text) == 0 && files_sync_directory(directory);
+    return synced && rename(part.text, whole.text) == 0 && directory_sync(directory);
 }
 
 bool
@@ -189,5 +178,5 @@ files_move(const char *from, const char *to)
     const char *end = strrchr(to, '/');
     QO_PRE(end != NULL && end - to <= QO_PATH_MAX);
     (void)snprintf(parent, sizeof parent, "%.*s", (int)(end - to), to);
-    return rename(from, to) == 0 && files_sync_directory(parent);
+    return rename(from, to) == 0 && directory_sync(parent);
 }

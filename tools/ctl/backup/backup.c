@@ -17,6 +17,7 @@
 #include "cluster/members.h"
 #include "commands.h"
 #include "common/clock.h"
+#include "common/directory.h"
 #include "failures.h"
 #include "output.h"
 #include "tools/json.h"
@@ -156,12 +157,7 @@ sync_parent(const char *path)
 {
     char parent[PATH_SIZE];
     (void)snprintf(parent, sizeof parent, "%s", path);
-    int directory = open(dirname(parent), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    bool is_durable = directory >= 0 && fsync(directory) == 0;
-    if (directory >= 0) {
-        (void)close(directory);
-    }
-    return is_durable;
+    return directory_sync(dirname(parent));
 }
 
 /* Gives the complete file its final name. Makes its content and its name durable. */

@@ -24,7 +24,4 @@ void checked_keep(const char *directory, const char *name, uint32_t magic, struc
 bool checked_read(const char *directory, const char *name, uint32_t magic,
                   uint8_t file[CHECKED_BYTES_MAX], struct bytes *content_out);
 
-/* Makes the names in a directory durable, after files were created, renamed or removed. */
-bool checked_sync_directory(const char *path);
-
 #endif

@@ -22,6 +22,12 @@ bytes_compare(struct bytes a, struct bytes b)
     return a.size < b.size ? -1 : a.size > b.size;
 }
 
+int
+bytes_compare_items(const void *a, const void *b)
+{
+    return bytes_compare(*(const struct bytes *)a, *(const struct bytes *)b);
+}
+
 void *
 mem_alloc(size_t size)
 {

@@ -45,17 +45,11 @@ compute_match(const struct feed_filter *filter, const struct definition *definit
     return match;
 }
 
-static int
-compare_order_ids(const void *a, const void *b)
-{
-    return bytes_compare(*(const struct bytes *)a, *(const struct bytes *)b);
-}
-
 static bool
 names_order(const struct feed_filter *filter, struct bytes id)
 {
-    return filter->orders == NULL ||
-           bsearch(&id, filter->orders, filter->orders_count, sizeof id, compare_order_ids) != NULL;
+    return filter->orders == NULL || bsearch(&id, filter->orders, filter->orders_count, sizeof id,
+                                             bytes_compare_items) != NULL;
 }
 
 static bool

@@ -373,17 +373,12 @@ read_names(struct cursor *cursor, struct arena *arena)
     return (struct consumer_names){present, count, names};
 }
 
-static int
-compare_names(const void *a, const void *b)
-{
-    return bytes_compare(*(const struct bytes *)a, *(const struct bytes *)b);
-}
-
 bool
 consumer_names_accept(const struct consumer_names *names, struct bytes name)
 {
-    return !names->present || (names->count > 0 && bsearch(&name, names->names, names->count,
-                                                           sizeof name, compare_names) != NULL);
+    return !names->present ||
+           (names->count > 0 &&
+            bsearch(&name, names->names, names->count, sizeof name, bytes_compare_items) != NULL);
 }
 
 /* -- Filters ------------------------------------------------------------------------------- */

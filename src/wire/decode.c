@@ -250,18 +250,12 @@ decode_consistency(struct decoding *d, const struct wire_param *param,
     return true;
 }
 
-static int
-compare_names(const void *a, const void *b)
-{
-    return bytes_compare(*(const struct bytes *)a, *(const struct bytes *)b);
-}
-
 /* Sorts the names and removes duplicates. Returns how many names remain. */
 static uint32_t
 make_set(struct bytes *names, uint32_t count)
 {
     uint32_t kept = 0;
-    qsort(names, count, sizeof *names, compare_names);
+    qsort(names, count, sizeof *names, bytes_compare_items);
     for (uint32_t i = 0; i < count; i++) {
         if (kept == 0 || !bytes_equal(names[kept - 1], names[i])) {
             names[kept++] = names[i];

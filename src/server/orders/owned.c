@@ -219,12 +219,6 @@ insert_head(struct heads *heads, struct head head)
     heads->count += heads->count < heads->max;
 }
 
-static int
-compare_ids(const void *a, const void *b)
-{
-    return bytes_compare(*(const struct bytes *)a, *(const struct bytes *)b);
-}
-
 /* Returns false if the owner has more orders than one request may read, or more than there are
  * events to read. */
 static bool
@@ -240,8 +234,8 @@ find_heads(struct reading *reading, const struct feed_filter *filter, struct hea
     owned_begin(&owned, reading, filter->machines[0], &start);
     while (owned_next(&owned, &id, &record) && ++found <= most) {
         if (record.seq >= filter->from_seq &&
-            (filter->orders == NULL ||
-             bsearch(&id, filter->orders, filter->orders_count, sizeof id, compare_ids) != NULL)) {
+            (filter->orders == NULL || bsearch(&id, filter->orders, filter->orders_count, sizeof id,
+                                               bytes_compare_items) != NULL)) {
             uint64_t seq = feed_next_of_order(reading->view, id, filter->from_seq);
             insert_head(heads, (struct head){seq, arena_copy(&reading->job->arena, id)});
         }

@@ -111,16 +111,10 @@ movements_next(struct movements *movements)
     return true;
 }
 
-static int
-compare_filter_items(const void *a, const void *b)
-{
-    return bytes_compare(*(const struct bytes *)a, *(const struct bytes *)b);
-}
-
 static bool
 filter_has(const struct bytes *filter, size_t count, struct bytes item)
 {
-    return bsearch(&item, filter, count, sizeof item, compare_filter_items) != NULL;
+    return bsearch(&item, filter, count, sizeof item, bytes_compare_items) != NULL;
 }
 
 bool

@@ -69,12 +69,6 @@ plan_formula(void *context, const struct probe_assignment *assignment)
     }
 }
 
-static int
-compare_roles(const void *a, const void *b)
-{
-    return bytes_compare(*(const struct bytes *)a, *(const struct bytes *)b);
-}
-
 static struct machine_sender
 sender_with_all_roles(const struct machine *machine, struct arena *arena)
 {
@@ -89,7 +83,7 @@ sender_with_all_roles(const struct machine *machine, struct arena *arena)
             *next++ = given.list[i];
         }
     }
-    qsort(roles, count, sizeof *roles, compare_roles);
+    qsort(roles, count, sizeof *roles, bytes_compare_items);
     return (struct machine_sender){roles, count, .is_owner = false};
 }
 

@@ -43,6 +43,8 @@ bytes_equal(struct bytes a, struct bytes b)
 
 /* Like memcmp(); a prefix sorts first. */
 int bytes_compare(struct bytes a, struct bytes b);
+/* The same for qsort() and bsearch() in an array of `struct bytes`. */
+int bytes_compare_items(const void *a, const void *b);
 
 /* Usage: printf("%.*s", BYTES_FORMAT(b)) */
 #define BYTES_FORMAT(b) (int)(b).size, (const char *)(b).data

@@ -1,17 +1,16 @@
 /* qo_consume() of quorder.h: leases events of a consumer, calls the handler for each event, and
  * reports the results. Until a lease ends, no other worker gets its events. Thread: the caller's.
- * Each call of qo_consume() has a second thread, which runs renew_leases(). */
-#include <errno.h>
+ * Each call of qo_consume() has a second thread (renewal.h). */
+#include <poll.h>
 #include <pthread.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "client.h"
+#include "client/renewal.h"
 #include "common/assert.h"
 #include "common/clock.h"
 #include "common/entropy.h"
 #include "requests/params.h"
-#include "wire/reader.h"
 #include "wire/writer.h"
 
 struct worker {
@@ -19,13 +18,7 @@ struct worker {
     const char *name; /* The name of the consumer. */
     qo_event_fn handler;
     void *context;
-
-    pthread_mutex_t mutex;
-    pthread_cond_t changed;
-    /* Guarded by the mutex. */
-    char lease[QO_REQUEST_ID_MAX + 1]; /* The lease to renew, or "" if there is none. */
-    uint32_t lease_ms;
-    bool ending;
+    struct renewal *renewal;
 };
 
 static struct qo_result *
@@ -35,107 +28,6 @@ call_consumer(const struct worker *worker, struct qo_request *request)
     struct qo_result *result = qo_call(worker->client, request);
     qo_request_free(request);
     return result;
-}
-
-/* Waits until `until_us` (monotonic) or until `changed` is signalled. The caller holds the mutex.
- */
-static void
-wait_until(struct worker *worker, int64_t until_us)
-{
-    const struct timespec until = clock_condition_until(until_us);
-    (void)pthread_cond_timedwait(&worker->changed, &worker->mutex, &until);
-}
-
-/* -- Renewing leases --------------------------------------------------------------------------- */
-
-/* Returns `lease_ms` from an answer to consumer.list that has exactly one consumer, or 0 if the
- * answer is invalid. */
-static uint32_t
-lease_ms_of(const struct qo_value *consumers)
-{
-    struct wire_reader reader = wire_reader_of(bytes_make(consumers->raw, consumers->raw_size));
-    uint32_t pairs = wire_read_array(&reader) == 1 ? wire_read_map(&reader) : 0;
-    for (; pairs > 0 && !reader.failed; pairs--) {
-        if (bytes_equal(wire_read_text(&reader), bytes_text("lease_ms"))) {
-            uint64_t lease_ms = wire_read_natural(&reader);
-            return lease_ms <= QO_CONSUMER_LEASE_MS_MAX ? (uint32_t)lease_ms : 0;
-        }
-        (void)wire_skip(&reader, NULL);
-    }
-    return 0;
-}
-
-/* Asks the cluster how long a lease of this consumer lasts, and stores it in `worker->lease_ms`.
- * Sets `code_out` to the code of the call. */
-static enum qo_outcome
-read_lease_time(struct worker *worker, enum qo_code *code_out)
-{
-    struct qo_value consumers = {0};
-    struct qo_result *result =
-        call_consumer(worker, qo_request_new("consumer.list", QO_EFFECT_NONE));
-    enum qo_outcome outcome = qo_result_outcome(result);
-    *code_out = qo_result_code(result);
-    if (outcome == QO_OUTCOME_OK && qo_result_value(result, "consumers", &consumers)) {
-        uint32_t lease_ms = lease_ms_of(&consumers);
-        (void)pthread_mutex_lock(&worker->mutex);
-        worker->lease_ms =
-            lease_ms < QO_CONSUMER_LEASE_MS_MIN ? QO_CONSUMER_LEASE_MS_MIN : lease_ms;
-        (void)pthread_mutex_unlock(&worker->mutex);
-    }
-    qo_result_free(result);
-    return outcome;
-}
-
-static void
-renew_lease(struct worker *worker, const char *lease)
-{
-    struct qo_request *renew = qo_request_new("consumer.renew", QO_EFFECT_WRITE);
-    (void)qo_request_set_text(renew, "lease", lease);
-    struct qo_result *result = call_consumer(worker, renew);
-    bool lost = qo_result_code(result) == QO_CODE_NOT_FOUND;
-    qo_result_free(result);
-    if (lost) {
-        enum qo_code code;
-        (void)read_lease_time(worker, &code); /* `lease_ms` may have been reduced. */
-    }
-}
-
-static void *
-renew_leases(void *context)
-{
-    struct worker *worker = context;
-    char lease[sizeof worker->lease] = "";
-    int64_t due_us = 0;
-    (void)pthread_mutex_lock(&worker->mutex);
-    while (!worker->ending) {
-        int64_t now_us = clock_monotonic_us();
-        if (strcmp(lease, worker->lease) != 0) {
-            memcpy(lease, worker->lease, sizeof lease);
-            due_us = now_us + worker->lease_ms * INT64_C(1000) / 3;
-        } else if (lease[0] == '\0') {
-            (void)pthread_cond_wait(&worker->changed, &worker->mutex);
-        } else if (now_us < due_us) {
-            wait_until(worker, due_us);
-        } else {
-            (void)pthread_mutex_unlock(&worker->mutex);
-            renew_lease(worker, lease);
-            (void)pthread_mutex_lock(&worker->mutex);
-            due_us = now_us + worker->lease_ms * INT64_C(1000) / 3;
-        }
-    }
-    (void)pthread_mutex_unlock(&worker->mutex);
-    return NULL;
-}
-
-/* Sets the lease to renew, or none if `lease` is "". */
-static void
-set_lease(struct worker *worker, const char *lease)
-{
-    QO_PRE(strlen(lease) < sizeof worker->lease);
-    (void)pthread_mutex_lock(&worker->mutex);
-    (void)snprintf(worker->lease, sizeof worker->lease, "%s", lease);
-    (void)pthread_cond_signal(&worker->changed);
-    (void)pthread_mutex_unlock(&worker->mutex);
 }
 
 /* -- Events ------------------------------------------------------------------------------------ */
@@ -186,10 +78,10 @@ take_events(struct worker *worker, int64_t end_us, enum qo_code *code_out)
             entropy_hex(request_id, sizeof request_id);
         }
         if (pauses) {
-            int64_t until_us = now_us + QO_CLIENT_CONSUMER_STOPPED_MS * INT64_C(1000);
-            (void)pthread_mutex_lock(&worker->mutex);
-            wait_until(worker, until_us < end_us ? until_us : end_us);
-            (void)pthread_mutex_unlock(&worker->mutex);
+            int64_t left_ms = (end_us - now_us) / 1000 + 1;
+            (void)poll(NULL, 0,
+                       left_ms < QO_CLIENT_CONSUMER_STOPPED_MS ? (int)left_ms
+                                                               : QO_CLIENT_CONSUMER_STOPPED_MS);
         }
     }
 }
@@ -262,10 +154,10 @@ handle_lease(struct worker *worker, const struct qo_result *taken)
         return QO_CODE_PROTOCOL;
     }
     const struct qo_event **failed = mem_alloc(count * sizeof(struct qo_event *));
-    set_lease(worker, lease.text);
+    renewal_set_lease(worker->renewal, lease.text);
     size_t handled = handle_events(worker, events, count, failed, &failed_count);
     enum qo_code code = report_events(worker, lease.text, handled, failed, failed_count);
-    set_lease(worker, "");
+    renewal_set_lease(worker->renewal, "");
     mem_free(failed);
     return code;
 }
@@ -294,33 +186,25 @@ handle_leases(struct worker *worker, uint32_t wait_ms)
 }
 
 static enum qo_code
-run_worker(struct worker *worker, uint32_t wait_ms)
+start_renewal(struct worker *worker, int64_t end_us)
 {
-    pthread_t thread;
-    enum qo_code code = QO_CODE_OK;
-    int64_t end_us = end_of_wait(wait_ms);
-    enum qo_outcome outcome;
-    while ((outcome = read_lease_time(worker, &code)) != QO_OUTCOME_OK) {
+    for (;;) {
+        struct qo_result *settings = renewal_read_settings(worker->client, worker->name);
+        enum qo_outcome outcome = qo_result_outcome(settings);
+        enum qo_code code = qo_result_code(settings);
+        if (outcome == QO_OUTCOME_OK) {
+            worker->renewal = renewal_start(worker->client, worker->name, settings);
+            code = worker->renewal != NULL ? QO_CODE_OK : QO_CODE_LOCAL_OVERLOADED;
+        }
+        qo_result_free(settings);
         /* QO_CODE_BAD_REQUEST needs its own check: if the library rejects a request without sending
          * it, the outcome is not QO_OUTCOME_REFUSED. */
-        if (outcome == QO_OUTCOME_REFUSED || code == QO_CODE_BAD_REQUEST ||
-            code == QO_CODE_CLOSED || code == QO_CODE_WRONG_CLUSTER ||
-            clock_monotonic_us() >= end_us) {
+        if (outcome == QO_OUTCOME_OK || outcome == QO_OUTCOME_REFUSED ||
+            code == QO_CODE_BAD_REQUEST || code == QO_CODE_CLOSED ||
+            code == QO_CODE_WRONG_CLUSTER || clock_monotonic_us() >= end_us) {
             return code;
         }
     }
-    int error = pthread_create(&thread, NULL, renew_leases, worker);
-    if (error != 0) {
-        errno = error;
-        return QO_CODE_LOCAL_OVERLOADED;
-    }
-    code = handle_leases(worker, wait_ms);
-    (void)pthread_mutex_lock(&worker->mutex);
-    worker->ending = true;
-    (void)pthread_cond_signal(&worker->changed);
-    (void)pthread_mutex_unlock(&worker->mutex);
-    (void)pthread_join(thread, NULL);
-    return code;
 }
 
 enum qo_code
@@ -333,19 +217,15 @@ qo_consume(struct qo_client *client, const char *name, qo_event_fn handler, void
     }
     QO_PRE(!pthread_equal(pthread_self(), client->thread));
     struct worker worker = {.client = client, .name = name, .handler = handler, .context = context};
-    pthread_condattr_t monotonic;
-    (void)pthread_condattr_init(&monotonic);
-    (void)pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-    (void)pthread_cond_init(&worker.changed, &monotonic);
-    (void)pthread_condattr_destroy(&monotonic);
-    (void)pthread_mutex_init(&worker.mutex, NULL);
     /* Makes qo_client_close() wait until this thread has called inbox_leave(). */
     inbox_enter(&client->inbox);
     inbox_unlock(&client->inbox);
-    enum qo_code code = run_worker(&worker, wait_ms);
+    enum qo_code code = start_renewal(&worker, end_of_wait(wait_ms));
+    if (worker.renewal != NULL) {
+        code = handle_leases(&worker, wait_ms);
+        renewal_stop(worker.renewal);
+    }
     inbox_lock(&client->inbox);
     inbox_leave(&client->inbox);
-    (void)pthread_mutex_destroy(&worker.mutex);
-    (void)pthread_cond_destroy(&worker.changed);
     return code;
 }

@@ -26,6 +26,6 @@ add_dependencies(mutants qo_believing_player)
 set_target_properties(qo_believing_player PROPERTIES OUTPUT_NAME believing_player)
 target_compile_definitions(qo_believing_player PRIVATE QO_MUTANT_BELIEVE_REFUSALS)
 target_include_directories(qo_believing_player PRIVATE "${PROJECT_SOURCE_DIR}/include"
-    "${PROJECT_SOURCE_DIR}/src/client")
+    "${PROJECT_SOURCE_DIR}/src/client" "${PROJECT_SOURCE_DIR}/src/client/include")
 target_link_libraries(qo_believing_player PRIVATE qo_flags qo_tools qo_tls qo_wire qo_common
     PkgConfig::JANSSON Threads::Threads)

@@ -5,8 +5,7 @@
  * while the program runs, so the program may take any time. If this process dies, the lease expires
  * and another worker gets the event.
  *
- * Thread: main, except renew_lease(). If the consumer has a `concurrency`, further threads also run
- * handle_events().
+ * Thread: main. If the consumer has a `concurrency`, further threads also run handle_events().
  */
 #include <errno.h>
 #include <pthread.h>
@@ -17,6 +16,7 @@
 #include <sys/wait.h>
 
 #include "calls.h"
+#include "client/renewal.h"
 #include "commands.h"
 #include "common/assert.h"
 #include "common/clock.h"
@@ -40,67 +40,6 @@ enum {
     /* After this time, such a lease is ended early. This limits what a crash repeats. */
     BATCH_MS = 1000,
 };
-
-/* -- Renewing -------------------------------------------------------------------------------- */
-
-struct renewal {
-    struct qo_client *client;
-    const char *consumer, *lease;
-    int64_t every_us;
-    pthread_t thread;
-    pthread_mutex_t mutex;
-    pthread_cond_t changed;
-    bool ended;
-};
-
-/* Renews the lease until end_renewal(), on a separate thread. A failure needs no message: if the
- * lease is lost, end_lease() reports it. */
-static void *
-renew_lease(void *context)
-{
-    struct renewal *renewal = context;
-    (void)pthread_mutex_lock(&renewal->mutex);
-    while (!renewal->ended) {
-        struct timespec until = clock_condition_until(clock_monotonic_us() + renewal->every_us);
-        if (pthread_cond_timedwait(&renewal->changed, &renewal->mutex, &until) != ETIMEDOUT) {
-            continue;
-        }
-        (void)pthread_mutex_unlock(&renewal->mutex);
-        struct qo_request *request = qo_request_new("consumer.renew", QO_EFFECT_WRITE);
-        (void)qo_request_set_text(request, "name", renewal->consumer);
-        (void)qo_request_set_text(request, "lease", renewal->lease);
-        qo_result_free(qo_call(renewal->client, request));
-        qo_request_free(request);
-        (void)pthread_mutex_lock(&renewal->mutex);
-    }
-    (void)pthread_mutex_unlock(&renewal->mutex);
-    return NULL;
-}
-
-static void
-begin_renewal(struct renewal *renewal)
-{
-    pthread_condattr_t attributes;
-    (void)pthread_condattr_init(&attributes);
-    (void)pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
-    (void)pthread_cond_init(&renewal->changed, &attributes);
-    (void)pthread_condattr_destroy(&attributes);
-    (void)pthread_mutex_init(&renewal->mutex, NULL);
-    int error = pthread_create(&renewal->thread, NULL, renew_lease, renewal);
-    QO_ASSERT(error == 0);
-}
-
-static void
-end_renewal(struct renewal *renewal)
-{
-    (void)pthread_mutex_lock(&renewal->mutex);
-    renewal->ended = true;
-    (void)pthread_cond_signal(&renewal->changed);
-    (void)pthread_mutex_unlock(&renewal->mutex);
-    (void)pthread_join(renewal->thread, NULL);
-    (void)pthread_cond_destroy(&renewal->changed);
-    (void)pthread_mutex_destroy(&renewal->mutex);
-}
 
 /* -- Events ---------------------------------------------------------------------------------- */
 
@@ -183,7 +122,7 @@ run_program(const struct ctl *ctl, json_t *event, char error_out[QO_CONSUMER_ERR
 
 struct consuming {
     struct ctl *ctl;
-    int64_t renew_us;
+    struct renewal *renewal;
     uint64_t count, idle_ms, concurrency;
     bool has_failed; /* The program has failed for an event. The worker continues anyway. */
 };
@@ -297,14 +236,10 @@ process_lease(struct consuming *consuming, const struct qo_result *taken, json_t
                           .mutex = PTHREAD_MUTEX_INITIALIZER,
                           .schedule = schedule_new(events, count),
                           .failed = json_array()};
-    struct renewal renewal = {.client = ctl->client,
-                              .consumer = ctl->arguments[0],
-                              .lease = json_string_value(id),
-                              .every_us = consuming->renew_us};
     read_concurrency(consuming, concurrency);
-    begin_renewal(&renewal);
+    renewal_set_lease(consuming->renewal, json_string_value(id));
     handle_on_threads(&lease, consuming->concurrency);
-    end_renewal(&renewal);
+    renewal_set_lease(consuming->renewal, "");
     consuming->count += lease.count;
     consuming->has_failed = consuming->has_failed || json_array_size(lease.failed) > 0;
     /* Without a report, the lease expires, and another worker gets the events. */
@@ -318,9 +253,9 @@ process_lease(struct consuming *consuming, const struct qo_result *taken, json_t
 
 /* -- The worker ------------------------------------------------------------------------------ */
 
-/* Reads the duration of the consumer's leases. A lease is renewed after a third of this time. */
+/* Reads the consumer's settings, and starts the renewal. Returns the exit status. */
 static int
-read_lease_length(struct consuming *consuming)
+start_consuming(struct consuming *consuming)
 {
     struct ctl *ctl = consuming->ctl;
     struct qo_request *request = qo_request_new("consumer.list", QO_EFFECT_NONE);
@@ -329,8 +264,8 @@ read_lease_length(struct consuming *consuming)
     int status = ctl_check_result(ctl, result);
     if (status == EXIT_OK) {
         json_t *consumers = json_of_key(result, "consumers");
-        json_t *lease_ms = json_object_get(json_array_get(consumers, 0), "lease_ms");
-        consuming->renew_us = json_integer_value(lease_ms) * 1000 / 3;
+        consuming->renewal = renewal_start(ctl->client, ctl->arguments[0], result);
+        QO_ASSERT(consuming->renewal != NULL);
         read_concurrency(consuming, json_object_get(json_array_get(consumers, 0), "concurrency"));
         json_decref(consumers);
     }
@@ -429,13 +364,16 @@ run_consumer_run(struct ctl *ctl)
         return EXIT_ERROR;
     }
     signals_block();
-    int status = read_lease_length(&consuming);
+    int status = start_consuming(&consuming);
     while (status == EXIT_OK && continues(&consuming)) {
         struct qo_result *result =
             take_events(ctl, next_limit(&consuming), next_wait_ms(&consuming));
         status = ctl_check_result(ctl, result);
         status = status == EXIT_OK ? process_result(&consuming, result) : status;
         qo_result_free(result);
+    }
+    if (consuming.renewal != NULL) {
+        renewal_stop(consuming.renewal);
     }
     return status == EXIT_OK && consuming.has_failed ? EXIT_ERROR : status;
 }

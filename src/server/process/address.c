@@ -60,14 +60,15 @@ sockaddr_size(const struct sockaddr_storage *where)
     return where->ss_family == AF_INET6 ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in);
 }
 
-int
-address_listen(const struct sockaddr_storage *where)
+/* Returns a bound socket, or a negative errno. */
+static int
+open_socket(const struct sockaddr_storage *where, bool listens)
 {
     const int yes = 1;
     int fd = socket(where->ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) != 0 ||
         bind(fd, (const struct sockaddr *)where, sockaddr_size(where)) != 0 ||
-        listen(fd, ADDRESS_BACKLOG) != 0) {
+        (listens && listen(fd, ADDRESS_BACKLOG) != 0)) {
         int why = errno;
         if (fd >= 0) {
             (void)close(fd);
@@ -75,6 +76,12 @@ address_listen(const struct sockaddr_storage *where)
         return -why;
     }
     return fd;
+}
+
+int
+address_listen(const struct sockaddr_storage *where)
+{
+    return open_socket(where, true);
 }
 
 bool
@@ -106,7 +113,8 @@ address_can_listen(const char *address, char *why_out)
     if (!address_resolve(address, &where, why_out)) {
         return false;
     }
-    int fd = address_listen(&where);
+    /* If this socket listened, a waiting client could connect to it, and would then be reset. */
+    int fd = open_socket(&where, false);
     if (fd >= 0) {
         (void)close(fd);
         return true;
@@ -118,7 +126,7 @@ address_can_listen(const char *address, char *why_out)
 bool
 address_reserve_port(const char *address, char *out, char *why_out)
 {
-    const int yes = 1, host_size = (int)(strrchr(address, ':') - address);
+    const int host_size = (int)(strrchr(address, ':') - address);
     struct sockaddr_storage where;
     (void)snprintf(out, QO_ADDRESS_MAX + 1, "%.*s:65535", host_size, address);
     if (!address_valid(out, why_out)) {
@@ -133,11 +141,9 @@ address_reserve_port(const char *address, char *out, char *why_out)
     socklen_t size = sockaddr_size(&where);
     *port = 0;
     /* This socket stays open and never listens, so address_listen() can bind the port too. */
-    int fd = socket(where.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) != 0 ||
-        bind(fd, (const struct sockaddr *)&where, size) != 0 ||
-        getsockname(fd, (struct sockaddr *)&where, &size) != 0) {
-        (void)snprintf(why_out, ADDRESS_WHY_MAX, "%s", strerror(errno));
+    int fd = open_socket(&where, false);
+    if (fd < 0 || getsockname(fd, (struct sockaddr *)&where, &size) != 0) {
+        (void)snprintf(why_out, ADDRESS_WHY_MAX, "%s", strerror(fd < 0 ? -fd : errno));
         if (fd >= 0) {
             (void)close(fd);
         }

@@ -1,6 +1,6 @@
 /*
- * read_json: parses the usual bodies of requests faster than jansson, which calls a function for
- * each byte. Thread: any.
+ * read_json: parses the usual bodies of requests. This second parser exists because jansson calls a
+ * function for each byte, which cost a tenth of the gateway's time for an event. Thread: any.
  */
 #ifndef GATE_HTTP_READ_JSON_H
 #define GATE_HTTP_READ_JSON_H

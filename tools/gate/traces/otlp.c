@@ -31,6 +31,7 @@ enum tag {
 };
 enum { STATUS_CODE_ERROR = 2 };
 
+/* Protobuf defines this format. The store's varint is private to its own format. */
 static void
 put_varint(struct buf *out, uint64_t value)
 {

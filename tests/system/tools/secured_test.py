@@ -84,6 +84,18 @@ class Secured(unittest.TestCase):
             printed = self.call(harness.LOCAL, "start", *self.place, "--access").splitlines()
             self.paste(*printed[1:], f"{CTL} machine list")
             self.paste(printed[1], f"{CTL} machine list", status=7)
+            self.assertIn(f"The leader is 127.0.0.1:{self.base + 1}.", printed[0])
+
+    def test_access_control_with_the_secret_in_a_flag(self):
+        (self.directory / "secret").write_text("s" * 64)
+        (self.directory / "secret").chmod(0o600)
+        printed = self.call(harness.LOCAL, "start", "--nodes", "1", *self.place,
+                            "--", "--secret-file", "secret")
+        root = f"{CTL} --secret-file secret"
+        self.paste(printed.splitlines()[1], f"{root} access put admin --may admin", f"{root} access on")
+        self.call(harness.LOCAL, "restart", "1")
+        self.assertIn("They require a token.", self.call(harness.LOCAL, "start", *self.place))
+        self.assertIn("hidden-by-access", self.call(harness.LOCAL, "status"))
 
     def test_the_commands_of_the_quickstart(self):
         quickstart = harness.ROOT / "cluster" / "quickstart"

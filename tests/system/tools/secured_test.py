@@ -97,6 +97,13 @@ class Secured(unittest.TestCase):
         self.assertIn("They require a token.", self.call(harness.LOCAL, "start", *self.place))
         self.assertIn("hidden-by-access", self.call(harness.LOCAL, "status"))
 
+    def test_restart_fails_if_another_cluster_has_the_port(self):
+        other = ("--data", self.directory / "other")
+        self.call(harness.LOCAL, "start", "--nodes", "1", "--tls", *other, "--base-port", str(self.base))
+        self.call(harness.LOCAL, "stop")
+        self.call(harness.LOCAL, "start", "--nodes", "1", "--tls", *self.place)
+        self.assertIn("node 1 exited", self.call(harness.LOCAL, "restart", "1", *other, status=1))
+
     def test_the_commands_of_the_quickstart(self):
         quickstart = harness.ROOT / "cluster" / "quickstart"
         printed = self.call(quickstart, *self.place)

@@ -28,6 +28,12 @@ json_natural(uint64_t value)
     return json_integer(value > INT64_MAX ? INT64_MAX : (json_int_t)value);
 }
 
+json_int_t
+json_integer_at(const json_t *object, const char *key)
+{
+    return json_integer_value(json_object_get(object, key));
+}
+
 void
 json_set(json_t *object, const char *key, json_t *value)
 {

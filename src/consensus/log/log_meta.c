@@ -29,12 +29,6 @@ log_pair_name(enum log_pair_kind kind)
     return "";
 }
 
-static uint64_t
-whole_blocks(uint64_t size)
-{
-    return (size + LOG_BLOCK - 1) / LOG_BLOCK * LOG_BLOCK;
-}
-
 static uint32_t
 checksum_of(const uint8_t *copy, uint64_t size)
 {
@@ -55,8 +49,8 @@ log_pair_encode(struct log_pair *pair, struct bytes content)
         memcpy(copy + LOG_PAIR_HEADER, content.data, content.size);
     }
     put_le32(copy, checksum_of(copy, content.size));
-    memset(copy + size, 0, whole_blocks(size) - size);
-    return whole_blocks(size);
+    memset(copy + size, 0, log_round_up(size) - size);
+    return log_round_up(size);
 }
 
 int
@@ -77,7 +71,7 @@ log_pair_create(const struct log_disk *disk, enum log_pair_kind kind, uint64_t c
                 struct bytes content)
 {
     struct log_pair pair = {.kind = kind,
-                            .copy_bytes = whole_blocks(LOG_PAIR_HEADER + content_max)};
+                            .copy_bytes = log_round_up(LOG_PAIR_HEADER + content_max)};
     int error = disk->create(disk->context, log_pair_name(kind), 2 * pair.copy_bytes, &pair.file);
     if (error == 0) {
         pair.copy = log_blocks_alloc(pair.copy_bytes, &pair.memory);

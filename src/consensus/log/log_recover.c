@@ -1,7 +1,6 @@
 /* Reads the segments when the log is opened, and finds the end of the log. See log.h, "The end of
  * the log", which also explains good and bad records, sequences and the mark. Thread: the loop,
  * before it runs. */
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -157,12 +156,6 @@ bytes_from(const struct walk *walk, uint64_t at)
     return bytes_make(walk->data + at, (size_t)(walk->log->root.segment_bytes - at));
 }
 
-static uint64_t
-next_block(uint64_t at)
-{
-    return (at + LOG_BLOCK - 1) / LOG_BLOCK * LOG_BLOCK;
-}
-
 /* Returns whether offset `at` has a good record that is the successor of the last record read. */
 static bool
 is_next_record(const struct walk *walk, uint64_t at, struct log_record *record_out)
@@ -253,7 +246,7 @@ scan_later_records(struct walk *walk, uint32_t segment, uint64_t at)
         walk->bad = segment;
         walk->bad_at = at;
     }
-    for (at = next_block(at); at < walk->log->root.segment_bytes; at += LOG_BLOCK) {
+    for (at = log_round_up(at); at < walk->log->root.segment_bytes; at += LOG_BLOCK) {
         struct log_record record;
         if (log_record_plausible(bytes_from(walk, at), walk->expected) &&
             log_record_decode(walk->seed, bytes_from(walk, at), &record)) {
@@ -274,7 +267,7 @@ walk_log_segment(struct walk *walk, uint32_t segment)
         /* The next record follows immediately. If it belongs to a later write, it starts at the
          * next block boundary. */
         if (!is_next_record(walk, at, &record)) {
-            uint64_t aligned = next_block(at);
+            uint64_t aligned = log_round_up(at);
             if (aligned == at || !is_next_record(walk, aligned, &record)) {
                 break;
             }
@@ -436,7 +429,7 @@ log_recover(struct log *log, uint64_t mark, struct log_failure *failure_out)
     }
     QO_POST(walk.last >= walk.base && walk.last >= log->root.snapshot_index);
     log->active = walk.tail;
-    log->position = next_block(walk.tail_at);
+    log->position = log_round_up(walk.tail_at);
     log->sequence = log->durable = walk.expected - 1;
     log->chain = walk.chain;
     log->index = walk.last;

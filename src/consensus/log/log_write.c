@@ -11,12 +11,6 @@ struct plan {
     uint64_t bytes; /* Whole blocks. */
 };
 
-static uint64_t
-whole_blocks(uint64_t size)
-{
-    return (size + LOG_BLOCK - 1) / LOG_BLOCK * LOG_BLOCK;
-}
-
 static struct plan
 plan_write(const struct log *log, uint64_t room)
 {
@@ -26,15 +20,15 @@ plan_write(const struct log *log, uint64_t room)
          request = request->next) {
         for (size_t i = request->written; i < request->count; i++) {
             uint64_t more = log_record_bytes(request->entries[i].data.size);
-            if (whole_blocks(bytes + more) > room) {
-                plan.bytes = whole_blocks(bytes);
+            if (log_round_up(bytes + more) > room) {
+                plan.bytes = log_round_up(bytes);
                 return plan;
             }
             bytes += more;
             plan.records++;
         }
     }
-    plan.bytes = whole_blocks(bytes);
+    plan.bytes = log_round_up(bytes);
     return plan;
 }
 
@@ -216,7 +210,7 @@ bool
 log_append_now(struct log *log, const struct log_entry *entry)
 {
     struct log_append request = {.entries = entry, .count = 1, .first_index = log->next_index};
-    uint64_t bytes = whole_blocks(log_record_bytes(entry->data.size));
+    uint64_t bytes = log_round_up(log_record_bytes(entry->data.size));
     QO_PRE(log->appended == 0 && !log->writing);
     QO_PRE(bytes <= log->root.segment_bytes - LOG_BLOCK);
     log->no_room = true; /* Prevents background work, because the loop does not run yet. */

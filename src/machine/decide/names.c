@@ -5,13 +5,6 @@
 
 #include "wire/reader.h"
 
-static int
-compare_names(const void *a, const void *b)
-{
-    const struct bytes *one = a, *other = b;
-    return bytes_compare(*one, *other);
-}
-
 bool
 names_read(struct bytes list, struct names *names)
 {
@@ -26,7 +19,7 @@ names_read(struct bytes list, struct names *names)
             return false;
         }
     }
-    qsort(names->sorted, names->count, sizeof names->sorted[0], compare_names);
+    qsort(names->sorted, names->count, sizeof names->sorted[0], bytes_compare_items);
     for (uint32_t i = 1; i < names->count; i++) {
         if (bytes_equal(names->sorted[i - 1], names->sorted[i])) {
             return false;

@@ -276,13 +276,6 @@ definition_find(const void *elements, size_t count, size_t size, struct bytes na
     return -1;
 }
 
-int
-definition_compare(const void *a, const void *b)
-{
-    const struct bytes *one = a, *other = b;
-    return bytes_compare(*one, *other);
-}
-
 bool
 definition_has_value(const struct definition *definition,
                      const struct definition_attribute *attribute, struct bytes value)

@@ -429,7 +429,5 @@ void definition_free(struct definition *definition);
 /* Returns the position of `name` in a sorted array of `count` elements of `size` bytes that begin
  * with a name, or -1. */
 int32_t definition_find(const void *elements, size_t count, size_t size, struct bytes name);
-/* Compares two elements that begin with a name, for qsort(). */
-int definition_compare(const void *a, const void *b);
 
 #endif

@@ -5,7 +5,7 @@
 #include "draft.h"
 
 struct encoded_rule {
-    struct bytes encoded; /* Must be the first field, because definition_compare() sorts by it. */
+    struct bytes encoded; /* Must be the first field, because bytes_compare_items() sorts by it. */
     uint32_t index;       /* The index in the draft's rules. */
 };
 
@@ -36,7 +36,7 @@ sort_rules(struct draft *draft, uint16_t *place_out)
     }
     buf_free(&scratch);
     if (count > 1) {
-        qsort(order, count, sizeof order[0], definition_compare);
+        qsort(order, count, sizeof order[0], bytes_compare_items);
     }
     definition->rules = mem_zalloc(count * sizeof definition->rules[0]);
     for (uint32_t i = 0; i < count; i++) {

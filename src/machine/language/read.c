@@ -150,7 +150,7 @@ read_names(struct draft *draft, struct pair pair, const char *what, uint32_t max
             names->sorted[count++] = (struct draft_name){key->text, key, key->next};
         }
     }
-    qsort(names->sorted, count, sizeof names->sorted[0], definition_compare);
+    qsort(names->sorted, count, sizeof names->sorted[0], bytes_compare_items);
     names->count = (uint16_t)count;
     names->in_source = arena_zalloc(draft->arena, (count + 1) * sizeof names->in_source[0]);
     uint32_t next = 0;

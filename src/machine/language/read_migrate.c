@@ -38,7 +38,7 @@ read_mappings(struct draft *draft, struct pair pair, const struct draft_names *n
         definition_add_mapping(mappings, (struct definition_mapping){key->text, (uint8_t)to});
     }
     if (mappings->count > 1) {
-        qsort(mappings->items, mappings->count, sizeof mappings->items[0], definition_compare);
+        qsort(mappings->items, mappings->count, sizeof mappings->items[0], bytes_compare_items);
     }
 }
 

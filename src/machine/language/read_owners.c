@@ -57,5 +57,5 @@ read_owners(struct draft *draft, struct pair owners)
         }
     }
     qsort(definition->owners, definition->owners_count, sizeof definition->owners[0],
-          definition_compare);
+          bytes_compare_items);
 }

@@ -105,7 +105,7 @@ read_resources(struct draft *draft, struct pair resources)
         add_kinds_of_event(draft, draft->create.value);
     }
     qsort(draft->kinds.sorted, draft->kinds.count, sizeof draft->kinds.sorted[0],
-          definition_compare);
+          bytes_compare_items);
     definition->kinds_count = draft->kinds.count;
     definition->kinds = mem_zalloc(definition->kinds_count * sizeof definition->kinds[0]);
     for (uint16_t i = 0; i < definition->kinds_count; i++) {

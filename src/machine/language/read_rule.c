@@ -180,7 +180,7 @@ read_withs(struct draft *draft, struct pair with, struct definition_effect *effe
          item = map ? item->next->next : item->next) {
         count += read_with(draft, with, item, &withs[count]);
     }
-    qsort(withs, count, sizeof withs[0], definition_compare);
+    qsort(withs, count, sizeof withs[0], bytes_compare_items);
     for (uint32_t i = 0; i < count; i++) {
         if (i > 0 && bytes_equal(withs[i - 1].name, withs[i].name)) {
             (void)DRAFT_ERROR(draft, with.value, "`%s` is in this list twice: remove one of them",

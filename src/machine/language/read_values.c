@@ -106,7 +106,7 @@ read_texts(struct draft *draft, struct pair pair, const char *what, uint32_t *fi
         return;
     }
     struct bytes *texts = definition->texts + *first_out;
-    qsort(texts, *count_out, sizeof texts[0], definition_compare);
+    qsort(texts, *count_out, sizeof texts[0], bytes_compare_items);
     check_distinct(draft, pair.value, texts, *count_out);
 }
 

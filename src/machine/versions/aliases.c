@@ -32,7 +32,7 @@ aliases_add(struct aliases *aliases, struct bytes from, struct bytes to)
             aliases->items[i].last = to;
         }
     }
-    qsort(aliases->items, aliases->count, sizeof aliases->items[0], definition_compare);
+    qsort(aliases->items, aliases->count, sizeof aliases->items[0], bytes_compare_items);
     return true;
 }
 

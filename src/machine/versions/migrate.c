@@ -25,7 +25,7 @@ rename_values(const struct machine *latest, const struct machine *version,
         }
         count += definition_map(drops, items[count].name) < 0;
     }
-    qsort(items, count, sizeof *items, definition_compare);
+    qsort(items, count, sizeof *items, bytes_compare_items);
 
     struct buf renamed = {0};
     struct attributes_builder builder = attributes_build(&renamed);

@@ -28,12 +28,6 @@ struct status {
     bool has_warning;  /* The sentence names stopped consumers. */
 };
 
-static json_int_t
-status_integer(json_t *object, const char *key)
-{
-    return json_integer_value(json_object_get(object, key));
-}
-
 /* Appends the names of the consumers that a restore has stopped, and returns their number. Errors
  * are ignored, because `cluster status` needs no right to read consumers. */
 static size_t
@@ -131,17 +125,18 @@ print_summary(const struct status *status)
         json_set(summary, of_cluster[i], value != NULL ? json_incref(value) : json_null());
     }
     json_set(summary, "health", json_bytes(buf_bytes(&status->health)));
-    json_set(summary, "up", json_integer(status_integer(summary, "uptime_s") * 1000000));
+    json_set(summary, "up", json_integer(json_integer_at(summary, "uptime_s") * 1000000));
     json_set(summary, "disk",
-             format_size(status_integer(store, "sst") + status_integer(store, "log")));
+             format_size(json_integer_at(store, "sst") + json_integer_at(store, "log")));
     json_set(
         summary, "memory",
-        format_size(status_integer(store, "memtables") + status_integer(store, "block_cache")));
+        format_size(json_integer_at(store, "memtables") + json_integer_at(store, "block_cache")));
     json_t *free_bytes = json_object_get(store, "disk_free"); /* Not sent by older nodes. */
     json_set(summary, "free",
              free_bytes != NULL ? format_size(json_integer_value(free_bytes)) : json_null());
     json_set(summary, "reserve",
-             free_bytes != NULL ? format_size(status_integer(store, "disk_reserve")) : json_null());
+             free_bytes != NULL ? format_size(json_integer_at(store, "disk_reserve"))
+                                : json_null());
     table_object(stdout, summary, columns, sizeof columns / sizeof columns[0]);
     json_decref(summary);
 }

@@ -4,13 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "tools/json.h"
 #include "tools/text.h"
-
-static json_int_t
-health_integer(json_t *member, const char *key)
-{
-    return json_integer_value(json_object_get(member, key));
-}
 
 static bool
 has_string(json_t *member, const char *key, const char *text)
@@ -51,7 +46,7 @@ static bool
 is_disk_low(json_t *member)
 {
     return json_is_integer(json_object_get(member, "disk")) &&
-           health_integer(member, "disk") < health_integer(member, "disk_reserve");
+           json_integer_at(member, "disk") < json_integer_at(member, "disk_reserve");
 }
 
 /* Counts of members. Only voters count for a majority. Spares (members that have joined but have
@@ -81,7 +76,7 @@ count_member(struct census *census, json_t *member)
         fault = "has less free disk than its reserve";
     }
     if (fault != NULL) {
-        text_format(&census->faults, "member %lld %s; ", (long long)health_integer(member, "id"),
+        text_format(&census->faults, "member %lld %s; ", (long long)json_integer_at(member, "id"),
                     fault);
     }
 }
@@ -98,7 +93,7 @@ put_low_voters(json_t *members, size_t count, struct buf *out)
         if (has_string(member, "role", "voter") && find_fault(member) == NULL &&
             is_disk_low(member)) {
             const char *separator = done == 0 ? "" : done + 1 == count ? " or " : ", ";
-            text_format(out, "%s%lld", separator, (long long)health_integer(member, "id"));
+            text_format(out, "%s%lld", separator, (long long)json_integer_at(member, "id"));
             done++;
         }
     }
@@ -162,14 +157,14 @@ find_difference(json_t *answers, json_t *answer, json_t *member)
 {
     size_t index = 0;
     json_t *other = NULL, *digest = json_object_get(answer, "digest");
-    json_int_t entry = health_integer(member, "differs_at");
+    json_int_t entry = json_integer_at(member, "differs_at");
     json_array_foreach(answers, index, other)
     {
         json_t *theirs = json_object_get(other, "digest");
-        if (entry == 0 && health_integer(other, "node_id") == health_integer(member, "id") &&
+        if (entry == 0 && json_integer_at(other, "node_id") == json_integer_at(member, "id") &&
             have_equal(answer, other, "cluster_id") && have_equal(answer, other, "epoch") &&
             have_equal(digest, theirs, "index") && !have_equal(digest, theirs, "value")) {
-            entry = health_integer(digest, "index");
+            entry = json_integer_at(digest, "index");
         }
     }
     return entry;
@@ -184,7 +179,7 @@ health_describe_differences(json_t *answers, struct buf *out)
     {
         json_array_foreach(json_object_get(answer, "members"), row, member)
         {
-            long long a = health_integer(answer, "node_id"), b = health_integer(member, "id");
+            long long a = json_integer_at(answer, "node_id"), b = json_integer_at(member, "id");
             long long entry = find_difference(answers, answer, member);
             char pair[48];
             (void)snprintf(pair, sizeof pair, "%lld and %lld", a < b ? a : b, a < b ? b : a);

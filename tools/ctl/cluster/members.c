@@ -133,18 +133,13 @@ size_to_text(int64_t bytes, char out[SIZE_TEXT_SIZE])
     (void)snprintf(out, SIZE_TEXT_SIZE, "%.*f %s", unit == 0 ? 0 : 1, size, units[unit]);
 }
 
-static int64_t
-member_integer(json_t *member, const char *key)
-{
-    return json_integer_value(json_object_get(member, key));
-}
-
 bool
 members_describe_fetch(json_t *member, struct buf *out)
 {
     char fetched_text[SIZE_TEXT_SIZE], total_text[SIZE_TEXT_SIZE], rate_text[SIZE_TEXT_SIZE];
-    int64_t fetched = member_integer(member, "fetched"), total = member_integer(member, "fetching");
-    int64_t rate = member_integer(member, "fetch_rate"); /* Bytes per second. */
+    int64_t fetched = json_integer_at(member, "fetched"),
+            total = json_integer_at(member, "fetching");
+    int64_t rate = json_integer_at(member, "fetch_rate"); /* Bytes per second. */
     if (total == 0) {
         return false;
     }
@@ -152,7 +147,7 @@ members_describe_fetch(json_t *member, struct buf *out)
     size_to_text(total, total_text);
     size_to_text(rate, rate_text);
     text_format(out, "member %" PRId64 " fetches its state: %s of %s, %s/s",
-                member_integer(member, "id"), fetched_text, total_text, rate_text);
+                json_integer_at(member, "id"), fetched_text, total_text, rate_text);
     if (rate > 0) {
         text_format(out, ", %" PRId64 " s left", (total - fetched + rate - 1) / rate);
     }
@@ -172,7 +167,7 @@ members_print_notes(json_t *members)
         }
         if (json_is_true(json_object_get(member, "leads_last"))) {
             printf("member %" PRId64 " leads only if no other voter can (leads_last)\n",
-                   member_integer(member, "id"));
+                   json_integer_at(member, "id"));
         }
         buf_free(&text);
     }
@@ -216,13 +211,13 @@ format_rows(json_t *members, json_t *rows)
         char text[SIZE_TEXT_SIZE + 32], size[SIZE_TEXT_SIZE];
         json_t *member = json_array_get(members, index);
         if (json_is_integer(json_object_get(row, "disk"))) {
-            bool is_low = member_integer(row, "disk") < member_integer(member, "disk_reserve");
-            size_to_text(member_integer(row, "disk"), size);
+            bool is_low = json_integer_at(row, "disk") < json_integer_at(member, "disk_reserve");
+            size_to_text(json_integer_at(row, "disk"), size);
             (void)snprintf(text, sizeof text, "%s free%s", size, is_low ? ", low" : "");
             json_set(row, "disk", json_text(text));
         }
         if (json_is_integer(json_object_get(row, "clock"))) {
-            (void)snprintf(text, sizeof text, "%+" PRId64 " ms", member_integer(row, "clock"));
+            (void)snprintf(text, sizeof text, "%+" PRId64 " ms", json_integer_at(row, "clock"));
             json_set(row, "clock", json_text(text));
         }
     }
@@ -248,7 +243,7 @@ print_change(json_t *change)
     const char *address = json_string_value(json_object_get(change, "address"));
     if (json_is_object(change)) {
         printf("pending: %s member %" PRId64 "%s%s, requested by %s\n",
-               json_string_value(json_object_get(change, "action")), member_integer(change, "id"),
+               json_string_value(json_object_get(change, "action")), json_integer_at(change, "id"),
                address != NULL ? ", address " : "", address != NULL ? address : "",
                json_string_value(json_object_get(change, "client")));
     }

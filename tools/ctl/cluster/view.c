@@ -10,12 +10,6 @@
 
 enum { MEMBER_TIMEOUT_MS = 1000 };
 
-static json_int_t
-view_integer(json_t *object, const char *key)
-{
-    return json_integer_value(json_object_get(object, key));
-}
-
 /* Returns the answering node's own row in its list of members, or NULL. */
 static json_t *
 find_own_row(json_t *answer)
@@ -24,7 +18,7 @@ find_own_row(json_t *answer)
     json_t *row = NULL;
     json_array_foreach(json_object_get(answer, "members"), index, row)
     {
-        if (view_integer(row, "id") == view_integer(answer, "node_id")) {
+        if (json_integer_at(row, "id") == json_integer_at(answer, "node_id")) {
             return row;
         }
     }
@@ -61,8 +55,8 @@ view_newest(json_t *answers)
     QO_PRE(newest != NULL);
     json_array_foreach(answers, index, answer)
     {
-        json_int_t term = view_integer(answer, "term");
-        json_int_t newest_term = view_integer(newest, "term");
+        json_int_t term = json_integer_at(answer, "term");
+        json_int_t newest_term = json_integer_at(newest, "term");
         if (term > newest_term ||
             (term == newest_term && rank_answer(answer) > rank_answer(newest))) {
             newest = answer;
@@ -80,7 +74,7 @@ find_answer_of(json_t *answers, json_int_t id)
     json_t *answer = NULL;
     json_array_foreach(answers, index, answer)
     {
-        if (view_integer(answer, "node_id") == id) {
+        if (json_integer_at(answer, "node_id") == id) {
             return find_own_row(answer);
         }
     }
@@ -98,15 +92,15 @@ json_t *
 view_merge(json_t *answers)
 {
     json_t *newest = view_newest(answers);
-    json_int_t committed = view_integer(find_own_row(newest), "committed_index");
+    json_int_t committed = json_integer_at(find_own_row(newest), "committed_index");
     json_t *rows = json_array();
     size_t index = 0;
     json_t *member = NULL;
     json_array_foreach(json_object_get(newest, "members"), index, member)
     {
-        json_t *own = find_answer_of(answers, view_integer(member, "id"));
+        json_t *own = find_answer_of(answers, json_integer_at(member, "id"));
         json_t *row = json_copy(member);
-        json_int_t lag = committed - view_integer(own, "applied_index");
+        json_int_t lag = committed - json_integer_at(own, "applied_index");
         if (!json_is_string(json_object_get(row, "state"))) { /* Only a leader sends all states. */
             json_set(row, "state",
                      own != NULL ? json_incref(json_object_get(own, "state"))

@@ -7,12 +7,6 @@
 #include "tools/json.h"
 #include "tools/times.h"
 
-static json_int_t
-number_of(json_t *object, const char *key)
-{
-    return json_integer_value(json_object_get(object, key));
-}
-
 static void
 add_sentence(struct buf *reason, const char *sentence)
 {
@@ -43,7 +37,7 @@ has_worker(json_t *consumer)
     json_t *leases = json_object_get(consumer, "leases");
     bool found = json_array_size(json_object_get(consumer, "waiting")) > 0;
     for (size_t i = 0; i < json_array_size(leases) && !found; i++) {
-        found = number_of(json_array_get(leases, i), "until") > clock_wall_us();
+        found = json_integer_at(json_array_get(leases, i), "until") > clock_wall_us();
     }
     return found;
 }
@@ -53,8 +47,8 @@ explain_missing_worker(json_t *consumer, struct buf *reason)
 {
     /* Below level 6, the list does not have the waiting workers. */
     bool is_known = json_object_get(consumer, "waiting") != NULL;
-    bool has_events =
-        number_of(consumer, "lag") > 0 || (is_known && number_of(consumer, "parked") > 0);
+    bool has_events = json_integer_at(consumer, "lag") > 0 ||
+                      (is_known && json_integer_at(consumer, "parked") > 0);
     if (has_worker(consumer)) {
         return;
     }
@@ -94,8 +88,8 @@ consumer_reason(json_t *consumer)
     if (stopped != NULL) {
         return json_text(explain_stop(stopped));
     }
-    if (number_of(consumer, "paused_until") != 0) {
-        time_to_text(number_of(consumer, "paused_until"), time);
+    if (json_integer_at(consumer, "paused_until") != 0) {
+        time_to_text(json_integer_at(consumer, "paused_until"), time);
         (void)snprintf(sentence, sizeof sentence,
                        "The receiver asked for a pause until %s: `consumer start` ends it earlier.",
                        time);
@@ -107,7 +101,8 @@ consumer_reason(json_t *consumer)
     if (json_is_true(json_object_get(consumer, "blocked"))) {
         add_sentence(&reason, "It is blocked after too many failures, until an event succeeds.");
     }
-    if (number_of(consumer, "dead") > 0 && !json_is_true(json_object_get(consumer, "skip_dead"))) {
+    if (json_integer_at(consumer, "dead") > 0 &&
+        !json_is_true(json_object_get(consumer, "skip_dead"))) {
         add_sentence(&reason,
                      "Orders with a dead letter wait for `consumer retry` or `consumer skip`.");
     }

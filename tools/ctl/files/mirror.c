@@ -30,12 +30,6 @@ text_of(json_t *object, const char *key)
     return text != NULL ? bytes_text(text) : BYTES_NONE;
 }
 
-static int64_t
-integer_of(json_t *object, const char *key)
-{
-    return json_integer_value(json_object_get(object, key));
-}
-
 /* Takes ownership of `problem`. Only the first problem is kept. */
 static void
 set_problem(struct mirror *mirror, json_t *problem)
@@ -257,9 +251,9 @@ commit_rows(struct mirror *mirror)
 static void
 copy_resource(struct mirror *mirror, const char *kind, struct bytes name, json_t *resource)
 {
-    struct resource_record record = {.capacity = integer_of(resource, "capacity"),
+    struct resource_record record = {.capacity = json_integer_at(resource, "capacity"),
                                      .has_own_capacity = true,
-                                     .held = integer_of(resource, "held"),
+                                     .held = json_integer_at(resource, "held"),
                                      .holders = {text_of(resource, "held_by")}};
     json_t *key = json_sprintf("%s/%.*s", kind, BYTES_FORMAT(name));
     record.holders_count = record.holders[0].data != NULL ? 1 : 0;
@@ -418,7 +412,8 @@ read_arrival(struct mirror *mirror, json_t *order, struct arena *arena, struct a
     struct operation placement = {.kind = OPERATION_CREATE,
                                   .id = bytes_text(id),
                                   .machine = text_of(order, "machine"),
-                                  .machine_version = (uint32_t)integer_of(order, "machine_version"),
+                                  .machine_version =
+                                      (uint32_t)json_integer_at(order, "machine_version"),
                                   .state = text_of(order, "state")};
     const struct machine *machine =
         mirror_machine(mirror, placement.machine, placement.machine_version);
@@ -435,7 +430,7 @@ read_arrival(struct mirror *mirror, json_t *order, struct arena *arena, struct a
         .machine = machine,
         .placement = placement,
         .holds = machine_holds(machine, (uint16_t)state, placement.attributes, arena),
-        .version = may_create ? integer_of(order, "version") : 1};
+        .version = may_create ? json_integer_at(order, "version") : 1};
     mirror_skip_order(mirror, placement.id);
     mirror_want_resources(mirror, machine, out->holds);
     return true;

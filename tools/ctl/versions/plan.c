@@ -27,12 +27,6 @@ struct machine_plan {
     struct hazard_report report;
 };
 
-static json_int_t
-number_in(const json_t *object, const char *key)
-{
-    return json_integer_value(json_object_get(object, key));
-}
-
 /* -- Orders ------------------------------------------------------------------------------------ */
 
 static struct qo_request *
@@ -59,17 +53,18 @@ add_version_counts(json_t *sums, const struct qo_result *result)
     json_t *page = json_of_key(result, "versions");
     for (size_t i = 0, at = 0; i < json_array_size(page); i++) {
         json_t *more = json_array_get(page, i);
-        while (at < json_array_size(sums) &&
-               number_in(json_array_get(sums, at), "version") < number_in(more, "version")) {
+        while (at < json_array_size(sums) && json_integer_at(json_array_get(sums, at), "version") <
+                                                 json_integer_at(more, "version")) {
             at++;
         }
         json_t *sum = json_array_get(sums, at);
-        if (number_in(sum, "version") != number_in(more, "version")) {
+        if (json_integer_at(sum, "version") != json_integer_at(more, "version")) {
             (void)json_array_insert(sums, at, more);
         } else {
-            json_set(sum, "live", json_integer(number_in(sum, "live") + number_in(more, "live")));
+            json_set(sum, "live",
+                     json_integer(json_integer_at(sum, "live") + json_integer_at(more, "live")));
             json_set(sum, "ended",
-                     json_integer(number_in(sum, "ended") + number_in(more, "ended")));
+                     json_integer(json_integer_at(sum, "ended") + json_integer_at(more, "ended")));
         }
     }
     json_decref(page);
@@ -124,8 +119,8 @@ print_machine_plan(const struct machine_plan *plan, uint32_t accepted)
     }
     for (size_t i = 0; i < json_array_size(plan->versions); i++) {
         const json_t *sum = json_array_get(plan->versions, i);
-        printf("  orders of version %lld: %lld live, %lld ended\n", number_in(sum, "version"),
-               number_in(sum, "live"), number_in(sum, "ended"));
+        printf("  orders of version %lld: %lld live, %lld ended\n", json_integer_at(sum, "version"),
+               json_integer_at(sum, "live"), json_integer_at(sum, "ended"));
     }
     hazards_print(stdout, &plan->report, accepted);
 }
@@ -137,7 +132,8 @@ note_doubts(struct upload *upload, const struct machine_plan *plan)
     const struct machine *oldest = plan->to; /* With live orders. */
     for (size_t i = 0; i < json_array_size(plan->versions); i++) {
         const json_t *sum = json_array_get(plan->versions, i);
-        while (number_in(sum, "live") > 0 && machine_version(oldest) > number_in(sum, "version")) {
+        while (json_integer_at(sum, "live") > 0 &&
+               machine_version(oldest) > json_integer_at(sum, "version")) {
             oldest = lineage_before(oldest);
         }
     }

@@ -43,7 +43,7 @@ bytes_equal(struct bytes a, struct bytes b)
 
 /* Like memcmp(); a prefix sorts first. */
 int bytes_compare(struct bytes a, struct bytes b);
-/* The same for qsort() and bsearch() in an array of `struct bytes`. */
+/* The same for qsort() and bsearch() of items that are, or begin with, a `struct bytes`. */
 int bytes_compare_items(const void *a, const void *b);
 
 /* Usage: printf("%.*s", BYTES_FORMAT(b)) */

@@ -28,6 +28,9 @@ json_t *json_text(const char *text);
 json_t *json_bytes(struct bytes text);
 json_t *json_natural(uint64_t value); /* INT64_MAX if the value is larger. */
 
+/* Returns 0 if `object` is NULL, or has no integer at this key. */
+json_int_t json_integer_at(const json_t *object, const char *key);
+
 /* Returns the value as JSON text; free it with free(). Reals are printed with 15 significant
  * digits, so that 19.99 does not appear as 19.989999999999998. If any real in `value` would lose
  * precision that way, all are printed with 17. Control characters and invisible characters (text.h)

@@ -29,6 +29,12 @@ struct uv_loop_s;
 
 enum { LOG_BLOCK = 4096, LOG_NAME_MAX = 24 };
 
+static inline uint64_t
+log_round_up(uint64_t bytes)
+{
+    return (bytes + LOG_BLOCK - 1) / LOG_BLOCK * LOG_BLOCK;
+}
+
 enum log_io_kind { LOG_IO_WRITE, LOG_IO_CREATE, LOG_IO_REMOVE };
 
 /* The requests of one lane run one after the other, in order; the lanes are independent. There is

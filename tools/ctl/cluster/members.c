@@ -146,8 +146,8 @@ members_describe_fetch(json_t *member, struct buf *out)
     size_to_text(fetched, fetched_text);
     size_to_text(total, total_text);
     size_to_text(rate, rate_text);
-    text_format(out, "member %" PRId64 " fetches its state: %s of %s, %s/s",
-                json_integer_at(member, "id"), fetched_text, total_text, rate_text);
+    text_format(out, "member %lld fetches its state: %s of %s, %s/s", json_integer_at(member, "id"),
+                fetched_text, total_text, rate_text);
     if (rate > 0) {
         text_format(out, ", %" PRId64 " s left", (total - fetched + rate - 1) / rate);
     }
@@ -166,7 +166,7 @@ members_print_notes(json_t *members)
             printf("%.*s\n", BYTES_FORMAT(text));
         }
         if (json_is_true(json_object_get(member, "leads_last"))) {
-            printf("member %" PRId64 " leads only if no other voter can (leads_last)\n",
+            printf("member %lld leads only if no other voter can (leads_last)\n",
                    json_integer_at(member, "id"));
         }
         buf_free(&text);
@@ -217,7 +217,7 @@ format_rows(json_t *members, json_t *rows)
             json_set(row, "disk", json_text(text));
         }
         if (json_is_integer(json_object_get(row, "clock"))) {
-            (void)snprintf(text, sizeof text, "%+" PRId64 " ms", json_integer_at(row, "clock"));
+            (void)snprintf(text, sizeof text, "%+lld ms", json_integer_at(row, "clock"));
             json_set(row, "clock", json_text(text));
         }
     }
@@ -242,7 +242,7 @@ print_change(json_t *change)
 {
     const char *address = json_string_value(json_object_get(change, "address"));
     if (json_is_object(change)) {
-        printf("pending: %s member %" PRId64 "%s%s, requested by %s\n",
+        printf("pending: %s member %lld%s%s, requested by %s\n",
                json_string_value(json_object_get(change, "action")), json_integer_at(change, "id"),
                address != NULL ? ", address " : "", address != NULL ? address : "",
                json_string_value(json_object_get(change, "client")));

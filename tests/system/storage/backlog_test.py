@@ -41,14 +41,15 @@ class Start(harness.Test):
             for _ in range(20):
                 taken = client.call("order.take", machine="parcel", state="READY", event="pick")
                 self.assertEqual(taken["orders"], [])
-            return flushes() > before
+            return flushed_bytes() > before
 
-        def flushes():
-            return self.cluster.status(1)["store"]["flushes"]
+        def flushed_bytes():
+            # The counter `flushes` rises before RocksDB commits the flush, so a kill could still lose it.
+            return self.cluster.status(1)["store"]["sst_orders"]
 
         with self.cluster.client() as client:
             create_parcels(client, 5, 1000, goods={"mug": 1})
-            created, before = self.cluster.digests()[0], flushes()
+            created, before = self.cluster.digests()[0], flushed_bytes()
             eventually(is_flushed_after_takes, within=harness.HANG / 2, what="a flush")
         self.cluster.kill(1)
         self.cluster.restart(1)

@@ -13,7 +13,7 @@ import threading
 import time
 
 import harness
-from harness import ROOT
+from harness import ROOT, collector
 
 MACHINES = ROOT / "cluster" / "machines"
 SHOP = {"customer_id": "c-7", "total_cents": 1999, "currency": "EUR"}
@@ -36,7 +36,7 @@ class Answer:
 
 class Gate:
     """One process of quorder-gate. `port` is an offset from the first port of the test's
-    cluster."""
+    cluster. As in production, it has metrics and exports traces."""
 
     context = None  # For TLS.
 
@@ -46,14 +46,16 @@ class Gate:
         self.port = cluster.base + port
         self.listen = f"127.0.0.1:{self.port}"
         self.options, self.launcher = options, launcher
-        self.environment = {**os.environ, **environment} if environment else None
+        self.monitor = f"127.0.0.1:{harness.reserve_ports(1)}"
+        self.environment = {**os.environ, "OTEL_EXPORTER_OTLP_ENDPOINT": collector.origin(),
+                            **(environment or {})}
         self.log = cluster.directory / f"gate-{port}.log"
         self.process = None
         self.start()
         cluster.cleanups.callback(self.stop)
 
     def start(self):
-        line = [*self.launcher, self.program, "--listen", self.listen,
+        line = [*self.launcher, self.program, "--listen", self.listen, "--metrics-listen", self.monitor,
                 "--endpoints", ",".join(self.cluster.addresses()), *self.options]
         self.process = harness.Process(line, log=self.log, server=True, env=self.environment)
         harness.eventually(self.is_up, what="the first response of the gateway")
@@ -62,7 +64,7 @@ class Gate:
         if self.process.poll() is not None:
             raise AssertionError(f"the gateway stopped: {self.log.read_text()}")
         try:
-            return self.ask("GET", "/openapi.json").status == 200
+            return self.ask("GET", "/openapi.json", traceparent=collector.UNSAMPLED).status == 200
         except OSError:
             return False
 
@@ -85,6 +87,8 @@ class Gate:
         try:
             data = json.dumps(body) if isinstance(body, (dict, list)) else body
             names = {name.replace("_", "-"): value for name, value in headers.items()}
+            if method == "GET":  # A write would store the trace in its event.
+                names.setdefault("traceparent", collector.SAMPLED)
             connection.request(method, path, data, names)
             return Answer(connection.getresponse())
         finally:
@@ -97,8 +101,7 @@ class Gate:
 
     def ask_monitor(self, path):
         """Sends a request to the address of --metrics-listen."""
-        address = self.options[self.options.index("--metrics-listen") + 1]
-        connection = http.client.HTTPConnection(address, timeout=60)
+        connection = http.client.HTTPConnection(self.monitor, timeout=60)
         try:
             connection.request("GET", path)
             return Answer(connection.getresponse())
@@ -211,19 +214,14 @@ class Watch:
         self.connection.close()
 
 
-def metrics_options(cluster):
-    return "--metrics-listen", f"127.0.0.1:{cluster.base + 19}"
-
-
 class GateTest(harness.Test):
     """A cluster and a gateway for all tests of a class."""
 
     flags = harness.CALM
     options = ()
-    has_metrics = False
     machines = ("order", "bench")  # Names in cluster/machines.
 
     @classmethod
     def prepare_cluster(cls):
-        cls.gate = Gate(cls.cluster, *cls.options, *(metrics_options(cls.cluster) if cls.has_metrics else ()))
+        cls.gate = Gate(cls.cluster, *cls.options)
         cls.gate.put_machines(*cls.machines)

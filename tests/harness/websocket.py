@@ -7,6 +7,7 @@ from websockets import client, uri
 from websockets.frames import Close, Opcode
 
 import harness
+from harness import collector
 
 Protocol = getattr(client, "ClientProtocol", None) or client.ClientConnection  # Renamed in version 11.
 
@@ -18,7 +19,7 @@ class WebSocket:
         self.socket, self.pending = connection.sock, []
         self.protocol = Protocol(uri.parse_uri(f"ws://{gate.listen}{path}"))
         request = self.protocol.connect()
-        request.headers.update(headers)
+        request.headers.update({"traceparent": collector.SAMPLED, **headers})
         self.protocol.send_request(request)
         self.status = self.read().status_code
         assert self.status != 101 or self.protocol.handshake_exc is None

@@ -4,7 +4,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "common/assert.h"
 #include "common/histogram.h"
 #include "common/list.h"
 #include "feed/streams.h"
@@ -17,7 +16,7 @@
 
 #define PREFIX "quorder_gate_"
 
-enum { STATUS_FIRST = 200, STATUS_END = 600, LABELS_SIZE = 128 };
+enum { STATUS_FIRST = 100, STATUS_END = 600, LABELS_SIZE = 128 };
 
 /* Labels need no escapes: routes are constants, and a consumer's name has only letters, digits and
  * punctuation other than quotes and backslashes. */
@@ -69,11 +68,11 @@ metrics_stop(void)
 void
 metrics_count_request(const struct route *route, unsigned status, int64_t took_us)
 {
-    if (requests == NULL) {
+    size_t index = route != NULL ? (size_t)(route - first_route) : routes_count;
+    /* Not an assertion: a missing count does less harm than the end of the process. */
+    if (requests == NULL || index > routes_count || status < STATUS_FIRST || status >= STATUS_END) {
         return;
     }
-    size_t index = route != NULL ? (size_t)(route - first_route) : routes_count;
-    QO_PRE(index <= routes_count && status >= STATUS_FIRST && status < STATUS_END);
     pthread_mutex_lock(&mutex);
     requests[index].statuses[status - STATUS_FIRST]++;
     histogram_add(&requests[index].durations, &histogram_us, took_us);

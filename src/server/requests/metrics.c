@@ -28,9 +28,11 @@ metrics_answered(struct metrics *metrics, enum wire_method method, enum qo_error
                  int64_t took_us)
 {
     uint32_t index = 0;
-    QO_PRE((uint32_t)method < WIRE_METHODS_COUNT);
-    while (metrics_error(index) != error) {
+    while (index < METRICS_ERRORS && errors[index] != error) {
         index++;
+    }
+    if (index == METRICS_ERRORS || (uint32_t)method >= WIRE_METHODS_COUNT) {
+        return; /* A counter must never end the process. */
     }
     metrics->answers[method][index]++;
     histogram_add(&metrics->durations[method], &histogram_us, took_us);

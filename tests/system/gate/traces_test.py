@@ -43,8 +43,7 @@ class TracesTest(gate.GateTest):
         key = self.cluster.directory / "webhook.key"
         key.write_bytes(webhooks_test.KEY)
         self.traced = gate.Gate(
-            self.cluster, "--webhook-key", key, "--webhook-allow", self.receiver.origin,
-            *gate.metrics_options(self.cluster), port=11,
+            self.cluster, "--webhook-key", key, "--webhook-allow", self.receiver.origin, port=11,
             environment={"OTEL_EXPORTER_OTLP_ENDPOINT": self.collector.origin, "no_proxy": "*",
                          "OTEL_EXPORTER_OTLP_HEADERS": "x-key=a%20b, broken", "OTEL_SERVICE_NAME": "orders"})
         self.addCleanup(self.traced.stop)

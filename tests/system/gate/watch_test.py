@@ -34,7 +34,6 @@ ROUNDS_PER_S = 2.5
 class WatchTest(gate.GateTest):
     nodes = 1
     machines = ()
-    has_metrics = True
 
     @classmethod
     def setUpClass(cls):

@@ -116,7 +116,7 @@ class Webhooks(gate.GateTest):
                               "--webhook-allow", cls.receiver.origin,
                               "--webhook-allow", cls.secure.origin,
                               "--webhook-allow", cls.silent.origin,
-                              *gate.metrics_options(cls.cluster), port=11)
+                              port=11)
         # Prepares test_no_response(). The gateway waits 15 s for a response, and renews its lease on the
         # event meanwhile. To save time, that wait starts now and runs during the other tests.
         cls.silent.answers.put((None, {}))

@@ -43,6 +43,12 @@ class Plain(market.MarketTest):
         self.assertEqual([next(events) for _ in messages], messages)
         self.assertEqual([old.next(), old.next()], messages[::2])
 
+    def test_an_upgrade_is_counted(self):
+        name = 'quorder_gate_requests_total{method="GET",route="/feed",status="101"}'
+        before = self.gate.metrics().get(name, 0)
+        self.socket("m driver")
+        eventually(lambda: self.gate.metrics().get(name) == before + 1)
+
     def test_another_epoch_does_not_reveal_a_lost_order(self):
         live = self.socket("p driver")  # Keeps the events in the gateway's window.
         self.market.create("p-1", driver="p")

@@ -49,12 +49,11 @@ class Monitoring(harness.Test):
         key = place / "webhook.key"
         key.touch(mode=0o600)
         key.write_text("0123456789abcdef" * 2)
-        metrics = f"127.0.0.1:{cls.cluster.base + 12}"
-        cls.gate = Gate(cls.cluster, "--metrics-listen", metrics, "--webhook-key", key,
+        cls.gate = Gate(cls.cluster, "--webhook-key", key,
                         "--webhook-allow", f"http://127.0.0.1:{cls.cluster.base + 11}", port=11)
         cls.addClassCleanup(cls.gate.stop)
-        (place / "prometheus.yml").write_text(
-            CONFIGURATION % (json.dumps(cls.cluster.addresses()), metrics, MONITORING / "alerts.yml"))
+        (place / "prometheus.yml").write_text(CONFIGURATION % (
+            json.dumps(cls.cluster.addresses()), cls.gate.monitor, MONITORING / "alerts.yml"))
         cls.address = f"127.0.0.1:{cls.cluster.base + 10}"
         with open(place / "log", "wb") as log:
             process = harness.Process(

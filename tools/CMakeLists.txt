@@ -16,7 +16,7 @@ function(qo_builtin_machine file)
         "static const unsigned char @array@[] = {@machine_bytes@};\n" @ONLY)
 endfunction()
 
-foreach(tool common ctl bench replay gate relay generator)
+foreach(tool common tables ctl bench replay gate relay generator)
     if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${tool}/CMakeLists.txt")
         add_subdirectory(${tool})
     endif()

@@ -1,13 +1,21 @@
 qo_module(apply
     SOURCES
-        access.c apply.c audit.c cache.c change.c claims.c decide.c definition.c digest.c effects.c entry.c
-        events.c forget.c forget_due.c group.c indexes.c keep.c level.c light.c member.c movements.c order.c overlay.c pages.c personal.c read_ahead.c refusals.c
-        request_content.c request_ids.c resource.c step.c take.c timeouts.c timer.c trial.c uniques.c warm.c
-            amend.c hazards.c migration.c
+        apply.c digest.c entry.c light.c trial.c
+        cache/cache.c cache/overlay.c cache/read_ahead.c cache/warm.c
+        cluster/access.c cluster/audit.c cluster/level.c cluster/member.c
         consumers/command.c consumers/consumer.c consumers/done.c consumers/errors.c consumers/lease.c
         consumers/options.c consumers/parked.c consumers/removal.c consumers/rows.c
-    HEADERS include/apply/apply.h include/apply/audit.h include/apply/consumer.h include/apply/entry.h
-        include/apply/forget_due.h include/apply/movements.h include/apply/personal.h include/apply/refusals.h include/apply/trial.h
-            include/apply/hazards.h include/apply/migration.h
+        orders/change.c orders/decide.c orders/effects.c orders/events.c orders/group.c orders/indexes.c
+        orders/order.c orders/refusals.c orders/step.c orders/take.c orders/timeouts.c orders/timer.c
+        orders/uniques.c
+        request_ids/pages.c request_ids/request_content.c request_ids/request_ids.c
+        resources/claims.c resources/movements.c resources/resource.c
+        retention/forget.c retention/forget_due.c retention/keep.c retention/personal.c
+        versions/amend.c versions/definition.c versions/hazards.c versions/migration.c
+    HEADERS
+        include/apply/apply.h include/apply/audit.h include/apply/consumer.h include/apply/entry.h
+        include/apply/forget_due.h include/apply/hazards.h include/apply/migration.h
+        include/apply/movements.h include/apply/personal.h include/apply/refusals.h
+        include/apply/trial.h
     USES_IN_HEADERS common machine store
     USES wire)

@@ -6,12 +6,18 @@
  */
 #include "apply/apply.h"
 
+#include "cluster/cluster.h"
 #include "common/assert.h"
 #include "common/level.h"
 #include "common/thread.h"
+#include "consumers/hooks.h"
 #include "cost.h"
+#include "orders/orders.h"
+#include "resources/resources.h"
+#include "retention/retention.h"
 #include "state.h"
 #include "store/forget.h"
+#include "versions/versions.h"
 
 #define CACHE_BYTES_DEFAULT (UINT64_C(256) * 1024 * 1024)
 

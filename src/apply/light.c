@@ -2,6 +2,7 @@
 #include "common/assert.h"
 #include "common/level.h"
 #include "common/thread.h"
+#include "request_ids/request_ids.h"
 #include "state.h"
 
 /* Returns whether executing the command reads nothing from the store. The check uses the state

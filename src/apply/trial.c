@@ -3,6 +3,8 @@
 #include "apply/trial.h"
 
 #include "common/assert.h"
+#include "orders/orders.h"
+#include "resources/resources.h"
 #include "state.h"
 
 void

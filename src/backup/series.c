@@ -321,7 +321,8 @@ bool
 series_check_epoch(const struct series *series, uint64_t epoch, int64_t time, char *why_out)
 {
     for (uint32_t i = 0; i < series->segments_count; i++) {
-        /* The number of an epoch is the time at which it began, in seconds (apply/level.c). */
+        /* The number of an epoch is the time at which it began, in seconds (apply/cluster/level.c).
+         */
         uint64_t later = series->segments[i].epoch;
         if (later > epoch && (time == 0 || later <= (uint64_t)time / 1000000)) {
             (void)snprintf(why_out, ARCHIVE_WHY_MAX,

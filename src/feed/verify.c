@@ -59,7 +59,7 @@ can_fold(uint64_t version, uint64_t oldest)
 
 /* Compares the deadline in the record with that of the newest event. If the event of a timeout is
  * refused, the deadline changes without an event: it is cleared or, if the machine has rules,
- * postponed (apply/timer.c). */
+ * postponed (apply/orders/timer.c). */
 static bool
 deadline_agrees(const struct walk *walk)
 {

@@ -7,24 +7,22 @@
  *   index   'A' series:u8 serial:be56                               an audit record (apply/audit.h)
  *           'C' kind:be16 name                                      a resource (resources/record.c)
  *           'D' deadline:be64 log index of its entry:be64           a run of orders (runs.h)
- *           'F' number:be64                                         a refusal (apply/refusals.c)
- *           'G' kind:u8 id                                          an order.forget (forget.c)
- *           'J' ~number:be64                                        changed resources (journal.h)
+ *           'F' number:be64                                         a refusal
+ * (apply/orders/refusals.c) 'G' kind:u8 id                                          an order.forget
+ * (forget.c) 'J' ~number:be64                                        changed resources (journal.h)
  *           'L' machine:be16 state:be16 first entered_seq:be64      a run of ids (runs.h)
  *           'V' machine:be16 attribute:be16 0 value created_at:be64 id   an index (index.c)
  *           'V' machine:be16 attribute:be16 1 SHA-256(value) created_at:be64 id
- *           'P' shard:u8 id place:u8                                a page (apply/pages.h)
- *           'R' shard:u8 id fingerprint:be64                        version:le64 each
- *           'S'                                                     access control (principals.c)
- *           'S' name                                                a principal (principals.c)
- *           'U' machine:be16 attribute:be16 0 value                 id
- *           'U' machine:be16 attribute:be16 1 SHA-256(value)        id (value over 128 bytes)
- *           'W' key                                                 a consumer (store/consumer.h)
- *   meta    'A'                                                     the applied point (store.c)
- *           'C'                                                     count:le64 (store.c)
- *           'D'                                                     seq:le64 (apply/digest.c)
- *           'E'                                                     seq:le64 (rocks/clean.c)
- *           'E' block:be64                                          seq:le64 (rocks/clean.c)
+ *           'P' shard:u8 id place:u8                                a page
+ * (apply/request_ids/pages.h) 'R' shard:u8 id fingerprint:be64                        version:le64
+ * each 'S'                                                     access control (principals.c) 'S'
+ * name                                                a principal (principals.c) 'U' machine:be16
+ * attribute:be16 0 value                 id 'U' machine:be16 attribute:be16 1 SHA-256(value) id
+ * (value over 128 bytes) 'W' key                                                 a consumer
+ * (store/consumer.h) meta    'A'                                                     the applied
+ * point (store.c) 'C'                                                     count:le64 (store.c) 'D'
+ * seq:le64 (apply/digest.c) 'E'                                                     seq:le64
+ * (rocks/clean.c) 'E' block:be64                                          seq:le64 (rocks/clean.c)
  *           'G' machine:be16                                        the mark of `forget` (forget.c)
  *           'I'                                                     shards:le32 cluster_id
  *           'K'                                                     removed data, holds (keep.c)
@@ -39,9 +37,9 @@
  *
  * A run is a row that contains several small items, such as neighbouring events. A fingerprint is
  * the hash of a request id. A row 'R' of `index` lists those old versions of an order that were
- * written by requests with this fingerprint (apply/request_ids.c). Before each flush, rocks.c
- * deletes a reserved key in every family, so that each family has something to flush. Reserved are
- * the key of eight zero bytes, and in `events` all keys of nine bytes.
+ * written by requests with this fingerprint (apply/request_ids/request_ids.c). Before each flush,
+ * rocks.c deletes a reserved key in every family, so that each family has something to flush.
+ * Reserved are the key of eight zero bytes, and in `events` all keys of nine bytes.
  *
  * RocksDB calls the family `meta` "default". Numbers in keys are big-endian, so that RocksDB sorts
  * them correctly. An id is at the end of a key or followed by fields of fixed size, so that no two

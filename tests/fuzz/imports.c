@@ -5,9 +5,9 @@
 #include <sys/mman.h>
 
 #include "fuzz.h"
+#include "tables/plan.h"
+#include "tables/records.h"
 #include "tools/input.h"
-#include "tools/plan.h"
-#include "tools/records.h"
 
 enum { MAPS_MAX = 8, LAYOUTS = 8 };
 

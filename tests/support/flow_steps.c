@@ -1,12 +1,12 @@
 /* flow_steps FILE: prints the flows of a machine definition, one JSON object for each step. Flows
- * are test cases in the comments of the definition (machines/flow.h). This program uses the parser
+ * are test cases in the comments of the definition (flows/flow.h). This program uses the parser
  * of `quorderctl machine test`. played_test.py reads the output, and runs the flows in a real
  * cluster. */
 #include <stdio.h>
 
 #include "common/assert.h"
+#include "flows/flow.h"
 #include "machines/definitions.h"
-#include "machines/flow.h"
 #include "tools/json.h"
 
 static const char *const kinds[] = {

@@ -1,15 +1,15 @@
 # Code that the tools share. `tools` does not use libquorder; `tools_results` prints its results and
-# finds the cluster that a tool works on; `tools_pictures` draws machines; `tools_records` reads
-# orders from users' files; `tools_monitor` serves --metrics-listen.
+# finds the cluster that a tool works on; `tools_pictures` draws machines; `tools_renames` follows
+# renamed attributes; `tools_monitor` serves --metrics-listen.
 qo_module(tools
     SOURCES
-        base64.c endpoints.c files/csv.c files/input.c files/items.c files/values.c
+        base64.c endpoints.c input.c
         json.c options.c print.c signing.c table.c text.c time_keys.c times.c yaml.c yaml_read.c
     HEADERS
-        include/tools/base64.h include/tools/csv.h include/tools/endpoints.h
-        include/tools/input.h include/tools/items.h include/tools/json.h include/tools/options.h
+        include/tools/base64.h include/tools/endpoints.h
+        include/tools/input.h include/tools/json.h include/tools/options.h
         include/tools/print.h include/tools/signing.h include/tools/table.h include/tools/text.h
-        include/tools/times.h include/tools/values.h include/tools/yaml.h
+        include/tools/times.h include/tools/yaml.h
     USES_IN_HEADERS common
     USES wire)
 target_link_libraries(qo_tools PUBLIC PkgConfig::JANSSON PRIVATE PkgConfig::YAML)
@@ -35,14 +35,4 @@ target_sources(qo_tools_monitor PUBLIC
     FILE_SET HEADERS BASE_DIRS include FILES include/tools/monitor.h)
 target_link_libraries(qo_tools_monitor PUBLIC qo_tools PRIVATE PkgConfig::MICROHTTPD qo_flags)
 
-qo_module(tools_records
-    SOURCES
-        files/amounts.c files/bounds.c files/cells.c files/columns.c files/counts.c files/dates.c
-        files/join.c files/members.c files/money.c files/record.c files/rows.c
-        files/plan.c files/records.c files/refused.c files/search.c files/seen.c files/survey.c
-        files/table.c files/versions.c files/typed.c operations.c renames.c
-    HEADERS
-        include/tools/bounds.h include/tools/counts.h include/tools/dates.h
-        include/tools/renames.h include/tools/plan.h include/tools/records.h
-        include/tools/operations.h include/tools/seen.h include/tools/typed.h
-    USES_IN_HEADERS tools_results machine)
+qo_module(tools_renames SOURCES renames.c HEADERS include/tools/renames.h USES_IN_HEADERS tools machine)

@@ -1,32 +1,35 @@
 # All sources except main.c, for the unit tests.
 add_library(qo_ctl STATIC
+    calls.c certificates.c commands.c program.c root.c
     backup/backup.c backup/fetch.c backup/follow.c backup/keep.c
-    arguments.c attributes.c calls.c certificates.c commands.c completion.c failures.c help.c hints.c known.c
-    option_table.c output.c pages.c program.c repeat.c root.c
-    cluster/access.c cluster/changes.c cluster/clean.c cluster/cluster.c cluster/health.c cluster/leader.c cluster/members.c
-    cluster/clock.c cluster/connections.c cluster/older_tools.c cluster/view.c
+    cli/arguments.c cli/attributes.c cli/completion.c cli/failures.c cli/help.c cli/hints.c cli/known.c
+    cli/option_table.c cli/output.c cli/pages.c cli/repeat.c
+    cluster/access.c cluster/changes.c cluster/clean.c cluster/clock.c cluster/cluster.c
+    cluster/connections.c cluster/health.c cluster/leader.c cluster/members.c cluster/older_tools.c
+    cluster/view.c
+    consumers/consumers.c consumers/put.c consumers/reasons.c consumers/since.c
     diagrams/activity.c diagrams/diagram.c diagrams/labels.c diagrams/sketch.c diagrams/states.c
     diagrams/write.c
-    explore/choices.c explore/coverage.c explore/graph.c explore/lines.c explore/moments.c
-    explore/never.c explore/report.c explore/samples.c explore/search.c explore/traps.c
-    explore/tried.c explore/values.c
-    files/bookings.c files/capacities.c files/export.c files/forecast.c files/import.c files/lookups.c files/mirror.c
-    files/needs.c files/new_names.c files/refused.c files/replays.c files/send.c files/writes.c
-    generate/folder.c generate/generate.c generate/go.c generate/java.c generate/model.c generate/names.c
-    generate/python.c generate/typescript.c generate/writer.c
-    machines/cache.c machines/check.c machines/definitions.c machines/flow.c
-    machines/flow_run.c machines/kept.c machines/machines.c machines/play.c machines/test.c
-    versions/catalog.c versions/hazards.c versions/migrate.c versions/plan.c versions/upload.c
-    versions/put.c versions/upload_hazards.c
-    orders/amend.c orders/amendment.c orders/amendments.c orders/batch.c orders/feed.c
-    orders/filters.c orders/forget.c orders/lists.c orders/notes.c orders/orders.c orders/preview.c orders/refusals.c
+    files/bookings.c files/capacities.c files/export.c files/forecast.c files/import.c files/lookups.c
+    files/mirror.c files/needs.c files/new_names.c files/refused.c files/replays.c files/send.c
+    files/writes.c
+    flows/flow.c flows/flow_run.c flows/play.c flows/test.c
+    flows/explore/choices.c flows/explore/coverage.c flows/explore/graph.c flows/explore/lines.c
+    flows/explore/moments.c flows/explore/never.c flows/explore/report.c flows/explore/samples.c
+    flows/explore/search.c flows/explore/traps.c flows/explore/tried.c flows/explore/values.c
+    generate/folder.c generate/generate.c generate/go.c generate/java.c generate/model.c
+    generate/names.c generate/python.c generate/typescript.c generate/writer.c
+    machines/cache.c machines/check.c machines/definitions.c machines/kept.c machines/machines.c
+    orders/amend.c orders/amendment.c orders/amendments.c orders/batch.c orders/feed.c orders/filters.c
+    orders/forget.c orders/lists.c orders/notes.c orders/orders.c orders/preview.c orders/refusals.c
     orders/resources.c
-    consumers/consumers.c consumers/put.c consumers/reasons.c consumers/since.c queue/consume.c
-    queue/job.c queue/printed.c queue/signals.c queue/skipped.c queue/take.c)
+    queue/consume.c queue/job.c queue/printed.c queue/signals.c queue/skipped.c queue/take.c
+    versions/catalog.c versions/hazards.c versions/migrate.c versions/plan.c versions/put.c
+    versions/upload.c versions/upload_hazards.c)
 set_source_files_properties(root.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE)
 target_include_directories(qo_ctl PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(qo_ctl
-    PUBLIC qo_tools_records qo_tools_results qo_tools qo_backup qo_common qo_machine PkgConfig::JANSSON
+    PUBLIC qo_tables qo_tools_results qo_tools qo_backup qo_common qo_machine PkgConfig::JANSSON
     PRIVATE qo_tools_pictures qo_rehearsal qo_render qo_apply qo_store qo_tls qo_wire Threads::Threads
         qo_flags)
 

@@ -8,10 +8,10 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "cli/output.h"
 #include "commands.h"
 #include "common/clock.h"
 #include "ctl.h"
-#include "output.h"
 #include "tls/issue.h"
 #include "tools/json.h"
 

@@ -13,8 +13,8 @@
 
 #include <stdint.h>
 
+#include "cli/option_set.h"
 #include "common/bytes.h"
-#include "option_set.h"
 
 struct ctl;
 

@@ -10,9 +10,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "cli/option_set.h"
 #include "common/bytes.h"
 #include "common/limits.h"
-#include "option_set.h"
 #include "quorder.h"
 #include "tools/endpoints.h"
 #include "tools/options.h"
@@ -166,7 +166,7 @@ struct ctl {
     uint32_t maps_count;
     const char *encoding, *refused_path;
     char decimal_mark;   /* '.' or ','; 0 if it is not given. */
-    uint32_t date_order; /* An `enum date_order` (tools/dates.h). */
+    uint32_t date_order; /* An `enum date_order` (tables/dates.h). */
     bool dry_run;
     const char *with;                 /* For `member replace`. */
     const char *accepts[FILTERS_MAX]; /* Kinds of hazards, separated by commas. */

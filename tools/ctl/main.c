@@ -10,11 +10,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "arguments.h"
+#include "cli/arguments.h"
+#include "cli/failures.h"
+#include "cli/help.h"
 #include "commands.h"
 #include "ctl.h"
-#include "failures.h"
-#include "help.h"
 #include "root.h"
 #include "tools/text.h"
 

@@ -46,7 +46,7 @@ target_compile_definitions(qo_gate PUBLIC QO_TOOLS_VERSION="${PROJECT_VERSION}")
 target_link_libraries(qo_gate
     PUBLIC qo_tools_monitor qo_tools_results qo_tools qo_machine qo_wire qo_common
            PkgConfig::JANSSON PkgConfig::MICROHTTPD PkgConfig::GNUTLS PkgConfig::CURL
-    PRIVATE qo_tools_pictures qo_tools_records qo_tls
+    PRIVATE qo_tools_pictures qo_tools_renames qo_tls
             PkgConfig::CJOSE PkgConfig::CRYPTO PkgConfig::UV ${WSLAY} Threads::Threads qo_flags)
 
 add_executable(quorder-gate main.c)

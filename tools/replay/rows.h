@@ -2,7 +2,7 @@
  * rows: the input of a replay. Each row describes one order of the machine `marketplace`. Rows are
  * read from a file, or generated to resemble real data.
  *
- * A row is a record (tools/records.h) whose attributes include the times of the order's steps:
+ * A row is a record (tables/records.h) whose attributes include the times of the order's steps:
  * purchase, approval, handover to the carrier, and delivery. The file has the columns order_id,
  * customer_id, status, purchased_at, approved_at, carrier_at, delivered_at and estimated_at, in any
  * sequence, and may have others. A time is empty if the step did not happen. An invalid row is kept
@@ -16,7 +16,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "tools/records.h"
+#include "tables/records.h"
 
 enum row_time { TIME_PURCHASED, TIME_APPROVED, TIME_CARRIER, TIME_DELIVERED, TIME_ESTIMATED };
 enum { ROW_TIMES = 5, ROW_STEPS = 4 /* The estimated delivery is not a step. */ };

@@ -3,6 +3,8 @@
 #include "common/assert.h"
 #include "common/level.h"
 #include "consumers/consumers.h"
+#include "consumers/hooks.h"
+#include "orders/orders.h"
 
 /* -- Records ------------------------------------------------------------------------------- */
 

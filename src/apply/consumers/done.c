@@ -3,6 +3,7 @@
  * leased shard, atomically. store/consumer.h explains these terms. Thread: state. */
 #include "common/assert.h"
 #include "consumers/consumers.h"
+#include "orders/orders.h"
 
 /* Executes the operations as an atomic batch with the lease as its request id. If `repeats_only` is
  * set, nothing is executed. The function then fills `result` with the earlier results if the

@@ -1,8 +1,10 @@
 /* Erases the error texts of failed events when their orders are forgotten. A worker's error may
- * quote personal data, such as the address in the answer of a mail server. state.h describes the
+ * quote personal data, such as the address in the answer of a mail server. hooks.h describes the
  * functions. Thread: state. */
 #include "common/assert.h"
 #include "consumers/consumers.h"
+#include "consumers/hooks.h"
+#include "retention/retention.h"
 #include "store/forget.h"
 
 struct failing_consumer {

@@ -2,6 +2,7 @@
  * Thread: state. */
 #include "common/assert.h"
 #include "consumers/consumers.h"
+#include "orders/orders.h"
 
 static int64_t
 lease_end(const struct consumer *consumer)

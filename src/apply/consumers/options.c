@@ -1,6 +1,7 @@
 /* The filters, options and secret versions of a consumer: see consumers.h. Thread: state. */
 #include "common/assert.h"
 #include "consumers/consumers.h"
+#include "orders/orders.h"
 
 /* A request is signed with the secret of its version, and with that of the version before. */
 enum { SIGNING_VERSIONS = 2 };

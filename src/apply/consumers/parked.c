@@ -16,6 +16,8 @@
 #include "common/level.h"
 #include "common/log.h"
 #include "consumers/consumers.h"
+#include "orders/orders.h"
+#include "retention/retention.h"
 
 /* -- Rows ---------------------------------------------------------------------------------- */
 

@@ -1,14 +1,15 @@
-/* Updates consumers before old events are removed (apply/keep.c). In this file, the events to be
- * removed are those of `machine` with a seq below `end`. store/consumer.h explains positions,
- * shards and parked orders.
- * Thread: state.
+/* Updates consumers before old events are removed (apply/retention/keep.c). In this file, the
+ * events to be removed are those of `machine` with a seq below `end`. store/consumer.h explains
+ * positions, shards and parked orders. Thread: state.
  *
  * Retention, the removal of old events, does not wait for consumers. Before events are removed,
  * this file stops each consumer that has not processed all of them (reason `position_lost`). At
  * this point the events still exist on every member, so all members reach the same decision. */
 #include "common/assert.h"
 #include "consumers/consumers.h"
+#include "consumers/hooks.h"
 #include "machine/machine.h"
+#include "orders/orders.h"
 #include "store/keep.h"
 
 bool

@@ -95,7 +95,7 @@ count_targets(struct value value)
 }
 
 /* A list can have thousands of ids, but only a few of them can influence the result, because an
- * operation reaches at most QO_EFFECTS_OF_OPERATION_MAX other orders (apply/effects.c).
+ * operation reaches at most QO_EFFECTS_OF_OPERATION_MAX other orders (apply/orders/effects.c).
  *
  * Among the first TARGETS_FIRST ids, enough are refused to fill the event's list of refused
  * effects. After them, only an effect that succeeds matters, and it needs a valid id that is not a

@@ -61,7 +61,8 @@ add_planned(struct plan *plan, uint32_t index, struct machine_error *error)
     return lineage_link(machine, before, error);
 }
 
-/* -- Claims: apply/uniques.c and apply/claims.c check the same on the state thread --------------
+/* -- Claims: apply/orders/uniques.c and apply/resources/claims.c check the same on the state thread
+ * --------------
  */
 
 static bool

@@ -6,9 +6,9 @@
  *
  * A leader knows every acknowledged change of a principal, so it can reject a forbidden write
  * before the write reaches the log. Writes are checked again when their entry is executed
- * (apply/access.c). A linearizable read is checked once the store has reached its read point, the
- * log index that the read must see. A local read is checked against the principals that the
- * answering node knows, which may be outdated.
+ * (apply/cluster/access.c). A linearizable read is checked once the store has reached its read
+ * point, the log index that the read must see. A local read is checked against the principals that
+ * the answering node knows, which may be outdated.
  *
  * Thread: loop.
  */

@@ -28,8 +28,8 @@
  *          opened, and each time SWEEP_UNKNOWN_MAX such rows have appeared, the sweeper does a
  *          walk: it reads all lists up to the highest seq of these rows.
  * Removed  When their retention period is over, ended orders are removed, lowest seq first
- *          (apply/keep.c). If a state is final in all versions of its machine, the rows of removed
- *          orders are not counted as stale. Instead, the sweeper deletes all rows below the
+ *          (apply/retention/keep.c). If a state is final in all versions of its machine, the rows
+ * of removed orders are not counted as stale. Instead, the sweeper deletes all rows below the
  *          machine's first kept seq (store/keep.h) as one range.
  * Limits   The state thread has SWEEP_COUNTERS_MAX counters. If all are in use, it drops a counter
  *          with few stale rows, and these rows then count as unknown. SWEEP_BACKLOG_MAX blocks can

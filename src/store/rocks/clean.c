@@ -152,10 +152,10 @@ compact_index(struct store *store)
 }
 
 /* Erases the refusals of forgotten and removed orders. The value of a refusal begins with at:le64
- * id:bytes8 (apply/refusals.c). The rows are emptied instead of deleted, so that their numbers are
- * not used again: after a restart, the next refusal gets the number of the newest row plus one. If
- * the state thread deletes an old row while this function runs, the function may write the row
- * again, without content. */
+ * id:bytes8 (apply/orders/refusals.c). The rows are emptied instead of deleted, so that their
+ * numbers are not used again: after a restart, the next refusal gets the number of the newest row
+ * plus one. If the state thread deletes an old row while this function runs, the function may write
+ * the row again, without content. */
 static void
 erase_refusals(struct store *store, struct store_view *view, store_judge_refusal *is_of_removed)
 {

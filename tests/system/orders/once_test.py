@@ -195,7 +195,7 @@ class Once(harness.Test):
 
     def test_old_versions_repeated_after_a_failover_and_restarts(self):
         # The store has a fingerprint (short hash) of the request id of each older version, in pages of 16
-        # blocks of 32 versions (src/apply/pages.h). Except in short runs (QO_SCALE), there are several pages.
+        # blocks of 32 versions (src/apply/request_ids/pages.h). Except in short runs (QO_SCALE), there are several pages.
         versions = scale(100, 700, 3000)
         receipts = {1: self.create("ages")}
         client = self.cluster.client(self.rng)

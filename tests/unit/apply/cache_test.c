@@ -8,9 +8,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cache.h"
+#include "cache/cache.h"
+#include "cache/overlay.h"
 #include "common/hash.h"
-#include "overlay.h"
 #include "support/seed.h"
 
 enum { ORDERS = 4000, STEPS = 200000, RECORD_MAX = 700, BYTES_MAX = 700000 };

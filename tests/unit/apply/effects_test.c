@@ -593,7 +593,8 @@ a_failed_sum_is_not_sent(void **state)
 
 /* A string literal in a definition may contain control characters, and earlier releases let an
  * effect create an order with such an id. The id used here, `a` followed by a zero byte, must not
- * be mistaken for the key of a page that stores the request ids of order `a` (apply/pages.h). */
+ * be mistaken for the key of a page that stores the request ids of order `a`
+ * (apply/request_ids/pages.h). */
 static void
 an_id_with_a_control_character_is_not_a_page(void **state)
 {

@@ -7,10 +7,10 @@
 
 #include "keep_support.h"
 
-/* To forget an order is to erase its personal data (apply/forget.c). An order "o" was removed while
- * it was waiting to be forgotten, so the leader may still propose COMMAND_FORGET for it. This
- * function creates and ends a new order "o", and executes that command before and after the order
- * ends. The new order must not be forgotten. */
+/* To forget an order is to erase its personal data (apply/retention/forget.c). An order "o" was
+ * removed while it was waiting to be forgotten, so the leader may still propose COMMAND_FORGET for
+ * it. This function creates and ends a new order "o", and executes that command before and after
+ * the order ends. The new order must not be forgotten. */
 static void
 check_new_order_is_not_forgotten(struct world *world)
 {

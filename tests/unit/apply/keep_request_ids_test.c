@@ -34,7 +34,7 @@ forgets_the_request_ids_of_long_orders(void **state)
 
 /* When an event is removed, the fingerprint (hash) of its request id remains. If a new request uses
  * the same id, a repeat of that request must be recognised despite the old fingerprint.
- * apply/request_ids.c explains how fingerprints move from pages to rows. */
+ * apply/request_ids/request_ids.c explains how fingerprints move from pages to rows. */
 static void
 remembers_a_request_id_that_is_used_again(void **state)
 {

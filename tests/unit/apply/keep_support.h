@@ -6,7 +6,7 @@
 #define APPLY_TEST_KEEP_SUPPORT_H
 
 #include "common/level.h"
-#include "pages.h"
+#include "request_ids/pages.h"
 #include "store/files.h"
 #include "store/index.h"
 #include "store/keep.h"

@@ -109,7 +109,7 @@ an_entry_is_light_if_all_its_commands_are(void **state)
 }
 
 /* An order's record has fingerprints (short hashes) of its last request ids. The fingerprints of
- * older ids are in pages (apply/pages.h), which may be in the cache or not. */
+ * older ids are in pages (apply/request_ids/pages.h), which may be in the cache or not. */
 static void
 an_order_with_cached_pages_is_light(void **state)
 {

@@ -1,7 +1,7 @@
 /*
  * Each version of an order has a fingerprint, a short hash of the request id that created it. The
  * fingerprints of older versions are stored in pages. The pages of an order use a ring of rows, and
- * a page's number determines its row, called its place (apply/pages.h).
+ * a page's number determines its row, called its place (apply/request_ids/pages.h).
  *
  * Goal: a search in a page finds every version with a given fingerprint. A page is rejected if it
  *     is damaged or in the wrong place.
@@ -11,7 +11,7 @@
  */
 #include "support/test.h"
 
-#include "pages.h"
+#include "request_ids/pages.h"
 #include "support/seed.h"
 
 enum { NUMBER = 7 + QO_FINGERPRINT_PAGES };

@@ -2,19 +2,19 @@
  * Goal: a request id is remembered as long as its order exists, over thousands of versions, and
  *     with any size of the cache. It is found by its fingerprint, a short hash that several ids can
  *     share. The newest fingerprints are in the order's record. Older ones are stored in blocks of
- *     32, which are grouped into pages. The oldest have rows of their own (apply/request_ids.c).
- * Method: random histories run on a real store and are compared with an array of all versions. They
- *     include entries with many commands, repeats, ids reused with other content, versions without
- *     ids, and restarts.
- *     XXH64 of eight bytes can be inverted, so the test chooses a fingerprint and calculates an id
- *     for it. Many ids share a fingerprint, mostly those at the ends of blocks and pages.
+ *     32, which are grouped into pages. The oldest have rows of their own
+ * (apply/request_ids/request_ids.c). Method: random histories run on a real store and are compared
+ * with an array of all versions. They include entries with many commands, repeats, ids reused with
+ * other content, versions without ids, and restarts. XXH64 of eight bytes can be inverted, so the
+ * test chooses a fingerprint and calculates an id for it. Many ids share a fingerprint, mostly
+ * those at the ends of blocks and pages.
  *
  * A build with the deliberate mistake QO_MUTANT_REQUEST_ID_NOT_LOOKED_UP (tests/README.md) must
  * fail this test.
  */
 #include "support/test.h"
 
-#include "pages.h"
+#include "request_ids/pages.h"
 #include "support.h"
 #include "support/seed.h"
 

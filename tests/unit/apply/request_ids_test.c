@@ -84,7 +84,7 @@ enum { COLLIDING = sizeof colliding / sizeof colliding[0] };
 
 /* A test case. `at` lists the versions of the order that get the ids in `colliding`. The version
  * decides where a fingerprint is stored: the order's record has those of the last versions, and
- * earlier ones are in blocks of 32 versions (apply/pages.h). */
+ * earlier ones are in blocks of 32 versions (apply/request_ids/pages.h). */
 struct long_case {
     const char *name;
     uint32_t at[COLLIDING];

@@ -322,7 +322,7 @@ opens_what_was_compiled(void **state)
     }
 }
 
-/* Each block of YAML in a page is a complete definition. tests/system/tools/flows_test.py
+/* Each block of YAML in a page is a complete definition. tests/system/ctl/flows_test.py
  * tests the flows in its comments, which are sequences of events with their results. */
 static void
 compile_examples(const char *page)

@@ -374,7 +374,7 @@ end_orders(struct lists *lists, uint64_t last)
     }
 }
 
-/* Removes the orders with the numbers `from` to `first` - 1, as apply/keep.c does. */
+/* Removes the orders with the numbers `from` to `first` - 1, as apply/retention/keep.c does. */
 static void
 remove_orders(struct lists *lists, uint64_t from, uint64_t first)
 {

@@ -39,6 +39,6 @@ qo_unit_finds(store/markers MARKER_ABOVE_LAST_LEVEL store/rocks/rocks.c store/ro
 qo_unit_finds(store/markers DELETION_DELAYED store/lists/late.c)
 qo_unit_finds(store/markers FAILED_COMPACTION_COUNTS store/rocks/rocks.c)
 qo_unit_finds(store/markers JOURNAL_OUTLIVES_ERASURE store/resources/journal.c)
-qo_unit_finds(store/markers EVENT_READ_TWICE apply/events.c)
+qo_unit_finds(store/markers EVENT_READ_TWICE apply/orders/events.c)
 qo_unit_finds(store/markers TIERS_STOP_WRITES store/rocks/room.c)
 qo_unit_finds(store/journal JOURNAL_IGNORED store/resources/journal.c)

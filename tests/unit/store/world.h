@@ -28,8 +28,8 @@ enum {
     WORLD_VERSIONS_MAX = 600,
     WORLD_EVENTS_MAX = 20000,
     /* The seq of every fifth version of an order is added to two rows, which apply would use for
-     * old request ids (apply/pages.h). store_put_spilled() writes one under WORLD_FINGERPRINT, and
-     * store_put_page() writes the other at WORLD_PLACE. */
+     * old request ids (apply/request_ids/pages.h). store_put_spilled() writes one under
+     * WORLD_FINGERPRINT, and store_put_page() writes the other at WORLD_PLACE. */
     WORLD_SPILL_EVERY = 5,
     WORLD_FINGERPRINT = 77,
     WORLD_PLACE = 3,

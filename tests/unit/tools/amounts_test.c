@@ -5,7 +5,7 @@
  */
 #include "support/test.h"
 
-#include "files/amounts.h"
+#include "amounts.h"
 
 /* Reads `cell` in a table that also has the cells `others`, which are separated by `|`. */
 static const char *

@@ -13,7 +13,7 @@
 
 #include "support/seed.h"
 #include "support/test.h"
-#include "tools/csv.h"
+#include "tables/csv.h"
 
 static const char *const names[] = {"id", "state", "paid_at"};
 enum { NAMES = sizeof names / sizeof names[0] };

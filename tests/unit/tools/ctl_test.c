@@ -8,13 +8,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "attributes.h"
+#include "cli/attributes.h"
+#include "cli/failures.h"
+#include "cli/option_table.h"
+#include "cli/repeat.h"
 #include "cluster/view.h"
 #include "commands.h"
 #include "ctl.h"
-#include "failures.h"
-#include "option_table.h"
-#include "repeat.h"
 #include "support/test.h"
 #include "tools/json.h"
 

@@ -3,11 +3,11 @@
  * line is read correctly, whatever characters its strings contain.
  *
  * Method: a file with flows; a table of lines with the requests that a client would send.
- * tests/system/tools/flows_test.py has invalid lines, and runs flows.
+ * tests/system/ctl/flows_test.py has invalid lines, and runs flows.
  */
 #include <stdlib.h>
 
-#include "machines/flow.h"
+#include "flows/flow.h"
 #include "support/test.h"
 
 static void

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "support/test.h"
-#include "tools/items.h"
+#include "tables/items.h"
 
 /* Appends all values and the failure of a file as one string. */
 static void

@@ -9,7 +9,7 @@
 
 #include "common/bytes.h"
 #include "support/test.h"
-#include "tools/plan.h"
+#include "tables/plan.h"
 
 static const char shop[] = "machine: shop\n"
                            "version: 1\n"

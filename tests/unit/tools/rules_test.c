@@ -9,7 +9,7 @@
 
 #include "orders/notes.h"
 #include "support/test.h"
-#include "tools/counts.h"
+#include "tables/counts.h"
 
 static void
 counts_are_read_in_both_forms(void **state)

@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "support/seed.h"
-#include "tools/values.h"
+#include "tables/values.h"
 
 static void
 integers_have_no_fraction(void **state)

@@ -9,11 +9,11 @@
 
 #include "backup/archive.h"
 #include "calls.h"
+#include "cli/failures.h"
 #include "common/clock.h"
 #include "common/entropy.h"
 #include "common/hash.h"
 #include "common/limits.h"
-#include "failures.h"
 #include "tools/results.h"
 #include "wire/reader.h"
 

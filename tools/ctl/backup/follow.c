@@ -24,9 +24,9 @@
 #include "backup/keep.h"
 #include "backup/series.h"
 #include "calls.h"
+#include "cli/failures.h"
 #include "commands.h"
 #include "common/clock.h"
-#include "failures.h"
 #include "tools/results.h"
 #include "wire/reader.h"
 

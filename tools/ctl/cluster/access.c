@@ -5,13 +5,13 @@
 #include <string.h>
 
 #include "calls.h"
+#include "cli/failures.h"
+#include "cli/output.h"
+#include "cli/pages.h"
 #include "commands.h"
 #include "common/assert.h"
 #include "common/entropy.h"
 #include "common/hash.h"
-#include "failures.h"
-#include "output.h"
-#include "pages.h"
 #include "tools/json.h"
 #include "tools/results.h"
 

@@ -16,11 +16,11 @@
 #include <unistd.h>
 
 #include "calls.h"
+#include "cli/failures.h"
+#include "cli/output.h"
 #include "cluster/members.h"
 #include "commands.h"
 #include "common/clock.h"
-#include "failures.h"
-#include "output.h"
 #include "tools/json.h"
 #include "tools/text.h"
 

@@ -5,10 +5,10 @@
 #include <string.h>
 
 #include "calls.h"
+#include "cli/failures.h"
+#include "cli/output.h"
 #include "cluster/members.h"
 #include "commands.h"
-#include "failures.h"
-#include "output.h"
 #include "tools/json.h"
 
 enum {

@@ -3,11 +3,11 @@
 #include <stdio.h>
 
 #include "calls.h"
+#include "cli/failures.h"
+#include "cli/output.h"
 #include "commands.h"
 #include "common/limits.h"
 #include "common/moment.h"
-#include "failures.h"
-#include "output.h"
 #include "tools/json.h"
 #include "tools/results.h"
 #include "tools/times.h"

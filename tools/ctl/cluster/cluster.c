@@ -3,14 +3,14 @@
 #include <string.h>
 
 #include "calls.h"
+#include "cli/failures.h"
+#include "cli/output.h"
 #include "cluster/health.h"
 #include "cluster/members.h"
 #include "cluster/older_tools.h"
 #include "cluster/view.h"
 #include "commands.h"
 #include "common/clock.h"
-#include "failures.h"
-#include "output.h"
 #include "tools/json.h"
 #include "tools/results.h"
 #include "tools/text.h"

@@ -2,9 +2,9 @@
 #include <stdio.h>
 
 #include "calls.h"
+#include "cli/failures.h"
+#include "cli/output.h"
 #include "commands.h"
-#include "failures.h"
-#include "output.h"
 #include "tools/json.h"
 #include "tools/results.h"
 

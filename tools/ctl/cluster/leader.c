@@ -4,10 +4,10 @@
 #include <stdio.h>
 
 #include "calls.h"
+#include "cli/failures.h"
+#include "cli/output.h"
 #include "commands.h"
 #include "common/clock.h"
-#include "failures.h"
-#include "output.h"
 #include "tools/json.h"
 #include "tools/results.h"
 

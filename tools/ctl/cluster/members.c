@@ -6,10 +6,10 @@
 #include <string.h>
 
 #include "calls.h"
+#include "cli/failures.h"
+#include "cli/output.h"
 #include "cluster/view.h"
 #include "commands.h"
-#include "failures.h"
-#include "output.h"
 #include "tools/json.h"
 #include "tools/results.h"
 #include "tools/text.h"

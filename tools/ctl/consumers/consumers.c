@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "calls.h"
+#include "cli/failures.h"
+#include "cli/output.h"
 #include "commands.h"
-#include "failures.h"
-#include "output.h"
 #include "tools/json.h"
 #include "tools/results.h"
 #include "tools/signing.h"

@@ -2,11 +2,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "attributes.h"
 #include "calls.h"
+#include "cli/attributes.h"
+#include "cli/failures.h"
 #include "commands.h"
 #include "consumers/consumers.h"
-#include "failures.h"
 #include "tools/json.h"
 #include "tools/results.h"
 

@@ -4,8 +4,8 @@
 #include <stdio.h>
 
 #include "calls.h"
+#include "cli/failures.h"
 #include "consumers/consumers.h"
-#include "failures.h"
 #include "tools/results.h"
 
 struct search {

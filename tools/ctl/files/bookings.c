@@ -15,12 +15,12 @@
 #include <string.h>
 
 #include "calls.h"
+#include "cli/failures.h"
+#include "cli/output.h"
 #include "common/assert.h"
 #include "common/hash.h"
 #include "ctl.h"
-#include "failures.h"
 #include "files/new_names.h"
-#include "output.h"
 #include "tools/json.h"
 #include "tools/results.h"
 #include "tools/text.h"

@@ -15,23 +15,23 @@
 #include <string.h>
 
 #include "calls.h"
+#include "cli/failures.h"
+#include "cli/output.h"
+#include "cli/repeat.h"
 #include "commands.h"
 #include "common/assert.h"
 #include "ctl.h"
-#include "failures.h"
 #include "files/bookings.h"
 #include "files/capacities.h"
 #include "files/new_names.h"
 #include "files/refused.h"
 #include "machines/definitions.h"
-#include "output.h"
-#include "repeat.h"
+#include "tables/operations.h"
+#include "tables/records.h"
+#include "tables/seen.h"
 #include "tools/json.h"
-#include "tools/operations.h"
 #include "tools/pending.h"
-#include "tools/records.h"
 #include "tools/results.h"
-#include "tools/seen.h"
 
 enum {
     ROWS_MAX = 200000,       /* An estimate of the number of articles in the largest shops. */
@@ -40,7 +40,7 @@ enum {
     COMPARED_MAX = (int)QO_IDS_MAX - 1,
 };
 
-/* tools/records.h reads files of orders, whose columns are the attributes of a machine. To read a
+/* tables/records.h reads files of orders, whose columns are the attributes of a machine. To read a
  * file of resources in the same way, this dummy machine declares the file's columns as its
  * attributes. */
 static const char definition[] = "machine: resource\n"

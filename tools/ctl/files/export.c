@@ -14,20 +14,20 @@
 #include <string.h>
 
 #include "calls.h"
+#include "cli/failures.h"
 #include "commands.h"
 #include "ctl.h"
-#include "failures.h"
 #include "machines/cache.h"
 #include "orders/filters.h"
-#include "tools/csv.h"
+#include "tables/csv.h"
+#include "tables/plan.h"
+#include "tables/records.h"
+#include "tables/seen.h"
+#include "tables/values.h"
 #include "tools/json.h"
-#include "tools/plan.h"
-#include "tools/records.h"
 #include "tools/renames.h"
 #include "tools/results.h"
-#include "tools/seen.h"
 #include "tools/times.h"
-#include "tools/values.h"
 
 struct export
 {
@@ -168,7 +168,7 @@ put_title(struct buf *out, const char *name)
 }
 
 /* The names of the last two columns. Each is omitted if the machine has an attribute with the same
- * name (tools/records.h). */
+ * name (tables/records.h). */
 static const char *const times[] = {"created_at", "entered_at"};
 
 static void

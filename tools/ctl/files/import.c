@@ -4,7 +4,7 @@
  *
  * Each order is sent as one request, which *places* it: the order is created directly in its state.
  * With --events, or if the cluster's feature level is below 5, the request is instead an atomic
- * batch of a creation and the events that lead to this state (a *plan*, tools/plan.h). The request
+ * batch of a creation and the events that lead to this state (a *plan*, tables/plan.h). The request
  * id is a hash of the order's content without its times, so the same file can be imported again,
  * for example after an interruption, without a second effect. Many requests are in flight at a
  * time; their results are reported in the order of the file's lines. A dry run sends no writes: it
@@ -17,25 +17,25 @@
 #include <string.h>
 
 #include "calls.h"
+#include "cli/failures.h"
+#include "cli/output.h"
+#include "cli/repeat.h"
 #include "commands.h"
 #include "common/assert.h"
 #include "common/clock.h"
 #include "common/hash.h"
 #include "common/level.h"
 #include "ctl.h"
-#include "failures.h"
 #include "files/forecast.h"
 #include "files/refused.h"
 #include "files/replays.h"
 #include "files/writes.h"
 #include "machines/cache.h"
 #include "orders/notes.h"
-#include "output.h"
-#include "repeat.h"
+#include "tables/plan.h"
+#include "tables/records.h"
 #include "tools/json.h"
 #include "tools/pending.h"
-#include "tools/plan.h"
-#include "tools/records.h"
 #include "tools/results.h"
 
 enum {

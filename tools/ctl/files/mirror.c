@@ -13,11 +13,11 @@
 #include <errno.h>
 #include <string.h>
 
+#include "cli/failures.h"
 #include "common/assert.h"
 #include "common/attributes.h"
 #include "common/clock.h"
 #include "common/level.h"
-#include "failures.h"
 #include "files/lookups.h"
 #include "tools/json.h"
 #include "tools/text.h"

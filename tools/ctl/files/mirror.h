@@ -17,7 +17,7 @@
 #include "ctl.h"
 #include "machine/rules.h"
 #include "rehearsal/rehearsal.h"
-#include "tools/seen.h"
+#include "tables/seen.h"
 
 struct mirror {
     struct ctl *ctl;

@@ -6,11 +6,11 @@
 #include <wctype.h>
 
 #include "calls.h"
-#include "pages.h"
+#include "cli/pages.h"
+#include "tables/values.h"
 #include "tools/json.h"
 #include "tools/results.h"
 #include "tools/text.h"
-#include "tools/values.h"
 
 enum { WARNINGS_MAX = 20 };
 

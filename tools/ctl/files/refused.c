@@ -5,7 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "tools/operations.h"
+#include "tables/operations.h"
 
 enum { REPORTED_MAX = 10 }; /* The number of refused rows that are printed. */
 

@@ -10,7 +10,7 @@
 #include <stdio.h>
 
 #include "ctl.h"
-#include "tools/records.h"
+#include "tables/records.h"
 
 struct refused_rows {
     const struct ctl *ctl;

@@ -14,7 +14,7 @@
 
 #include <string.h>
 
-#include "failures.h"
+#include "cli/failures.h"
 #include "files/lookups.h"
 #include "tools/json.h"
 

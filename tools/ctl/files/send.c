@@ -16,20 +16,20 @@
 #include <string.h>
 
 #include "calls.h"
+#include "cli/failures.h"
+#include "cli/output.h"
 #include "commands.h"
 #include "common/assert.h"
 #include "common/level.h"
 #include "ctl.h"
-#include "failures.h"
 #include "files/forecast.h"
 #include "files/refused.h"
 #include "machines/cache.h"
-#include "output.h"
+#include "tables/plan.h"
+#include "tables/records.h"
+#include "tables/seen.h"
 #include "tools/json.h"
-#include "tools/plan.h"
-#include "tools/records.h"
 #include "tools/results.h"
-#include "tools/seen.h"
 #include "tools/text.h"
 
 /* The maximum size, as JSON, of the attributes in one batch. It is well below the limit of a

@@ -9,10 +9,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "cli/output.h"
 #include "commands.h"
 #include "generate/folder.h"
 #include "machines/definitions.h"
-#include "output.h"
 
 struct source {
     const char *path;

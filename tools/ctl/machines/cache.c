@@ -6,8 +6,8 @@
 
 #include "calls.h"
 #include "common/assert.h"
+#include "tables/typed.h"
 #include "tools/json.h"
-#include "tools/typed.h"
 
 struct cached_machine {
     char name[QO_NAME_MAX + 1];

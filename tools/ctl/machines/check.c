@@ -7,10 +7,10 @@
  */
 #include <stdio.h>
 
+#include "cli/output.h"
 #include "commands.h"
 #include "machine/lineage.h"
 #include "machines/definitions.h"
-#include "output.h"
 #include "tools/json.h"
 
 struct file {

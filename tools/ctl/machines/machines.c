@@ -5,12 +5,12 @@
 #include <unistd.h>
 
 #include "calls.h"
+#include "cli/failures.h"
+#include "cli/output.h"
 #include "commands.h"
 #include "diagrams/diagram.h"
-#include "failures.h"
 #include "machine/machine.h"
 #include "machines/definitions.h"
-#include "output.h"
 #include "program.h"
 #include "tools/json.h"
 #include "tools/picture.h"

@@ -4,10 +4,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "attributes.h"
 #include "calls.h"
+#include "cli/attributes.h"
+#include "cli/failures.h"
 #include "commands.h"
-#include "failures.h"
 #include "machine/lineage.h"
 #include "orders/amendment.h"
 #include "orders/amendments.h"

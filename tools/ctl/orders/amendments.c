@@ -5,13 +5,13 @@
 #include <string.h>
 
 #include "calls.h"
+#include "cli/failures.h"
+#include "cli/output.h"
+#include "cli/pages.h"
 #include "common/assert.h"
 #include "common/clock.h"
-#include "failures.h"
 #include "machines/cache.h"
 #include "orders/amendment.h"
-#include "output.h"
-#include "pages.h"
 #include "tools/json.h"
 #include "tools/pending.h"
 #include "tools/text.h"

@@ -14,15 +14,15 @@
 #include <string.h>
 
 #include "calls.h"
+#include "cli/failures.h"
+#include "cli/hints.h"
+#include "cli/output.h"
+#include "cli/repeat.h"
 #include "commands.h"
 #include "common/assert.h"
-#include "failures.h"
-#include "hints.h"
 #include "machines/cache.h"
-#include "output.h"
-#include "repeat.h"
+#include "tables/operations.h"
 #include "tools/json.h"
-#include "tools/operations.h"
 #include "tools/results.h"
 
 struct batch {

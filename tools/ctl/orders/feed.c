@@ -12,12 +12,12 @@
 #include <unistd.h>
 
 #include "calls.h"
+#include "cli/failures.h"
+#include "cli/output.h"
 #include "cluster/members.h"
 #include "commands.h"
 #include "common/clock.h"
-#include "failures.h"
 #include "orders/notes.h"
-#include "output.h"
 #include "tools/json.h"
 #include "tools/results.h"
 

@@ -4,12 +4,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "attributes.h"
 #include "calls.h"
+#include "cli/attributes.h"
+#include "cli/failures.h"
+#include "cli/hints.h"
+#include "cli/pages.h"
 #include "common/assert.h"
-#include "failures.h"
-#include "hints.h"
-#include "pages.h"
 #include "tools/json.h"
 #include "tools/results.h"
 

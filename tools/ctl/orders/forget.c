@@ -5,13 +5,13 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "attributes.h"
 #include "calls.h"
+#include "cli/attributes.h"
+#include "cli/failures.h"
+#include "cli/output.h"
+#include "cli/pages.h"
 #include "commands.h"
-#include "failures.h"
 #include "machine/lineage.h"
-#include "output.h"
-#include "pages.h"
 #include "tools/json.h"
 #include "tools/results.h"
 #include "tools/text.h"

@@ -1,14 +1,14 @@
 /* The commands `order list` and `order count`. Thread: main. */
 #include <stdio.h>
 
-#include "attributes.h"
 #include "calls.h"
+#include "cli/attributes.h"
+#include "cli/failures.h"
+#include "cli/output.h"
+#include "cli/pages.h"
 #include "commands.h"
-#include "failures.h"
 #include "orders/filters.h"
 #include "orders/orders.h"
-#include "output.h"
-#include "pages.h"
 #include "tools/json.h"
 #include "tools/results.h"
 

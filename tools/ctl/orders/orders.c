@@ -5,15 +5,15 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "attributes.h"
 #include "calls.h"
+#include "cli/attributes.h"
+#include "cli/failures.h"
+#include "cli/output.h"
+#include "cli/pages.h"
 #include "commands.h"
-#include "failures.h"
 #include "machines/cache.h"
 #include "orders/notes.h"
 #include "orders/preview.h"
-#include "output.h"
-#include "pages.h"
 #include "tools/json.h"
 #include "tools/results.h"
 

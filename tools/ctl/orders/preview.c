@@ -4,12 +4,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "attributes.h"
 #include "calls.h"
-#include "failures.h"
+#include "cli/attributes.h"
+#include "cli/failures.h"
+#include "cli/output.h"
 #include "machines/cache.h"
 #include "orders/notes.h"
-#include "output.h"
 #include "tools/json.h"
 #include "tools/results.h"
 

@@ -1,7 +1,7 @@
 /* The command `order refusals`. Thread: main. */
 #include "calls.h"
+#include "cli/pages.h"
 #include "commands.h"
-#include "pages.h"
 #include "tools/json.h"
 #include "tools/results.h"
 

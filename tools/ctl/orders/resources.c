@@ -4,12 +4,12 @@
 #include <unistd.h>
 
 #include "calls.h"
+#include "cli/failures.h"
+#include "cli/output.h"
+#include "cli/pages.h"
 #include "commands.h"
-#include "failures.h"
 #include "files/bookings.h"
 #include "files/capacities.h"
-#include "output.h"
-#include "pages.h"
 #include "tools/json.h"
 #include "tools/results.h"
 

@@ -16,12 +16,12 @@
 #include <sys/wait.h>
 
 #include "calls.h"
+#include "cli/failures.h"
 #include "client/renewal.h"
 #include "commands.h"
 #include "common/assert.h"
 #include "common/clock.h"
 #include "common/entropy.h"
-#include "failures.h"
 #include "program.h"
 #include "queue/job.h"
 #include "queue/signals.h"

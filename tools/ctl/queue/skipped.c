@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "attributes.h"
 #include "calls.h"
+#include "cli/attributes.h"
 #include "machine/machine.h"
 #include "machine/outline.h"
 #include "machines/cache.h"

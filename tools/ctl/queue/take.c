@@ -8,14 +8,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "attributes.h"
 #include "calls.h"
+#include "cli/attributes.h"
+#include "cli/failures.h"
+#include "cli/hints.h"
+#include "cli/output.h"
 #include "commands.h"
 #include "common/assert.h"
-#include "failures.h"
-#include "hints.h"
 #include "orders/orders.h"
-#include "output.h"
 #include "program.h"
 #include "queue/job.h"
 #include "queue/signals.h"

@@ -3,8 +3,8 @@
 
 #include "apply/apply.h"
 #include "calls.h"
+#include "cli/failures.h"
 #include "common/level.h"
-#include "failures.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -5,14 +5,14 @@
  * one. An order that changes its state moves to the end of the list, so none is missed.
  */
 #include "calls.h"
+#include "cli/failures.h"
+#include "cli/output.h"
+#include "cli/pages.h"
 #include "commands.h"
 #include "common/assert.h"
 #include "common/clock.h"
-#include "failures.h"
 #include "machine/lineage.h"
 #include "orders/filters.h"
-#include "output.h"
-#include "pages.h"
 #include "tools/json.h"
 #include "tools/pending.h"
 #include "tools/results.h"

@@ -1,10 +1,10 @@
 /* The command `machine put`. Thread: main. */
 #include "calls.h"
+#include "cli/failures.h"
+#include "cli/output.h"
 #include "commands.h"
 #include "common/arena.h"
-#include "failures.h"
 #include "machines/definitions.h"
-#include "output.h"
 #include "tools/json.h"
 #include "tools/results.h"
 #include "versions/upload.h"

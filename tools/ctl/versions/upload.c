@@ -2,7 +2,7 @@
 #include "versions/upload.h"
 
 #include "calls.h"
-#include "failures.h"
+#include "cli/failures.h"
 #include "machine/lineage.h"
 #include "machines/definitions.h"
 

@@ -1,12 +1,12 @@
 /* See upload.h: compares new versions with the cluster's definitions and consumers. Thread: main.
  */
 #include "calls.h"
+#include "cli/pages.h"
 #include "common/arena.h"
 #include "machine/lineage.h"
 #include "machine/outline.h"
 #include "machine/owners.h"
 #include "machines/definitions.h"
-#include "pages.h"
 #include "tools/json.h"
 #include "tools/results.h"
 #include "versions/upload.h"

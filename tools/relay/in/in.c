@@ -20,8 +20,8 @@
 #include "in/source.h"
 #include "machines.h"
 #include "metrics.h"
+#include "tables/operations.h"
 #include "tools/json.h"
-#include "tools/operations.h"
 #include "tools/options.h"
 #include "wire/reader.h"
 

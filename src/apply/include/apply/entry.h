@@ -164,8 +164,9 @@ struct access {
 };
 
 /* Erases a person's data from an order: at once if the order has ended, otherwise after its end. If
- * the erasure takes several commands (apply/forget.c), the actor and reason of the first one are
- * used. A command without a reason only continues an erasure that an earlier command has begun. */
+ * the erasure takes several commands (apply/retention/forget.c), the actor and reason of the first
+ * one are used. A command without a reason only continues an erasure that an earlier command has
+ * begun. */
 struct forget {
     struct bytes id;
     struct bytes actor;  /* data NULL: none */

@@ -118,8 +118,8 @@ uint16_t machine_initial(const struct machine *machine);
 bool machine_state_final(const struct machine *machine, uint16_t state);
 
 /* A timeout of a state. Its event requires no attributes. It can still be refused, for example with
- * MACHINE_HAS if the order has lost an attribute that the next state must have. Then apply/timer.c
- * removes the timeout, or moves it to a later time. */
+ * MACHINE_HAS if the order has lost an attribute that the next state must have. Then
+ * apply/orders/timer.c removes the timeout, or moves it to a later time. */
 struct machine_timeout {
     uint16_t event;
     int64_t after_us;       /* At least 1,000, or 0 if an attribute holds the time. */

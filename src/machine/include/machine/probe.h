@@ -1,6 +1,6 @@
 /*
  * probe: conditions from outside a definition, and the facts that a search through the orders of a
- * machine needs (tools/ctl/explore). A node does not use this module.
+ * machine needs (tools/ctl/flows/explore). A node does not use this module.
  *
  * Words    code: a compiled expression. A *way* is explained in machine/outline.h.
  * Thread   any; pure.

@@ -4,9 +4,9 @@
  *
  * A command in the log removes the oldest data of a machine by raising the machine's first kept
  * seq. This removes all its events with a lower seq, and the orders that ended with such an event.
- * The orders are deleted when the command is executed (apply/keep.c). Events remain in the files
- * for a while (src/store/removal.h), so readers must ignore events below the first kept seq of
- * their machine.
+ * The orders are deleted when the command is executed (apply/retention/keep.c). Events remain in
+ * the files for a while (src/store/removal.h), so readers must ignore events below the first kept
+ * seq of their machine.
  *
  * Thread: see each function.
  */
@@ -59,9 +59,9 @@ const struct store_keep *store_view_keep(struct store_view *view);
 uint64_t store_first_kept(const struct store *store, uint16_t machine);
 
 /* Deletes all rows of an order that has ended, except those of its lists and indexes. `pages` is
- * the number of the order's pages: rows with hashes of its old request ids (apply/pages.h). If
- * `spilled` is true, the function also deletes the order's other rows for old request ids, which
- * store_put_spilled() may have written. */
+ * the number of the order's pages: rows with hashes of its old request ids
+ * (apply/request_ids/pages.h). If `spilled` is true, the function also deletes the order's other
+ * rows for old request ids, which store_put_spilled() may have written. */
 void store_delete_order(struct store *store, struct bytes id, uint32_t shard, uint32_t pages,
                         bool spilled);
 

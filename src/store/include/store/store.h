@@ -122,12 +122,12 @@ void store_put_unique(struct store *store, uint16_t machine, uint16_t attribute,
 void store_delete_unique(struct store *store, uint16_t machine, uint16_t attribute,
                          struct bytes value);
 /* Writes a row for looking up old request ids, which are no longer in the record of order `id`
- * (apply/request_ids.c). The row lists the versions of the order that were created by a request
- * whose id has the hash `fingerprint`. `versions` must be ascending. */
+ * (apply/request_ids/request_ids.c). The row lists the versions of the order that were created by a
+ * request whose id has the hash `fingerprint`. `versions` must be ascending. */
 void store_put_spilled(struct store *store, struct bytes id, uint32_t shard, uint64_t fingerprint,
                        const uint64_t *versions, uint32_t count);
 /* Replaces a page: a row with the hashes of many old request ids of order `id`. The store does not
- * decode pages. apply/pages.h explains their format and `place`. */
+ * decode pages. apply/request_ids/pages.h explains their format and `place`. */
 void store_put_page(struct store *store, struct bytes id, uint32_t shard, uint8_t place,
                     struct bytes page);
 /* Writes a definition. registry_add() must have assigned its number. */

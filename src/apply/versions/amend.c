@@ -1,0 +1,151 @@
+/* Decides the operations whose event is `@amend`: corrections and migrations. Thread: state. This
+ * file writes only to temporary memory ("Rule" in state.h). */
+#include "apply/migration.h"
+#include "cluster/cluster.h"
+#include "cost.h"
+#include "machine/lineage.h"
+#include "orders/orders.h"
+#include "resources/resources.h"
+#include "state.h"
+#include "versions/versions.h"
+
+/* Adds the `set` steps that an order passes without their effect: a correction skips them, and no
+ * move back reverts them. Examines only the newest versions, because this work is not charged
+ * (cost.h). */
+static void
+add_passed_steps(const struct change *change, bool applies_steps, struct hazards *hazards)
+{
+    enum { VERSIONS_MAX = 64 };
+    const struct machine *from = change->left->machine;
+    const struct machine *to = change->definition->machine;
+    const struct machine *version = lineage_newer(from, to);
+    bool is_back = version != to;
+    for (uint32_t n = 0;
+         n < VERSIONS_MAX && version != (is_back ? to : from) && (is_back || !applies_steps);
+         n++, version = lineage_before(version)) {
+        for (uint16_t i = 0; i < machine_attribute_count(version); i++) {
+            if (lineage_sets(version, i)) {
+                hazards_add(hazards, HAZARD_VALUES, "`set` under `migrate` of version %u is %s",
+                            machine_version(version),
+                            is_back ? "not reverted, and a later migration applies it again"
+                                    : "skipped");
+                break;
+            }
+        }
+    }
+}
+
+/* If the new state has the same name as the old one, the order stays in its state, and keeps its
+ * position in the state's list. Its timeout still counts from the time at which it entered the
+ * state, even if the new version has a timeout of a different length. amend_stays() in step.c
+ * describes the exception. */
+static bool
+decide_correction(struct apply *apply, const struct operation *operation, const struct cause *cause,
+                  struct order_record *record, struct outcome *outcome, struct change *change)
+{
+    const struct order_side before = {change->left->machine, record->state, record->attributes};
+    struct bytes name = operation->state.data != NULL
+                            ? operation->state
+                            : machine_state_name(before.machine, before.state);
+    int32_t state = machine_state_find(change->definition->machine, name);
+    if (state < 0) {
+        return refuse_missing(outcome, "state");
+    }
+    struct machine_command command = {.state = (uint16_t)state,
+                                      .held = record->attributes,
+                                      .brought = operation->attributes,
+                                      .arena = &apply->scratch};
+    if (!step_decide(apply, operation, &command, cause, record, outcome, change)) {
+        return false;
+    }
+
+    const struct order_side after = {change->definition->machine, record->state,
+                                     record->attributes};
+    struct hazards hazards = {.arena = apply->results,
+                              .names_resources = apply->principal == NULL ||
+                                                 (apply->principal->rights & RIGHT_READ) != 0};
+    if (change->deadline_put == apply->applied.time && record->deadline != 0) {
+        hazards_add_timeout(&hazards, after, record->next_timeout);
+    }
+    (void)hazards_of_stock(&hazards, before, after, &apply->scratch);
+    (void)hazards_of_values(&hazards, before, after);
+    add_passed_steps(change, false, &hazards);
+    outcome->hazards = hazards.first;
+    return true;
+}
+
+static bool
+decide_migration(struct apply *apply, const struct operation *operation, struct cause *cause,
+                 struct order_record *record, struct outcome *outcome, struct change *change)
+{
+    const struct migration_input input = {.from = change->left->machine,
+                                          .to = change->definition->machine,
+                                          .id = change->id,
+                                          .record = record,
+                                          .state = operation->state,
+                                          .attributes = operation->attributes,
+                                          .now = apply->applied.time,
+                                          .arena = &apply->scratch,
+                                          .budget = &apply->cost};
+    struct migration *migration = arena_alloc(&apply->scratch, sizeof *migration);
+    struct hazards hazards = {.arena = apply->results};
+    cost_add(apply, COST_MIGRATION + COST_NAME_BYTE * record->attributes.size);
+    if (!migration_decide(&input, migration, &hazards, outcome) ||
+        !claims_decide(apply, record, &migration->step, change, outcome)) {
+        hazards.first = NULL;
+        migration_explain(outcome, &hazards);
+        outcome->hazards = hazards.first;
+        outcome->of = change->definition;
+        outcome->attribute = arena_copy(apply->results, outcome->attribute);
+        outcome->resource = arena_copy(apply->results, outcome->resource);
+        return false;
+    }
+    add_passed_steps(change, true, &hazards);
+    outcome->hazards = hazards.first;
+    if (operation->kind == OPERATION_MIGRATE &&
+        (hazards.kinds & ~(uint32_t)operation->accepted) != 0) {
+        return refuse_for_state(QO_VERSION_CONFLICT, change->left, record, outcome);
+    }
+    cause->migration = migration;
+    step_complete(apply, record, &migration->step, cause, change);
+    return true;
+}
+
+/* The order may have changed since the client listed it, and its id may even belong to another. */
+static bool
+needs_migration(const struct operation *operation, const struct machine *machine,
+                const struct order_record *record)
+{
+    return bytes_equal(machine_name(machine), operation->machine) &&
+           machine_version(machine) < operation->machine_version &&
+           !machine_state_final(machine, record->state);
+}
+
+bool
+amend_decide(struct apply *apply, const struct operation *operation, struct cause *cause,
+             struct order_record *record, struct outcome *outcome, struct change *change)
+{
+    const struct definition *left = order_definition(apply, record);
+    bool is_migrate = operation->kind == OPERATION_MIGRATE;
+    change->definition = change->left = left;
+    cause->event = RECORD_AMEND;
+    outcome->of = left;
+    outcome->of_event = RECORD_AMEND;
+    if (!machine_is_covered(apply, cause, left, outcome)) {
+        return false;
+    }
+    if ((operation->has_expect_version && operation->expect_version != record->version) ||
+        (is_migrate && !needs_migration(operation, left->machine, record))) {
+        return refuse_for_state(QO_VERSION_CONFLICT, left, record, outcome);
+    }
+    if (operation->machine_version != 0) {
+        change->definition = registry_find(apply->registry, REGISTRY_STATE,
+                                           machine_name(left->machine), operation->machine_version);
+        if (change->definition == NULL) {
+            return refuse_missing(outcome, "version");
+        }
+    }
+    return is_migrate || operation->is_migration
+               ? decide_migration(apply, operation, cause, record, outcome, change)
+               : decide_correction(apply, operation, cause, record, outcome, change);
+}

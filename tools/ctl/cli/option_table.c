@@ -1,0 +1,234 @@
+/* See option_table.h. Thread: main. */
+#include "cli/option_table.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "commands.h"
+
+const struct option_spec option_specs[] = {
+    {KEY_ENDPOINTS, 'e', "endpoints", "LIST",
+     "comma-separated host:port of one or more nodes\n(default: QUORDER_ENDPOINTS, else "
+     "127.0.0.1:7401)"},
+    {KEY_OUTPUT, 'o', "output", "FORMAT",
+     "table (default), json, yaml, or jsonl (one object per line)"},
+    {KEY_TIMEOUT, 't', "timeout", "DURATION",
+     "time limit, such as 500ms or 1m (default 5s). For feed tail: until\nthe first connection; "
+     "for member changes: without a leader"},
+    {KEY_NODE, 0, "node", "HOST:PORT", "send requests only to this node, even if it does not lead"},
+    OPTION_CLUSTER(KEY_CLUSTER),
+    {KEY_TOKEN_FILE, 0, "token-file", "FILE",
+     "file with the token that shows who you are (default:\nQUORDER_TOKEN_FILE; QUORDER_TOKEN is a "
+     "token itself)"},
+    {KEY_SECRET_FILE, 0, "secret-file", "FILE",
+     "act as root, with the secret of the cluster's members"},
+    OPTIONS_TLS(KEY_TLS),
+    {KEY_HELP, 'h', "help", NULL, "print this help"},
+    {KEY_VERSION, 0, "version", NULL, "print the version"},
+    {KEY_REQUEST_ID, 0, "request-id", "ID",
+     "identifies the request: repeating it with the same id has no\nsecond effect and returns the "
+     "first receipt (default: generated\nand printed)"},
+    {KEY_ATTRIBUTE, 'a', "attribute", "NAME=VALUE",
+     "set an attribute to a string; repeatable. Other forms:\nNAME:=JSON for other types (null "
+     "removes the attribute),\nNAME=mug=2,tea=1 for counts, and NAME@=TIME with a time such as\n"
+     "2026-12-24T18:00:00Z, '2026-12-24 18:00' (UTC), now, '2h ago',\n'in 30m'"},
+    {KEY_FIRST_OF, 0, "first-of", "NAME=VALUE,...",
+     "set an attribute to the first value whose resource is free;\nfor counts, NAME:=JSON with a "
+     "list "
+     "such as '[{\"a1\":1},{\"b1\":1}]'"},
+    {KEY_ACTOR, 0, "actor", "NAME", "person or program that acts; stored with the event"},
+    {KEY_REASON, 0, "reason", "TEXT", "reason; stored with the event"},
+    {KEY_TRACE, 0, "trace", "TEXT", "W3C traceparent; stored with the event"},
+    {KEY_EXPECT_VERSION, 0, "expect-version", "N", "fail if the order has another version"},
+    {KEY_EXPECT_STATE, 0, "expect-state", "STATE", "fail if the order is in another state"},
+    {KEY_MACHINE_VERSION, 0, "machine-version", "N",
+     "version of the machine (default: the latest)"},
+    {KEY_CONSISTENCY, 0, "consistency", "LEVEL",
+     "linearizable (default: never stale) or local (may be stale)"},
+    {KEY_MIN_SEQ, 0, "min-seq", "N", "wait until the node has applied this event"},
+    {KEY_AS_OF, 0, "as-of", "TIME",
+     "show the order as it was at a time: 2026-12-24T18:00:00Z,\n'2026-12-24 18:00' (UTC), '2h "
+     "ago'"},
+    {KEY_FROM_VERSION, 0, "from-version", "N", "start with the event that made this version"},
+    {KEY_DESCENDING, 0, "descending", NULL, "newest first"},
+    {KEY_LIMIT, 'n', "limit", "N", "maximum number of results (default 100)"},
+    {KEY_STATE, 's', "state", "STATE", "only this state; repeatable"},
+    {KEY_ENTERED_BEFORE, 0, "entered-before", "TIME",
+     "only orders that entered their state before a time:\n2026-12-24T18:00:00Z, '2026-12-24 "
+     "18:00' (UTC), '2h ago'"},
+    {KEY_ENTERED_AFTER, 0, "entered-after", "TIME",
+     "only orders that entered their state after a time"},
+    {KEY_MATCH, 0, "match", "NAME=VALUE",
+     "only orders with this value of an indexed or unique attribute;\nrepeatable, and all must "
+     "match"},
+    {KEY_NEWEST, 0, "newest", NULL, "newest first"},
+    {KEY_CURSOR, 0, "cursor", "TEXT", "continue after the page that printed this cursor"},
+    {KEY_ATOMIC, 0, "atomic", NULL, "apply all operations or none"},
+    {KEY_FORMAT, 'f', "format", "FORMAT", "dot (default), mermaid, or svg (requires Graphviz)"},
+    {KEY_FROM_SEQ, 0, "from-seq", "N",
+     "start with this event; 1 is the first (default: the next event,\nwith --no-follow the "
+     "first)"},
+    {KEY_EPOCH, 0, "epoch", "N", "fail if the cluster has been restored from a backup since"},
+    {KEY_MACHINE, 'm', "machine", "NAME", "only this machine; repeatable"},
+    {KEY_SHARD, 0, "shard", "N", "only this shard; repeatable"},
+    {KEY_NO_FOLLOW, 0, "no-follow", NULL, "print the existing events, from the first, then exit"},
+    {KEY_MAP, 0, "map", "COLUMN=ATTRIBUTE",
+     "import a column or JSON key as an attribute, id, state, created_at\nor entered_at; COLUMN= "
+     "ignores it; repeatable"},
+    {KEY_ENCODING, 0, "encoding", "NAME",
+     "encoding of the file, such as windows-1252 (default: detected)"},
+    {KEY_DECIMAL_MARK, 0, "decimal-mark", "MARK",
+     "point or comma: the mark before decimals in a table (default:\ndetected)"},
+    {KEY_DATE_ORDER, 0, "date-order", "ORDER",
+     "dmy, mdy or ymd: the sequence in dates such as 6/10/24 (default:\ndetected for each column)"},
+    {KEY_TIME_ZONE, 0, "time-zone", "ZONE",
+     "zone of the file's times that have no offset, such as Europe/Berlin\nor +02:00 (default: "
+     "UTC)"},
+    {KEY_KEEP_EQUAL_ROWS, 0, "keep-equal-rows", NULL,
+     "count identical rows of an order as separate items (default: refuse\nthe order)"},
+    {KEY_KEEP_VERSIONS, 0, "keep-versions", NULL,
+     "give each order the machine_version that it has in a JSON export"},
+    {KEY_WITHOUT_PERSONAL, 0, "without-personal", NULL,
+     "omit the values of attributes that are personal in any version"},
+    {KEY_REFUSED, 0, "refused", "FILE",
+     "write refused orders to FILE with the reason, so that you can\ncorrect and import them"},
+    {KEY_DRY_RUN, 0, "dry-run", NULL, "read and check everything, but change nothing"},
+    {KEY_ALL, 0, "all", NULL, "print all pages; for long lists use -o jsonl"},
+    {KEY_WITH, 0, "with", "HOST:PORT", "address of the new member"},
+    {KEY_FORCE, 0, "force", NULL, "do it even if the cluster could lose its majority"},
+    {KEY_CHECK, 0, "check", NULL, "exit with 1 unless the cluster is healthy"},
+    {KEY_EXPECT_CAPACITY, 0, "expect-capacity", "N", "fail if the resource has another capacity"},
+    {KEY_KEEP, 0, "keep", "N|DURATION",
+     "number of states to keep, or for how long each moment can be\nrestored, such as 7d (default: "
+     "2 states)"},
+    {KEY_ID, 0, "id", "ID", "only this order; repeatable"},
+    {KEY_CODE, 0, "code", "CODE", "only this error code, such as not_unique; repeatable"},
+    {KEY_WAIT, 0, "wait", "DURATION",
+     "how long to wait for an order, such as 30s (default: not at all,\nwith --exec forever)"},
+    {KEY_EXEC, 0, "exec", "PROGRAM",
+     "run PROGRAM for each order, with the order as JSON on standard\ninput; the last JSON object "
+     "that it prints sets the attributes\nof --done"},
+    {KEY_DONE, 0, "done", "EVENT", "event to send if the program exits with 0"},
+    {KEY_FAILED, 0, "failed", "EVENT", "event to send if it fails, or if --done is refused"},
+    {KEY_TO_VERSION, 0, "to-version", "N", "new machine version of the orders"},
+    {KEY_EVENTS, 0, "events", NULL,
+     "send the events that lead an order to its state, with all their\neffects: stock is spent, "
+     "other orders are created"},
+    {KEY_SKIP_IMPORTED, 0, "skip-imported", NULL, "omit the events of imported orders"},
+    {KEY_HOLD, 0, "hold", "NAME", "move this hold to the last event in the backup"},
+    {KEY_EVENT, 0, "event", "NAME", "only events with this name; repeatable"},
+    {KEY_RETRY, 0, "retry", "DURATION,...",
+     "delays before each retry, such as 1s,10s,1h (default:\n1s,10s,1m,10m,1h)"},
+    {KEY_LEASE, 0, "lease", "DURATION", "how long a crashed worker keeps its events (default 30s)"},
+    {KEY_URL, 0, "url", "URL", "address to which a gateway sends the events"},
+    {KEY_ENTERS, 0, "enters", "STATE",
+     "only events by which an order enters this state, without\nimports; repeatable"},
+    {KEY_RESOURCE, 0, "resource", "KIND[/NAME]",
+     "only events that change the levels of these resources;\nrepeatable"},
+    {KEY_INCLUDE, 0, "include", "NAME,...",
+     "add the order with these attributes to each event; '*' for all"},
+    {KEY_CONCURRENCY, 0, "concurrency", "N",
+     "events of a lease that a worker handles at once (default 1)"},
+    {KEY_HEADER, 0, "header", "'NAME: VALUE'",
+     "header for the requests to --url; repeatable; '' removes all"},
+    {KEY_WORKER, 0, "worker", "PRINCIPAL",
+     "only this principal and operators may work for the consumer;\nrepeatable; '' removes the "
+     "limit"},
+    {KEY_NEW_SECRET, 0, "new-secret", NULL, "replace the secret that signs the webhooks"},
+    {KEY_SINCE, 0, "since", "TIME",
+     "start with the first event at or after a time:\n2026-12-24T18:00:00Z, '2026-12-24 18:00' "
+     "(UTC), '2h ago'"},
+    {KEY_AGAIN, 0, "again", NULL, "deliver the given events again, even if they are done"},
+    {KEY_MAY, 0, "may", "LIST",
+     "comma-separated rights: read, write, amend, operate, admin,\nimpersonate"},
+    {KEY_ROLE, 0, "role", "NAME", "a role, which events of machines may require; repeatable"},
+    {KEY_ONLY, 0, "only", NULL, "revoke the other tokens"},
+    {KEY_REVOKE_OLD, 0, "revoke-old", NULL, "keep only the newest token, and create none"},
+    {KEY_KEY, 0, "key", "FILE", "key of the gateways (their --webhook-key); required"},
+    {KEY_KIND, 0, "kind", "KIND", "kind of the resources, if the file does not name it"},
+    {KEY_BOOK, 0, "book", "SORT", "send the file as orders: counted, received or lost"},
+    {KEY_LANGUAGE, 0, "language", "LANGUAGE", "go, java, typescript or python; required"},
+    {KEY_OUT, 0, "out", "DIR", "folder for the generated files; required"},
+    {KEY_PACKAGE, 0, "package", "NAME", "package of the Go or Java code (default: machines)"},
+    {KEY_SPELLING, 0, "spelling", "VALUE",
+     "of the orders that a loose index finds, erase only those with\nthis spelling; repeatable"},
+    {KEY_WAITING, 0, "waiting", NULL, "also list live orders whose erasure waits for their end"},
+    {KEY_ACCEPT, 0, "accept", "KIND,...", "exit with 0 despite hazards of these kinds"},
+};
+const uint32_t option_specs_count = sizeof option_specs / sizeof option_specs[0];
+static_assert(sizeof option_specs / sizeof option_specs[0] == KEYS_END - 1, "one row for each key");
+static_assert(KEYS_END - KEY_OWN <= 128, "OWN() has 128 bits, one for each option");
+
+/* Help texts of options that have another meaning in one command. */
+static const struct {
+    int (*run)(struct ctl *ctl);
+    int key;
+    const char *help;
+} special_help[] = {
+    {run_order_import, KEY_MACHINE, "machine of the orders, if the file does not name it"},
+    {run_order_import, KEY_STATE,
+     "state of all orders without one; OLD=NEW replaces a state of the\nfile; repeatable"},
+    {run_order_send, KEY_MACHINE, "machine of the orders, if the file does not name it"},
+    {run_order_send, KEY_STATE,
+     "state that all orders without one have reached; OLD=NEW replaces\na state of the file; "
+     "repeatable"},
+    {run_order_send, KEY_EVENT,
+     "event to send if several lead to the state; no other is sent;\nrepeatable"},
+    {run_resource_put, KEY_MAP,
+     "read a column or JSON key as the name, kind, capacity or\nexpect_capacity; COLUMN=name? "
+     "skips rows without a name; repeatable"},
+    {run_resource_put, KEY_ID, "with --book: name of the booking; a repeat changes nothing"},
+    {run_resource_put, KEY_ACTOR, "with --book: person or program that books"},
+    {run_resource_put, KEY_REASON, "with --book: reason, for the history"},
+    {run_resource_put, KEY_REFUSED,
+     "write refused rows to FILE with the reason, so that you can\ncorrect and send them"},
+    {run_order_amend, KEY_MACHINE, "migrate all live orders of this machine, instead of one ID"},
+    {run_order_amend, KEY_FROM_VERSION, "current machine version of the orders, with --machine"},
+    {run_order_amend, KEY_STATE,
+     "new state; with --machine, OLD=NEW for each renamed state;\nrepeatable"},
+    {run_order_amend, KEY_REASON,
+     "reason; stored with the event, and required for one order\nwithout --dry-run"},
+    {run_order_amend, KEY_DRY_RUN,
+     "change nothing; show the amended order, or the orders that\ncannot be migrated"},
+    {run_order_forget, KEY_MACHINE, "forget all orders of this machine that --match selects"},
+    {run_order_forget, KEY_REASON, "reason; stored with the event, and required without --dry-run"},
+    {run_order_forget, KEY_DRY_RUN, "show the orders and their values, but erase nothing"},
+    {run_machine_migrate, KEY_ACCEPT,
+     "also move orders with these hazards:\ntimeout, enters, stock, values"},
+    {run_machine_migrate, KEY_LIMIT, "maximum number of orders to try (default: no limit)"},
+    {run_machine_generate, KEY_CHECK,
+     "write nothing; exit with 1 if files are missing or outdated"},
+    {run_keep_hold, KEY_MACHINE, "keep only the data of this machine"},
+    {run_backup_create, KEY_FORCE, "replace an existing file"},
+    {run_order_refusals, KEY_ID, "only this order"},
+    {run_order_refusals, KEY_MACHINE, "only this machine"},
+    {run_access_put, KEY_MACHINE, "only orders of this machine; repeatable"},
+    {run_order_take, KEY_LIMIT, "maximum number of orders (default 1, with --exec no limit)"},
+    {run_consumer_put, KEY_STATE,
+     "only events after which the order is in this state, also\ncorrections and imports; "
+     "repeatable"},
+    {run_consumer_put, KEY_MATCH,
+     "only events of orders with this value; repeatable, and all must\nmatch"},
+    {run_consumer_put, KEY_FROM_SEQ,
+     "for a new consumer: start with this event (default: the next)"},
+    {run_consumer_reset, KEY_FROM_SEQ, "the next event to deliver; 1 is the first"},
+    {run_consumer_stop, KEY_REASON, "reason that workers see (default: operator)"},
+    {run_consumer_run, KEY_LIMIT, "maximum number of events (default: no limit)"},
+    {run_consumer_run, KEY_WAIT, "exit after this time without an event (default: never)"},
+    {run_consumer_run, KEY_EXEC,
+     "run PROGRAM for each event, with the event as JSON on standard\ninput; if it fails, the last "
+     "line of its standard error is the\nreason"},
+    {run_consumer_run, KEY_ACTOR, "name of this worker, for consumer status"},
+    {run_feed_tail, KEY_LIMIT, "maximum number of events (default: no limit)"},
+};
+
+void
+option_specs_of(const struct command *command, struct option_spec specs_out[KEYS_END - 1])
+{
+    memcpy(specs_out, option_specs, sizeof option_specs);
+    for (size_t i = 0; i < sizeof special_help / sizeof special_help[0]; i++) {
+        if (special_help[i].run == command->run) {
+            specs_out[special_help[i].key - 1].help = special_help[i].help;
+        }
+    }
+}

@@ -1,0 +1,493 @@
+/* See tables/csv.h. Thread: one at a time. */
+#include "tables/csv.h"
+
+#include <stdio.h>
+
+#include "common/assert.h"
+#include "tables/values.h"
+
+enum {
+    HEADER_ROWS_MAX = 20, /* Rows searched for the header; usually few rows precede it. */
+    TITLE_SIZE_MAX = 256,
+};
+
+struct cell {
+    size_t start, size; /* Offset and size in `csv->text`, or in `csv->titles` for the header. */
+};
+
+struct csv {
+    struct input *input;
+    char delimiter;
+
+    struct buf text; /* The cells of the current row. */
+    struct cell spans[CSV_COLUMNS_MAX];
+    struct bytes cells[CSV_COLUMNS_MAX];
+    uint32_t count;
+    char problem[CSV_WHY_SIZE]; /* Why the row is invalid, or "". */
+    char failure[CSV_WHY_SIZE]; /* Why the rest of the file cannot be read, or "". */
+
+    uint32_t header_rows;    /* The number of rows up to and including the header. */
+    uint64_t lines_above[2]; /* The first and the last line with text above the header, or 0. */
+    struct buf titles;
+    struct cell title_spans[CSV_COLUMNS_MAX];
+    uint32_t columns_count, names_count;
+    /* For each name passed to csv_open(), its column, or -1 if the table has no such column. */
+    int32_t *columns;
+};
+
+/* -- Rows ------------------------------------------------------------------------------------ */
+
+static bool
+is_cell_end(const struct csv *csv, int byte)
+{
+    return byte == EOF || byte == '\n' || byte == csv->delimiter;
+}
+
+static int
+skip_blanks(struct csv *csv, int byte)
+{
+    while (byte == ' ' || (byte == '\t' && csv->delimiter != '\t')) {
+        byte = input_next(csv->input);
+    }
+    return byte;
+}
+
+/* Removes spaces, tabs and no-break spaces at both ends. */
+static void
+trim_cell(const struct csv *csv, struct cell *cell)
+{
+    static const char no_break[] = "\xc2\xa0";
+    const uint8_t *text = csv->text.data + cell->start;
+    while (cell->size >= 2 && memcmp(text, no_break, 2) == 0) {
+        text += 2;
+        cell->start += 2;
+        cell->size -= 2;
+    }
+    for (;;) {
+        if (cell->size >= 1 && (text[cell->size - 1] == ' ' || text[cell->size - 1] == '\t')) {
+            cell->size--;
+        } else if (cell->size >= 2 && memcmp(text + cell->size - 2, no_break, 2) == 0) {
+            cell->size -= 2;
+        } else {
+            return;
+        }
+    }
+}
+
+/* Reads quoted text. Returns the byte after the closing quote. */
+static int
+read_quoted(struct csv *csv)
+{
+    uint64_t line = input_line(csv->input);
+    int byte = input_next(csv->input);
+    while (byte != EOF && csv->text.size <= CSV_ROW_MAX) {
+        if (byte == '"') {
+            byte = input_next(csv->input);
+            if (byte != '"') {
+                return byte;
+            }
+        }
+        buf_put_u8(&csv->text, (uint8_t)byte);
+        byte = input_next(csv->input);
+    }
+    (void)snprintf(csv->failure, sizeof csv->failure,
+                   "line %llu opens a quote that is never closed", (unsigned long long)line);
+    return EOF;
+}
+
+/* Tables with tabs often have no quoting, so that a quote at the start of a cell is text. If text
+ * follows the closing quote, as in `"Big" mug`, puts both quotes back and returns true. */
+static bool
+restore_quotes(struct csv *csv, size_t start)
+{
+    size_t size = csv->text.size - start;
+    for (size_t i = 0; i < size; i++) {
+        if (memchr("\"\t\n", csv->text.data[start + i], 3) != NULL) {
+            return false;
+        }
+    }
+    buf_append(&csv->text, "\"\"", 2);
+    memmove(csv->text.data + start + 1, csv->text.data + start, size);
+    csv->text.data[start] = '"';
+    return true;
+}
+
+/* In a table with tabs, an unpaired quote at the start of a cell would hide all rows up to the next
+ * quote. Ends the reading if the quoted text has a line break and the tabs of a whole row. */
+static void
+check_hidden_rows(struct csv *csv, size_t start, uint64_t line)
+{
+    uint32_t tabs = 0;
+    for (size_t i = start; i < csv->text.size; i++) {
+        tabs += csv->text.data[i] == '\t' ? 1 : 0;
+    }
+    if (csv->columns_count > 1 && tabs + 1 >= csv->columns_count && csv->failure[0] == '\0' &&
+        memchr(csv->text.data + start, '\n', csv->text.size - start) != NULL) {
+        (void)snprintf(csv->failure, sizeof csv->failure,
+                       "line %llu opens a quote that is closed only in a later row; remove it",
+                       (unsigned long long)line);
+    }
+}
+
+/* Reads the quoted text of a cell. Returns the first byte that it has not consumed. */
+static int
+read_quoted_cell(struct csv *csv, uint64_t line)
+{
+    size_t start = csv->text.size, spaces = 0;
+    int byte = read_quoted(csv);
+    for (; byte == ' '; byte = input_next(csv->input)) {
+        spaces++;
+    }
+    byte = skip_blanks(csv, byte);
+    if (csv->delimiter == '\t') {
+        check_hidden_rows(csv, start, line);
+    }
+    if (is_cell_end(csv, byte)) {
+        return byte;
+    }
+    if (csv->delimiter == '\t' && restore_quotes(csv, start)) {
+        for (; spaces > 0 && csv->text.size <= CSV_ROW_MAX; spaces--) {
+            buf_put_u8(&csv->text, ' ');
+        }
+        return byte;
+    }
+    buf_put_u8(&csv->text, '"'); /* The cell keeps all text, for the user to correct. */
+    (void)snprintf(csv->problem, sizeof csv->problem,
+                   "column %u has text after its closing quote; write a quote inside quoted text "
+                   "twice",
+                   csv->count + 1);
+    return byte;
+}
+
+/* Reads a cell. Returns the delimiter, line break or EOF that ended it. */
+static int
+read_cell(struct csv *csv)
+{
+    uint64_t line = input_line(csv->input);
+    int byte = skip_blanks(csv, input_next(csv->input));
+    struct cell cell = {.start = csv->text.size};
+    bool quoted = byte == '"';
+    if (quoted) {
+        byte = read_quoted_cell(csv, line);
+    }
+    while (!is_cell_end(csv, byte) && csv->text.size <= CSV_ROW_MAX) {
+        buf_put_u8(&csv->text, (uint8_t)byte);
+        byte = input_next(csv->input);
+    }
+    cell.size = csv->text.size - cell.start;
+    if (!quoted) {
+        trim_cell(csv, &cell);
+    }
+    if (csv->text.size > CSV_ROW_MAX && csv->failure[0] == '\0') {
+        (void)snprintf(csv->failure, sizeof csv->failure, "line %llu is longer than %d bytes",
+                       (unsigned long long)line, (int)CSV_ROW_MAX);
+    }
+    if (csv->count < CSV_COLUMNS_MAX) {
+        csv->spans[csv->count++] = cell;
+    } else {
+        (void)snprintf(csv->problem, sizeof csv->problem, "the row has more than %d columns",
+                       (int)CSV_COLUMNS_MAX);
+    }
+    return byte;
+}
+
+/* Reads a row, blank or not. Returns false at the end and after a failure. */
+static bool
+read_row(struct csv *csv)
+{
+    buf_clear(&csv->text);
+    (void)buf_reserve(&csv->text, 1); /* So that the data of an empty cell is not NULL. */
+    csv->count = 0;
+    csv->problem[0] = '\0';
+    int byte = csv->delimiter;
+    while (byte == csv->delimiter && csv->failure[0] == '\0') {
+        byte = read_cell(csv);
+    }
+    const char *failure = input_failure(csv->input);
+    if (failure != NULL) {
+        (void)snprintf(csv->failure, sizeof csv->failure, "%s", failure);
+    }
+    for (uint32_t i = 0; i < csv->count; i++) {
+        csv->cells[i] = bytes_make(csv->text.data + csv->spans[i].start, csv->spans[i].size);
+    }
+    return csv->failure[0] == '\0' &&
+           (byte != EOF || csv->count > 1 || csv->cells[0].size > 0 || csv->problem[0] != '\0');
+}
+
+/* Returns whether all cells are empty. A line with only ``` is also blank: it surrounds a table
+ * that was copied from Markdown. */
+static bool
+is_blank_row(const struct csv *csv)
+{
+    if (csv->count == 1 && bytes_equal(csv->cells[0], bytes_text("```"))) {
+        return true;
+    }
+    for (uint32_t i = 0; i < csv->count; i++) {
+        if (csv->cells[i].size > 0) {
+            return false;
+        }
+    }
+    return csv->problem[0] == '\0';
+}
+
+static void
+restart_csv(struct csv *csv, char delimiter)
+{
+    input_rewind(csv->input);
+    csv->delimiter = delimiter;
+    csv->failure[0] = '\0';
+}
+
+/* -- The header ------------------------------------------------------------------------------ */
+
+/* Returns only the letters and digits of a name, in lower case. */
+static struct bytes
+simplify_name(struct bytes name, uint8_t out[TITLE_SIZE_MAX])
+{
+    struct buf narrow = {0};
+    size_t size = 0;
+    name = value_half_width(name, &narrow);
+    for (size_t i = 0; i < name.size && size < TITLE_SIZE_MAX; i++) {
+        uint8_t byte = name.data[i];
+        if (byte >= 'A' && byte <= 'Z') {
+            byte |= 0x20;
+        }
+        if ((byte >= 'a' && byte <= 'z') || (byte >= '0' && byte <= '9') || byte >= 0x80) {
+            out[size++] = byte;
+        }
+    }
+    buf_free(&narrow);
+    return bytes_make(out, size);
+}
+
+int32_t
+csv_find_name(struct bytes title, const char *const *names, uint32_t count)
+{
+    uint8_t title_space[TITLE_SIZE_MAX];
+    struct bytes simple_title = simplify_name(title, title_space);
+    int32_t found = -1;
+    for (uint32_t i = 0; i < count; i++) {
+        if (bytes_equal(title, bytes_text(names[i]))) {
+            return (int32_t)i;
+        }
+    }
+    for (uint32_t i = 0; i < count && simple_title.size > 0; i++) {
+        uint8_t name_space[TITLE_SIZE_MAX];
+        if (bytes_equal(simple_title, simplify_name(bytes_text(names[i]), name_space))) {
+            if (found >= 0) {
+                return -1;
+            }
+            found = (int32_t)i;
+        }
+    }
+    return found;
+}
+
+/* Counts the cells of the current row that look like column titles: those that match one of
+ * `names`. If `names` is NULL, every non-empty cell counts. */
+static uint32_t
+count_titles(const struct csv *csv, const char *const *names, uint32_t count)
+{
+    uint32_t found = 0;
+    for (uint32_t i = 0; i < csv->count; i++) {
+        bool is_title = names != NULL ? csv_find_name(csv->cells[i], names, count) >= 0
+                                      : csv->cells[i].size > 0;
+        found += is_title ? 1 : 0;
+    }
+    return found;
+}
+
+/* Reads the first rows with each delimiter, and selects the delimiter and the row with the most
+ * titles. Returns the number of these titles. */
+static uint32_t
+find_header(struct csv *csv, const char *const *names, uint32_t count, char *delimiter_out)
+{
+    static const char delimiters[] = ",;\t|";
+    uint32_t most = 0;
+    for (size_t i = 0; i < sizeof delimiters - 1; i++) {
+        restart_csv(csv, delimiters[i]);
+        for (uint32_t row = 1; row <= HEADER_ROWS_MAX && read_row(csv); row++) {
+            uint32_t found = count_titles(csv, names, count);
+            if (found > most) {
+                most = found;
+                csv->header_rows = row;
+                *delimiter_out = delimiters[i];
+            }
+        }
+    }
+    return most;
+}
+
+/* Copies the column titles from the current row, and finds the column for each of `names`. */
+static bool
+read_header(struct csv *csv, const char *const *names, uint32_t count, char why[CSV_WHY_SIZE])
+{
+    csv->columns = mem_alloc((count + 1) * sizeof *csv->columns);
+    csv->names_count = count;
+    for (uint32_t i = 0; i < count; i++) {
+        csv->columns[i] = -1;
+    }
+    while (csv->count > 1 && csv->cells[csv->count - 1].size == 0) {
+        csv->count--;
+    }
+    csv->columns_count = csv->count;
+    for (uint32_t i = 0; i < csv->count; i++) {
+        int32_t name = csv_find_name(csv->cells[i], names, count);
+        csv->title_spans[i] = csv->spans[i];
+        if (name >= 0 && csv->columns[name] >= 0) {
+            (void)snprintf(why, CSV_WHY_SIZE,
+                           "has two columns '%s', number %d and number %u; rename one", names[name],
+                           csv->columns[name] + 1, i + 1);
+            return false;
+        }
+        if (name >= 0) {
+            csv->columns[name] = (int32_t)i;
+        }
+    }
+    buf_append(&csv->titles, csv->text.data, csv->text.size);
+    return true;
+}
+
+struct csv *
+csv_open(struct input *input, const char *const *names, uint32_t count, char why[CSV_WHY_SIZE])
+{
+    struct csv *csv = mem_zalloc(sizeof *csv);
+    char delimiter = ',';
+    csv->input = input;
+    if (find_header(csv, names, count, &delimiter) == 0 &&
+        find_header(csv, NULL, 0, &delimiter) == 0) {
+        const char *failure = csv_failure(csv);
+        (void)snprintf(why, CSV_WHY_SIZE, "%s", failure != NULL ? failure : "is empty");
+        csv_close(csv);
+        return NULL;
+    }
+    restart_csv(csv, delimiter);
+    for (uint32_t row = 0; row < csv->header_rows; row++) {
+        uint64_t line = input_line(input);
+        bool is_read = read_row(csv);
+        QO_ASSERT(is_read); /* find_header() has read it before. */
+        if (row + 1 < csv->header_rows && !is_blank_row(csv)) {
+            csv->lines_above[0] = csv->lines_above[0] != 0 ? csv->lines_above[0] : line;
+            csv->lines_above[1] = line;
+        }
+    }
+    if (!read_header(csv, names, count, why)) {
+        csv_close(csv);
+        return NULL;
+    }
+    return csv;
+}
+
+void
+csv_close(struct csv *csv)
+{
+    if (csv != NULL) {
+        buf_free(&csv->text);
+        buf_free(&csv->titles);
+        mem_free(csv->columns);
+        mem_free(csv);
+    }
+}
+
+int32_t
+csv_column(const struct csv *csv, uint32_t name)
+{
+    QO_PRE(name < csv->names_count);
+    return csv->columns[name];
+}
+
+const uint64_t *
+csv_lines_above(const struct csv *csv)
+{
+    return csv->lines_above;
+}
+
+char
+csv_delimiter(const struct csv *csv)
+{
+    return csv->delimiter;
+}
+
+uint32_t
+csv_columns_count(const struct csv *csv)
+{
+    return csv->columns_count;
+}
+
+struct bytes
+csv_title(const struct csv *csv, uint32_t column)
+{
+    QO_PRE(column < csv->columns_count);
+    const struct cell *cell = &csv->title_spans[column];
+    return bytes_make(csv->titles.data + cell->start, cell->size);
+}
+
+/* -- Reading the table ----------------------------------------------------------------------- */
+
+/* Rejects a row with too few or too many cells, because its values may be in the wrong columns.
+ * Missing cells become empty. */
+static void
+check_cells_count(struct csv *csv)
+{
+    uint32_t used = csv->count;
+    while (used > csv->columns_count && csv->cells[used - 1].size == 0) {
+        used--;
+    }
+    if (csv->problem[0] == '\0' && used != csv->columns_count) {
+        (void)snprintf(csv->problem, sizeof csv->problem,
+                       "the row has %u columns, but the header has %u%s", used, csv->columns_count,
+                       used > csv->columns_count
+                           ? "; put quotes around text that contains the separator"
+                           : "; empty columns need separators too");
+    }
+    for (uint32_t i = csv->count; i < csv->columns_count; i++) {
+        csv->cells[i] = bytes_make("", 0);
+    }
+    csv->count = used > csv->columns_count ? used : csv->columns_count;
+}
+
+bool
+csv_next(struct csv *csv, struct csv_row *row_out)
+{
+    uint64_t line = 0;
+    do {
+        line = input_line(csv->input);
+        if (!read_row(csv)) {
+            return false;
+        }
+    } while (is_blank_row(csv));
+    check_cells_count(csv);
+    *row_out = (struct csv_row){.line = line,
+                                .problem = csv->problem[0] != '\0' ? csv->problem : NULL,
+                                .cells = csv->cells,
+                                .count = csv->count};
+    return true;
+}
+
+const char *
+csv_failure(const struct csv *csv)
+{
+    return csv->failure[0] != '\0' ? csv->failure : NULL;
+}
+
+void
+csv_put(struct buf *out, struct bytes cell)
+{
+    bool needs_quotes = cell.size > 0 && (cell.data[0] == ' ' || cell.data[cell.size - 1] == ' ');
+    for (size_t i = 0; i < cell.size && !needs_quotes; i++) {
+        /* 0xc2 begins a no-break space, which trim_cell() would remove. */
+        needs_quotes = memchr("\",;\t|\r\n\xc2", cell.data[i], 8) != NULL;
+    }
+    if (!needs_quotes) {
+        buf_append(out, cell.data, cell.size);
+        return;
+    }
+    buf_put_u8(out, '"');
+    for (size_t i = 0; i < cell.size; i++) {
+        if (cell.data[i] == '"') {
+            buf_put_u8(out, '"');
+        }
+        buf_put_u8(out, cell.data[i]);
+    }
+    buf_put_u8(out, '"');
+}

@@ -64,7 +64,7 @@ spec:
                 matchLabels: {app: quorder}
       containers:
         - name: quorderd
-          image: quorder:0.4.0 # A fixed version, so that a restarted pod never updates by itself.
+          image: quorder:0.5.0 # A fixed version, so that a restarted pod never updates by itself.
           args: [--listen, "0.0.0.0:7401"]
           env:
             - {name: QUORDER_CLUSTER, value: orders}
@@ -165,7 +165,7 @@ spec:
             matchLabels: {app: quorder-gate}
       containers:
         - name: quorder-gate
-          image: quorder:0.4.0
+          image: quorder:0.5.0
           command: [quorder-gate]
           args: [--listen, "0.0.0.0:7480", --metrics-listen, "0.0.0.0:7481"]
           env:

@@ -1,18 +1,20 @@
 """
 Goal: below level 8, plans and migrations change nothing and name the remedy, and `order amend` still works.
-Afterwards, orders of the last release migrate like new ones.
-Method: one node, first of the last release, then of this build before and after `cluster upgrade`.
+Afterwards, orders of release 0.3.0 migrate like new ones.
+Method: one node, first of release 0.3.0, then of this build before and after `cluster upgrade`.
 """
 
 from harness import BUILD, eventually
 from release import updates
 from system.versions.bags import BAG, RENAMED, RENAMES
 
-pytestmark = updates.needs(updates.LAST)
+RELEASE = "67f8a2dc"
+
+pytestmark = updates.needs(RELEASE)
 
 
 class Migration(updates.Updates):
-    release = updates.LAST
+    release = RELEASE
     nodes = 1
 
     def test_before_and_after_the_upgrade(self):

@@ -1,8 +1,8 @@
 #!/usr/bin/env -S sh -c 'exec "${0%/*}/../support/python" "$0" "$@"'
 """Clusters of an earlier release that are updated to this build.
 
-As a program, builds the last two releases from their commits and prints the build directories. The tests do
-not build them themselves, because a compiler would disturb the clusters of other tests."""
+As a program, builds the last release from its commit and prints the build directory. The tests do not
+build releases themselves, because a compiler would disturb the clusters of other tests."""
 
 import argparse
 import subprocess
@@ -13,11 +13,10 @@ import pytest
 import harness
 from harness import ROOT
 
-LAST = "67f8a2dc"  # The commit of the last release.
-OLDER = ("5fa66b4", "1c09339", "2556c6c0", "8028be82")  # The releases before it, oldest first.
-RECENT = (OLDER[-1], LAST)  # Built without --all.
-LAST_LEVEL = 7
-LEVEL = 8  # The highest feature level of this build: LEVEL_NEWEST in common/level.h.
+LAST = "ec3dee1d"  # The commit of the last release.
+OLDER = ("5fa66b4", "1c09339", "2556c6c0", "8028be82", "67f8a2dc")  # The releases before it, oldest first.
+LAST_LEVEL = 8
+LEVEL = 9  # The highest feature level of this build: LEVEL_NEWEST in common/level.h.
 SINCE = 1700000000000000
 
 # This machine needs level 4.
@@ -61,14 +60,15 @@ def make_build(release):
     # -O0 compiles fastest, and the speed of the release does not matter here.
     run("cmake", "-S", source, "-B", build, "-G", "Ninja", "-DBUILD_TESTING=OFF", "-DCMAKE_BUILD_TYPE=None",
         "-DCMAKE_C_FLAGS=-O0 -w")
-    run("cmake", "--build", build, "--target", "quorderd", "quorderctl")
+    # The last release is built completely, so that `cmake --install` works.
+    run("cmake", "--build", build, "--target", *(["all"] if release == LAST else ["quorderd", "quorderctl"]))
     (build / "complete").touch()
 
 
 def make_builds():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--all", action="store_true", help="also build the older releases")
-    for release in (*OLDER, LAST) if parser.parse_args().all else RECENT:
+    for release in (*OLDER, LAST) if parser.parse_args().all else (LAST,):
         try:
             if not is_built(release):
                 make_build(release)
@@ -129,7 +129,7 @@ class Updates(harness.Test):
 
 def needs(*releases):
     """Returns the markers of tests that run the programs of these releases."""
-    step, option = ("updates", "") if set(releases) <= set(RECENT) else ("older_releases", " --all")
+    step, option = ("updates", "") if set(releases) == {LAST} else ("older_releases", " --all")
     return [pytest.mark.step(step),
             pytest.mark.skipif(not all(map(is_built, releases)),
                                reason=f"a release is not built; run tests/release/updates.py{option}")]

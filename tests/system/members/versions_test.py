@@ -59,13 +59,15 @@ class Versions(harness.Test):
         self.ctl("backup", "create", backup)
 
         def raise_level(manifest):
-            text = re.sub(rb"(?<=\nlevel )\d", b"9", manifest[1])
+            # The epoch loses a digit for each one that the level gains, so the archive stays valid.
+            text = re.sub(rb"(?<=\nlevel )\d+", b"99", manifest[1])
+            text = re.sub(rb"(?<=\nepoch \d)\d{%d}" % (len(text) - len(manifest[1])), b"", text)
             return text + b"checksum " + hashlib.sha256(text).hexdigest().encode()
 
         backup.write_bytes(re.sub(rb"(?s)(quorder-backup 1\n.*?)checksum \w{64}", raise_level,
                                   backup.read_bytes()))
         done = harness.run([harness.SERVER, "restore", "--from", backup, "--data", copy, "--id", "1",
                             "--member", f"1={self.cluster.address(4)}"], capture_output=True, text=True)
-        self.assertIn("the backup has level 9", done.stderr)
+        self.assertIn("the backup has level 99", done.stderr)
         self.assertNotEqual(done.returncode, 0)
         self.assertFalse(copy.exists())

@@ -16,10 +16,11 @@
 #define LEVEL_5 5u /* The release of commit 2556c6c0. */
 #define LEVEL_6 6u /* Release 0.2.0, commit 8028be82. */
 #define LEVEL_7 7u /* Release 0.3.0, commit 67f8a2dc. */
-#define LEVEL_8 8u /* Release 0.4.0. */
+#define LEVEL_8 8u /* Release 0.4.0, commit ec3dee1d. */
+#define LEVEL_9 9u /* Release 0.5.0. */
 
 /* The highest level that this build supports, which is the level of a new cluster. */
-#define LEVEL_NEWEST LEVEL_8
+#define LEVEL_NEWEST LEVEL_9
 
 /* -- Features: the first level of each. Their comments become the list in PROTOCOL.md. --------- */
 

@@ -76,8 +76,8 @@ if(QUORDER_CLIENT_ONLY)
 endif()
 add_subdirectory(tools)
 set(shared docs=docs include/PROTOCOL.md=include/PROTOCOL.md)
-foreach(name machines monitoring examples quorderd.service quorder-gate.service quorderd.yaml
-        quorder-relay@.service Containerfile container-node kubernetes.yaml nginx.conf)
+foreach(name definitions machines monitoring examples quorderd.service quorder-gate.service
+        quorderd.yaml quorder-relay@.service Containerfile container-node kubernetes.yaml nginx.conf)
     list(APPEND shared cluster/${name}=${name})
 endforeach()
 install(CODE "include(\"${PROJECT_SOURCE_DIR}/cluster/packaging/pages.cmake\")

@@ -1,4 +1,4 @@
-qo_builtin_machine("${PROJECT_SOURCE_DIR}/cluster/machines/bench.yaml")
+qo_builtin_machine("${PROJECT_SOURCE_DIR}/cluster/definitions/bench.yaml")
 qo_builtin_machine("${PROJECT_SOURCE_DIR}/cluster/machines/order@2.yaml" shop_machine)
 
 # All sources except main.c, for the unit tests.

@@ -4,7 +4,7 @@
  * These events move an order from state to state in an endless cycle. A machine is suitable if its
  * orders can be created without attributes, and if each state that they reach has an event that
  * leads to another state. That event must accept the string attribute `note`, and must not require
- * any other attribute. The built-in machine is cluster/machines/bench.yaml.
+ * any other attribute. The built-in machine is cluster/definitions/bench.yaml.
  *
  * Thread: main.
  */

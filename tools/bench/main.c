@@ -66,7 +66,7 @@ static const struct option_spec specs[] = {
      "requests in flight on each connection (default 32)"},
     {KEY_WORKLOAD, 0, "workload", "WORD",
      "plain (default): transitions of a machine without rules; shop: create,\npay, ship and "
-     "deliver orders of order@2.yaml, then check the stock"},
+     "deliver orders of the machine order, then check the stock"},
     {KEY_ARTICLES, 0, "articles", "N",
      "shop: number of articles, of which each order buys three; with 1, all\nbuy the same "
      "(default 1000)"},

@@ -165,10 +165,10 @@ const struct command commands[] = {
     /* -- Machines -- */
     {"machine", "check", "FILE ...", 1, 64, OWN(KEY_ENCODING),
      "Check definitions without a server.",
-     "  quorderctl machine check cluster/machines/order@4.yaml\n", run_machine_check},
+     "  quorderctl machine check cluster/definitions/order.yaml\n", run_machine_check},
     {"machine", "test", "FILE ...", 1, 64, OWN(KEY_ENCODING),
      "Run the flows in the comments of definitions, without a server.",
-     "  quorderctl machine test cluster/machines/order@4.yaml\n"
+     "  quorderctl machine test cluster/definitions/order.yaml\n"
      "  quorderctl machine test meal.yaml trip.yaml      machines that use each other\n\n"
      "Consecutive lines that begin with `#>` are a flow. Each flow starts without orders:\n\n"
      "  #> o-1 create order {total_cents: 900} by eva -> CREATED\n"
@@ -196,8 +196,8 @@ const struct command commands[] = {
      run_machine_plan},
     {"machine", "put", "FILE ...", 1, 64, OWN(KEY_ENCODING) | OWN(KEY_TRACE),
      "Upload definitions to the cluster, lower versions first.",
-     "  quorderctl machine put cluster/machines/order@4.yaml\n"
-     "  quorderctl machine put cluster/machines/shop/*.yaml\n",
+     "  quorderctl machine put cluster/definitions/order.yaml\n"
+     "  quorderctl machine put cluster/definitions/shop/*.yaml\n",
      run_machine_put},
     {"machine", "migrate", "NAME", 1, 1,
      OWN(KEY_ACCEPT) | OWN(KEY_DRY_RUN) | OWN(KEY_MATCH) | OWN(KEY_LIMIT) | OWN(KEY_ACTOR) |
@@ -218,7 +218,7 @@ const struct command commands[] = {
     {"machine", "graph", "FILE|NAME", 1, 1,
      OWN(KEY_ENCODING) | OWN(KEY_FORMAT) | OWN(KEY_MACHINE_VERSION),
      "Draw the states of a machine, from a file or from the cluster.",
-     "  quorderctl machine graph cluster/machines/order@4.yaml -o svg > order.svg\n"
+     "  quorderctl machine graph cluster/definitions/order.yaml -o svg > order.svg\n"
      "  quorderctl machine graph order --format mermaid\n\n"
      "A file needs no server.\n",
      run_machine_graph},
@@ -302,7 +302,7 @@ const struct command commands[] = {
      "becomes\n"
      "the orders ID-1, ID-2 and so on, with up to 256 articles each. Their machine has the name "
      "of\n"
-     "the kind, like the example machines/stock.yaml. After a failure, correct the rows that are\n"
+     "the kind, like cluster/definitions/stock.yaml. After a failure, correct the rows that are\n"
      "not booked, and send the whole file again with the same --id. --dry-run lists the changes.\n",
      run_resource_put},
     {"resource", "get", "KIND/NAME ...", 1, (int)QO_IDS_MAX, READS,

@@ -2,7 +2,7 @@
  * Creates an order and sends it one event. Each step happens exactly once, even if a leader fails,
  * an answer is lost, or the program is started twice with the same arguments.
  *
- *     quorderctl machine put cluster/machines/marketplace@3.yaml
+ *     quorderctl machine put cluster/definitions/marketplace.yaml
  *     move_order 127.0.0.1:7401,127.0.0.1:7402 marketplace order-17 cancel customer_id=c-7
  *
  * Each NAME=VALUE is a string attribute of the new order.

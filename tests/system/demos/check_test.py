@@ -32,6 +32,27 @@ class Agreement(unittest.TestCase):
         self.check("books", "money 15400 = 15400, stock 12 = 12, messages 10 = 10")
 
 
+class OldData(unittest.TestCase):
+    def test_the_data_of_0_4_0_stays_untouched(self):
+        def snapshot():
+            return {path: path.stat().st_mtime_ns for path in (demo.data, *demo.data.rglob("*"))}
+
+        # With these changes, the demo leaves the same machine and the same mark as that release.
+        demo = Demo("books", ("delivery.yaml", "version: 1", "version: 3"),
+                    ("../stage/__main__.py", "{name}.lock", "{name}"))
+        self.addCleanup(demo.stop)
+        demo.show()
+        self.assertEqual(demo.stop(), 0)
+        demo.root, before = harness.ROOT, snapshot()
+        demo.show()
+        self.assertIn("0.4.0, which stays untouched", demo.log.read_text())
+        second = harness.run(["env", f"QUORDER_BUILD={harness.BUILD}", demo.root / "cluster/demo", "books",
+                              "--data", demo.data], capture_output=True, text=True, timeout=harness.HANG)
+        self.assertIn(f"already running in {demo.data}-new\n", second.stderr)
+        self.assertEqual(demo.stop(), 0)
+        self.assertEqual(snapshot(), before)
+
+
 class Mistakes(unittest.TestCase):
     def test_paying_twice_fails_the_check(self):
         mistake = "app.py", '"capture", key=event.id', '"capture", key=__import__("uuid").uuid4().hex'

@@ -99,7 +99,7 @@ class Shop(Visit):
 
 class Meals(Visit):
     def test_three_owners_and_a_killed_leader(self):
-        self.visit("meals", ("trip@3.yaml", "after: 20s", "after: 1h"))
+        self.visit("meals", ("trip.yaml", "after: 20s", "after: 1h"))
         self.find("select", "", "one.value = 'declined'")
         self.see_error("#products", "Order", "Your card was declined.")
         self.find("select", "", "one.value = 'valid'")

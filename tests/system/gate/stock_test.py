@@ -118,7 +118,7 @@ class Stock(page.PageTest):
 
     def test_a_missing_machine_or_role_is_explained(self):
         self.open_article("mug", "Book", width=390)
-        self.see("quorderctl machine put cluster/machines/stock.yaml", "#ask")
+        self.see("quorderctl machine put cluster/definitions/stock.yaml", "#ask")
         self.check_fits("missing")
         self.company.ctl("machine", "put", gate.MACHINES / "stock.yaml")
         self.open_article("mug", "Book", self.company.token("till"))

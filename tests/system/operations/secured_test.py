@@ -111,6 +111,9 @@ class Secured(unittest.TestCase):
         trying, securing = ([line for line in text.splitlines()[1:] if line.startswith("  ")]
                             for text in (trying, securing))
         self.assertIn("pay", self.paste(*trying))
+        self.assertNotIn("cluster/machines", printed)
+        self.call(harness.CTL, "--endpoints", f"127.0.0.1:{self.base + 1}", "machine", "put",
+                  *harness.ROOT.glob("cluster/machines/*.yaml"))
         self.assertEqual(len(securing), 3)
         reading = [line for line in trying if " order " not in line or " history " in line]
         self.assertIn("pay", self.paste(*securing, *reading))

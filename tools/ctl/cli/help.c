@@ -37,7 +37,7 @@ help_print_all(FILE *out)
     fprintf(
         out,
         "\nExamples:\n"
-        "  quorderctl machine put cluster/machines/order@4.yaml\n"
+        "  quorderctl machine put cluster/definitions/order.yaml\n"
         "  quorderctl order create o-1 order -a customer_id=c-7 -a total_cents:=1999 "
         "-a currency=EUR\n"
         "  quorderctl order transition o-1 pay -a payment_id=p-1\n"

@@ -251,7 +251,7 @@ report_failure(struct booking *booking, enum qo_outcome outcome, struct qo_failu
     booking->error = json_of_failure(&failure);
     buf_free(&message);
     if (failure.code == QO_CODE_NOT_FOUND) {
-        fprintf(stderr, "--book needs a machine '%s' like the example machines/stock.yaml.\n",
+        fprintf(stderr, "--book needs a machine '%s' like cluster/definitions/stock.yaml.\n",
                 booking->kind);
     }
     print_next_step(booking, outcome, failure.code);

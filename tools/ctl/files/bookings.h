@@ -1,6 +1,6 @@
 /*
  * bookings: the part of `resource put FILE --book` that sends the file as orders of a machine such
- * as cluster/machines/stock.yaml. The machine has the name of the kind of resources.
+ * as cluster/definitions/stock.yaml. The machine has the name of the kind of resources.
  *
  * Thread: main.
  */

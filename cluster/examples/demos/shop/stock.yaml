@@ -1,1 +1,1 @@
-../../../machines/stock.yaml
+../../../definitions/stock.yaml

@@ -24,7 +24,7 @@ from demos.stage.world import World
 def claim(data: Path, name: str) -> None:
     """Locks the directory until the process ends. A demo must never change another cluster."""
     data.mkdir(parents=True, exist_ok=True)
-    mark = data / f"demo-{name}"
+    mark = data / f"demo-{name}.lock"
     if not mark.exists() and any(not path.name.startswith("check-") for path in data.iterdir()):
         raise DemoError(f"{data} has other files; pass an empty directory as --data")
     try:

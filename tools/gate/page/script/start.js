@@ -7,7 +7,7 @@ async function findMachines() {
   await Promise.all(names.map(countOrders));
   if (list.length === 0) {
     $('#about').textContent = 'There are no machines yet. A machine is a small file with the rules of its orders. To store one, run:';
-    $('#picture').replaceChildren(element('pre', {}, `curl -T cluster/machines/order@4.yaml ${location.origin}/machines`));
+    $('#picture').replaceChildren(element('pre', {}, `curl -T cluster/definitions/order.yaml ${location.origin}/machines`));
     setTimeout(start, 3000);
   }
   drawTabs();

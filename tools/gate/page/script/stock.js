@@ -1,7 +1,7 @@
 // The history of an article (a resource with counts), and the form that books a delivery, a loss or a count.
 
 const CHANGES_PAGE = 50;
-const STOCK_MACHINE = 'stock'; // Each booking is an order of this machine: cluster/machines/stock.yaml.
+const STOCK_MACHINE = 'stock'; // Each booking is an order of this machine: cluster/definitions/stock.yaml.
 const BOOKINGS = {
   counted: { title: 'Count', label: 'Pieces that exist, including those that orders hold', least: 0 },
   lost: { title: 'Loss', label: 'Pieces that are lost or broken', least: 1 },
@@ -104,11 +104,11 @@ async function findStockMachine(kind) {
   });
   if (!machine) {
     return explain(`Bookings are orders of the machine “${STOCK_MACHINE}”, which is not installed. An administrator installs it with:`,
-      'quorderctl machine put cluster/machines/stock.yaml');
+      'quorderctl machine put cluster/definitions/stock.yaml');
   }
   const { outline } = machine;
   if (bookingsOf(outline, kind).length === 0) {
-    return explain(`The machine “${STOCK_MACHINE}” of this cluster cannot book “${kind}”. It needs the attributes and rules of cluster/machines/stock.yaml.`);
+    return explain(`The machine “${STOCK_MACHINE}” of this cluster cannot book “${kind}”. It needs the attributes and rules of cluster/definitions/stock.yaml.`);
   }
   if (!mayCreate(outline)) {
     const roles = new Set(outline.creations.flatMap((creation) => creation.roles));

@@ -1,4 +1,4 @@
-// First moves an order of cluster/machines/order@4.yaml. A second run is harmless.
+// First moves an order of cluster/definitions/order.yaml. A second run is harmless.
 package main
 
 import (

@@ -12,7 +12,7 @@
 #> never card = UP and card where failures >= 3
 #> explore 1000
 machine: provider
-version: 3
+version: 1
 description: A circuit breaker for a payment provider
 initial: UP
 keep: 30d                          # the provider stays, its old events do not

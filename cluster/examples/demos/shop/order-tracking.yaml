@@ -9,7 +9,7 @@
 #> never o-1 = SHIPPED and o-1.tracking.1 = DELIVERED
 #> explore
 machine: order-tracking
-version: 5
+version: 1
 description: An order on its way from the shop to the customer's door
 initial: CREATED
 attributes:

@@ -20,7 +20,7 @@
 #> never d-1 = DELIVERY_CONFIRMED and d-1 where failure_reason != nil
 #> explore d-1
 machine: delivery
-version: 3
+version: 1
 description: Delivery of one book by a partner
 initial: CREATED
 acyclic: true

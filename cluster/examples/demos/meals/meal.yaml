@@ -28,7 +28,7 @@
 #> never m-1 = DELIVERED and p-1 where task != CAPTURE
 #> explore 3000 m-1 p-1 m-1.trip.2
 machine: meal
-version: 4
+version: 1
 description: A meal, from the order to the door
 initial: PLACED
 attributes:

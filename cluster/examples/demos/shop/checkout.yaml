@@ -26,7 +26,7 @@
 #> never x-1 = CONFIRMED and x-1 where agreed_cents != 900
 #> explore 2000 x-1
 machine: checkout
-version: 5
+version: 1
 description: The steps between a cart and an order
 initial: SHIPPING
 keep: 90d

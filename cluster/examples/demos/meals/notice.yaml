@@ -8,7 +8,7 @@
 #> never n-1 = DEAD and n-1 where tries != 5
 #> explore
 machine: notice
-version: 2
+version: 1
 description: A message to a customer, with repeated attempts
 initial: DUE
 keep: 90d

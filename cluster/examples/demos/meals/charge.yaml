@@ -20,7 +20,7 @@
 #> never p-1 where task in [CAPTURE, REFUND]
 #> explore 300 p-1
 machine: charge
-version: 3
+version: 1
 description: The payment of a meal, with calls to a payment provider
 initial: DUE
 

@@ -24,7 +24,7 @@
 #> never t-1 = ACCEPTED and t-2 = ACCEPTED
 #> explore 1000 allow-traps
 machine: trip
-version: 3
+version: 1
 description: The way of a meal to the guest
 initial: WANTED
 attributes:

@@ -15,7 +15,7 @@
 #> never o-1 = COMPLETED and o-1 where payment_id = nil or refund_cents != nil
 #> explore
 machine: order
-version: 5
+version: 1
 description: An order in a shop with stock, payment, shipping and return
 initial: CREATED
 attributes:

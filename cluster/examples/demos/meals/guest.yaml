@@ -1,0 +1,1 @@
+../../../definitions/meals/guest.yaml

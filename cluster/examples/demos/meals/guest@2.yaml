@@ -1,1 +1,0 @@
-../../../machines/meals/guest@2.yaml

@@ -120,9 +120,9 @@ class Issuer(http.server.ThreadingHTTPServer):
 
     request_queue_size = 128
 
-    def __init__(self, *keys, certificate=None):
-        super().__init__(("127.0.0.1", 0), Handler)
-        self.url = f"{'https' if certificate else 'http'}://127.0.0.1:{self.server_port}"
+    def __init__(self, *keys, certificate=None, host="127.0.0.1"):
+        super().__init__((host, 0), Handler)
+        self.url = f"{'https' if certificate else 'http'}://{host}:{self.server_port}"
         self.keys, self.requests, self.codes, self.discovery, self.is_down = list(keys), [], {}, {}, False
         self.renewals, self.forms = {}, []
         self.answers = threading.Event()

@@ -1,0 +1,1 @@
+"""The business that runs on the deployment, with its own books."""

@@ -1,0 +1,81 @@
+"""Customers whose apps keep a live list, as docs/build/owners.md describes."""
+
+import contextlib
+import json
+import urllib.parse
+
+from harness.websocket import WebSocket
+from production import journal
+from production.shop import web
+
+JWT_SECONDS = 30
+
+
+class Customer:
+    def __init__(self, site, name, prefers_websocket):
+        self.site, self.name, self.prefers_websocket = site, name, prefers_websocket
+        self.server = web.Server(f"{site.proxy.ip}:443", site.tls)
+        self.orders, self.position, self.lost_positions = {}, "", 0
+        journal.repeat(self.follow, 0.5)
+
+    def jwt(self):
+        return self.site.provider.token(sub=self.name, kind="customer",
+                                        exp=int(self.site.clock.now()) + JWT_SECONDS)
+
+    def cancel(self, order):
+        """Returns whether the order was cancelled."""
+        return self.server.ask(self.jwt(), f"/orders/{order}/events/cancel", {}, order,
+                               allowed=(200, 404, 409)).status == 200
+
+    def load_list(self):
+        orders, cursor = {}, ""
+        while cursor is not None:
+            page = self.server.ask(self.jwt(), f"/orders?machine=sale&limit=500{cursor}").json
+            orders |= {one["id"]: (one["version"], one["state"]) for one in page["orders"]}
+            cursor = page["cursor"] and f"&cursor={urllib.parse.quote(page['cursor'])}"
+        self.orders = orders
+
+    def read_websocket(self, path):
+        # The harness asserts that a WebSocket stays open. An app reconnects.
+        with contextlib.suppress(AssertionError), WebSocket(self.server, path) as socket:
+            if socket.status != 101:
+                raise web.BadStatus(socket.status)
+            while True:
+                yield socket.next(skip=())
+
+    def read_server_sent_events(self, path):
+        with contextlib.closing(self.server.connect()) as connection:
+            connection.request("GET", f"{path}&notices=true")
+            response, fields = connection.getresponse(), {}
+            if response.status != 200:
+                raise web.BadStatus(response.status)
+            for line in response:
+                name, _, fields[name] = line.decode().rstrip("\n").partition(": ")
+                if line == b"\n":
+                    if "data" in fields:
+                        yield fields | {"data": json.loads(fields["data"])}
+                    fields = {}
+
+    def handle(self, message):
+        kind, data = message["event"], message["data"]
+        if kind == "ready":
+            self.load_list()
+        elif kind == "position_lost":
+            self.lost_positions += 1
+        elif kind == "order":
+            self.orders[data["id"]] = max(self.orders.get(data["id"], ()), (data["version"], data["to"]))
+        if message.get("id"):
+            epoch, seq = message["id"].split("-")
+            self.position = f"&epoch={epoch}&from_seq={int(seq) + 1}"
+
+    def follow(self):
+        has_websocket = self.prefers_websocket and not self.site.is_last_release  # See known.py.
+        read = self.read_websocket if has_websocket else self.read_server_sent_events
+        since, day = journal.now(), self.site.clock.day
+        try:
+            for message in read(f"/feed?machine=sale&access_token={self.jwt()}{self.position}"):
+                since, day = journal.now(), self.site.clock.day
+                self.handle(message)
+        except web.FAILURES as error:
+            if day == self.site.clock.day:  # Otherwise the JWT has expired on its way.
+                journal.report_failed_call("a customer's stream", since, error)

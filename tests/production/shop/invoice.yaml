@@ -1,0 +1,7 @@
+machine: invoice
+version: 1
+keep: 60h
+initial: WRITTEN
+attributes: {cents: {type: integer, required: true}}
+states: {WRITTEN: {final: true}}
+events: {}

@@ -37,6 +37,9 @@ class Levels(unittest.TestCase):
     def test_level7(self):
         check_programs("level7")
 
+    def test_level8(self):
+        check_programs("level8")
+
 
 class Programs(unittest.TestCase):
     @pytest.mark.needs("node")

@@ -12,7 +12,7 @@ from .story import answer_of, drain
 
 EXACT = "attributes", "states", "resources", "chosen"  # Maps whose keys are data, so no key may be added.
 # Keys that an event must not get afterwards.
-OPTIONAL = "cause", "resources", "not_done", "principal", "levels"
+OPTIONAL = "cause", "resources", "not_done", "principal", "levels", "migration", "renamed_from", "shortened"
 LOCAL = ("order.", "resource.", "consumer.")  # Reads that each node can answer from its own store.
 
 

@@ -8,22 +8,31 @@
                     [nemesis :as n]
                     [util :as util]]
             [jepsen.db :as jepsen.db]
-            [jepsen.quorder.db :as db])
-  (:import (clojure.lang ExceptionInfo)))
+            [jepsen.quorder [db :as db]
+                            [rpc :as rpc]]))
 
-(defn- repair!
-  "Restarts the node if it has exited, and first rebuilds it if its store is damaged. Returns :repaired if the node
-  counts towards a majority again within 30 s, otherwise :not-repaired."
+(def wait-ms "The longest wait for a repair. It is short, because the node may be cut off." 5000)
+(def final-wait-ms "The same after the other faults have ended." 30000)
+
+(defn- revive!
+  "Restarts the node if it has exited, and first rebuilds it if its store is damaged."
   [db node]
   (when-not (db/running? node)
     (when (db/ended-by-damage? node)
       (db/rebuild! node))
-    (jepsen.db/start! db nil node))
-  (try
-    (util/await-fn #(or (db/complete? node) (throw (ex-info "It abstains." {})))
-                   {:retry-interval 200, :log-interval 60000, :timeout 30000})
-    :repaired
-    (catch ExceptionInfo _ :not-repaired)))
+    (jepsen.db/start! db nil node)))
+
+(defn- blocked?
+  "Returns whether the node is paused, or too few other nodes answer to elect the leader that would repair it."
+  [voters nodes node]
+  (or (db/paused? node)
+      (< (count (keep db/self (remove #{node} nodes))) (util/majority voters))))
+
+(defn- repair! [db voters final? {:keys [nodes]} node]
+  (rpc/await-repair! {:revive!   #(revive! db node)
+                      :complete? #(db/complete? node)
+                      :blocked?  #(and (not final?) (blocked? voters nodes node))
+                      :wait-ms   (if final? final-wait-ms wait-ms)}))
 
 (defn- damage!
   "Damages one part of a file while the node is down. A new member that has no log yet is not damaged, because
@@ -41,7 +50,8 @@
         {:damaged place, :by (if rolls-back? :old-block :flipped-bit)}))))
 
 (defn nemesis
-  "Handles :damage, which damages one node, and :repair, which repairs all damaged nodes."
+  "Handles :damage, which damages one node, and :repair, which repairs all damaged nodes. The last repair has the
+  value :final."
   [{:keys [db nodes] faults :nemesis}]
   ;; A damaged member abstains until a leader has repaired it, so the other voters must be a majority. The nemesis
   ;; `members` may leave only three voters.
@@ -52,8 +62,8 @@
       (fs [_] #{:damage :repair})
       n/Nemesis
       (setup! [this _] this)
-      (invoke! [_ test {:keys [f] :as op}]
+      (invoke! [_ test {:keys [f value] :as op}]
         (assoc op :value (if (= :damage f)
                            (c/on-nodes test [(rand-nth victims)] (partial damage! db))
-                           (c/on-nodes test victims (fn [_ node] (repair! db node))))))
+                           (c/on-nodes test victims (partial repair! db voters (= :final value))))))
       (teardown! [_ _]))))

@@ -224,6 +224,7 @@
   "Updates the node from the earlier release to the one under test. Stops it with SIGTERM, as systemd would."
   [{:keys [program] :as db} _ node]
   (when (signal! (pidfile node) "TERM")
+    (signal! (pidfile node) "CONT") ; A paused node would never end.
     (await-end! node))
   (c/su
     (c/upload program (binary node))
@@ -246,8 +247,10 @@
   (c/su (c/exec :rm :-f (filler node)))
   (db/start! db nil node))
 
-(defn running? [node]
-  (signal! (pidfile node) 0))
+(defn running?
+  "Checks the wrapper script, because the node's own pid is written only a moment after its start."
+  [node]
+  (signal! (runner-pidfile node) 0))
 
 (defn complete?
   "Returns whether the node is running and counts towards a majority. A member that has lost its log does not count:
@@ -285,7 +288,7 @@
   [node rolls-back?]
   (c/su (c/exec (damager node) (data node) (when rolls-back? (copy node)))))
 
-(defn- paused? [node]
+(defn paused? [node]
   (= "T" (c/su (c/exec :bash :-c (str "cut -d ' ' -f 3 /proc/$(cat " (pidfile node) ")/stat || true")))))
 
 (defn- clock-ahead-ms

@@ -16,7 +16,8 @@
                             [db :as db]
                             [members :as members]
                             [update :as update]]
-            [jepsen.quorder.models.node-log :as node-log]))
+            [jepsen.quorder.models [final :as final]
+                                   [node-log :as node-log]]))
 
 (def faults
   "The values of --nemesis. The workload `restore` adds :restore."
@@ -69,7 +70,7 @@
 (defn- process-package [{:keys [nemesis] :as opts}]
   (nc/db-package
     (assoc opts
-           :faults (cond-> nemesis (some nemesis [:lost-writes :half-segments]) (conj :kill))
+           :faults (cond-> nemesis (some nemesis [:lost-writes :half-segments :update]) (conj :kill))
            :kill   {:targets (if (:lost-writes nemesis) ; Usually all: a surviving node would keep the writes.
                                [:one :all :all :all]
                                [:one :one :primaries :primaries :majority :all])}
@@ -112,7 +113,7 @@
    :generator       (->> (gen/flip-flop (gen/repeat {:type :info, :f :damage})
                                         (gen/repeat {:type :info, :f :repair}))
                          (gen/stagger interval))
-   :final-generator {:type :info, :f :repair}
+   :final-generator {:type :info, :f :repair, :value :final}
    :perf            #{{:name "damage", :fs #{:damage :repair}, :color "#E0C0A0"}}})
 
 ;; The cluster itself -----------------------------------------------------------------------------
@@ -131,17 +132,26 @@
                    (gen/stagger interval))
    :perf      #{{:name "restore", :fs #{:back-up :restore}, :color "#E0A0E0"}}})
 
-(defn- update-package [{:keys [interval] :as opts}]
+(defn- update-package [{:keys [nodes time-limit] :as opts}]
   {:nemesis         (update/nemesis opts)
-   :generator       (->> (repeat (inc (count (:nodes opts))) {:type :info, :f :update})
-                         (gen/stagger interval))
+   :generator       (->> (repeat (count nodes) {:type :info, :f :update}) ; The other nodes, then the level.
+                         (gen/delay (/ time-limit (+ 2 (count nodes)))))
    :final-generator {:type :info, :f :update, :value :all}
    :perf            #{{:name "update", :fs #{:update}, :color "#A0D0E0"}}})
 
-(defn package [{:keys [nemesis] :as opts}]
+(def ^:private first-update
+  "Updates one node, lets clients write, and kills a node. Random faults begin afterwards, because they could keep
+  old and new nodes from ever running together."
+  [{:type :info, :f :update}
+   (gen/sleep 4)
+   {:type :info, :f :kill, :value :one}
+   {:type :info, :f :start, :value :all}
+   (gen/sleep 4)])
+
+(defn- random-faults [{:keys [nemesis] :as opts}]
   (nc/compose-packages
     (cond-> []
-      (some nemesis [:kill :pause :lost-writes :half-segments]) (conj (process-package opts))
+      (some nemesis [:kill :pause :lost-writes :half-segments :update]) (conj (process-package opts))
       (some nemesis [:partition :one-way :ring])       (conj (cut-package opts))
       (:disk-full nemesis)                       (conj (disk-package opts))
       (:delay nemesis)                           (conj (delay-package opts))
@@ -150,6 +160,10 @@
       (:restore nemesis)                         (conj (restore-package opts))
       (:members nemesis)                         (conj (members-package opts))
       (:update nemesis)                          (conj (update-package opts)))))
+
+(defn package [{:keys [nemesis] :as opts}]
+  (cond-> (random-faults opts)
+    (:update nemesis) (update :generator (partial conj first-update))))
 
 ;; What happened ----------------------------------------------------------------------------------
 
@@ -201,15 +215,17 @@
 
 (defn checker
   "Counts the faults that really happened. The result is unknown if a requested fault did not happen or if
-  the logs of the nodes are missing, because such a run proves nothing."
+  the logs of the nodes are missing, because such a run proves nothing. An update without mixed versions is invalid."
   [nemesis]
   (reify checker/Checker
     (check [_ test history _]
       (let [counts (happened test history)
-            missed (filter #(some (comp zero? counts) (evidence %)) nemesis)]
-        (assoc counts
+            missed (filter #(some (comp zero? counts) (evidence %)) nemesis)
+            mixed  (when (:update nemesis) (final/judge-update (:nodes test) history))]
+        (assoc (merge counts mixed)
                :missed (vec missed)
-               :valid? (if (and (empty? missed) (pos? (:leaders counts))) true :unknown))))))
+               :valid? (and (:valid? mixed true)
+                            (if (and (empty? missed) (pos? (:leaders counts))) true :unknown)))))))
 
 (defn log-checker
   "Checks that no node reports an error or is terminated by a signal, unless a fault explains it."

@@ -210,3 +210,22 @@
          (assoc ~op
                 :type  (if (or read?# (outcome-known? e#)) :fail :info)
                 :error (:code (ex-data e#)))))))
+
+;; Waiting for a damaged node ---------------------------------------------------------------------
+
+(def poll-ms 200)
+
+(defn await-repair!
+  "Returns :repaired once `(complete?)`, :blocked once `(blocked?)`, or :not-repaired after `wait-ms`. Calls
+  `(revive!)` before each check, because a node may find its damage and exit at any time, and only the waiting
+  thread, the nemesis, starts nodes."
+  [{:keys [revive! complete? blocked? wait-ms]}]
+  (let [deadline (+ (System/currentTimeMillis) wait-ms)]
+    (loop []
+      (revive!)
+      (cond
+        (complete?)                              :repaired
+        (blocked?)                               :blocked
+        (<= deadline (System/currentTimeMillis)) :not-repaired
+        :else                                    (do (Thread/sleep (long poll-ms))
+                                                     (recur))))))

@@ -3,7 +3,8 @@
   (:require [clojure.java.io :as io]
             [clojure.java.shell :refer [sh]]
             [clojure.string :as str]
-            [clojure.test :refer [deftest is]])
+            [clojure.test :refer [deftest is]]
+            [jepsen.quorder.rpc :as rpc])
   (:import (java.nio.file Files)
            (java.nio.file.attribute FileAttribute)))
 
@@ -58,3 +59,22 @@
         (is (str/starts-with? (damage! node copy) file))
         (is (= {[1] 1, [2] (dec blocks)}
                (frequencies (map distinct (partition 4096 (content node))))))))))
+
+;; A repair never waits for a node that only the waiting thread can start -------------------------
+
+(defn- outcome
+  "Returns the result and the number of starts, for a node that exits after each start but the third."
+  [blocked? wait-ms]
+  (let [starts (atom 0)]
+    [(rpc/await-repair! {:revive!  #(swap! starts inc), :complete? #(= 3 @starts)
+                         :blocked? (constantly blocked?), :wait-ms wait-ms})
+     @starts]))
+
+(deftest a-node-that-exits-during-the-wait-starts-again
+  (is (= [:repaired 3] (outcome false 60000))))
+
+(deftest no-wait-while-other-nodes-are-down
+  (is (= [:blocked 1] (outcome true 60000))))
+
+(deftest the-wait-has-a-limit
+  (is (= [:not-repaired 1] (outcome false 0))))

@@ -3,7 +3,7 @@
   (:require [clojure.edn :as edn]
             [clojure.java.io :as io]
             [clojure.string :as str]
-            [clojure.test :refer [deftest is testing]]
+            [clojure.test :refer [are deftest is testing]]
             [jepsen.quorder.linearizable :as linearizable]
             [jepsen.quorder.models [append :as append]
                                    [feed :as feed]
@@ -56,3 +56,42 @@
   (doseq [[workload judge] models]
     (testing workload
       (is (false? (:valid? (judge (history "invalid" workload))))))))
+
+;; Mixed versions ---------------------------------------------------------------------------------
+
+(defn- fault [result & nodes]
+  [{:process :nemesis, :type :info}
+   {:process :nemesis, :type :info, :value (zipmap nodes (repeat result))}])
+
+(defn- request [type f got]
+  [{:process 0, :type :invoke, :f f}
+   {:process 0, :type type, :f f, :value {:got got}}])
+
+(def write (request :ok :write {:to "B"}))
+(def kill (fault :killed 3))
+(def first-update (fault :updated 1))
+
+(defn- mixed [parts]
+  ((juxt :valid? :mixed-writes :mixed-kills) (final/judge-update [1 2 3] (flatten parts))))
+
+(deftest both-versions-must-run
+  (are [expected parts] (= expected (mixed parts))
+    [true 1 1]  [first-update write kill]
+    [true 1 1]  [(fault :killed 2 3) first-update (fault :started 3) write kill]
+    [false 1 0] [kill first-update write (fault :not-running 3)]
+    [false 0 0] [write (fault :updated 1 2 3) write kill]
+    [false 0 0] [kill (fault :updated 1 2) write (fault :killed 1)]
+    [false 0 0] [(fault :paused 3) (fault :updated 1 2) write kill]
+    [false 0 1] [(first write) first-update (second write) kill]
+    [false 0 1] [first-update (first kill) write (second kill)]))
+
+(deftest only-new-receipts-count
+  (are [other] (= [false 0 1] (mixed [first-update other kill]))
+    (request :info :write nil)
+    (request :ok :write {:refused :not_found})
+    (request :ok :write {:to "B", :replayed true})
+    (request :ok :watch {:to "B"})))
+
+(deftest each-workload-has-writes
+  (doseq [workload (keys models)]
+    (is (first (mixed [first-update (history "valid" workload) kill])) workload)))

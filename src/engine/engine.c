@@ -195,6 +195,18 @@ enum { FIRST_EPOCH = 1 }; /* The epoch of a store before its first entry. */
 
 static void propose_level(struct engine *engine);
 
+/* Hides an epoch that a restore or a recovery has ended, so that no reader keeps its position. A
+ * recovery does not know that epoch, because it executes no entry. So it ends every epoch until the
+ * command of propose_level() has been executed. */
+static void
+set_epoch(struct engine *engine, uint32_t executed)
+{
+    const struct consensus_identity *identity = engine->identity;
+    bool has_ended = identity->recovered && (identity->epoch == 0 || identity->epoch == executed);
+    engine->executed_epoch = executed;
+    engine->view.epoch = has_ended ? 0 : executed;
+}
+
 /* Called when the command of propose_level() was executed or has failed. After a failure, proposes
  * the command again. If this node has stopped leading, the next leader proposes it instead. */
 static void
@@ -204,6 +216,7 @@ level_executed(struct engine *engine, bool executed)
         propose_level(engine);
     } else if (executed && engine->identity->recovered) {
         consensus_finish_recovery(engine->consensus);
+        set_epoch(engine, engine->executed_epoch);
     }
 }
 
@@ -383,7 +396,7 @@ entry_executed(void *context, const struct executed *executed)
     view->index = executed->index;
     view->seq = executed->seq;
     view->time = executed->time;
-    view->epoch = executed->epoch;
+    set_epoch(engine, executed->epoch);
     view->level = executed->level;
     view->digest = executed->digest;
     engine->counts.cache_hits = executed->counters.cache_hits;
@@ -499,15 +512,6 @@ engine_make(const struct engine_options *options)
     return engine;
 }
 
-/* Returns the epoch of the cluster at startup. It is 0 if the state was restored from a backup: the
- * backup's epoch has ended, and the first entry of the restored cluster starts the next one. */
-static uint32_t
-known_epoch(const struct consensus_identity *identity, const struct applied_point *point)
-{
-    bool ended = identity->recovered && identity->epoch == point->epoch;
-    return point->entry_index == 0 ? (uint32_t)identity->epoch : ended ? 0 : point->epoch;
-}
-
 void
 engine_open(struct engine *engine, struct consensus *consensus, struct store *store)
 {
@@ -521,10 +525,10 @@ engine_open(struct engine *engine, struct consensus *consensus, struct store *st
         .index = point->entry_index,
         .seq = point->seq,
         .time = point->time,
-        .epoch = known_epoch(engine->identity, point),
         .level = point->level == 0 ? LEVEL_1 : point->level,
         .digest = point->digest,
     };
+    set_epoch(engine, point->entry_index == 0 ? (uint32_t)engine->identity->epoch : point->epoch);
     const struct executor_options executor_options = {
         .worker = options->worker,
         .store = store,

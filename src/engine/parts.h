@@ -39,6 +39,7 @@ struct engine {
     int64_t next_time_report_us; /* For report_time_ahead(). */
     /* The last delivered entry that may raise the level. 0 if there was none. */
     uint64_t level_index;
+    uint32_t executed_epoch;           /* Unlike `view.epoch`, it may have ended. */
     uint64_t timers_fired;             /* Counts the timeouts that have led to an event. */
     uint64_t own_executed;             /* Counts the executed proposals of the engine itself. */
     struct manual_clock *manual_clock; /* NULL if the time follows the members' clocks. */

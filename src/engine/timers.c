@@ -174,7 +174,7 @@ timers_tick(struct engine *engine)
     timers->busy_reign = timers->reign;
     timers->next_us = now_us + (int64_t)QO_TIMER_SCAN_MS * 1000;
     timers->from = timers->place;
-    timers->epoch = engine->identity->recovered ? 0 : engine->view.epoch;
+    timers->epoch = engine->view.epoch;
     timers->floor = writes_time_floor(engine);
     /* A manual clock stays at `floor`, where stale rows could otherwise fill every scan. */
     timers->floor_index = engine->manual_clock != NULL ? engine->view.index : 0;

@@ -5,6 +5,9 @@ old members.
 Method: kill all three nodes, recover one of them, and let a new node join it.
 """
 
+import contextlib
+import time
+
 import harness
 from harness import Refused
 
@@ -61,6 +64,30 @@ class Recover(Survivor):
         self.assertEqual([m["id"] for m in self.cluster.call(3, "cluster.status")["members"]],
                          [3, 4], "the id of a lost member was reused")
         one.close()
+
+
+class EarlyReader(Survivor):
+    def subscribe_at_once(self, **position):
+        """Does not pause, because the new epoch begins milliseconds after the port opens."""
+        end = time.monotonic() + harness.HANG
+        while time.monotonic() < end:
+            with contextlib.suppress(harness.Gone):
+                return self.cluster.call(3, "feed.subscribe", credit=1, **position)
+        return self.fail("the port stays closed")
+
+    def test_the_old_epoch_is_never_served(self):
+        self.cluster.digests()
+        self.cluster.kill_at_once([1, 2])
+        for attempt in range(5):
+            epoch = self.cluster.call(3, "hello")["epoch"]
+            self.cluster.kill(3)
+            self.assertEqual(self.recover(3).returncode, 0)
+            self.cluster.run_joined(3)
+            with self.assertRaises(Refused) as refused:
+                self.subscribe_at_once(from_seq=9, epoch=epoch)
+            self.assertRegex(str(refused.exception), "unavailable|position_lost")
+            with self.cluster.at(3) as client:
+                client.call("order.create", id=f"o-{attempt}", machine="toggle", request_id="1")
 
 
 class Abstaining(Survivor):

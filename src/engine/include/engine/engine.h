@@ -186,7 +186,7 @@ struct engine_view {
     /* The remaining fields describe the state after the last executed entry. */
     uint64_t index, seq;
     int64_t time;
-    uint32_t epoch; /* 0 in a new cluster, until its first entry. */
+    uint32_t epoch; /* 0 in a new, restored or recovered cluster, until its first entry. */
     uint8_t level;  /* The cluster's level (common/level.h). */
     struct digest digest;
 };

@@ -328,6 +328,10 @@ subscribe(struct qo_feed *feed, struct node *node)
          * and rejects subscriptions with the old one. */
         feed->epoch = node->cluster->epoch;
     }
+    if (feed->epoch == 0) { /* The last hello came before the epoch began. */
+        retry_later(feed);
+        return;
+    }
     feed->request.has_from_seq = feed->next_seq != 0;
     feed->request.from_seq = feed->next_seq;
     feed->request.has_epoch = feed->epoch != 0;

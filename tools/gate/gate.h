@@ -101,11 +101,14 @@ enum qo_code gate_call(struct gate *gate, struct qo_client *client,
 /* Records that a response contained the event `seq`. A new event stream without a start position
  * begins after the latest such event, so that an HTTP client does not receive an event that it
  * already knows. When the cluster is restored from a backup, its epoch increases and it reuses
- * sequence numbers. So a higher `epoch` resets `seen_seq`. */
+ * sequence numbers. So a higher `epoch` resets `seen_seq`, and a lower one is ignored. */
 static inline void
 gate_note_event(struct gate *gate, uint64_t epoch, uint64_t seq)
 {
     uint64_t known = atomic_load(&gate->seen_epoch);
+    if (epoch < known) {
+        return;
+    }
     if (epoch > known && atomic_compare_exchange_strong(&gate->seen_epoch, &known, epoch) &&
         known != 0) {
         atomic_store(&gate->seen_seq, 0);

@@ -558,7 +558,8 @@ hello_due_us(const struct node *node)
 {
     const struct cluster *cluster = node->cluster;
     bool has_calls = cluster->calls_count > 0;
-    uint32_t every_ms = has_calls && cluster->leader == NULL             ? QO_CLIENT_HELLO_SEEK_MS
+    bool seeks = (has_calls && cluster->leader == NULL) || cluster->epoch == 0;
+    uint32_t every_ms = seeks                                            ? QO_CLIENT_HELLO_SEEK_MS
                         : has_calls || !list_empty(&node->subscriptions) ? QO_CLIENT_HELLO_BUSY_MS
                                                                          : QO_CLIENT_HELLO_IDLE_MS;
     return node->asked_us + (int64_t)every_ms * 1000;

@@ -5,6 +5,7 @@ and the leader are stopped and killed. The received events are compared with the
 """
 
 import json
+import subprocess
 import threading
 import urllib.parse
 
@@ -391,6 +392,19 @@ class Restored(RideTest):
         harness.run([quorderd, "restore", "--from", backup, "--data", data, "--id", "1",
                      f"--member=1={self.cluster.address(1)}"], check=True)
         self.cluster.restart(1)
+
+    def test_quorderctl_reads_all_pages_from_one_epoch(self):
+        """The command waits in its first page, because nothing reads its output."""
+        backup = self.back_up("pages")
+        with self.cluster.at(1) as client:
+            for batch in range(11):
+                client.call("order.batch", atomic=False, operations=[
+                    {"op": "create", "id": f"page-{batch}-{n}", "machine": "ride"} for n in range(100)])
+        line = [harness.CTL, "-e", self.cluster.address(1), "feed", "tail", "--no-follow", "-o", "jsonl"]
+        with harness.Process(line, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as tail:
+            tail.stdout.readline()
+            self.restore(backup)
+            self.assertIn("position_lost", tail.stdout.read()[-1000:])
 
     def test_a_match_with_a_token_continues_after_a_restore(self):
         backup = self.back_up("match")

@@ -260,6 +260,22 @@ keeps_the_epoch_in_which_it_started(void **state)
 }
 
 static void
+waits_until_the_epoch_has_begun(void **state)
+{
+    (void)state;
+    world_open_nodes(1);
+    world.epoch = 0;
+    world_open_client((struct qo_options){0});
+    (void)open_feed(0, (struct qo_feed_options){0});
+    (void)qo_feed_open(world.client, &(struct qo_feed_options){.epoch = 4}, check_received_batch,
+                       NULL);
+    assert_int_equal(peer_next()->request.epoch, 4); /* The later feed has overtaken the first. */
+    world.epoch = 5;
+    assert_int_equal(peer_next()->request.epoch, 5);
+    world_close_client();
+}
+
+static void
 starts_with_the_next_event_and_resumes_there(void **state)
 {
     (void)state;
@@ -503,6 +519,7 @@ main(void)
         cmocka_unit_test(position_never_decreases_on_a_lagging_node),
         cmocka_unit_test(ends_when_the_position_is_lost),
         cmocka_unit_test(keeps_the_epoch_in_which_it_started),
+        cmocka_unit_test(waits_until_the_epoch_has_begun),
         cmocka_unit_test(starts_with_the_next_event_and_resumes_there),
         cmocka_unit_test(asks_the_leader_for_the_next_event),
         cmocka_unit_test(rejects_events_out_of_order),

@@ -7,6 +7,7 @@
 
 #include "feed/window.h"
 #include "frames.h"
+#include "gate.h"
 
 static void
 add(struct window *window, const char *id)
@@ -82,10 +83,22 @@ erased_frames_are_missing(void **state)
     mem_free(window);
 }
 
+static void
+ignores_a_late_receipt_from_before_a_restore(void **state)
+{
+    (void)state;
+    static struct gate gate;
+    gate_note_event(&gate, 5, 900);
+    gate_note_event(&gate, 6, 10);
+    gate_note_event(&gate, 5, 901);
+    assert_int_equal(gate.seen_seq, 10);
+}
+
 int
 main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(ignores_a_late_receipt_from_before_a_restore),
         cmocka_unit_test(an_event_is_stored_as_a_server_sent_event),
         cmocka_unit_test(old_events_make_room),
         cmocka_unit_test(erased_frames_are_missing),

@@ -447,6 +447,7 @@ read_feed(struct tail *tail)
             end_seq = end_seq == 0 ? page->high_seq : end_seq;
             wants_more = wants_more && page->next_seq <= end_seq && page->next_seq > from_seq;
             from_seq = page->next_seq;
+            (void)qo_request_set_integer(request, "epoch", (int64_t)page->epoch);
         }
         qo_result_free(result);
     }

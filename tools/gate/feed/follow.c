@@ -98,13 +98,15 @@ make_stream(struct exchange *exchange, uint64_t epoch, uint64_t seq)
     }
     uint64_t seen = atomic_load(&gate->seen_seq) + 1;
     uint64_t next = page != NULL && page->next_seq > seen ? page->next_seq : seen;
+    bool is_window_lost = source->window.epoch < current_epoch; /* It is from before a restore. */
+    uint64_t window_end = is_window_lost ? next : source->window.next_seq;
     struct stream *stream = mem_alloc(sizeof *stream);
     *stream =
         (struct stream){.streams = streams,
                         .exchange = exchange,
                         .filter = filter,
                         .source = source,
-                        .window_seq = source->caller != NULL ? source->window.next_seq : 0,
+                        .window_seq = source->caller != NULL ? window_end : 0,
                         .has_notices = websocket_is_requested(exchange) ||
                                        json_is_true(json_object_get(exchange->given, "notices")),
                         .iso = exchange->iso,

@@ -181,8 +181,8 @@ async function* iterate(cluster, prepared) {
         const accept = mailbox.open.bind(mailbox);
         await new Call(cluster, 'feed.subscribe', params, { ...frame, accept }).run();
         // Later subscriptions send this epoch. If the cluster has been restored from a backup by then, the
-        // nodes reject it, so the feed notices the restore.
-        epoch ??= cluster.epoch;
+        // nodes reject it, so the feed notices the restore. The last hello may be older than the epoch.
+        epoch ??= cluster.epoch || (await new Call(cluster, 'feed.read', { limit: 1 }, frame).run()).epoch;
         while (!signal?.aborted && !cluster.isClosed) {
           const batch = await mailbox.take();
           if (!batch) break;

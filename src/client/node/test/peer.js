@@ -14,6 +14,7 @@ export class Peer {
   /** @type {{ method: string, params: any }[]} */
   requests = []; // All requests except hello.
   isLeader = true;
+  epoch = 1;
   advertised = ''; // If set, replaces its own address as that of the leader.
   /** @type {Set<import('node:net').Socket>} */
   #sockets = new Set();
@@ -55,7 +56,7 @@ export class Peer {
         const [, msgid, method, [params] = [{}]] = /** @type {any} */ (message);
         if (method !== 'hello') this.requests.push({ method, params });
         const leader = this.isLeader ? this.advertised || this.address : null;
-        const hello = { protocol: 1, cluster_id: 'c', leader, epoch: 1 };
+        const hello = { protocol: 1, cluster_id: 'c', leader, epoch: this.epoch };
         const said = method === 'hello' ? { result: hello } : answer(params, { method, lose });
         void Promise.resolve(said).then(({ error = null, result = null }) => {
           if (!socket.destroyed) socket.write(encode([1, msgid, error, result]));

@@ -397,3 +397,17 @@ test('a feed without a position starts with an event that the answer about its p
   const { client } = await start(t, () => ({ result: page }));
   assert.equal((await client.feedBatches().next()).value?.nextSeq, 7);
 });
+
+test('a feed learns an epoch that begins after the last hello', { timeout: 30_000 }, async (t) => {
+  const peer = await new Peer((params, { method, lose }) => {
+    if (params.epoch !== undefined) return { error: [103, 'Enough.', { code: 'forbidden', applied: false }] };
+    if (method === 'feed.subscribe') return { result: { subscription: 1 } };
+    if (peer.requests.length === 2) lose(); // Ends the subscription too.
+    return { result: { events: [], epoch: 5 } };
+  }).listen();
+  peer.epoch = 0;
+  const client = new Client([peer.address]);
+  t.after(() => [client, peer].forEach((one) => void one.close()));
+  await assert.rejects(client.feed({ fromSeq: 1 }).next(), { code: 'forbidden' });
+  assert.equal(peer.requests.at(-1)?.params.epoch, 5);
+});

@@ -28,6 +28,13 @@ function receiveEvent(event) {
   if (event.id === chosen.order) redraw();
 }
 
+/* After a restore, the version of a machine may have another definition. */
+function forgetOutlines() {
+  outlines.clear();
+  for (const [name, machine] of machines) if (name !== chosen.machine) delete machine.outline;
+  drawMachine().catch(showError);
+}
+
 function drawFeed() {
   if (arrived.length === 0 || document.hidden) return;
   const moved = new Set(arrived.filter((event) => event.machine === chosen.machine).map((event) => event.to));
@@ -57,6 +64,7 @@ function openFeed(fromSeq) {
   socket.onmessage = (message) => {
     const { event, data } = JSON.parse(message.data, parseExact);
     if (event === 'order') receiveEvent(data);
+    if (event === 'position_lost') forgetOutlines();
   };
   socket.onclose = () => {
     if (source !== socket) return;
@@ -69,6 +77,7 @@ function openFeed(fromSeq) {
 function openEventSource() {
   source = new EventSource(`/feed${feedQuery}`);
   source.addEventListener('order', ({ data }) => receiveEvent(JSON.parse(data, parseExact)));
+  source.addEventListener('position_lost', forgetOutlines);
   source.onerror = () => restartFeed(2000);
 }
 

@@ -355,6 +355,49 @@ series_next_epoch(const struct series *series, uint64_t epoch)
     return next;
 }
 
+/* Returns 0 unless the file is a state or a segment of this cluster. */
+static uint64_t
+read_file_epoch(const char *directory, const char *name, const char *cluster_id)
+{
+    char path[SERIES_PATH_MAX], why[ARCHIVE_WHY_MAX];
+    struct series_segment segment;
+    struct manifest manifest;
+    if (read_segment_name(name, &segment)) {
+        return strcmp(segment.cluster_id, cluster_id) == 0 ? segment.epoch : 0;
+    }
+    (void)snprintf(path, sizeof path, "%s/%s", directory, name);
+    if (name[0] == '.' || !ends_with(name, ".tar") ||
+        !archive_read(path, ARCHIVE_SKIM, NULL, &manifest, why)) {
+        return 0;
+    }
+    uint64_t epoch = strcmp(manifest.cluster_id, cluster_id) == 0 ? manifest.epoch : 0;
+    manifest_free(&manifest);
+    return epoch;
+}
+
+bool
+series_accepts(const char *directory, const char *cluster_id, uint64_t epoch, char *why_out)
+{
+    int error;
+    uint64_t found = 0;
+    DIR *listing = opendir(directory);
+    if (listing == NULL) {
+        return true; /* The user may only have the right to add files. */
+    }
+    for (const char *name; found <= epoch && (name = directory_next(listing, &error)) != NULL;) {
+        found = read_file_epoch(directory, name, cluster_id);
+    }
+    (void)closedir(listing);
+    if (found > epoch) {
+        (void)snprintf(why_out, ARCHIVE_WHY_MAX,
+                       "%.400s has a backup of epoch %" PRIu64
+                       ", which a restore would prefer to this cluster's epoch %" PRIu64
+                       ": check that this is the right cluster, and use another directory",
+                       directory, found, epoch);
+    }
+    return found <= epoch;
+}
+
 uint64_t
 series_log_size(const struct series *series)
 {

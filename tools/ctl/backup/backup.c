@@ -164,6 +164,12 @@ sync_parent(const char *path)
 static bool
 finish_target(struct target *target, const struct manifest *manifest)
 {
+    char why[ARCHIVE_WHY_MAX];
+    if (is_directory(target->path) &&
+        !series_accepts(target->path, manifest->cluster_id, manifest->epoch, why)) {
+        fprintf(stderr, "quorderctl: %s.\n", why);
+        return false;
+    }
     bool has_name = !is_directory(target->path) || make_name(target, manifest);
     return (has_name && fsync(target->fd) == 0 && rename(target->part, target->path) == 0 &&
             sync_parent(target->path)) ||

@@ -6,7 +6,8 @@
  *
  * The command retries after failures such as a full disk or a cluster without a leader. If the
  * cluster has deleted the next entry of the log, or was itself restored from a backup, the command
- * continues with a new state. If the user has no right to create backups, the command ends.
+ * continues with a new state. If the user has no right to create backups, or the directory has a
+ * higher epoch than the cluster, the command ends.
  *
  * Thread: main.
  */
@@ -46,6 +47,7 @@ struct follow {
     char cluster_id[QO_CLUSTER_ID_MAX + 1]; /* From the directory; "" if it has no backup. */
     int status;             /* Set to an error when retrying cannot help; ends the command. */
     struct segment segment; /* The last file of the log, to which new entries are appended. */
+    uint64_t epoch;         /* The cluster's, once the directory has accepted it. */
     struct keep keep;
     struct buf partial; /* The beginning of an entry whose rest has not arrived yet. */
     /* All writes that the cluster acknowledged before the time `point_us` are in log entries up to
@@ -211,6 +213,25 @@ check_cluster(struct follow *follow)
     return is_ok && follow->status == EXIT_OK;
 }
 
+/* Returns whether the directory accepts the cluster's epoch. */
+static bool
+enter_epoch(struct follow *follow, uint64_t epoch)
+{
+    char why[ARCHIVE_WHY_MAX];
+    if (epoch == follow->epoch) {
+        return true;
+    }
+    if (!series_accepts(follow->directory, follow->cluster_id, epoch, why)) {
+        fprintf(stderr, "quorderctl: %s.\n", why);
+        follow->status = EXIT_ERROR;
+        follow->is_reported = true;
+        return false;
+    }
+    follow->epoch = epoch;
+    follow->point_seq = follow->held_seq = 0; /* A new epoch uses seqs again. */
+    return true;
+}
+
 /* Ends the current segment and starts a new one at entry `first`. The new segment does not continue
  * the old one, so a restore can use it only after a new state has been written. Setting
  * `updated_us` to 0 makes run_backup_follow() start that state at once. */
@@ -223,6 +244,7 @@ start_segment(struct follow *follow, uint64_t epoch, uint64_t first)
     }
     segment_place(&follow->segment, follow->directory, follow->cluster_id, epoch, first);
     follow->keep.is_restorable = false;
+    follow->keep.state_index = 0;
     follow->updated_us = 0;
     follow->point = 0;
     follow->point_us = 0;
@@ -257,6 +279,20 @@ write_entries(struct follow *follow, struct bytes bytes)
     return true;
 }
 
+/* Ends the segment if it is full, or has reached the newest state. Only an ended segment can be
+ * removed, and that of a quiet cluster never fills. On failure, returns false and sets errno. */
+static bool
+end_segment_if_due(struct follow *follow)
+{
+    struct segment *segment = &follow->segment;
+    uint64_t state_index = follow->keep.state_index;
+    if (segment->first <= state_index && state_index < segment->next) {
+        follow->updated_us = 0;
+        return segment_end(segment);
+    }
+    return segment->size < SEGMENT_BYTES || segment_end(segment);
+}
+
 /* Syncs the segment, and records in it the time up to which the backup is complete. Does this at
  * most once every MARK_US. On failure, returns false and sets errno. */
 static bool
@@ -283,7 +319,7 @@ mark_segment(struct follow *follow)
         }
         follow->digest.index = 0;
     }
-    if (segment->size >= SEGMENT_BYTES && !segment_end(segment)) {
+    if (!end_segment_if_due(follow)) {
         return false;
     }
     if (has_point) {
@@ -321,7 +357,8 @@ follow_step(struct follow *follow)
     uint64_t index = (uint64_t)integer_of_key(result, "index");
     bool is_new = segment->next == 0 || segment->epoch != epoch;
     bool is_written =
-        is_new ? start_segment(follow, epoch, index + 1) : write_entries(follow, bytes);
+        enter_epoch(follow, epoch) &&
+        (is_new ? start_segment(follow, epoch, index + 1) : write_entries(follow, bytes));
     bool has_all = segment->next > index;
     qo_result_free(result);
     if (!is_written || (!is_new && !mark_segment(follow))) {
@@ -391,7 +428,7 @@ run_backup_follow(struct ctl *ctl)
         bool more = follow_step(&follow);
         int64_t now_us = clock_monotonic_us();
         bool has_new_state = keep_has_new_state(&follow.keep);
-        if (follow.segment.next > 0 &&
+        if (follow.status == EXIT_OK && follow.segment.next > 0 &&
             (has_new_state || follow.updated_us == 0 || now_us - follow.updated_us > UPDATE_US)) {
             follow.updated_us = now_us;
             keep_update(&follow.keep, &follow.segment);

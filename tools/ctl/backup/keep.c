@@ -18,10 +18,16 @@
  * between them (keep.h). A new state is due when the log since the newest state has more bytes than
  * LOG_BYTES_MAX and more than the file of that state. It is also due when the newest state is a day
  * old and the log has grown. These rules limit the time for a restore, which loads a state and then
- * executes the log after it. Executing LOG_BYTES_MAX of log takes seconds. */
+ * executes the log after it. Executing LOG_BYTES_MAX of log takes seconds.
+ *
+ * The daily state also lets erased data leave the backup. A state has such data until its member
+ * has cleaned its files. But each cleaning adds entries to the log, so a clean state follows even
+ * in an idle cluster. */
 #define LOG_BYTES_MAX (INT64_C(256) * 1024 * 1024)
 #define DAY_US (INT64_C(24) * 3600 * 1000000)
 enum { STATES_DEFAULT = 2, STATES_MAX = 10000, RETRY_US = 10000000, UNFINISHED_S = 3600 };
+/* If the cluster's clock is far behind, as in tests, each new state is already a day old. */
+enum { DAILY_PAUSE_US = 5000000 };
 
 extern char **environ;
 
@@ -67,7 +73,7 @@ is_continued(const struct series *series, const struct series_state *state,
 }
 
 static bool
-is_due(const struct series *series, const struct segment *segment)
+is_due(const struct keep *keep, const struct series *series, const struct segment *segment)
 {
     const struct series_state *newest =
         series->states_count == 0 ? NULL : &series->states[series->states_count - 1];
@@ -81,8 +87,10 @@ is_due(const struct series *series, const struct segment *segment)
         log_bytes += is_newer ? file_size(series, one->name) : 0;
     }
     int64_t state_bytes = file_size(series, newest->name);
+    bool is_outdated = segment->next - 1 > newest->manifest.index &&
+                       clock_wall_us() - newest->manifest.at > DAY_US;
     return log_bytes > (state_bytes > LOG_BYTES_MAX ? state_bytes : LOG_BYTES_MAX) ||
-           (log_bytes > 0 && clock_wall_us() - newest->manifest.at > DAY_US);
+           (is_outdated && clock_monotonic_us() >= keep->next_daily_us);
 }
 
 /* Starts this program again, as `quorderctl backup create DIR`. */
@@ -134,6 +142,7 @@ keep_has_new_state(struct keep *keep)
     bool is_created = WIFEXITED(status) && WEXITSTATUS(status) == EXIT_OK;
     keep->creator = 0;
     keep->next_us = is_created ? 0 : clock_monotonic_us() + RETRY_US;
+    keep->next_daily_us = clock_monotonic_us() + DAILY_PAUSE_US;
     return is_created;
 }
 
@@ -220,7 +229,10 @@ keep_update(struct keep *keep, const struct segment *segment)
     }
     keep->is_restorable = series.states_count > 0 &&
                           is_continued(&series, &series.states[series.states_count - 1], segment);
-    if (keep->creator == 0 && clock_monotonic_us() >= keep->next_us && is_due(&series, segment)) {
+    keep->state_index =
+        keep->is_restorable ? series.states[series.states_count - 1].manifest.index : 0;
+    if (keep->creator == 0 && clock_monotonic_us() >= keep->next_us &&
+        is_due(keep, &series, segment)) {
         start_creator(keep, segment->directory);
     }
     remove_obsolete(keep, &series);

@@ -18,12 +18,14 @@
 
 struct keep {
     struct ctl *ctl;
-    uint64_t count;  /* The number of states to keep, or 0 to use `span_us`. */
-    int64_t span_us; /* Any moment up to this long ago must be restorable. */
-    pid_t creator;   /* The process that creates a state, or 0. */
-    int64_t next_us; /* After a failure, the earliest time to try again (monotonic clock). */
+    uint64_t count;        /* The number of states to keep, or 0 to use `span_us`. */
+    int64_t span_us;       /* Any moment up to this long ago must be restorable. */
+    pid_t creator;         /* The process that creates a state, or 0. */
+    int64_t next_us;       /* After a failure, the earliest time to try again (monotonic clock). */
+    int64_t next_daily_us; /* The same for a state that is only due by age. */
     /* At the last keep_update(), the log continued the newest state without a gap. */
     bool is_restorable;
+    uint64_t state_index; /* The last entry in that state if `is_restorable`, else 0. */
 };
 
 /* Reads --keep. Returns false after printing what is wrong with it. */

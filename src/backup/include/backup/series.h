@@ -70,6 +70,9 @@ bool series_walk(const struct series *series, uint64_t epoch, uint64_t index, se
 bool series_check_epoch(const struct series *series, uint64_t epoch, int64_t time, char *why_out);
 /* Returns the first epoch after `epoch` of which the directory has a state or a segment, or 0. */
 uint64_t series_next_epoch(const struct series *series, uint64_t epoch);
+/* Returns whether a backup of this cluster and epoch may be added to the directory. A restore would
+ * prefer any file of a higher epoch to it. Ignores other clusters, and unreadable files. */
+bool series_accepts(const char *directory, const char *cluster_id, uint64_t epoch, char *why_out);
 /* Returns the size of all segments in bytes. */
 uint64_t series_log_size(const struct series *series);
 /* Reads all entries, and checks that none is missing after the last state, and that no later epoch

@@ -16,7 +16,7 @@ qo_module(consensus
         raft/shim.c raft/shim_lead.c raft/shim_members.c raft/shim_receive.c raft/shim_send.c
         raft/shim_state.c raft/shim_write.c raft/snapshots.c
         start/committed.c start/discarded_state.c start/fetched_state.c start/identity.c start/install.c
-        start/formers.c start/install_steps.c start/node_directory.c start/reason.c start/recover.c start/restore.c
+        start/drill.c start/formers.c start/install_steps.c start/node_directory.c start/reason.c start/recover.c start/restore.c
     HEADERS include/consensus/consensus.h include/consensus/host.h include/consensus/parcels.h
         include/consensus/recovery.h
     USES_IN_HEADERS common

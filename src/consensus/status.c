@@ -78,6 +78,14 @@ fill_member_status(const struct consensus *consensus, const struct raft_server *
     }
 }
 
+static bool
+is_abandoned_standby(const struct raft *raft)
+{
+    const struct raft_server *self = peek_server(raft, raft->id);
+    return raft->state == RAFT_FOLLOWER && self != NULL && self->role == RAFT_STANDBY &&
+           raft->io->time(raft->io) > raft->election_timer_start + 2ull * raft->election_timeout;
+}
+
 static void
 fill_leader(const struct consensus *consensus, struct consensus_status *out)
 {
@@ -92,6 +100,7 @@ fill_leader(const struct consensus *consensus, struct consensus_status *out)
         out->leader_id = (uint32_t)leader;
         (void)snprintf(out->leader_address, sizeof out->leader_address, "%s", server->address);
         roster_update_address(&consensus->roster, out->leader_id, out->leader_address);
+        out->leader_is_lost = is_abandoned_standby(raft);
     }
 }
 

@@ -37,12 +37,14 @@ static const char help_text[] =
     "      settings.\n"
     "  quorderd --data DIR [--config FILE] [--SETTING VALUE ...]\n"
     "      Run a node whose directory was created by init, join or restore.\n"
-    "  quorderd recover --data DIR [--cluster ID] [--until @ENTRY] [--look]\n"
+    "  quorderd recover --data DIR [--cluster ID] [--until @ENTRY] [--look] [--drill]\n"
     "      Turn a stopped member into a cluster of one, after the loss of the majority, or if an\n"
     "      entry stops every node. Data that only the other members had is gone, and they stop\n"
     "      when they reach this one. --cluster gives the cluster a new id, so that clients can\n"
     "      tell it from the old one. --until names the last log entry to keep.\n"
-    "      --look only shows where the log ends, and the commands that --until would drop.\n"
+    "      If the members still have a leader, the recovery is a drill, which stops none of them.\n"
+    "      --drill makes it one without asking them, and needs a new --cluster. --look only shows\n"
+    "      their answer, where the log ends, and the commands that --until would drop.\n"
     "  quorderd rebuild --data DIR\n"
     "      Let a member replace its damaged store (exit status 13): at the next start it fetches\n"
     "      the state of another member.\n"
@@ -91,6 +93,7 @@ static const struct option options[] = {
     {"from", required_argument, NULL, 'f'},    {"standby", no_argument, NULL, 'y'},
     {"no-start", no_argument, NULL, 'n'},      {"look", no_argument, NULL, 'l'},
     {"until", required_argument, NULL, 'u'},   {"drop-tokens", no_argument, NULL, 'k'},
+    {"drill", no_argument, NULL, 'D'},
 };
 
 /* Counts through `options`, and then the settings. After them, the name is NULL. */
@@ -266,6 +269,31 @@ read_config_files(struct config *config, int count, char **values)
     optind = 0; /* Restarts GNU's getopt. */
 }
 
+/* Handles the options of subcommands that have no value. */
+static void
+set_switch(struct arguments *arguments, int chosen)
+{
+    switch (chosen) {
+    case 'n':
+        arguments->no_start = true;
+        break;
+    case 'y':
+        arguments->standby = true;
+        break;
+    case 'k':
+        arguments->drop_tokens = true;
+        break;
+    case 'l':
+        arguments->look = true;
+        break;
+    case 'D':
+        arguments->drill = true;
+        break;
+    default:
+        exit(EXIT_USAGE); /* getopt has printed the error. */
+    }
+}
+
 void
 arguments_parse(struct arguments *arguments, int count, char **values)
 {
@@ -311,30 +339,21 @@ arguments_parse(struct arguments *arguments, int count, char **values)
         case 'f':
             arguments->from = optarg;
             break;
-        case 'n':
-            arguments->no_start = true;
-            break;
-        case 'y':
-            arguments->standby = true;
-            break;
-        case 'k':
-            arguments->drop_tokens = true;
-            break;
         case 'u':
             set_until(arguments, optarg);
-            break;
-        case 'l':
-            arguments->look = true;
             break;
         case 'S':
             set_setting(arguments, name, optarg);
             break;
         default:
-            exit(EXIT_USAGE); /* getopt has printed the error. */
+            set_switch(arguments, chosen);
         }
     }
     if (optind < count) {
         arguments_reject("unexpected argument", values[optind]);
+    }
+    if (arguments->drill && strcmp(values[0], "recover") != 0) {
+        arguments_reject("--drill is for `quorderd recover`", NULL);
     }
     check_dev_flags(arguments);
 }

@@ -24,7 +24,7 @@ struct arguments {
     /* The next fields are options of the subcommands that their comments name. */
     const char *from;           /* join, restore */
     bool standby, no_start;     /* join */
-    bool look;                  /* recover */
+    bool look, drill;           /* recover */
     struct restore_until until; /* recover, restore */
     bool drop_tokens;           /* restore */
     /* The name of the last flag that gave a setting (config.h) other than --data and

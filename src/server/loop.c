@@ -37,6 +37,7 @@
 #include "process/state_thread.h"
 #include "queues/takes.h"
 #include "rebuild/rebuild.h"
+#include "recovery/recover.h"
 #include "requests/dispatch.h"
 #include "requests/handler.h"
 #include "requests/metrics.h"
@@ -498,6 +499,8 @@ loop_run(const struct node_options *options)
     node.started_us = node_now_us(&node);
     node.polled_us = node.polled_last_us = node.started_us;
     open_consensus();
+    const char *address = options->listen != NULL ? options->listen : own_address_find(&node);
+    recover_check_start(options->directory, node.identity->cluster_id, address);
     crash_open(options->directory);
     budget_log(&node.options, needed, limit);
     open_store();
@@ -521,10 +524,9 @@ loop_run(const struct node_options *options)
     node.readers = readers_start(&node);
     check_disk(NULL);
     start_handles();
-    const char *own_address = own_address_find(&node);
     start_engine();
     log_execution();
-    listens_later = options->listen != NULL ? options->listen : own_address;
+    listens_later = address;
     (void)uv_run(&node.loop, UV_RUN_DEFAULT);
     qo_fatal(FATAL_NETWORK, "the loop ended");
 }

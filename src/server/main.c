@@ -172,6 +172,9 @@ run_recover(int count, char **values)
     if (directory == NULL) {
         arguments_reject("recover needs --data", NULL);
     }
+    if (arguments.drill && !arguments.has_cluster) {
+        arguments_reject("--drill needs --cluster with a new id", NULL);
+    }
     if (arguments.has_until && arguments.until.index == 0) {
         arguments_reject("--until of recover must be @ and the last log entry to keep, such as @41",
                          NULL);
@@ -189,6 +192,7 @@ run_recover(int count, char **values)
         .cluster_id = arguments.has_cluster ? identity.cluster_id : NULL,
         .until = arguments.until.index,
         .look = arguments.look,
+        .drill = arguments.drill,
     };
     log_set_level(LOG_WARN);
     if (!recover_member(&options, why)) {

@@ -1,6 +1,6 @@
 """
 Goal: members that still run the last release stop after a recovery too.
-Method: this build recovers one member of a cluster of the last release, while the other two run.
+Method: this build recovers one member of a cluster of the last release, while the other two are suspended.
 """
 
 import harness
@@ -21,7 +21,11 @@ class OldMembers(updates.Updates):
     def test_stop_for_good(self):
         self.cluster.digests()
         self.cluster.kill(3)
-        harness.output([harness.SERVER, "recover", "--data", self.cluster.data(3), "--cluster", "new"])
+        recover = [harness.SERVER, "recover", "--data", self.cluster.data(3), "--cluster", "new"]
+        self.assertIn(b"a recovery is a drill", harness.output([*recover, "--look"]))
+        self.cluster.suspend([1, 2])
+        harness.output(recover)
+        self.cluster.resume([1, 2])
         self.cluster.run_joined(3, "--secret-file", self.cluster.directory / "secret")
         for n in 1, 2:
             self.assertEqual(self.cluster.processes[n].wait(harness.HANG), harness.REMOVED)

@@ -7,7 +7,7 @@
 #include "common/assert.h"
 #include "files/checked.h"
 
-static const char file_name[] = "formers";
+static const char file_name[] = FORMERS_FILE;
 static const uint32_t file_magic = 0x31434651; /* "QFC1" */
 
 struct former_clusters

@@ -10,6 +10,8 @@
 #include "consensus/consensus.h"
 #include "links/links.h"
 
+#define FORMERS_FILE "formers"
+
 /* Returns an empty list if the file is missing. Ends the process if it is damaged. */
 struct former_clusters formers_read(const char *directory);
 

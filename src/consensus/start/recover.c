@@ -10,6 +10,7 @@
 #include "common/directory.h"
 #include "common/entropy.h"
 #include "discarded_state.h"
+#include "drill.h"
 #include "fetched_state.h"
 #include "files/checked.h"
 #include "files/path.h"
@@ -52,6 +53,38 @@ is_state_in_place(const char *directory, char *text_out)
                         directory);
 }
 
+static void
+read_known_members(struct recovery *recovery)
+{
+    struct transport_member known[QO_MEMBERS_MAX];
+    uint32_t count = address_book_read(recovery->directory, known);
+    memcpy(recovery->members, recovery->identity.members, sizeof recovery->members);
+    recovery->members_count = count > 0 ? count : recovery->identity.members_count;
+    for (uint32_t i = 0; i < count; i++) {
+        recovery->members[i].id = known[i].id;
+        memcpy(recovery->members[i].address, known[i].address, sizeof known[i].address);
+    }
+}
+
+static void
+read_original(struct recovery *recovery)
+{
+    const struct consensus_identity *identity = &recovery->identity;
+    struct recovery_original *original = &recovery->original;
+    recovery->is_drill = recovery_read_drill(recovery->directory, original);
+    if (recovery->is_drill) {
+        return;
+    }
+    const struct former_clusters formers = formers_read(recovery->directory);
+    bool is_repeated = identity->recovered && formers.count > 0;
+    memcpy(original->cluster_id,
+           is_repeated ? formers.list[formers.count - 1].cluster_id : identity->cluster_id,
+           sizeof original->cluster_id);
+    if (!consensus_read_address(recovery->directory, identity->node_id, original->address)) {
+        memcpy(original->address, identity_self(identity)->address, sizeof original->address);
+    }
+}
+
 bool
 recovery_open(struct recovery *recovery, const char *directory, char *text_out)
 {
@@ -79,6 +112,8 @@ recovery_open(struct recovery *recovery, const char *directory, char *text_out)
         loaded->count > 0 ? loaded->entries[loaded->count - 1].term : loaded->snapshot_term;
     recovery->was_interrupted = tree_exists(directory, unfinished_name);
     recovery->was_removed = tree_exists(directory, REMOVED_FILE);
+    read_known_members(recovery);
+    read_original(recovery);
     return true;
 }
 
@@ -113,13 +148,33 @@ report_failed_write(const char *directory, char *text_out)
                         directory, strerror(errno));
 }
 
+static bool
+remove_marker(const char *directory, const char *name)
+{
+    char path[QO_PATH_MAX];
+    path_in(directory, name, path);
+    return tree_remove(path) && directory_sync(directory);
+}
+
+/* Records which old members this one will stop. */
+static bool
+update_formers(const struct recovery *recovery)
+{
+    if (recovery->is_drill) {
+        return remove_marker(recovery->directory, FORMERS_FILE);
+    }
+    /* A removed member is not a survivor: its cluster has continued without it. */
+    return recovery->was_removed || formers_add(recovery->directory, &recovery->identity);
+}
+
 bool
 recovery_begin(const struct recovery *recovery, char *text_out)
 {
     const char *directory = recovery->directory;
-    /* A removed member is not a survivor: its cluster has continued without it. */
-    return (checked_write(directory, unfinished_name, unfinished_magic, BYTES_NONE) &&
-            (recovery->was_removed || formers_add(directory, &recovery->identity))) ||
+    /* A drill is marked first, so that no interruption can turn it into a real recovery. */
+    return ((!recovery->is_drill || drill_write(directory, &recovery->original)) &&
+            checked_write(directory, unfinished_name, unfinished_magic, BYTES_NONE) &&
+            update_formers(recovery)) ||
            report_failed_write(directory, text_out);
 }
 
@@ -137,14 +192,6 @@ find_last_id(const char *directory, const struct consensus_identity *identity)
     }
     QO_POST(last >= identity->node_id);
     return last;
-}
-
-static bool
-remove_marker(const char *directory, const char *name)
-{
-    char path[QO_PATH_MAX];
-    path_in(directory, name, path);
-    return tree_remove(path) && directory_sync(directory);
 }
 
 bool

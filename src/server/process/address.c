@@ -123,6 +123,51 @@ address_can_listen(const char *address, char *why_out)
     return fd == -EADDRINUSE && !address_served(&where);
 }
 
+static in_port_t *
+sockaddr_port(struct sockaddr_storage *where)
+{
+    return where->ss_family == AF_INET6 ? &((struct sockaddr_in6 *)where)->sin6_port
+                                        : &((struct sockaddr_in *)where)->sin_port;
+}
+
+static bool
+sockaddr_covers(struct sockaddr_storage listener, struct sockaddr_storage target)
+{
+    const struct sockaddr_storage any = {.ss_family = listener.ss_family};
+    if (*sockaddr_port(&listener) != *sockaddr_port(&target)) {
+        return false;
+    }
+    *sockaddr_port(&listener) = *sockaddr_port(&target) = 0;
+    if (memcmp(&listener, &any, sockaddr_size(&any)) != 0) {
+        return memcmp(&listener, &target, sockaddr_size(&listener)) == 0;
+    }
+    int fd = open_socket(&target, false); /* Only an address of this host can be bound. */
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return fd >= 0;
+}
+
+bool
+address_covers(const char *listen, const char *address)
+{
+    char why[ADDRESS_WHY_MAX];
+    struct sockaddr_storage listener;
+    struct addrinfo *found = NULL;
+    bool covers = strcmp(listen, address) == 0;
+    if (covers || !address_resolve(listen, &listener, why) ||
+        host_port_look_up(address, &found) != 0) {
+        return covers;
+    }
+    for (const struct addrinfo *at = found; at != NULL && !covers; at = at->ai_next) {
+        struct sockaddr_storage target = {0};
+        memcpy(&target, at->ai_addr, at->ai_addrlen);
+        covers = sockaddr_covers(listener, target);
+    }
+    freeaddrinfo(found);
+    return covers;
+}
+
 bool
 address_reserve_port(const char *address, char *out, char *why_out)
 {
@@ -136,8 +181,7 @@ address_reserve_port(const char *address, char *out, char *why_out)
     if (!address_resolve(out, &where, why_out)) {
         return false;
     }
-    in_port_t *port = where.ss_family == AF_INET6 ? &((struct sockaddr_in6 *)&where)->sin6_port
-                                                  : &((struct sockaddr_in *)&where)->sin_port;
+    in_port_t *port = sockaddr_port(&where);
     socklen_t size = sockaddr_size(&where);
     *port = 0;
     /* This socket stays open and never listens, so address_listen() can bind the port too. */

@@ -32,6 +32,9 @@ bool address_served(const struct sockaddr_storage *where);
  * it before the node starts. */
 bool address_can_listen(const char *address, char *why_out);
 
+/* Reports whether a node that listens at `listen` on this host would answer at `address`. */
+bool address_covers(const char *listen, const char *address);
+
 /* Replaces the port of `address` with a free one, in `out`, which has QO_ADDRESS_MAX + 1 bytes. The
  * kernel assigns that port to no other socket until this process ends. */
 bool address_reserve_port(const char *address, char *out, char *why_out);

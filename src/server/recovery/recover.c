@@ -7,8 +7,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/assert.h"
 #include "consensus/recovery.h"
 #include "dropped.h"
+#include "inquiry.h"
+#include "process/address.h"
 #include "process/crash.h"
 #include "store/files.h"
 #include "store/store.h"
@@ -89,6 +92,56 @@ check_membership(const struct recovery *recovery, const struct recover_options *
     return false;
 }
 
+/* -- Drills ------------------------------------------------------------------------------------ */
+
+static bool
+check_drill_id(const struct recovery *recovery, const char *cluster_id, char *why_out)
+{
+    if (strcmp(cluster_id, recovery->original.cluster_id) != 0) {
+        return true;
+    }
+    (void)snprintf(why_out, CONSENSUS_TEXT_MAX, "--drill needs --cluster with another id than %s",
+                   cluster_id);
+    return false;
+}
+
+/* Returns whether the recovery is a drill, and prints the reason. */
+static bool
+decide_drill(const struct recovery *recovery, const struct recover_options *options)
+{
+    if (options->drill || recovery->is_drill) {
+        (void)printf("No member was asked: %s makes this recovery a drill.\n",
+                     options->drill ? "--drill" : "an earlier drill in this directory");
+        return true;
+    }
+    /* This member's address is asked too: if the directory is a copy, its original answers. */
+    uint32_t at = 0;
+    enum inquiry_answer answer = inquiry_ask(recovery->members, recovery->members_count, &at);
+    const struct consensus_member *member = &recovery->members[at];
+    if (answer == INQUIRY_SILENT) {
+        (void)printf("No member answers, so all count as lost.\n");
+    } else {
+        (void)printf("Member %" PRIu32 " answers at %s, %s.\n", member->id, member->address,
+                     answer == INQUIRY_LEADER ? "and has a leader, so a recovery is a drill"
+                                              : "but the members have no leader");
+    }
+    return answer == INQUIRY_LEADER;
+}
+
+void
+recover_check_start(const char *directory, const char *cluster_id, const char *listen)
+{
+    struct recovery_original original;
+    if (recovery_read_drill(directory, &original) && strcmp(original.cluster_id, cluster_id) == 0 &&
+        address_covers(listen, original.address)) {
+        qo_fatal(FATAL_DIRECTORY,
+                 "this directory is a drill, and clients would mistake it for the member of "
+                 "cluster %s at %s. Start it with another --listen, or repeat `quorderd recover` "
+                 "with --cluster NEW",
+                 cluster_id, original.address);
+    }
+}
+
 /* -- Output ------------------------------------------------------------------------------------ */
 
 static void
@@ -134,34 +187,57 @@ print_cluster_id(const char *old_id, const char *new_id)
 }
 
 static void
+print_drill(const struct recovery *recovery, const char *cluster_id)
+{
+    const struct recovery_original *original = &recovery->original;
+    (void)printf("This is a drill: it stops no member of cluster %s. The directory cannot return\n"
+                 "there. Unless it is a copy, remove member %" PRIu32
+                 " from that cluster, and let the host join again.\n",
+                 original->cluster_id, recovery->identity.node_id);
+    if (strcmp(original->cluster_id, cluster_id) == 0) {
+        (void)printf("The drill has that cluster's id, so it needs another --listen than %s.\n",
+                     original->address);
+    }
+}
+
+static void
+print_start(const struct recovery *recovery)
+{
+    char why[ADDRESS_WHY_MAX];
+    const char *address = recovery->original.address;
+    (void)printf("\nStart this member with its usual settings, such as --config or --secret-file:\n"
+                 "  quorderd --data %s ...\n",
+                 recovery->directory);
+    /* The address in a copy leads to the original cluster. */
+    if (!recovery->is_drill && !recovery->was_removed && address_can_listen(address, why)) {
+        (void)printf("and add new members with: quorderd join --from %s ...\n", address);
+    }
+}
+
+static void
 print_next_steps(const struct recovery *recovery, const char *cluster_id)
 {
-    struct consensus_identity identity = {0};
-    (void)consensus_read_identity(recovery->directory, &identity);
-    char *address = identity.members[0].address; /* This is the only member now. */
-    (void)consensus_read_address(recovery->directory, identity.node_id, address);
     (void)printf(
         "\nThis member is now a cluster of one with a new epoch. Data that only other members had "
         "is\n"
         "gone. Readers of the feed get `position_lost` and must read it from the start.\n"
         "All consumers and webhooks are stopped until you run: quorderctl consumer start NAME\n\n");
     print_copies(recovery);
-    if (!recovery->was_removed) {
+    if (recovery->was_removed) {
+        (void)printf("Its cluster has continued without it, so %s is an outdated copy. Use it only "
+                     "to read.\n",
+                     cluster_id);
+    } else if (recovery->is_drill) {
+        print_drill(recovery, cluster_id);
+    } else {
         (void)printf(
             "NEVER START THE OTHER MEMBERS OF THE OLD CLUSTER AGAIN. If they start anyway, they "
             "stop\n"
             "once they reach this member at %s. Until then, a majority of them accepts writes.\n",
-            address);
-        print_cluster_id(recovery->identity.cluster_id, cluster_id);
-    } else {
-        (void)printf("Its cluster has continued without it, so %s is an outdated copy. Use it only "
-                     "to read.\n",
-                     cluster_id);
+            recovery->original.address);
+        print_cluster_id(recovery->original.cluster_id, cluster_id);
     }
-    (void)printf("\nStart this member with its usual settings, such as --config or --secret-file:\n"
-                 "  quorderd --data %s ...\n"
-                 "and add new members with: quorderd join --from %s ...\n",
-                 recovery->directory, address);
+    print_start(recovery);
 }
 
 /* -- The command ------------------------------------------------------------------------------- */
@@ -190,21 +266,22 @@ change_directory(const struct recovery *recovery, uint64_t kept, const char *clu
 }
 
 static bool
-recover_opened(const struct recovery *recovery, const struct recover_options *options,
-               char *why_out)
+recover_opened(struct recovery *recovery, const struct recover_options *options, char *why_out)
 {
     const struct consensus_identity *identity = &recovery->identity;
     const char *cluster_id =
         options->cluster_id != NULL ? options->cluster_id : identity->cluster_id;
     uint64_t kept = options->until != 0 ? options->until : recovery->last_index;
     if (!check_kept_index(recovery, kept, why_out) ||
-        !check_membership(recovery, options, why_out)) {
+        !check_membership(recovery, options, why_out) ||
+        (options->drill && !check_drill_id(recovery, cluster_id, why_out))) {
         return false;
     }
     (void)printf("The log of member %" PRIu32 " of cluster %s ends with entry %" PRIu64
                  " of term %" PRIu64 ".\n",
                  identity->node_id, identity->cluster_id, recovery->last_index,
                  recovery->last_term);
+    recovery->is_drill = decide_drill(recovery, options);
     if (options->until != 0) {
         print_dropped(recovery, kept, options->look);
     }

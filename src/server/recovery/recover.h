@@ -1,7 +1,7 @@
 /*
  * recover: the command `quorderd recover`. It checks the options against the log and the store,
- * saves the entries that it will drop, and then recovers the member (consensus/recovery.h). It
- * never executes an entry.
+ * asks the members whether this is a drill, saves the entries that it will drop, and then recovers
+ * the member (consensus/recovery.h). It never executes an entry.
  *
  * Thread: main.
  */
@@ -16,10 +16,14 @@ struct recover_options {
     const char *cluster_id; /* NULL keeps the id. */
     uint64_t until;         /* The last entry to keep. 0 keeps all. */
     bool look;              /* Only check and print. */
+    bool drill;             /* Make it a drill without asking the members. */
 };
 
 /* Prints the result and the next steps. On failure, returns false and writes the reason to
  * `why_out` (CONSENSUS_TEXT_MAX bytes). */
 bool recover_member(const struct recover_options *options, char *why_out);
+
+/* Ends the process if a drill would serve under the id and at the address of its original. */
+void recover_check_start(const char *directory, const char *cluster_id, const char *listen);
 
 #endif

@@ -5,6 +5,7 @@
 #include "common/assert.h"
 #include "common/limits.h"
 #include "metrics_page.h"
+#include "process/readyz.h"
 #include "store/principals.h"
 
 static bool
@@ -52,16 +53,16 @@ health_find_fault(const struct consensus_status *status, uint32_t node_id, uint6
     if (status->needs_rebuild) {
         return "this node is being rebuilt: it needs entries that the leader's log no longer has";
     }
-    if (status->leader_id == 0) {
+    if (status->leader_id == 0 || status->leader_is_lost) {
         return "this node knows no leader";
     }
     if (!caught_up || known_committed(status) > applied_index + QO_FAILOVER_BEHIND_ENTRIES) {
-        return "this node is catching up";
+        return READYZ_CATCHING_UP;
     }
     if (status->leader_id != node_id) {
         return NULL;
     }
-    return !ready                      ? "this node has just become the leader"
+    return !ready                      ? READYZ_JUST_ELECTED
            : !reaches_majority(status) ? "this node leads but cannot reach a majority"
                                        : NULL;
 }
@@ -78,7 +79,7 @@ health_page(struct node *node, struct bytes path, struct http_response *response
             health_find_fault(&status, node->identity->node_id, engine_applied_index(node->engine),
                               node->view->ready, node->caught_up);
         response->status = fault == NULL ? "200 OK" : "503 Service Unavailable";
-        http_append(response, fault == NULL ? "ok" : fault);
+        http_append(response, fault == NULL ? READYZ_OK : fault);
         http_append(response, "\n");
     } else if (bytes_equal(path, bytes_text("/metrics")) && store_access_on(node->store) &&
                !hello_knows_bearer(node, response->bearer)) {

@@ -75,8 +75,10 @@ class Mistaken(Region):
         other = self.cluster.directory / "other-secret"
         other.touch(mode=0o600)
         other.write_text("the secret of another cluster")
-        self.cluster.kill(3)
+        self.cluster.kill_at_once([1, 2, 3])
         self.quorderd(3, "recover")
+        for n in 1, 2:
+            self.start(n)
         for words, reason in ((), "secret_missing"), (("--secret-file", other), "secret_wrong"):
             self.cluster.run_joined(3, *words)
             for n in 1, 2:
@@ -89,11 +91,72 @@ class Mistaken(Region):
         for n in 1, 2:
             self.assertEqual(self.cluster.processes[n].wait(harness.HANG), harness.REMOVED)
 
-        self.cluster.kill(3)  # The way back, from no-majority.md.
-        for n in 1, 2:
-            (self.cluster.data(n) / "removed").unlink()
-            self.start(n)
+        self.cluster.kill(3)  # The way forward, from no-majority.md.
+        (self.cluster.data(1) / "removed").unlink()
+        self.assertIn("NEVER START", self.quorderd(1, "recover"))
+        self.start(1)
         self.assertTrue(self.create(1, "secret_wrong")["replayed"])
+
+
+class Drills(Region):
+    def assert_harmless(self, drill, others):
+        self.start(drill)
+        self.create(drill, "in-both")
+        for n in others:
+            self.start(n)
+            self.await_line(n, f" by={drill} member={n} reason=cluster ")
+        self.first(self.create(1, "in-both"))
+
+
+class DrillOnStandby(Drills):
+    def test_a_leader_makes_it_a_drill_for_good(self):
+        self.join(4, through=1)
+        self.cluster.kill(4)
+        self.assertIn("This is a drill", self.quorderd(4, "recover", "--cluster", "drill"))
+        self.cluster.kill_at_once([1, 2, 3])
+        self.assertIn("This is a drill", self.quorderd(4, "recover"))
+        self.assert_harmless(4, [1, 2, 3])
+
+
+class DeclaredDrill(Drills):
+    def test_it_needs_a_new_id_and_disarms_an_earlier_recovery(self):
+        old = self.cluster.call(3, "hello")["cluster_id"]
+        self.cluster.kill_at_once([1, 2, 3])
+        self.quorderd(3, "recover", "--drill", status=2)
+        self.assertIn("No member answers", self.quorderd(3, "recover", "--cluster", "drill"))
+        for _ in range(2):
+            self.assertIn("another id", self.quorderd(3, "recover", "--drill", "--cluster", old, status=11))
+            self.assertIn("No member was asked", self.quorderd(3, "recover", "--drill", "--cluster", "drill"))
+        self.assert_harmless(3, [1, 2])
+
+
+class Secured(Region):
+    def test_the_question_needs_no_certificate_and_no_token(self):
+        certs = self.cluster.directory / "certs"
+        self.ctl("cert", "ca", certs)
+        self.ctl("cert", "make", certs, "node", "127.0.0.1")
+        self.ctl(*self.secret, "access", "put", "admin", "--may", "admin")
+        self.ctl(*self.secret, "access", "on")
+        self.cluster.kill_at_once([1, 2, 3])
+        for n in 1, 2:
+            self.start(n, "--tls-cert-file", certs / "node.pem", "--tls-key-file", certs / "node.key",
+                       "--tls-required", "true")
+        harness.eventually(lambda: "a recovery is a drill" in self.quorderd(3, "recover", "--look"),
+                           what="the report of a leader")
+        self.assertFalse((self.cluster.data(3) / "drill").exists())
+
+
+class Silent(Region):
+    def test_a_standby_does_not_vouch_for_a_lost_leader(self):
+        self.join(4, through=1)
+        survivor = self.cluster.leader() % 3 + 1
+        lost = list({1, 2, 3} - {survivor})
+        self.cluster.suspend(lost)
+        self.cluster.kill(survivor)
+        output = self.quorderd(survivor, "recover")
+        self.cluster.kill_at_once(lost)
+        self.assertIn("the members have no leader", output)
+        self.assertIn("NEVER START", output)
 
 
 class Copies(Region):
@@ -102,7 +165,10 @@ class Copies(Region):
         self.ctl("backup", "create", backup)
         self.cluster.kill(3)
         shutil.copytree(self.cluster.data(3), self.cluster.data(4))
-        self.quorderd(4, "recover")
+        self.assertNotIn("join --from", self.quorderd(4, "recover"))
+        port = self.cluster.address(3).split(":")[1]
+        for words in (), ("--listen", f"127.1:{port}"), ("--listen", f"0.0.0.0:{port}"):
+            self.assertIn("another --listen", self.quorderd(4, *self.secret, *words, status=11))
         self.start(4, "--listen", self.cluster.address(4))
         self.create(4, "in-the-recovered-copy")
 
@@ -123,6 +189,7 @@ class TwoSurvivors(Region):
         self.cluster.kill_at_once([1, 2, 3])
         for n in 2, 3:
             self.quorderd(n, "recover", "--cluster", f"survivor-{n}")
+        for n in 2, 3:
             self.start(n)
         self.quorderd(1, *self.secret, status=harness.REMOVED)
         for n in 2, 3:

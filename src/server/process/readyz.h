@@ -1,0 +1,12 @@
+/*
+ * readyz: the answers of /readyz that imply a leader. `quorderd recover` reads them from nodes of
+ * other releases, so they must not change. Thread: any.
+ */
+#ifndef SERVER_PROCESS_READYZ_H
+#define SERVER_PROCESS_READYZ_H
+
+#define READYZ_OK "ok"
+#define READYZ_CATCHING_UP "this node is catching up"
+#define READYZ_JUST_ELECTED "this node has just become the leader"
+
+#endif

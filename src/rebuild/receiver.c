@@ -208,6 +208,37 @@ request_piece(struct receiver *receiver, struct receiver_piece *piece)
     (void)message_send(receiver->options.consensus, receiver->from, &message);
 }
 
+/* Returns the time by which a slow link extends the timeouts of the current transfer. */
+static uint64_t
+link_allowance_ms(const struct receiver *receiver)
+{
+    return 2 * receiver->travel_ms * piece_size(receiver->size, 0) / PIECE_BYTES;
+}
+
+/* Pieces wait behind each other on a slow link, so the age of a request does not show a loss. A
+ * piece is overdue if nothing arrives any more, or if a much later request was answered first. */
+static bool
+is_overdue(const struct receiver *receiver, const struct receiver_piece *piece)
+{
+    uint64_t since_ms =
+        piece->requested_ms > receiver->answered_ms ? piece->requested_ms : receiver->answered_ms;
+    return receiver_now_ms(receiver) - since_ms > PIECE_MS + link_allowance_ms(receiver) ||
+           receiver->served_ms > piece->requested_ms + PIECE_MS;
+}
+
+/* The estimate rises at once and falls slowly, because a needless request slows the link down. */
+static void
+note_arrival(struct receiver *receiver, size_t size)
+{
+    uint64_t gap_ms = receiver_now_ms(receiver) - receiver->answered_ms;
+    receiver->answered_ms += gap_ms;
+    if (size == PIECE_BYTES) {
+        gap_ms = gap_ms < ANSWER_MS ? gap_ms : ANSWER_MS;
+        receiver->travel_ms =
+            gap_ms > receiver->travel_ms ? gap_ms : (receiver->travel_ms + gap_ms) / 2;
+    }
+}
+
 /* Returns a requested piece that is overdue. Otherwise returns a free piece if the transfer has
  * bytes that were not requested yet, or else NULL. */
 static struct receiver_piece *
@@ -219,8 +250,7 @@ find_next_piece(struct receiver *receiver)
     }
     for (uint32_t i = 0; i < QO_REBUILD_PIECES; i++) {
         struct receiver_piece *piece = &receiver->pieces[i];
-        if (piece->state == PIECE_REQUESTED &&
-            receiver_now_ms(receiver) - piece->requested_ms > PIECE_MS) {
+        if (piece->state == PIECE_REQUESTED && is_overdue(receiver, piece)) {
             return piece;
         }
         free = piece->state == PIECE_FREE ? piece : free;
@@ -240,7 +270,8 @@ request_pieces(struct receiver *receiver)
         if (piece->state == PIECE_FREE) {
             piece->offset = receiver->requested;
             receiver->requested += piece_size(receiver->size, receiver->requested);
-        } else if (receiver_now_ms(receiver) - receiver->answered_ms > ANSWER_MS) {
+        } else if (receiver_now_ms(receiver) - receiver->answered_ms >
+                   ANSWER_MS + link_allowance_ms(receiver)) {
             try_next_sender(receiver, "no answer");
             return;
         }
@@ -309,15 +340,16 @@ receiver_piece(struct receiver *receiver, uint32_t from, uint64_t session, struc
     uint64_t offset = cursor_le64(rest);
     struct bytes bytes = bytes_make(rest->at, (size_t)(rest->end - rest->at));
     bool fetches = receiver->state == RECEIVER_LISTING || receiver->state == RECEIVER_FETCHING;
-    if (rest->failed || !is_current(receiver, from, session) || !fetches ||
-        number != receiver->number) {
+    if (rest->failed || !is_current(receiver, from, session) || !fetches) {
         return;
     }
+    note_arrival(receiver, bytes.size); /* A second copy also shows that the sender works. */
     struct receiver_piece *piece = find_requested(receiver, offset);
-    if (piece == NULL || bytes.size != piece_size(receiver->size, offset)) {
+    if (number != receiver->number || piece == NULL ||
+        bytes.size != piece_size(receiver->size, offset)) {
         return; /* The second answer to a piece that was requested twice, or an invalid one. */
     }
-    receiver->answered_ms = receiver_now_ms(receiver);
+    receiver->served_ms = piece->requested_ms;
     if (number == 0) {
         memcpy(receiver->listing.data + offset, bytes.data, bytes.size);
         piece->state = PIECE_FREE;
@@ -356,6 +388,7 @@ receiver_offered(struct receiver *receiver, uint32_t from, uint64_t session, str
     (void)buf_reserve(&receiver->listing, listing_size);
     receiver->listing.size = listing_size;
     receiver->round_ms = receiver->answered_ms = receiver_now_ms(receiver);
+    receiver->travel_ms = ANSWER_MS / 2; /* The link counts as slow until it is measured. */
     begin_transfer(receiver, 0, listing_size);
 }
 

@@ -74,7 +74,9 @@ struct receiver {
     uint32_t number;
     uint64_t size, requested, done; /* In bytes; done <= requested <= size. */
     struct receiver_piece pieces[QO_REBUILD_PIECES];
-    uint64_t paced_us; /* See rebuild/pace.h. */
+    uint64_t travel_ms; /* The estimated time that the link needs for a whole piece. */
+    uint64_t served_ms; /* When the piece that arrived last was requested. */
+    uint64_t paced_us;  /* See rebuild/pace.h. */
     /* The background job that works on many files, for example to compare or check them. Only one
      * runs at a time. `working` is set while it runs, and `worked` if it has succeeded. */
     struct host_work work;

@@ -384,6 +384,53 @@ answers_of_an_earlier_session_are_ignored(void **state)
     buf_free(&listing);
 }
 
+/* Fetches the file over a link that needs `travel_ms` for each piece, and loses the first `lost`
+ * pieces. Returns the number of pieces that were requested. */
+static unsigned
+fetch_over_link(uint64_t travel_ms, unsigned lost)
+{
+    static struct receiver receiver;
+    const struct rebuild_options options = {.directory = "node"};
+    struct buf listing = {0};
+    unsigned sent = 0;
+    memset(&world, 0, sizeof world);
+    listing_put(&listing, &file);
+    receiver_open(&receiver, &options);
+    uint64_t session = begin_listing(&receiver, &listing);
+    send_piece(&receiver, &listing, 0, 0);
+    world.requests_count = 0;
+    for (unsigned i = 0; i < STEPS_MAX && !world.finished; i++) {
+        pass_time(&receiver, travel_ms);
+        assert_int_equal(world.session, session);
+        if (world.requests_count > 0) {
+            uint64_t offset = world.requests[0].offset;
+            memmove(world.requests, world.requests + 1,
+                    --world.requests_count * sizeof world.requests[0]);
+            if (sent++ >= lost) {
+                send_piece(&receiver, &listing, 1, offset);
+            }
+            run_works();
+        }
+    }
+    assert_true(world.finished);
+    buf_free(&listing);
+    return sent + world.requests_count;
+}
+
+static void
+only_lost_pieces_are_requested_again(void **state)
+{
+    /* With the real bounds, these are 100, 10 and 1 Mbit/s. */
+    static const uint64_t travels_ms[] = {ANSWER_MS / 120, ANSWER_MS / 12, ANSWER_MS * 10 / 12};
+    (void)state;
+    for (size_t i = 0; i < sizeof travels_ms / sizeof travels_ms[0]; i++) {
+        assert_int_equal(fetch_over_link(travels_ms[i], 0), PIECES);
+    }
+    for (unsigned lost = 1; lost <= QO_REBUILD_PIECES; lost++) {
+        assert_int_equal(fetch_over_link(travels_ms[1], lost), PIECES + lost);
+    }
+}
+
 /* A file name must not lead out of the directory. */
 static void
 an_invalid_listing_is_rejected(void **state)
@@ -417,6 +464,7 @@ main(void)
         cmocka_unit_test(an_invalid_listing_is_rejected),
         cmocka_unit_test(a_high_rate_does_not_wait_for_ticks),
         cmocka_unit_test(a_requested_rebuild_is_retried),
+        cmocka_unit_test(only_lost_pieces_are_requested_again),
         cmocka_unit_test(unused_files_are_removed),
     };
     LEAKS_IGNORE();

@@ -23,7 +23,8 @@
  *           that both members need. If the rate allows it, a piece that has been written is
  *           replaced by a new request at once.
  * Failures  A message may be lost: the receiver repeats its request, and after a while asks another
- *           sender. Complete files stay on the disk, even across a restart, and are reused if they
+ *           sender. Both timeouts grow with the time that the link needs for a piece.
+ *           Complete files stay on the disk, even across a restart, and are reused if they
  *           are in the next listing. If the member turns out not to need a rebuild, they are
  *           removed after a minute.
  * Thread    The loop. Files are read and written on other threads (consensus/host.h).

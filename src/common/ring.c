@@ -69,3 +69,9 @@ ring_pop(struct ring *ring)
     atomic_store_explicit(&ring->popped, popped + 1, memory_order_release);
     return item;
 }
+
+void
+ring_fence(void)
+{
+    atomic_thread_fence(memory_order_seq_cst);
+}

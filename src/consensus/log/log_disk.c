@@ -290,6 +290,7 @@ run_lane(void *arg)
         run_io(lane->real, io);
         bool room = ring_push(&lane->from, io);
         QO_ASSERT(room); /* A lane has at most LOG_IO_MAX requests. */
+        ring_fence();
         (void)uv_async_send(&lane->real->wake);
     }
 }
@@ -408,6 +409,7 @@ static void
 complete_lanes(uv_async_t *wake)
 {
     struct log_disk_real *real = wake->data;
+    ring_fence();
     for (unsigned i = 0; i < LOG_LANES; i++) {
         struct log_io *io;
         while ((io = ring_pop(&real->lanes[i].from)) != NULL) {

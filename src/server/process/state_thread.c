@@ -8,6 +8,7 @@
 
 #include "common/assert.h"
 #include "common/clock.h"
+#include "common/ring.h"
 #include "common/thread.h"
 #include "crash.h"
 
@@ -35,6 +36,7 @@ static void
 wake_loop(void *context)
 {
     (void)context;
+    ring_fence();
     uv_async_send(&state.wake_loop);
 }
 
@@ -42,6 +44,7 @@ static void
 on_loop_woken(uv_async_t *async)
 {
     (void)async;
+    ring_fence();
     state.executed();
 }
 

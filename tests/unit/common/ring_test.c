@@ -6,6 +6,7 @@
 
 #include <pthread.h>
 
+#include "common/clock.h"
 #include "common/ring.h"
 #include "support/seed.h"
 
@@ -100,12 +101,64 @@ passes_items_between_two_threads(void **state)
     assert_null(ring_pop(&ring));
 }
 
+/* `pending` works like the flag of uv_async_send(), whose system calls would make the race too rare
+ * for a short test. */
+static struct {
+    struct ring ring;
+    alignas(QO_CACHE_LINE) atomic_bool pending;
+    alignas(QO_CACHE_LINE) atomic_bool has_sent, has_ended;
+} waking;
+
+static void *
+send_bursts(void *arg)
+{
+    for (uint32_t round = 0; !waking.has_ended; round++) {
+        if (waking.has_sent) {
+            continue;
+        }
+        for (uint32_t n = 0; n <= round % 16 && ring_push(&waking.ring, items); n++) {
+            ring_fence();
+            if (!atomic_load_explicit(&waking.pending, memory_order_relaxed)) {
+                waking.pending = true;
+            }
+        }
+        waking.has_sent = true;
+    }
+    return arg;
+}
+
+static void
+loses_no_wake_up(void **state)
+{
+    static void *slots[16];
+    pthread_t producer;
+    uint32_t stranded = 0;
+    (void)state;
+    ring_init(&waking.ring, slots, 16);
+    assert_int_equal(pthread_create(&producer, NULL, send_bursts, NULL), 0);
+    for (int64_t end_us = clock_monotonic_us() + 300000; clock_monotonic_us() < end_us;) {
+        bool has_sent = waking.has_sent;
+        if (atomic_exchange(&waking.pending, false)) {
+            ring_fence();
+            while (ring_pop(&waking.ring) != NULL) {
+            }
+        } else if (has_sent) {
+            stranded += ring_count(&waking.ring);
+            waking.has_sent = false;
+        }
+    }
+    waking.has_ended = true;
+    assert_int_equal(pthread_join(producer, NULL), 0);
+    assert_int_equal(stranded, 0);
+}
+
 int
 main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(keeps_items_in_order),
         cmocka_unit_test(passes_items_between_two_threads),
+        cmocka_unit_test(loses_no_wake_up),
     };
     return cmocka_run_group_tests_name("common/ring", tests, NULL, NULL);
 }

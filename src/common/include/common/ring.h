@@ -46,4 +46,11 @@ void *ring_peek(const struct ring *ring, uint32_t older);
 /* Removes and returns the oldest item; NULL if the ring is empty. */
 void *ring_pop(struct ring *ring);
 
+/* Needed if uv_async_send() wakes the consumer. That function does nothing if its flag is set, and
+ * reads the flag without a barrier (libuv's issue 4584). So it can see a flag that the consumer has
+ * just cleared, while the consumer does not see the item yet. The producer calls this function
+ * before uv_async_send(), and the consumer at the start of its callback. Queues with a mutex do not
+ * need it. */
+void ring_fence(void);
+
 #endif

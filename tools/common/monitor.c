@@ -69,6 +69,7 @@ bool
 monitor_start(struct monitor *monitor, const char *address, char reason[MONITOR_REASON_SIZE])
 {
     struct addrinfo *found = NULL;
+    monitor->is_port_taken = false;
     int unresolved = host_port_look_up(address, &found);
     if (unresolved != 0) {
         (void)snprintf(reason, MONITOR_REASON_SIZE, "cannot resolve %s: %s", address,
@@ -83,6 +84,7 @@ monitor_start(struct monitor *monitor, const char *address, char reason[MONITOR_
                          found->ai_addr, MHD_OPTION_CONNECTION_LIMIT, MONITOR_CONNECTIONS_MAX,
                          MHD_OPTION_CONNECTION_TIMEOUT, MONITOR_SILENCE_S, MHD_OPTION_END);
     if (monitor->daemon == NULL) {
+        monitor->is_port_taken = errno == EADDRINUSE;
         (void)snprintf(reason, MONITOR_REASON_SIZE, "cannot listen on %s: %s", address,
                        strerror(errno));
     }

@@ -343,6 +343,31 @@ print_route(const struct program *program)
     (void)fflush(stdout);
 }
 
+/* Waits for a port that is taken, because systemd does not restart a relay that ends with an error.
+ * Returns false if the relay must end, with `program->status`. */
+static bool
+start_monitor(struct program *program, struct monitor *monitor, const sigset_t *signals)
+{
+    const struct timespec tick = {.tv_nsec = RELAY_TICK_MS * 1000000L};
+    const int64_t end_us = clock_monotonic_us() + (RELAY_PORT_WAIT_MS * INT64_C(1000));
+    char reason[MONITOR_REASON_SIZE];
+    for (uint32_t tries = 0; !monitor_start(monitor, program->metrics_listen, reason); tries++) {
+        if (!monitor->is_port_taken || clock_monotonic_us() >= end_us) {
+            relay_log("%s", reason);
+            program->status = EXIT_ERROR;
+            return false;
+        }
+        if (tries == 0) {
+            relay_log("%s; trying again for %d s", reason, RELAY_PORT_WAIT_MS / 1000);
+        }
+        if (sigtimedwait(signals, NULL, &tick) > 0) {
+            program->status = EXIT_OK;
+            return false;
+        }
+    }
+    return true;
+}
+
 static int
 run_until_signal(struct program *program)
 {
@@ -361,14 +386,11 @@ run_until_signal(struct program *program)
         return EXIT_ERROR;
     }
     metrics_start();
-    const char *listen = program->metrics_listen;
-    char reason[MONITOR_REASON_SIZE];
     struct monitor monitor = {
         .write_metrics = metrics_write, .is_ready = metrics_is_ready, .context = relay};
-    if (listen != NULL && !monitor_start(&monitor, listen, reason)) {
-        relay_log("%s", reason);
+    if (program->metrics_listen != NULL && !start_monitor(program, &monitor, &signals)) {
         qo_client_close(relay->client);
-        return EXIT_ERROR;
+        return program->status;
     }
     print_route(program);
     relay->leases = leases_new();

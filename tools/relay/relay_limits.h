@@ -40,6 +40,8 @@
 
 /* --metrics-listen. A relay without progress for RELAY_STALLED_MS is not ready. */
 #define RELAY_STALLED_MS 30000
+/* The wait for a port that is taken. A relay that is stopping keeps it for up to RELAY_STOP_MS. */
+#define RELAY_PORT_WAIT_MS 30000
 
 #define RELAY_HEARTBEAT_S 15 /* AMQP. A connection is dead after two periods without data. */
 #define RELAY_SETTINGS_BYTES_MAX 1048576 /* --kafka-config and --password-file. */

@@ -202,6 +202,18 @@ class Files(Base):
             self.assertNotIn("secret", done.stderr)
 
 
+class TakenPort(Base):
+    def test_the_relay_waits_for_a_while(self):
+        with socket.create_server(("127.0.0.1", self.cluster.base + 11)):
+            stopped, late, lucky = (self.archive(name, watched=True, with_clock=True) for name in "abc")
+            for running in stopped, late, lucky:
+                running.says("trying again")
+            stopped.stop()
+            late.pass_minute()
+            late.fails("Address already in use\n")
+        lucky.wait_until_ready()
+
+
 @pytest.mark.smoke
 class Size(Base):
     def test_file_ends_at_64_mib(self):

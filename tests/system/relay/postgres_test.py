@@ -185,6 +185,17 @@ class Base(relay.Test):
 
 
 class Tables(Base):
+    def test_a_first_copy_outlasts_the_timeouts_of_the_database(self):
+        self.sale("slow-1")
+        self.empty_tables()
+        self.trigger("BEFORE INSERT ON @.orders", "PERFORM pg_sleep(0.6)")
+        # Only PostgreSQL 17 and later have the second one.
+        for row in self.rows("SELECT name FROM pg_settings WHERE name ~ '^(statement|transaction)_timeout'"):
+            self.sql(f"ALTER USER relay SET {row['name']} = 500")
+            self.addCleanup(self.sql, f"ALTER USER relay RESET {row['name']}")
+        self.copy()
+        self.check_equal()
+
     def test_columns_and_position(self):
         self.copy()
         row = self.caught_up()

@@ -16,6 +16,7 @@ enum { HASH_BYTES = 4 };
 
 /* These override the settings of the server, the database and the user.
  * - A commit must be durable before the hold moves.
+ * - A first copy is one long transaction. PostgreSQL has a timeout for those from version 17 on.
  * - The timeout for locks lets the relay report them.
  * - The server must notice a relay that dies while it sends a statement.
  * - Statements find their rows by a key, even if the statistics show an empty table. For the same
@@ -24,6 +25,8 @@ enum { HASH_BYTES = 4 };
 static const char settings[] =
     "SELECT set_config('synchronous_commit', 'local', true)"
     "  WHERE current_setting('synchronous_commit') = 'off';"
+    "SELECT set_config('transaction_timeout', '0', true)"
+    "  WHERE current_setting('transaction_timeout', true) <> '0';"
     "SET LOCAL lock_timeout = '2s';"
     "SET LOCAL tcp_keepalives_idle = 5; SET LOCAL tcp_keepalives_interval = 5;"
     "SET LOCAL tcp_keepalives_count = 3; SET LOCAL tcp_user_timeout = 20000;"

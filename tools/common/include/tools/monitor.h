@@ -23,6 +23,7 @@ struct monitor {
     void *context;
     /* is_ready() can block. Each connection then gets a thread, so that /livez does not wait. */
     bool blocks;
+    bool is_port_taken;        /* The reason why monitor_start() has failed. */
     struct MHD_Daemon *daemon; /* NULL unless the server runs. */
 };
 

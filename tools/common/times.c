@@ -15,6 +15,9 @@
  * three million years. */
 #define NUMBER_US_MIN INT64_C(100000000000000)
 #define NUMBER_US_MAX INT64_C(7258118400000000)
+/* A time plus the longest duration cannot overflow. */
+#define SPAN_US_MAX (INT64_MAX / 8)
+#define SPAN_DIGITS_MAX 18
 
 void
 time_to_text(int64_t us, char out[TIME_TEXT_SIZE])
@@ -164,12 +167,12 @@ read_span(struct scan *scan, int64_t *us_out)
         {"weeks", 7 * 86400 * SECOND_US},
     };
     int64_t count = 0;
-    if (!scan_number(scan, 1, 6, &count)) {
+    if (!scan_number(scan, 1, SPAN_DIGITS_MAX, &count)) {
         return false;
     }
     scan_spaces(scan);
     for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
-        if (scan_word(scan, units[i].unit)) {
+        if (count <= SPAN_US_MAX / units[i].us && scan_word(scan, units[i].unit)) {
             *us_out = count * units[i].us;
             return true;
         }

@@ -280,11 +280,11 @@ add_currency(struct bytes text, char out[AMOUNT_CURRENCY_SIZE])
 {
     static const char known[] =
         " $ A$ AU$ C$ CA$ HK$ MX$ NT$ NZ$ R$ S$ Ft kr kr. Fr. lei Rs Rs. Rp RM "
-        "¥ ￥ 円 元 ₹ ₩ ₽ ₺ ₪ ₫ ₱ ₴ ₦ ฿ zł Kč "
+        "£ ¥ ￥ 円 元 ₹ ₩ ₽ ₺ ₪ ₫ ₱ ₴ ₦ ฿ zł Kč "
         "AED ARS AUD BDT BGN BHD BRL CAD CHF CLP CNY COP CZK DKK EGP EUR GBP HKD HUF IDR ILS "
         "INR ISK JOD JPY KES KRW KWD MAD MXN MYR NGN NOK NZD OMR PEN PHP PKR PLN QAR RON RSD "
         "RUB SAR SEK SGD THB TRY TWD UAH USD VND ZAR ";
-    static const char *const codes[][2] = {{" € ", " EUR "}, {" £ ", " GBP "}, {" US$ ", " USD "}};
+    static const char *const codes[][2] = {{" € ", " EUR "}, {" US$ ", " USD "}};
     char word[AMOUNT_CURRENCY_SIZE / 2] = " ";
     size_t size = 1;
     for (size_t at = 0; at < text.size;) {

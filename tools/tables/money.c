@@ -81,6 +81,7 @@ codes_of_sign(const char *sign)
                                            {" Rs Rs. ", "INR LKR MUR NPR PKR SCR"},
                                            {" Rp ", "IDR"},
                                            {" RM ", "MYR"},
+                                           {" £ ", "EGP FKP GBP GIP LBP SDG SHP SSP SYP"},
                                            {" ¥ ￥ ", "CNY JPY"},
                                            {" 円 ", "JPY"},
                                            {" 元 ", "CNY HKD MOP TWD"},

@@ -41,6 +41,13 @@ remember(struct survey_decimals *found, struct bytes cell, uint64_t line)
     }
 }
 
+/* A column that has both `£` and GBP has only one currency. */
+static bool
+is_same_currency(const char *a, const char *b)
+{
+    return strcmp(strcmp(a, "£") == 0 ? "GBP" : a, strcmp(b, "£") == 0 ? "GBP" : b) == 0;
+}
+
 /* Returns the cell without its currency, which may be stored in `out`. */
 static struct bytes
 observe_currency(struct survey *survey, int32_t attribute, struct bytes cell, uint64_t line,
@@ -50,7 +57,7 @@ observe_currency(struct survey *survey, int32_t attribute, struct bytes cell, ui
     struct survey_currencies *found = &survey->currencies[attribute];
     struct bytes number = amount_cut_currency(cell, name, out);
     size_t at = found->lines[0] == 0 ? 0 : 1;
-    if (name[0] != '\0' && found->lines[at] == 0 && strcmp(name, found->names[0]) != 0) {
+    if (name[0] != '\0' && found->lines[at] == 0 && !is_same_currency(name, found->names[0])) {
         found->lines[at] = line;
         memcpy(found->names[at], name, strlen(name) + 1);
     }

@@ -71,6 +71,11 @@ class Money(harness.Test):
                   "total*money=total")
         self.assertEqual(self.stored("total", "c0 c1 c2 c3 c4"), [None, 2000, 20, 2000, None])
 
+    def test_several_currencies_have_the_pound_sign(self) -> None:
+        self.load(0, "id,total,currency\np1,£15.00,EGP\np2,£2.00,GBP\np3,3.00 GBP,GBP\n", "total*100=total")
+        self.load(1, "id,total,currency\np4,£15.00 GBP,EGP\n", "total*100=total")
+        self.assertEqual(self.stored("total", "p1 p2 p3 p4"), [1500, 200, 300, None])
+
     def test_nothing_is_rounded_or_guessed(self) -> None:
         for row, problem in (("1.5,JPY", "0 decimals; round"), ("0.00001,EUR", "than its currency"),
                              ("1,", "is missing"), ("1,XYZ", "not a code"), ("9" * 17 + ",JPY", "`total`")):

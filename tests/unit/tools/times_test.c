@@ -209,6 +209,11 @@ now_can_be_set(void **state)
     assert_int_equal(us, 1120000000);
     assert_true(time_read_span(bytes_text("90s"), &us));
     assert_int_equal(us, 90000000);
+    assert_true(time_read_span(bytes_text("3455973s"), &us));
+    assert_int_equal(us, INT64_C(3455973000000));
+    assert_true(time_read_span(bytes_text("999999w"), &us));
+    assert_false(time_read_span(bytes_text("99999999w"), &us));
+    assert_false(time_read_span(bytes_text("99999999999999999999s"), &us));
     assert_false(time_read_span(bytes_text("90"), &us));
     assert_false(time_read_span(bytes_text("1h 30m"), &us));
 }

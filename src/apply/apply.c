@@ -81,6 +81,7 @@ apply_close(struct apply *apply)
     buf_free(&apply->resource);
     buf_free(&apply->expected);
     keep_free(&apply->keep);
+    mem_free(apply->refused_ids);
     mem_free(apply->fronts);
     mem_free(apply->kind_capacities);
     mem_free(apply->places);

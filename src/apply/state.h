@@ -196,6 +196,7 @@ struct apply {
     uint64_t digest_base;
     /* The serial number of the last stored refusal. */
     uint64_t refusals;
+    struct refused_ids *refused_ids; /* NULL until it is needed. */
     /* The serial number of the last stored audit record of each series. */
     uint64_t audits[AUDIT_SERIES];
     uint64_t cuts; /* The number of entries that were ever cut. */

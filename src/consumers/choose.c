@@ -552,6 +552,19 @@ choose(struct choosing *choosing)
     add_passes(choosing);
 }
 
+/* The first request for events fixes the start of a consumer, even if it finds none. Any
+ * CONSUMER_LEASE does that, so this one changes nothing else. */
+static void
+fix_start(struct choosing *choosing)
+{
+    if (choosing->state.record.start_moves && choosing->choice->kind == CHOICE_NONE &&
+        choosing->request->limit > 0) {
+        struct consumer_command pass = make_command(choosing, CONSUMER_LEASE, 0);
+        pass.next = choosing->state.shards[0].position;
+        add_command(choosing, pass);
+    }
+}
+
 void
 consumers_choose(struct store_view *view, const struct choice_request *request, struct arena *arena,
                  choice_event_fn each, void *context, struct choice *choice)
@@ -565,6 +578,7 @@ consumers_choose(struct store_view *view, const struct choice_request *request, 
     }
     choice->options = choosing.state.options;
     choose(&choosing);
+    fix_start(&choosing);
     consumer_state_end(&choosing.state);
     buf_free(&choosing.events);
     buf_free(&choosing.moves);

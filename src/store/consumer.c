@@ -180,10 +180,13 @@ consumer_record_encode(const struct consumer_record *record, struct buf *out)
     buf_put_le32(out, record->failures);
     buf_put_u8(out, record->blocked);
     buf_put_le64(out, (uint64_t)record->next_delivery);
-    if (record->matches || record->paused_until != 0 || record->lost != 0) {
+    if (record->matches || record->paused_until != 0 || record->lost != 0 || record->start_moves) {
         buf_put_u8(out, record->matches);
         buf_put_le64(out, (uint64_t)record->paused_until);
         buf_put_le64(out, record->lost);
+    }
+    if (record->start_moves) {
+        buf_put_u8(out, 1);
     }
 }
 
@@ -208,6 +211,7 @@ consumer_record_decode(struct bytes encoded, struct consumer_record *record)
     record->matches = has_more && cursor_u8(&cursor) != 0;
     record->paused_until = has_more ? (int64_t)cursor_le64(&cursor) : 0;
     record->lost = has_more ? cursor_le64(&cursor) : 0;
+    record->start_moves = !cursor_done(&cursor) && cursor_u8(&cursor) != 0;
     return cursor_done(&cursor);
 }
 

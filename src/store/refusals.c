@@ -56,6 +56,22 @@ store_last_refusal(struct store *store)
     return number;
 }
 
+void
+store_each_refusal(struct store *store, store_refusal_fn *each, void *context)
+{
+    struct key first = key_refusal(0), end = key_refusal(UINT64_MAX);
+    const struct rocks_range range = {.family = FAMILY_INDEX, .end = &end};
+    struct rocks_walk *rows = rocks_walk(store->rocks, &range);
+    for (bool more = rocks_seek(rows, &first); more; more = rocks_next(rows)) {
+        struct rocks_row row = rocks_row(rows);
+        if (row.value.size > 1) {
+            each(context, get_be64(row.key.data + 1),
+                 bytes_make(row.value.data + 1, row.value.size - 1));
+        }
+    }
+    rocks_walk_end(rows);
+}
+
 bool
 store_view_get_refusal(struct store_view *view, uint64_t before, uint64_t *number_out,
                        struct buf *out)

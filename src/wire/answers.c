@@ -404,7 +404,8 @@ put_consumer_6(struct buf *buf, const struct wire_consumer *consumer)
 void
 wire_put_consumer(struct buf *buf, const struct wire_consumer *consumer)
 {
-    wire_put_map(buf, consumer->has_level_7 ? 29 : consumer->has_level_6 ? 28 : 18);
+    uint32_t keys = consumer->has_level_7 ? 29 : consumer->has_level_6 ? 28 : 18;
+    wire_put_map(buf, keys + (consumer->from_seq != 0));
     put_text(buf, "name", consumer->name);
     put_filter(buf, "machines", &consumer->machines);
     put_filter(buf, "states", &consumer->states);
@@ -432,6 +433,9 @@ wire_put_consumer(struct buf *buf, const struct wire_consumer *consumer)
     }
     if (consumer->has_level_7) {
         put_filter(buf, "resources", &consumer->resources);
+    }
+    if (consumer->from_seq != 0) {
+        put_natural(buf, "from_seq", consumer->from_seq);
     }
 }
 

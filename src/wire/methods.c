@@ -298,6 +298,9 @@
 #define LEASE_LIMIT                                                                                \
     KEY("limit", TYPE_TO(RANGE, 0, QO_LIMIT_MAX), REQUEST(limit),                                  \
         "The most events to lease; default: 100.")
+#define CLEAN_REQUEST_ID                                                                           \
+    KEY("request_id", TEXT(1, QO_REQUEST_ID_MAX), REQUEST(request_id),                             \
+        "Identifies the request: a repeat does not wait for later erasures.")
 #define TAKE_REQUEST_ID                                                                            \
     KEY("request_id", TEXT(1, QO_REQUEST_ID_MAX), REQUEST(request_id),                             \
         "Identifies the request: a repeat gets the same lease.")

@@ -300,6 +300,7 @@ put_consumer(struct apply *apply, const struct consumer_command *command,
     }
     if (put->created && command->has_from_seq && command->from_seq <= 1) {
         put->oldest_seq = consumer.record.from_seq;
+        consumer.record.start_moves = apply->applied.level >= FEATURE_MOVING_START;
     }
     put->changed = replace_definition(&consumer, command->definition) || put->created;
     consumer.changed = put->changed;
@@ -380,6 +381,7 @@ reset_consumer(struct consumer *consumer, uint64_t from_seq, struct command_resu
         consumer_refuse_position(consumer, first, result);
         return;
     }
+    record->start_moves = from_seq <= 1 && consumer->apply->applied.level >= FEATURE_MOVING_START;
     if (from_seq <= 1) {
         reset->oldest_seq = from_seq = first;
     }

@@ -105,6 +105,10 @@ consumer_lease(struct consumer *consumer, const struct consumer_command *command
          !is_lease_possible(consumer->apply, command, shard.position))) {
         return;
     }
+    if (consumer->record.start_moves) {
+        consumer->record.start_moves = false;
+        consumer->changed = true;
+    }
     while (consumer_move_next(&moves, &move)) {
         consumer_order_move(consumer, command->shard, &move);
     }

@@ -4,7 +4,8 @@
  *
  * Retention, the removal of old events, does not wait for consumers. Before events are removed,
  * this file stops each consumer that has not processed all of them (reason `position_lost`). At
- * this point the events still exist on every member, so all members reach the same decision. */
+ * this point the events still exist on every member, so all members reach the same decision. A
+ * consumer with `start_moves` skips the events instead. */
 #include "common/assert.h"
 #include "consumers/consumers.h"
 #include "consumers/hooks.h"
@@ -46,6 +47,23 @@ consumer_refuse_position(const struct consumer *consumer, uint64_t first,
     outcome->seq = first;
     outcome->receipt.epoch = apply->applied.epoch;
     outcome->receipt.seq = apply->applied.seq;
+}
+
+/* Skips all events before `first`. */
+static void
+move_start(struct consumer *consumer, uint64_t first)
+{
+    QO_PRE(consumer->record.start_moves && first > consumer->record.from_seq);
+    /* Saving a shard also invalidates a lease that the leader has proposed for the old position. */
+    for (uint32_t i = 0; i < consumer->apply->shards; i++) {
+        struct consumer_shard shard = consumer_shard_load(consumer, (uint8_t)i);
+        if (shard.position < first) {
+            shard.position = first;
+            consumer_shard_save(consumer, (uint8_t)i, &shard);
+        }
+    }
+    consumer->record.from_seq = first;
+    consumer->changed = true;
 }
 
 /* Reads an event and returns its definition. Returns NULL if the event was removed. */
@@ -223,9 +241,15 @@ move_positions(struct consumer *consumer, uint16_t machine, uint64_t from, uint6
     if (skips) {
         positions.lowest = from < end ? from : end;
     }
-    if ((positions.lowest < end && !find_positions(consumer, &filters, machine, end, &positions)) ||
+    bool misses =
+        positions.lowest < end && !find_positions(consumer, &filters, machine, end, &positions);
+    if ((misses && !consumer->record.start_moves) ||
         misses_parked_event(consumer, &filters, machine, end)) {
         consumer_stop(consumer, bytes_text(CONSUMER_POSITION_LOST));
+        return;
+    }
+    if (misses) {
+        move_start(consumer, end);
         return;
     }
     for (uint32_t i = 0; i < apply->shards && !skips; i++) {

@@ -203,6 +203,13 @@ void refusal_keep(struct apply *apply, const struct operation *operation, struct
 void refusal_keep_effect(struct apply *apply, struct bytes id,
                          const struct refused_effect *refused);
 
+/* -- refused_ids.c ------------------------------------------------------------------------- */
+
+void refused_ids_note(struct apply *apply, uint64_t number, struct bytes id);
+/* Reports whether the order has a refusal with a number above `after`. Hashes can collide, and
+ * members clean their refusals at different times, so no stored value may depend on the result. */
+bool refused_ids_have(struct apply *apply, struct bytes id, uint64_t after);
+
 /* -- group.c ------------------------------------------------------------------------------- */
 
 /* Returns whether the command repeats an earlier one with the same request id. If so, fills

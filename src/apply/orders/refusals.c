@@ -82,6 +82,7 @@ put_refusal(struct apply *apply, const struct refusal *refusal)
         buf_put_bytes8(out, refusal->effect);
     }
     store_put_refusal(apply->store, ++apply->refusals, buf_bytes(out));
+    refused_ids_note(apply, apply->refusals, refusal->id);
 }
 
 void

@@ -36,7 +36,8 @@ struct forgetting {
     struct bytes actor, reason;
     bool waits; /* The order has a struct store_waiting, which contains `next_version`. */
     uint64_t next_version;
-    bool by_time; /* The machine's `forget` is the cause. */
+    bool by_time;      /* The machine's `forget` is the cause. */
+    bool is_redundant; /* The command repeats an earlier one, and finds nothing to erase. */
 };
 
 /* An order of which the current entry has erased events. */
@@ -298,19 +299,23 @@ read_waiting(struct apply *apply, struct forgetting *forgetting)
     }
 }
 
-/* From level 6 on, a repeated request also erases the refusals since the event `@forget`. */
-static void
+/* From level 6 on, a repeated request also erases the refusals since the event `@forget`.
+ * Returns whether the order had any. */
+static bool
 erase_later_refusals(struct apply *apply, const struct forgetting *forgetting,
                      const struct order_record *record)
 {
     struct store_forgotten forgotten;
+    bool had_any = false;
     if (apply->applied.level >= FEATURE_FULL_ERASURE && !is_outdated(forgetting) &&
         store_get_forgotten(apply->store, forgetting->id, &forgotten) &&
         forgotten.seq == record->seq && forgotten.refusals < apply->refusals) {
+        had_any = refused_ids_have(apply, forgetting->id, forgotten.refusals);
         forgotten.refusals = apply->refusals;
         store_put_forgotten(apply->store, forgetting->id, &forgotten);
         store_needs_cleaning(apply->store);
     }
+    return had_any;
 }
 
 static enum forget_progress
@@ -326,10 +331,11 @@ forget_order(struct apply *apply, struct forgetting *forgetting, uint64_t *seq_o
                 .next_version = 1, .actor = forgetting->actor, .reason = forgetting->reason};
             store_put_waiting(apply->store, forgetting->id, &waiting);
         }
+        forgetting->is_redundant = forgetting->waits;
         return FORGET_WAITS;
     }
     if (is_unchanged(apply, forgetting, record)) {
-        erase_later_refusals(apply, forgetting, record);
+        forgetting->is_redundant = !erase_later_refusals(apply, forgetting, record);
         return FORGET_DONE;
     }
     return erase_order(apply, forgetting, record, seq_out);
@@ -388,6 +394,7 @@ forget_execute(struct apply *apply, uint32_t number, const struct command *comma
     } else if (may_forget(apply, &forgetting, outcome)) {
         outcome->state = machine_state_name(forgetting.definition->machine, apply->record.state);
         outcome->forget = (uint8_t)forget_order(apply, &forgetting, &seq);
+        outcome->changed = !forgetting.is_redundant;
         outcome->personal = forgetting.personal;
         trail_add(apply, number, 0, TRAIL_FORGET, seq << 2 | (uint64_t)outcome->forget);
         return;

@@ -148,6 +148,9 @@ append_consumer(struct reading *reading, struct bytes name, struct consumer_stat
     if (store_view_applied(reading->view)->level >= FEATURE_CONSUMER_OPTIONS) {
         add_level_6(reading, state, &consumer);
     }
+    if (store_view_applied(reading->view)->level >= FEATURE_MOVING_START) {
+        consumer.from_seq = record->from_seq;
+    }
     wire_put_consumer(reading->out, &consumer);
 }
 

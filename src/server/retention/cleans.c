@@ -24,12 +24,20 @@ enum step {
     STEP_END,   /* Waits until no member or backup reads older copies of the files. */
 };
 
-/* The state of a keep.clean. */
-struct waiter {
+/* The cleaning for which a keep.clean waits. */
+struct goal {
     /* The number of the first question (ask_leader()) that is sent after the request arrived. */
     uint64_t asked;
     uint64_t index; /* The log's last index, from the leader's answer; 0 until it arrives. */
     uint64_t run;   /* The run at whose end the request is answered; 0 before it is known. */
+    bool is_pending;
+};
+
+/* A copy of the goal of a request with a `request_id`. It advances like the original, but outlives
+ * the request. */
+struct named_goal {
+    char request_id[QO_REQUEST_ID_MAX + 1];
+    struct goal goal;
 };
 
 struct cleans {
@@ -46,6 +54,8 @@ struct cleans {
     int64_t asked_us;
     uint64_t seen_index; /* The applied index at `asked_us`. */
     struct wait_queue *waiting;
+    struct named_goal named[QO_CLEANS_WAITING_MAX]; /* A new one replaces the oldest. */
+    uint64_t named_total;
 };
 
 struct cleans *
@@ -77,16 +87,24 @@ last_index(struct node *node)
     return status.last_index;
 }
 
+static void
+set_goal_index(struct goal *goal, uint64_t number, uint64_t index)
+{
+    if (goal->index == 0 && goal->asked <= number) {
+        goal->index = index;
+    }
+}
+
 /* Stores the last index of the leader's log, from the answer to question `number`. The index is
  * valid for all requests that arrived before the question was asked. */
 static void
 set_index(struct cleans *cleans, uint64_t number, uint64_t index)
 {
     LIST_EACH (struct request, request, &cleans->waiting->requests, wait.link) {
-        struct waiter *waiter = request->state;
-        if (waiter->index == 0 && waiter->asked <= number) {
-            waiter->index = index;
-        }
+        set_goal_index(request->state, number, index);
+    }
+    for (uint32_t i = 0; i < QO_CLEANS_WAITING_MAX; i++) {
+        set_goal_index(&cleans->named[i].goal, number, index);
     }
 }
 
@@ -142,18 +160,37 @@ cleans_parcel(struct node *node, uint32_t from, struct bytes body)
 
 /* -- Requests ---------------------------------------------------------------------------------- */
 
+/* Returns the goal of the first request with this id, or else a new goal. */
+static struct goal
+goal_of_request(struct cleans *cleans, struct bytes request_id)
+{
+    const struct goal goal = {.asked = cleans->questions + 1, .is_pending = true};
+    if (request_id.size == 0) {
+        return goal;
+    }
+    for (uint32_t i = 0; i < QO_CLEANS_WAITING_MAX; i++) {
+        if (bytes_equal(bytes_text(cleans->named[i].request_id), request_id)) {
+            return cleans->named[i].goal;
+        }
+    }
+    struct named_goal *named = &cleans->named[cleans->named_total++ % QO_CLEANS_WAITING_MAX];
+    *named = (struct named_goal){.goal = goal};
+    QO_ASSERT(request_id.size < sizeof named->request_id);
+    memcpy(named->request_id, request_id.data, request_id.size);
+    return goal;
+}
+
 static void
 start_clean(struct node *node, struct request *request, const struct wire_request *wire)
 {
     struct cleans *cleans = node->cleans;
-    (void)wire;
     if (cleans->waiting->requests.count == QO_CLEANS_WAITING_MAX) {
         request_refuse_for_now(node, request, QO_OVERLOADED);
         return;
     }
-    struct waiter *waiter = mem_zalloc(sizeof *waiter);
-    waiter->asked = cleans->questions + 1;
-    request->state = waiter;
+    struct goal *goal = mem_alloc(sizeof *goal);
+    *goal = goal_of_request(cleans, wire->request_id);
+    request->state = goal;
     wait_park(cleans->waiting, request, WAIT_FOREVER);
 }
 
@@ -163,7 +200,7 @@ clean_failed(struct node *node, struct request *request, const struct engine_fai
     const struct wire_failure timeout = {
         .error = QO_TIMEOUT,
         .message = bytes_text("The time limit has expired, but the cleaning continues. Repeat the "
-                              "request to wait for it.")};
+                              "request with the same `request_id` to wait for it.")};
     if (failure->error == QO_TIMEOUT) {
         request_fail(node, request, &timeout);
     } else {
@@ -177,36 +214,53 @@ HANDLER(WIRE_KEEP_CLEAN) = {.start = start_clean, .failed = clean_failed};
  * nothing has to be cleaned.
  */
 static bool
-choose_run(const struct cleans *cleans, struct waiter *waiter)
+choose_run(const struct cleans *cleans, struct goal *goal)
 {
     bool runs = cleans->step > STEP_IDLE;
     if (!runs && store_unclean_since(cleans->node->store) == 0) {
         return false;
     }
-    waiter->run =
+    goal->run =
         runs && !store_erased_since_clean(cleans->node->store) ? cleans->run : cleans->run + 1;
     return true;
 }
 
-/* Answers and releases requests that are done. Returns whether any request needs another run. */
+/* Returns whether the goal needs another run. */
 static bool
-review_waiters(struct cleans *cleans)
+advance_goal(struct cleans *cleans, struct goal *goal, int64_t now_us)
+{
+    uint64_t finished = cleans->step > STEP_IDLE ? cleans->run - 1 : cleans->run;
+    if (!goal->is_pending) {
+        return false;
+    }
+    if (goal->index == 0) {
+        ask_leader(cleans, now_us);
+    }
+    if (goal->run != 0) {
+        goal->is_pending = goal->run > finished;
+    } else if (goal->index != 0 && engine_applied_index(cleans->node->engine) >= goal->index &&
+               cleans->step != STEP_FIND) {
+        goal->is_pending = choose_run(cleans, goal);
+    }
+    return goal->run > cleans->run;
+}
+
+/* Answers and releases requests that are done. Returns whether any goal needs another run. */
+static bool
+review_goals(struct cleans *cleans, int64_t now_us)
 {
     struct node *node = cleans->node;
-    uint64_t finished = cleans->step > STEP_IDLE ? cleans->run - 1 : cleans->run;
     bool wanted = false;
+    for (uint32_t i = 0; i < QO_CLEANS_WAITING_MAX; i++) {
+        wanted = advance_goal(cleans, &cleans->named[i].goal, now_us) || wanted;
+    }
     LIST_EACH (struct request, request, &cleans->waiting->requests, wait.link) {
-        struct waiter *waiter = request->state;
-        bool executed = waiter->index != 0 && engine_applied_index(node->engine) >= waiter->index;
-        bool clean = waiter->run != 0
-                         ? waiter->run <= finished
-                         : executed && cleans->step != STEP_FIND && !choose_run(cleans, waiter);
-        if (clean) {
+        struct goal *goal = request->state;
+        wanted = advance_goal(cleans, goal, now_us) || wanted;
+        if (!goal->is_pending) {
             wait_unpark(request);
             wire_put_map(request_result_begin(node, request), 0);
             request_finish(node, request);
-        } else {
-            wanted = wanted || waiter->run > cleans->run;
         }
     }
     return wanted;
@@ -310,14 +364,7 @@ void
 cleans_tick(struct node *node, int64_t now_us)
 {
     struct cleans *cleans = node->cleans;
-    /* If a waiter has no `index` yet, asks the leader. It is enough to check the last waiter,
-     * because an answer that is valid for it is also valid for all earlier ones. */
-    const struct request *last =
-        LIST_ITEM(cleans->waiting->requests.last, struct request, wait.link);
-    if (last != NULL && ((const struct waiter *)last->state)->index == 0) {
-        ask_leader(cleans, now_us);
-    }
-    bool wanted = review_waiters(cleans);
+    bool wanted = review_goals(cleans, now_us);
     bool due = cleans_unclean_us(node) > (int64_t)QO_CLEAN_AFTER_MS * 1000 ||
                store_needs_repair(node->store);
     if (cleans->step == STEP_IDLE && (wanted || due) && !node->disk_low) {

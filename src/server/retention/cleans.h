@@ -12,13 +12,15 @@
  * not executed the erasure yet. So the node asks the leader for the last index of the log, and
  * first executes the log up to there. If a run is in progress and nothing was erased since it
  * began, the request is answered at the end of that run. Otherwise it is answered at the end of the
- * next run. If the request times out, the run continues.
+ * next run. If the request times out, the run continues. A repeat with the same `request_id` waits
+ * for the same run, or it would never be answered while orders are being erased.
  *
  * Messages between members (PARCEL_CLEAN in consensus/parcels.h; integers are little-endian)
  *   question  0:u8 number:u64            propose an entry, and return the last index
  *   answer    1:u8 number:u64 index:u64
  *
- * Limit: QO_CLEANS_WAITING_MAX waiting requests; others get the error `overloaded`. Thread: loop.
+ * Limit: QO_CLEANS_WAITING_MAX waiting requests; others get the error `overloaded`. As many
+ * request ids are remembered, until a restart. Thread: loop.
  */
 #ifndef SERVER_RETENTION_CLEANS_H
 #define SERVER_RETENTION_CLEANS_H

@@ -11,6 +11,7 @@
  */
 #include "apply/personal.h"
 #include "common/assert.h"
+#include "common/level.h"
 #include "common/limits.h"
 #include "requests/handler.h"
 #include "requests/writes.h"
@@ -26,6 +27,7 @@ struct forgetting {
     bool several;
     struct bytes actor, reason, cursor;
     /* The results so far. */
+    bool changed;
     uint32_t forgotten, waiting_count;
     struct wire_waiting *waiting;
     struct personal personal;
@@ -91,6 +93,10 @@ answer_result(struct node *node, struct request *request)
                                           .personal = forgetting->personal.names,
                                           .erased = forgetting->personal.found,
                                           .cursor = forgetting->cursor};
+    /* After a restore, an operator forgets all orders again, which would displace the audit log. */
+    if (!forgetting->changed && node->view->level >= FEATURE_SILENT_FORGET) {
+        request->recorded = true;
+    }
     wire_put_forgotten(request_result_begin(node, request), &result);
     request_answer_end(node, request);
 }
@@ -189,6 +195,7 @@ count_results(struct forgetting *forgetting, const struct command_result *result
             continue;
         }
         if (result != NULL && !result->failed) {
+            forgetting->changed = forgetting->changed || result->outcomes[0].changed;
             personal_merge(&forgetting->personal, result->outcomes[0].personal, &forgetting->arena);
         }
         if (result == NULL || result->failed || result->outcomes[0].forget == FORGET_CONTINUES) {

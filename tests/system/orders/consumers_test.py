@@ -128,7 +128,7 @@ class Consumers(harness.Test):
             "blocked": False, "lag": 0, "oldest_at": None, "parked": 0, "dead": 0, "leases": [],
             "enters": None, "skip_imported": False, "match": None, "include": None, "concurrency": 1,
             "headers": None, "workers": None, "paused_until": None, "lost": 0, "waiting": [],
-            "resources": None})
+            "resources": None, "from_seq": len(self.cluster.feed(self.cluster.leader())) + 1})
         self.assertIn("defined", [c["name"] for c in self.call("list")["consumers"]])
         self.assertEqual(self.call("remove", name="defined"), {})
         error = self.refused(200, self.call, "list", name="defined")

@@ -6,6 +6,7 @@
  */
 #include "support/test.h"
 
+#include "common/level.h"
 #include "store/keep.h"
 #include "worker.h"
 
@@ -265,6 +266,72 @@ an_expired_lease_does_not_move_the_position_back(void **state)
     world_close(&world);
 }
 
+/* -- Consumers from the oldest event ----------------------------------------------------------- */
+
+static struct world
+world_at_level(uint8_t level)
+{
+    struct world world = world_with_machines();
+    const struct consumer_definition definition = definition_of_consumer();
+    const struct command raise = {.kind = COMMAND_LEVEL, .level = level};
+    (void)world_submit(&world, &raise, 1);
+    assert_true(world_define(&world, job)->changed);
+    assert_false(world_put_consumer(&world, "mail", &definition, "job").failed);
+    return world;
+}
+
+/* Adds two events, and removes them. */
+static void
+expire_job(struct world *world, const char *id)
+{
+    finish_job(world, id);
+    world_wait_ms(world, 11000);
+    remove_jobs(world);
+}
+
+static void
+the_start_moves_until_a_worker_asks(void **state)
+{
+    struct world world = world_at_level(LEVEL_9);
+    (void)state;
+    expire_job(&world, "a");
+    assert_int_equal(world_take(&world, "mail", 0).kind, CHOICE_NONE);
+    expire_job(&world, "b");
+    finish_job(&world, "c");
+    ASSERT_TAKEN(world_take(&world, "mail", 10), "c/1*1 c/2*1");
+    expire_job(&world, "d");
+    assert_int_equal(world_take(&world, "mail", 10).kind, CHOICE_STOPPED);
+    assert_int_equal(world_consumer(&world, "mail").from_seq, 5);
+    world_close(&world);
+}
+
+static void
+only_a_reset_to_the_beginning_at_level_9_moves(void **state)
+{
+    static const struct {
+        uint8_t level;
+        uint64_t from_seq;
+        bool moves;
+    } cases[] = {{LEVEL_8, 1, false}, {LEVEL_9, 1, true}, {LEVEL_9, 3, false}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct world world = world_at_level(cases[i].level);
+        const struct consumer_command reset = {
+            .action = CONSUMER_RESET, .name = bytes_text("mail"), .from_seq = cases[i].from_seq};
+        assert_int_equal(world_consumer(&world, "mail").start_moves, cases[i].level == LEVEL_9);
+        /* A request that finds no events fixes the start too. */
+        assert_int_equal(world_take(&world, "mail", 10).kind, CHOICE_NONE);
+        expire_job(&world, "a");
+        assert_true(world_act(&world, CONSUMER_START, "mail").failed);
+        assert_false(world_consume(&world, &reset, NULL, 0).failed);
+        /* A request to a stopped consumer does not. */
+        assert_int_equal(world_take(&world, "mail", 10).kind, CHOICE_STOPPED);
+        expire_job(&world, "b");
+        assert_int_equal(world_act(&world, CONSUMER_START, "mail").failed, !cases[i].moves);
+        world_close(&world);
+    }
+}
+
 int
 main(void)
 {
@@ -279,6 +346,8 @@ main(void)
         cmocka_unit_test(a_consumer_that_misses_an_event_of_a_parked_order_stops),
         cmocka_unit_test(a_consumer_that_misses_a_leased_event_of_a_parked_order_stops),
         cmocka_unit_test(an_expired_lease_does_not_move_the_position_back),
+        cmocka_unit_test(the_start_moves_until_a_worker_asks),
+        cmocka_unit_test(only_a_reset_to_the_beginning_at_level_9_moves),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,6 +9,7 @@
 #include "cli/output.h"
 #include "cluster/members.h"
 #include "commands.h"
+#include "common/entropy.h"
 #include "tools/json.h"
 
 enum {
@@ -20,18 +21,33 @@ enum {
     WAIT_MS = 12 * 60 * 60 * 1000,
 };
 
-/* Makes one member clean its files, and waits for up to `timeout_ms`. If the member is cleaning
- * them already, the request waits until that cleaning is done. */
+/* `request_id` may be NULL. */
 static struct qo_result *
-clean_member(struct ctl *ctl, const char *address, uint32_t timeout_ms)
+send_clean(struct ctl *ctl, const char *address, uint32_t timeout_ms, const char *request_id)
 {
     struct qo_request *request = qo_request_new("keep.clean", QO_EFFECT_NONE);
+    if (request_id != NULL) {
+        (void)qo_request_set_text(request, "request_id", request_id);
+    }
     request->node = address;
     const uint32_t given_ms = ctl->timeout_ms;
     ctl->timeout_ms = timeout_ms;
     struct qo_result *result = ctl_call(ctl, request);
     ctl->timeout_ms = given_ms;
     qo_request_free(request);
+    return result;
+}
+
+/* Makes one member clean its files, and waits for up to `timeout_ms`. All requests of the command
+ * have one id, so they wait for the same cleaning. Nodes before 0.5.0 reject the id. */
+static struct qo_result *
+clean_member(struct ctl *ctl, const char *address, uint32_t timeout_ms)
+{
+    struct qo_result *result = send_clean(ctl, address, timeout_ms, ctl->request_id_made);
+    if (result != NULL && qo_result_code(result) == QO_CODE_BAD_REQUEST) {
+        qo_result_free(result);
+        result = send_clean(ctl, address, timeout_ms, NULL);
+    }
     return result;
 }
 
@@ -103,6 +119,7 @@ clean_all(struct ctl *ctl)
 int
 run_keep_clean(struct ctl *ctl)
 {
+    entropy_hex(ctl->request_id_made, sizeof ctl->request_id_made);
     int status = ctl->node != NULL ? await_node(ctl, ctl->node) : clean_all(ctl);
     if (status == EXIT_OK && ctl->format != FORMAT_TABLE) {
         json_t *result = json_object();

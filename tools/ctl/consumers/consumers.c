@@ -181,7 +181,8 @@ run_consumer_list(struct ctl *ctl)
 static void
 print_status(struct ctl *ctl, json_t *consumer)
 {
-    static const struct table_column optional[] = {{"LOST", "lost", TABLE_PLAIN},
+    static const struct table_column optional[] = {{"FROM SEQ", "from_seq", TABLE_PLAIN},
+                                                   {"LOST", "lost", TABLE_PLAIN},
                                                    {"WAITING", "waiting", TABLE_PLAIN},
                                                    {"REASON", "reason", TABLE_PLAIN}};
     enum { OPTIONAL = sizeof optional / sizeof optional[0] };

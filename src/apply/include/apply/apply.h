@@ -89,7 +89,8 @@ struct outcome {
     struct receipt receipt;
     /* COMMAND_DEFINITION: the new definition, or the identical one that existed. */
     const struct definition *definition;
-    /* Whether a COMMAND_DEFINITION, _LEVEL, _MEMBER, _RESOURCE or _ACCESS changed anything. */
+    /* Whether a COMMAND_DEFINITION, _LEVEL, _MEMBER, _RESOURCE or _ACCESS changed anything, or a
+     * COMMAND_FORGET found anything to erase. */
     bool changed;
     uint8_t level;  /* COMMAND_LEVEL: the cluster's level after the command. */
     uint8_t forget; /* COMMAND_FORGET: enum forget_progress */

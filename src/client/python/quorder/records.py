@@ -215,6 +215,8 @@ class Consumer(Record):
     lost: int  # The number of failed events that retention, or the limit of dead letters, has removed.
     waiting: List[str]  # The distinct `actor`s of up to 256 workers that wait for events now.
     resources: Optional[List[str]]  # Only events with `levels` of these kinds or resources; None: all.
+    from_seq: Optional[int]  # The `seq` at which it began, after its creation or its last reset.
+    may_lack = frozenset({"from_seq"})
 
 
 class FailedEvent(Record):

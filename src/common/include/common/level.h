@@ -109,4 +109,9 @@
 #define FEATURE_GUARDED_STORE LEVEL_8 /* Earlier releases refuse to open the store. */
 #define FEATURE_FORMER_OWNERS LEVEL_8 /* The gateway learns which owners an event has replaced. */
 
+/* A consumer from the oldest event moves on with retention until a worker asks for events. */
+#define FEATURE_MOVING_START LEVEL_9
+/* An `order.forget` that finds nothing to erase leaves no audit record. */
+#define FEATURE_SILENT_FORGET LEVEL_9
+
 #endif

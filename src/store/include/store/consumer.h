@@ -119,6 +119,9 @@ struct consumer_record {
     bool matches;         /* The consumer's filters have a `match`. */
     int64_t paused_until; /* No lease begins before this time. */
     uint64_t lost;        /* Failed events that retention or QO_CONSUMER_LETTERS_MAX has removed. */
+    /* The consumer begins at the oldest event, and no worker has asked for events yet. Stored only
+     * if it is set, from LEVEL_9 on. */
+    bool start_moves;
 };
 
 struct consumer_shard {

@@ -163,6 +163,9 @@ bool store_get_page(struct store *store, struct bytes id, uint32_t shard, uint8_
 uint64_t store_cuts(struct store *store);
 /* Returns the number of the newest refusal, or 0 if there is none. */
 uint64_t store_last_refusal(struct store *store);
+/* Calls `each` for all refusals that no cleaning has erased, oldest first. */
+typedef void store_refusal_fn(void *context, uint64_t number, struct bytes refusal);
+void store_each_refusal(struct store *store, store_refusal_fn *each, void *context);
 /* Reads rows of a state's list, sorted by `entered_seq`: the seq of the event with which an order
  * entered the state. Starts after `after_seq`. The result may include stale rows. The ids are
  * allocated in `arena`. Returns the number of rows. */

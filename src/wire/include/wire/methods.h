@@ -149,7 +149,8 @@ enum wire_repeat {
       PARAMS({HOLD, REQUIRED}, {HOLD_SEQ}, {MACHINE}))                                             \
     X(WIRE_KEEP_RELEASE, "keep.release", WRITE, NONE, 5, OPERATE, RECORDED,                        \
       PARAMS({HOLD, REQUIRED}))                                                                    \
-    X(WIRE_KEEP_CLEAN, "keep.clean", LOCAL, NONE, 5, OPERATE, RECORDED, NO_PARAMS)                 \
+    X(WIRE_KEEP_CLEAN, "keep.clean", LOCAL, NONE, 5, OPERATE, RECORDED,                            \
+      PARAMS({CLEAN_REQUEST_ID}))                                                                  \
     X(WIRE_CONSUMER_PUT, "consumer.put", WRITE, NONE, 5, OPERATE, RECORDED_6,                      \
       PARAMS({CONSUMER, REQUIRED}, {MACHINES}, {ENTERED_STATES}, {EVENTS}, {FROM_SEQ}, {LEASE_MS}, \
              {RETRY_MS}, {MAX_LEASES}, {MAX_FAILURES}, {SKIP_DEAD}, {URL}, {SECRET_VERSION},       \

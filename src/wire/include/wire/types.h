@@ -154,6 +154,7 @@ struct wire_consumer {
     struct wire_texts waiting;
     bool has_level_7; /* If false, the key `resources` is omitted. */
     struct wire_filter resources;
+    uint64_t from_seq; /* If 0, the key is omitted. */
 };
 
 /* consumer.parked */

@@ -171,6 +171,14 @@ public record ConsumerInfo(
   }
 
   /**
+   * The {@code seq} at which it began, after its creation or its last reset. If it is missing: 0.
+   */
+  public long fromSeq() {
+    Fields from = new Fields(fields);
+    return from.integer("from_seq");
+  }
+
+  /**
    * The right of one worker to the events of a shard.
    *
    * @param shard The shard.

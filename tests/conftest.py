@@ -10,7 +10,7 @@ import uuid
 import pytest
 
 import harness
-from harness import forking, namespaces, needs, processes, settings
+from harness import forking, namespaces, needs, processes, settings, threads
 
 failed = []  # The failed tests of this process, which runs one class.
 
@@ -25,6 +25,7 @@ def pytest_configure(config):
         raise pytest.UsageError(f"{harness.SERVER} is missing: run tests/run once, and set "
                                 "QUORDER_BUILD=build/verified")
     config.pluginmanager.register(forking.ForkPerClass())
+    threads.watch()
     os.environ["QUORDER_BUILD"] = str(harness.BUILD)
     os.environ["PATH"] += ":/usr/sbin:/sbin"  # Only root has these in its PATH.
     os.environ.setdefault("QO_RUN", uuid.uuid4().hex)
@@ -70,6 +71,7 @@ def pytest_runtest_setup(item):
 @pytest.hookimpl(trylast=True)
 def pytest_runtest_call():
     processes.check()
+    processes.fail_with(threads.take_failures())
 
 
 @pytest.hookimpl(hookwrapper=True)
@@ -100,6 +102,7 @@ def end_processes():
         unittest.case.doModuleCleanups()  # pytest does not call these.
     finally:
         harness.Cluster.end_all()
+    processes.fail_with(threads.take_failures())
 
 
 @pytest.fixture(scope="class", autouse=True)

@@ -33,7 +33,7 @@ os.environ.setdefault("LSAN_OPTIONS", f"suppressions='{ROOT}/tests/support/lsan.
 
 watched = []  # Processes that run, or that have not been checked since their end.
 failures = []  # Descriptions of all failures that were raised.
-thread_failures = []  # Those of other threads, whose exceptions do not fail a test.
+thread_failures = []  # Those of other threads, which may catch the exception.
 adopters = []
 adopters_lock = threading.Lock()
 
@@ -179,6 +179,11 @@ def check(among=watched):
     """Fails if a process has failed since the last check."""
     found = [process.fault() for process in list(among) if process in watched] + thread_failures
     thread_failures.clear()
+    fail_with(found)
+
+
+def fail_with(found):
+    """Fails if `found` has a description of a failure."""
     if faults := "\n".join(filter(None, found)):
         failures.append(faults)
         print(faults, flush=True)  # If the test has failed too, pytest shows only the test's exception.

@@ -102,10 +102,12 @@ class Threads(Base):
         self.assertRaises(quorder.Closed, self.count)
 
     def test_too_many_calls(self):
-        self.pool.submit(self.block)
+        blocked = self.pool.submit(self.block)
         self.await_blocked(1)
         with mock.patch("quorder.core.CALLS_MAX", 1):
             self.assertRaises(quorder.LocalOverloaded, self.count)
+        self.q.close()
+        self.assertRaises(quorder.UnknownOutcome, blocked.result, HANG)
 
     def is_interrupted(self, point, request_id):
         points = itertools.count()

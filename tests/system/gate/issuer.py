@@ -133,9 +133,6 @@ class Issuer(http.server.ThreadingHTTPServer):
             self.socket = context.wrap_socket(self.socket, server_side=True)
         threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
 
-    def handle_error(self, *_):
-        pass  # A gateway has given up.
-
     def token(self, key=None, header=None, **claims):
         usual = {"iss": self.url, "aud": "quorder", "sub": "u-1", "groups": ["staff", "support"],
                  "exp": int(time.time()) + 86400}

@@ -550,7 +550,7 @@ events:
 
     def test_concurrent_clients(self):
         """Every client gets the responses to its own requests."""
-        wrong = []
+        created = []
 
         def walk(n):
             connection = self.gate.connect()
@@ -559,8 +559,8 @@ events:
                 body = json.dumps({"id": order, "machine": "bench"})
                 connection.request("POST", "/orders", body)
                 answer = gate.Answer(connection.getresponse())
-                if answer.status != 201 or answer.json["id"] != order:
-                    wrong.append((order, answer))
+                self.assertEqual((answer.status, answer.json.get("id")), (201, order), answer)
+                created.append(order)
             connection.close()
 
         threads = [threading.Thread(target=walk, args=(n,)) for n in range(20)]
@@ -568,7 +568,7 @@ events:
             thread.start()
         for thread in threads:
             thread.join()
-        self.assertEqual(wrong, [])
+        self.assertEqual(len(created), 20 * 50)
 
     def test_unused_connection_stays_open_for_a_minute(self):
         """Proxies keep idle connections for a minute, and the next request must not fail. Tests run in the

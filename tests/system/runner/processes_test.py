@@ -1,5 +1,5 @@
 """
-Goal: a test fails if one of its processes has failed, even if the test itself does not notice.
+Goal: a test fails if one of its processes or threads has failed, even if the test itself does not notice.
 Method: run pytest on the tests in samples.py, which end real nodes and gateways in different ways.
 """
 
@@ -50,6 +50,11 @@ class Samples(unittest.TestCase):
         self.fails("GatewayCrash", "quorder-gate.* ended unexpectedly with status -11")
         self.fails("RequestAfterCrash", "quorder-gate.* ended unexpectedly.*\nKept: ")
         self.fails("CrashInThread", "ended unexpectedly with status -11")
+
+    def test_an_exception_in_another_thread(self):
+        for name in "AssertionInThread", "ThreadAfterLastTest", "UnreadFuture", "AssertionInHandler":
+            self.fails(name, "a thread failed with AssertionError.*500 != 202")
+        self.assertEqual(self.problems["ReadFuture"], [])
 
     def test_a_restart_hides_no_exit(self):
         self.fails("ExitBeforeRestart", "node 1 ended unexpectedly with status 0")

@@ -1,8 +1,11 @@
-"""Tests for processes_test.py. All but the first must fail, although they assert nothing."""
+"""Tests for processes_test.py. All but the first two must fail without noticing it themselves."""
 
+import concurrent.futures
+import http.server
 import os
 import resource
 import signal
+import socket
 import subprocess
 import threading
 import unittest
@@ -37,6 +40,38 @@ class Announced(Sample):
         self.cluster.kill(1)
         self.cluster.restart(1)
         self.gate.kill()
+
+
+class ReadFuture(unittest.TestCase):
+    def test(self):
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            self.assertRaises(ValueError, pool.submit(int, "expected").result)
+
+
+class UnreadFuture(unittest.TestCase):
+    def test(self):
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            pool.submit(self.assertEqual, 500, 202)
+
+
+class AssertionInThread(unittest.TestCase):
+    def test(self):
+        thread = threading.Thread(target=self.assertEqual, args=(500, 202))
+        thread.start()
+        thread.join()
+
+
+class ThreadAfterLastTest(AssertionInThread):
+    def test(self):
+        self.addClassCleanup(super().test)
+
+
+class AssertionInHandler(unittest.TestCase):
+    def test(self):
+        with http.server.ThreadingHTTPServer(("127.0.0.1", 0), lambda *_: self.assertEqual(500, 202)) as web:
+            with socket.create_connection(web.server_address) as client:
+                web.handle_request()
+                client.recv(1)
 
 
 class NodeAssertion(Sample):

@@ -1,6 +1,8 @@
 """Connects pytest with the harness: selects and orders tests, provides their needs, and checks their
 processes. pyproject.toml describes the markers."""
 
+import functools
+import inspect
 import os
 import re
 import shutil
@@ -17,6 +19,7 @@ failed = []  # The failed tests of this process, which runs one class.
 
 def pytest_addoption(parser):
     parser.addoption("--step", help="run only the tests of this step of tests/run or .ci/run")
+    parser.addoption("--sanitize-slow", action="store_true", help="ignore the marker slow_sanitized")
     parser.addoption("--match", default="", help="run only tests whose id contains this regular expression")
 
 
@@ -39,11 +42,27 @@ def arguments(item, marker):
     return sorted({argument for one in item.iter_markers(marker) for argument in one.args})
 
 
+@functools.cache
+def has_counts(module):
+    """Reports whether QO_SCALE changes the tests of a module."""
+    return hasattr(module, "__file__") and bool(re.search(r"\b(scale\(|SCALE\b)", inspect.getsource(module)))
+
+
+def pytest_itemcollected(item):
+    for mark in item.iter_markers("no_asan"):
+        if len(mark.args) != 1 or not isinstance(mark.args[0], str) or not mark.args[0].strip():
+            raise pytest.UsageError(f'{item.nodeid}: no_asan needs a reason: no_asan("...")')
+
+
 def steps_of(item):
     if step := item.get_closest_marker("step"):
         return step.args
+    is_too_slow = has(item, "slow_sanitized") and not item.config.getoption("sanitize_slow")
+    is_sanitized = not has(item, "no_asan") and not is_too_slow
+    modules = map(inspect.getmodule, item.cls.__mro__) if item.cls else [item.module]
     runs = {"system": True, "smoke": has(item, "smoke") and not has(item, "needs"),
-            "asan": not has(item, "no_asan"), "tsan": has(item, "tsan")}
+            "asan": is_sanitized, "no_asan": not is_sanitized, "tsan": has(item, "tsan") and not is_too_slow,
+            "counts": is_sanitized and any(map(has_counts, modules))}
     return [name for name in runs if runs[name]]
 
 

@@ -10,10 +10,10 @@ import subprocess
 import unittest
 
 import harness
-from harness import BUILD, ROOT
+from harness.settings import BUILD, CLIENTS, ROOT
 
 PROJECT = ROOT / "src" / "client" / "java"
-OUTPUT = BUILD / "java"
+OUTPUT = CLIENTS / "java"
 LIBRARIES = OUTPUT / "classpath.txt"
 EXAMPLES = (PROJECT / "examples" / "First.java", ROOT / "cluster" / "examples" / "Shop.java")
 # Short programs need much less processor time with these options.

@@ -11,7 +11,7 @@ import subprocess
 import pytest
 
 from harness import jvm, processes
-from harness.settings import BUILD, ROOT, SERVER
+from harness.settings import CLIENTS, ROOT, SERVER
 
 GO, NODE = ROOT / "src/client/go", ROOT / "src/client/node"
 SUPPORT = ROOT / "tests/support"
@@ -31,7 +31,8 @@ def passes(*line, **options):
 
 def once(build):
     """Calls `build`, unless another process of this run has done so."""
-    with open(BUILD / f"{build.__name__}.stamp", "a+", encoding="ascii") as stamp:
+    CLIENTS.mkdir(exist_ok=True)
+    with open(CLIENTS / f"{build.__name__}.stamp", "a+", encoding="ascii") as stamp:
         fcntl.flock(stamp, fcntl.LOCK_EX)
         stamp.seek(0)
         if stamp.read() != os.environ["QO_RUN"]:
@@ -41,7 +42,7 @@ def once(build):
 
 
 def build_go():
-    passes("go", "build", "-o", f"{BUILD}/go/", "./internal/player", "./examples/shop", cwd=GO)
+    passes("go", "build", "-o", f"{CLIENTS}/go/", "./internal/player", "./examples/shop", cwd=GO)
 
 
 def build_node():

@@ -13,6 +13,7 @@ import time
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = ROOT / os.environ.get("QUORDER_BUILD", "build/release")
 SERVER, CTL = BUILD / "src/server/quorderd", BUILD / "tools/ctl/quorderctl"
+CLIENTS = BUILD.parent / "clients"  # The clients in Go and Java, which all builds share.
 LOCAL = str(ROOT / "cluster" / "local")
 PYTHON = ROOT / "tests/support/python"
 
@@ -27,6 +28,9 @@ CALM = ("--election-ms", "3000")
 # Time limit in seconds for everything that a test waits for. Even on a busy host, nothing takes
 # longer. It is below the time limit of a whole test, so that a test can report what it has waited for.
 HANG = 300.0 if SCALE == "full" else 200.0
+
+# Starts a program that has a limit on the size of files, which would damage the shared coverage data.
+NO_COVERAGE = ("env", "GCOV_PREFIX=/dev/null", "GCOV_ERROR_FILE=/dev/null")
 
 directories = []
 

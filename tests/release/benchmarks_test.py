@@ -50,7 +50,6 @@ TINY = {
 }
 
 
-@pytest.mark.no_asan
 class Listed(unittest.TestCase):
     def test_each_benchmark_has_a_tiny_size(self):
         programs = {path.name for path in FOLDER.iterdir() if path.is_file() and os.access(path, os.X_OK)}

@@ -12,7 +12,7 @@ from harness import ROOT, jvm, needs
 
 COMPAT = ROOT / "tests/compat"
 
-pytestmark = [pytest.mark.no_asan, pytest.mark.slow]
+pytestmark = pytest.mark.slow
 
 
 # The sets use the same fixed ports. This works because one worker runs all functions of a file.
@@ -28,6 +28,7 @@ def check_programs(part):
 @pytest.mark.alone  # These parts run each command once, with time limits that other load would exceed.
 class Levels(unittest.TestCase):
     @pytest.mark.needs("node")
+    @pytest.mark.no_asan("links released programs, which have no sanitizer, with libquorder")
     def test_level5(self):
         check_programs("level5")
 

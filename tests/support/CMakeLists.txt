@@ -3,6 +3,9 @@ foreach(library lost_writes failing_writes wrong_clock simulated_clock hanging_l
     add_library(qo_${library} MODULE ${library}.c)
     target_compile_definitions(qo_${library} PRIVATE _GNU_SOURCE)
     target_link_libraries(qo_${library} PRIVATE qo_flags ${CMAKE_DL_LIBS})
+    # Programs without a sanitizer load these libraries too.
+    target_compile_options(qo_${library} PRIVATE -fno-sanitize=all)
+    target_link_options(qo_${library} PRIVATE -fno-sanitize=all)
     set_target_properties(qo_${library} PROPERTIES OUTPUT_NAME ${library} PREFIX "")
 endforeach()
 target_sources(qo_lost_writes PRIVATE lost_writes_back.c)

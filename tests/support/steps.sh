@@ -2,7 +2,8 @@
 # Runs, times and counts the steps of tests/run and .ci/run. A step NAME is the function step_NAME. It
 # returns 0, 77 if it cannot run on this host, or another status if it has failed.
 #
-# Steps run one after another, and each may use all cores. They store their results in the folder $logs:
+# Steps run one after another, except those in $background, and each may use all cores. They store their
+# results in the folder $logs:
 #   NAME.log      the output of the step
 #   NAME/         the output of each of its tests
 #   NAME.result   passed, failed and skipped tests, and seconds
@@ -21,6 +22,7 @@ no_tests=5 # The exit status of pytest if it has selected nothing.
 report_lines=40
 # The lines that a step shows: of ctest, pytest and cluster/packages, and every hundredth of ninja.
 progress='^ *[0-9]+\/[0-9]+ Test +#|^\[gw[0-9]+\] \[|^Installing [0-9]+ packages|^\[[0-9]+00\/[0-9]+\]'
+background= # Steps that use the processor only while later steps leave it idle. No step can need them.
 declare -A needs # For each step, the steps that must pass before it. It cannot need a later step.
 
 # cluster/local records the cluster that it started last in the file $QUORDER_POINTER. The tests use
@@ -192,6 +194,13 @@ step() { # name
     ((failed == 0))
 }
 
+idle_step() { # name
+    trap 'exit 130' INT # A background job would ignore Ctrl-C.
+    chrt --idle --pid 0 "$BASHPID"
+    # A test with the marker `alone` waits for this lock (harness/forking.py).
+    { flock --shared 0 && step "$1"; } <tests/pyproject.toml
+}
+
 verdict() { # failed, skipped
     if (($1 > 0)); then
         echo FAILED
@@ -227,8 +236,13 @@ run_steps() { # all steps in their order as one argument, wanted steps
             fi
         done
         use_ccache # On a new host, an earlier step installs it.
-        step "$name"
+        if ((${#only[@]} == 0)) && contains "$name" "$background"; then
+            idle_step "$name" &
+        else
+            step "$name"
+        fi
     done
+    wait
     summarize "${chosen[@]}"
 }
 

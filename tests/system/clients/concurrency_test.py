@@ -53,7 +53,6 @@ CONCURRENCY = 3
 CLIENTS = ROOT / "src" / "client"
 
 
-@pytest.mark.no_asan
 class Concurrency(harness.Test):
     nodes = 1
     machines = (harness.TOGGLE,)

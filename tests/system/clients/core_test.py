@@ -15,7 +15,6 @@ import time
 import unittest
 
 import msgpack
-import pytest
 
 from quorder import core, errors, judge
 from quorder.wire import Request
@@ -201,7 +200,6 @@ class World:
                 assert request_id not in self.done, f"{request_id} was done; reported: {outcome!r}"
 
 
-@pytest.mark.no_asan
 class Core(unittest.TestCase):
     """Runs the core with the model."""
 

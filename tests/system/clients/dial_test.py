@@ -11,8 +11,6 @@ import tempfile
 import unittest
 from unittest import mock
 
-import pytest
-
 import quorder
 from quorder import connections, core, security
 
@@ -43,7 +41,6 @@ def is_free(node):
             return False
 
 
-@pytest.mark.no_asan
 class Dial(unittest.TestCase):
     def test_another_program_can_listen_at_its_port(self):
         """One success in ten attempts is enough, because another program may use the same port."""
@@ -70,7 +67,6 @@ class Dial(unittest.TestCase):
             self.assertRaisesRegex(quorder.Unreachable, "no certificate", client.get, "o-1")
 
 
-@pytest.mark.no_asan
 class Tokens(unittest.TestCase):
     def test_token_file_in_any_encoding(self):
         for encoding in ("utf-8", "utf-8-sig", "utf-16"):

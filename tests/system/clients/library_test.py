@@ -68,7 +68,6 @@ async def unanswered_batch(operations):
     return error, received
 
 
-@pytest.mark.no_asan
 @pytest.mark.smoke
 class Library(harness.Test):
     machines = (harness.TOGGLE, BOX)

@@ -9,8 +9,6 @@ without an answer.
 import signal
 import subprocess
 
-import pytest
-
 import harness
 from system.clients.steady import Steady
 
@@ -24,7 +22,6 @@ def ending(told):
     return "".join(line for line in told.splitlines(True) if not line.startswith("Waiting: "))
 
 
-@pytest.mark.no_asan
 class Members(harness.Test):
     machines = (harness.TOGGLE,)
     exit_statuses = (harness.REMOVED,)

@@ -6,10 +6,9 @@ import os
 import pytest
 
 import harness
-from harness import BUILD, ROOT, jvm, needs
+from harness import BUILD, CLIENTS, ROOT, jvm, needs
 
 
-@pytest.mark.no_asan
 class Played(harness.Test):
     player_line = ()
 
@@ -33,12 +32,12 @@ class Node(Played):
 
 @pytest.mark.needs("go")
 class Go(Played):
-    player_line = (BUILD / "go/player",)
+    player_line = (CLIENTS / "go/player",)
 
 
 @pytest.mark.step("packages")
 class GoWithRaceDetector(Go):
-    player_line = (BUILD / "go/race/player",)
+    player_line = (CLIENTS / "go/race/player",)
 
     @classmethod
     def setUpClass(cls):

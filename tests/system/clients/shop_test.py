@@ -17,7 +17,7 @@ import sys
 import threading
 
 import harness
-from harness import BUILD, ROOT, eventually, jvm
+from harness import CLIENTS, ROOT, eventually, jvm
 from system.clients import players
 
 SECRET = "secret"
@@ -169,7 +169,7 @@ class NodeAndPython(Shop, players.Node):
 
 
 class Go(Shop, players.Go):
-    backends = [(BUILD / "go/shop",)]
+    backends = [(CLIENTS / "go/shop",)]
 
 
 class Java(Shop, players.Java):

@@ -8,17 +8,17 @@ import unittest
 
 import pytest
 
-from harness import BUILD, ROOT, jvm
+from harness import CLIENTS, ROOT, jvm
 from harness.needs import GO, NODE, passes
 
-pytestmark = [pytest.mark.no_asan, pytest.mark.slow]
+pytestmark = pytest.mark.slow
 
 
 @pytest.mark.needs("go")
 class Go(unittest.TestCase):
     @pytest.mark.step("build_clients")
     def test_build(self):
-        self.assertTrue((BUILD / "go/player").exists())
+        self.assertTrue((CLIENTS / "go/player").exists())
 
     def test_own(self):
         passes("go", "test", "-count=1", "-vet=off", ".", "./internal/codec", cwd=GO)
@@ -39,8 +39,8 @@ class Go(unittest.TestCase):
         versions = {"go1.23": "v0.6.1", "go1.24": "v0.6.1", "go1.25": "v0.7.0"}
         version = versions.get(passes("go", "env", "GOVERSION", cwd=GO)[:6], "v0.8.2")
         passes("go", "install", "-gcflags=honnef.co/...=-N -l",
-               f"honnef.co/go/tools/cmd/staticcheck@{version}", env=dict(os.environ, GOBIN=f"{BUILD}/go"))
-        passes(BUILD / "go/staticcheck", "./...", cwd=GO)
+               f"honnef.co/go/tools/cmd/staticcheck@{version}", env=dict(os.environ, GOBIN=f"{CLIENTS}/go"))
+        passes(CLIENTS / "go/staticcheck", "./...", cwd=GO)
 
 
 @pytest.mark.needs("java")

@@ -16,8 +16,6 @@ from datetime import datetime, timedelta, timezone
 from unittest import mock
 
 import freezegun
-import pytest
-
 import harness
 import quorder
 from harness import ROOT
@@ -51,7 +49,6 @@ def test_fixture(quorder_node):
 """
 
 
-@pytest.mark.no_asan
 class Testing(unittest.TestCase):
     def setUp(self):
         signal.alarm(HANG_S)

@@ -15,13 +15,9 @@ import sys
 import threading
 from unittest import mock
 
-import pytest
-
 import harness
 import quorder
 from harness import HANG
-
-pytestmark = pytest.mark.no_asan
 
 COUNTER = """{machine: counter, version: 1, initial: OPEN,
 states: {OPEN: {}, UNUSED: {}, DONE: {final: true}},

@@ -100,7 +100,6 @@ def listed_options(*command: str) -> set[str]:
     return set(re.findall(r"^  (?:-\w,|   ) --([a-z-]+)", output(CTL, *command, "--help"), re.MULTILINE))
 
 
-@pytest.mark.no_asan
 @pytest.mark.slow
 class Abbreviations(unittest.TestCase):
     def test_every_released_abbreviation_keeps_its_meaning(self) -> None:

@@ -4,8 +4,6 @@ Method: two clusters of one node each. The tools get the addresses of both, or t
 """
 import os
 
-import pytest
-
 import harness
 
 TOOLS = harness.BUILD / "tools"
@@ -14,7 +12,6 @@ BENCH = (TOOLS / "bench" / "quorder-bench", "--orders", "20", "--warmup", "0", "
          "-n", "1")
 
 
-@pytest.mark.no_asan
 class Clusters(harness.Test):
     nodes = 1
     machines = (harness.TOGGLE,)

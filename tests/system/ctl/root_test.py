@@ -10,8 +10,6 @@ import pathlib
 import secrets
 import time
 
-import pytest
-
 import harness
 from harness import CTL, eventually
 from harness.simulated_clock import Clock
@@ -30,7 +28,6 @@ def has_token_of(process, second):
     return False
 
 
-@pytest.mark.no_asan
 class LongRunning(harness.Test):
     nodes = 1
     machines = (harness.TOGGLE,)

@@ -8,7 +8,6 @@ import json
 import re
 import unittest
 
-import pytest
 import yaml
 
 import harness
@@ -32,7 +31,6 @@ CLUSTER = ROOT / "cluster"
 RELEASED = [line.split() for line in (ROOT / "tests/system/ctl/shipped.txt").read_text().splitlines()]
 
 
-@pytest.mark.no_asan
 class Shipped(harness.Test):
     nodes = 1
 

@@ -6,12 +6,8 @@ Method: run cluster/demo. The deliberate mistake is a new idempotency key for ea
 import socket
 import unittest
 
-import pytest
-
 import harness
 from system.demos.demo import DEMOS, Demo
-
-pytestmark = pytest.mark.no_asan
 
 
 class Agreement(unittest.TestCase):

@@ -27,7 +27,6 @@ class BadGateway(http.server.BaseHTTPRequestHandler):
         pass
 
 
-@pytest.mark.no_asan
 @pytest.mark.slow
 class Page(page.PageTest):
     def create(self, order, **attributes):

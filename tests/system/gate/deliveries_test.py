@@ -101,7 +101,9 @@ class Deliveries(gate.GateTest):
         self.assertEqual((answer.status, answer.json["detail"]), (400, "`include` must be a list."))
 
     def test_headers_trace_and_order(self):
-        self.put(self.start(), headers={"X-Key": "k" * 3000, "X-Empty": ""}, include=["*"])
+        # A gateway that exports traces would send the id of its own span.
+        sender = self.start(environment={"OTEL_EXPORTER_OTLP_ENDPOINT": ""})
+        self.put(sender, headers={"X-Key": "k" * 3000, "X-Empty": ""}, include=["*"])
         for number, trace in enumerate((TRACE, "not a traceparent")):
             order = {"id": f"{self.name}-{number}", "machine": "bench", "trace": trace,
                      "attributes": {"note": "n"}}

@@ -11,6 +11,7 @@ import http.server
 import json
 import secrets
 import ssl
+import sys
 import threading
 import time
 import urllib.parse
@@ -132,6 +133,10 @@ class Issuer(http.server.ThreadingHTTPServer):
             context.load_cert_chain(certificate, certificate.with_suffix(".key"))
             self.socket = context.wrap_socket(self.socket, server_side=True)
         threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
+
+    def handle_error(self, *request):
+        if not isinstance(sys.exc_info()[1], OSError):  # Otherwise, a gateway has given up.
+            super().handle_error(*request)
 
     def token(self, key=None, header=None, **claims):
         usual = {"iss": self.url, "aud": "quorder", "sub": "u-1", "groups": ["staff", "support"],

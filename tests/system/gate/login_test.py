@@ -26,7 +26,6 @@ def install():
     done.check_returncode()
 
 
-@pytest.mark.no_asan
 @pytest.mark.slow
 class Login(page.PageTest):
     @classmethod

@@ -56,7 +56,6 @@ def install():
 
 
 @unittest.skipUnless(shutil.which("npm"), "npm is not installed")
-@pytest.mark.no_asan
 @pytest.mark.slow
 class OpenApi(gate.GateTest):
     @classmethod

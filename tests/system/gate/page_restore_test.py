@@ -3,8 +3,6 @@ Goal: an open page drops the definitions that a restore has lost.
 Method: a browser shows the page while the only node is restored, and a version gets another definition.
 """
 
-import pytest
-
 import harness
 from system.gate import page
 
@@ -18,7 +16,6 @@ events: {{}}
 """
 
 
-@pytest.mark.no_asan
 class Restored(page.PageTest):
     nodes = 1
 

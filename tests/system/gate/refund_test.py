@@ -65,7 +65,6 @@ INTERCEPT = """{
 }"""
 
 
-@pytest.mark.no_asan
 @pytest.mark.slow
 class Refund(page.PageTest):
     @classmethod

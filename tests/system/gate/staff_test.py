@@ -39,7 +39,6 @@ ADDRESS = {"street": "1 Mill Lane", "zip": "01234", "floor": 2, "lift": True, "n
            "empty": "", "__proto__": "x", MARKUP: MARKUP}
 
 
-@pytest.mark.no_asan
 @pytest.mark.slow
 class Staff(page.PageTest):
     @classmethod

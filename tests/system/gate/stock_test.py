@@ -42,7 +42,6 @@ LOSE_AN_ANSWER = """{
 }"""
 
 
-@pytest.mark.no_asan
 @pytest.mark.slow
 class Stock(page.PageTest):
     """The tests run in the order of their names, and the first one installs the machine `stock`."""

@@ -62,7 +62,6 @@ events: {pay: {from: EATING, to: PAID}}
 FORMULAS = ["=1+1", "+49 30 1234", "-5", "@SUM(A1)", "\uff1d1+1", "'=1+1", "a\"b,c", "two\nlines", " x"]
 
 
-@pytest.mark.no_asan
 @pytest.mark.slow
 class Support(page.PageTest):
     machines = ()

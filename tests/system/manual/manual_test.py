@@ -22,7 +22,6 @@ def pages():
             yield pytest.param(path, id=str(path.relative_to(ROOT)), marks=pytest.mark.needs(*needs))
 
 
-@pytest.mark.no_asan
 @pytest.mark.slow
 @pytest.mark.parametrize("path", pages())
 def test_page(path):

@@ -11,7 +11,6 @@ import subprocess
 import tempfile
 import unittest
 
-import pytest
 import yaml
 
 import harness
@@ -41,7 +40,6 @@ def dead_links(top):
     return found
 
 
-@pytest.mark.no_asan
 class Pages(unittest.TestCase):
     maxDiff = None
 
@@ -63,7 +61,6 @@ class Pages(unittest.TestCase):
         self.assertEqual(explained, sorted(operations.logged_events()))
 
 
-@pytest.mark.no_asan
 class Installed(unittest.TestCase):
     maxDiff = None
 

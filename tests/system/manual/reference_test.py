@@ -11,8 +11,6 @@ import re
 import tempfile
 import unittest
 
-import pytest
-
 import blocks
 import programs
 import sources
@@ -35,7 +33,6 @@ RARE_KEYS |= {"member.leads_last", "ClientConnection.version", "Status.older_too
 RARE_ERRORS = {("backup.log", "not_found")}
 
 
-@pytest.mark.no_asan
 class Reference(unittest.TestCase):
     maxDiff = None
 

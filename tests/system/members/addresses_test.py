@@ -10,14 +10,11 @@ the port that member 2 knows. The test's cluster only provides the directory and
 
 import pathlib
 
-import pytest
-
 import harness
 
 SERVER = pathlib.Path(harness.BUILD) / "src" / "server" / "quorderd"
 
 
-@pytest.mark.no_asan
 class Addresses(harness.Test):
     nodes = 1
 

@@ -13,7 +13,6 @@ import harness
 from harness import CTL, pki
 
 
-@pytest.mark.no_asan
 @pytest.mark.smoke
 class Authorities(harness.Test):
     nodes = 1

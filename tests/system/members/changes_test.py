@@ -160,7 +160,6 @@ class Operator(threading.Thread):
             raise self.fault
 
 
-@pytest.mark.no_asan
 class Changes(harness.Test):
     make_cluster = ChangingCluster
     exit_statuses = (REMOVED, NOT_JOINED)

@@ -15,7 +15,6 @@ LIBRARY = harness.preloaded("wrong_clock.so")
 AHEAD_S = 10
 
 
-@pytest.mark.no_asan
 class Clocks(harness.Test):
     def found(self, n):
         """Returns (member, off_ms) of each `clock_off` event in the log of node n. Skips events

@@ -8,15 +8,12 @@ write to the cluster, then while the cluster is down and starts later.
 import pathlib
 import shutil
 
-import pytest
-
 import harness
 
 SERVER = pathlib.Path(harness.BUILD) / "src" / "server" / "quorderd"
 COPY = 20  # The exit status of a process that runs on a copy.
 
 
-@pytest.mark.no_asan
 class Copies(harness.Test):
     machines = (harness.TOGGLE,)
 

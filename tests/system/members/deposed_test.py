@@ -23,7 +23,6 @@ ROUNDS = scale(2, 8, 60)
 WRITES = 12
 
 
-@pytest.mark.no_asan
 class Deposed(harness.Test):
     make_cluster = namespaces.NamespaceCluster
     machines = (harness.TOGGLE,)

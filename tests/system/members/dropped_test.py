@@ -25,7 +25,6 @@ ELECTION_MS = 2500
 LONG_MS = 60000
 
 
-@pytest.mark.no_asan
 class DisconnectedLeader(harness.Test):
     make_cluster = namespaces.NamespaceCluster
     machines = (harness.TOGGLE,)
@@ -86,7 +85,6 @@ class DisconnectedLeader(harness.Test):
                                  id=f"{name}-{about}")
 
 
-@pytest.mark.no_asan
 class Forwarding(harness.Test):
     make_cluster = namespaces.NamespaceCluster
     # The follower cannot replace the leader, so only the timeout of the link ends the requests.

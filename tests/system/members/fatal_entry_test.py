@@ -10,8 +10,6 @@ import shutil
 import signal
 import struct
 
-import pytest
-
 import harness
 
 FAULTY = harness.BUILD / "tests/support/fatal/quorderd"
@@ -60,7 +58,6 @@ class OneNode(harness.Test):
         return self.cluster.status(1)["digest"]["index"]
 
 
-@pytest.mark.no_asan
 class Named(OneNode):
     def await_end(self, status):
         """Returns the node's log. The harness must have noticed the failure."""
@@ -89,6 +86,7 @@ class Named(OneNode):
         return output
 
     def test_by_the_node_itself(self):
+        os.environ["ASAN_OPTIONS"] += ":handle_segv=0"  # The node must handle the signal itself.
         for order, status, event in (("fatal-assertion", -signal.SIGABRT, "assert_failed"),
                                      ("fatal-error", 16, "fatal"),
                                      ("fatal-segv", -signal.SIGSEGV, "crashed")):

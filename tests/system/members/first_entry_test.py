@@ -7,8 +7,6 @@ Method: start new nodes, and send each of them such requests from the moment at 
 import shutil
 import time
 
-import pytest
-
 import harness
 from harness import UNSETTLED, Gone, Refused
 
@@ -31,7 +29,6 @@ REQUESTS = (
 )
 
 
-@pytest.mark.no_asan
 class FirstEntry(harness.Test):
     nodes = 1
 

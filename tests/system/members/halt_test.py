@@ -9,8 +9,6 @@ the test.
 
 import contextlib
 
-import pytest
-
 import harness
 from harness import Gone, Refused, scale
 
@@ -23,7 +21,6 @@ LONG, SHORT = 0.4, 0.05
 PATIENCE_S, REQUEST_S = 50, 60
 
 
-@pytest.mark.no_asan
 class Halt(harness.Test):
     machines = (harness.TOGGLE,)
     flags = harness.CALM  # The leader changes only when a test causes it.

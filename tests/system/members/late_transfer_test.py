@@ -7,13 +7,10 @@ Method: suspend the target just before the transfer, so that it reads the leader
 import json
 import subprocess
 
-import pytest
-
 import harness
 from harness import CTL
 
 
-@pytest.mark.no_asan
 class Transfer(harness.Test):
     flags = harness.CALM  # The leader signals a member that has answered within the election timeout.
 

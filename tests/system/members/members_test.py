@@ -9,14 +9,11 @@ the entries that it needs. Start a member whose digest (state hash) was changed.
 import shutil
 import time
 
-import pytest
-
 import harness
 from harness import Gone, scale
 from system.members.short import LOG_BYTES, Short
 
 
-@pytest.mark.no_asan
 class LostDirectory(harness.Test):
     machines = (harness.TOGGLE,)
 
@@ -82,7 +79,6 @@ class LostDirectory(harness.Test):
         self.assertEqual([p.name for p in foreign.iterdir()], ["another file"])
 
 
-@pytest.mark.no_asan
 class CreatedAgain(harness.Test):
     machines = (harness.TOGGLE,)
 
@@ -126,7 +122,6 @@ class CreatedAgain(harness.Test):
         client.close()
 
 
-@pytest.mark.no_asan
 class WrongState(harness.Test):
     machines = (harness.TOGGLE,)
     exit_statuses = (14,)  # A different digest.
@@ -168,7 +163,6 @@ class WrongState(harness.Test):
         client.close()
 
 
-@pytest.mark.no_asan
 class Away(Short):
     def unreachable(self, others, n):
         """Returns the leader's view of member n if it is `unreachable`, otherwise None."""
@@ -202,7 +196,6 @@ class Away(Short):
         client.close()
 
 
-@pytest.mark.no_asan
 class BoundedLog(Short):
     def test_the_log_is_bounded(self):
         client = self.cluster.client(self.rng)

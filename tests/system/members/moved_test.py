@@ -8,12 +8,9 @@ was down starts, it must follow the new leader.
 
 import signal
 
-import pytest
-
 import harness
 
 
-@pytest.mark.no_asan
 class Moved(harness.Test):
     machines = (harness.TOGGLE,)
 

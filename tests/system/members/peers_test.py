@@ -8,8 +8,6 @@ can delay the messages between members or close their links.
 import socket
 import threading
 
-import pytest
-
 import harness
 from harness import Refused, eventually
 
@@ -142,7 +140,6 @@ class Probe:
             pass  # The node has not started yet.
 
 
-@pytest.mark.no_asan
 class LeaderIsNotReady(BehindProxies):
     def test_follower_without_a_level_names_the_leader(self):
         """After a power cut, the stores are empty, so no member knows the cluster's level. The followers
@@ -163,7 +160,6 @@ class LeaderIsNotReady(BehindProxies):
             client.call("order.create", id="later", machine="toggle")
 
 
-@pytest.mark.no_asan
 class Peers(BehindProxies):
     flags = ("--election-ms", "5000")  # The leader stays the same while messages are delayed.
 

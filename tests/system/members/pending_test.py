@@ -10,8 +10,6 @@ member, written differently.
 import json
 import subprocess
 
-import pytest
-
 import harness
 from harness import CTL
 
@@ -48,7 +46,6 @@ class Members(harness.Test):
         return self.ctl(*words, status=status, endpoints=map(self.cluster.address, self.running)).output
 
 
-@pytest.mark.no_asan
 class Pending(Members):
     def test_gives_way(self):
         self.running = self.cluster.all()
@@ -105,7 +102,6 @@ class Pending(Members):
                          self.cluster.address(leader))
 
 
-@pytest.mark.no_asan
 class Cancelled(Members):
     def test_cancelled_promotion_ends(self):
         self.running = self.cluster.all()

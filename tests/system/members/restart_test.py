@@ -6,8 +6,6 @@ Method: use an idle cluster with so little data that the stores were never flush
 alone and together. Compare the results of local reads before and after each restart.
 """
 
-import pytest
-
 import harness
 from harness import Refused, eventually
 
@@ -23,7 +21,6 @@ events: {sit: {from: FREE, to: TAKEN, requires: [seat]}, leave: {from: TAKEN, to
 """
 
 
-@pytest.mark.no_asan
 class Restart(harness.Test):
     machines = (SEATS,)
 

@@ -26,7 +26,6 @@ OLD_CERTIFICATE = harness.BUILD / "tests" / "support" / "old_certificate"
 DAY = 24 * 3600
 
 
-@pytest.mark.no_asan
 @pytest.mark.slow
 class Tls(harness.Test):
     machines = (harness.TOGGLE,)
@@ -266,7 +265,6 @@ class Relay(threading.Thread):
                 end.shutdown(socket.SHUT_RDWR)
 
 
-@pytest.mark.no_asan
 class RelayBetweenMembers(unittest.TestCase):
     """Two members that reach each other only through relays."""
 

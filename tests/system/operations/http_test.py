@@ -8,8 +8,6 @@ protocol, and check that the metrics count them.
 import re
 import socket
 
-import pytest
-
 import harness
 from harness import eventually
 
@@ -38,7 +36,6 @@ events:
 """
 
 
-@pytest.mark.no_asan
 class Http(harness.Test):
     flags = harness.CALM  # Only the leader counts, so an election would change the metrics.
     machines = (ORDER, BLINK, LAMP)

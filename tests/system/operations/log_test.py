@@ -5,8 +5,6 @@ forge other fields of a line.
 Method: send requests from known addresses, and search the log for their lines.
 """
 
-import pytest
-
 import harness
 
 
@@ -22,7 +20,6 @@ class Test(harness.Test):
         return [line for line in lines if all(word in line for word in words)]
 
 
-@pytest.mark.no_asan
 class Operators(Test):
     def test_changes_by_operators(self):
         """Only the node that received the request logs it, even if another node leads."""
@@ -71,7 +68,6 @@ class Operators(Test):
         self.assertTrue(self.lines(leader, " no_leader ", f" leader=0 term={term}"))
 
 
-@pytest.mark.no_asan
 class Debug(Test):
     nodes = 1
     flags = ("--log-level", "debug")

@@ -7,8 +7,6 @@ blue cups and the only red one.
 
 import time
 
-import pytest
-
 import harness
 from harness import eventually
 
@@ -39,7 +37,6 @@ events:
 HOUR = 3600
 
 
-@pytest.mark.no_asan
 class Metrics(harness.Test):
     flags = harness.CALM
     machines = (CAFE, TAB)

@@ -37,7 +37,6 @@ events: {leave: {from: TAKEN, to: LEFT}}
 
 
 @unittest.skipUnless(shutil.which("prometheus"), "prometheus is not installed")
-@pytest.mark.no_asan
 class Monitoring(harness.Test):
     machines = (harness.TOGGLE, SEAT)
 
@@ -109,7 +108,6 @@ class Monitoring(harness.Test):
                    what="the evaluation of each rule")
 
 
-@pytest.mark.no_asan
 @pytest.mark.needs("promtool")
 def test_alerts():
     harness.run(["promtool", "test", "rules", harness.ROOT / "tests/system/operations/alerts_test.yml"],

@@ -91,7 +91,6 @@ def steps_of(page):
     return steps
 
 
-@pytest.mark.no_asan
 @pytest.mark.slow
 class Runbooks(unittest.TestCase):
     directory = None

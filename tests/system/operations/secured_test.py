@@ -14,9 +14,8 @@ import tempfile
 import threading
 import unittest
 
-import pytest
-
 import harness
+from harness import collector
 from harness import CTL
 
 BENCH = harness.ROOT / "cluster" / "machines" / "bench.yaml"
@@ -31,7 +30,6 @@ class Hook(http.server.BaseHTTPRequestHandler):
         self.end_headers()
 
 
-@pytest.mark.no_asan
 class Secured(unittest.TestCase):
     def setUp(self):
         self.directory = pathlib.Path(tempfile.mkdtemp())
@@ -43,6 +41,7 @@ class Secured(unittest.TestCase):
         self.environment = {name: value for name, value in os.environ.items() if "QUORDER_" not in name}
         self.environment["QUORDER_BUILD"] = str(harness.BUILD)
         self.environment["QUORDER_POINTER"] = str(self.directory / "last")
+        self.environment["OTEL_EXPORTER_OTLP_ENDPOINT"] = collector.origin()
         self.addCleanup(self.call, harness.LOCAL, "stop")
 
     def call(self, *words, status=0):
@@ -74,7 +73,7 @@ class Secured(unittest.TestCase):
         self.assertIn(f"https://127.0.0.1:{self.base + 80}/", printed)
         self.paste(*exports, 'curl -fsS --noproxy "*" --cacert "$QUORDER_CA_FILE" '
                    '--oauth2-bearer "$(<"$QUORDER_TOKEN_FILE")" '
-                   f"https://localhost:{self.base + 80}/orders/first")
+                   f"-H 'traceparent: {collector.SAMPLED}' https://localhost:{self.base + 80}/orders/first")
 
     def test_access_control_for_an_existing_cluster(self):
         self.call(harness.LOCAL, "start", "--nodes", "1", *self.place)

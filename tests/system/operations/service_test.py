@@ -42,7 +42,6 @@ def calls_of(*sets):
     return found
 
 
-@pytest.mark.no_asan
 class Service(harness.Test):
     nodes = 1
 
@@ -127,6 +126,7 @@ class Service(harness.Test):
 
     @unittest.skipUnless(pathlib.Path("/proc/sys/kernel/core_pattern").read_text() == "core\n",
                          "this host stores core files in another place")
+    @pytest.mark.no_asan("the sanitizer turns core files off")
     def test_core_file_has_no_data(self):
         node = self.run_node()
         try:
@@ -141,6 +141,7 @@ class Service(harness.Test):
         self.assertFalse(NOTE.encode() in data)
 
     @unittest.skipUnless(shutil.which("strace") and shutil.which("systemd-analyze"), "needs strace")
+    @pytest.mark.no_asan("the sanitizer makes system calls of its own, and fails under strace")
     def test_filter_allows_all_system_calls_of_a_node(self):
         sets = re.findall(r"^SystemCallFilter=(.*)$", UNIT.read_text(), re.M)
         allowed = calls_of(*[one for one in sets if one[0] != "~"])

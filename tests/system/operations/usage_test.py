@@ -10,15 +10,12 @@ import socket
 import subprocess
 import unittest
 
-import pytest
-
 import harness
 
 SERVER = pathlib.Path(harness.BUILD) / "src" / "server" / "quorderd"
 MEMBERS = ("--member", "1=127.0.0.1:26401", "--member", "2=127.0.0.1:26402")
 
 
-@pytest.mark.no_asan
 class Usage(harness.Test):
     nodes = 1
 

@@ -38,7 +38,6 @@ STATES = ("OPEN", "BUSY", "DONE")
 ORDERS = scale(120, 300, 1000)
 
 
-@pytest.mark.no_asan
 @pytest.mark.smoke
 class Find(harness.Test):
     nodes = 1
@@ -190,7 +189,6 @@ class Find(harness.Test):
             self.assertEqual(pushed, events)
 
 
-@pytest.mark.no_asan
 class Crash(harness.Test):
     nodes = 3
     machines = (FIRST,)
@@ -213,7 +211,6 @@ class Crash(harness.Test):
         self.assertEqual(([order["id"] for order in found["orders"]], found["complete"]), (["e-1"], True))
 
 
-@pytest.mark.no_asan
 class ManyOrders(harness.Test):
     """The customer `big` has two OPEN orders, too many DONE ones, one OPEN, too many BUSY, and one OPEN."""
 

@@ -53,7 +53,6 @@ def files_with(cluster, n, values):
             pass  # The node has deleted or renamed a file meanwhile.
 
 
-@pytest.mark.no_asan
 class Forget(harness.Test):
     nodes = 3
     flags = ("--log-level", "debug")
@@ -231,7 +230,6 @@ class Forget(harness.Test):
         self.assertIn(f"unreachable: {self.cluster.address(down)}", done.stderr)
 
 
-@pytest.mark.no_asan
 class Report(harness.Test):
     """The result names what was erased and what was not. A dry run predicts it, and changes nothing."""
     nodes = 1
@@ -320,7 +318,6 @@ events: {leave: {from: IN, to: OUT}}
 """
 
 
-@pytest.mark.no_asan
 class Spellings(harness.Test):
     """A loose index finds the orders of other persons too. The caller must choose which to erase."""
     make_cluster = harness.TemporaryNode
@@ -451,7 +448,6 @@ class Spellings(harness.Test):
             self.assertEqual([order for order in listed if order.startswith(self.machine)], expected)
 
 
-@pytest.mark.no_asan
 @pytest.mark.smoke
 class Restore(harness.Test):
     """The commands of the runbook keep the list of forgotten orders, and apply it to an older backup."""
@@ -500,7 +496,6 @@ class Restore(harness.Test):
             self.assertEqual([has_name("ended"), has_name("other")], [False, True])
 
 
-@pytest.mark.no_asan
 class Daily(harness.Test):
     """Nodes with a simulated wall clock."""
     machines = (PARCEL,)

@@ -12,8 +12,6 @@ import secrets
 import subprocess
 import time
 
-import pytest
-
 import harness
 from harness import BUILD, HANG, eventually
 from system.orders.access_test import Connection
@@ -350,7 +348,6 @@ class OneNode(Base):
         self.assertRegex(self.manage("status"), "reason +It is stopped")
 
 
-@pytest.mark.no_asan
 class ThreeNodes(Base):
     @classmethod
     def setUpClass(cls):

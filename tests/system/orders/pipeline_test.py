@@ -12,8 +12,6 @@ import contextlib
 import json
 from collections.abc import Iterator
 
-import pytest
-
 import harness
 from harness import eventually, scale
 
@@ -29,7 +27,6 @@ def batch(name: str, count: int) -> tuple[str, dict[str, object]]:
                            "operations": [{"op": "create", "id": name, "machine": "toggle"}, *missing]}
 
 
-@pytest.mark.no_asan
 class Pipeline(harness.Test):
     machines = (harness.TOGGLE,)
     flags = harness.CALM

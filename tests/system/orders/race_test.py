@@ -9,15 +9,12 @@ leader would win every race. Each client must win at least a tenth of the races.
 import select
 import time
 
-import pytest
-
 import harness
 from harness import Refused, scale, toggle_event
 
 RACES = scale(500, 3000, 10000)
 
 
-@pytest.mark.no_asan
 class Race(harness.Test):
     machines = (harness.TOGGLE,)
     flags = harness.CALM

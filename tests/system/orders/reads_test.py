@@ -119,7 +119,6 @@ class LocalReader(Worker):
         assert read["applied_seq"] >= seq
 
 
-@pytest.mark.no_asan
 @pytest.mark.tsan
 class Reads(harness.Test):
     machines = (harness.TOGGLE,)

@@ -8,8 +8,6 @@ In the sequence of events, there must never be more reserved or sold cups than t
 import random
 import threading
 
-import pytest
-
 import harness
 from harness import Refused, scale
 
@@ -76,7 +74,6 @@ class Buyer(threading.Thread):
             self.failure = failure
 
 
-@pytest.mark.no_asan
 class Reserve(harness.Test):
     def stock(self, n):
         [cups] = self.cluster.at(n).call("resource.get", kind="stock", names=["cup"],

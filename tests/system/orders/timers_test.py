@@ -87,7 +87,6 @@ class Waiting(harness.Test):
         self.assertEqual(history[-1], event)
 
 
-@pytest.mark.no_asan
 @pytest.mark.tsan
 @pytest.mark.slow_sanitized
 @pytest.mark.smoke
@@ -121,7 +120,6 @@ class Deadlines(Waiting):
             self.assertIsNone(self.cluster.call(1, "order.get", id=order)["deadline"])
 
 
-@pytest.mark.no_asan
 @pytest.mark.tsan
 @pytest.mark.slow_sanitized
 class Timers(Waiting):
@@ -241,7 +239,6 @@ class Timers(Waiting):
         return outcomes
 
 
-@pytest.mark.no_asan
 @pytest.mark.tsan
 @pytest.mark.slow_sanitized
 class OneNode(harness.Test):

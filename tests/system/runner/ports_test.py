@@ -8,13 +8,10 @@ import subprocess
 import unittest
 import unittest.mock
 
-import pytest
-
 import harness
 from harness import ports
 
 
-@pytest.mark.no_asan
 class Ports(unittest.TestCase):
     def holder(self, count):
         """Returns a process that has reserved ports, and these ports."""

@@ -16,7 +16,6 @@ import pytest
 import harness
 
 
-@pytest.mark.no_asan
 @pytest.mark.slow
 class Samples(unittest.TestCase):
     @classmethod

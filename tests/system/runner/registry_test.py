@@ -9,8 +9,6 @@ import re
 import tempfile
 import unittest
 
-import pytest
-
 import harness
 from harness import BUILD, ROOT
 from system.clients import scenarios_test
@@ -29,7 +27,6 @@ def read_tests():
             for test in listed["tests"] if "properties" in test}
 
 
-@pytest.mark.no_asan
 class Registry(unittest.TestCase):
     def test_each_mistake_has_a_test(self):
         mistakes = {name for folder in ("src", "tools") for path in (ROOT / folder).rglob("*.[ch]")

@@ -15,8 +15,6 @@ import subprocess
 import tempfile
 import unittest
 
-import pytest
-
 import harness
 
 TESTS = harness.ROOT / "tests"
@@ -86,7 +84,6 @@ class InFolder(unittest.TestCase):
         return done.returncode, done.stdout
 
 
-@pytest.mark.no_asan
 class Steps(InFolder):
     def steps(self, *words, ci=""):
         build = self.folder / "build" / "small"
@@ -144,11 +141,10 @@ class Steps(InFolder):
         self.assertRegex(output, r"\A== first\nrun: interrupted\nstop --data run/test-own-\d+\n\Z")
 
 
-@pytest.mark.no_asan
 class Commands(InFolder):
     def setUp(self):
         super().setUp()
-        for name in ".ci/run", "tests/run", "tests/support/steps.sh":
+        for name in ".ci/run", "tests/run", "tests/support/steps.sh", "tests/pyproject.toml":
             (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(TESTS.parent / name, self.folder / name)
         with open(self.folder / "tests/support/steps.sh", "a", encoding="utf-8") as file:
@@ -161,11 +157,12 @@ class Commands(InFolder):
 
     def test_each_command_adds_steps_and_a_release_has_all(self):
         tests, ci, release = map(self.steps, ("tests/run --all", ".ci/run", ".ci/run --release"))
-        self.assertTrue("system" in tests and set(tests) < set(ci) < set(release))
+        self.assertEqual(set(tests) - set(ci), {"system"})
+        self.assertTrue({"asan", "no_asan"} < set(ci) < set(release))
         scripts = (self.folder / "tests/run").read_text() + (self.folder / ".ci/run").read_text()
-        self.assertCountEqual({*release, *self.steps("tests/run")},
+        self.assertCountEqual({*release, *tests, *self.steps("tests/run")},
                               re.findall(r"^step_(\w+)\(\)", scripts, re.M))
-        self.assertEqual(self.steps(".ci/run --full"), release)
+        self.assertCountEqual(self.steps(".ci/run --full"), release)
         self.assertEqual(self.steps("tests/run --thorough"), tests + ["build_mutants", "mutants"])
         self.assertEqual(self.steps("tests/run --release", status=2), [])
 
@@ -179,13 +176,15 @@ class Commands(InFolder):
         self.assertEqual(self.steps(".ci/run --only brokers lint"),
                          ["build", "lint", "build_asan", "brokers"])
 
+    def test_a_step_in_the_background_can_fail_the_run(self):
+        self.assertCountEqual(self.steps(".ci/run", status=1, broken="lint"), self.steps(".ci/run"))
+
     def test_a_failure_skips_only_the_steps_that_need_the_step(self):
         self.assertEqual(self.steps(".ci/run --only mutants tsan", status=1, broken="build"),
                          ["build", "build_tsan", "tsan"])
         self.assertEqual(self.steps("tests/run", status=1, broken="unit"), self.steps("tests/run"))
 
 
-@pytest.mark.no_asan
 class Coverage(InFolder):
     def test_each_folder_needs_its_own_percentage(self):
         (self.folder / "report").write_text(
@@ -194,7 +193,6 @@ class Coverage(InFolder):
             self.assertEqual(self.call(TESTS / "support/coverage", "report", required, "src=100")[0], status)
 
 
-@pytest.mark.no_asan
 class FailedSeeds(InFolder):
     def test_a_failed_seed_is_reported_until_its_line_is_removed(self):
         file, simulator = self.folder / "failed", self.folder / "simulator"
@@ -215,7 +213,6 @@ class FailedSeeds(InFolder):
         self.assertEqual((status, output.splitlines()[0]), (1, line))
 
 
-@pytest.mark.no_asan
 class Elections(unittest.TestCase):
     def attempts(self, error, terms):
         """Returns how often a check runs that always raises `error`, and how many repeats are printed."""

@@ -16,6 +16,7 @@ import harness
 from harness import gate
 
 resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
+os.environ["ASAN_OPTIONS"] += ":handle_segv=0"  # The harness must notice a crash without a report.
 
 
 def append(path, line):

@@ -11,8 +11,6 @@ import pytest
 import harness
 from harness import eventually
 
-pytestmark = pytest.mark.no_asan
-
 BUDGET = 256 << 20
 PARCEL = """
 machine: parcel
@@ -57,6 +55,7 @@ class Start(harness.Test):
         self.assertGreater(int(stored), created)
 
 
+@pytest.mark.no_asan("limits memory, which the sanitizer multiplies")
 class SlowFollower(harness.Test):
     flags = ("--memory-bytes", str(BUDGET), *harness.CALM)
     machines = (PARCEL,)
@@ -75,6 +74,7 @@ class SlowFollower(harness.Test):
         self.assertLess(self.cluster.peak_rss(slow), BUDGET)
 
 
+@pytest.mark.no_asan("limits memory, which the sanitizer multiplies")
 class Restore(harness.Test):
     nodes = 1
     flags = ("--log-bytes", str(512 << 20))

@@ -133,7 +133,6 @@ class WithBackups(harness.Test):
         """Called for each acknowledged write."""
 
 
-@pytest.mark.no_asan
 class Backups(WithBackups):
     def create_under_load(self, path):
         """Returns quorderctl's result, and the receipts from before the backup was requested."""
@@ -316,7 +315,6 @@ class Backups(WithBackups):
         self.assertEqual(len(list(directory.iterdir())), 1)
 
 
-@pytest.mark.no_asan
 class Forgotten(WithBackups):
     """Orders whose personal data was erased by `order.forget` after a backup."""
     machines = (GUEST,)
@@ -386,7 +384,6 @@ class Forgotten(WithBackups):
                            what=f"event {seq} in the backup")
 
 
-@pytest.mark.no_asan
 @pytest.mark.slow
 class Interrupted(WithBackups):
     """The node that sends a backup stops or restarts during the transfer."""
@@ -507,7 +504,6 @@ def now():
     return f"{datetime.datetime.utcnow().isoformat()}Z"
 
 
-@pytest.mark.no_asan
 @pytest.mark.slow
 class Follows(WithBackups):
     """`backup follow` is killed repeatedly. Each time, the directory has all events that it
@@ -618,7 +614,7 @@ class Follows(WithBackups):
     def follow_without_a_state(self, *words):
         """Runs `backup follow` until the log is up to date. A limit on the size of files makes each new
         state fail."""
-        follower = self.follow(*words, prefix=("prlimit", "--fsize=4096"))
+        follower = self.follow(*words, prefix=(*harness.settings.NO_COVERAGE, "prlimit", "--fsize=4096"))
         for _ in range(2):  # A hold is moved after the mark is written.
             moment = now()
             harness.eventually(lambda moment=moment: self.followed_until(self.directory) > moment,

@@ -24,7 +24,6 @@ STORAGE = 12  # Exit status after which systemd restarts the node.
 IN_MOVED_TO = 0x80  # From inotify(7).
 
 
-@pytest.mark.no_asan
 class Birth(harness.Test):
     nodes = 1
 

@@ -16,7 +16,7 @@ from system.storage import crash_test
 LIBRARY = harness.preloaded("lost_writes.so")
 
 
-@pytest.mark.step("system")  # Not the steps with sanitizers of its base class.
+@pytest.mark.step("system", "asan", "counts")  # Not `smoke` and `tsan`, which its base class has.
 class CrashLostWrites(crash_test.Crash):
     kills = scale(2, 8, 50)
     all_of = 2

@@ -5,15 +5,12 @@ member becomes the leader.
 Method: restart the nodes with a reserve that is larger than any disk, then with a small one.
 """
 
-import pytest
-
 import harness
 
 STORAGE = 12  # Exit status of quorderd.
 LARGER_THAN_ANY_DISK = str(1 << 60)
 
 
-@pytest.mark.no_asan
 class Disk(harness.Test):
     machines = (harness.TOGGLE,)
 
@@ -69,7 +66,7 @@ class Disk(harness.Test):
         same effect as a full disk."""
         stopped = self.cluster.others(self.cluster.leader())[0]
         self.cluster.kill(stopped)
-        done = harness.run(["prlimit", "--fsize=4096", harness.BUILD / "src/server/quorderd",
+        done = harness.run([*harness.settings.NO_COVERAGE, "prlimit", "--fsize=4096", harness.SERVER,
                             "--data", self.cluster.directory / f"node-{stopped}"],
                            capture_output=True, text=True, timeout=harness.HANG, check=False,
                            restore_signals=False)  # SIGXFSZ stays ignored.

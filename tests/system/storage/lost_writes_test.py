@@ -11,8 +11,6 @@ import sys
 import tempfile
 import unittest
 
-import pytest
-
 import harness
 
 LIBRARY = harness.preloaded("lost_writes.so")
@@ -77,7 +75,6 @@ TABLE = [
 ]
 
 
-@pytest.mark.no_asan
 class LostWrites(unittest.TestCase):
     def run_program(self, directory, text, **environment):
         program = f"import os, signal; d = {str(directory)!r}; {text}; os.kill(os.getpid(), 9)"

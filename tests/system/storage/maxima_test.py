@@ -15,7 +15,7 @@ import pytest
 import harness
 from harness import HANG, eventually
 
-pytestmark = [pytest.mark.no_asan, pytest.mark.slow]
+pytestmark = [pytest.mark.slow, pytest.mark.no_asan("limits memory, which the sanitizer multiplies")]
 
 BUDGET = 384 << 20
 OPERATIONS, MESSAGE, ATTRIBUTES, COST = 1024, 1 << 20, 16384, 64 << 20

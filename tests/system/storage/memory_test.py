@@ -15,7 +15,7 @@ import pytest
 import harness
 from harness import scale
 
-pytestmark = pytest.mark.alone
+pytestmark = [pytest.mark.alone, pytest.mark.no_asan("limits memory, which the sanitizer multiplies")]
 
 BENCH = harness.BUILD / "tools" / "bench" / "quorder-bench"
 SECONDS = scale(3, 8, 60)
@@ -24,7 +24,6 @@ SECONDS = scale(3, 8, 60)
 MORE_AT_MOST = 96 << 20
 
 
-@pytest.mark.no_asan
 class Memory(harness.Test):
     flags = ("--log-bytes", "16777216", "--memtable-bytes", "4194304", "--cache-bytes", "16777216",
              "--block-cache-bytes", "16777216", *harness.CALM)
@@ -64,7 +63,6 @@ class Memory(harness.Test):
         self.assertLess(gone, whole + MORE_AT_MOST)
 
 
-@pytest.mark.no_asan
 class LargeItems(harness.Test):
     nodes = 1
     flags = Memory.flags

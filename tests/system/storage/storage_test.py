@@ -69,7 +69,6 @@ class Storage(harness.Test):
             harness.check_feed(self.cluster.feed(n))
 
 
-@pytest.mark.no_asan
 class FailingDisk(Storage):
     environment = f"LD_PRELOAD={LIBRARY}"
 
@@ -160,7 +159,6 @@ class SmallDisks(Storage):
         return not self.cluster.ended(n)
 
 
-@pytest.mark.no_asan
 class RoomForCompaction(SmallDisks):
     nodes = 1
 
@@ -198,7 +196,6 @@ class RoomForCompaction(SmallDisks):
         harness.eventually(lambda: self.logged("compaction_resumes"), what="room for compactions")
 
 
-@pytest.mark.no_asan
 @pytest.mark.slow
 class FullDisk(SmallDisks):
     def test_node_runs_again_when_there_is_room(self):

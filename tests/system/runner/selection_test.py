@@ -1,0 +1,41 @@
+"""
+Goal: .ci/run runs each system test once, and a test avoids AddressSanitizer only for a stated reason.
+Method: let pytest collect a file that has a test with each marker.
+"""
+
+import re
+import sys
+import unittest
+
+import harness
+
+CASES = """
+import pytest
+def test_usual(): pass
+@pytest.mark.slow_sanitized
+def test_slow(): pass
+@pytest.mark.no_asan{}
+def test_marked(): pass
+"""
+
+
+class Selection(unittest.TestCase):
+    def collect(self, reason, *options):
+        file = harness.directory("selection") / "cases_test.py"
+        file.write_text(CASES.format(reason))
+        return harness.run([sys.executable, "-m", "pytest", "-c", "pyproject.toml", "-p", "conftest", file,
+                            "--collect-only", "-q", *options],
+                           cwd=harness.ROOT / "tests", capture_output=True, text=True)
+
+    def selected(self, *options):
+        return re.findall(r"::test_(\w+)", self.collect('("a reason")', "--step", *options).stdout)
+
+    def test_each_test_is_in_one_step(self):
+        self.assertEqual(self.selected("asan"), ["usual"])
+        self.assertEqual(self.selected("no_asan"), ["slow", "marked"])
+        self.assertEqual(self.selected("asan", "--sanitize-slow"), ["usual", "slow"])
+
+    def test_a_missing_reason_fails_the_collection(self):
+        done = self.collect("")
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn("test_marked: no_asan needs a reason", done.stderr)

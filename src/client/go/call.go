@@ -52,6 +52,9 @@ type call struct {
 	liveUntil time.Time
 	last      *Error // The error of the last copy.
 	parts     []part
+
+	emptyReads  int // Of the token file.
+	hasNewToken bool
 }
 
 // A part is the known result of one operation of a batch that is not atomic.
@@ -189,7 +192,7 @@ func (k *call) attempt(ctx context.Context, n *node, c *conn) (verdict, *nodeErr
 		return again, nil
 	}
 	if refusal != nil {
-		return k.judgeError(x, n, c, refusal, past), refusal
+		return k.judgeToken(c, refusal, k.judgeError(x, n, c, refusal, past)), refusal
 	}
 	v := final
 	for _, p := range k.parts {
@@ -201,7 +204,7 @@ func (k *call) attempt(ctx context.Context, n *node, c *conn) (verdict, *nodeErr
 		}
 		k.last, v = p.refusal.Error, max(v, judge(p.refusal, past))
 	}
-	return v, nil
+	return k.judgeToken(c, nil, v), nil
 }
 
 // send transmits a copy, and waits until it is answered or lost.
@@ -284,8 +287,8 @@ func (k *call) judgeError(x *exchange, n *node, c *conn, e *nodeError, past hist
 			return again
 		}
 	case ErrUnauthorized:
-		if c.emptyTokenFile != "" {
-			e.Message = fmt.Sprintf("The token file %s is empty.", c.emptyTokenFile)
+		if file := k.client.cluster.config.TokenFile; file != "" && c.token.token == "" {
+			e.Message = fmt.Sprintf("The token file %s is empty.", file)
 		}
 	}
 	v := judge(e, past)
@@ -303,6 +306,9 @@ func (k *call) putInDoubt(x *exchange) {
 
 // pause returns the time to wait before the next copy. e may be nil.
 func (k *call) pause(v verdict, e *nodeError) time.Duration {
+	if v == awaitToken {
+		return emptyPause
+	}
 	if v == againLate {
 		return time.Until(k.liveUntil)
 	}

@@ -46,6 +46,8 @@ type cluster struct {
 	epoch   int64  // The highest one in any hello.
 	trouble *Error // The reason for the last lost connection.
 
+	newToken reading // The last token that was found after the error unauthorized.
+
 	leaderlessSince                time.Time
 	loggedOutage, loggedLeaderless bool
 }
@@ -129,7 +131,7 @@ func (cl *cluster) choose(to route) (n *node, c *conn, changed <-chan struct{}) 
 	default:
 		n = cl.anyNode()
 	}
-	if n == nil || n.conn == nil || !cl.id.settle() {
+	if n == nil || n.conn == nil || cl.newToken.replaces(n.conn.token) || !cl.id.settle() {
 		return nil, nil, cl.changed
 	}
 	return n, n.conn, nil

@@ -63,8 +63,7 @@ type conn struct {
 	wake    chan struct{} // Signals that out is not empty.
 	closed  chan struct{}
 	heard   atomic.Pointer[time.Time] // When the last bytes arrived.
-	// If set, the token file that was empty when the connection was opened.
-	emptyTokenFile string
+	token   reading                   // From the opening of the connection.
 
 	writing sync.Mutex // Held from takeBatch to the end of writeBatch.
 	batch   []byte

@@ -24,6 +24,7 @@ const (
 	final      verdict = iota // End the call with this answer.
 	redirected                // Repeat it at the leader that the answer names.
 	again                     // Repeat it after a pause.
+	awaitToken                // Repeat it when the empty token file may have been written.
 	againLate                 // Repeat it when no copy is live.
 	unknown                   // End it with an unknown outcome.
 )

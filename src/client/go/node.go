@@ -66,7 +66,7 @@ func (cl *cluster) maintain(ctx context.Context, n *node) {
 
 // connect opens one connection, and returns the reason for its end.
 func (cl *cluster) connect(ctx context.Context, n *node) *Error {
-	token, err := cl.config.token()
+	read, err := cl.readToken()
 	if err != nil {
 		return unreachable(n.address, err)
 	}
@@ -75,13 +75,11 @@ func (cl *cluster) connect(ctx context.Context, n *node) *Error {
 		return unreachable(n.address, err)
 	}
 	c := newConn(n.address, socket)
-	if token == "" {
-		c.emptyTokenFile = cl.config.TokenFile
-	}
+	c.token = read
 	cl.spawn(c.readLoop)
 	cl.spawn(c.writeLoop)
 	w := watcher{cluster: cl, node: n, conn: c}
-	why := w.run(ctx, token)
+	why := w.run(ctx, read.token)
 	c.fail(why)
 	if w.ready {
 		n.dialer.reset()
@@ -184,6 +182,8 @@ func (w *watcher) check(now time.Time) *Error {
 	switch {
 	case w.conn.expire(now):
 		return unreachable(w.node.address, errors.New("a request was not answered"))
+	case w.cluster.isDrained(w.conn, now):
+		return unreachable(w.node.address, errors.New("the token was replaced"))
 	case w.hello != nil && now.Sub(later(w.askedAt, *w.conn.heard.Load())) > patience:
 		return unreachable(w.node.address, errors.New("the node does not answer"))
 	case w.hello == nil && now.Sub(w.askedAt) >= interval:

@@ -7,7 +7,7 @@ const { onAbort } = require('./abort.js');
 const errors = require('./errors.js');
 const { errorOf, explain } = require('./explain.js');
 const { backoff, copyTimeout, judge, judgeAll, liveUntil } = require('./judge.js');
-const { REDIRECTS, RETRY, RETRY_AFTER } = require('./limits.js');
+const { EMPTY_FILE, REDIRECTS, RETRY, RETRY_AFTER } = require('./limits.js');
 const { clearTimeout, monotonic, setImmediate, setTimeout } = require('./system.js');
 const { fromWire, Message } = require('./values.js');
 
@@ -41,6 +41,8 @@ class Call {
   #sentLive = false; // An earlier copy was live when the last one was sent.
   #attempts = 0;
   #redirects = 0;
+  #emptyReads = 0; // Of the token file.
+  #hasNewToken = false;
   #doubt = false;
   #liveUntil = 0;
   /** @type {(() => errors.QuorderError) | undefined} Set if the call must end. Returns the reason. */
@@ -75,6 +77,11 @@ class Call {
       for (;;) {
         const end = await this.#wait(() => cluster.enqueue(this));
         const verdict = end ? this.#judge(end) : 'again';
+        const retryAt = end && this.#isUnauthorized(end) ? this.#tokenRetryAt(end.node) : undefined;
+        if (retryAt !== undefined) {
+          await this.#rest(retryAt);
+          continue;
+        }
         if (verdict === 'done') return this.#results ?? fromWire(end?.result);
         if (verdict === 'final') throw this.#finalError();
         if (verdict === 'unknown') throw this.#inconclusiveError(this.#timeout());
@@ -178,7 +185,7 @@ class Call {
     // If the deadline comes before the next copy, the call ends now.
     if (until >= this.deadline) this.#over ??= () => this.#timeout();
     await this.#wait(() => {
-      const timer = setTimeout(() => this.resume(), Math.ceil(until - monotonic()));
+      const timer = setTimeout(() => this.resume(), Math.max(0, Math.ceil(until - monotonic())));
       this.leave = () => clearTimeout(timer);
     });
   }
@@ -233,6 +240,31 @@ class Call {
     });
     const verdict = judgeAll(verdicts);
     return verdict === 'final' ? 'done' : verdict; // All operations have final answers.
+  }
+
+  /** @param {End} end */
+  #isUnauthorized({ error, result }) {
+    if (error) return error[2].code === 'unauthorized';
+    if (!result?.results) return false;
+    return this.#results?.some((one) => 'error' in one && one.error.code === 'unauthorized');
+  }
+
+  /**
+   * Reads the token file after `unauthorized`. If it has another token, replaces the connections. Returns
+   * when to repeat the call, or undefined if the answer is final.
+   * @param {import('./node.js').Node} node
+   */
+  #tokenRetryAt(node) {
+    const now = monotonic();
+    const token = this.#hasNewToken ? undefined : this.cluster.options.security.rereadToken();
+    if (token === '' && this.#emptyReads < EMPTY_FILE.reads && now + 2 * EMPTY_FILE.pause < this.deadline) {
+      this.#emptyReads += 1;
+      return now + EMPTY_FILE.pause;
+    }
+    if (!token || node.hasToken(token)) return undefined;
+    this.#hasNewToken = true;
+    this.cluster.useToken(token);
+    return now;
   }
 
   #isDoneInPart() {

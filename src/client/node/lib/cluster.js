@@ -77,6 +77,13 @@ class Cluster {
     return this.#calls.size > 0;
   }
 
+  /** Replaces the connections that have another token. @param {string} token */
+  useToken(token) {
+    for (const node of this.#nodes.values()) {
+      if (!node.hasToken(token)) node.drain();
+    }
+  }
+
   /** Checks the connections. */
   #tick() {
     const now = monotonic();

@@ -36,6 +36,10 @@ exports.DEPOSED_SILENCE = 1_000; // Replaces SILENCE if the client knows that an
 exports.ALONE = 3_000;
 // After a node has failed to act as the leader, the client does not accept it as the leader for this time.
 exports.SUSPECT = 1_000;
+// A connection with a replaced token stays open this long for its pending answers. Closing it at once would
+// put its writes in doubt.
+exports.DRAIN = 100;
+exports.EMPTY_FILE = { pause: 100, reads: 20 }; // `command > file` empties a token file for a moment.
 exports.CLUSTER_ID_WAIT = 250; // An endpoint that hangs delays the first request by this time.
 exports.LEADERLESS = 2_000; // A missing leader is logged after this time. Most elections take less.
 // A feed that has received no message for this time has failed. Nodes send one at least every 10 seconds.

@@ -57,6 +57,8 @@ class Node {
   #heardAt = 0;
   #askedAt = 0;
   #asking = false; // The last hello is unanswered.
+  #token = ''; // The token with which the connection was opened.
+  #closeAt = Infinity; // If set, the token was replaced, and the connection gets no new calls.
   #whyNoToken = ''; // If set, replaces the message of the error `unauthorized`.
   #showsToken = false; // The last hello has a token.
   // The time at which the node began to answer hello without naming a leader. 0 if it has named one since.
@@ -83,8 +85,19 @@ class Node {
     return this.ready && this.#aloneSince === 0;
   }
 
+  /** @param {string} token */
+  hasToken(token) {
+    return this.#token === token;
+  }
+
+  /** Lets the pending answers arrive, and then reconnects. */
+  drain() {
+    this.#closeAt = Math.min(this.#closeAt, monotonic() + limits.DRAIN);
+  }
+
   hasRoom() {
     return (
+      this.#closeAt === Infinity &&
       this.#slots.size < limits.CONNECTION_CALLS &&
       /** @type {import('node:net').Socket} */ (this.#socket).writableLength < limits.UNSENT_BYTES
     );
@@ -159,6 +172,8 @@ class Node {
     try {
       const { security } = this.cluster.options;
       const token = security.token();
+      this.#token = token;
+      this.#closeAt = Infinity;
       this.#whyNoToken = token ? '' : security.explainMissingToken();
       this.#sendHello(token);
       this.#read(socket);
@@ -356,6 +371,7 @@ class Node {
     const silent = this.#asking && now >= Math.max(this.#heardAt, this.#askedAt) + silence;
     const stuck = [...this.#slots.values()].some((slot) => slot.deadline <= now);
     if (silent || stuck) this.lose('the node does not answer');
+    else if (now >= this.#closeAt) this.lose('the token was replaced');
     else if (!this.#asking && now >= this.#askedAt + this.#helloEvery()) this.#sendHello();
     else this.#checkFeeds(now);
   }

@@ -59,6 +59,15 @@ class Security {
     return text.toString(isUtf16 ? 'utf16le' : 'utf8').trim();
   }
 
+  /** Returns the token in the file, '' if the file is empty or unreadable, or undefined without a file. */
+  rereadToken() {
+    try {
+      return this.#tokenFile ? this.token() : undefined;
+    } catch {
+      return '';
+    }
+  }
+
   /** Returns why token() has returned no token, or an empty string if the client has no token file. */
   explainMissingToken() {
     return this.#tokenFile ? `The token file ${this.#tokenFile} is empty.` : '';

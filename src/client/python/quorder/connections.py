@@ -116,7 +116,7 @@ class Connections:
     def __init__(self, settings: Settings) -> None:
         self.security = settings.security
         self.core = Core(settings.addresses, lambda node: Connection(self, node), settings.name,
-                         settings.connect_timeout, settings.cluster)
+                         settings.connect_timeout, settings.cluster, settings.security.reread_token)
         self.loop = asyncio.get_running_loop()
         self.timer: Optional[clock.Timer] = None
         self.timer_at = 0.0  # When the timer fires; 0 after it has fired.

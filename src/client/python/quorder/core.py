@@ -17,7 +17,8 @@ from typing import Any, Callable, Dict, Iterable, List, Optional, Sequence, Set,
 from . import judge
 from .cluster_id import ClusterId
 from .errors import (Closed, LocalOverloaded, NotFound, NotLeader, PositionLost, ProtocolError, QuorderError,
-                     Timeout, Unavailable, UnknownOutcome, Unreachable, WrongCluster, error_of, explain)
+                     Timeout, Unauthorized, Unavailable, UnknownOutcome, Unreachable, WrongCluster, error_of,
+                     explain)
 from .judge import Verdict
 from .records import Receipt
 from .wire import MSGID_MAX, Messages, Request
@@ -45,6 +46,10 @@ LEADERLESS = 2.0  # A missing leader is logged after this time. Most elections t
 RETRY_LEAST, RETRY_MOST = 0.02, 1.0  # Pause before a call is repeated.
 RECONNECT_LEAST, RECONNECT_MOST = 0.05, 2.0  # Pause before the next attempt to connect to a node.
 RETRY_AFTER_MOST = 10.0  # The longest pause that a node can request.
+# A connection with a replaced token stays open this long for its pending answers. Closing it at once would
+# put its writes in doubt.
+DRAIN = 0.1
+EMPTY_PAUSE, EMPTY_READS_MAX = 0.1, 20  # `command > file` empties a token file before it writes the token.
 
 LEADER, ANY = "the leader", "any node"  # Destinations of calls, besides the address of one node.
 FOREVER = float("inf")
@@ -78,6 +83,8 @@ class Call:
         # The state of the call, over all copies.
         self.attempts = 0
         self.redirects = 0
+        self.empty_reads = 0  # Of the token file.
+        self.has_new_token = False
         self.not_before: Optional[float] = None  # The call backs off ("rests") until this time.
         self.error: Optional[QuorderError] = None  # The last error.
         self.results: List[Any] = []  # For a batch, the known result of each operation.
@@ -145,12 +152,14 @@ class Node:
         self.queued = self.written = 0  # Total bytes added to `out`, and total bytes passed to the link.
         self.next_msgid = 1
         self.hello_msgid = 0  # The msgid of the unanswered hello, or 0.
+        self.token = ""  # The token with which the connection was opened.
+        self.close_at = FOREVER  # If set, the token was replaced, and the connection gets no new calls.
         self.why_no_token = ""  # If set, replaces the message of the error `unauthorized`.
         self.shows_token = False  # The last hello that was sent contained the token.
         self.asked_at = self.heard_at = 0.0  # Time of the last hello, and of the last bytes received.
 
     def has_room(self) -> bool:
-        return (len(self.slots) < CONNECTION_CALLS_MAX
+        return (len(self.slots) < CONNECTION_CALLS_MAX and self.close_at == FOREVER
                 and self.queued - self.written < CONNECTION_BYTES_MAX)
 
     def send(self, request: Request, timeout_ms: int, call: Optional[Call], due: float) -> int:
@@ -177,8 +186,10 @@ class Core:
     """A client without its sockets. The caller must update `now` before calling any method."""
 
     def __init__(self, addresses: Sequence[str], connect: Callable[[Node], Link], name: str,
-                 connect_timeout: float, cluster: str = "") -> None:
+                 connect_timeout: float, cluster: str = "",
+                 reread_token: Callable[[], Optional[str]] = lambda: None) -> None:
         self.now = 0.0
+        self.reread_token = reread_token
         self.connect = connect
         self.connect_timeout = connect_timeout
         self.hello = Request("hello", {"protocol": 1, "client": name})
@@ -380,7 +391,10 @@ class Core:
         recognised = call.is_recognised and not any(judge.is_denied(one) for one in errors)
         unrecognised = call.is_write and call.doubt and not recognised
         verdict = max(judge.judge(one, live, unrecognised) for one in errors)
-        if isinstance(error, PositionLost) and not self.knows_epoch():
+        is_unauthorized = any(isinstance(one, Unauthorized) for one in errors)
+        if is_unauthorized and (retry_at := self.token_retry_at(call, node)) is not None:
+            self.rest(call, retry_at)
+        elif isinstance(error, PositionLost) and not self.knows_epoch():
             self.rest_a_while(call, error)
         elif verdict is Verdict.FINAL and not (error and call.results):
             self.end_call(call, call.results or result, error)
@@ -393,6 +407,21 @@ class Core:
             self.give_up(call)
         else:
             self.rest_a_while(call, error)
+
+    def token_retry_at(self, call: Call, node: Node) -> Optional[float]:
+        """Reads the token file after `unauthorized`. If it has another token, replaces the connections.
+        Returns when to repeat the call, or None if the answer is final."""
+        token = None if call.has_new_token else self.reread_token()
+        if token == "" and call.empty_reads < EMPTY_READS_MAX and self.now + 2 * EMPTY_PAUSE < call.deadline:
+            call.empty_reads += 1
+            return self.now + EMPTY_PAUSE
+        if not token or token == node.token:
+            return None
+        call.has_new_token = True
+        for one in self.nodes:
+            if one.link and one.token != token:
+                one.close_at = min(one.close_at, self.now + DRAIN)
+        return self.now
 
     @staticmethod
     def take_results(call: Call, answers: List[Any]) -> List[Optional[QuorderError]]:
@@ -481,6 +510,7 @@ class Core:
 
     def connected(self, node: Node, token: str = "") -> None:
         node.heard_at = self.now
+        node.token = token
         self.send_hello(node, token)
 
     def send_hello(self, node: Node, token: str = "") -> None:
@@ -626,6 +656,9 @@ class Core:
         if not node.ready:
             due = node.asked_at + self.connect_timeout
             trouble = f"{node.address}: the node did not answer hello in time."
+        elif node.close_at < FOREVER:
+            due = node.close_at
+            trouble = f"{node.address}: the token was replaced."
         elif node.hello_msgid:
             deposed = self.leader not in (None, node)
             due = max(node.heard_at, node.asked_at) + (DEPOSED_SILENCE if deposed else SILENCE)
@@ -663,7 +696,7 @@ class Core:
         node, now = self.leader, self.now
         if self.calls or self.queues or self.was_idle or call.wait or call.to is not LEADER:
             return None
-        if not (node and node.ready and self.cluster_id.is_settled) or node.slots:
+        if not (node and node.ready and self.cluster_id.is_settled) or node.slots or node.close_at < FOREVER:
             return None
         if now >= self.nodes_due or now >= self.calls_due or now >= call.deadline:
             return None

@@ -94,7 +94,7 @@ class Poller:
         self.pipe_lock = threading.RLock()  # Keeps the pipe open during a write.
         self.lock = threading.Lock()  # Guards the following fields. It is free while serve() polls.
         self.core = Core(settings.addresses, lambda node: Stream(self, node), settings.name,
-                         settings.connect_timeout, settings.cluster)
+                         settings.connect_timeout, settings.cluster, settings.security.reread_token)
         self.owner: Optional[Waiter] = None
         self.streams: Set[Stream] = set()
         self.buffer = memoryview(bytearray(sockets.READ_BYTES))

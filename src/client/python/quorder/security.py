@@ -46,6 +46,13 @@ class Security:
         is_utf16 = text.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
         return text.decode("utf-16" if is_utf16 else "utf-8-sig").strip()
 
+    def reread_token(self) -> Optional[str]:
+        """Returns the token in the file, "" if the file is empty or unreadable, or None without a file."""
+        try:
+            return self.token() if self._token_file else None
+        except (OSError, ValueError):
+            return ""
+
     def explain_missing_token(self) -> str:
         """Returns why token() has returned no token, or "" if the client has no token file."""
         return f"The token file {self._token_file} is empty." if self._token_file else ""

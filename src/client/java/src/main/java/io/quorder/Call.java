@@ -37,6 +37,8 @@ final class Call<T> extends CompletableFuture<T> {
 
   int attempts;
   int redirects;
+  int emptyTokenReads;
+  boolean hasNewToken;
 
   /** The end of the pause before the next copy. */
   long retryAt = Clock.NEVER;

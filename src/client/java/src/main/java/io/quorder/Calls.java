@@ -27,7 +27,12 @@ final class Calls {
   private static final long MAX_RETRY_MS = 1_000;
   private static final long MAX_REQUESTED_RETRY_MS = 10_000;
 
+  // `command > file` empties a token file before the command writes the token.
+  private static final long EMPTY_PAUSE_MS = 100;
+  private static final int MAX_EMPTY_READS = 20;
+
   private final EventLoop loop;
+  private final Security security;
   private final Cluster cluster;
   private final long copyTimeout;
   private final Set<Call<?>> active = new LinkedHashSet<>();
@@ -47,6 +52,7 @@ final class Calls {
   Calls(EventLoop loop, Cluster cluster, Settings settings) {
     this.loop = loop;
     this.cluster = cluster;
+    security = settings.security();
     copyTimeout = settings.copyTimeout().toMillis();
   }
 
@@ -137,11 +143,14 @@ final class Calls {
   void answered(Call<?> call, Fields result, Fault error, List<Fault> faults, long now) {
     boolean live = call.isWrite && call.copy.overlapsLiveCopy;
     boolean recognised = call.isRecognised;
+    boolean unauthorized = false;
+    Node node = call.copy.node;
     for (Fault fault : faults) {
       if (fault.isDoubtful()) {
         putInDoubt(call);
       }
       recognised &= !fault.isDenial();
+      unauthorized |= fault.is("unauthorized");
     }
     call.copy = null;
     Verdict verdict = Verdict.FINAL;
@@ -152,7 +161,10 @@ final class Calls {
         call.lastFault = fault;
       }
     }
-    if (error != null && error.is("position_lost") && !cluster.knowsEpoch()) {
+    long tokenRetry = unauthorized ? tokenRetryAt(call, node, now) : Clock.NEVER;
+    if (tokenRetry != Clock.NEVER) {
+      retryAt(call, tokenRetry);
+    } else if (error != null && error.is("position_lost") && !cluster.knowsEpoch()) {
       retry(call, error, now);
     } else if (verdict == Verdict.FINAL && error == null) {
       call.succeed(result);
@@ -182,6 +194,28 @@ final class Calls {
     call.copy = null;
     call.lastFault = reason;
     retry(call, null, now);
+  }
+
+  /**
+   * Reads the token file after "unauthorized". If it has another token, replaces the connections.
+   * Returns when to repeat the call, or NEVER if the answer is final.
+   */
+  private long tokenRetryAt(Call<?> call, Node node, long now) {
+    if (security.tokenFile() == null || call.hasNewToken) {
+      return Clock.NEVER;
+    }
+    String token = security.rereadToken();
+    if (token == null) {
+      boolean hasTime = now + 2 * EMPTY_PAUSE_MS < call.deadline;
+      boolean waits = hasTime && call.emptyTokenReads++ < MAX_EMPTY_READS;
+      return waits ? now + EMPTY_PAUSE_MS : Clock.NEVER;
+    }
+    if (token.equals(node.connection.token())) {
+      return Clock.NEVER;
+    }
+    call.hasNewToken = true;
+    cluster.useToken(token, now);
+    return now;
   }
 
   private void putInDoubt(Call<?> call) {

@@ -41,6 +41,12 @@ final class Cluster {
   /** A missing leader is logged after this time. Most elections take less. */
   private static final long LEADERLESS_MS = 2_000;
 
+  /**
+   * A connection with a replaced token stays open this long for its pending answers. Closing it at
+   * once would put its writes in doubt.
+   */
+  private static final long DRAIN_MS = 100;
+
   private static final long MIN_RECONNECT_MS = 50;
   private static final long MAX_RECONNECT_MS = 2_000;
 
@@ -123,6 +129,15 @@ final class Cluster {
     return fallback;
   }
 
+  /** Replaces the connections that have another token. */
+  void useToken(String token, long now) {
+    for (Node node : nodes) {
+      if (node.connection != null && !token.equals(node.connection.token())) {
+        node.closeAt = Math.min(node.closeAt, now + DRAIN_MS);
+      }
+    }
+  }
+
   /** Returns why a call that has no error of its own got no answer. */
   Fault trouble() {
     if (nodes.stream().anyMatch(node -> node.isReady)) {
@@ -183,6 +198,10 @@ final class Cluster {
    * again.
    */
   private long check(Node node, long now) {
+    if (now >= node.closeAt) {
+      lose(node, "the token was replaced", now);
+      return now;
+    }
     if (node.connection == null) {
       if (now < node.connectAt) {
         return node.connectAt;
@@ -213,7 +232,7 @@ final class Cluster {
       lose(node, "the node did not answer in time", now);
       return now;
     }
-    return due;
+    return Math.min(due, node.closeAt);
   }
 
   /** Writes the output of a node. Returns whether that has made room for further calls. */

@@ -34,7 +34,7 @@ final class Connection {
   private final Security security;
   private SocketChannel channel;
   private boolean isAborted;
-  private String token;
+  private volatile String token;
   private Tls tls;
   private SelectionKey key;
   private ByteBuffer input = ByteBuffer.allocate(BUFFER_BYTES);

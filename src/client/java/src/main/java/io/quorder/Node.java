@@ -71,6 +71,9 @@ final class Node {
 
   boolean helloHasToken;
 
+  /** If set, the token was replaced, and the connection gets no new calls. */
+  long closeAt = Clock.NEVER;
+
   private int lastId;
   private long answerDue = Clock.NEVER;
 
@@ -80,7 +83,9 @@ final class Node {
   }
 
   boolean hasRoom() {
-    return copies.size() < MAX_COPIES && connection.unwritten() < MAX_UNWRITTEN_BYTES;
+    return closeAt == Clock.NEVER
+        && copies.size() < MAX_COPIES
+        && connection.unwritten() < MAX_UNWRITTEN_BYTES;
   }
 
   Copy send(Call<?> call, long timeout, long now) {
@@ -145,6 +150,7 @@ final class Node {
     isReady = false;
     knowsLeader = false;
     helloId = 0;
+    closeAt = Clock.NEVER;
     return unanswered;
   }
 }

@@ -65,6 +65,15 @@ record Security(
     return text == null || text.isEmpty() ? null : text;
   }
 
+  /** Returns the present token, or null if its file is empty or unreadable. */
+  String rereadToken() {
+    try {
+      return readToken();
+    } catch (IOException e) {
+      return null;
+    }
+  }
+
   /**
    * Returns an engine that verifies the certificate and the name of a node, or null for plain TCP.
    */

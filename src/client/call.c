@@ -6,6 +6,7 @@
 #include "judge.h"
 #include "nodes/node.h"
 #include "results/result.h"
+#include "wire/reader.h"
 
 void
 calls_init(struct calls *calls, struct cluster *cluster, struct inbox *inbox)
@@ -300,6 +301,52 @@ act_on(enum verdict verdict, struct call *call, const struct node *node, uint32_
     }
 }
 
+/* The operations of a batch have this error if the token is revoked during their replication. */
+static bool
+is_unauthorized(const struct qo_result *result)
+{
+    bool found = result->facts.code == QO_CODE_UNAUTHORIZED;
+    for (size_t i = 0; i < result->items_count && !found; i++) {
+        found = result->items_facts[i].code == QO_CODE_UNAUTHORIZED;
+    }
+    return found;
+}
+
+/* With a revoked token, hello succeeds, but lists no rights. */
+static bool
+is_hello_without_rights(const struct call *call, const struct qo_result *result)
+{
+    struct qo_value may;
+    if (call->request.wire.method != WIRE_HELLO || result->facts.code != QO_CODE_OK ||
+        !qo_result_value(result, "may", &may) || may.type != QO_TYPE_LIST) {
+        return false;
+    }
+    struct wire_reader reader = wire_reader_of(bytes_make(may.raw, may.raw_size));
+    return wire_read_array(&reader) == 0;
+}
+
+/* Repeats the call if its token is being replaced. In that case, takes ownership of the result and
+ * returns true. */
+static bool
+retry_for_token(struct call *call, const struct node *node, struct qo_result *result)
+{
+    bool is_denied = is_unauthorized(result);
+    if (!is_denied && !is_hello_without_rights(call, result)) {
+        return false;
+    }
+    int64_t at_us = new_token_retry_us(node, &call->token_retries, call->request.deadline_us);
+    if (at_us == 0) {
+        return false;
+    }
+    if (is_denied) {
+        keep_result(call, result);
+    } else {
+        qo_result_free(result); /* A call that expires must not have the result of a success. */
+    }
+    rest_until(call, at_us);
+    return true;
+}
+
 static const char *
 take_answer(void *context, struct node *node, const struct wire_answer *answer)
 {
@@ -322,6 +369,9 @@ take_answer(void *context, struct node *node, const struct wire_answer *answer)
         cluster_learn_leader(call->calls->cluster, bytes_text(result->failure->leader));
     }
     uint32_t retry_after_ms = result->failure == NULL ? 0 : result->failure->retry_after_ms;
+    if (retry_for_token(call, node, result)) {
+        return NULL;
+    }
     if (verdict == VERDICT_UNKNOWN && result->failure == NULL) {
         result_fail_as_unknown(result);
     }

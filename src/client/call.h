@@ -14,6 +14,7 @@
 #include "late.h"
 #include "list.h"
 #include "nodes/cluster.h"
+#include "nodes/new_token.h"
 #include "quorder.h"
 #include "requests/request.h"
 
@@ -48,6 +49,7 @@ struct call {
     bool done_in_part;        /* At least one operation of a batch has succeeded. */
     int64_t live_until_us;    /* Until this time, a node may still execute an earlier copy. */
     struct qo_result *result; /* The last answer or failure, or NULL if there is none yet. */
+    struct token_retries token_retries;
 
     /* These fields describe the copy that is in flight. */
     struct node *node; /* NULL if no copy is in flight. */

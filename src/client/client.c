@@ -9,9 +9,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/guide.h"
 #include "common/assert.h"
 #include "common/clock.h"
 #include "common/thread.h"
+#include "nodes/learnt.h"
 #include "nodes/node.h"
 
 /* -- The I/O thread ---------------------------------------------------------------------------- */
@@ -98,6 +100,7 @@ run_client(void *context)
     thread_declare(THREAD_ANY, "quorder-client");
     cluster->now_us = clock_monotonic_us();
     while (begin_new_work(client)) {
+        learnt_adopt(cluster);
         for (uint32_t i = 0; i < QO_CLIENT_NODES_MAX; i++) {
             node_timers(&cluster->nodes[i]);
         }
@@ -235,8 +238,8 @@ struct qo_client *(qo_client_open)(const struct qo_options *options)
     return qo_client_open_sized(options, offsetof(struct qo_options, token));
 }
 
-struct qo_client *
-qo_client_open_sized(const struct qo_options *given, size_t options_size)
+static struct qo_client *
+open_client(const struct qo_options *given, size_t options_size, bool is_guide)
 {
     struct qo_options read, *options = &read;
     struct qo_client *client = mem_zalloc(sizeof *client);
@@ -246,6 +249,7 @@ qo_client_open_sized(const struct qo_options *given, size_t options_size)
     const char *log = getenv("QUORDER_LOG");
     client->process = getpid();
     client->cluster.logs = log != NULL && log[0] != '\0';
+    client->cluster.is_guide = is_guide;
     cluster_init(&client->cluster, &client->inbox);
     calls_init(&client->calls, &client->cluster, &client->inbox);
     feeds_init(&client->feeds, &client->cluster, &client->inbox);
@@ -264,6 +268,18 @@ qo_client_open_sized(const struct qo_options *given, size_t options_size)
         return fail_to_open(client, error);
     }
     return client;
+}
+
+struct qo_client *
+qo_client_open_sized(const struct qo_options *options, size_t options_size)
+{
+    return open_client(options, options_size, false);
+}
+
+struct qo_client *
+guide_open(const struct qo_options *options)
+{
+    return open_client(options, sizeof *options, true);
 }
 
 void

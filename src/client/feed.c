@@ -194,8 +194,14 @@ receive_refusal(struct qo_feed *feed, struct wire_reader *reader)
         return node_malformed;
     }
     const struct answer_facts facts = {.code = failure->code};
+    int64_t retry_us = failure->code == QO_CODE_UNAUTHORIZED
+                           ? new_token_retry_us(feed->node, &feed->token_retries, INT64_MAX)
+                           : 0;
     if (feed->state == FEED_LEAVING) {
         end_feed(feed);
+    } else if (retry_us != 0) {
+        retry_later(feed);
+        feed->not_before_us = retry_us;
     } else if (failure->code == QO_CODE_POSITION_LOST &&
                !cluster_knows_epoch(feed->feeds->cluster)) {
         retry_later(feed);
@@ -231,6 +237,7 @@ receive_subscribed(void *context, struct node *node, const struct wire_answer *a
     feed->credit_left = feed->credit;
     feed->heard_us = node->cluster->now_us;
     feed->attempts = 0;
+    feed->token_retries = (struct token_retries){0};
     feed->wants_leader = false;
     if (feed->next_seq == 0) {
         feed->next_seq = page.next_seq;

@@ -13,6 +13,7 @@
 #include "inbox.h"
 #include "list.h"
 #include "nodes/cluster.h"
+#include "nodes/new_token.h"
 #include "quorder.h"
 #include "wire/request.h"
 
@@ -62,6 +63,7 @@ struct qo_feed {
      * new events. Second, if the feed starts at QO_SEQ_NEXT, a lagging follower could start it at
      * an older event. */
     bool wants_leader;
+    struct token_retries token_retries;
     uint32_t attempts;    /* Failed attempts to subscribe; the back-off grows with them. */
     struct arena batch;   /* Owns the events that the callback receives. */
     _Atomic bool closing; /* qo_feed_close() was called. */

@@ -36,6 +36,15 @@
 #                     time, and follows the feed. Each command must succeed once, with the right version. Each
 #                     event must arrive once, in order. `end` compares the commands and the feed with the
 #                     histories of the orders. A `leader` step waits for 100 commands before and after it
+#
+# The `token_scenarios` run with access control. The client has QUORDER_TOKEN_FILE, and with `fixed_token` also
+# QUORDER_TOKEN. They have further steps:
+#
+#   token: write      creates another token, and writes it to the file
+#   token: empty      empties the file
+#   token: revoke     revokes all tokens except the one in the file
+#   token: spoil      writes an invalid token to the file
+#   outlast: MS       waits until this time has passed on the leader
 
 machines:
   - |
@@ -516,3 +525,63 @@ scenarios:
         gives: {outcome: failed}
       - end: write
         gives: {outcome: unknown}
+
+token_scenarios:
+  - name: a replaced token interrupts no call and no feed
+    steps:
+      - load: begin
+      - token: write
+      - token: revoke
+      - token: write
+      - token: revoke
+      - load: end
+
+  - name: a feed and a batch begin on connections with a replaced token
+    steps:
+      - ask: {do: create, id: old-$, machine: switch}
+      - token: write
+      - token: revoke
+      - ask: {do: feed, from_seq: $seq, count: 1}
+        gives: {events: [{id: old-$}]}
+      - token: write
+      - token: revoke
+      - ask: {do: batch, atomic: false, operations: [{op: create, id: new-$, machine: switch}]}
+        gives: {results: [{outcome: ok}]}
+
+  - name: the token file is empty for a moment
+    steps:
+      - ask: {do: create, id: empty-$, machine: switch}
+      - token: empty
+      - token: revoke
+      - start: {do: send, id: empty-$, event: go}
+        as: write
+      - outlast: 200
+      - token: write
+      - end: write
+        gives: {outcome: ok, version: 2}
+
+  - name: with an invalid new token, an unknown outcome stays unknown
+    steps:
+      - ask: {do: create, id: spoilt-$, machine: switch}
+      - network: hold
+      - start: {do: send, id: spoilt-$, event: go, reason: in doubt}
+        as: write
+      - held: in doubt
+      - token: spoil
+      - token: revoke
+      - network: lose
+      - end: write
+        gives: {outcome: unknown}
+      - ask: {do: get, id: spoilt-$}
+        gives: {outcome: refused, code: unauthorized}
+      - token: write
+      - ask: {do: get, id: spoilt-$}
+
+  - name: a client that was given the token itself reads no file
+    fixed_token: true
+    steps:
+      - ask: {do: create, id: fixed-$, machine: switch}
+      - token: write
+      - token: revoke
+      - ask: {do: get, id: fixed-$}
+        gives: {outcome: refused, code: unauthorized}

@@ -1,6 +1,6 @@
 # All sources except main.c, for the unit tests.
 add_library(qo_ctl STATIC
-    calls.c certificates.c commands.c program.c root.c
+    calls.c certificates.c children.c commands.c program.c root.c
     backup/backup.c backup/fetch.c backup/follow.c backup/keep.c
     cli/arguments.c cli/attributes.c cli/completion.c cli/failures.c cli/help.c cli/hints.c cli/known.c
     cli/option_table.c cli/output.c cli/pages.c cli/repeat.c
@@ -23,7 +23,8 @@ add_library(qo_ctl STATIC
     orders/amend.c orders/amendment.c orders/amendments.c orders/batch.c orders/feed.c orders/filters.c
     orders/forget.c orders/lists.c orders/notes.c orders/orders.c orders/preview.c orders/refusals.c
     orders/resources.c
-    queue/consume.c queue/job.c queue/printed.c queue/signals.c queue/skipped.c queue/take.c
+    queue/consume.c queue/job.c queue/outage.c queue/printed.c queue/signals.c queue/skipped.c
+    queue/take.c
     versions/catalog.c versions/hazards.c versions/migrate.c versions/plan.c versions/put.c
     versions/upload.c versions/upload_hazards.c)
 set_source_files_properties(root.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE)

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "client/guide.h"
 #include "common/assert.h"
 #include "common/entropy.h"
 #include "common/level.h"
@@ -20,7 +21,7 @@ ctl_open_client(struct ctl *ctl)
     endpoints_text(&ctl->endpoints, ",", endpoints, sizeof endpoints);
     if (ctl->client == NULL) {
         struct qo_options options = {.endpoints = endpoints, .name = "quorderctl"};
-        ctl->client = qo_client_open(&options);
+        ctl->client = guide_open(&options);
     }
     if (ctl->client == NULL) {
         /* The endpoints were checked before, so EINVAL means that options for TLS are missing. */

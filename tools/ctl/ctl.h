@@ -183,9 +183,10 @@ struct ctl {
     uint32_t events_count, enters_count, headers_count, workers_count, resources_count;
     const char *retry, *lease, *url, *include;
     uint64_t concurrency;
-    int64_t since_us;     /* For `consumer reset`. */
-    const char *key_path; /* For `consumer secret`. */
-    bool waits;           /* `order take` has found no order; its next requests wait for one. */
+    int64_t since_us;      /* For `consumer reset`. */
+    const char *key_path;  /* For `consumer secret`. */
+    bool waits;            /* `order take` has found no order; its next requests wait for one. */
+    bool outlasts_outages; /* A take of `order take --exec` has succeeded. */
 
     const char *language, *out, *package; /* For `machine generate`. */
 

@@ -9,12 +9,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "children.h"
 #include "common/limits.h"
 
-extern char **environ;
-
 static int
-spawn_and_wait(char *const words[], FILE *in, FILE *out, FILE *messages, int *status_out)
+spawn_and_wait(const struct ctl *ctl, char *const words[], FILE *in, FILE *out, FILE *messages,
+               int *status_out)
 {
     posix_spawn_file_actions_t actions;
     posix_spawnattr_t attributes;
@@ -43,7 +43,10 @@ spawn_and_wait(char *const words[], FILE *in, FILE *out, FILE *messages, int *st
         error = posix_spawn_file_actions_adddup2(&actions, fileno(messages), STDERR_FILENO);
     }
     if (error == 0) {
-        error = posix_spawnp(&child, words[0], &actions, &attributes, words, environ);
+        struct arena arena = {0};
+        error = posix_spawnp(&child, words[0], &actions, &attributes, words,
+                             children_make_environment(ctl, &arena));
+        arena_free(&arena);
     }
     (void)posix_spawn_file_actions_destroy(&actions);
     (void)posix_spawnattr_destroy(&attributes);
@@ -54,15 +57,16 @@ spawn_and_wait(char *const words[], FILE *in, FILE *out, FILE *messages, int *st
 }
 
 int
-program_run(char *const words[], FILE *in, FILE *out, int *status_out)
+program_run(const struct ctl *ctl, char *const words[], FILE *in, FILE *out, int *status_out)
 {
-    return spawn_and_wait(words, in, out, NULL, status_out);
+    return spawn_and_wait(ctl, words, in, out, NULL, status_out);
 }
 
 int
-program_run_with_stderr(char *const words[], FILE *in, FILE *messages, int *status_out)
+program_run_with_stderr(const struct ctl *ctl, char *const words[], FILE *in, FILE *messages,
+                        int *status_out)
 {
-    return spawn_and_wait(words, in, NULL, messages, status_out);
+    return spawn_and_wait(ctl, words, in, NULL, messages, status_out);
 }
 
 int

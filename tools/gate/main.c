@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "callers.h"
+#include "client/guide.h"
 #include "cluster.h"
 #include "common/bytes.h"
 #include "common/clock.h"
@@ -510,7 +511,7 @@ open_clients(struct gate *gate, const struct endpoints *endpoints)
                                  .token = "", /* Each caller has its own token. */
                                  .calls_max = GATE_CALLS_MAX,
                                  .deadline_ms = GATE_DEADLINE_MS};
-    gate->client = qo_client_open(&options);
+    gate->client = guide_open(&options);
     gate->waiting = waiting_new(&options);
     gate->callers = callers_new(&options);
     gate->streams = gate->client != NULL ? streams_new(gate, options.endpoints) : NULL;

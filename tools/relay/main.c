@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "archive/archive.h"
+#include "client/guide.h"
 #include "common/clock.h"
 #include "in/source.h"
 #include "metrics.h"
@@ -317,7 +318,7 @@ open_client(struct program *program)
     const struct qo_options options = {.endpoints = listed,
                                        .name = "quorder-relay/" QO_TOOLS_VERSION,
                                        .deadline_ms = RELAY_CALL_MS};
-    program->relay.client = qo_client_open(&options);
+    program->relay.client = guide_open(&options);
     if (program->relay.client == NULL) {
         /* The endpoints were checked before, so EINVAL means that options for TLS are missing. */
         relay_log("cannot create a client: %s",

@@ -113,7 +113,7 @@ struct node *
 cluster_choose(struct cluster *cluster, const char *address, bool wants_leader)
 {
     struct node *node = choose_node(cluster, address, wants_leader);
-    return node != NULL && cluster_id_settle(cluster) ? node : NULL;
+    return node != NULL && node->close_at_us == 0 && cluster_id_settle(cluster) ? node : NULL;
 }
 
 bool

@@ -105,7 +105,8 @@ struct node {
     /* If the last connection was closed because the node belongs to another cluster, the id of that
      * cluster. Otherwise "". */
     char other_cluster[QO_CLUSTER_ID_MAX + 1];
-    bool is_awaited; /* The first request waits for this endpoint's cluster id. */
+    bool was_greeted; /* A node of the right cluster has answered at this address before. */
+    bool is_awaited;  /* The first request waits for this endpoint's cluster id. */
 
     struct sockaddr_storage sockets[NODE_SOCKETS_MAX];
     uint32_t sockets_count, sockets_next;
@@ -130,6 +131,9 @@ struct node {
     bool asking;          /* The last hello has no answer yet. */
     bool shows_token;     /* The last hello had a token. */
     struct link subscriptions;
+    char token[QO_TOKEN_MAX + 1]; /* The token with which the connection was opened. */
+    /* If not 0, the connection gets no new requests, and is closed at this time (new_token.h). */
+    int64_t close_at_us;
 
     /* See secure.h. */
     struct tls_stream *tls; /* NULL for a connection without TLS. */
@@ -144,7 +148,8 @@ struct cluster {
     struct credential token;
     struct secure secure;
     uint32_t connect_timeout_ms;
-    bool logs; /* Writes log lines to standard error. */
+    bool logs;     /* Writes log lines to standard error. */
+    bool is_guide; /* See client/guide.h. */
 
     int64_t now_us;  /* The monotonic clock, read once per iteration of the loop. */
     uint64_t chance; /* The state of cluster_chance(). */
@@ -152,6 +157,7 @@ struct cluster {
     struct node *leader; /* NULL if the leader is unknown. */
     uint32_t first_node; /* cluster_choose() looks for a ready node from this index on. It is
                             random, so that clients use different nodes. */
+    int64_t adopt_at_us; /* The earliest time at which the guide's addresses are read again. */
     struct cluster_id id;
     uint64_t epoch;       /* The highest epoch in any answer to hello. */
     uint32_t calls_count; /* Calls in progress (call.c). */

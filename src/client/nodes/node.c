@@ -12,6 +12,7 @@
 #include "common/assert.h"
 #include "common/dial.h"
 #include "judge.h"
+#include "nodes/learnt.h"
 #include "nodes/resolve.h"
 
 const char node_malformed[] = "the node sent an invalid message";
@@ -111,6 +112,8 @@ drop_socket(struct node *node)
     node->out_at = 0;
     node->queued = node->written = 0;
     node->asking = false;
+    node->close_at_us = 0;
+    explicit_bzero(node->token, sizeof node->token);
 }
 
 static void
@@ -227,10 +230,12 @@ take_hello(void *context, struct node *node, const struct wire_answer *answer)
         node->state = NODE_READY;
         node->failures = 0;
         node->unreachable = false;
+        node->was_greeted = true;
         cluster_log_recovery(node);
     }
     if (why == NULL) {
         lose_outdated(node->cluster);
+        learnt_publish(node->cluster, &hello);
     }
     return why;
 }
@@ -264,16 +269,14 @@ begin_greeting(struct node *node)
     node->slots_due_us = INT64_MAX;
     node->msgid_last = 0;
     node->heard_us = node->cluster->now_us;
-    char token[QO_TOKEN_MAX + 1];
-    const char *why = credential_read(&node->cluster->token, token);
+    const char *why = credential_read(&node->cluster->token, node->token);
     enum qo_code code = why != NULL ? QO_CODE_UNAUTHORIZED : QO_CODE_UNREACHABLE;
     why = why == NULL ? secure_begin(node) : why;
     if (why != NULL) {
         node_lose(node, why, code);
         return;
     }
-    send_hello(node, token);
-    explicit_bzero(token, sizeof token);
+    send_hello(node, node->token);
 }
 
 /* -- Connecting -------------------------------------------------------------------------------- */
@@ -590,6 +593,7 @@ node_timer_us(const struct node *node)
         return node->state_until_us;
     case NODE_READY: {
         int64_t due_us = node->asking ? silence_due_us(node) : hello_due_us(node);
+        due_us = node->close_at_us != 0 ? node->close_at_us : due_us;
         return node->slots_due_us < due_us ? node->slots_due_us : due_us;
     }
     }
@@ -645,7 +649,9 @@ node_timers(struct node *node)
                   QO_CODE_UNREACHABLE);
         return;
     case NODE_READY:
-        if (is_stuck(node) || (node->asking && now_us >= silence_due_us(node))) {
+        if (node->close_at_us != 0 && now_us >= node->close_at_us) {
+            node_lose(node, "the token was replaced", QO_CODE_UNREACHABLE);
+        } else if (is_stuck(node) || (node->asking && now_us >= silence_due_us(node))) {
             node_lose(node, "the node does not answer", QO_CODE_UNREACHABLE);
         } else if (!node->asking && now_us >= hello_due_us(node)) {
             send_hello(node, "");

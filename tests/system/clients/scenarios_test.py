@@ -335,10 +335,10 @@ class Stage:
             self.play(scenario)
 
 
-def with_scenarios(play, wanted=""):
+def with_scenarios(play, wanted="", scenarios=SCENARIOS):
     """Returns a decorator that gives a class one test for each scenario whose name contains `wanted`."""
     def decorate(cls):
-        for place, scenario in enumerate(SCENARIOS):
+        for place, scenario in enumerate(scenarios):
             if wanted in scenario["name"]:
                 name = f"test_{place:02}_{re.sub('[^a-z]+', '_', scenario['name'])}"
                 setattr(cls, name, lambda self, one=scenario: play(self, one))

@@ -81,6 +81,17 @@ def require_tokens(cluster):
     harness.Connection.token = TOKEN
 
 
+def restart_with_tokens(stage):
+    # Nodes that restart during a scenario keep their last options.
+    secret = write_secret(stage.cluster)
+    stage.cluster.kill_at_once(stage.cluster.all())
+    for n in stage.cluster.all():
+        stage.cluster.restart(n, "--listen", stage.network.real_addresses()[n - 1], *stage.flags, *secret)
+    stage.cluster.leader()
+    require_tokens(stage.cluster)
+    stage.other.close()
+
+
 class Secure(scenarios_test.Scenarios):
     @classmethod
     def setUpClass(cls):
@@ -90,14 +101,7 @@ class Secure(scenarios_test.Scenarios):
         TlsStream.context.load_cert_chain(files.cert("node"), files.key("node"))
         TlsStream.context.verify_mode = ssl.CERT_REQUIRED
         network.Stream = TlsStream
-        # Nodes that restart during a scenario keep their last options.
-        secret = write_secret(cls.cluster)
-        cls.cluster.kill_at_once(cls.cluster.all())
-        for n in cls.cluster.all():
-            cls.cluster.restart(n, "--listen", cls.network.real_addresses()[n - 1], *cls.flags, *secret)
-        cls.cluster.leader()
-        require_tokens(cls.cluster)
-        cls.other.close()
+        restart_with_tokens(cls)
         os.environ.update({
             "QUORDER_TOKEN": TOKEN, "QUORDER_CA_FILE": str(files.cert("ca")),
             "QUORDER_CERT_FILE": str(files.cert("player")), "QUORDER_KEY_FILE": str(files.key("player"))})

@@ -60,11 +60,12 @@ class Unknown(harness.Test):
         self.cluster.call(1, "order.create", id="taken", machine="parcel")
         self.cluster.call(1, "order.transition", id="taken", event="pay")
         for dropped, words in (("order.take", ()), ("order.transition", ("--exec", "true", "--done", "pay"))):
-            err = self.lose(dropped, "order", "take", "parcel", "PAID", "finish", "--limit", "1", *words)
+            err = self.lose(dropped, "order", "take", "parcel", "PAID", "finish", "--limit", "1", *words,
+                            "--wait", "1s")
             self.assertIn("repeating the command takes other orders", err)
             self.assertNotIn("--request-id", err)
 
     def test_printed_command_is_valid(self):
         self.cluster.call(1, "consumer.put", name="mail")
-        err = self.lose("consumer.take", "consumer", "run", "mail", "--exec", "true")
+        err = self.lose("consumer.take", "consumer", "run", "mail", "--exec", "true", "--wait", "1s")
         self.assertIn(f"  {CTL} consumer run mail --exec true ", err)

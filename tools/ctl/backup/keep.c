@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "backup/digest_file.h"
+#include "children.h"
 #include "common/assert.h"
 #include "common/clock.h"
 
@@ -100,7 +101,7 @@ start_creator(struct keep *keep, const char *directory)
     struct ctl *ctl = keep->ctl;
     char endpoints[ENDPOINTS_MAX * ENDPOINT_SIZE], *words[12] = {NULL};
     size_t count = 0;
-    endpoints_text(&ctl->endpoints, ",", endpoints, sizeof endpoints);
+    children_list_endpoints(ctl, endpoints, sizeof endpoints);
     char program[] = "quorderctl", endpoints_option[] = "--endpoints", node_option[] = "--node",
          noun[] = "backup", verb[] = "create", end_of_options[] = "--";
     char node[ENDPOINT_SIZE], path[QO_PATH_MAX + 1];

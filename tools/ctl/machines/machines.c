@@ -133,13 +133,14 @@ run_machine_import(struct ctl *ctl)
 
 /* Runs Graphviz to convert a graph to SVG on standard output. Returns the exit status. */
 static int
-draw_svg(struct bytes graph)
+draw_svg(const struct ctl *ctl, struct bytes graph)
 {
     char program[] = "dot", format[] = "-Tsvg";
     char *const words[] = {program, format, NULL};
     int status = 0;
     FILE *in = program_make_input(graph);
-    int error = in == NULL || fflush(stdout) != 0 ? errno : program_run(words, in, NULL, &status);
+    int error =
+        in == NULL || fflush(stdout) != 0 ? errno : program_run(ctl, words, in, NULL, &status);
     if (in != NULL) {
         (void)fclose(in);
     }
@@ -174,7 +175,7 @@ print_graph(const struct ctl *ctl, const char *path, struct bytes source)
         picture_dot(machine, &graph);
     }
     if (strcmp(format, "svg") == 0) {
-        status = draw_svg(buf_bytes(&graph));
+        status = draw_svg(ctl, buf_bytes(&graph));
     } else {
         ctl_print_document(ctl, "graph", buf_bytes(&graph));
     }

@@ -24,6 +24,7 @@
 #include "common/entropy.h"
 #include "program.h"
 #include "queue/job.h"
+#include "queue/outage.h"
 #include "queue/signals.h"
 #include "tools/json.h"
 #include "tools/results.h"
@@ -95,7 +96,7 @@ run_program(const struct ctl *ctl, json_t *event, char error_out[QO_CONSUMER_ERR
     FILE *input = program_make_input(bytes_text(text)), *messages = tmpfile();
     int error = input == NULL || messages == NULL
                     ? errno
-                    : program_run_with_stderr(words, input, messages, &status);
+                    : program_run_with_stderr(ctl, words, input, messages, &status);
     error_out[0] = '\0';
     if (error != 0) {
         job_report_start_error(ctl, error);
@@ -124,7 +125,9 @@ struct consuming {
     struct ctl *ctl;
     struct renewal *renewal;
     uint64_t count, idle_ms, concurrency;
-    bool has_failed; /* The program has failed for an event. The worker continues anyway. */
+    bool has_failed;  /* The program has failed for an event. The worker continues anyway. */
+    bool has_started; /* A take has found the consumer running. */
+    bool is_stopped;  /* The last take has found it stopped. */
 };
 
 struct lease {
@@ -195,10 +198,14 @@ handle_on_threads(struct lease *lease, uint64_t concurrency)
     }
 }
 
-/* Ends the lease and reports the results. */
+static bool continues(const struct consuming *consuming);
+
+/* Ends the lease and reports the results. An outage or a restore may have ended the lease already.
+ * That does not stop the worker. */
 static int
-end_lease(struct ctl *ctl, const struct lease *lease)
+end_lease(const struct consuming *consuming, const struct lease *lease)
 {
+    struct ctl *ctl = consuming->ctl;
     struct qo_request *request = qo_request_new("consumer.done", QO_EFFECT_WRITE);
     struct buf raw = {0};
     (void)json_to_messagepack(lease->failed, &raw);
@@ -207,8 +214,13 @@ end_lease(struct ctl *ctl, const struct lease *lease)
     (void)qo_request_set_integer(request, "count", (int64_t)schedule_handled(lease->schedule));
     (void)qo_request_set_raw(request, "failed", raw.data, raw.size);
     buf_free(&raw);
-    struct qo_result *result = ctl_call(ctl, request);
-    int status = ctl_check_result(ctl, result);
+    struct qo_result *result = outage_call(ctl, request, OUTAGE_ANY_EPOCH);
+    int status = EXIT_OK;
+    if (qo_result_code(result) == QO_CODE_NOT_FOUND && continues(consuming)) {
+        fprintf(stderr, "quorderctl: the lease has ended; its events may be delivered again.\n");
+    } else {
+        status = ctl_check_result(ctl, result);
+    }
     qo_result_free(result);
     qo_request_free(request);
     return status;
@@ -243,7 +255,7 @@ process_lease(struct consuming *consuming, const struct qo_result *taken, json_t
     consuming->count += lease.count;
     consuming->has_failed = consuming->has_failed || json_array_size(lease.failed) > 0;
     /* Without a report, the lease expires, and another worker gets the events. */
-    int status = lease.cannot_run ? EXIT_ERROR : end_lease(ctl, &lease);
+    int status = lease.cannot_run ? EXIT_ERROR : end_lease(consuming, &lease);
     schedule_free(lease.schedule);
     json_decref(lease.events);
     json_decref(lease.failed);
@@ -312,10 +324,29 @@ take_events(struct ctl *ctl, uint64_t limit, uint32_t wait_ms)
         (void)qo_request_set_text(request, "actor", ctl->actor);
     }
     ctl->timeout_ms = timeout_ms + wait_ms;
-    struct qo_result *result = ctl_call(ctl, request);
+    struct qo_result *result = outage_call(ctl, request, OUTAGE_ANY_EPOCH);
     ctl->timeout_ms = timeout_ms;
     qo_request_free(request);
     return result;
+}
+
+/* A restore stops all consumers until an operator starts them. For a running worker, this time is
+ * part of the outage. Returns false if the worker must end with an error. */
+static bool
+wait_for_start(struct consuming *consuming, const char *reason)
+{
+    if (!consuming->has_started || strcmp(reason, "restored") != 0) {
+        return false;
+    }
+    if (!consuming->is_stopped) {
+        fprintf(
+            stderr,
+            "quorderctl: the cluster was restored; waiting for `quorderctl consumer start %s`.\n",
+            consuming->ctl->arguments[0]);
+    }
+    signals_sleep(QO_CLIENT_CONSUMER_STOPPED_MS);
+    consuming->idle_ms += QO_CLIENT_CONSUMER_STOPPED_MS;
+    return continues(consuming) || signals_arrived();
 }
 
 /* Processes the events of a result, if it has any. Returns the exit status. */
@@ -328,12 +359,14 @@ process_result(struct consuming *consuming, const struct qo_result *result)
     if (json_is_string(lease)) {
         consuming->idle_ms = 0;
         status = process_lease(consuming, result, lease);
-    } else if (json_is_string(stopped)) {
+    } else if (!json_is_string(stopped)) {
+        consuming->idle_ms += next_wait_ms(consuming);
+    } else if (!wait_for_start(consuming, json_string_value(stopped))) {
         fprintf(stderr, "quorderctl: the consumer is stopped: %s\n", json_string_value(stopped));
         status = EXIT_ERROR;
-    } else {
-        consuming->idle_ms += next_wait_ms(consuming);
     }
+    consuming->is_stopped = json_is_string(stopped);
+    consuming->has_started = consuming->has_started || !consuming->is_stopped;
     json_decref(lease);
     json_decref(stopped);
     return status;
@@ -368,8 +401,10 @@ run_consumer_run(struct ctl *ctl)
     while (status == EXIT_OK && continues(&consuming)) {
         struct qo_result *result =
             take_events(ctl, next_limit(&consuming), next_wait_ms(&consuming));
-        status = ctl_check_result(ctl, result);
-        status = status == EXIT_OK ? process_result(&consuming, result) : status;
+        if (!outage_was_interrupted(result)) {
+            status = ctl_check_result(ctl, result);
+            status = status == EXIT_OK ? process_result(&consuming, result) : status;
+        }
         qo_result_free(result);
     }
     if (consuming.renewal != NULL) {

@@ -136,7 +136,7 @@ job_run(const struct ctl *ctl, const struct qo_order *order, struct job *out)
     char *text = print_order(order);
     FILE *input = program_make_input(bytes_text(text)), *output = tmpfile();
     int error =
-        input == NULL || output == NULL ? errno : program_run(words, input, output, &status);
+        input == NULL || output == NULL ? errno : program_run(ctl, words, input, output, &status);
     *out = (struct job){.has_run = error == 0};
     if (error != 0) {
         job_report_start_error(ctl, error);

@@ -13,11 +13,14 @@
 #include "cli/failures.h"
 #include "cli/hints.h"
 #include "cli/output.h"
+#include "client/guide.h"
 #include "commands.h"
 #include "common/assert.h"
+#include "common/entropy.h"
 #include "orders/orders.h"
 #include "program.h"
 #include "queue/job.h"
+#include "queue/outage.h"
 #include "queue/signals.h"
 #include "queue/skipped.h"
 #include "tools/json.h"
@@ -84,11 +87,14 @@ take_orders(struct ctl *ctl, struct qo_request *request, uint64_t wait_ms)
         ctl->timeout_ms = timeout_ms + now_ms;
         ctl->subject_id = NULL; /* It may still name the previous order. */
         ctl->subject_machine = ctl->arguments[0];
-        struct qo_result *result = ctl_call(ctl, request);
+        struct qo_result *result = ctl->outlasts_outages
+                                       ? outage_call(ctl, request, OUTAGE_ANY_EPOCH)
+                                       : ctl_call(ctl, request);
         ctl->timeout_ms = timeout_ms;
         wait_ms -= now_ms;
         bool is_ok = result != NULL && qo_result_outcome(result) == QO_OUTCOME_OK;
         bool is_empty = is_ok && qo_result_orders(result, &count) != NULL && count == 0;
+        ctl->outlasts_outages = ctl->outlasts_outages || (is_ok && ctl->exec != NULL);
         if (is_empty && !ctl->waits) {
             ctl->waits = true;
             skipped_explain(ctl);
@@ -121,6 +127,9 @@ struct worker {
     /* The number of orders taken, and how many of them did not receive the event of --done or
      * --failed because sending it did not succeed. */
     uint64_t taken, unsettled;
+    /* The epoch in which the current order was taken. A restored cluster reuses versions, so there
+     * `expect_version` could match the take of another worker. */
+    uint64_t epoch;
     uint32_t failures; /* The number of consecutive failures. */
     int status;        /* The exit status: EXIT_OK unless something has failed. */
 };
@@ -160,14 +169,17 @@ static struct qo_result *
 send_event(struct worker *worker, const struct qo_order *order, const char *event,
            const char *reason, const struct qo_attributes *attributes)
 {
+    char request_id[sizeof worker->ctl->request_id_made];
+    entropy_hex(request_id, sizeof request_id);
     struct qo_request request = {.method = QO_METHOD_TRANSITION,
+                                 .request_id = request_id,
                                  .id = order->id,
                                  .event = event,
                                  .expect_version = order->version,
                                  .attributes = attributes,
                                  .actor = worker->ctl->actor,
                                  .reason = reason};
-    struct qo_result *result = ctl_call(worker->ctl, &request);
+    struct qo_result *result = outage_call(worker->ctl, &request, worker->epoch);
     int status = ctl_check_result(worker->ctl, result);
     if (status == EXIT_OK) {
         print_sent_event(worker->ctl, event, qo_result_receipt(result));
@@ -293,7 +305,9 @@ run_worker(struct ctl *ctl, struct qo_request *request)
     while (status == EXIT_OK && has_order && worker_continues(&worker)) {
         size_t count = 0;
         struct qo_result *result = take_orders(ctl, request, wait_ms);
-        status = ctl_check_result(ctl, result);
+        bool is_stopped = ctl->outlasts_outages && outage_was_interrupted(result);
+        status = is_stopped ? EXIT_OK : ctl_check_result(ctl, result);
+        worker.epoch = guide_epoch();
         const struct qo_order *order = result != NULL ? qo_result_orders(result, &count) : NULL;
         has_order = count > 0;
         worker.taken += count;

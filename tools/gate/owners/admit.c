@@ -9,6 +9,7 @@
 #include "oidc/oidc.h"
 #include "owners/errors.h"
 #include "resources.h"
+#include "tools/results.h"
 
 const char *
 owner_read_token(struct exchange *exchange)
@@ -90,21 +91,33 @@ apply_check(struct exchange *exchange)
     return exchange->admitted(exchange);
 }
 
+/* A node still names the principal of a revoked token, but without its rights and roles. */
+static bool
+may_be_revoked(const struct qo_result *hello)
+{
+    struct qo_value value;
+    json_t *rights = json_of_key(hello, "may");
+    bool has_no_rights = json_is_array(rights) && json_array_size(rights) == 0;
+    json_decref(rights);
+    return has_no_rights && !qo_result_value(hello, "has_owners_role", &value);
+}
+
 /* If no node answers, the last result stays in force, so that a stream can still reconnect. It
- * also stays if the node does not know the principal, because that node may only be far behind. */
+ * also stays if the node does not know the principal, because that node may only be far behind,
+ * or the request may be repeated with a new token. */
 static enum MHD_Result
 renew_check(struct exchange *exchange)
 {
     struct roles_check *check = check_of(exchange);
     struct qo_value value;
-    if (exchange_succeeded(exchange)) {
+    if (exchange_succeeded(exchange) && !may_be_revoked(exchange->result)) {
         if (qo_result_value(exchange->result, "principal", &value) && value.type == QO_TYPE_TEXT) {
             atomic_store(&check->has_owners_role,
                          qo_result_value(exchange->result, "has_owners_role", &value));
         }
         atomic_store(&check->at_us, clock_monotonic_us());
     }
-    if (atomic_load(&check->at_us) == 0) {
+    if (!exchange_succeeded(exchange) && atomic_load(&check->at_us) == 0) {
         return exchange_failed(exchange);
     }
     qo_result_free(exchange->result);

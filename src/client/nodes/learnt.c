@@ -1,0 +1,110 @@
+/* See learnt.h and client/guide.h. Thread: any. */
+#include "nodes/learnt.h"
+
+#include <pthread.h>
+#include <string.h>
+
+#include "client/guide.h"
+#include "wire/reader.h"
+
+/* In a full table of nodes, addresses displace each other and lose their back-off. This interval
+ * then limits the attempts to connect. */
+enum { ADOPT_INTERVAL_US = 250000 };
+
+static struct {
+    /* Without a guide, no thread locks the mutex, so the program may fork. */
+    _Atomic bool exists;
+    _Atomic uint64_t epoch;
+    pthread_mutex_t mutex;            /* Protects the following fields. */
+    struct guide_addresses endpoints; /* See guide_list_endpoints(). */
+    struct guide_addresses members;   /* As advertised, so they may be unreachable. */
+} learnt = {.mutex = PTHREAD_MUTEX_INITIALIZER};
+
+static void
+append_address(struct guide_addresses *list, struct bytes address)
+{
+    if (address.size > 0 && address.size <= QO_ADDRESS_MAX && list->count < QO_CLIENT_NODES_MAX) {
+        char *item = list->items[list->count++];
+        memcpy(item, address.data, address.size);
+        item[address.size] = '\0';
+    }
+}
+
+static void
+record_members(struct bytes list)
+{
+    struct wire_reader reader = wire_reader_of(list);
+    learnt.members.count = 0;
+    for (uint32_t left = wire_read_array(&reader); left > 0 && !reader.failed; left--) {
+        append_address(&learnt.members, wire_read_text(&reader));
+    }
+}
+
+static bool
+is_useful_endpoint(const struct node *node)
+{
+    bool is_useful = !node->learned || node->state == NODE_READY;
+    for (uint32_t i = 0; i < learnt.members.count && !is_useful; i++) {
+        is_useful = node->was_greeted && strcmp(learnt.members.items[i], node->address) == 0;
+    }
+    return is_useful && node->other_cluster[0] == '\0';
+}
+
+void
+learnt_publish(const struct cluster *cluster, const struct wire_hello *hello)
+{
+    if (!cluster->is_guide) {
+        return;
+    }
+    (void)pthread_mutex_lock(&learnt.mutex);
+    /* A node without a leader may have missed changes of the members. */
+    if (hello->leader.data != NULL && hello->members_list.data != NULL) {
+        record_members(hello->members_list);
+    }
+    learnt.endpoints.count = 0;
+    for (uint32_t i = 0; i < QO_CLIENT_NODES_MAX; i++) {
+        if (is_useful_endpoint(&cluster->nodes[i])) {
+            append_address(&learnt.endpoints, bytes_text(cluster->nodes[i].address));
+        }
+    }
+    (void)pthread_mutex_unlock(&learnt.mutex);
+    learnt.epoch = cluster->epoch;
+    learnt.exists = true;
+}
+
+static void
+add_nodes(struct cluster *cluster, const struct guide_addresses *list)
+{
+    for (uint32_t i = 0; i < list->count; i++) {
+        (void)cluster_find(cluster, bytes_text(list->items[i]), true);
+    }
+}
+
+void
+learnt_adopt(struct cluster *cluster)
+{
+    if (!learnt.exists || cluster->now_us < cluster->adopt_at_us || cluster_is_reached(cluster)) {
+        return;
+    }
+    cluster->adopt_at_us = cluster->now_us + ADOPT_INTERVAL_US;
+    (void)pthread_mutex_lock(&learnt.mutex);
+    add_nodes(cluster, &learnt.endpoints);
+    if (cluster->logged_outage) { /* All other addresses have failed. */
+        add_nodes(cluster, &learnt.members);
+    }
+    (void)pthread_mutex_unlock(&learnt.mutex);
+}
+
+void
+guide_list_endpoints(struct guide_addresses *out)
+{
+    (void)pthread_mutex_lock(&learnt.mutex);
+    *out = learnt.endpoints;
+    (void)pthread_mutex_unlock(&learnt.mutex);
+}
+
+uint64_t
+guide_epoch(void)
+{
+    return learnt.epoch;
+}

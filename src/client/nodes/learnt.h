@@ -1,0 +1,16 @@
+/*
+ * learnt: the addresses that the guide (client/guide.h) shares with all clients of its process.
+ *
+ * Thread: the I/O thread of any client.
+ */
+#ifndef CLIENT_NODES_LEARNT_H
+#define CLIENT_NODES_LEARNT_H
+
+#include "nodes/cluster.h"
+
+/* If the client is the guide, records its addresses after an accepted answer to hello. */
+void learnt_publish(const struct cluster *cluster, const struct wire_hello *hello);
+/* If the client has no connection, adds the guide's addresses to its nodes. */
+void learnt_adopt(struct cluster *cluster);
+
+#endif

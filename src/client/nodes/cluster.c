@@ -101,7 +101,7 @@ choose_node(struct cluster *cluster, const char *address, bool wants_leader)
         if (node->state != NODE_READY) {
             continue;
         }
-        if (cluster->now_us >= node->suspect_until_us) {
+        if (cluster->now_us >= node->suspect_until_us && !cluster_is_cut_off(node)) {
             return node;
         }
         suspect = node;

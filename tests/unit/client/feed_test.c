@@ -432,6 +432,34 @@ leaves_it_even_if_the_leader_is_unreachable(void **state)
     leave_a_node_that_is_cut_off(false);
 }
 
+/* The relay reads the feed in pages, without a subscription. */
+static void
+pages_leave_a_node_that_is_cut_off(void **state)
+{
+    (void)state;
+    const struct qo_request read = {.method = QO_METHOD_FEED_READ, .from_seq = 1};
+    world_open(2, (struct qo_options){0});
+    while (world.hellos < 2) {
+        world_turn(10);
+    }
+    int64_t until_us = clock_monotonic_us() + INT64_C(60000000);
+    for (uint32_t pages = 0, alone = 0;; pages++) {
+        struct test_call *call = start_call(&read);
+        struct arrival *page = peer_next();
+        world_turn(50);
+        peer_error(page, QO_NOT_FOUND);
+        (void)result_of_call(call);
+        if (pages == 1) { /* The client has read both answers to hello. */
+            alone = page->node;
+            world.nodes[alone].alone = true;
+            world.leader = world.nodes[1 - alone].address;
+        } else if (pages > 1 && page->node != alone) {
+            return;
+        }
+        assert_true(clock_monotonic_us() < until_us);
+    }
+}
+
 static void
 sends_its_resources(void **state)
 {
@@ -527,6 +555,7 @@ main(void)
         cmocka_unit_test(can_be_closed_in_its_callback),
         cmocka_unit_test(retries_after_a_temporary_error),
         cmocka_unit_test(leaves_a_node_that_is_cut_off),
+        cmocka_unit_test(pages_leave_a_node_that_is_cut_off),
         cmocka_unit_test(leaves_it_even_if_the_leader_is_unreachable),
         cmocka_unit_test(sends_its_filter_and_rejects_an_invalid_one),
         cmocka_unit_test(sends_its_resources),

@@ -68,7 +68,9 @@ class Service:
                 status = self.process.wait(int(self.unit.get("TimeoutStopSec", 90)))
             except subprocess.TimeoutExpired:
                 journal.fail(Rule.RESUMES, f"{self} does not stop")
-            if status not in (0, -signal.SIGTERM, *self.expected) and not self.was_killed:
+            # The status of a worker of quorderctl reports the failures of its whole life.
+            is_excused = self.was_killed or (status > 0 and journal.faults and "--exec" in self.process.args)
+            if status not in (0, -signal.SIGTERM, *self.expected) and not is_excused:
                 journal.report(Rule.SURPRISE, f"{self} has stopped with status {status}", self.tail())
             self.clean_up()
 

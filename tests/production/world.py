@@ -38,6 +38,8 @@ class World:
         self.growth.check_levels()
         journal.expect_effect(self.shop.companies.exports, "spans at the collector")
         with self.shop.closed():
-            journal.begin_fault()
+            for worker in self.shop.workers:
+                worker.stop()
+            journal.begin_fault()  # Streams and alerts notice the end.
             for service in (*self.site.clients, *self.site.network.services()):
                 service.stop()  # Sanitizers report leaks now.

@@ -75,7 +75,7 @@ class Shop:
         self.q = site.client("shop")
         self.receive_goods(FIRST_STOCK)
         self.workers = self.start_workers()
-        self.customers = [Customer(site, f"c-{n}", n % 2 == 0) for n in range(CUSTOMERS)]
+        self.customers = [Customer(site, number) for number in range(CUSTOMERS)]
         journal.repeat(self.admit_customer, 1 / SALES_PER_SECOND)
         journal.repeat(self.leave_carts, 1)
         journal.repeat(self.work_at_desk, 1)

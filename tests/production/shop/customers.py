@@ -8,19 +8,20 @@ from harness.websocket import WebSocket
 from production import journal
 from production.shop import web
 
-JWT_SECONDS = 30
+JWT_SECONDS = (30, 3600)  # The expiry of a short one would also end a stream that hangs.
 
 
 class Customer:
-    def __init__(self, site, name, prefers_websocket):
-        self.site, self.name, self.prefers_websocket = site, name, prefers_websocket
+    def __init__(self, site, number):
+        self.site, self.name, self.prefers_websocket = site, f"c-{number}", number % 2 == 0
+        self.jwt_seconds = JWT_SECONDS[number // 2 % 2]
         self.server = web.Server(f"{site.proxy.ip}:443", site.tls)
         self.orders, self.position, self.lost_positions = {}, "", 0
         journal.repeat(self.follow, 0.5)
 
     def jwt(self):
         return self.site.provider.token(sub=self.name, kind="customer",
-                                        exp=int(self.site.clock.now()) + JWT_SECONDS)
+                                        exp=int(self.site.clock.now()) + self.jwt_seconds)
 
     def cancel(self, order):
         """Returns whether the order was cancelled."""

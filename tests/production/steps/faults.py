@@ -90,12 +90,14 @@ def cut_link(world, rng):
         world.alerts.require_one("a follower cannot reach the leader")
 
 
-def cut_gateway(world, rng):
-    """Cut one of the gateways for owners off from the nodes."""
+def cut_gateway(world, _):
+    """Cut each gateway for owners off from the nodes, one after the other."""
     journal.begin_fault()
-    with world.site.network.cut([choose(rng, world.site.owner_gateways).host], world.site.members):
-        world.require_progress()
-        world.alerts.require_one("a gateway is cut off")
+    for gateway in world.site.owner_gateways:
+        world.alerts.require_none()
+        with world.site.network.cut([gateway.host], world.site.members):
+            world.require_progress()
+            world.alerts.require_one("a gateway is cut off")
 
 
 def outage(world, _):

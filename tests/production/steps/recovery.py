@@ -121,8 +121,11 @@ def recover(world, rng):
         site.vault.run("rm -r /srv/quorder/*")
         for service in site.clients:
             site.configure(service)
-            service.start()
+            if "consumer run" not in service.unit["ExecStart"]:
+                service.start()
         world.shop.restart_backend()
+    for worker in world.shop.workers:
+        worker.start()
     routine.add_voter(site)
     routine.add_voter(site)
     site.standbys.append(site.join(site.add_node_host(), "--standby"))

@@ -108,6 +108,7 @@ def run(options, directory, begun):
         if not journal.findings:
             journal.note("the last checks")
             world.finish()
+        if not journal.findings:
             journal.note(f"passed: {len(begun)} steps, {world.site.clock.day} nights, "
                          f"{len(world.shop.sales)} sales")
 

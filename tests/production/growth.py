@@ -12,7 +12,7 @@ from production.deployment import BACKUP_DAYS
 from production.journal import Rule
 
 SAMPLE_SECONDS, SAMPLES_MIN = 2, 45
-# Between the first third of a series and the last one, the median may grow by this factor and this amount.
+# Between the first third of a series and the last one, a measure may grow by this factor and this amount.
 LIMITS = {"bytes of memory": (1.5, 64 << 20), "descriptors": (1.25, 24), "bytes of files": (2, 64 << 20),
           "files": (2, 50), "ms of CPU for a sale": (2, 5)}
 VALUES_SEARCHED = 300
@@ -21,11 +21,11 @@ DAYS_IN_MEMBERS, DAYS_IN_BACKUP = 1, 2 + BACKUP_DAYS
 
 
 def has_grown(measure, series):
-    """Returns the medians of the first and the last third if they exceed the limit."""
-    if len(series) < SAMPLES_MIN:
-        return None
+    """Returns a high value of the first third and a low one of the last, if they exceed the limit. A costly
+    step raises only some values."""
     factor, amount = LIMITS[measure]
-    first, last = statistics.median(series[:len(series) // 3]), statistics.median(series[-len(series) // 3:])
+    first = statistics.quantiles(series[:len(series) // 3])[-1]
+    last = statistics.quantiles(series[-len(series) // 3:])[0]
     return (first, last) if last > first * factor + amount else None
 
 
@@ -64,15 +64,18 @@ class Growth:
         sales = len(self.shop.sales)
         cpu_before, sales_before = self.counters.get(pid, (cpu_ms, sales))
         self.counters[pid] = cpu_ms, sales
-        if sales > sales_before:
+        if sales > sales_before and not journal.has_fault():
             self.series[name, "ms of CPU for a sale"].append((cpu_ms - cpu_before) / (sales - sales_before))
 
     def check_levels(self):
+        with open(self.site.network.directory / "levels.log", "w") as log:
+            for (name, measure), series in list(self.series.items()):
+                print(f"{measure} of {name}:", *map(round, series), file=log)
         long_series = {key: series for key, series in list(self.series.items()) if len(series) >= SAMPLES_MIN}
         journal.note(f"{len(long_series)} series of measurements are long enough to show growth")
         for (name, measure), series in long_series.items():
-            if medians := has_grown(measure, series):
-                journal.report(Rule.LEVEL, f"the {measure} of {name} grow", "from %.0f to %.0f" % medians)
+            if values := has_grown(measure, series):
+                journal.report(Rule.LEVEL, f"the {measure} of {name} grow", "from %.0f to %.0f" % values)
 
     def find_overdue(self):
         """Notes which addresses are erased. An unpaid sale can end a day after it began."""

@@ -4,7 +4,7 @@ import random
 
 from production import books, journal, progress
 from production.alerts import Alerts
-from production.deployment import Deployment
+from production.deployment import Deployment, node
 from production.growth import Growth
 from production.shop.business import Shop
 
@@ -41,5 +41,5 @@ class World:
             for worker in self.shop.workers:
                 worker.stop()
             journal.begin_fault()  # Streams and alerts notice the end.
-            for service in (*self.site.clients, *self.site.network.services()):
+            for service in (*self.site.clients, *map(node, self.site.members)):
                 service.stop()  # Sanitizers report leaks now.

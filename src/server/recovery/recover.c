@@ -100,7 +100,7 @@ check_drill_id(const struct recovery *recovery, const char *cluster_id, char *wh
     if (strcmp(cluster_id, recovery->original.cluster_id) != 0) {
         return true;
     }
-    (void)snprintf(why_out, CONSENSUS_TEXT_MAX, "--drill needs --cluster with another id than %s",
+    (void)snprintf(why_out, CONSENSUS_TEXT_MAX, "--drill needs --cluster with an id other than %s",
                    cluster_id);
     return false;
 }
@@ -183,6 +183,24 @@ print_cluster_id(const char *old_id, const char *new_id)
         (void)printf("The cluster's id is now %s. Restart all clients, gateways and relays with\n"
                      "QUORDER_CLUSTER=%s, and give backups a new directory.\n",
                      new_id, new_id);
+    }
+}
+
+/* Ends the output of --look. */
+static void
+print_advice(const struct recovery *recovery, bool was_drill)
+{
+    if (recovery->identity.recovered && recovery->identity.epoch == 0 && !was_drill) {
+        (void)printf("THIS DIRECTORY IS ALREADY RECOVERED, and starting it can stop the members of "
+                     "cluster %s.\nTo keep them, move it away, and let the host join again.\n",
+                     recovery->original.cluster_id);
+    } else if (recovery->was_removed) {
+        (void)printf("This directory has the file `removed`, so a recovery gives only a copy to "
+                     "read.\nTo undo a mistaken recovery, see "
+                     "docs/operate/runbooks/no-majority.md first.\n");
+    } else if (!recovery->is_drill) {
+        (void)printf("Recover the member whose log ends with the highest term, and among equal "
+                     "terms with the highest entry.\n");
     }
 }
 
@@ -281,13 +299,13 @@ recover_opened(struct recovery *recovery, const struct recover_options *options,
                  " of term %" PRIu64 ".\n",
                  identity->node_id, identity->cluster_id, recovery->last_index,
                  recovery->last_term);
+    bool was_drill = recovery->is_drill;
     recovery->is_drill = decide_drill(recovery, options);
     if (options->until != 0) {
         print_dropped(recovery, kept, options->look);
     }
     if (options->look) {
-        (void)printf("Recover the member whose log ends with the highest term, and among equal "
-                     "terms with the highest entry.\n");
+        print_advice(recovery, was_drill);
         return true;
     }
     if (!change_directory(recovery, kept, cluster_id, why_out)) {

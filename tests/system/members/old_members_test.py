@@ -79,6 +79,7 @@ class Mistaken(Region):
         self.quorderd(3, "recover")
         for n in 1, 2:
             self.start(n)
+        self.assertIn("ALREADY RECOVERED", self.quorderd(3, "recover", "--look"))
         for words, reason in ((), "secret_missing"), (("--secret-file", other), "secret_wrong"):
             self.cluster.run_joined(3, *words)
             for n in 1, 2:
@@ -92,6 +93,7 @@ class Mistaken(Region):
             self.assertEqual(self.cluster.processes[n].wait(harness.HANG), harness.REMOVED)
 
         self.cluster.kill(3)  # The way forward, from no-majority.md.
+        self.assertIn("only a copy to read", self.quorderd(1, "recover", "--look"))
         (self.cluster.data(1) / "removed").unlink()
         self.assertIn("NEVER START", self.quorderd(1, "recover"))
         self.start(1)

@@ -68,6 +68,17 @@ class Epochs(Followed):
                 self.assertEqual(set(directory.iterdir()), files)
 
 
+class Renamed(Followed):
+    def test_a_directory_of_the_old_id(self):
+        self.assertEqual(self.ctl("backup", "create", f"{self.backups}/").stderr.count("warning"), 0)
+        self.cluster.kill(1)
+        harness.output([harness.SERVER, "recover", "--data", self.cluster.data(1), "--cluster", "renamed"])
+        self.cluster.run_joined(1)
+        self.cluster.leader()
+        for _ in range(2):
+            self.assertRegex(self.ctl("backup", "create", self.backups).stderr, "warning: .* give each")
+
+
 class Quiet(Followed):
     make_cluster = harness.TemporaryNode
 

@@ -160,6 +160,25 @@ sync_parent(const char *path)
     return directory_sync(dirname(parent));
 }
 
+/* Only warns, because each file can still be restored by its name. */
+static void
+warn_of_other_cluster(const char *directory, const char *cluster_id)
+{
+    struct series series;
+    char why[ARCHIVE_WHY_MAX];
+    if (!series_open(directory, &series, why)) {
+        fprintf(stderr, "quorderctl: warning: %s.\n", why);
+        return;
+    }
+    if (series.cluster_id[0] != '\0' && strcmp(series.cluster_id, cluster_id) != 0) {
+        fprintf(stderr,
+                "quorderctl: warning: %s also has backups of cluster %s, so `verify` and `restore` "
+                "will reject it: give each cluster a directory.\n",
+                directory, series.cluster_id);
+    }
+    series_close(&series);
+}
+
 /* Gives the complete file its final name. Makes its content and its name durable. */
 static bool
 finish_target(struct target *target, const struct manifest *manifest)
@@ -169,6 +188,9 @@ finish_target(struct target *target, const struct manifest *manifest)
         !series_accepts(target->path, manifest->cluster_id, manifest->epoch, why)) {
         fprintf(stderr, "quorderctl: %s.\n", why);
         return false;
+    }
+    if (is_directory(target->path)) {
+        warn_of_other_cluster(target->path, manifest->cluster_id);
     }
     bool has_name = !is_directory(target->path) || make_name(target, manifest);
     return (has_name && fsync(target->fd) == 0 && rename(target->part, target->path) == 0 &&

@@ -298,7 +298,8 @@ print_warnings(const struct ctl *ctl, const struct sum *sum)
             sum->unmarked == 1 ? "its machine marks" : "their machine marks");
     } else if (sum->forgotten > 0 && json_array_size(sum->erased) == 0 && !sum->lacks_details) {
         fprintf(stderr, "Warning: no attribute is erased, because no `personal` attribute has a "
-                        "value in the ended orders or in their history.\n");
+                        "value in the ended orders or in their history. They may have been "
+                        "forgotten before.\n");
     }
     if (sum->waiting > 0 && ctl->format == FORMAT_TABLE) {
         fprintf(stderr, "The orders counted as waiting are still live and keep all their data; "

@@ -12,7 +12,7 @@ from harness import ROOT, jvm, needs
 
 COMPAT = ROOT / "tests/compat"
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.slow_sanitized]
 
 
 # The sets use the same fixed ports. This works because one worker runs all functions of a file.

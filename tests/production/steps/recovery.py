@@ -3,6 +3,7 @@
 import contextlib
 import secrets
 import shutil
+from concurrent import futures
 
 import quorder
 
@@ -115,8 +116,8 @@ def recover(world, rng):
         for host in lost:
             site.retire(host)
         site.voters, site.standbys, site.cluster = [survivor], [], f"orders-eu-{world.shop.losses + 2}"
-        for service in site.clients:
-            service.stop()
+        with futures.ThreadPoolExecutor(len(site.clients)) as pool:  # Each waits for its last calls.
+            list(pool.map(lambda service: service.stop(), site.clients))
         run_recover(site, survivor, site.cluster)
         site.vault.run("rm -r /srv/quorder/*")
         for service in site.clients:

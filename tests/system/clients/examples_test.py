@@ -9,6 +9,8 @@ import pathlib
 import shlex
 import threading
 
+import pytest
+
 import harness
 from harness import scale
 
@@ -20,6 +22,7 @@ def run(line, **more):
     return done.stdout
 
 
+@pytest.mark.slow_sanitized
 class Examples(harness.Test):
     machines = (harness.TOGGLE,)
 

@@ -11,6 +11,8 @@ import signal
 import socket
 import sys
 
+import pytest
+
 import harness
 from harness import HANG, ROOT
 
@@ -72,6 +74,7 @@ def kill_with_workers(process):
         process.wait()
 
 
+@pytest.mark.slow_sanitized
 class Servers(harness.Test):
     nodes = 1
     machines = (harness.TOGGLE,)

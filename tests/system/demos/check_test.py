@@ -6,8 +6,12 @@ Method: run cluster/demo. The deliberate mistake is a new idempotency key for ea
 import socket
 import unittest
 
+import pytest
+
 import harness
 from system.demos.demo import DEMOS, Demo
+
+pytestmark = pytest.mark.slow_sanitized
 
 
 class Agreement(unittest.TestCase):

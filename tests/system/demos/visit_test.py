@@ -17,7 +17,7 @@ from harness import CTL, HANG, eventually, run
 from harness.browser import Browser, Loading
 from system.demos.demo import Demo
 
-pytestmark = pytest.mark.needs("chromium")
+pytestmark = [pytest.mark.needs("chromium"), pytest.mark.slow_sanitized]
 
 
 class Visit(unittest.TestCase):

@@ -27,6 +27,7 @@ def install():
 
 
 @pytest.mark.slow
+@pytest.mark.slow_sanitized
 class Login(page.PageTest):
     @classmethod
     def setUpClass(cls):

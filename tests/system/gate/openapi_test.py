@@ -57,6 +57,7 @@ def install():
 
 @unittest.skipUnless(shutil.which("npm"), "npm is not installed")
 @pytest.mark.slow
+@pytest.mark.slow_sanitized
 class OpenApi(gate.GateTest):
     @classmethod
     def setUpClass(cls):

@@ -66,6 +66,7 @@ INTERCEPT = """{
 
 
 @pytest.mark.slow
+@pytest.mark.slow_sanitized
 class Refund(page.PageTest):
     @classmethod
     def setUpClass(cls):

@@ -13,6 +13,8 @@ import unittest
 
 import yaml
 
+import pytest
+
 import harness
 import operations
 from description import ROOT
@@ -40,6 +42,7 @@ def dead_links(top):
     return found
 
 
+@pytest.mark.slow_sanitized
 class Pages(unittest.TestCase):
     maxDiff = None
 
@@ -61,6 +64,7 @@ class Pages(unittest.TestCase):
         self.assertEqual(explained, sorted(operations.logged_events()))
 
 
+@pytest.mark.slow_sanitized
 class Installed(unittest.TestCase):
     maxDiff = None
 

@@ -92,6 +92,7 @@ def steps_of(page):
 
 
 @pytest.mark.slow
+@pytest.mark.slow_sanitized
 class Runbooks(unittest.TestCase):
     directory = None
 

@@ -14,6 +14,8 @@ import tempfile
 import threading
 import unittest
 
+import pytest
+
 import harness
 from harness import collector
 from harness import CTL
@@ -30,6 +32,7 @@ class Hook(http.server.BaseHTTPRequestHandler):
         self.end_headers()
 
 
+@pytest.mark.slow_sanitized
 class Secured(unittest.TestCase):
     def setUp(self):
         self.directory = pathlib.Path(tempfile.mkdtemp())

@@ -17,6 +17,7 @@ import harness
 
 
 @pytest.mark.slow
+@pytest.mark.slow_sanitized
 class Samples(unittest.TestCase):
     @classmethod
     def setUpClass(cls):

@@ -100,7 +100,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def redeem_code(self, form):
         query, tokens = self.server.codes.pop(form["code"], ({}, None))
         challenge = encode(hashlib.sha256(form["code_verifier"].encode()).digest())
-        is_right = tokens and (challenge, form["redirect_uri"], form["client_id"]) == (
+        is_right = tokens and (challenge, form.get("redirect_uri"), form["client_id"]) == (
             query["code_challenge"], query["redirect_uri"], query["client_id"])
         return tokens if is_right else None
 

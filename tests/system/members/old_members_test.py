@@ -127,7 +127,7 @@ class DeclaredDrill(Drills):
         self.quorderd(3, "recover", "--drill", status=2)
         self.assertIn("No member answers", self.quorderd(3, "recover", "--cluster", "drill"))
         for _ in range(2):
-            self.assertIn("another id", self.quorderd(3, "recover", "--drill", "--cluster", old, status=11))
+            self.assertIn("other than", self.quorderd(3, "recover", "--drill", "--cluster", old, status=11))
             self.assertIn("No member was asked", self.quorderd(3, "recover", "--drill", "--cluster", "drill"))
         self.assert_harmless(3, [1, 2])
 

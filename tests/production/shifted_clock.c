@@ -37,30 +37,30 @@ shift_s(void)
 }
 
 int
-clock_gettime(clockid_t clock, struct timespec *now)
+clock_gettime(clockid_t clock_id, struct timespec *tp)
 {
-    int result = (int)syscall(SYS_clock_gettime, clock, now);
-    if (result == 0 && clock == CLOCK_REALTIME) {
-        now->tv_sec += shift_s();
+    int result = (int)syscall(SYS_clock_gettime, clock_id, tp);
+    if (result == 0 && clock_id == CLOCK_REALTIME) {
+        tp->tv_sec += shift_s();
     }
     return result;
 }
 
 int
-gettimeofday(struct timeval *restrict now, void *restrict zone)
+gettimeofday(struct timeval *restrict tv, void *restrict tz)
 {
-    int result = (int)syscall(SYS_gettimeofday, now, zone);
-    now->tv_sec += shift_s();
+    int result = (int)syscall(SYS_gettimeofday, tv, tz);
+    tv->tv_sec += shift_s();
     return result;
 }
 
 time_t
-time(time_t *now_out)
+time(time_t *timer)
 {
     struct timespec now = {0};
     (void)clock_gettime(CLOCK_REALTIME, &now);
-    if (now_out != NULL) {
-        *now_out = now.tv_sec;
+    if (timer != NULL) {
+        *timer = now.tv_sec;
     }
     return now.tv_sec;
 }
@@ -68,12 +68,12 @@ time(time_t *now_out)
 /* RocksDB waits until a time of the wall clock, which the kernel would reach days later. A
  * condition does not reveal its clock, but the size of the time does. */
 int
-pthread_cond_timedwait(pthread_cond_t *restrict condition, pthread_mutex_t *restrict mutex,
-                       const struct timespec *restrict until)
+pthread_cond_timedwait(pthread_cond_t *restrict cond, pthread_mutex_t *restrict mutex,
+                       const struct timespec *restrict abstime)
 {
-    if (until->tv_sec < UPTIME_MAX_S) {
-        return pthread_cond_clockwait(condition, mutex, CLOCK_MONOTONIC, until);
+    if (abstime->tv_sec < UPTIME_MAX_S) {
+        return pthread_cond_clockwait(cond, mutex, CLOCK_MONOTONIC, abstime);
     }
-    struct timespec real = {until->tv_sec - shift_s(), until->tv_nsec};
-    return pthread_cond_clockwait(condition, mutex, CLOCK_REALTIME, &real);
+    struct timespec real = {abstime->tv_sec - shift_s(), abstime->tv_nsec};
+    return pthread_cond_clockwait(cond, mutex, CLOCK_REALTIME, &real);
 }

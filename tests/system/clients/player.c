@@ -651,5 +651,8 @@ main(int argc, char **argv)
     }
     free(line);
     qo_client_close(client);
+    /* exit() flushes without waiting for a consumer's thread, and would repeat its last answer. */
+    flockfile(stdout);
+    funlockfile(stdout);
     return 0;
 }

@@ -423,7 +423,8 @@ class RabbitMQ(Common, incoming.RabbitMQ, relay.Test):
         eventually(lambda: (running.metric("rejected_events_total") or 0) >= 3, what="repeats")
         self.assertEqual(set(self.received_orders("healthy")), {"jam-first"})
         self.wait_for_reason("jam", "The relay .* a queue may be full")
-        self.call("order.forget", id="jam-first", reason="request 7")
+        self.call("order.transition", id="jam-first", event="send")  # A live order would keep its data.
+        self.assertEqual(self.call("order.forget", id="jam-first", reason="request 7")["forgotten"], 1)
         count = len(self.broker.read("healthy"))
         with self.broker.channel() as channel:
             channel.queue_delete("jam")

@@ -2,7 +2,7 @@ qo_module(apply
     SOURCES
         apply.c digest.c entry.c light.c trial.c
         cache/cache.c cache/overlay.c cache/read_ahead.c cache/warm.c
-        cluster/access.c cluster/audit.c cluster/level.c cluster/member.c
+        cluster/access.c cluster/audit.c cluster/level.c cluster/member.c cluster/pause.c
         consumers/command.c consumers/consumer.c consumers/done.c consumers/errors.c consumers/lease.c
         consumers/options.c consumers/parked.c consumers/removal.c consumers/rows.c
         orders/change.c orders/decide.c orders/effects.c orders/events.c orders/group.c orders/indexes.c

@@ -39,6 +39,7 @@ apply_open(struct store *store, const struct apply_options *options)
     apply->audits[AUDIT_CAPACITIES] = store_last_audit(store, AUDIT_CAPACITIES);
     apply->digest_base = store_get_digest_base(store);
     apply->cuts = store_cuts(store);
+    apply->pause = store_pause(store);
     store_get_members(store, &apply->members);
     store_get_keep(store, &apply->keep);
     if (apply->applied.level == 0) { /* A new store. */
@@ -250,6 +251,9 @@ command_decide(struct apply *apply, uint32_t number, const struct prepared_comma
     case COMMAND_FORGET:
         forget_execute(apply, number, &prepared->command, result);
         break;
+    case COMMAND_PAUSE:
+        pause_execute(apply, number, &prepared->command, result);
+        break;
     }
 }
 
@@ -373,6 +377,7 @@ apply_execute(struct apply *apply, uint64_t index, uint64_t term, struct bytes e
         apply->applied.time = header->time;
     }
     apply->applied.entry_index = index;
+    apply->entry_term = term;
     trail_begin(apply, index);
     if (header->cut_tag == 0 || header->cut_tag == apply_cut_tag(apply)) {
         commands_execute(apply, prepared, results_out);

@@ -128,6 +128,9 @@ static const struct field level_table[] = {
     FIELD(command, U8, level),
     FIELD(command, LE32, ends_epoch),
 };
+static const struct field pause_table[] = {
+    FIELD(command, FLAG, resumes),
+};
 static const struct field member_table[] = {
     FIELD(command, U8, member_change),
     FIELD(command, LE32, member),
@@ -187,6 +190,7 @@ static const struct fields command_fields[] = {
     [COMMAND_FORGET] = FIELDS(forget_table),
     [COMMAND_KEEP] = FIELDS(keep_table),
     [COMMAND_CONSUMER] = FIELDS(consumer_table),
+    [COMMAND_PAUSE] = FIELDS(pause_table),
 };
 
 /* -- Validity: encoders assert it, decoders check it --------------------------------------- */
@@ -390,6 +394,8 @@ command_valid(const struct command *command)
         return consumer_valid(command);
     case COMMAND_KEEP:
         return keep_valid(command->keep);
+    case COMMAND_PAUSE:
+        return true;
     }
     return false;
 }

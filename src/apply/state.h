@@ -199,7 +199,9 @@ struct apply {
     struct refused_ids *refused_ids; /* NULL until it is needed. */
     /* The serial number of the last stored audit record of each series. */
     uint64_t audits[AUDIT_SERIES];
-    uint64_t cuts; /* The number of entries that were ever cut. */
+    uint64_t cuts;       /* The number of entries that were ever cut. */
+    uint64_t pause;      /* As in store_put_pause(). */
+    uint64_t entry_term; /* The term of the current entry. */
     /* The cost since the start (cost.h), and the cost above which the current group is refused. */
     struct machine_budget cost;
 
@@ -274,6 +276,7 @@ enum trail_code {
      * new hold, the hold's seq; for a released hold, 0. */
     TRAIL_KEPT = 30,
     TRAIL_CUT = 40, /* This command and the later ones are not executed. Value: all cuts so far. */
+    TRAIL_PAUSE = 41, /* Value: 1 if the command resumes the timeouts. */
 };
 void trail_begin(struct apply *apply, uint64_t index);
 void trail_add(struct apply *apply, uint32_t command, uint32_t operation, uint32_t code,

@@ -398,6 +398,7 @@ entry_executed(void *context, const struct executed *executed)
     view->time = executed->time;
     set_epoch(engine, executed->epoch);
     view->level = executed->level;
+    view->timeouts_paused = executed->is_paused;
     view->digest = executed->digest;
     engine->counts.cache_hits = executed->counters.cache_hits;
     engine->counts.cache_misses = executed->counters.cache_misses;
@@ -526,6 +527,7 @@ engine_open(struct engine *engine, struct consensus *consensus, struct store *st
         .seq = point->seq,
         .time = point->time,
         .level = point->level == 0 ? LEVEL_1 : point->level,
+        .timeouts_paused = store_pause(store) != 0,
         .digest = point->digest,
     };
     set_epoch(engine, point->entry_index == 0 ? (uint32_t)engine->identity->epoch : point->epoch);

@@ -61,6 +61,7 @@ execute_item(struct executor *executor, struct item *item)
         .time = applied->time,
         .epoch = applied->epoch,
         .level = applied->level,
+        .is_paused = apply_is_paused(executor->apply),
         .cut_tag = apply_cut_tag(executor->apply),
         .results = &item->results,
         .digest = applied->digest,

@@ -37,6 +37,7 @@ struct executed {
     int64_t time;
     uint32_t epoch;
     uint8_t level;
+    bool is_paused;   /* See apply_is_paused(). */
     uint16_t cut_tag; /* See apply_cut_tag(). */
     const struct apply_results *results;
     /* Running hashes with which members compare their states. `digest` covers the outcomes of all

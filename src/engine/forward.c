@@ -430,6 +430,9 @@ link_changed(void *context, uint32_t member, bool up)
     follower->unlinked = !up;
     if (up) {
         forward->next_offer_us = 0;
+        if (engine->client.linked != NULL) {
+            engine->client.linked(engine->client.context, member);
+        }
         return;
     }
     buf_clear(&follower->parcel);

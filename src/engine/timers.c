@@ -14,6 +14,7 @@ struct timers {
     /* Where the next scan starts. Reset when the leadership changes. */
     struct deadline_place place;
     struct pauses pauses;
+    bool delayed; /* See engine_delay_timeouts(). */
 
     /* `busy` is true during a scan, and until the timers that it has found are executed. The fields
      * below are valid during this time. */
@@ -48,6 +49,18 @@ timers_leadership(struct engine *engine)
     timers->inherited_index = consensus_delivered(engine->consensus);
     timers->place = (struct deadline_place){0};
     timers->next_us = 0;
+}
+
+void
+engine_delay_timeouts(struct engine *engine, bool delayed)
+{
+    engine->timers->delayed = delayed;
+}
+
+static bool
+must_wait(const struct engine *engine)
+{
+    return engine->view.timeouts_paused || engine->timers->delayed || engine->disk_low;
 }
 
 /* -- Scans ------------------------------------------------------------------------------------ */
@@ -138,7 +151,7 @@ scan_done(struct host_work *work)
     }
     uint32_t count = timers->rows_count;
     if (count == 0 || !engine->view.ready || timers->busy_reign != timers->reign ||
-        engine->disk_low) {
+        must_wait(engine)) {
         timers->busy = false;
         if (count == 0) {
             advance_place(timers);
@@ -167,7 +180,7 @@ timers_tick(struct engine *engine)
     struct timers *timers = engine->timers;
     int64_t now_us = engine_now_us(engine);
     if (!engine->view.ready || engine_applied_index(engine) < timers->inherited_index ||
-        timers->busy || now_us < timers->next_us) {
+        timers->busy || now_us < timers->next_us || must_wait(engine)) {
         return;
     }
     timers->busy = true;
@@ -207,7 +220,7 @@ next_deadline(struct engine *engine, int64_t now, int64_t limit)
     struct store_deadline row = {.deadline = limit};
     uint32_t count = 0;
     (void)now;
-    while (count == 0 && deadline_place_before(place, end)) {
+    while (count == 0 && !must_wait(engine) && deadline_place_before(place, end)) {
         count = store_scan_deadlines(engine->store, place, limit, &timers->arena, &row, 1, &place);
     }
     return row.deadline;

@@ -37,7 +37,7 @@ static const char help_text[] =
     "      settings.\n"
     "  quorderd --data DIR [--config FILE] [--SETTING VALUE ...]\n"
     "      Run a node whose directory was created by init, join or restore.\n"
-    "  quorderd recover --data DIR [--cluster ID] [--until @ENTRY] [--look] [--drill]\n"
+    "  quorderd recover --data DIR [--cluster ID] [--until @ENTRY] [--look] [--drill] [--paused]\n"
     "      Turn a stopped member into a cluster of one, after the loss of the majority, or if an\n"
     "      entry stops every node. Data that only the other members had is gone, and they stop\n"
     "      when they reach this one. --cluster gives the cluster a new id, so that clients can\n"
@@ -45,16 +45,18 @@ static const char help_text[] =
     "      If the members still have a leader, the recovery is a drill, which stops none of them.\n"
     "      --drill makes it one without asking them, and needs a new --cluster. --look only shows\n"
     "      their answer, where the log ends, and the commands that --until would drop.\n"
+    "      With --paused, no timeout fires until `quorderctl timeouts resume`.\n"
     "  quorderd rebuild --data DIR\n"
     "      Let a member replace its damaged store (exit status 13): at the next start it fetches\n"
     "      the state of another member.\n"
     "  quorderd restore --from PATH --data DIR --id N --member N=HOST:PORT ... [--cluster ID]\n"
-    "          [--until TIME|SEQ|@ENTRY] [--drop-tokens] [--memory-bytes BYTES]\n"
+    "          [--until TIME|SEQ|@ENTRY] [--drop-tokens] [--paused] [--memory-bytes BYTES]\n"
     "      Create a member of a new cluster from a backup (quorderctl backup). Run it once for\n"
     "      each member, on its host, with the same --member list. --until restores the state\n"
     "      after the events up to a time or an event, and needs a directory that was written by\n"
     "      `backup follow`. Events of one step, like those of an atomic batch, stay together.\n"
     "      --drop-tokens removes the tokens of all principals, which may include revoked ones.\n"
+    "      With --paused, no timeout fires until `quorderctl timeouts resume`.\n"
     "  quorderd check-config FILE\n"
     "      Check a configuration file.\n"
     "\n"
@@ -93,7 +95,7 @@ static const struct option options[] = {
     {"from", required_argument, NULL, 'f'},    {"standby", no_argument, NULL, 'y'},
     {"no-start", no_argument, NULL, 'n'},      {"look", no_argument, NULL, 'l'},
     {"until", required_argument, NULL, 'u'},   {"drop-tokens", no_argument, NULL, 'k'},
-    {"drill", no_argument, NULL, 'D'},
+    {"drill", no_argument, NULL, 'D'},         {"paused", no_argument, NULL, 'p'},
 };
 
 /* Counts through `options`, and then the settings. After them, the name is NULL. */
@@ -289,6 +291,9 @@ set_switch(struct arguments *arguments, int chosen)
     case 'D':
         arguments->drill = true;
         break;
+    case 'p':
+        arguments->paused = true;
+        break;
     default:
         exit(EXIT_USAGE); /* getopt has printed the error. */
     }
@@ -354,6 +359,12 @@ arguments_parse(struct arguments *arguments, int count, char **values)
     }
     if (arguments->drill && strcmp(values[0], "recover") != 0) {
         arguments_reject("--drill is for `quorderd recover`", NULL);
+    }
+    if (arguments->paused && strcmp(values[0], "recover") != 0 &&
+        strcmp(values[0], "restore") != 0) {
+        arguments_reject("--paused is for `quorderd recover` and `quorderd restore`; pause a "
+                         "running cluster with `quorderctl timeouts pause`",
+                         NULL);
     }
     check_dev_flags(arguments);
 }

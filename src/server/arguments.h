@@ -26,6 +26,7 @@ struct arguments {
     bool standby, no_start;     /* join */
     bool look, drill;           /* recover */
     struct restore_until until; /* recover, restore */
+    bool paused;                /* recover, restore */
     bool drop_tokens;           /* restore */
     /* The name of the last flag that gave a setting (config.h) other than --data and
      * --memory-bytes, or NULL. Commands that accept no settings use it in their error message. */

@@ -53,6 +53,7 @@
 #include "store/keep.h"
 #include "store/room.h"
 #include "testing/testing.h"
+#include "timeouts/outages.h"
 
 static const struct handler *const handlers[WIRE_METHODS_COUNT] = {
 #define X(method, ...) [method] = &method##_HANDLER,
@@ -99,6 +100,13 @@ on_flush(void *context)
 }
 
 static void
+on_linked(void *context, uint32_t member)
+{
+    (void)context;
+    outages_tell(&node, member);
+}
+
+static void
 on_parcel(void *context, uint32_t from, uint8_t kind, struct bytes body)
 {
     (void)context;
@@ -120,6 +128,9 @@ on_parcel(void *context, uint32_t from, uint8_t kind, struct bytes body)
         break;
     case PARCEL_CLEAN:
         cleans_parcel(&node, from, body);
+        break;
+    case PARCEL_OUTAGE:
+        outages_parcel(&node, body);
         break;
     default: /* Ignores kinds of messages that a later release has added. */
         break;
@@ -265,6 +276,7 @@ on_tick(uv_timer_t *timer)
 {
     int64_t now_us = node_now_us(&node);
     (void)timer;
+    outages_tick(&node, now_us);
     engine_tick(node.engine);
     wait_tick(&node, now_us);
     readers_expire(&node);
@@ -413,6 +425,7 @@ open_consensus(void)
     engine_options.client.behind = on_behind;
     engine_options.client.flush = on_flush;
     engine_options.client.parcel = on_parcel;
+    engine_options.client.linked = on_linked;
     node.engine = engine_make(&engine_options);
     node.view = engine_view(node.engine);
     const struct consensus_options options = {
@@ -482,6 +495,7 @@ open_store(void)
     node.reports = reports_open(&node);
     node.backups = backups_open(&node);
     node.cleans = cleans_open(&node);
+    node.outages = outages_open(&node);
 }
 
 void

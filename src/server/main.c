@@ -193,6 +193,7 @@ run_recover(int count, char **values)
         .until = arguments.until.index,
         .look = arguments.look,
         .drill = arguments.drill,
+        .paused = arguments.paused,
     };
     log_set_level(LOG_WARN);
     if (!recover_member(&options, why)) {
@@ -243,6 +244,7 @@ run_restore(int count, char **values)
     restore.until = arguments.until;
     restore.memory_bytes = arguments.config.node.memory_bytes;
     restore.drop_tokens = arguments.drop_tokens;
+    restore.paused = arguments.paused;
     restore.identity.shards = arguments.has_shards ? arguments.identity.shards : 0;
     check_parent(directory);
     log_set_level(LOG_WARN);

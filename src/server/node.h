@@ -36,6 +36,7 @@ struct node_options {
     bool tls_required;
     bool leads_last;
     struct engine_paused paused;
+    uint32_t timeout_grace_ms;
     /* Writes are rejected if fewer bytes are free on the disk. UINT64_MAX selects the default: 5 %
      * of the disk, at most 1 GiB. */
     uint64_t disk_reserve;
@@ -72,6 +73,7 @@ struct node {
     struct reports *reports;
     struct backups *backups;
     struct cleans *cleans;
+    struct outages *outages;
     const struct engine_view *view;
     const struct handler *const *handlers; /* Indexed by enum wire_method. */
     struct readers *readers;

@@ -141,6 +141,7 @@ enum meta_key {
     META_MEMBERS = 'R',
     META_LAST_IMPORTED = 'T', /* The seq of the last imported order. */
     META_REMOVED = 'U',       /* The time of the oldest removal whose data may still be in files. */
+    META_PAUSE = 'W',         /* See store_put_pause(). */
 };
 struct key key_meta(enum meta_key kind);
 

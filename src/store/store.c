@@ -160,6 +160,14 @@ store_adopt(struct store *store, const char *cluster_id)
 }
 
 void
+store_start_paused(struct store *store, uint64_t term)
+{
+    QO_PRE(term > 0);
+    store_put_pause(store, term);
+    rocks_write(store->rocks, &store->batch);
+}
+
+void
 store_close(struct store *store)
 {
     QO_PRE(atomic_load(&store->removal.views[0]) == 0 &&
@@ -368,6 +376,20 @@ uint64_t
 store_cuts(struct store *store)
 {
     struct key key = key_meta(META_CUTS);
+    return row_get_number(store->rocks, NULL, &key);
+}
+
+void
+store_put_pause(struct store *store, uint64_t term)
+{
+    struct key key = key_meta(META_PAUSE);
+    batch_put_number(&store->batch, &key, term);
+}
+
+uint64_t
+store_pause(struct store *store)
+{
+    struct key key = key_meta(META_PAUSE);
     return row_get_number(store->rocks, NULL, &key);
 }
 

@@ -147,6 +147,8 @@ static const struct field uptime_fields[] = {
     F("time_ahead_ms", NATURAL, time_ahead_ms),
     FIELD_OR_NONE(wire_status, "change", FIELD_OBJECT, change),
     FIELD_OR_NONE(wire_status, "older_tools", FIELD_OBJECT, older_tools),
+    FIELD_IF(wire_status, "timeouts_paused", FIELD_BOOLEAN, timeouts_paused, timeouts_paused,
+             FIELD_OMITTED),
 };
 static const struct field digest_fields[] = {
     F("index", NATURAL, digest_index),

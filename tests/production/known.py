@@ -2,7 +2,6 @@
 
 # Faults of this build. The repair of one removes its line.
 OPEN = {
-    "outage": "a new leader fires timeouts before the payments that the outage has delayed",
     "forgotten_hold": "a full disk refuses the release of a hold",
     "crash_loop": "no alert notices it",
     "cut_link": "no alert notices it",

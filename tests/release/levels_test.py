@@ -36,6 +36,7 @@ NEWER = (
     (101, "keep.hold", {"name": "archive"}),
     (101, "keep.status", {"machine": "table", "keep": "30d"}),
     (101, "keep.release", {"name": "archive"}),
+    (101, "timeouts.pause", {}),
 )
 
 

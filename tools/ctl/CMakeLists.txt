@@ -6,7 +6,7 @@ add_library(qo_ctl STATIC
     cli/option_table.c cli/output.c cli/pages.c cli/repeat.c
     cluster/access.c cluster/changes.c cluster/clean.c cluster/clock.c cluster/cluster.c
     cluster/connections.c cluster/health.c cluster/leader.c cluster/members.c cluster/older_tools.c
-    cluster/view.c
+    cluster/timeouts.c cluster/view.c
     consumers/consumers.c consumers/put.c consumers/reasons.c consumers/since.c
     diagrams/activity.c diagrams/diagram.c diagrams/labels.c diagrams/sketch.c diagrams/states.c
     diagrams/write.c

@@ -434,6 +434,14 @@ const struct command commands[] = {
      "All members must run the new release. Afterwards none can return to the old one.\n"
      "Warns of connected gateways and relays of older releases, as `cluster status` does.\n",
      run_cluster_upgrade},
+    {"timeouts", "pause", "", 0, 0, 0, "Pause the timeouts of all orders, for a longer repair.",
+     "  quorderctl timeouts pause\n\n"
+     "Deadlines do not move. Retention, erasure and the leases of consumers continue.\n",
+     run_timeouts_pause},
+    {"timeouts", "resume", "", 0, 0, 0, "End the pause of all timeouts.",
+     "  quorderctl timeouts resume\n\n"
+     "Overdue timeouts fire at once, so first let delayed events such as payments arrive.\n",
+     run_timeouts_resume},
     {"leader", "transfer", "[ID]", 0, 1, 0, "Transfer leadership to another member.",
      "  quorderctl leader transfer 2\n"
      "  quorderctl leader transfer       to the most up-to-date member\n\n"

@@ -92,6 +92,8 @@ int run_keep_clean(struct ctl *ctl);
 int run_cluster_status(struct ctl *ctl);
 int run_cluster_connections(struct ctl *ctl);
 int run_cluster_upgrade(struct ctl *ctl);
+int run_timeouts_pause(struct ctl *ctl);
+int run_timeouts_resume(struct ctl *ctl);
 int run_member_list(struct ctl *ctl);
 int run_member_remove(struct ctl *ctl);
 int run_member_promote(struct ctl *ctl);

@@ -1,5 +1,5 @@
 /*
- * cluster: principals, the audit log, members and the level.
+ * cluster: principals, the audit log, members, the level, and the pause of all timeouts.
  *
  * Thread: state.
  */
@@ -57,5 +57,12 @@ void level_execute(struct apply *apply, uint32_t number, const struct command *c
 
 void member_execute(struct apply *apply, uint32_t number, const struct command *command,
                     struct command_result *result);
+
+/* -- pause.c ---------------------------------------------------------------------------------- */
+
+void pause_execute(struct apply *apply, uint32_t number, const struct command *command,
+                   struct command_result *result);
+/* Resumes the timeouts. Returns whether that has changed something. */
+bool pause_end(struct apply *apply);
 
 #endif

@@ -42,6 +42,9 @@ level_execute(struct apply *apply, uint32_t number, const struct command *comman
     if (outcome->changed) {
         applied->level = command->level;
     }
+    if (command->ends_epoch == EPOCH_RESUMES) {
+        outcome->changed = pause_end(apply);
+    }
     if (command->ends_epoch == applied->epoch || command->ends_epoch == EPOCH_ANY) {
         applied->epoch = next_epoch(apply);
         /* The cluster was restored or recovered, so it may be a copy of a cluster that is still

@@ -51,6 +51,8 @@ var methods = map[string]methodRules{
 	"cluster.status":      {kindLocal, repeatNone},
 	"cluster.connections": {kindLocal, repeatNone},
 	"cluster.upgrade":     {kindWrite, repeatNone},
+	"timeouts.pause":      {kindWrite, repeatNone},
+	"timeouts.resume":     {kindWrite, repeatNone},
 	"member.change":       {kindWrite, repeatNone},
 	"member.join":         {kindWrite, repeatNone},
 	"leader.transfer":     {kindWrite, repeatNone},

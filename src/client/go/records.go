@@ -451,6 +451,8 @@ type Status struct {
 	// Up to 32 gateways and relays of earlier releases that are connected to this node. Needs the right
 	// `operate`.
 	OlderTools []OlderTool `json:"older_tools,omitempty"`
+	// True while all timeouts are paused; otherwise missing.
+	TimeoutsPaused bool `json:"timeouts_paused,omitempty"`
 }
 
 // OlderTool is a gateway or relay. Those with the same release and host are listed once.

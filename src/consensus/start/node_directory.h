@@ -11,10 +11,10 @@
  *                 also the incarnation of this directory
  *
  * Other parts of consensus/ add these files and directories: `members` (address_book.h), `reported`
- * (members/news.c), `committed` (committed.h), `silent` (abstention.h), `removed` (roster.c),
- * `formers` (formers.h), `drill` (drill.h), `recovering` (recover.c),
- * `incoming` and `reborn` (fetched_state.h), and `store.damaged` (discarded_state.h). Orders and
- * all other executed state are in `store` (store/store.h).
+ * (members/news.c), `committed` (committed.h), `writable` (server/timeouts/outages.h), `silent`
+ * (abstention.h), `removed` (roster.c), `formers` (formers.h), `drill` (drill.h), `recovering`
+ * (recover.c), `incoming` and `reborn` (fetched_state.h), and `store.damaged` (discarded_state.h).
+ * Orders and all other executed state are in `store` (store/store.h).
  *
  * Thread: any that is not running an event loop, because the functions block on disk.
  */

@@ -126,15 +126,9 @@ write_change(struct node *node, struct request *request, const struct wire_reque
     write_commands(node, request, &command, 1);
 }
 
-static void
-put_changed(struct buf *out, const struct command_result *result)
-{
-    wire_put_map(out, 1);
-    wire_put_key(out, "changed");
-    wire_put_boolean(out, result->outcomes->changed);
-}
-
-HANDLER(WIRE_ACCESS_PUT) = {.start = write_change, .put_result = put_changed, .action = ACCESS_PUT};
+HANDLER(WIRE_ACCESS_PUT) = {
+    .start = write_change, .put_result = write_put_changed, .action = ACCESS_PUT};
 HANDLER(WIRE_ACCESS_REMOVE) = {
-    .start = write_change, .put_result = put_changed, .action = ACCESS_REMOVE};
-HANDLER(WIRE_ACCESS_SET) = {.start = write_change, .put_result = put_changed, .action = ACCESS_SET};
+    .start = write_change, .put_result = write_put_changed, .action = ACCESS_REMOVE};
+HANDLER(WIRE_ACCESS_SET) = {
+    .start = write_change, .put_result = write_put_changed, .action = ACCESS_SET};

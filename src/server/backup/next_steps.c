@@ -14,7 +14,8 @@ next_steps_read(struct store *store, struct next_steps *steps_out)
     const struct consumer_key prefix = consumer_key_kind(CONSUMER_MAIN);
     struct consumer_rows *rows = store_consumer_rows_begin(store, NULL, &prefix, NULL);
     struct bytes name, row;
-    *steps_out = (struct next_steps){.needs_secret = store_access_on(store)};
+    *steps_out = (struct next_steps){.needs_secret = store_access_on(store),
+                                     .is_paused = store_pause(store) != 0};
     while (store_consumer_rows_next(rows, &name, &row)) {
         struct consumer_record record;
         bool is_decoded = consumer_record_decode(row, &record);
@@ -32,7 +33,8 @@ void
 next_steps_print(const struct next_steps *steps, const char *directory, uint32_t members)
 {
     if (members > 1) {
-        (void)printf("Restore the other members from the same backup, each on its host.\n");
+        (void)printf("Restore the other members from the same backup and with the same options, "
+                     "each on its host.\n");
     }
     (void)printf("\nStart it with\n  quorderd --data %s%s\n", directory,
                  steps->needs_secret ? " --secret-file FILE" : "");
@@ -48,6 +50,10 @@ next_steps_print(const struct next_steps *steps, const char *directory, uint32_t
                  "Orders that were forgotten after the restored event have their personal data "
                  "again.\nMessages that `quorder-relay in` applied after it must be replayed or "
                  "sent again.\n");
+    if (steps->is_paused) {
+        (void)printf("All timeouts are paused. Once the delayed events have arrived, run\n"
+                     "  quorderctl timeouts resume\n");
+    }
     if (steps->consumers.size > 0) {
         (void)printf("All consumers and webhooks are stopped, so that a copy of a cluster sends "
                      "nothing twice. Once the old cluster is off, run\n%.*s",

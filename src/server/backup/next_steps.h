@@ -11,6 +11,7 @@
 struct next_steps {
     bool needs_secret;    /* Access control is on. */
     bool lacks_tokens;    /* The restore has dropped them. */
+    bool is_paused;       /* All timeouts are paused. */
     struct buf consumers; /* A command line for each consumer that was running. */
 };
 

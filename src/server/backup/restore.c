@@ -142,6 +142,9 @@ restore_state(struct restore *restore)
     /* Searches that the original cluster answered completely must not miss orders now. */
     while (right && store_fill_indexes(store, QO_INDEX_EVENTS_MAX)) {
     }
+    if (restore->options->paused) {
+        store_start_paused(store, 1); /* Any later entry may end the pause. */
+    }
     next_steps_read(store, &restore->next_steps);
     if (restore->options->drop_tokens) {
         store_drop_tokens(store); /* store_adopt() writes this to the disk. */
@@ -164,8 +167,10 @@ origin_of(const struct restore *restore)
     put_le64(bytes, consensus_origin(&restore->identity));
     put_le64(bytes + 8, restore->point.index);
     memcpy(bytes + 16, &restore->point.digest, sizeof restore->point.digest);
-    bytes[sizeof bytes - 1] = restore->options->drop_tokens;
-    return hash_xxh64(bytes_make(bytes, sizeof bytes - !restore->options->drop_tokens));
+    /* Without these options, the origin is the one that earlier releases compute. */
+    uint8_t options = (restore->options->drop_tokens ? 1 : 0) | (restore->options->paused ? 2 : 0);
+    bytes[sizeof bytes - 1] = options;
+    return hash_xxh64(bytes_make(bytes, sizeof bytes - (options == 0)));
 }
 
 static bool

@@ -17,6 +17,7 @@ config_init(struct config *config)
     *config = (struct config){.log_level = LOG_INFO};
     config->node.disk_reserve = UINT64_MAX;
     config->node.slow_request_ms = 1000;
+    config->node.timeout_grace_ms = QO_TIMEOUT_GRACE_MS_DEFAULT;
 }
 
 /* -- Files ------------------------------------------------------------------------------------- */

@@ -146,6 +146,9 @@ static const struct setting settings[] = {
     {"tls_required", VALUE("BOOL", parse_boolean, node.tls_required),
      "true: refuse plain connections; default false"},
     {"log_level", VALUE("LEVEL", parse_log_level, log_level), "debug, info (default), warn, error"},
+    {"timeout_grace_ms", NUMBER("N", node.timeout_grace_ms, 0, QO_TIMEOUT_GRACE_MS_MAX),
+     "after an outage, fire no timeout for as long as it lasted, but at\n"
+     "most this long; default 30000, 0 turns it off"},
     {"pause_timeouts", VALUE("ORDER", parse_order_id, node.paused),
      "as the leader, fire no timeout of this order until it is amended;\n"
      "repeatable"},

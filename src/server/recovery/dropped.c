@@ -53,6 +53,9 @@ print_command(FILE *out, const struct command *command)
     case COMMAND_LEVEL:
         (void)fprintf(out, "cluster level=%u", command->level);
         break;
+    case COMMAND_PAUSE:
+        (void)fputs(command->resumes ? "timeouts resume" : "timeouts pause", out);
+        break;
     case COMMAND_MEMBER:
         (void)fprintf(out, "member id=%" PRIu32, command->member);
         break;

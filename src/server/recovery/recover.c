@@ -35,7 +35,7 @@ read_stored_index(const struct recovery *recovery)
 }
 
 static void
-rename_store(const struct recovery *recovery, const char *cluster_id)
+change_store(const struct recovery *recovery, const char *cluster_id, bool pauses)
 {
     char path[PATH_BYTES];
     struct store_options options = {
@@ -43,6 +43,9 @@ rename_store(const struct recovery *recovery, const char *cluster_id)
     (void)snprintf(path, sizeof path, "%s/store", recovery->directory);
     (void)snprintf(options.cluster_id, sizeof options.cluster_id, "%s", cluster_id);
     struct store *store = store_open(&options);
+    if (pauses) {
+        store_start_paused(store, recovery->last_term + 1);
+    }
     store_flush(store); /* Unlike store_close(), this reports a full disk. */
     store_close(store);
 }
@@ -233,13 +236,15 @@ print_start(const struct recovery *recovery)
 }
 
 static void
-print_next_steps(const struct recovery *recovery, const char *cluster_id)
+print_next_steps(const struct recovery *recovery, const char *cluster_id, bool paused)
 {
     (void)printf(
         "\nThis member is now a cluster of one with a new epoch. Data that only other members had "
         "is\n"
         "gone. Readers of the feed get `position_lost` and must read it from the start.\n"
-        "All consumers and webhooks are stopped until you run: quorderctl consumer start NAME\n\n");
+        "All consumers and webhooks are stopped until you run: quorderctl consumer start "
+        "NAME\n%s\n",
+        paused ? "All timeouts are paused until you run: quorderctl timeouts resume\n" : "");
     print_copies(recovery);
     if (recovery->was_removed) {
         (void)printf("Its cluster has continued without it, so %s is an outdated copy. Use it only "
@@ -262,7 +267,7 @@ print_next_steps(const struct recovery *recovery, const char *cluster_id)
 
 static bool
 change_directory(const struct recovery *recovery, uint64_t kept, const char *cluster_id,
-                 char *why_out)
+                 bool pauses, char *why_out)
 {
     if (!dropped_save(recovery, kept)) {
         (void)snprintf(why_out, CONSENSUS_TEXT_MAX,
@@ -274,8 +279,9 @@ change_directory(const struct recovery *recovery, uint64_t kept, const char *clu
         return false;
     }
     /* An interrupted recovery may have given the store any id. */
-    if (recovery->was_interrupted || strcmp(cluster_id, recovery->identity.cluster_id) != 0) {
-        rename_store(recovery, cluster_id);
+    if (pauses || recovery->was_interrupted ||
+        strcmp(cluster_id, recovery->identity.cluster_id) != 0) {
+        change_store(recovery, cluster_id, pauses);
     }
     if (kept < recovery->last_index) {
         crash_forget(recovery->directory);
@@ -308,10 +314,10 @@ recover_opened(struct recovery *recovery, const struct recover_options *options,
         print_advice(recovery, was_drill);
         return true;
     }
-    if (!change_directory(recovery, kept, cluster_id, why_out)) {
+    if (!change_directory(recovery, kept, cluster_id, options->paused, why_out)) {
         return false;
     }
-    print_next_steps(recovery, cluster_id);
+    print_next_steps(recovery, cluster_id, options->paused);
     return true;
 }
 

@@ -17,6 +17,7 @@ struct recover_options {
     uint64_t until;         /* The last entry to keep. 0 keeps all. */
     bool look;              /* Only check and print. */
     bool drill;             /* Make it a drill without asking the members. */
+    bool paused;            /* Pause all timeouts. */
 };
 
 /* Prints the result and the next steps. On failure, returns false and writes the reason to

@@ -294,7 +294,7 @@ is_recorded_by_log(const struct command *command)
            (command->kind == COMMAND_GROUP && command->operations->kind != OPERATION_MIGRATE) ||
            command->kind == COMMAND_RESOURCE || command->kind == COMMAND_LEVEL ||
            command->kind == COMMAND_KEEP || command->kind == COMMAND_ACCESS ||
-           command->kind == COMMAND_CONSUMER;
+           command->kind == COMMAND_CONSUMER || command->kind == COMMAND_PAUSE;
 }
 
 const struct caller *

@@ -4,6 +4,7 @@
 #include "common/assert.h"
 #include "common/limits.h"
 #include "requests/guard.h"
+#include "wire/writer.h"
 
 /* Returns a copy of the commands with `caller` set. That field holds the authenticated identity of
  * the client and the data for the audit log (requests/guard.h). If the log entry needs neither,
@@ -50,6 +51,14 @@ write_refused(struct node *node, struct request *request, const struct command_r
 {
     const struct wire_failure failure = render_failure(result, operation, &node->arena);
     request_fail(node, request, &failure);
+}
+
+void
+write_put_changed(struct buf *out, const struct command_result *result)
+{
+    wire_put_map(out, 1);
+    wire_put_key(out, "changed");
+    wire_put_boolean(out, result->outcomes->changed);
 }
 
 void

@@ -17,5 +17,7 @@ void write_refused(struct node *node, struct request *request, const struct comm
 /* Sets the operations of `command` and the digest of their content. They borrow from `wire`. */
 void write_operations_into(struct command *command, const struct wire_request *wire,
                            struct arena *arena);
+/* A `put_result` (handler.h) for the methods whose result has only the key `changed`. */
+void write_put_changed(struct buf *out, const struct command_result *result);
 
 #endif

@@ -164,6 +164,7 @@ answer_status(struct node *node, struct read_job *job)
         .uptime_s = (uint64_t)(node_now_us(node) - node->started_us) / 1000000,
         .change = changes ? buf_bytes(&change) : BYTES_NONE,
         .older_tools = connections_older_tools(node, job->request, &tools),
+        .timeouts_paused = node->view->timeouts_paused,
     };
     struct buf *out = request_result_begin(node, job->request);
     wire_put_status(out, &answer);

@@ -301,7 +301,7 @@ class Store:
     def check(self):
         """Compares the recorded answers, then continues the work. The stopped cluster is upgraded in
         between."""
-        self.nodes.start()
+        self.nodes.start(*self.build.without_grace)
         with self.callers:
             if not self.is_restored:
                 self.ask({"level": self.expected["level"], "digest": self.expected["digest"]},

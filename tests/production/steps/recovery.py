@@ -94,6 +94,7 @@ def losing_writes(world):
     site.operate(site.manual.block(routine.FORGET, "--reason restored"))
     for name in CONSUMERS:
         site.operate(f"quorderctl consumer start {name}")
+    site.operate(site.manual.block(RESTORE, "timeouts resume"))
     start_copy_over(site)
     for delivery in list(shop.deliveries)[first_delivery:]:
         shop.book(delivery)

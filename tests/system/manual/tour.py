@@ -221,6 +221,8 @@ class Tour:
     def members(self) -> None:
         self.show("cluster.status")
         self.show("cluster.connections", limit=1)
+        self.show("timeouts.pause")
+        self.show("timeouts.resume")
         self.show("cluster.upgrade")
         self.show("leader.transfer", to=1)
         address = self.cluster.address(2)  # The member never starts, so its promotion stays pending.

@@ -229,10 +229,15 @@ class Runbooks(unittest.TestCase):
         self.follow("slow-disk.md")
         self.assertTrue((self.host(2) / "disk" / "node").exists())
 
+    def test_pause_timeouts(self):
+        _, status, resumed = self.follow("pause-timeouts.md")
+        self.assertIn("but all timeouts are paused", status)
+        self.assertIn("have resumed", resumed)
+
     def test_no_majority(self):
         self.lose(2)
         self.lose(3)
-        self.follow("no-majority.md")
+        self.assertIn("have resumed", self.follow("no-majority.md")[-1])
         self.assertEqual(self.members(), ([1], [1]))
 
     def restart_ended_nodes(self):
@@ -253,7 +258,7 @@ class Runbooks(unittest.TestCase):
 
         page = (PAGES / "fatal-entry.md").read_text().replace("o-17", "fatal-kill")
         self.assertLessEqual(len(page.splitlines()), LINES)
-        (_, find), (_, look), *steps, (_, join) = steps_of(page)
+        (_, find), (_, look), *steps, (_, join), (_, resume) = steps_of(page)
         (self.host(4) / "disk" / "order.yaml").write_text(EXPIRING)
         self.run_on(4, f"{self.export} quorderctl machine put /srv/quorder/order.yaml; "
                        "quorderctl order create o-1 order --request-id first; "
@@ -267,6 +272,7 @@ class Runbooks(unittest.TestCase):
         for n in 2, 3:
             run(n, join.replace("10.0.0.2", f"10.0.0.{n}"))
         harness.eventually(lambda: self.is_healthy() and self.members()[0] == [1, 4, 5], what="three voters")
+        self.assertIn("have resumed", run(4, resume))
         self.assertRegex(run(4, "quorderctl order create o-1 order --request-id first"), r"replayed +true")
         self.assertIn("@amend", run(4, "quorderctl order history fatal-kill"))
 
@@ -278,7 +284,7 @@ class Runbooks(unittest.TestCase):
         self.assertEqual(status, 0, output)
         page = (PAGES / "back-up-and-restore.md").read_text()
         self.assertLessEqual(len(page.splitlines()), LINES)
-        (_, nightly), (_, rehearsal), (_, restore), (_, check) = steps_of(page)
+        (_, nightly), (_, rehearsal), (_, restore), (_, check), (_, resume) = steps_of(page)
         self.assertRegex(self.run_on(4, nightly), r"(?s)\.tar.*The backup is intact")
         self.run_on(4, VERIFY_UNITS)
         self.assertIn("healthy: the only voter answers", self.run_on(4, rehearsal))
@@ -293,6 +299,7 @@ class Runbooks(unittest.TestCase):
             self.run_on(n, restore.replace("--id 1", f"--id {n}"))
         harness.eventually(self.is_healthy, what="a healthy cluster")
         self.assertEqual(self.anywhere(check)[0], 0)
+        self.assertIn("have resumed", self.anywhere(resume)[1])
         status, output = self.anywhere("quorderctl order create o-1 toggle --request-id first")
         self.assertRegex(output, r"replayed +true")
 

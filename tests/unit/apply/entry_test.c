@@ -162,13 +162,23 @@ random_keep(uint64_t *prng, struct arena *arena)
     return keep;
 }
 
+static void
+set_random_resource(uint64_t *prng, struct arena *arena, struct command *command)
+{
+    command->resource_kind = random_text(prng, arena, 1, QO_NAME_MAX);
+    command->resource_name = random_text(prng, arena, 1, QO_RESOURCE_NAME_MAX);
+    command->capacity = (int64_t)seed_below(prng, (uint64_t)QO_COUNT_MAX + 1);
+    command->has_expect_capacity = seed_below(prng, 2) == 0;
+    command->expect_capacity = command->has_expect_capacity ? (int64_t)seed_below(prng, 1000) : 0;
+}
+
 static struct command
 random_command(uint64_t *prng, struct arena *arena)
 {
-    static const enum command_kind kinds[] = {COMMAND_GROUP, COMMAND_TIMER,   COMMAND_DEFINITION,
-                                              COMMAND_LEVEL, COMMAND_MEMBER,  COMMAND_RESOURCE,
-                                              COMMAND_TAKE,  COMMAND_ACCESS,  COMMAND_FORGET,
-                                              COMMAND_KEEP,  COMMAND_CONSUMER};
+    static const enum command_kind kinds[] = {COMMAND_GROUP, COMMAND_TIMER,    COMMAND_DEFINITION,
+                                              COMMAND_LEVEL, COMMAND_MEMBER,   COMMAND_RESOURCE,
+                                              COMMAND_TAKE,  COMMAND_ACCESS,   COMMAND_FORGET,
+                                              COMMAND_KEEP,  COMMAND_CONSUMER, COMMAND_PAUSE};
     struct command command = {.kind = kinds[seed_below(prng, sizeof kinds / sizeof kinds[0])]};
     command.caller = seed_below(prng, 2) == 0 ? NULL : random_caller(prng, arena);
     switch (command.kind) {
@@ -221,15 +231,14 @@ random_command(uint64_t *prng, struct arena *arena)
     case COMMAND_FORGET:
         command.forget = random_forget(prng, arena);
         break;
+    case COMMAND_PAUSE:
+        command.resumes = seed_below(prng, 2) == 0;
+        break;
     case COMMAND_KEEP:
         command.keep = random_keep(prng, arena);
         break;
     case COMMAND_RESOURCE:
-        command.resource_kind = random_text(prng, arena, 1, QO_NAME_MAX);
-        command.resource_name = random_text(prng, arena, 1, QO_RESOURCE_NAME_MAX);
-        command.capacity = (int64_t)seed_below(prng, (uint64_t)QO_COUNT_MAX + 1);
-        command.has_expect_capacity = seed_below(prng, 2) == 0;
-        command.expect_capacity = command.has_expect_capacity ? (int64_t)seed_below(prng, 1000) : 0;
+        set_random_resource(prng, arena, &command);
         break;
     }
     return command;
@@ -318,7 +327,7 @@ same_command(const struct command *a, const struct command *b)
                 a->expect_capacity == b->expect_capacity && same_text(a->source, b->source) &&
                 a->member_change == b->member_change && a->member == b->member &&
                 same_text(a->address, b->address) && same_text(a->consumer, b->consumer) &&
-                a->level == b->level && a->ends_epoch == b->ends_epoch;
+                a->level == b->level && a->ends_epoch == b->ends_epoch && a->resumes == b->resumes;
     for (uint32_t i = 0; same && i < a->operations_count; i++) {
         same = same_operation(&a->operations[i], &b->operations[i]);
     }

@@ -267,6 +267,8 @@ random_command(enum command_kind kind)
         return (struct command){.kind = kind, .forget = keep_copy(&forget, sizeof forget)};
     case COMMAND_CONSUMER:
         return random_consumer();
+    case COMMAND_PAUSE:
+        return (struct command){.kind = kind, .resumes = below(2) == 0};
     }
     return random_group();
 }
@@ -323,15 +325,15 @@ submit_random_entry(void)
 {
     static const enum command_kind frequent[] = {COMMAND_TIMER,    COMMAND_TAKE, COMMAND_TAKE,
                                                  COMMAND_CONSUMER, COMMAND_KEEP, COMMAND_FORGET};
-    static const enum command_kind rare[] = {COMMAND_DEFINITION, COMMAND_LEVEL, COMMAND_MEMBER,
-                                             COMMAND_RESOURCE, COMMAND_ACCESS};
+    static const enum command_kind rare[] = {COMMAND_DEFINITION, COMMAND_LEVEL,  COMMAND_MEMBER,
+                                             COMMAND_RESOURCE,   COMMAND_ACCESS, COMMAND_PAUSE};
     struct command commands[COMMANDS_MAX];
     uint32_t count = 1 + below(COMMANDS_MAX);
     test.cluster.time += below(2 * SECOND);
     for (uint32_t i = 0; i < count; i++) {
         commands[i] = random_command(below(2) == 0 ? COMMAND_GROUP : frequent[below(6)]);
     }
-    commands[below(count)] = random_command(rare[test.cluster.index % 5]);
+    commands[below(count)] = random_command(rare[test.cluster.index % 6]);
     submit(commands, count);
 }
 
@@ -449,7 +451,7 @@ restore_every_event_of_a_history(void)
 static void
 every_event_of_random_histories_can_be_restored(void **state)
 {
-    const uint32_t all_kinds = (1u << (COMMAND_CONSUMER + 1)) - 1 - (1u << 0) - (1u << 9);
+    const uint32_t all_kinds = (1u << (COMMAND_PAUSE + 1)) - 1 - (1u << 0) - (1u << 9);
     (void)state;
     for (uint32_t i = 0; i < 1 + SEED_ROUNDS(2) || test.kinds != all_kinds; i++) {
         assert_true(i < 10);

@@ -25,7 +25,7 @@ struct status {
     json_t *members; /* Merged from all answers, unless --node is given. */
     bool is_healthy;
     struct buf health; /* A sentence without a full stop. */
-    bool has_warning;  /* The sentence names stopped consumers. */
+    bool has_warning;  /* The sentence names stopped consumers or paused timeouts. */
 };
 
 /* Appends the names of the consumers that a restore has stopped, and returns their number. Errors
@@ -77,7 +77,8 @@ add_differences(json_t *answers, struct status *status)
     buf_free(&clauses);
 }
 
-/* Stopped consumers do not make a cluster unhealthy, because a test restore must not start them. */
+/* Stopped consumers and paused timeouts do not make a cluster unhealthy, because the check after a
+ * restore comes before they are started. */
 static void
 describe_health(struct ctl *ctl, json_t *answers, struct status *status)
 {
@@ -92,6 +93,11 @@ describe_health(struct ctl *ctl, json_t *answers, struct status *status)
             &status->health,
             "; but these consumers are stopped since a restore, until `consumer start`: %.*s",
             BYTES_FORMAT(names));
+    }
+    if (json_is_true(json_object_get(status->newest, "timeouts_paused"))) {
+        text_format(&status->health, "; %s all timeouts are paused, until `timeouts resume`",
+                    status->has_warning ? "and" : "but");
+        status->has_warning = true;
     }
     buf_free(&names);
 }

@@ -279,6 +279,9 @@ const struct applied_point *apply_applied(const struct apply *apply);
 /* Returns a number that changes with each cut, or 0 below LEVEL_8. Thread: state. */
 uint16_t apply_cut_tag(const struct apply *apply);
 
+/* Reports whether an operator has paused all timeouts. Thread: state. */
+bool apply_is_paused(const struct apply *apply);
+
 /* Returns a hash over the outcomes of all commands and over all events. Members compare it to
  * detect that their states differ. Thread: state. */
 struct digest apply_digest(const struct apply *apply);

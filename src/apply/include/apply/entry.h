@@ -103,10 +103,14 @@ enum command_kind {
     COMMAND_KEEP = 10,     /* LEVEL_5 */
     COMMAND_FORGET = 11,   /* LEVEL_5 */
     COMMAND_CONSUMER = 12, /* LEVEL_5 */
+    COMMAND_PAUSE = 13,    /* LEVEL_9 */
     /* 9 is not a command: it marks a struct caller (entry.c). */
 };
 
 #define EPOCH_ANY UINT32_MAX
+/* As `ends_epoch`, ends the pause of a cluster that was restored or recovered below LEVEL_9. For
+ * earlier releases, it is an epoch that the cluster is not in, so they compute the same digest. */
+#define EPOCH_RESUMES (UINT32_MAX - 1)
 
 enum member_change {
     MEMBER_GIVEN = 1, /* An id was given to a joining member. */
@@ -236,6 +240,7 @@ struct command {
      * explains epochs). If `ends_epoch` is 0, the epoch does not change. */
     uint8_t level;
     uint32_t ends_epoch; /* EPOCH_ANY always begins a new epoch. */
+    bool resumes; /* COMMAND_PAUSE: ends the pause of all timeouts, instead of beginning it. */
     /* COMMAND_MEMBER */
     uint8_t member_change; /* enum member_change */
     uint32_t member;

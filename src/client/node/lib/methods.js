@@ -60,6 +60,8 @@ const METHODS = new Map([
   ['cluster.status', ['local', 'none']],
   ['cluster.connections', ['local', 'none']],
   ['cluster.upgrade', ['write', 'none']],
+  ['timeouts.pause', ['write', 'none']],
+  ['timeouts.resume', ['write', 'none']],
   ['member.change', ['write', 'none']],
   ['member.join', ['write', 'none']],
   ['leader.transfer', ['write', 'none']],

@@ -180,7 +180,8 @@ class Status(Record):
     # Up to 32 gateways and relays of earlier releases that are connected to this node. Needs the right
     # `operate`. Keys: name, version, address.
     older_tools: Optional[List[Dict[str, Any]]]
-    may_lack = frozenset({"change", "older_tools"})
+    timeouts_paused: Optional[bool]  # True while all timeouts are paused; otherwise missing.
+    may_lack = frozenset({"change", "older_tools", "timeouts_paused"})
 
 
 class Consumer(Record):

@@ -113,5 +113,6 @@
 #define FEATURE_MOVING_START LEVEL_9
 /* An `order.forget` that finds nothing to erase leaves no audit record. */
 #define FEATURE_SILENT_FORGET LEVEL_9
+#define FEATURE_PAUSE LEVEL_9 /* An operator can pause all timeouts of a running cluster. */
 
 #endif

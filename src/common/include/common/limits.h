@@ -337,8 +337,14 @@
  * drift apart by about a millisecond. */
 #define QO_FORWARD_CLOCK_MS 10000u
 #define QO_PAUSED_ORDERS_MAX 16u /* Orders in the setting `pause_timeouts`. */
-#define QO_TIMER_SCAN_MS 50u     /* Between scans for expired deadlines. */
-#define QO_CURSOR_MAX 160u       /* Bytes of a pagination cursor: a time and an id. */
+/* A shorter time without a writing leader is a failover, which delays no timeout. Includes two
+ * default election timeouts, and QO_OUTAGE_TELL_MS. */
+#define QO_OUTAGE_MS_MIN 1500u
+#define QO_OUTAGE_TELL_MS 250u /* Between a member's reports of when the cluster could write. */
+#define QO_TIMEOUT_GRACE_MS_DEFAULT 30000u
+#define QO_TIMEOUT_GRACE_MS_MAX 3600000u
+#define QO_TIMER_SCAN_MS 50u /* Between scans for expired deadlines. */
+#define QO_CURSOR_MAX 160u   /* Bytes of a pagination cursor: a time and an id. */
 /* The sweep deletes stale rows from the lists of states (src/store/lists/sweep.h). It groups rows
  * into blocks, and has a counter of stale rows for each block. The three limits are guessed. The
  * first is the number of counters, which take 1 MiB and cover 2^29 rows. The second is the number

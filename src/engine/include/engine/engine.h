@@ -132,6 +132,8 @@ struct engine_client {
     /* Receives a parcel, a message from another member (consensus/parcels.h), that the engine does
      * not handle itself. `body` is valid only during the call. */
     void (*parcel)(void *context, uint32_t from, uint8_t kind, struct bytes body);
+    /* Reports that parcels can now be sent to a member. May be NULL. */
+    void (*linked)(void *context, uint32_t member);
 };
 
 /* Callbacks that wake the state thread, which executes entries, and the loop. */
@@ -186,8 +188,9 @@ struct engine_view {
     /* The remaining fields describe the state after the last executed entry. */
     uint64_t index, seq;
     int64_t time;
-    uint32_t epoch; /* 0 in a new, restored or recovered cluster, until its first entry. */
-    uint8_t level;  /* The cluster's level (common/level.h). */
+    uint32_t epoch;       /* 0 in a new, restored or recovered cluster, until its first entry. */
+    uint8_t level;        /* The cluster's level (common/level.h). */
+    bool timeouts_paused; /* An operator has paused all timeouts. */
     struct digest digest;
 };
 /* The result is updated in place and valid until the process ends. This also applies to
@@ -296,6 +299,8 @@ uint32_t engine_level_lacks(const struct engine *engine);
 /* Tells the engine whether the free disk space is below the node's configured minimum. While `low`
  * is true, the engine refuses writes. */
 void engine_set_disk_low(struct engine *engine, bool low);
+/* While `delayed` is true, the engine proposes no timeouts, as if they were paused. */
+void engine_delay_timeouts(struct engine *engine, bool delayed);
 
 /* Starts a linearizable read, which sees everything acknowledged before this call. */
 void engine_read(struct engine *engine, struct engine_read *read);

@@ -73,6 +73,8 @@ struct applied_point {
  * point, so it must not be called while an entry is being executed. The change is durable after
  * store_close(). */
 void store_adopt(struct store *store, const char *cluster_id);
+/* Like store_put_pause(), but for a stopped node: writes at once, as store_adopt() does. */
+void store_start_paused(struct store *store, uint64_t term);
 
 /* Opens the store or creates it, and loads the registry. Ends the node on failure. */
 struct store *store_open(const struct store_options *options);
@@ -134,6 +136,9 @@ void store_put_page(struct store *store, struct bytes id, uint32_t shard, uint8_
 void store_put_definition(struct store *store, const struct definition *definition);
 /* Writes the number of log entries that were ever cut (apply/apply.h). */
 void store_put_cuts(struct store *store, uint64_t cuts);
+/* Pauses all timeouts, or resumes them if `term` is 0. Only an entry of `term` or a later one can
+ * end the pause, because a recovered node executes the end of its old log again. */
+void store_put_pause(struct store *store, uint64_t term);
 /* Stores a refusal, the record of a refused operation, under `number`. Refusals are numbered
  * consecutively from 1. Only the newest QO_REFUSALS_MAX are kept, so each further one removes the
  * oldest. */
@@ -161,6 +166,7 @@ bool store_get_unique(struct store *store, uint16_t machine, uint16_t attribute,
 bool store_get_page(struct store *store, struct bytes id, uint32_t shard, uint8_t place,
                     struct buf *out);
 uint64_t store_cuts(struct store *store);
+uint64_t store_pause(struct store *store);
 /* Returns the number of the newest refusal, or 0 if there is none. */
 uint64_t store_last_refusal(struct store *store);
 /* Calls `each` for all refusals that no cleaning has erased, oldest first. */

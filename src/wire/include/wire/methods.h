@@ -185,6 +185,8 @@ enum wire_repeat {
     X(WIRE_CLUSTER_CONNECTIONS, "cluster.connections", LOCAL, NONE, 7, OPERATE, SILENT,            \
       PARAMS({LIMIT}))                                                                             \
     X(WIRE_CLUSTER_UPGRADE, "cluster.upgrade", WRITE, NONE, 1, OPERATE, RECORDED, NO_PARAMS)       \
+    X(WIRE_TIMEOUTS_PAUSE, "timeouts.pause", WRITE, NONE, 9, OPERATE, RECORDED, NO_PARAMS)         \
+    X(WIRE_TIMEOUTS_RESUME, "timeouts.resume", WRITE, NONE, 1, OPERATE, RECORDED, NO_PARAMS)       \
     X(WIRE_MEMBER_CHANGE, "member.change", WRITE, NONE, 1, OPERATE, RECORDED,                      \
       PARAMS({ACTION, REQUIRED}, {MEMBER_ID, REQUIRED}, {MEMBER_ADDRESS}, {FORCE},                 \
              {CLIENT, FROM_LEVEL(5)}))                                                             \

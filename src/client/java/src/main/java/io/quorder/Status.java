@@ -88,6 +88,12 @@ public record Status(
     return from.maps("older_tools");
   }
 
+  /** True while all timeouts are paused; otherwise missing. */
+  public boolean timeoutsPaused() {
+    Fields from = new Fields(fields);
+    return from.bool("timeouts_paused");
+  }
+
   /**
    * A hash of the results of the log.
    *

@@ -1,0 +1,35 @@
+/* Handles timeouts.pause and timeouts.resume. Thread: loop. */
+#include "common/level.h"
+#include "requests/handler.h"
+#include "requests/writes.h"
+
+static void
+write_pause(struct node *node, struct request *request, const struct wire_request *wire)
+{
+    (void)wire;
+    write_commands(node, request, &(struct command){.kind = COMMAND_PAUSE}, 1);
+}
+
+static void
+write_resume(struct node *node, struct request *request, const struct wire_request *wire)
+{
+    const struct engine_view *view = node->view;
+    (void)wire;
+    /* The first release cannot execute COMMAND_LEVEL. No paused cluster has such a member. */
+    if (view->level == LEVEL_1 && !view->timeouts_paused) {
+        struct outcome unchanged = {0};
+        write_put_changed(request_result_begin(node, request),
+                          &(struct command_result){.outcomes = &unchanged});
+        request_finish(node, request);
+        return;
+    }
+    const struct command resume = {.kind = COMMAND_PAUSE, .resumes = true};
+    const struct command compatible = {
+        .kind = COMMAND_LEVEL, .level = view->level, .ends_epoch = EPOCH_RESUMES};
+    write_commands(node, request, view->level >= FEATURE_PAUSE ? &resume : &compatible, 1);
+}
+
+HANDLER(WIRE_TIMEOUTS_PAUSE) = {
+    .start = write_pause, .put_result = write_put_changed, .logged = true, .all_machines = true};
+HANDLER(WIRE_TIMEOUTS_RESUME) = {
+    .start = write_resume, .put_result = write_put_changed, .logged = true, .all_machines = true};

@@ -35,6 +35,8 @@
 /* The number of libquorder clients for calls with `wait_ms`. Each has a thread. If all are full,
  * requests get status 503. */
 #define GATE_WAITING_CLIENTS_MAX 20u
+/* The highest value of --stop-delay. With GATE_DRAIN_MS, it fits into systemd's 90 seconds. */
+#define GATE_STOP_DELAY_S_MAX 60u
 /* The time that the gateway has during shutdown to finish the requests in progress. Service
  * managers kill a process after 30 seconds or more. */
 #define GATE_DRAIN_MS 20000
@@ -63,6 +65,8 @@
  * the latest events, which streams share (feed/window.h). */
 #define GATE_WINDOW_EVENTS 32768u /* A power of two. */
 #define GATE_WINDOW_BYTES_MAX QO_MIB(64ull)
+/* Hash buckets that find an order's events in a window. A full window has 8 events in each. */
+#define GATE_WINDOW_BUCKETS (GATE_WINDOW_EVENTS / 8)
 #define GATE_TOKEN_WINDOW_BYTES_MAX                                                                \
     QO_MIB(8ull) /* For a token; there can be many such windows.                                   \
                   */
@@ -143,6 +147,9 @@
 #define GATE_OWNER_REQUESTS_PER_MINUTE 600u
 #define GATE_OWNER_STREAMS 20u
 #define GATE_OWNER_WRITE_KIB_PER_HOUR 1024u
+/* Requests of one owner whose responses are not sent completely, without streams. Each can hold a
+ * page of a list. Further ones get status 429. */
+#define GATE_OWNER_OPEN_REQUESTS_MAX 32u
 /* The range of --write-kib-per-hour. The largest body must fit. */
 #define GATE_OWNER_WRITE_KIB_MIN 128u
 #define GATE_OWNER_WRITE_KIB_MAX (1u << 24)

@@ -5,9 +5,12 @@
  */
 #include "support/test.h"
 
+#include <stdio.h>
+
 #include "feed/window.h"
 #include "frames.h"
 #include "gate.h"
+#include "support/seed.h"
 
 static void
 add(struct window *window, const char *id)
@@ -83,6 +86,80 @@ erased_frames_are_missing(void **state)
     mem_free(window);
 }
 
+/* Adds a frame without text, which is quicker. */
+static void
+add_order(struct window *window, uint64_t order)
+{
+    enum { ID_SIZE = 24 };
+    struct frame *frame = mem_alloc(sizeof *frame + ID_SIZE);
+    char *id = (char *)frame->time_offsets;
+    *frame = (struct frame){.seq = window->next_seq, .size = 1, .id = id};
+    (void)snprintf(id, ID_SIZE, "%llu", (unsigned long long)order);
+    window_add(window, frame);
+}
+
+static void
+erase_order(struct window *window, uint64_t order)
+{
+    char id[24];
+    (void)snprintf(id, sizeof id, "%llu", (unsigned long long)order);
+    window_erase(window, id);
+}
+
+/* Orders share buckets, the ring wraps, and the second round reuses sequence numbers. */
+static void
+an_erasure_removes_exactly_the_earlier_frames_of_its_order(void **state)
+{
+    enum { ORDERS = 3 * GATE_WINDOW_BUCKETS, EVENTS = 5 * GATE_WINDOW_EVENTS / 2 };
+    static uint64_t order_at[EVENTS], erased_before[ORDERS];
+    struct window *window = mem_zalloc(sizeof *window);
+    uint64_t prng = seed_init();
+    window->bytes_max = GATE_WINDOW_BYTES_MAX;
+    (void)state;
+    for (int round = 0; round < 2; round++) {
+        memset(erased_before, 0, sizeof erased_before);
+        window_reset(window, 1);
+        while (window->next_seq < EVENTS) {
+            uint64_t order = seed_below(&prng, ORDERS), choice = seed_below(&prng, 8);
+            order_at[window->next_seq] = order;
+            if (choice == 0) {
+                window_hide_until(window, window->next_seq + 1);
+            } else if (choice == 1) {
+                erase_order(window, order);
+                erased_before[order] = window->next_seq;
+            } else {
+                add_order(window, order);
+            }
+        }
+        for (uint64_t seq = window->first_seq; seq < window->next_seq; seq++) {
+            const struct frame *frame = window_at(window, seq);
+            assert_true(frame == &frame_hidden ||
+                        (frame == NULL) == (seq < erased_before[order_at[seq]]));
+        }
+    }
+    window_reset(window, 0);
+    mem_free(window);
+}
+
+/* After a frame is added, the test gives it the id that will be erased. So the number of
+ * frames that disappear is the number that the erasure has compared. */
+static void
+an_erasure_compares_few_frames(void **state)
+{
+    struct window *window = mem_zalloc(sizeof *window);
+    window->bytes_max = GATE_WINDOW_BYTES_MAX;
+    (void)state;
+    window_reset(window, 1);
+    for (uint64_t order = 1; order <= GATE_WINDOW_EVENTS; order++) {
+        add_order(window, order);
+        ((struct frame *)(uintptr_t)window_at(window, order))->id = "7";
+    }
+    erase_order(window, 7);
+    assert_in_range(GATE_WINDOW_EVENTS - window->bytes, 1, 64);
+    window_reset(window, 0);
+    mem_free(window);
+}
+
 static void
 ignores_a_late_receipt_from_before_a_restore(void **state)
 {
@@ -102,6 +179,8 @@ main(void)
         cmocka_unit_test(an_event_is_stored_as_a_server_sent_event),
         cmocka_unit_test(old_events_make_room),
         cmocka_unit_test(erased_frames_are_missing),
+        cmocka_unit_test(an_erasure_removes_exactly_the_earlier_frames_of_its_order),
+        cmocka_unit_test(an_erasure_compares_few_frames),
     };
     return cmocka_run_group_tests_name("gate/window", tests, NULL, NULL);
 }

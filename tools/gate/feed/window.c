@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "common/assert.h"
+#include "common/hash.h"
 #include "owners/answers.h"
 #include "tools/print.h"
 #include "tools/results.h"
@@ -191,6 +192,7 @@ window_reset(struct window *window, uint64_t seq)
     while (window->first_seq < window->next_seq) {
         remove_first(window);
     }
+    memset(window->buckets, 0, sizeof window->buckets); /* A restore reuses sequence numbers. */
     window->first_seq = seq;
     window->next_seq = seq;
     window->epoch = 0;
@@ -209,10 +211,19 @@ append(struct window *window, const struct frame *frame)
     window->next_seq++;
 }
 
+static uint64_t *
+bucket_of(struct window *window, const char *id)
+{
+    return &window->buckets[hash_xxh64(bytes_text(id)) % GATE_WINDOW_BUCKETS];
+}
+
 void
 window_add(struct window *window, struct frame *frame)
 {
-    QO_PRE(frame->seq == window->next_seq);
+    QO_PRE(frame->seq == window->next_seq && frame->seq != 0);
+    uint64_t *bucket = bucket_of(window, frame->id);
+    frame->earlier_seq = *bucket;
+    *bucket = frame->seq;
     append(window, frame);
 }
 
@@ -240,10 +251,14 @@ window_remove_before(struct window *window, uint64_t seq)
 void
 window_erase(struct window *window, const char *id)
 {
-    for (uint64_t seq = window->first_seq; seq < window->next_seq; seq++) {
-        const struct frame *frame = window_at(window, seq);
-        if (frame != NULL && strcmp(frame->id, id) == 0) {
-            remove_frame(window, seq);
+    uint64_t *link = bucket_of(window, id);
+    while (*link != 0 && *link >= window->first_seq) {
+        struct frame *frame = (struct frame *)(uintptr_t)window_at(window, *link);
+        if (strcmp(frame->id, id) == 0) {
+            *link = frame->earlier_seq;
+            remove_frame(window, frame->seq);
+        } else {
+            link = &frame->earlier_seq;
         }
     }
 }

@@ -24,7 +24,8 @@
 /* An event as browsers receive it: the lines `id:`, `event:` and `data:`. */
 struct frame {
     uint64_t seq;
-    uint32_t size; /* The length of `text` or `owners`, in bytes. */
+    uint64_t earlier_seq; /* In a window: the next frame in its chain (`struct window`). */
+    uint32_t size;        /* The length of `text` or `owners`, in bytes. */
     uint32_t times_count;
     const char *text;
     const char *id, *machine, *to, *shard; /* Fields of the event that filters compare. */
@@ -53,6 +54,10 @@ json_t *frame_read_attributes(const struct frame *frame);
 
 struct window {
     const struct frame *frames[GATE_WINDOW_EVENTS];
+    /* Frames whose order ids have the same hash form a chain, from the newest to the oldest. Each
+     * bucket has the seq of the newest. A seq below `first_seq`, or 0, ends a chain, so evicting a
+     * frame changes no link. */
+    uint64_t buckets[GATE_WINDOW_BUCKETS];
     uint64_t first_seq, next_seq; /* The first event, and the one after the last. */
     uint64_t bytes, bytes_max;
     uint64_t epoch; /* The cluster's epoch (PROTOCOL.md), or 0 until it is known. */

@@ -150,6 +150,7 @@ spec:
     metadata:
       labels: {app: quorder-gate}
     spec:
+      terminationGracePeriodSeconds: 40 # More than --stop-delay and 21 s for requests in progress.
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:
@@ -167,7 +168,8 @@ spec:
         - name: quorder-gate
           image: quorder:0.5.0
           command: [quorder-gate]
-          args: [--listen, "0.0.0.0:7480", --metrics-listen, "0.0.0.0:7481"]
+          # Kubernetes sends SIGTERM while hosts and ingresses still route connections to the pod.
+          args: [--listen, "0.0.0.0:7480", --metrics-listen, "0.0.0.0:7481", --stop-delay, "10"]
           env:
             - {name: QUORDER_CLUSTER, value: orders}
             - name: QUORDER_ENDPOINTS

@@ -96,6 +96,12 @@ class Manifest(unittest.TestCase):
         startup = container_of(NODES)["startupProbe"]
         self.assertGreaterEqual(startup["periodSeconds"] * startup["failureThreshold"], 3600)
 
+    def test_a_gateway_outlasts_its_routes_and_finishes_its_requests(self):
+        args = container_of(GATEWAYS)["args"]
+        delay = int(args[args.index("--stop-delay") + 1])
+        self.assertGreater(delay, 0)
+        self.assertGreater(GATEWAYS["spec"]["template"]["spec"]["terminationGracePeriodSeconds"], delay + 21)
+
     def test_the_node_accepts_the_mode_of_its_secret(self):
         pod = NODES["spec"]["template"]["spec"]
         self.assertEqual(pod["volumes"][0]["secret"]["defaultMode"], 0o440)

@@ -68,7 +68,9 @@ struct gate {
     /* The number of requests whose responses are not complete. During shutdown, the gateway waits
      * for these requests. Event streams and calls with `wait_ms` are not counted. */
     _Atomic uint32_t requests;
-    _Atomic bool stopping; /* While this is set, every response closes its connection. */
+    /* Set by the signal to stop: /readyz fails, and every response closes its connection. */
+    _Atomic bool leaving;
+    _Atomic bool stopping; /* Set after --stop-delay: streams and the listener end. */
 
     struct rates *rates; /* Counts requests per HTTP client; NULL if there is no rate limit. */
     struct rates *address_rates; /* The same for addresses. */

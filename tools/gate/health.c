@@ -6,6 +6,7 @@
 #include "common/bytes.h"
 #include "gate.h"
 #include "metrics.h"
+#include "oidc/oidc.h"
 #include "tools/pending.h"
 
 static enum MHD_Result
@@ -24,6 +25,20 @@ enum MHD_Result
 health_answer_live(struct exchange *exchange)
 {
     return answer_line(exchange, MHD_HTTP_OK, "ok");
+}
+
+/* Returns the reason why the gateway is not ready even if the cluster is, or NULL. Without
+ * --owners, a gateway needs no keys to serve Quorder's tokens. */
+static const char *
+find_own_obstacle(const struct gate *gate)
+{
+    if (atomic_load(&gate->leaving)) {
+        return "this gateway is stopping";
+    }
+    if (gate->for_owners && !provider_has_keys(oidc_provider(gate->oidc))) {
+        return "this gateway has no keys of the identity provider";
+    }
+    return NULL;
 }
 
 /* The readiness check reads an order with a made-up id and without a token. */
@@ -59,6 +74,10 @@ answer_ready_read(struct exchange *exchange)
 enum MHD_Result
 health_answer_ready(struct exchange *exchange)
 {
+    const char *obstacle = find_own_obstacle(exchange->gate);
+    if (obstacle != NULL) {
+        return answer_line(exchange, MHD_HTTP_SERVICE_UNAVAILABLE, obstacle);
+    }
     struct qo_request request = ready_read;
     return exchange_try(exchange, &request, answer_ready_read);
 }
@@ -67,12 +86,16 @@ bool
 health_is_ready(void *context, char reason[MONITOR_REASON_SIZE])
 {
     struct gate *gate = context;
+    const char *obstacle = find_own_obstacle(gate);
+    if (obstacle != NULL) {
+        (void)snprintf(reason, MONITOR_REASON_SIZE, "%s", obstacle);
+        return false;
+    }
     struct pending pending = {.result = NULL};
     bool is_sent =
-        !atomic_load(&gate->stopping) &&
         gate_call(gate, gate->client, &ready_read, pending_complete, &pending) == QO_CODE_OK;
     struct qo_result *result = is_sent ? pending_wait(&pending) : NULL;
-    const char *obstacle = find_obstacle(result);
+    obstacle = find_obstacle(result);
     bool is_ready = obstacle == NULL;
     (void)snprintf(reason, MONITOR_REASON_SIZE, "%s", is_ready ? "" : obstacle);
     qo_result_free(result);

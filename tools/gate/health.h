@@ -9,8 +9,9 @@
 /* Always answers 200, which shows that the process is alive. */
 enum MHD_Result health_answer_live(struct exchange *exchange);
 
-/* Answers 200 if the cluster answers a linearizable read through this gateway. Otherwise, answers
- * 503 with the reason. */
+/* Answers 200 if the cluster answers a linearizable read through this gateway, the gateway has not
+ * received a signal to stop, and, with --owners, it can verify JWTs. Otherwise, answers 503 with
+ * the reason. */
 enum MHD_Result health_answer_ready(struct exchange *exchange);
 
 /* Makes the same check for --metrics-listen, and blocks until it ends. `context` is the gate. */

@@ -53,6 +53,7 @@ enum {
     KEY_TRUSTED_PROXY,
     KEY_STREAMS,
     KEY_THREADS,
+    KEY_STOP_DELAY,
     KEY_CERT_FILE,
     KEY_KEY_FILE,
     KEY_CA_FILE,
@@ -113,6 +114,10 @@ static const struct option_spec specs[] = {
      "limit; with --owners 20)"},
     {KEY_THREADS, 0, "threads", "N",
      "threads for connections, 1 to 4 (default: half the processors)"},
+    {KEY_STOP_DELAY, 0, "stop-delay", "SECONDS",
+     "after SIGTERM, fail /readyz but keep serving for this time,\nso that a load balancer "
+     "notices; "
+     "0 to 60 (default: 0)"},
     {KEY_CERT_FILE, 0, "cert-file", "FILE",
      "serve HTTPS with this certificate (PEM; default:\nQUORDER_CERT_FILE); a renewal needs no "
      "restart"},
@@ -169,6 +174,7 @@ struct line {
     struct endpoints endpoints;
     const char *metrics_listen; /* host:port, or NULL. */
     uint32_t threads;
+    uint32_t stop_delay_s;
     uint32_t requests_per_s, requests_per_minute; /* 0: no limit. */
     uint32_t address_requests_per_minute, write_kib_per_hour;
     const char *webhook_key; /* A file, or NULL. */
@@ -299,6 +305,7 @@ read_number_option(struct gate *gate, struct line *line, int key, const char *va
         [KEY_STREAMS] = {"--streams-per-address", 1, GATE_CONNECTIONS_MAX,
                          &gate->address_streams_max},
         [KEY_THREADS] = {"--threads", 1, GATE_THREADS_MAX, &line->threads},
+        [KEY_STOP_DELAY] = {"--stop-delay", 0, GATE_STOP_DELAY_S_MAX, &line->stop_delay_s},
     };
     if ((size_t)key >= sizeof numbers / sizeof numbers[0] || numbers[key].out == NULL) {
         return true;
@@ -451,17 +458,34 @@ tick_each_second(struct gate *gate)
     }
 }
 
-/* Runs the periodic tasks until a signal arrives. */
-static void
-wait_for_signal(struct gate *gate, const sigset_t *signals)
+/* Runs the periodic tasks until a signal arrives, and returns it. Returns 0 if the monotonic clock
+ * reaches `until_us` first. */
+static int
+wait_for_signal(struct gate *gate, const sigset_t *signals, int64_t until_us)
 {
     const struct timespec tick = {.tv_nsec = GATE_TICK_MS * 1000000L};
-    for (uint64_t ticks = 1; sigtimedwait(signals, NULL, &tick) <= 0; ticks++) {
+    for (uint64_t ticks = 1; clock_monotonic_us() < until_us; ticks++) {
+        int received = sigtimedwait(signals, NULL, &tick);
+        if (received > 0) {
+            return received;
+        }
         watches_tick(gate->watches);
         if (ticks % (1000 / GATE_TICK_MS) == 0) {
             tick_each_second(gate);
         }
     }
+    return 0;
+}
+
+/* Serves until a signal arrives, and after SIGTERM for `delay_s` more. Returns the time in
+ * milliseconds that the requests in progress then get. */
+static int64_t
+serve_until_stop(struct gate *gate, const sigset_t *signals, uint32_t delay_s)
+{
+    bool is_delayed = wait_for_signal(gate, signals, INT64_MAX) == SIGTERM;
+    atomic_store(&gate->leaving, true);
+    int64_t until_us = clock_monotonic_us() + (is_delayed ? delay_s * INT64_C(1000000) : 0);
+    return wait_for_signal(gate, signals, until_us) == 0 ? GATE_DRAIN_MS : 0;
 }
 
 /* Waits until all HTTP requests are answered, `within_ms` has passed, or a signal arrives. */
@@ -479,7 +503,7 @@ finish_requests(struct gate *gate, const sigset_t *signals, int64_t within_ms)
  * such as those that wait for an order. Ending a call resumes the HTTP connection that was
  * suspended for it; libmicrohttpd can stop only when no connection is suspended. */
 static void
-stop_gate(struct gate *gate, const sigset_t *signals)
+stop_gate(struct gate *gate, const sigset_t *signals, int64_t drain_ms)
 {
     atomic_store(&gate->stopping, true);
     webhooks_end(gate->webhooks);
@@ -487,7 +511,7 @@ stop_gate(struct gate *gate, const sigset_t *signals)
     cluster_end(gate->cluster);
     streams_end(gate->streams);
     watches_end(gate->watches);
-    finish_requests(gate, signals, GATE_DRAIN_MS);
+    finish_requests(gate, signals, drain_ms);
     oidc_end(gate->oidc);
     pthread_rwlock_wrlock(&gate->open_lock);
     gate->open = false;
@@ -639,8 +663,8 @@ serve_until_signal(struct gate *gate, const struct line *line)
     }
     printf("quorder-gate: %s://%s/\n", gate->cert_file != NULL ? "https" : "http", gate->listen);
     (void)fflush(stdout);
-    wait_for_signal(gate, &signals);
-    stop_gate(gate, &signals);
+    int64_t drain_ms = serve_until_stop(gate, &signals, line->stop_delay_s);
+    stop_gate(gate, &signals, drain_ms);
     free_gate(gate);
     return EXIT_OK;
 }

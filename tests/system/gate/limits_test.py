@@ -3,6 +3,10 @@ Goal: one client of a gateway for owners cannot use up the gateway, the store or
 Method: one client reaches each limit, and another one is still served.
 """
 
+import socket
+
+import pytest
+
 import harness
 from harness import eventually
 from system.gate import market
@@ -58,6 +62,53 @@ class Limits(market.MarketTest):
             jwt = self.market.jwt("u", email="ida@shop.example", email_verified=verified)
             self.assertEqual(server.ask("GET", "/orders?machine=trip", Authorization=f"Bearer {jwt}").status,
                              status)
+
+
+class UnreadLists(market.MarketTest):
+    """An app on a stalled network asks for lists that do not fit into the sockets' buffers."""
+
+    OPEN_MAX, PATH = 32, "/orders?machine=trip&limit=1000"
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        attributes = {"customer": "u", "address": "x" * 8000, f"{MARKER}_margin": 0}
+        cls.market.call("order.batch", atomic=False, operations=[
+            {"op": "create", "id": f"u-{n}", "machine": "trip", "attributes": attributes}
+            for n in range(100)])
+
+    def leave_unread(self):
+        phone = self.enterContext(socket.socket())
+        phone.settimeout(harness.HANG)
+        phone.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+        phone.connect(("127.0.0.1", self.gate.port))
+        phone.sendall(f"GET {self.PATH} HTTP/1.1\r\nHost: x\r\n"
+                      f"Authorization: {self.bearer('u')}\r\n\r\n".encode())
+        self.assertEqual(phone.recv(12), b"HTTP/1.1 200")
+        return phone
+
+
+class OpenRequests(UnreadLists):
+    def test_one_owner_reaches_the_limit(self):
+        stream = self.socket("u")  # It does not count.
+        phones = [self.leave_unread() for _ in range(self.OPEN_MAX)]
+        for refused in self.get("u", "/orders/u-0"), self.send("u", "u-0", "change", {}):
+            self.assertEqual((refused.status, refused.json["code"], refused.json["applied"],
+                              refused.headers["Retry-After"]), (429, "overloaded", False, "1"))
+        self.assertEqual(self.get("v", self.PATH).status, 200)
+        self.assertEqual((stream.status, self.socket("u").status), (101, 101))
+        phones[0].close()
+        eventually(lambda: self.get("u", "/orders/u-0").status == 200, what="a free place")
+
+
+@pytest.mark.no_asan("the sanitizer keeps freed memory")
+class Memory(UnreadLists):
+    def test_an_unread_list_keeps_only_its_text(self):
+        size, count = len(self.get("u", self.PATH).text), self.OPEN_MAX - 1
+        before = self.gate.resident_bytes()
+        for _ in range(count):
+            self.leave_unread()
+        self.assertLess((self.gate.resident_bytes() - before) / count / size, 1.5)
 
 
 class Reads(market.MarketTest):

@@ -7,6 +7,37 @@
 #include "rates.h"
 #include "route.h"
 
+enum { OPEN_RETRY_S = 1 };
+
+/* Returns false if the request's owner has too many open requests. */
+static bool
+count_open_request(struct exchange *exchange)
+{
+    struct gate *gate = exchange->gate;
+    if (!gate->for_owners || exchange->user == NULL || exchange->route == NULL ||
+        !route_answers_json(exchange->route)) {
+        return true;
+    }
+    uint64_t key = ~login_hash(exchange); /* The hash itself counts the owner's streams. */
+    pthread_mutex_lock(&gate->addresses_mutex);
+    bool is_admitted = addresses_add(&gate->addresses, key, GATE_OWNER_OPEN_REQUESTS_MAX);
+    pthread_mutex_unlock(&gate->addresses_mutex);
+    exchange->is_open_for_owner = is_admitted;
+    return is_admitted;
+}
+
+void
+allowance_release(const struct exchange *exchange)
+{
+    struct gate *gate = exchange->gate;
+    if (exchange->is_open_for_owner) {
+        uint64_t key = ~login_hash(exchange);
+        pthread_mutex_lock(&gate->addresses_mutex);
+        addresses_remove(&gate->addresses, key);
+        pthread_mutex_unlock(&gate->addresses_mutex);
+    }
+}
+
 uint32_t
 allowance_count_request(struct exchange *exchange)
 {
@@ -22,6 +53,9 @@ allowance_count_request(struct exchange *exchange)
         return wait_s;
     }
     login_identify(exchange);
+    if (!count_open_request(exchange)) {
+        return OPEN_RETRY_S;
+    }
     if (gate->rates == NULL) {
         return 0;
     }

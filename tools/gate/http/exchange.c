@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "allowance.h"
 #include "callers.h"
 #include "common/assert.h"
 #include "common/clock.h"
@@ -218,7 +219,7 @@ exchange_respond(struct exchange *exchange, unsigned status, struct MHD_Response
         (void)MHD_add_response_header(response, "Access-Control-Expose-Headers",
                                       "ETag, Link, Location, Retry-After");
     }
-    if (atomic_load(&exchange->gate->stopping)) {
+    if (atomic_load(&exchange->gate->leaving) && status != MHD_HTTP_SWITCHING_PROTOCOLS) {
         (void)MHD_add_response_header(response, "Connection", "close");
     }
     if (exchange->allow != NULL) {
@@ -228,6 +229,9 @@ exchange_respond(struct exchange *exchange, unsigned status, struct MHD_Response
     metrics_count_request(exchange->route, status, clock_monotonic_us() - exchange->began_us);
     enum MHD_Result queued = MHD_queue_response(exchange->connection, status, response);
     MHD_destroy_response(response);
+    qo_result_free(exchange->result);
+    exchange->result = NULL;
+    buf_free(&exchange->body);
     return queued;
 }
 
@@ -403,6 +407,7 @@ exchange_free(struct exchange *exchange)
     stream_free(exchange->stream);
     watch_free(exchange->watch);
     outlet_release(exchange);
+    allowance_release(exchange);
     caller_release(exchange->caller);
     mem_free(exchange->user);
     buf_free(&exchange->session);

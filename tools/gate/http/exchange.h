@@ -64,6 +64,7 @@ struct exchange {
     const char *invalid_jwt;        /* Why the JWT is invalid, or NULL. */
     bool needs_key;                 /* It may become valid with new keys. */
     exchange_fn verified, admitted; /* Continue after login_verify() and login_admit(). */
+    bool is_open_for_owner;         /* It counts as an open request of `user` (allowance.h). */
 
     json_t *given;          /* All parameters of the request, by their names in the protocol. */
     bool iso;               /* Respond with times as strings. */
@@ -121,7 +122,9 @@ enum MHD_Result exchange_versioned(struct exchange *exchange, unsigned status, s
 enum MHD_Result exchange_text(struct exchange *exchange, const char *type, const char *policy,
                               struct bytes text);
 
-/* Adds the common headers and sends `response`, of which it takes ownership. */
+/* Adds the common headers and sends `response`, of which it takes ownership. Frees the result of
+ * the call and the request's body, because a slow client can keep the exchange for a long time.
+ * Every function that responds calls this one. */
 enum MHD_Result exchange_respond(struct exchange *exchange, unsigned status,
                                  struct MHD_Response *response);
 

@@ -7,7 +7,6 @@ OPEN = {
     "cut_link": "no alert notices it",
     "backup_away": "no alert notices it",
     "cut_gateway": "its streams stay open, without events",
-    "provider_away+restart_gateways": "a gateway is ready before it has the provider's keys",
     "rename": "in SQL, the new column lacks the values of ended orders",
 }
 

@@ -4,11 +4,13 @@ import contextlib
 import json
 import urllib.parse
 
+import harness
 from harness.websocket import WebSocket
 from production import journal
 from production.shop import web
 
 JWT_SECONDS = (30, 3600)  # The expiry of a short one would also end a stream that hangs.
+NO_KEYS_RETRY = "10"  # The header Retry-After of a gateway without the provider's keys.
 
 
 class Customer:
@@ -25,8 +27,15 @@ class Customer:
 
     def cancel(self, order):
         """Returns whether the order was cancelled."""
-        return self.server.ask(self.jwt(), f"/orders/{order}/events/cancel", {}, order,
-                               allowed=(200, 404, 409)).status == 200
+        # nginx repeats only reads. So the app repeats an event that has reached a gateway without keys.
+        while True:
+            answer = self.server.ask(self.jwt(), f"/orders/{order}/events/cancel", {}, order,
+                                     allowed=(200, 404, 409, 503))
+            if answer.status != 503:
+                return answer.status == 200
+            if answer.headers["Retry-After"] != NO_KEYS_RETRY or not journal.has_fault():
+                raise web.BadStatus(f"{order}: {answer}")
+            harness.pause(0.1)
 
     def load_list(self):
         orders, cursor = {}, ""

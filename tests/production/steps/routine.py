@@ -1,5 +1,6 @@
 """An operator's routine work, which must interrupt no client."""
 
+import contextlib
 import secrets
 import ssl
 
@@ -33,7 +34,8 @@ def restart_nodes(world, rng):
 def restart_gateways(world, rng):
     """Restart the gateways in turn, each once the one before is ready."""
     for gateway in rng.sample(world.site.gateways, len(world.site.gateways)):
-        with world.shop.desk:
+        # A gateway for owners can wait long for its provider, and the staff must work meanwhile.
+        with world.shop.desk if gateway is world.site.staff_gateway else contextlib.nullcontext():
             gateway.restart()
             journal.wait_until(lambda: is_ready(f"{gateway.host.ip}:7481"), gateway)
 

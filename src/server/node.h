@@ -57,6 +57,12 @@ struct node_options {
     bool prints_address; /* On standard output, once the node accepts every request. */
 };
 
+/* Measures how long entries have waited without any commit (status/health.h). */
+struct commit_stall {
+    uint64_t committed_index;
+    int64_t ms;
+};
+
 struct node {
     uv_loop_t loop;
     struct node_options options;
@@ -104,6 +110,7 @@ struct node {
     bool status_fresh;
     /* Set once this node has caught up with a leader since its start (status/health.h). */
     bool caught_up;
+    struct commit_stall commit_stall;
 
     /* At the last check, `disk_free` was below `disk_reserve`. */
     bool disk_low;

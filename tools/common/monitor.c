@@ -7,8 +7,17 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/clock.h"
 #include "common/host_port.h"
 #include "tools/text.h"
+
+static void
+write_start_time(const struct monitor *monitor, struct buf *out)
+{
+    static const char name[] = "quorder_start_time_seconds";
+    monitor_describe(out, "", name, "gauge", "Start of the process, in Unix time.");
+    text_format(out, "%s %.6f\n", name, (double)monitor->started_at_us / 1e6);
+}
 
 /* Appends the body, and returns the status. */
 static unsigned
@@ -22,6 +31,7 @@ write_health_page(const struct monitor *monitor, const char *method, const char 
     }
     if (strcmp(path, "/metrics") == 0) {
         monitor->write_metrics(monitor->context, body);
+        write_start_time(monitor, body);
         return MHD_HTTP_OK;
     }
     if (strcmp(path, "/livez") != 0 && strcmp(path, "/readyz") != 0) {
@@ -70,6 +80,7 @@ monitor_start(struct monitor *monitor, const char *address, char reason[MONITOR_
 {
     struct addrinfo *found = NULL;
     monitor->is_port_taken = false;
+    monitor->started_at_us = clock_wall_us();
     int unresolved = host_port_look_up(address, &found);
     if (unresolved != 0) {
         (void)snprintf(reason, MONITOR_REASON_SIZE, "cannot resolve %s: %s", address,

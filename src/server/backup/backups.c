@@ -10,6 +10,7 @@
 #include "rebuild/outgoing.h"
 #include "rebuild/pace.h"
 #include "requests/handler.h"
+#include "requests/metrics.h"
 #include "requests/reading.h"
 #include "sessions/session.h"
 #include "wire/response.h"
@@ -30,6 +31,9 @@ struct backups {
     struct session_ref session; /* The session of the client's last request. */
     struct request *begin;      /* The request backup.begin until it is answered, or NULL. */
     uint64_t least;             /* The checkpoint must include the log up to this index. */
+    bool is_read;               /* The client has requested the end of the last file. */
+    /* The newest entry when a backup of the log was last counted. Always valid. */
+    uint64_t log_goal;
 };
 
 /* Returns whether a client is creating a backup. */
@@ -134,6 +138,7 @@ begin_backup(struct node *node, struct request *request, const struct wire_reque
     if (!same) {
         backups->number = wire->backup;
         backups->least = wire->index;
+        backups->is_read = false;
         outgoing_release(&backups->outgoing);
     } else if (outgoing_is_ready(&backups->outgoing)) {
         answer_begin(backups);
@@ -198,6 +203,9 @@ read_backup(struct node *node, struct request *request, const struct wire_reques
         .size = file->size,
         .bytes_count = left < PIECE_BYTES ? (size_t)left : PIECE_BYTES,
     };
+    if (wire->file == outgoing->files_count && head.bytes_count == left) {
+        backups->is_read = true;
+    }
     wire_put_result(&piece->message, request->msgid);
     wire_put_piece_head(&piece->message, &head);
     piece->request = request;
@@ -211,6 +219,7 @@ end_backup(struct node *node, struct request *request, const struct wire_request
 {
     struct backups *backups = node->backups;
     if (outgoing_is_ready(&backups->outgoing) && backups->number == wire->backup) {
+        node->metrics->full_backups += backups->is_read;
         outgoing_release(&backups->outgoing);
     }
     struct buf *out = request_result_begin(node, request);
@@ -260,6 +269,10 @@ read_log(struct node *node, struct request *request, const struct wire_request *
         return;
     }
     uint64_t last = wire->index > 0 ? consensus_delivered(node->consensus) : node->view->index;
+    if (wire->index > node->backups->log_goal) {
+        node->backups->log_goal = last;
+        node->metrics->log_backups++;
+    }
     const struct wire_log log = {
         .index = last, .epoch = node->view->epoch, .bytes = buf_bytes(bytes)};
     struct buf *out = request_result_begin(node, request);

@@ -6,6 +6,10 @@
  * client gets at most one piece every PIECE_MS (backups.c), so that the backup leaves disk
  * bandwidth for the node's own work. `backup.log` returns the log entries that follow a backup.
  *
+ * The metrics count progress, not requests, because a client whose disk is full keeps asking. A
+ * full backup counts if the client has read its last piece before `backup.end`. A backup of the log
+ * counts each time that a client has passed the entry that was the newest one at the last count.
+ *
  * Thread: loop.
  */
 #ifndef SERVER_BACKUP_BACKUPS_H

@@ -3,6 +3,7 @@
 
 #include "common/assert.h"
 #include "common/bytes.h"
+#include "common/clock.h"
 
 static const enum qo_error errors[METRICS_ERRORS] = {QO_OK,
 #define X(name, number, code) name,
@@ -13,7 +14,9 @@ static const enum qo_error errors[METRICS_ERRORS] = {QO_OK,
 struct metrics *
 metrics_open(void)
 {
-    return mem_zalloc(sizeof(struct metrics));
+    struct metrics *metrics = mem_zalloc(sizeof *metrics);
+    metrics->started_at_us = clock_wall_us();
+    return metrics;
 }
 
 enum qo_error

@@ -36,12 +36,22 @@ health_has_caught_up(const struct consensus_status *status, uint64_t applied_ind
 }
 
 void
+health_measure_stall(struct commit_stall *stall, const struct consensus_status *status)
+{
+    uint64_t committed = known_committed(status);
+    bool waits = status->leader_id != 0 && status->last_index > committed &&
+                 committed == stall->committed_index;
+    *stall = (struct commit_stall){committed, waits ? stall->ms + QO_TICK_MS : 0};
+}
+
+void
 health_tick(struct node *node)
 {
+    struct consensus_status status;
+    consensus_status(node->consensus, &status);
+    health_measure_stall(&node->commit_stall, &status);
     /* A new or restored cluster has no epoch until its first entry, which also sets its level. */
     if (!node->caught_up && node->view->epoch != 0) {
-        struct consensus_status status;
-        consensus_status(node->consensus, &status);
         node->caught_up = health_has_caught_up(&status, engine_applied_index(node->engine));
     }
 }
@@ -67,6 +77,15 @@ health_find_fault(const struct consensus_status *status, uint32_t node_id, uint6
                                        : NULL;
 }
 
+const char *
+health_node_fault(const struct node *node, const struct consensus_status *status)
+{
+    const char *fault =
+        health_find_fault(status, node->identity->node_id, engine_applied_index(node->engine),
+                          node->view->ready, node->caught_up);
+    return fault == NULL && node->commit_stall.ms >= QO_COMMIT_STALL_MS ? READYZ_STALLED : fault;
+}
+
 void
 health_page(struct node *node, struct bytes path, struct http_response *response)
 {
@@ -75,9 +94,7 @@ health_page(struct node *node, struct bytes path, struct http_response *response
     } else if (bytes_equal(path, bytes_text("/readyz"))) {
         struct consensus_status status;
         consensus_status(node->consensus, &status);
-        const char *fault =
-            health_find_fault(&status, node->identity->node_id, engine_applied_index(node->engine),
-                              node->view->ready, node->caught_up);
+        const char *fault = health_node_fault(node, &status);
         response->status = fault == NULL ? "200 OK" : "503 Service Unavailable";
         http_append(response, fault == NULL ? READYZ_OK : fault);
         http_append(response, "\n");

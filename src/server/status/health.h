@@ -18,8 +18,16 @@ const char *health_find_fault(const struct consensus_status *status, uint32_t no
  * QO_READY_BEHIND_ENTRIES entries. */
 bool health_has_caught_up(const struct consensus_status *status, uint64_t applied_index);
 
-/* Sets `node->caught_up` once the node has caught up. Called every QO_TICK_MS. */
+/* Adds a tick to `stall` if a leader is known, this node's log has uncommitted entries, and nothing
+ * was committed since the last tick. Otherwise resets it. Unlike a clock, ticks omit the time for
+ * which this process was suspended, and so could not learn of commits. */
+void health_measure_stall(struct commit_stall *stall, const struct consensus_status *status);
+
+/* Updates `node->caught_up` and `node->commit_stall`. Called every QO_TICK_MS. */
 void health_tick(struct node *node);
+
+/* Returns the reason why /readyz fails, or NULL if the node is ready. */
+const char *health_node_fault(const struct node *node, const struct consensus_status *status);
 
 http_page health_page;
 

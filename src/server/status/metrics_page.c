@@ -9,6 +9,7 @@
 #include "common/histogram.h"
 #include "consumers/gauges.h"
 #include "feed/feeds.h"
+#include "health.h"
 #include "machine/machine.h"
 #include "orders/ages.h"
 #include "requests/metrics.h"
@@ -269,6 +270,14 @@ sample_overdue(const struct metrics_sources *r)
     }
 }
 
+static void
+sample_backups(const struct metrics_sources *r)
+{
+    const struct metrics *metrics = r->node->metrics;
+    buf_format(r->out, "quorder_%s{kind=\"full\"} %" PRIu64 "\n", r->name, metrics->full_backups);
+    buf_format(r->out, "quorder_%s{kind=\"log\"} %" PRIu64 "\n", r->name, metrics->log_backups);
+}
+
 static uint32_t
 count_differences(const struct consensus_status *status)
 {
@@ -305,12 +314,17 @@ sample_certificate_expiry(const struct metrics_sources *r)
 #define METRICS(X)                                                                                 \
     X("leader", "gauge", "1 while this node leads and accepts writes.",                            \
       sample_integer(r, n->view->ready))                                                           \
+    X("ready", "gauge", "1 while /readyz of this node succeeds.",                                  \
+      sample_integer(r, health_node_fault(n, &r->log) == NULL))                                    \
     X("term", "gauge", "Term of the log.", sample_integer(r, r->log.term))                         \
     X("reigns_total", "counter", "Times that this node has become the leader.",                    \
       sample_integer(r, n->view->reigns))                                                          \
     X("committed_index", "gauge",                                                                  \
       "Index of the last log entry known to be on the disks of a majority.",                       \
       sample_integer(r, r->log.committed_index))                                                   \
+    X("commit_stalled_seconds", "gauge",                                                           \
+      "Time for which log entries have waited while none was committed. Leader only.",             \
+      sample_seconds(r, r->log.state == CONSENSUS_LEADER ? n->commit_stall.ms * 1000 : 0))         \
     X("applied_index", "gauge", "Index of the last log entry that this node has executed.",        \
       sample_integer(r, engine_applied_index(n->engine)))                                          \
     X("member_lag_entries", "gauge",                                                               \
@@ -410,6 +424,13 @@ sample_certificate_expiry(const struct metrics_sources *r)
     X("tls_certificate_expiry_seconds", "gauge",                                                   \
       "Earliest expiry in the node's certificate chain, in Unix time. Only with tls_cert_file.",   \
       sample_certificate_expiry(r))                                                                \
+    X("tls_rejected_certificates_total", "counter",                                                \
+      "Connections that this node has refused or closed because of the client's certificate.",     \
+      sample_integer(r, n->metrics->rejected_certificates))                                        \
+    X("backups_total", "counter",                                                                  \
+      "Backups that this node has sent, by kind: `full` for a whole state, and `log` each time "   \
+      "that `backup follow` has caught up.",                                                       \
+      sample_backups(r))                                                                           \
     X("connections", "gauge", "Client connections.", sample_integer(r, sessions_count(n)))         \
     X("connection_buffer_bytes", "gauge",                                                          \
       "Unread answers and incomplete requests of all connections.",                                \
@@ -446,6 +467,8 @@ sample_certificate_expiry(const struct metrics_sources *r)
       "1 while this node's appends to the log take ten times as long as those of the others.",     \
       sample_integer(r, r->log.disk_slow))                                                         \
     X("memory_bytes", "gauge", "Resident memory of the process.", sample_integer(r, r->memory))    \
+    X("start_time_seconds", "gauge", "Start of the process, in Unix time.",                        \
+      sample_seconds(r, n->metrics->started_at_us))                                                \
     X("uptime_seconds", "gauge", "Time since the process started.",                                \
       sample_seconds(r, node_now_us(n) - n->started_us))
 

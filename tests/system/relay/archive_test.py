@@ -144,7 +144,7 @@ class Files(Base):
         harness.run(["promtool", "check", "metrics"], input=metrics, text=True, check=True)
         names = set(re.findall(r"^# TYPE (\w+)", metrics, re.M))
         alerts, manual = (
-            set(re.findall(r"quorder_relay_\w+", (harness.ROOT / path).read_text()))
+            set(re.findall(r"quorder_(?:relay|start)_\w+", (harness.ROOT / path).read_text()))
             for path in ("cluster/monitoring/alerts.yml", "docs/reference/relay.md"))
         self.assertEqual((alerts - names, manual), (set(), names))
 

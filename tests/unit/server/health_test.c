@@ -82,12 +82,35 @@ a_started_node_first_executes_the_log(void **state)
     assert_non_null(health_find_fault(&status, NODE, APPLIED, false, false));
 }
 
+static void
+a_stall_needs_waiting_entries_and_a_leader(void **state)
+{
+    struct commit_stall stall = {0};
+    struct consensus_status status = {
+        .leader_id = OTHER, .committed_index = APPLIED, .last_index = APPLIED};
+    (void)state;
+    health_measure_stall(&stall, &status);
+    health_measure_stall(&stall, &status);
+    assert_int_equal(stall.ms, 0); /* An idle log. */
+    status.last_index += 5;
+    health_measure_stall(&stall, &status);
+    health_measure_stall(&stall, &status);
+    assert_int_equal(stall.ms, 2 * QO_TICK_MS);
+    status.leader_committed_index = APPLIED + 1; /* Only this node is slow. */
+    health_measure_stall(&stall, &status);
+    assert_int_equal(stall.ms, 0);
+    status.leader_id = 0;
+    health_measure_stall(&stall, &status);
+    assert_int_equal(stall.ms, 0);
+}
+
 int
 main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(finds_why_a_node_is_not_ready),
         cmocka_unit_test(a_started_node_first_executes_the_log),
+        cmocka_unit_test(a_stall_needs_waiting_entries_and_a_leader),
     };
     return cmocka_run_group_tests_name("server/health", tests, NULL, NULL);
 }

@@ -743,6 +743,9 @@ static_assert(QO_ENTRY_COMMANDS_MAX >= QO_ENTRY_OPERATIONS_MAX, "each operation 
  * entries remain to be executed. Guessed: they are executed within an election timeout, even if no
  * order is in memory. */
 #define QO_READY_BEHIND_ENTRIES 16u
+/* If entries wait and none is committed for this long, no member is ready and the cluster is not
+ * healthy. By default, a request has timed out by then. */
+#define QO_COMMIT_STALL_MS 5000u
 
 static_assert(QO_LINK_PARCEL_BYTES_MAX >= QO_REBUILD_PIECE_BYTES + 32u, "a piece fits in a parcel");
 static_assert(QO_LINK_WRITE_BYTES >= 2 * QO_LINK_PART_BYTES, "a write holds two parts");

@@ -16,7 +16,8 @@
 #define MONITOR_REASON_SIZE 1536
 
 struct monitor {
-    /* Appends all metrics in the text format of Prometheus. */
+    /* Appends the program's metrics in the text format of Prometheus. The monitor adds
+     * quorder_start_time_seconds. */
     void (*write_metrics)(void *context, struct buf *out);
     /* Returns false, and fills `reason_out`, if the program cannot do its work. */
     bool (*is_ready)(void *context, char reason_out[MONITOR_REASON_SIZE]);
@@ -24,6 +25,7 @@ struct monitor {
     /* is_ready() can block. Each connection then gets a thread, so that /livez does not wait. */
     bool blocks;
     bool is_port_taken;        /* The reason why monitor_start() has failed. */
+    int64_t started_at_us;     /* Wall-clock time. */
     struct MHD_Daemon *daemon; /* NULL unless the server runs. */
 };
 

@@ -5,6 +5,7 @@
 #include "common/assert.h"
 #include "common/clock.h"
 #include "common/log.h"
+#include "requests/metrics.h"
 #include "tls/stream.h"
 
 bool
@@ -118,6 +119,7 @@ receive_now(struct session *session, struct bytes received)
         return;
     }
     if (result == TLS_FAILED) {
+        session->node->metrics->rejected_certificates += tls_rejected_certificate(session->tls);
         log_limited(&session->node->sessions->defect_log, LOG_WARN, "connection_refused",
                     "%s why=%s", session_label(session).text,
                     log_quote(bytes_text(tls_why(session->tls))).text);
@@ -177,6 +179,7 @@ encrypted_close_untrusted(struct sessions *sessions)
         checks++;
         const char *reason = tls_check_client(session->tls, context, now_s);
         if (reason != NULL) {
+            sessions->node->metrics->rejected_certificates++;
             log_limited(&sessions->defect_log, LOG_WARN, "connection_untrusted",
                         "%s certificate=%s why=%s", session_label(session).text,
                         log_quote(bytes_text(tls_peer_name(session->tls))).text,

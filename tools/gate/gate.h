@@ -55,6 +55,8 @@ struct gate {
     struct loop *loops[GATE_THREADS_MAX];
     uint32_t loops_count;
     _Atomic int64_t files_left; /* Descriptors that further connections may use. */
+    _Atomic int64_t files_max;  /* Descriptors that all connections together may use. */
+    _Atomic uint32_t connections, connections_max;
 
     struct qo_client *client;
     struct waiting *waiting; /* Clients for long polls (`wait_ms`) that have no token. */

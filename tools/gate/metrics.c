@@ -7,6 +7,7 @@
 #include "common/histogram.h"
 #include "common/list.h"
 #include "feed/streams.h"
+#include "health.h"
 #include "http/https.h"
 #include "http/route.h"
 #include "tools/monitor.h"
@@ -205,6 +206,25 @@ write_gauges(struct gate *gate, struct buf *out)
     text_format(out, PREFIX "watched_resources %u\n", articles);
 }
 
+static void
+write_gauge(struct buf *out, const char *name, const char *help, int64_t value)
+{
+    monitor_describe(out, PREFIX, name, "gauge", help);
+    text_format(out, PREFIX "%s %" PRId64 "\n", name, value);
+}
+
+/* The limits are 0 until the server has started. */
+static void
+write_capacity(const struct gate *gate, struct buf *out)
+{
+    int64_t files_max = gate->files_max;
+    write_gauge(out, "connections", "Connections of HTTP clients.", gate->connections);
+    write_gauge(out, "connections_max", "Limit of these connections.", gate->connections_max);
+    write_gauge(out, "files", "File descriptors that these connections use.",
+                files_max > 0 ? files_max - gate->files_left : 0);
+    write_gauge(out, "files_max", "Limit of these file descriptors.", files_max);
+}
+
 void
 metrics_write_expiry(const struct gate *gate, struct buf *out)
 {
@@ -219,11 +239,14 @@ metrics_write_expiry(const struct gate *gate, struct buf *out)
 void
 metrics_write(void *gate, struct buf *out)
 {
+    char reason[MONITOR_REASON_SIZE];
+    write_gauge(out, "ready", "1 while /readyz succeeds.", health_is_ready(gate, reason));
     pthread_mutex_lock(&mutex);
     write_requests(out);
     write_webhooks(out);
     pthread_mutex_unlock(&mutex);
     write_gauges(gate, out);
+    write_capacity(gate, out);
     monitor_describe(out, PREFIX, "spans_dropped_total", "counter",
                      "Spans that did not reach the collector.");
     text_format(out, PREFIX "spans_dropped_total %llu\n",

@@ -27,7 +27,8 @@ void metrics_remove_consumer(struct webhook_counts *counts);
 void metrics_begin_webhook(struct webhook_counts *counts);
 void metrics_end_webhook(struct webhook_counts *counts, bool delivered, int64_t took_us);
 
-/* Appends all metrics in the text format of Prometheus. `gate` is the `struct gate`. */
+/* Appends all metrics in the text format of Prometheus. `gate` is the `struct gate`. Blocks for the
+ * readiness check, up to GATE_READY_MS. */
 void metrics_write(void *gate, struct buf *out);
 /* Appends only the expiry of the certificate, if the gateway has one. */
 void metrics_write_expiry(const struct gate *gate, struct buf *out);

@@ -380,9 +380,11 @@ track_connection(void *context, struct MHD_Connection *connection, void **tls,
     struct gate *gate = context;
     if (code == MHD_CONNECTION_NOTIFY_STARTED) {
         gate->files_left--;
+        gate->connections++;
         *tls = gate->cert_file != NULL ? tls_socket_new(gate, connection) : NULL;
     } else {
         gate->files_left++;
+        gate->connections--;
         mem_free(*tls);
     }
 }
@@ -431,6 +433,8 @@ server_start(struct gate *gate, uint32_t threads)
     int64_t files = files_max();
     uint32_t connections = files < GATE_CONNECTIONS_MAX ? (uint32_t)files : GATE_CONNECTIONS_MAX;
     gate->files_left = files;
+    gate->files_max = files;
+    gate->connections_max = connections / threads * threads;
     while (gate->loops_count < threads && add_loop(listener, gate, connections / threads)) {
     }
     close(listener);

@@ -86,6 +86,12 @@ describe_health(struct ctl *ctl, json_t *answers, struct status *status)
     const char *leader = view_leader(status->newest);
     bool is_shown = ctl->format == FORMAT_TABLE || (ctl->given & OWN(KEY_CHECK)) != 0;
     status->is_healthy = health_describe(status->members, leader, &status->health);
+    if (view_is_stalled(ctl, status->newest)) {
+        buf_clear(&status->health);
+        text_format(&status->health, "stalled: no majority stores new entries, so writes time out; "
+                                     "check the disks of the voters");
+        status->is_healthy = false;
+    }
     add_differences(answers, status);
     status->has_warning = is_shown && leader != NULL && put_restored_consumers(ctl, &names) > 0;
     if (status->has_warning) {

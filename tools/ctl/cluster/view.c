@@ -1,14 +1,17 @@
 /* See view.h. Thread: main. */
 #include "cluster/view.h"
 
+#include <poll.h>
 #include <string.h>
 
 #include "calls.h"
 #include "common/assert.h"
+#include "common/clock.h"
+#include "common/limits.h"
 #include "tools/json.h"
 #include "tools/results.h"
 
-enum { MEMBER_TIMEOUT_MS = 1000 };
+enum { MEMBER_TIMEOUT_MS = 1000, STALL_POLL_MS = 20 };
 
 /* Returns the answering node's own row in its list of members, or NULL. */
 static json_t *
@@ -158,6 +161,51 @@ view_ask_all(struct ctl *ctl, json_t *first)
     }
     ctl->timeout_ms = timeout_ms;
     return answers;
+}
+
+/* Reports whether `answer` is from a leader whose last entry no majority has stored. */
+static bool
+waits_for_majority(json_t *answer)
+{
+    size_t index = 0, voters = 0, behind = 0;
+    json_t *member = NULL, *own = find_own_row(answer);
+    json_array_foreach(json_object_get(answer, "members"), index, member)
+    {
+        const char *role = json_string_value(json_object_get(member, "role"));
+        if (role != NULL && strcmp(role, "voter") == 0) {
+            json_t *lag = json_object_get(member, "lag");
+            voters++;
+            behind += member != own && (!json_is_integer(lag) || json_integer_value(lag) > 0);
+        }
+    }
+    return is_from_leader(answer) && voters - behind <= voters / 2;
+}
+
+static bool
+still_waits(struct ctl *ctl, json_t *first)
+{
+    struct qo_request request = {
+        .method = QO_METHOD_STATUS, .node = view_leader(first), .deadline_ms = MEMBER_TIMEOUT_MS};
+    struct qo_result *result = ctl_look_up(ctl, &request);
+    json_t *answer = result != NULL ? json_of_result(result) : NULL;
+    bool waits =
+        waits_for_majority(answer) && json_integer_at(find_own_row(answer), "committed_index") ==
+                                          json_integer_at(find_own_row(first), "committed_index");
+    json_decref(answer);
+    qo_result_free(result);
+    return waits;
+}
+
+bool
+view_is_stalled(struct ctl *ctl, json_t *answer)
+{
+    int64_t until_us = clock_monotonic_us() + QO_COMMIT_STALL_MS * INT64_C(1000);
+    bool waits = waits_for_majority(answer);
+    while (waits && clock_monotonic_us() < until_us) {
+        (void)poll(NULL, 0, STALL_POLL_MS);
+        waits = still_waits(ctl, answer);
+    }
+    return waits;
 }
 
 json_t *

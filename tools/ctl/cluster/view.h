@@ -30,6 +30,11 @@ const char *view_leader(json_t *answer);
  * applied, or null if the leader has not answered. */
 json_t *view_merge(json_t *answers);
 
+/* Reports whether `answer` is from a leader whose entries wait for a majority, and that commits
+ * none of them within QO_COMMIT_STALL_MS. Asks that leader again until this is decided, so it needs
+ * no support from the node's release. */
+bool view_is_stalled(struct ctl *ctl, json_t *answer);
+
 /* Asks all members, and returns the list of members in the newest answer. */
 json_t *view_members(struct ctl *ctl, const struct qo_result *first);
 

@@ -1,5 +1,6 @@
 # Prometheus alerts for a Quorder cluster. The severity "page" means that orders are affected now. The
-# severity "ticket" means that they will be affected if the problem is not solved.
+# severity "ticket" means that they will be affected if the problem is not solved. Prometheus only
+# evaluates these rules: nobody is notified without an Alertmanager (see prometheus.yml).
 groups:
   - name: quorder
     rules:
@@ -11,15 +12,29 @@ groups:
           summary: "{{ $labels.instance }} does not answer"
           description: "The cluster works while a majority of its members runs. If the node stopped by itself, its last log line and its exit status have the reason."
 
+      # Services restart a program within seconds, so the alerts for a missing answer stay quiet. This
+      # rule covers nodes, gateways and relays. Its second term ends it once the program stays up.
+      - alert: QuorderRestarts
+        expr: changes(quorder_start_time_seconds[30m]) > 3 and changes(quorder_start_time_seconds[5m]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has restarted at least {{ $value }} times within 30 minutes"
+          description: "Its exit status, and the last line of its log before each start, have the reason. If the kernel has killed it, give it more memory."
+
       # A node reports quorder_clock_offset_seconds only while it is connected to a majority of the
-      # members.
+      # members. The second term finds a node that reaches a majority, but not the leader. It omits the
+      # cases of QuorderNoLeader, QuorderMemberNeedsState and QuorderCatchingUp.
       - alert: QuorderMemberCutOff
-        expr: up{job="quorder"} == 1 unless on (job, instance) quorder_clock_offset_seconds
+        expr: >-
+          (up{job="quorder"} == 1 unless on (job, instance) quorder_clock_offset_seconds)
+          or (quorder_ready == 0 and on (job) quorder_leader == 1
+            unless quorder_needs_rebuild == 1
+            unless quorder_committed_index - quorder_applied_index > 1024)
         for: 1m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} runs, but is not connected to a majority of the members"
-          description: "It does not count for the majority. The other members are down or reject it (different `secret_file`, wrong address), or the network is interrupted. `link_refused` and `link_down` in its log have the reason."
+          summary: "{{ $labels.instance }} runs, but is not ready, or not connected to a majority of the members"
+          description: "It does not count for the majority. Other members are down or reject it (different `secret_file`, wrong address), the network is interrupted, or its disk cannot keep up. Its /readyz, and `link_refused` and `link_down` in its log, have the reason."
 
       # Nodes that are down report no metrics, and service discovery may remove them from `up` too.
       # absent() makes the alert fire even if no node is left.
@@ -40,18 +55,31 @@ groups:
           summary: "Members have different states, so clients may have received wrong answers"
           description: "`quorderctl cluster status` names the members. Rebuild the one that has stopped with status 14. If none has stopped, no majority agrees: start the members that are down."
 
+      # The leader remains if the disks of a majority stall. The window keeps a short stall visible until
+      # the next evaluation.
+      - alert: QuorderWritesStall
+        expr: max by (job) (max_over_time(quorder_commit_stalled_seconds[90s])) > 10
+        labels: {severity: page}
+        annotations:
+          summary: "Writes have waited for {{ $value | humanizeDuration }}, and none was committed"
+          description: "There is a leader, but no majority stores its entries. Check the disks of the members with a quorder_member_lag_entries above 0, and the leader's own. Writes continue when a majority of the disks works again."
+
       # QuorderNoLeader already reports an outage. The requests that failed during a short outage must
       # not page again after it has ended. Therefore this condition holds only while there is a leader,
-      # and the window of rate() is shorter than `for`.
+      # and the window of rate() is shorter than `for`. Restarts in turn can each fail a few attempts,
+      # which clients repeat, so the limit is 10 % instead of 1 % while a node has just started.
       - alert: QuorderWritesFail
         expr: >
-          sum by (job) (rate(quorder_requests_total{code=~"unavailable|unknown_outcome|timeout|overloaded"}[90s]))
-          > 0.01 * sum by (job) (rate(quorder_requests_total[90s]))
+          sum by (job) (rate(quorder_requests_total{code=~"unavailable|unknown_outcome|timeout|overloaded",
+            method=~"order.(create|transition|batch|take|amend|migrate|forget)|consumer.done|resource.put"}[90s]))
+          > sum by (job) (rate(quorder_requests_total{
+            method=~"order.(create|transition|batch|take|amend|migrate|forget)|consumer.done|resource.put"}[90s]))
+          * (0.01 + 0.09 * (min by (job) (quorder_uptime_seconds) < bool 120))
           and on (job) sum by (job) (quorder_leader) > 0
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "{{ $value | printf \"%.1f\" }} requests a second fail because of a missing leader, a timeout or overload"
+          summary: "{{ $value | printf \"%.1f\" }} writes a second fail because of a missing leader, a timeout or overload"
 
       # Names the client whose requests take the most time. A full disk also causes `overloaded`.
       - alert: QuorderClientOverloads
@@ -74,13 +102,32 @@ groups:
           summary: "The client {{ $labels.principal }}{{ $labels.name }} has {{ $value }} connections to {{ $labels.instance }}"
           description: "It probably leaks them. When the node is full, it closes idle connections of this client to admit others."
 
+      # A rejected client never sends a request, so no other rule sees its failures.
+      - alert: QuorderClientRejected
+        expr: sum by (job) (increase(quorder_tls_rejected_certificates_total[10m])) > 0
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Nodes reject the TLS certificate of a client, so all its calls fail"
+          description: "`connection_refused` and `connection_untrusted` in the nodes' logs have the client's address and the reason, such as an expired certificate. Give the client a new one."
+
       - alert: QuorderGatewayDown
-        expr: up{job="quorder-gate"} == 0
+        expr: up{job="quorder-gate"} == 0 or (quorder_gate_ready == 0 and on () sum(quorder_leader) > 0)
         for: 2m
         labels: {severity: ticket}
         annotations:
-          summary: "The gateway at {{ $labels.instance }} does not answer"
-          description: "Other gateways take over its webhooks. If it has stopped by itself, the last line of its log has the reason."
+          summary: "The gateway at {{ $labels.instance }} does not answer, or is not ready"
+          description: "Other gateways take over its webhooks. If it runs, its /readyz has the reason. If it has stopped by itself, the last line of its log has the reason."
+
+      - alert: QuorderGatewayFull
+        expr: >-
+          quorder_gate_files / quorder_gate_files_max > 0.9
+          or quorder_gate_connections / quorder_gate_connections_max > 0.9
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The gateway at {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its open files or connections"
+          description: "At the limit, new connections hang or fail. Raise LimitNOFILE in its service, or start more gateways."
 
       # Like QuorderWritesFail, this rule leaves an outage of the cluster to QuorderNoLeader.
       - alert: QuorderGatewayFails
@@ -227,12 +274,15 @@ groups:
           summary: "Timeouts of orders are late by {{ $value | humanizeDuration }} or more"
           description: "More timeouts expire than the cluster can execute alongside its other work."
 
-      # Fires for one day. A series begins with the first lost effect, which increase() does not count,
-      # so the first term selects new series.
+      # Fires for one day. A series begins with the first lost effect, which increase() does not count, and
+      # ends when its node restarts. So the first term selects series that are new, even if they have ended,
+      # and the second one those of a process that is less than a day old.
       - alert: QuorderEffectsLost
         expr: >-
           count by (job, machine, event, result) (
-          (quorder_lost_effects_total unless quorder_lost_effects_total offset 1d)
+          (max_over_time(quorder_lost_effects_total[1d])
+            unless max_over_time(quorder_lost_effects_total[1h] offset 1d))
+          or (quorder_lost_effects_total and on (job, instance) changes(quorder_start_time_seconds[1d]) > 0)
           or increase(quorder_lost_effects_total[1d]) > 0)
         labels: {severity: ticket}
         annotations:
@@ -268,13 +318,19 @@ groups:
           summary: "The consumer {{ $labels.consumer }} is stopped"
           description: "`quorderctl consumer list` shows the reason, and `quorderctl consumer start` restarts it."
 
+      # A consumer is blocked only after many failures, and failed events do not count as lag. So the second
+      # term finds failed events of which no retry succeeds: resets() counts how often their number falls.
       - alert: QuorderConsumerBlocked
-        expr: max by (job, consumer) (quorder_consumer_blocked) == 1
+        expr: >-
+          max by (job, consumer) (quorder_consumer_blocked) == 1
+          or max by (job, consumer) (
+            quorder_consumer_parked_orders > 0 and quorder_consumer_parked_orders offset 5m > 0
+            and resets(quorder_consumer_parked_orders[5m]) == 0 unless quorder_consumer_stopped == 1)
         for: 5m
         labels: {severity: ticket}
         annotations:
           summary: "The consumer {{ $labels.consumer }} fails to process its events"
-          description: "It tries one event in 10 seconds until one succeeds. `quorderctl consumer status` shows the errors."
+          description: "No retry has succeeded for minutes. After many failures, it tries only one event in 10 seconds. `quorderctl consumer status` shows the errors."
 
       - alert: QuorderConsumerDeadLetters
         expr: max by (job, consumer) (quorder_consumer_dead_letters) > 0
@@ -324,6 +380,36 @@ groups:
         annotations:
           summary: "The relay at {{ $labels.instance }} does not answer"
           description: "If it has stopped by itself, the last line of its log has the reason and the remedy."
+
+      # `backup follow` catches up several times a second, also in an idle cluster. The rule applies only if
+      # it has run in the last two days, and leaves an outage to QuorderNoLeader.
+      - alert: QuorderBackupStalled
+        expr: >-
+          sum by (job) (increase(quorder_backups_total{kind="log"}[2d])) > 0
+          unless sum by (job) (increase(quorder_backups_total{kind="log"}[5m])) > 0
+          and on (job) quorder_leader == 1
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "`backup follow` has not caught up with the log for more than 5 minutes"
+          description: "A restore would lose the writes since then. Check that it runs, and read its messages: its disk may be full, or its token revoked."
+
+      # The first term expects a backup each day, once the cluster has had events for that long. Delete it if
+      # you make backups in another way. The second term finds full backups that keep starting and failing,
+      # which `backup follow` needs although it copies the log.
+      - alert: QuorderBackupMissing
+        expr: >-
+          (max by (job) (max_over_time(quorder_events_total[1h] offset 24h)) > 0
+            and count by (job) (count_over_time(quorder_backups_total[1h] offset 24h))
+            unless sum by (job) (increase(quorder_backups_total[24h])) > 0)
+          or (sum by (job) (increase(quorder_requests_total{method="backup.begin"}[1h])
+              and on (job, instance) quorder_backups_total) > 0
+            unless sum by (job) (increase(quorder_backups_total{kind="full"}[1h])) > 0)
+        for: 2h
+        labels: {severity: ticket}
+        annotations:
+          summary: "No backup has finished for 26 hours, or full backups keep failing"
+          description: "Read the messages of `quorderctl backup create` or `backup follow`, and check their timer or service, disk and token. Then run `quorderctl backup verify`."
 
       # Data is removed within 10 seconds after its retention period ends, unless the leader's disk is
       # full or a hold protects the data. A hold is a named request to keep data, for example until it is

@@ -1,4 +1,7 @@
 # Configuration of Prometheus for a cluster. Replace the targets by your nodes.
+global:
+  evaluation_interval: 15s
+
 scrape_configs:
   - job_name: quorder
     scrape_interval: 5s
@@ -18,3 +21,10 @@ scrape_configs:
 
 rule_files:
   - alerts.yml
+
+# Prometheus only lists alerts on its own page. Nobody is notified without an Alertmanager, which sends
+# them to a pager, mail or chat. Run one, enter its address here, and remove the comment signs.
+#alerting:
+#  alertmanagers:
+#    - static_configs:
+#        - targets: [10.0.0.8:9093]

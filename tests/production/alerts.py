@@ -1,39 +1,27 @@
 """Prometheus with the shipped rules, whose periods are shortened, and rule 4."""
 
 import json
-import re
 import urllib.request
 
 import yaml
 
+from harness.alerts import shorten
 from production import journal
 from production.deployment import COMPANIES, address, unit
 from production.journal import Rule
 from production.manual import adapt
 
-SPEED = 15
-PERIOD_MIN, PERIOD_MAX = 6, 60  # In seconds. Restarts and elections are no faster than in production.
 FIRE_SECONDS = 75  # Nearly 20 minutes of the shipped rules.
-UNITS = {"s": 1, "m": 60, "h": 3600, "d": 86400}
 # These report a past period, so they can outlast their step, and are no evidence for the next one.
 RETROSPECTIVE = {"QuorderLeaderChanges", "QuorderSlow", "QuorderDiskSlow", "QuorderTimersLate",
                  "QuorderOverdue", "QuorderUnclean"}
 
 
-def shorten(rules):
-    def period(match):
-        return f"{match[1]}{min(max(int(match[2]) * UNITS[match[3]] // SPEED, PERIOD_MIN), PERIOD_MAX)}s"
-
-    rules = re.sub(r"(for: |\[|offset )(\d+)([smhd])\b", period, rules)
-    rules = re.sub(r"(_seconds\)? [<>] (?:bool )?)(\d{3,4})\b",
-                   lambda match: f"{match[1]}{int(match[2]) // SPEED}", rules)
-    return adapt(rules, {"time()": "scalar(soak_time_seconds)", "14 * 86400": "3600"})
-
-
 class Alerts:
     def __init__(self, site):
         self.site, self.host, self.firing, self.targets = site, site.add_host(), set(), {}
-        self.host.write("alerts.yml", shorten(site.manual.file("monitoring/alerts.yml")))
+        self.host.write("alerts.yml", adapt(shorten(site.manual.file("monitoring/alerts.yml")),
+                                            {"time()": "scalar(soak_time_seconds)", "14 * 86400": "3600"}))
         settings = yaml.safe_load(site.manual.file("monitoring/prometheus.yml"))
         jobs = settings["scrape_configs"]
         jobs[0] |= yaml.safe_load(site.manual.block("monitoring", "credentials_file", {

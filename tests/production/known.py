@@ -3,9 +3,6 @@
 # Faults of this build. The repair of one removes its line.
 OPEN = {
     "forgotten_hold": "a full disk refuses the release of a hold",
-    "crash_loop": "no alert notices it",
-    "cut_link": "no alert notices it",
-    "backup_away": "no alert notices it",
     "cut_gateway": "its streams stay open, without events",
     "rename": "in SQL, the new column lacks the values of ended orders",
 }

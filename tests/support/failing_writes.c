@@ -7,6 +7,9 @@
  * selects the error. With "EIO", all these calls fail. With "ENOSPC", all except syncs fail. With
  * "EIO-sync", only syncs fail, with EIO. Reads work. For the kernel's asynchronous I/O, the result
  * of each write is replaced by the error.
+ *
+ * With "STALL", the calls do not fail, but block until the file is removed. Asynchronous writes are
+ * rejected meanwhile, as the kernel does with a write that would block.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -21,7 +24,7 @@
 
 #include "preload.h"
 
-enum { PATH_BYTES = 1024, LINE_BYTES = 16384 };
+enum { PATH_BYTES = 1024, LINE_BYTES = 16384, STALL_POLL_US = 20000 };
 
 static char directory[PATH_BYTES]; /* Empty if the process is not a node. */
 static char control[PATH_BYTES + 16];
@@ -34,6 +37,7 @@ typedef ssize_t (*pwritev_fn)(int, const struct iovec *, int, off_t);
 typedef int (*fd_fn)(int);
 typedef int (*range_fn)(int, off_t, off_t);
 typedef int (*fallocate_fn)(int, int, off_t, off_t);
+typedef int (*submit_fn)(io_context_t, long, struct iocb **);
 typedef int (*getevents_fn)(io_context_t, long, long, struct io_event *, struct timespec *);
 
 static bool
@@ -46,25 +50,52 @@ is_in_directory(int fd)
     return size > (ssize_t)prefix && memcmp(path, directory, prefix) == 0 && path[prefix] == '/';
 }
 
-/* Returns the errno for this call, or 0 if it must not fail. */
-static int
-failure(int fd, bool sync)
+struct fault {
+    char how[16]; /* Empty if there is none. */
+};
+
+static struct fault
+read_fault(int fd)
 {
+    struct fault fault = {""};
     if (directory[0] == '\0' || access(control, F_OK) != 0 || !is_in_directory(fd)) {
-        return 0;
+        return fault;
     }
-    char how[16] = "";
     int file = open(control, O_RDONLY | O_CLOEXEC);
     if (file >= 0) {
-        if (REAL(read_fn, read)(file, how, sizeof how - 1) < 0) {
-            how[0] = '\0';
+        if (REAL(read_fn, read)(file, fault.how, sizeof fault.how - 1) < 0) {
+            fault.how[0] = '\0';
         }
         (void)REAL(fd_fn, close)(file);
     }
-    if (strcmp(how, "ENOSPC") == 0) {
+    return fault;
+}
+
+static bool
+stalls(int fd)
+{
+    return strcmp(read_fault(fd).how, "STALL") == 0;
+}
+
+/* Returns the errno for this call, or 0 if it must not fail. */
+static int
+find_error(int fd, bool sync)
+{
+    const struct fault fault = read_fault(fd);
+    if (strcmp(fault.how, "ENOSPC") == 0) {
         return sync ? 0 : ENOSPC;
     }
-    return strcmp(how, "EIO") == 0 || (sync && strcmp(how, "EIO-sync") == 0) ? EIO : 0;
+    return strcmp(fault.how, "EIO") == 0 || (sync && strcmp(fault.how, "EIO-sync") == 0) ? EIO : 0;
+}
+
+/* Like find_error(), for a call that may block. */
+static int
+failure(int fd, bool sync)
+{
+    while (stalls(fd)) {
+        (void)usleep(STALL_POLL_US);
+    }
+    return find_error(fd, sync);
 }
 
 /* If the test has requested a failure, sets errno and makes the enclosing function return -1.
@@ -153,12 +184,20 @@ posix_fallocate64(int fd, off_t offset, off_t size)
 }
 
 int
+io_submit(io_context_t context, long count, struct iocb *requests[])
+{
+    return count > 0 && stalls(requests[0]->aio_fildes)
+               ? -EAGAIN
+               : REAL(submit_fn, io_submit)(context, count, requests);
+}
+
+int
 io_getevents(io_context_t context, long least, long most, struct io_event *events,
              struct timespec *wait)
 {
     int got = REAL(getevents_fn, io_getevents)(context, least, most, events, wait);
     for (int i = 0; i < got; i++) {
-        int error = failure(events[i].obj->aio_fildes, false);
+        int error = find_error(events[i].obj->aio_fildes, false);
         if (error != 0) {
             events[i].res = (unsigned long)-(long)error;
         }

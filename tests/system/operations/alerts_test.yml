@@ -18,9 +18,9 @@ tests:
       - {series: 'quorder_tls_certificate_expiry_seconds{job="quorder", instance="a"}', values: '2000000x60'}
       - {series: 'quorder_committed_index{job="quorder", instance="a"}', values: '9000+3000x60'}
       - {series: 'quorder_applied_index{job="quorder", instance="a"}', values: '8990+3000x60'}
-      - {series: 'quorder_requests_total{job="quorder", code="ok"}', values: '0+3000x60'}
-      - {series: 'quorder_requests_total{job="quorder", code="invalid_transition"}', values: '0+300x60'}
-      - {series: 'quorder_requests_total{job="quorder", code="timeout"}', values: '0+3x60'}
+      - {series: 'quorder_requests_total{job="quorder", method="order.create", code="ok"}', values: '0+3000x60'}
+      - {series: 'quorder_requests_total{job="quorder", method="order.create", code="invalid_transition"}', values: '0+300x60'}
+      - {series: 'quorder_requests_total{job="quorder", method="order.create", code="timeout"}', values: '0+3x60'}
       - {series: 'quorder_request_duration_seconds_bucket{job="quorder", method="order.transition", le="0.01"}', values: '0+3000x60'}
       - {series: 'quorder_request_duration_seconds_bucket{job="quorder", method="order.transition", le="+Inf"}', values: '0+3000x60'}
       - {series: 'quorder_disk_low{job="quorder", instance="a"}', values: '0x60'}
@@ -54,8 +54,8 @@ tests:
       - {series: 'quorder_tls_certificate_expiry_seconds{job="quorder", instance="a"}', values: '1000000x60'}
       - {series: 'quorder_committed_index{job="quorder", instance="a"}', values: '9000+3000x60'}
       - {series: 'quorder_applied_index{job="quorder", instance="a"}', values: '10+3000x60'}
-      - {series: 'quorder_requests_total{job="quorder", code="ok"}', values: '0+3000x60'}
-      - {series: 'quorder_requests_total{job="quorder", code="unavailable"}', values: '0+300x60'}
+      - {series: 'quorder_requests_total{job="quorder", method="order.create", code="ok"}', values: '0+3000x60'}
+      - {series: 'quorder_requests_total{job="quorder", method="order.create", code="unavailable"}', values: '0+300x60'}
       - {series: 'quorder_request_duration_seconds_bucket{job="quorder", method="order.transition", le="1"}', values: '0+90x60'}
       - {series: 'quorder_request_duration_seconds_bucket{job="quorder", method="order.transition", le="2.5"}', values: '0+100x60'}
       - {series: 'quorder_request_duration_seconds_bucket{job="quorder", method="order.transition", le="+Inf"}', values: '0+100x60'}
@@ -208,9 +208,10 @@ tests:
       - {series: 'quorder_clock_offset_seconds{job="quorder", instance="a"}', values: '0x60'}
       - {series: 'quorder_clock_offset_seconds{job="quorder", instance="b"}', values: '0x60'}
       - {series: 'quorder_leader{job="quorder", instance="a"}', values: '1x9 0x2 1x40'}
+      - {series: 'quorder_uptime_seconds{job="quorder", instance="a"}', values: '90000+30x60'}
       - {series: 'quorder_leader{job="quorder", instance="b"}', values: '0x60'}
-      - {series: 'quorder_requests_total{job="quorder", instance="a", code="ok"}', values: '0+3000x9 27000x2 27000+3000x40'}
-      - {series: 'quorder_requests_total{job="quorder", instance="a", code="unavailable"}', values: '0x9 3000 6000 9000 9000x40'}
+      - {series: 'quorder_requests_total{job="quorder", instance="a", method="order.create", code="ok"}', values: '0+3000x9 27000x2 27000+3000x40'}
+      - {series: 'quorder_requests_total{job="quorder", instance="a", method="order.create", code="unavailable"}', values: '0x9 3000 6000 9000 9000x40'}
     promql_expr_test:
       - expr: 'count by (alertname, severity) (ALERTS{alertstate="firing"})'
         eval_time: 6m
@@ -296,37 +297,6 @@ tests:
           - {labels: '{alertname="QuorderConsumerBehind", consumer="mail"}', value: 1}
           - {labels: '{alertname="QuorderConsumerStopped", consumer="print"}', value: 1}
 
-  - name: retention removes failed events of a consumer; the alert ends after a day
-    interval: 5m
-    input_series:
-      - {series: 'quorder_consumer_lost_events_total{job="quorder", instance="a", consumer="mail"}', values: '0x3 2x300'}
-      - {series: 'quorder_consumer_lost_events_total{job="quorder", instance="a", consumer="print"}', values: '0x304'}
-    promql_expr_test:
-      - expr: 'count by (alertname, consumer) (ALERTS{alertstate="firing", consumer!=""})'
-        eval_time: 30m
-        exp_samples:
-          - {labels: '{alertname="QuorderConsumerLostEvents", consumer="mail"}', value: 1}
-      - expr: 'count by (alertname, consumer) (ALERTS{alertstate="firing", consumer!=""})'
-        eval_time: 25h
-        exp_samples: []
-
-  - name: the first lost effect and a later one each raise the alert for a day
-    interval: 5m
-    input_series:
-      - {series: 'quorder_lost_effects_total{job="quorder", instance="a", machine="sale", event="cancel", result="invalid_attribute"}', values: '_x3 1x306 2x10'}
-    promql_expr_test:
-      - expr: 'count by (alertname) (ALERTS{alertstate="firing", machine="sale"})'
-        eval_time: 30m
-        exp_samples:
-          - {labels: '{alertname="QuorderEffectsLost"}', value: 1}
-      - expr: 'count by (alertname) (ALERTS{alertstate="firing", machine="sale"})'
-        eval_time: 25h
-        exp_samples: []
-      - expr: 'count by (alertname) (ALERTS{alertstate="firing", machine="sale"})'
-        eval_time: 26h10m
-        exp_samples:
-          - {labels: '{alertname="QuorderEffectsLost"}', value: 1}
-
   - name: orders stay in states with their own limit and with the general one, and a member is behind
     interval: 1m
     input_series:
@@ -347,7 +317,7 @@ tests:
     input_series:
       - {series: 'quorder_leader{job="quorder", instance="a"}', values: '1x60'}
       - {series: 'quorder_disk_low{job="quorder", instance="a"}', values: '0x40 1x20'}
-      - {series: 'quorder_requests_total{job="quorder", instance="a", code="overloaded"}', values: '0x20 0+30x40'}
+      - {series: 'quorder_requests_total{job="quorder", instance="a", method="order.create", code="overloaded"}', values: '0x20 0+30x40'}
       - {series: 'quorder_client_request_seconds_total{job="quorder", instance="a", principal="bulk"}', values: '0+900x60'}
       - {series: 'quorder_client_request_seconds_total{job="quorder", instance="a", principal="shop"}', values: '0+3x60'}
       - {series: 'quorder_client_connections{job="quorder", instance="a", principal="bulk"}', values: '200x60'}
@@ -412,3 +382,137 @@ tests:
           - {labels: '{alertname="QuorderRelayStalled", instance="group"}', value: 1}
           - {labels: '{alertname="QuorderRelayDown", instance="down"}', value: 1}
       - {expr: 'count(ALERTS{job="quorder-relay"})', eval_time: 20m}
+
+  - name: only writes count, and restarts in turn may fail a few; each job is a cluster
+    interval: 30s
+    input_series:
+      - {series: 'quorder_leader{job="reads"}', values: '1x30'}
+      - {series: 'quorder_leader{job="diluted"}', values: '1x30'}
+      - {series: 'quorder_leader{job="restarts"}', values: '1x30'}
+      - {series: 'quorder_leader{job="crashes"}', values: '1x30'}
+      - {series: 'quorder_uptime_seconds{job="reads"}', values: '90000+30x30'}
+      - {series: 'quorder_requests_total{job="reads", method="order.create", code="ok"}', values: '0+3000x30'}
+      - {series: 'quorder_requests_total{job="reads", method="order.count", code="timeout"}', values: '0+3000x30'}
+      - {series: 'quorder_uptime_seconds{job="diluted"}', values: '90000+30x30'}
+      - {series: 'quorder_requests_total{job="diluted", method="order.get", code="ok"}', values: '0+30000x30'}
+      - {series: 'quorder_requests_total{job="diluted", method="order.batch", code="timeout"}', values: '0+30x30'}
+      - {series: 'quorder_uptime_seconds{job="restarts", instance="a"}', values: '90000+30x3 10+30x26'}
+      - {series: 'quorder_uptime_seconds{job="restarts", instance="b"}', values: '90000+30x5 10+30x24'}
+      - {series: 'quorder_uptime_seconds{job="restarts", instance="c"}', values: '90000+30x7 10+30x22'}
+      - {series: 'quorder_requests_total{job="restarts", method="order.create", code="ok"}', values: '0+30x30'}
+      - {series: 'quorder_requests_total{job="restarts", method="order.create", code="unavailable"}', values: '0x3 2 2 4 4 6x22'}
+      - {series: 'quorder_uptime_seconds{job="crashes"}', values: '10x30'}
+      - {series: 'quorder_requests_total{job="crashes", method="order.create", code="ok"}', values: '0+30x30'}
+      - {series: 'quorder_requests_total{job="crashes", method="order.create", code="unavailable"}', values: '0+30x30'}
+    promql_expr_test:
+      - expr: 'group by (job) (count_over_time(ALERTS{alertname="QuorderWritesFail", alertstate="firing"}[15m]))'
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{job="diluted"}', value: 1}
+          - {labels: '{job="crashes"}', value: 1}
+
+  - name: a program crashes for five minutes, one is updated and restarted, and one is new
+    interval: 30s
+    input_series:
+      - {series: 'quorder_start_time_seconds{job="quorder-gate", instance="crashes"}', values: '0 stale 60 90 stale 150 180 stale 240 270x40'}
+      - {series: 'quorder_start_time_seconds{job="quorder", instance="updated"}', values: '0x3 stale 150x3 stale 300x40'}
+      - {series: 'quorder_start_time_seconds{job="quorder-relay", instance="new"}', values: '_x5 150x40'}
+    promql_expr_test:
+      - expr: 'group by (instance) (count_over_time(ALERTS{alertname="QuorderRestarts", alertstate="firing"}[15m]))'
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{instance="crashes"}', value: 1}
+      - {expr: 'count by (instance) (ALERTS{alertname="QuorderRestarts", alertstate="firing"})', eval_time: 11m}
+
+  - name: nodes and a gateway that are not ready; later the cluster has no leader
+    interval: 30s
+    input_series:
+      - {series: 'quorder_leader{job="quorder", instance="a"}', values: '1x20 0x20'}
+      - {series: 'quorder_ready{job="quorder", instance="cut"}', values: '0x40'}
+      - {series: 'quorder_ready{job="quorder", instance="starts"}', values: '_x3 0 0 1x35'}
+      - {series: 'quorder_ready{job="quorder", instance="rebuilds"}', values: '0x40'}
+      - {series: 'quorder_needs_rebuild{job="quorder", instance="rebuilds"}', values: '1x40'}
+      - {series: 'quorder_ready{job="quorder", instance="executes"}', values: '0x40'}
+      - {series: 'quorder_committed_index{job="quorder", instance="executes"}', values: '9000x40'}
+      - {series: 'quorder_applied_index{job="quorder", instance="executes"}', values: '0+10x40'}
+      - {series: 'quorder_gate_ready{job="quorder-gate", instance="g"}', values: '0x40'}
+    promql_expr_test:
+      - expr: 'group by (instance) (count_over_time(ALERTS{alertname="QuorderMemberCutOff", alertstate="firing"}[9m]))'
+        eval_time: 9m
+        exp_samples:
+          - {labels: '{instance="cut"}', value: 1}
+      - expr: 'count by (instance) (ALERTS{alertname="QuorderGatewayDown", alertstate="firing"})'
+        eval_time: 9m
+        exp_samples:
+          - {labels: '{instance="g"}', value: 1}
+      - {expr: 'count(ALERTS{alertname=~"QuorderMemberCutOff|QuorderGatewayDown"})', eval_time: 12m}
+
+  - name: a stall of 25 seconds between two evaluations, and one of 5 seconds
+    interval: 5s
+    input_series:
+      - {series: 'quorder_commit_stalled_seconds{job="long"}', values: '0x6 5+5x4 0x40'}
+      - {series: 'quorder_commit_stalled_seconds{job="short"}', values: '0x6 5 0x44'}
+    promql_expr_test:
+      - expr: 'count by (job) (ALERTS{alertname="QuorderWritesStall", alertstate="firing"})'
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{job="long"}', value: 1}
+      - {expr: 'count by (job) (ALERTS{alertname="QuorderWritesStall", alertstate="firing"})', eval_time: 3m}
+
+  - name: gateways that start, run out of files, and run out of connections
+    interval: 30s
+    input_series:
+      - {series: 'quorder_gate_files{job="quorder-gate", instance="starts"}', values: '0x5 10x5'}
+      - {series: 'quorder_gate_files_max{job="quorder-gate", instance="starts"}', values: '0x5 1000x5'}
+      - {series: 'quorder_gate_files{job="quorder-gate", instance="files"}', values: '950x10'}
+      - {series: 'quorder_gate_files_max{job="quorder-gate", instance="files"}', values: '1000x10'}
+      - {series: 'quorder_gate_connections{job="quorder-gate", instance="connections"}', values: '100000x10'}
+      - {series: 'quorder_gate_connections_max{job="quorder-gate", instance="connections"}', values: '100000x10'}
+    promql_expr_test:
+      - expr: 'group by (instance) (count_over_time(ALERTS{alertname="QuorderGatewayFull", alertstate="firing"}[5m]))'
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{instance="files"}', value: 1}
+          - {labels: '{instance="connections"}', value: 1}
+
+  - name: a node rejects its first certificate, and another one only restarts
+    interval: 1m
+    input_series:
+      - {series: 'quorder_tls_rejected_certificates_total{job="first"}', values: '0x3 1x20'}
+      - {series: 'quorder_tls_rejected_certificates_total{job="restarts"}', values: '7x3 stale 0x20'}
+    promql_expr_test:
+      - expr: 'group by (job) (count_over_time(ALERTS{alertname="QuorderClientRejected", alertstate="firing"}[20m]))'
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{job="first"}', value: 1}
+      - {expr: 'count by (job) (ALERTS{alertname="QuorderClientRejected", alertstate="firing"})', eval_time: 20m}
+
+  - name: consumers whose retries all fail, partly succeed, soon succeed, and are stopped
+    interval: 1m
+    input_series:
+      - {series: 'quorder_consumer_parked_orders{job="quorder", instance="a", consumer="fails"}', values: '_x2 1 2 3x20'}
+      - {series: 'quorder_consumer_parked_orders{job="quorder", instance="a", consumer="busy"}', values: '3 5 4 6 2 3 4 2 5 3 4 6 2 3 4 2 5 3 4 6 2'}
+      - {series: 'quorder_consumer_parked_orders{job="quorder", instance="a", consumer="brief"}', values: '0 1x7 0x12'}
+      - {series: 'quorder_consumer_parked_orders{job="quorder", instance="a", consumer="stopped"}', values: '3x20'}
+      - {series: 'quorder_consumer_stopped{job="quorder", instance="a", consumer="stopped"}', values: '1x20'}
+    promql_expr_test:
+      - expr: 'group by (consumer) (count_over_time(ALERTS{alertname="QuorderConsumerBlocked", alertstate="firing"}[20m]))'
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{consumer="fails"}', value: 1}
+
+  - name: continuous backups that stop, move away from a node that restarts, and were never used
+    interval: 1m
+    input_series:
+      - {series: 'quorder_leader{job="stops"}', values: '1x20'}
+      - {series: 'quorder_leader{job="moves"}', values: '1x20'}
+      - {series: 'quorder_leader{job="unused"}', values: '1x20'}
+      - {series: 'quorder_backups_total{job="stops", instance="a", kind="log"}', values: '0+300x5 stale 0x14'}
+      - {series: 'quorder_backups_total{job="moves", instance="a", kind="log"}', values: '0+300x5 stale 0x14'}
+      - {series: 'quorder_backups_total{job="moves", instance="b", kind="log"}', values: '0x5 0+300x14'}
+      - {series: 'quorder_backups_total{job="unused", instance="a", kind="log"}', values: '0x20'}
+    promql_expr_test:
+      - expr: 'group by (job) (count_over_time(ALERTS{alertname="QuorderBackupStalled", alertstate="firing"}[20m]))'
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{job="stops"}', value: 1}

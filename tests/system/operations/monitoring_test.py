@@ -109,6 +109,6 @@ class Monitoring(harness.Test):
 
 
 @pytest.mark.needs("promtool")
-def test_alerts():
-    harness.run(["promtool", "test", "rules", harness.ROOT / "tests/system/operations/alerts_test.yml"],
-                check=True)
+@pytest.mark.parametrize("name", ["alerts_test.yml", "alerts_days_test.yml"])
+def test_alerts(name):
+    harness.run(["promtool", "test", "rules", harness.ROOT / "tests/system/operations" / name], check=True)

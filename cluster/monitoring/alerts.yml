@@ -265,6 +265,14 @@ groups:
           summary: "The TLS certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           description: "Clients will reject it then. The date is the earliest in the chain, so it may be that of an authority. Replace the files; nodes and gateways need no restart."
 
+      - alert: QuorderTimeoutsPaused
+        expr: max by (job) (quorder_timeouts_paused) == 1
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "An operator has paused all timeouts of orders"
+          description: "No order expires meanwhile. When the repair is finished, run `quorderctl timeouts resume`."
+
       - alert: QuorderTimersLate
         expr: >
           histogram_quantile(0.99, sum by (job, le) (rate(quorder_timer_lateness_seconds_bucket[5m]))) > 5

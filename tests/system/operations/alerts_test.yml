@@ -516,3 +516,15 @@ tests:
         eval_time: 20m
         exp_samples:
           - {labels: '{job="stops"}', value: 1}
+
+  - name: timeouts are paused for twenty minutes, during which a member restarts
+    interval: 1m
+    input_series:
+      - {series: 'quorder_timeouts_paused{job="quorder", instance="a"}', values: '1x8 stale 1x10 0x3'}
+      - {series: 'quorder_timeouts_paused{job="quorder", instance="b"}', values: '1x20 0x3'}
+    promql_expr_test:
+      - expr: 'count by (job) (ALERTS{alertname="QuorderTimeoutsPaused", alertstate="firing"})'
+        eval_time: 16m
+        exp_samples:
+          - {labels: '{job="quorder"}', value: 1}
+      - {expr: 'count(ALERTS{alertname="QuorderTimeoutsPaused"})', eval_time: 22m}

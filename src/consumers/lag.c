@@ -8,25 +8,36 @@ enum { LOOKS_PER_ORDER = 10 };
 
 struct counting {
     struct consumer_state *state;
-    uint32_t count, looked;
-    int64_t oldest_at;
+    struct consumer_lag lag;
+    uint32_t looked, looks_max;
     uint64_t version; /* The version of the last event read from an order's history. */
 };
+
+static uint32_t
+looks_used(const struct counting *counting)
+{
+    return counting->looked + counting->state->compared * LOOKS_PER_ORDER;
+}
 
 static bool
 continues_counting(const struct counting *counting)
 {
-    uint32_t looked = counting->looked + counting->state->compared * LOOKS_PER_ORDER;
-    return counting->count < QO_CONSUMER_LAG_MAX && looked < QO_CONSUMER_LAG_LOOK_MAX;
+    return counting->lag.events < QO_CONSUMER_LAG_MAX && looks_used(counting) < counting->looks_max;
+}
+
+static void
+note_time(struct consumer_lag *lag, const struct event_record *event)
+{
+    if (lag->oldest_at == 0 || event->at < lag->oldest_at) {
+        lag->oldest_at = event->at;
+    }
 }
 
 static void
 count_event(struct counting *counting, const struct event_record *event)
 {
-    if (counting->count == 0 || event->at < counting->oldest_at) {
-        counting->oldest_at = event->at;
-    }
-    counting->count++;
+    note_time(&counting->lag, event);
+    counting->lag.events++;
 }
 
 /* -- Orders that catch up ------------------------------------------------------------------ */
@@ -84,6 +95,7 @@ count_orders_catching_up(struct counting *counting)
         }
     }
     store_consumer_rows_end(rows);
+    counting->lag.is_incomplete = !continues_counting(counting);
 }
 
 /* -- The stream ---------------------------------------------------------------------------- */
@@ -103,32 +115,62 @@ count_event_of_stream(void *context, const struct event_record *event,
     return continues_counting(counting);
 }
 
+static bool
+note_event_at_position(void *lag, const struct event_record *event,
+                       const struct definition *definition)
+{
+    (void)definition;
+    note_time(lag, event);
+    return true;
+}
+
+/* Returns the position of the shard that is furthest behind. */
+static uint64_t
+lowest_position(const struct consumer_state *state)
+{
+    uint64_t lowest = UINT64_MAX;
+    for (uint32_t i = 0; i < state->shards_count; i++) {
+        lowest = state->shards[i].position < lowest ? state->shards[i].position : lowest;
+    }
+    return lowest;
+}
+
 static void
 count_stream(struct counting *counting)
 {
     struct consumer_state *state = counting->state;
-    struct feed_page page = {.next_seq = UINT64_MAX,
+    const uint64_t position = lowest_position(state);
+    const uint32_t events_before = counting->lag.events;
+    struct feed_page page = {.next_seq = position,
                              .high_seq = store_view_applied(state->view)->seq};
-    for (uint32_t i = 0; i < state->shards_count; i++) {
-        uint64_t position = state->shards[i].position;
-        page.next_seq = position < page.next_seq ? position : page.next_seq;
-    }
     while (continues_counting(counting) && page.next_seq <= page.high_seq && !page.lost) {
         struct feed_filter filter = consumer_feed_filter(state, page.next_seq);
         page = feed_read(state->view, &filter, count_event_of_stream, counting);
         counting->looked += page.looked;
     }
+    if (page.next_seq > page.high_seq) {
+        return;
+    }
+    counting->lag.is_incomplete = true;
+    if (counting->lag.events == events_before) { /* Otherwise it would seem to be up to date. */
+        const struct feed_filter first = {.from_seq = position, .limit = 1, .skip_removed = true};
+        (void)feed_read(state->view, &first, note_event_at_position, &counting->lag);
+    }
 }
 
-uint32_t
-consumer_state_lag(struct consumer_state *state, int64_t *oldest_at)
+struct consumer_lag
+consumer_state_lag(struct consumer_state *state, struct consumer_lag_budget *budget)
 {
-    struct counting counting = {.state = state};
+    uint32_t offered = budget->shared > budget->least ? budget->shared : budget->least;
+    struct counting counting = {
+        .state = state,
+        .looks_max = offered < QO_CONSUMER_LAG_LOOK_MAX ? offered : QO_CONSUMER_LAG_LOOK_MAX};
     if (state->record.orders > 0) {
         count_orders_catching_up(&counting);
     }
     count_stream(&counting);
-    *oldest_at = counting.oldest_at;
-    QO_POST(counting.count <= QO_CONSUMER_LAG_MAX);
-    return counting.count;
+    uint32_t used = looks_used(&counting);
+    budget->shared -= used < budget->shared ? used : budget->shared;
+    QO_POST(counting.lag.events <= QO_CONSUMER_LAG_MAX);
+    return counting.lag;
 }

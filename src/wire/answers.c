@@ -405,7 +405,7 @@ void
 wire_put_consumer(struct buf *buf, const struct wire_consumer *consumer)
 {
     uint32_t keys = consumer->has_level_7 ? 29 : consumer->has_level_6 ? 28 : 18;
-    wire_put_map(buf, keys + (consumer->from_seq != 0));
+    wire_put_map(buf, keys + (consumer->from_seq != 0) + consumer->lag_incomplete);
     put_text(buf, "name", consumer->name);
     put_filter(buf, "machines", &consumer->machines);
     put_filter(buf, "states", &consumer->states);
@@ -424,6 +424,9 @@ wire_put_consumer(struct buf *buf, const struct wire_consumer *consumer)
     put_text(buf, "stopped", consumer->stopped);
     put_boolean(buf, "blocked", consumer->blocked);
     put_natural(buf, "lag", consumer->lag);
+    if (consumer->lag_incomplete) {
+        put_boolean(buf, "lag_incomplete", true);
+    }
     put_time(buf, "oldest_at", consumer->oldest_at);
     put_natural(buf, "parked", consumer->parked);
     put_natural(buf, "dead", consumer->dead);

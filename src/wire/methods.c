@@ -317,6 +317,8 @@
     KEY("operations", TYPE_TO(OPERATIONS, 0, QO_OPERATIONS_MAX), REQUEST(operations),              \
         "An atomic batch, executed with the end of the lease.")
 #define PARKED_ID KEY("id", TEXT(1, QO_ID_MAX), REQUEST(id), "Only events of this order.")
+#define SKIP_LAG                                                                                   \
+    KEY("skip_lag", TYPE(BOOLEAN), REQUEST(skip_lag), "Do not count `lag`. From release 0.5.0 on.")
 #define DEAD KEY("dead", TYPE(BOOLEAN), REQUEST(dead), "Only dead letters.")
 #define SEQS                                                                                       \
     KEY("seqs", TYPE_TO(SEQS, 0, QO_CONSUMER_LETTERS_MAX), REQUEST(seqs),                          \

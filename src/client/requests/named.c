@@ -80,15 +80,21 @@ clear_value(struct named_request *named)
     return &named->value;
 }
 
-static void
-remove_param(struct named_request *named, struct bytes pair)
+bool
+named_remove(struct qo_request *request, const char *key)
 {
+    struct named_request *named = named_request_of(request);
+    struct bytes value, pair;
+    if (!params_find(buf_bytes(&named->params), key, &value, &pair)) {
+        return false;
+    }
     size_t at = (size_t)(pair.data - named->params.data);
     size_t after = at + pair.size;
     QO_PRE(named->count > 0 && after <= named->params.size);
     memmove(named->params.data + at, named->params.data + after, named->params.size - after);
     named->params.size -= pair.size;
     named->count--;
+    return true;
 }
 
 /* Sets the parameter to `named->value`. */
@@ -101,10 +107,7 @@ set_param(struct named_request *named, const char *key)
         named->params.size + named->value.size > QO_MESSAGE_MAX) {
         return reject_param(named, key);
     }
-    struct bytes old, pair;
-    if (params_find(buf_bytes(&named->params), key, &old, &pair)) {
-        remove_param(named, pair);
-    }
+    (void)named_remove(&named->request, key);
     wire_put_text(&named->params, name);
     wire_put_object(&named->params, buf_bytes(&named->value));
     named->count++;

@@ -10,4 +10,7 @@
  * invalid field. */
 const char *named_prepare(const struct qo_request *request, struct prepared *prepared);
 
+/* Removes a parameter. Returns false if the request does not have it. */
+bool named_remove(struct qo_request *request, const char *key);
+
 #endif

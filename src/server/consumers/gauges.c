@@ -22,7 +22,7 @@ consumer_gauges_new(void)
 
 static void
 read_gauge(struct store_view *view, struct arena *arena, struct bytes name,
-           struct consumer_gauge *gauge)
+           struct consumer_lag_budget *budget, struct consumer_gauge *gauge)
 {
     struct consumer_state state;
     bool found = consumer_state_begin(&state, view, arena, name);
@@ -35,7 +35,10 @@ read_gauge(struct store_view *view, struct arena *arena, struct bytes name,
                                                 record->orders >= QO_CONSUMER_ORDERS_MAX,
                                      .stopped = record->stopped.data != NULL};
     (void)snprintf(gauge->name, sizeof gauge->name, "%.*s", BYTES_FORMAT(name));
-    gauge->lag = consumer_state_lag(&state, &gauge->oldest_at);
+    const struct consumer_lag lag = consumer_state_lag(&state, budget);
+    gauge->lag = lag.events;
+    gauge->lag_incomplete = lag.is_incomplete;
+    gauge->oldest_at = lag.oldest_at;
     consumer_state_end(&state);
 }
 
@@ -44,6 +47,7 @@ consumer_gauges_count(struct consumer_gauges *gauges, struct store *store)
 {
     int64_t now_us = clock_monotonic_us();
     struct consumer_key prefix = consumer_key_kind(CONSUMER_MAIN);
+    struct consumer_lag_budget budget = CONSUMER_LAG_BUDGET;
     struct arena arena = {0};
     struct bytes name, value;
     if (now_us < gauges->next_us) {
@@ -54,7 +58,7 @@ consumer_gauges_count(struct consumer_gauges *gauges, struct store *store)
     gauges->counting_count = 0;
     while (store_consumer_rows_next(rows, &name, &value)) {
         QO_ASSERT(gauges->counting_count < QO_CONSUMERS_MAX);
-        read_gauge(view, &arena, name, &gauges->counting[gauges->counting_count++]);
+        read_gauge(view, &arena, name, &budget, &gauges->counting[gauges->counting_count++]);
         arena_reset(&arena);
     }
     store_consumer_rows_end(rows);

@@ -22,8 +22,8 @@ struct consumer_gauges;
 struct consumer_gauge {
     char name[QO_NAME_MAX + 1];
     uint64_t lag, parked, dead, lost;
-    int64_t oldest_at; /* Time of the oldest event that is not done; 0 if all are done. */
-    bool blocked, stopped;
+    int64_t oldest_at; /* See struct consumer_lag. */
+    bool lag_incomplete, blocked, stopped;
 };
 
 /* The caller frees the result with mem_free(). */

@@ -12,10 +12,11 @@
 
 /* -- consumer.list ----------------------------------------------------------------------------- */
 
-/* The parts of the result that only the loop knows. */
+/* The loop fills this in, because only it knows `now` and `waiting`. */
 struct listing {
     int64_t now;
     struct bytes waiting; /* See waiting_collect(). */
+    struct consumer_lag_budget budget;
 };
 
 static struct wire_filter
@@ -125,6 +126,8 @@ append_consumer(struct reading *reading, struct bytes name, struct consumer_stat
 {
     const struct consumer_record *record = &state->record;
     const struct consumer_definition *definition = &record->definition;
+    struct listing *listing = reading->job->context;
+    const struct consumer_lag lag = consumer_state_lag(state, &listing->budget);
     struct wire_consumer consumer = {
         .name = name,
         .machines = filter_of(&state->filters.machines),
@@ -140,10 +143,12 @@ append_consumer(struct reading *reading, struct bytes name, struct consumer_stat
         .secret_version = definition->secret_version,
         .stopped = record->stopped,
         .blocked = record->blocked || record->orders >= QO_CONSUMER_ORDERS_MAX,
+        .lag = lag.events,
+        .lag_incomplete = lag.is_incomplete,
+        .oldest_at = lag.oldest_at,
         .parked = record->waiting,
         .dead = record->dead,
     };
-    consumer.lag = consumer_state_lag(state, &consumer.oldest_at);
     add_leases(state, &consumer);
     if (store_view_applied(reading->view)->level >= FEATURE_CONSUMER_OPTIONS) {
         add_level_6(reading, state, &consumer);
@@ -229,7 +234,10 @@ start_list(struct node *node, struct request *request, const struct wire_request
         return;
     }
     struct listing *listing = arena_alloc(&job->arena, sizeof *listing);
-    *listing = (struct listing){engine_time(node->engine), waiting_collect(node, &job->arena)};
+    *listing = (struct listing){.now = engine_time(node->engine),
+                                .waiting = waiting_collect(node, &job->arena),
+                                .budget = wire->skip_lag ? (struct consumer_lag_budget){0}
+                                                         : CONSUMER_LAG_BUDGET};
     job->context = listing;
     job->run = read_consumers;
     job->done = read_job_answer;

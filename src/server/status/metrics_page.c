@@ -173,6 +173,7 @@ sample_resources(const struct metrics_sources *r, enum resource_value value)
 
 enum consumer_gauge_kind {
     CONSUMER_GAUGE_LAG,
+    CONSUMER_GAUGE_INCOMPLETE,
     CONSUMER_GAUGE_SECONDS,
     CONSUMER_GAUGE_PARKED,
     CONSUMER_GAUGE_DEAD,
@@ -189,6 +190,8 @@ gauge_value(const struct metrics_sources *r, const struct consumer_gauge *gauge,
     switch (kind) {
     case CONSUMER_GAUGE_LAG:
         return (double)gauge->lag;
+    case CONSUMER_GAUGE_INCOMPLETE:
+        return gauge->lag_incomplete;
     case CONSUMER_GAUGE_SECONDS:
         return age_us < 0 ? 0 : (double)age_us / 1e6;
     case CONSUMER_GAUGE_PARKED:
@@ -380,7 +383,12 @@ sample_certificate_expiry(const struct metrics_sources *r)
     X("consumer_lag_events", "gauge",                                                              \
       "Events that a consumer has not done, without those of parked orders, up to 10,000.",        \
       sample_consumers(r, CONSUMER_GAUGE_LAG))                                                     \
-    X("consumer_lag_seconds", "gauge", "Age of the oldest event that consumer_lag_events counts.", \
+    X("consumer_lag_incomplete", "gauge",                                                          \
+      "1 if the count has given up, so that consumer_lag_events may be too low.",                  \
+      sample_consumers(r, CONSUMER_GAUGE_INCOMPLETE))                                              \
+    X("consumer_lag_seconds", "gauge",                                                             \
+      "Age of the oldest event that consumer_lag_events counts, or of the consumer's position "    \
+      "if the count gave up before it found one.",                                                 \
       sample_consumers(r, CONSUMER_GAUGE_SECONDS))                                                 \
     X("consumer_parked_orders", "gauge", "Orders of a consumer that wait for a retry.",            \
       sample_consumers(r, CONSUMER_GAUGE_PARKED))                                                  \

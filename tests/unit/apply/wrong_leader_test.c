@@ -71,12 +71,11 @@ lease_and_fail(struct world *world, struct consumer_command lease, uint64_t seq,
     struct buf events = {0}, moves = {0};
     struct consumer_state state;
     struct consumer_order order;
-    int64_t oldest;
     struct store_view *view = store_view_begin(world->store);
     lease.action = CONSUMER_LEASE;
     lease.name = bytes_text("mail");
     assert_true(consumer_state_begin(&state, view, &world->arena, lease.name));
-    (void)consumer_state_lag(&state, &oldest); /* Reads the rows of earlier leases. */
+    (void)consumer_state_lag(&state, &CONSUMER_LAG_BUDGET); /* Reads the rows of earlier leases. */
     lease.consumer = state.record.number;
     lease.changes = lease.shard < state.shards_count ? state.shards[lease.shard].changes : 0;
     if (move != NULL && consumer_state_order(&state, move->id, &order)) {

@@ -11,6 +11,7 @@
 #include "cluster/view.h"
 #include "commands.h"
 #include "common/clock.h"
+#include "consumers/consumers.h"
 #include "tools/json.h"
 #include "tools/results.h"
 #include "tools/text.h"
@@ -41,7 +42,7 @@ put_restored_consumers(struct ctl *ctl, struct buf *names)
         if (cursor != NULL) {
             (void)qo_request_set_text(request, "cursor", json_string_value(cursor));
         }
-        struct qo_result *result = ctl_look_up(ctl, request);
+        struct qo_result *result = consumers_call_without_lag(ctl, request);
         json_t *page = result != NULL ? json_of_key(result, "consumers") : NULL;
         json_array_foreach(page, index, consumer)
         {

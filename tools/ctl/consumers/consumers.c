@@ -8,6 +8,7 @@
 #include "calls.h"
 #include "cli/failures.h"
 #include "cli/output.h"
+#include "client/skip_lag.h"
 #include "commands.h"
 #include "tools/json.h"
 #include "tools/results.h"
@@ -16,7 +17,7 @@
 static const struct table_column columns[] = {
     {"NAME", "name", TABLE_PLAIN},
     {"STATE", "state", TABLE_PLAIN},
-    {"LAG", "lag", TABLE_PLAIN},
+    {"LAG", "shown_lag", TABLE_PLAIN},
     {"OLDEST", "oldest_at", TABLE_TIME},
     {"PARKED", "parked", TABLE_PLAIN},
     {"DEAD", "dead", TABLE_PLAIN},
@@ -100,8 +101,40 @@ consumer_set_json(struct qo_request *request, const char *key, json_t *value)
 
 /* -- Lists ----------------------------------------------------------------------------------- */
 
-/* Adds two keys for the table: `state`, with the reason if the consumer is stopped, and
- * `leases_count`, the number of leases. A worker has a lease while it handles events. */
+struct qo_result *
+consumers_call_without_lag(struct ctl *ctl, struct qo_request *request)
+{
+    skip_lag_ask(request);
+    struct qo_result *result = ctl_call(ctl, request);
+    if (skip_lag_withdraw(request, result)) {
+        qo_result_free(result);
+        result = ctl_call(ctl, request);
+    }
+    return result;
+}
+
+static bool
+has_incomplete_lag(const json_t *consumer)
+{
+    return json_is_true(json_object_get(consumer, "lag_incomplete"));
+}
+
+/* Explains below a table why a LAG is not a plain number. */
+static void
+explain_incomplete_lag(const struct ctl *ctl, const json_t *consumers)
+{
+    bool is_needed = false;
+    for (size_t i = 0; i < json_array_size(consumers); i++) {
+        is_needed = is_needed || has_incomplete_lag(json_array_get(consumers, i));
+    }
+    if (is_needed && ctl->format == FORMAT_TABLE) {
+        printf("\nThe node stopped counting early, so a LAG with + may be higher. If LAG is\n"
+               "unknown, OLDEST is the time of the consumer's position in the feed.\n");
+    }
+}
+
+/* Adds three keys for the table: `state`, with the reason if the consumer is stopped, `shown_lag`,
+ * and `leases_count`, the number of leases. A worker has a lease while it handles events. */
 static void
 add_summary(json_t *consumer)
 {
@@ -114,21 +147,28 @@ add_summary(json_t *consumer)
                                                                                 : "running",
                    stopped != NULL ? stopped : "");
     json_set(consumer, "state", json_text(state));
+    json_int_t lag = json_integer_at(consumer, "lag");
+    json_set(consumer, "shown_lag",
+             !has_incomplete_lag(consumer) ? json_integer(lag)
+             : lag > 0                     ? json_sprintf("%" JSON_INTEGER_FORMAT "+", lag)
+                                           : json_text("unknown"));
     json_set(consumer, "leases_count",
              json_natural(json_array_size(json_object_get(consumer, "leases"))));
 }
 
+typedef struct qo_result *(*list_call_fn)(struct ctl *ctl, struct qo_request *request);
+
 /* Appends one page. Replaces `*cursor` with that of the next page, which is JSON null at the end.
  */
 static int
-fetch_page(struct ctl *ctl, json_t **cursor, json_t *consumers)
+fetch_page(struct ctl *ctl, list_call_fn call, json_t **cursor, json_t *consumers)
 {
     struct qo_request *request = consumer_request(ctl, "consumer.list", QO_EFFECT_NONE);
     ctl_set_consistency(ctl, request);
     if (json_is_string(*cursor)) {
         (void)qo_request_set_text(request, "cursor", json_string_value(*cursor));
     }
-    struct qo_result *result = ctl_call(ctl, request);
+    struct qo_result *result = call(ctl, request);
     int status = ctl_check_result(ctl, result);
     if (status == EXIT_OK) {
         json_t *page = json_of_key(result, "consumers");
@@ -142,12 +182,12 @@ fetch_page(struct ctl *ctl, json_t **cursor, json_t *consumers)
     return status;
 }
 
-json_t *
-consumers_fetch(struct ctl *ctl, int *status_out)
+static json_t *
+fetch_pages(struct ctl *ctl, list_call_fn call, int *status_out)
 {
     json_t *consumers = json_array(), *cursor = NULL;
     do {
-        *status_out = fetch_page(ctl, &cursor, consumers);
+        *status_out = fetch_page(ctl, call, &cursor, consumers);
     } while (*status_out == EXIT_OK && json_is_string(cursor));
     json_decref(cursor);
     if (*status_out != EXIT_OK) {
@@ -165,13 +205,20 @@ consumers_fetch(struct ctl *ctl, int *status_out)
     return consumers;
 }
 
+json_t *
+consumers_fetch_settings(struct ctl *ctl, int *status_out)
+{
+    return fetch_pages(ctl, consumers_call_without_lag, status_out);
+}
+
 int
 run_consumer_list(struct ctl *ctl)
 {
     int status = EXIT_OK;
-    json_t *consumers = consumers_fetch(ctl, &status);
+    json_t *consumers = fetch_pages(ctl, ctl_call, &status);
     if (consumers != NULL) {
         ctl_print_rows(ctl, consumers, columns, COLUMNS);
+        explain_incomplete_lag(ctl, consumers);
         json_decref(consumers);
     }
     return status;
@@ -203,7 +250,7 @@ int
 run_consumer_status(struct ctl *ctl)
 {
     int status = EXIT_OK;
-    json_t *consumers = consumers_fetch(ctl, &status);
+    json_t *consumers = fetch_pages(ctl, ctl_call, &status);
     if (consumers == NULL) {
         return status;
     }
@@ -217,6 +264,7 @@ run_consumer_status(struct ctl *ctl)
             json_set(consumer, "failed", json_incref(failed));
         }
         print_status(ctl, consumer);
+        explain_incomplete_lag(ctl, consumers);
         if (ctl->format == FORMAT_TABLE && json_array_size(failed) > 0) {
             printf("\n");
             ctl_print_rows(ctl, failed, failed_columns, FAILED_COLUMNS);
@@ -242,7 +290,7 @@ run_consumer_secret(struct ctl *ctl)
     if (!signing_key_read("quorderctl", ctl->key_path, &key)) {
         return EXIT_ERROR;
     }
-    json_t *consumers = consumers_fetch(ctl, &status);
+    json_t *consumers = consumers_fetch_settings(ctl, &status);
     if (consumers == NULL) {
         return status;
     }

@@ -20,8 +20,11 @@ void consumer_set_json(struct qo_request *request, const char *key, json_t *valu
  * `keys` lists, at most two. If `keys` is empty, the table format prints nothing. Frees the
  * request, and returns the exit status. */
 int consumer_call(struct ctl *ctl, struct qo_request *request, const char *const keys[]);
-/* Returns the list `consumers` of consumer.list, or NULL after a failure. Sets the exit status. */
-json_t *consumers_fetch(struct ctl *ctl, int *status_out);
+/* Like ctl_call(), for a consumer.list whose caller needs no lag. */
+struct qo_result *consumers_call_without_lag(struct ctl *ctl, struct qo_request *request);
+/* Returns the list `consumers` of consumer.list, whose lag may not be counted, or NULL after a
+ * failure. Sets the exit status. */
+json_t *consumers_fetch_settings(struct ctl *ctl, int *status_out);
 
 /* -- reasons.c ------------------------------------------------------------------------------- */
 

@@ -208,7 +208,7 @@ set_new_secret(struct ctl *ctl, struct qo_request *request)
 {
     bool is_alone = ctl->given == OWN(KEY_NEW_SECRET);
     struct qo_request *list = consumer_request(ctl, "consumer.list", QO_EFFECT_NONE);
-    struct qo_result *result = ctl_call(ctl, list);
+    struct qo_result *result = consumers_call_without_lag(ctl, list);
     bool creates = !is_alone && result != NULL && qo_result_code(result) == QO_CODE_NOT_FOUND;
     int status = creates ? EXIT_OK : ctl_check_result(ctl, result);
     if (status == EXIT_OK && !creates) {

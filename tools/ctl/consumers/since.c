@@ -99,7 +99,7 @@ consumer_find_since(struct ctl *ctl, uint64_t *seq_out)
 {
     int status = EXIT_OK;
     uint64_t last = 0;
-    json_t *consumers = consumers_fetch(ctl, &status);
+    json_t *consumers = consumers_fetch_settings(ctl, &status);
     if (status == EXIT_OK) {
         status = read_last_seq(ctl, &last);
     }

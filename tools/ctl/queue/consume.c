@@ -22,6 +22,7 @@
 #include "common/assert.h"
 #include "common/clock.h"
 #include "common/entropy.h"
+#include "consumers/consumers.h"
 #include "program.h"
 #include "queue/job.h"
 #include "queue/outage.h"
@@ -272,7 +273,7 @@ start_consuming(struct consuming *consuming)
     struct ctl *ctl = consuming->ctl;
     struct qo_request *request = qo_request_new("consumer.list", QO_EFFECT_NONE);
     (void)qo_request_set_text(request, "name", ctl->arguments[0]);
-    struct qo_result *result = ctl_call(ctl, request);
+    struct qo_result *result = consumers_call_without_lag(ctl, request);
     int status = ctl_check_result(ctl, result);
     if (status == EXIT_OK) {
         json_t *consumers = json_of_key(result, "consumers");

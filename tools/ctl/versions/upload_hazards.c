@@ -3,6 +3,7 @@
 #include "calls.h"
 #include "cli/pages.h"
 #include "common/arena.h"
+#include "consumers/consumers.h"
 #include "machine/lineage.h"
 #include "machine/outline.h"
 #include "machine/owners.h"
@@ -23,7 +24,7 @@ fetch_consumers(struct upload *upload)
     struct qo_request *request = qo_request_new("consumer.list", QO_EFFECT_NONE);
     upload->consumers = json_array();
     for (bool more = true; more;) {
-        struct qo_result *result = ctl_ask(ctl, request);
+        struct qo_result *result = consumers_call_without_lag(ctl, request);
         enum qo_code code = qo_result_code(result);
         json_t *page = json_of_key(result, "consumers");
         (void)json_array_extend(upload->consumers, page);

@@ -1,11 +1,14 @@
 /* See webhooks_state.h. Calls the cluster, and passes the results to the webhook thread. */
 #include "webhooks/webhooks_state.h"
 
+#include "client/skip_lag.h"
+
 struct reply {
     struct reply *next;
     struct webhooks *webhooks;
     reply_fn then;
     void *subject;
+    struct qo_request *request;
     struct qo_result *result;
 };
 
@@ -23,17 +26,50 @@ hand_over(struct qo_result *result, void *context)
     (void)curl_multi_wakeup(webhooks->multi);
 }
 
+static bool
+send_request(struct reply *reply)
+{
+    return qo_call_async(reply->webhooks->client, reply->request, hand_over, reply) == QO_CODE_OK;
+}
+
+static void
+free_reply(struct reply *reply)
+{
+    qo_request_free(reply->request);
+    mem_free(reply);
+}
+
 bool
 calls_send(struct webhooks *webhooks, struct qo_request *request, reply_fn then, void *subject)
 {
     struct reply *reply = mem_alloc(sizeof *reply);
-    *reply = (struct reply){.webhooks = webhooks, .then = then, .subject = subject};
-    bool sent = qo_call_async(webhooks->client, request, hand_over, reply) == QO_CODE_OK;
-    qo_request_free(request);
+    *reply =
+        (struct reply){.webhooks = webhooks, .then = then, .subject = subject, .request = request};
+    bool sent = send_request(reply);
     if (!sent) {
-        mem_free(reply);
+        free_reply(reply);
     }
     return sent;
+}
+
+struct qo_request *
+calls_make_list_request(void)
+{
+    struct qo_request *list = qo_request_new("consumer.list", QO_EFFECT_NONE);
+    skip_lag_ask(list);
+    return list;
+}
+
+static void
+handle_reply(struct reply *reply)
+{
+    struct qo_result *result = reply->result; /* A repeat replaces it from another thread. */
+    if (skip_lag_withdraw(reply->request, result) && send_request(reply)) {
+        qo_result_free(result);
+        return;
+    }
+    reply->then(reply->webhooks, reply->subject, result);
+    free_reply(reply);
 }
 
 void
@@ -51,8 +87,7 @@ calls_receive(struct webhooks *webhooks)
     }
     while (first != NULL) {
         struct reply *next = first->next;
-        first->then(webhooks, first->subject, first->result);
-        mem_free(first);
+        handle_reply(first);
         first = next;
     }
 }
@@ -64,6 +99,6 @@ calls_discard(struct webhooks *webhooks)
         struct reply *reply = webhooks->replies;
         webhooks->replies = reply->next;
         qo_result_free(reply->result);
-        mem_free(reply);
+        free_reply(reply);
     }
 }

@@ -167,7 +167,7 @@ handle_confirmation(struct webhooks *webhooks, void *subject, struct qo_result *
 static void
 confirm_lease(struct webhooks *webhooks, struct lease *lease)
 {
-    struct qo_request *list = qo_request_new("consumer.list", QO_EFFECT_NONE);
+    struct qo_request *list = calls_make_list_request();
     (void)qo_request_set_text(list, "name", lease->subscriber->name);
     if (calls_send(webhooks, list, handle_confirmation, lease)) {
         lease->calls++;

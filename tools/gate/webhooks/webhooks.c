@@ -85,7 +85,7 @@ static void handle_list(struct webhooks *webhooks, void *subject, struct qo_resu
 static void
 request_page(struct webhooks *webhooks, const char *cursor)
 {
-    struct qo_request *list = qo_request_new("consumer.list", QO_EFFECT_NONE);
+    struct qo_request *list = calls_make_list_request();
     (void)qo_request_set_text(list, "consistency", "local");
     if (cursor != NULL) {
         (void)qo_request_set_text(list, "cursor", cursor);

@@ -144,7 +144,11 @@ class Worker {
 
   async #readLeaseTime() {
     const { signal } = this.#options;
-    const { consumers } = await this.#ask('consumer.list', { name: this.#name }, { signal });
+    const list = (more = {}) => this.#ask('consumer.list', { name: this.#name, ...more }, { signal });
+    const { consumers } = await list({ skip_lag: true }).catch((/** @type {any} */ error) => {
+      if (error.field === 'skip_lag') return list(); // Nodes before 0.5.0 reject it.
+      throw error;
+    });
     this.#leaseMs = consumers[0].leaseMs;
     this.#concurrency = consumers[0].concurrency ?? 1;
   }

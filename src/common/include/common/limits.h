@@ -82,8 +82,12 @@
 #define QO_CONSUMER_LETTERS_MAX 10000u
 /* consumer.retry with `again` is refused if more events than this could then wait for a retry. */
 #define QO_CONSUMER_AGAIN_MAX 50000u
-/* Events that consumer.list examines to count the lag. Guessed: this takes 0.3 s. */
+/* Events that consumer.list examines to count one consumer's lag. Guessed: this takes 0.3 s. */
 #define QO_CONSUMER_LAG_LOOK_MAX 1000000u
+/* Once the consumers of one list have used the first number of events together, each further one
+ * gets only the second. That is enough for a consumer with `match` that is up to date. */
+#define QO_CONSUMER_LAG_LOOK_SHARED 2000000u
+#define QO_CONSUMER_LAG_LOOK_MIN 20000u
 #define QO_CONSUMER_LAG_MAX 10000u /* The highest lag that consumer.list reports. */
 /* Interval at which the metrics of consumers are updated for /metrics. Guessed. */
 #define QO_CONSUMER_GAUGES_MS 5000u

@@ -38,10 +38,29 @@ bool consumer_state_order(struct consumer_state *state, struct bytes id,
 bool consumer_state_event(struct consumer_state *state, uint64_t seq, struct buf *bytes,
                           struct event_record *event_out, const struct definition **definition_out);
 
+/* -- lag.c --------------------------------------------------------------------------------- */
+
+struct consumer_lag {
+    uint32_t events;
+    bool is_incomplete; /* The count has given up, so there may be more events. */
+    /* The time of the oldest counted event, or 0. If the count gave up before it found an event in
+     * the feed, the event at the consumer's position counts too. */
+    int64_t oldest_at;
+};
+
+/* The events that the counts for a list of consumers may examine. If zeroed, nothing is counted. */
+struct consumer_lag_budget {
+    uint32_t shared; /* For all remaining consumers together. */
+    uint32_t least;  /* For each consumer, even if `shared` is used up. */
+};
+#define CONSUMER_LAG_BUDGET                                                                        \
+    ((struct consumer_lag_budget){QO_CONSUMER_LAG_LOOK_SHARED, QO_CONSUMER_LAG_LOOK_MIN})
+
 /* Counts the events that the consumer has not finished, up to QO_CONSUMER_LAG_MAX. Omits the events
- * of orders that wait for a failed event. Examines at most QO_CONSUMER_LAG_LOOK_MAX events. Sets
- * `oldest_at_out` to the time of the oldest counted event, or to 0 if the count is 0. */
-uint32_t consumer_state_lag(struct consumer_state *state, int64_t *oldest_at_out);
+ * of orders that wait for a failed event. Examines at most QO_CONSUMER_LAG_LOOK_MAX events, and
+ * subtracts them from `budget`. */
+struct consumer_lag consumer_state_lag(struct consumer_state *state,
+                                       struct consumer_lag_budget *budget);
 
 /* -- filters.c ----------------------------------------------------------------------------- */
 

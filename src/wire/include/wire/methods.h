@@ -159,7 +159,7 @@ enum wire_repeat {
              {CONCURRENCY, FROM_LEVEL(6)}, {HEADERS, FROM_LEVEL(6)}, {WORKERS, FROM_LEVEL(6)},     \
              {RESOURCES, FROM_LEVEL(7)}))                                                          \
     X(WIRE_CONSUMER_LIST, "consumer.list", LINEARIZABLE, NONE, 5, READ, SILENT,                    \
-      PARAMS({CONSUMER}, {CURSOR, FROM_LEVEL(6)}, READ))                                           \
+      PARAMS({CONSUMER}, {CURSOR, FROM_LEVEL(6)}, {SKIP_LAG}, READ))                               \
     X(WIRE_CONSUMER_TAKE, "consumer.take", WRITE, CONSUMER_REQUEST, 5, READ, SILENT,               \
       PARAMS({CONSUMER, REQUIRED}, {LEASE_LIMIT}, {WAIT_MS}, {TAKE_REQUEST_ID}, {WORKER}))         \
     X(WIRE_CONSUMER_RENEW, "consumer.renew", WRITE, IDEMPOTENT, 5, READ, SILENT,                   \

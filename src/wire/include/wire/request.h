@@ -192,7 +192,7 @@ struct wire_request {
     struct wire_names events, enters, include, workers;
     struct wire_numbers retry_ms, seqs;
     uint32_t lease_ms, max_leases, max_failures, secret_version, concurrency, pause_ms;
-    bool has_skip_dead, skip_dead, dead, again;
+    bool has_skip_dead, skip_dead, dead, again, skip_lag;
     struct bytes url, headers, lease, actor, reason;
     bool has_count;
     uint64_t count;

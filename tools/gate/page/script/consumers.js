@@ -38,7 +38,8 @@ const withCode = (text) => text.split('`').map((part, place) => (place % 2 === 1
 function describeConsumer(one) {
   if (one.stopped !== null) return ['bad', `stopped: ${one.stopped}`];
   if (one.blocked) return ['bad', 'blocked by failures'];
-  const lag = one.lag > 0 && `${one.lag >= 10000 ? 'over ' : ''}${count(one.lag, 'event')} behind`;
+  const lag = one.lag > 0 ? `${one.lag >= 10000 ? 'over ' : one.lag_incomplete ? 'at least ' : ''}${count(one.lag, 'event')} behind`
+    : one.lag_incomplete && (one.oldest_at ? `behind since ${new Date(one.oldest_at / 1000).toLocaleString()}` : 'lag unknown');
   const reason = one.paused_until ? 'paused' : relayProblems(one).length > 0 ? 'waits for its broker'
     : lacksWorker(one) && (one.url === null ? 'no worker' : 'no gateway');
   return [reason ? 'warn' : 'soft', [reason, lag].filter(Boolean).join(', ') || 'up to date'];

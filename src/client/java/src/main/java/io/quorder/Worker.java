@@ -64,10 +64,20 @@ final class Worker {
   }
 
   private void readDefinition() {
-    consumer =
-        loop.execute(
-            new Command("consumer.list").with("name", name).exempt(),
-            list -> list.objects("consumers", ConsumerInfo::of).get(0));
+    try {
+      consumer = fetchConsumer(new Command("consumer.list").with("skip_lag", true));
+    } catch (BadRequestException e) {
+      if (!"skip_lag".equals(e.field())) { // Nodes before 0.5.0 reject it.
+        throw e;
+      }
+      consumer = fetchConsumer(new Command("consumer.list"));
+    }
+  }
+
+  private ConsumerInfo fetchConsumer(Command list) {
+    return loop.execute(
+        list.with("name", name).exempt(),
+        page -> page.objects("consumers", ConsumerInfo::of).get(0));
   }
 
   /** Returns a lease with its events, or null after the idle timeout. */

@@ -377,7 +377,8 @@ type Consumer struct {
 	Blocked bool `msgpack:"blocked"`
 	// Events that are not done, up to 10,000, except those of orders that wait for a failed event.
 	Lag int `msgpack:"lag"`
-	// The time of the first of these events.
+	// The time of the first of these events, or of the consumer's position if the count gave up before
+	// it found one.
 	OldestAt time.Time `msgpack:"oldest_at"`
 	// The number of orders that wait for a retry.
 	Parked int `msgpack:"parked"`
@@ -387,6 +388,8 @@ type Consumer struct {
 	Lost int `msgpack:"lost"`
 	// The distinct `actor`s of up to 256 workers that wait for events now.
 	Waiting []string `msgpack:"waiting"`
+	// True if the count has given up or was skipped, so that `lag` may be too low.
+	LagIncomplete bool `msgpack:"lag_incomplete,omitempty"`
 	// The leases of its workers.
 	Leases []Lease `msgpack:"leases"`
 	// The end of the pause that a worker has requested.

@@ -201,7 +201,11 @@ class Consumer(Record):
     stopped: Optional[str]  # The reason, if the consumer is stopped.
     blocked: bool  # True if it is blocked after too many failures.
     lag: int  # Events that are not done, up to 10,000, except those of orders that wait for a failed event.
-    oldest_at: Optional[int]  # The time of the first of these events.
+    # The time of the first of these events, or of the consumer's position if the count gave up before it
+    # found one.
+    oldest_at: Optional[int]
+    # True if the count has given up or was skipped, so that `lag` may be too low.
+    lag_incomplete: Optional[bool]
     parked: int  # The number of orders that wait for a retry.
     dead: int  # The number of dead letters.
     leases: List[Dict[str, Any]]  # The leases of its workers. Keys: shard, lease, actor, until.
@@ -217,7 +221,7 @@ class Consumer(Record):
     waiting: List[str]  # The distinct `actor`s of up to 256 workers that wait for events now.
     resources: Optional[List[str]]  # Only events with `levels` of these kinds or resources; None: all.
     from_seq: Optional[int]  # The `seq` at which it began, after its creation or its last reset.
-    may_lack = frozenset({"from_seq"})
+    may_lack = frozenset({"lag_incomplete", "from_seq"})
 
 
 class FailedEvent(Record):

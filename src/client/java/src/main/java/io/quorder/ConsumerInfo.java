@@ -16,7 +16,8 @@ import java.util.Map;
  * @param blocked True if it is blocked after too many failures.
  * @param lag Events that are not done, up to 10,000, except those of orders that wait for a failed
  *     event.
- * @param oldestAt The time of the first of these events.
+ * @param oldestAt The time of the first of these events, or of the consumer's position if the count
+ *     gave up before it found one.
  * @param parked The number of orders that wait for a retry.
  * @param dead The number of dead letters.
  * @param fields All keys, as the node sent them.
@@ -96,6 +97,12 @@ public record ConsumerInfo(
   public long secretVersion() {
     Fields from = new Fields(fields);
     return from.integer("secret_version");
+  }
+
+  /** True if the count has given up or was skipped, so that {@code lag} may be too low. */
+  public boolean lagIncomplete() {
+    Fields from = new Fields(fields);
+    return from.bool("lag_incomplete");
   }
 
   /** The leases of its workers. */

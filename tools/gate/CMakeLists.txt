@@ -29,14 +29,14 @@ add_library(qo_gate STATIC
     resources.c routes.c session.c waiting.c
     feed/addresses.c feed/filters.c feed/follow.c feed/index.c feed/match.c feed/removal.c feed/search.c
     feed/source.c feed/outlet.c feed/stream.c feed/streams.c feed/websocket.c feed/window.c
-    http/allowance.c http/proxies.c
+    http/allowance.c http/outgoing.c http/proxies.c
     http/etags.c http/exchange.c http/headers.c http/named.c http/openapi.c http/origins.c http/params.c http/problems.c http/rates.c
     http/https.c http/loop.c http/read_json.c http/route.c http/server.c http/tls_socket.c http/url.c
     oidc/actor.c oidc/base64url.c oidc/claims.c oidc/fetch.c oidc/flow.c oidc/key_file.c oidc/keys.c oidc/oidc.c
     oidc/provider.c oidc/settings.c oidc/user.c
     owners/admit.c owners/answers.c owners/errors.c owners/routes.c owners/settings.c
     page/page.c
-    traces/exporter.c traces/otlp.c traces/spans.c
+    traces/environment.c traces/exporter.c traces/otlp.c traces/parent.c traces/spans.c
     watch/shelf.c watch/watch.c
     webhooks/calls.c webhooks/lease.c webhooks/post.c webhooks/subscriber.c
     webhooks/targets.c webhooks/webhooks.c)

@@ -77,6 +77,7 @@ struct gate {
     struct rates *rates; /* Counts requests per HTTP client; NULL if there is no rate limit. */
     struct rates *address_rates; /* The same for addresses. */
     struct rates *write_rates;   /* Only with --owners. */
+    struct rates *trace_rates;   /* Only with --owners: see traces/parent.h. */
     struct proxies proxies;
     uint32_t address_streams_max;
     pthread_mutex_t addresses_mutex;

@@ -185,7 +185,7 @@
  * before it has reported them. */
 #define GATE_WEBHOOK_BATCH_MS 1000
 /* How long libcurl keeps the parsed file of authorities, and so how late it notices a change. */
-#define GATE_WEBHOOK_AUTHORITIES_S 60
+#define GATE_AUTHORITIES_S 60
 
 /* -- Traces (traces/exporter.h) -------------------------------------------------------------- */
 /* Spans that wait for export. Further ones are dropped. */
@@ -193,6 +193,14 @@
 #define GATE_EXPORT_PAUSE_MS 200 /* Between two exports. */
 #define GATE_EXPORT_MS 10000     /* Time for one export; OpenTelemetry's default. */
 #define GATE_EXPORT_LAST_MS 1000 /* Time for all remaining exports during shutdown. */
+#define GATE_EXPORT_ATTEMPTS 5   /* For one batch, if the collector is unavailable. */
+#define GATE_EXPORT_RETRY_MS                                                                       \
+    1000 /* The longest delay of the first retry. It doubles each time.                            \
+          */
+#define GATE_EXPORT_RETRY_AFTER_S 60 /* A longer Retry-After is shortened to this. */
+/* Requests that a gateway for owners samples. Each client gets at most one of the shares. */
+#define GATE_OWNER_TRACES_PER_MINUTE 600u
+#define GATE_OWNER_TRACES_SHARES 20u
 
 /* -- The cluster ----------------------------------------------------------------------------- */
 #define GATE_MEMBER_MS 700u      /* Time to read the status of one member. */

@@ -620,6 +620,7 @@ free_gate(struct gate *gate)
     rates_free(gate->rates);
     rates_free(gate->address_rates);
     rates_free(gate->write_rates);
+    rates_free(gate->trace_rates);
     json_decref(gate->public_kinds);
     free(gate->openapi);
     mem_free(gate->page_policy);
@@ -650,6 +651,7 @@ serve_until_signal(struct gate *gate, const struct line *line)
         uint32_t kib = line->write_kib_per_hour != 0 ? line->write_kib_per_hour
                                                      : GATE_OWNER_WRITE_KIB_PER_HOUR;
         gate->write_rates = rates_new_hourly(kib * (1024 / GATE_OWNER_WRITE_UNIT));
+        gate->trace_rates = rates_new(0, GATE_OWNER_TRACES_PER_MINUTE);
     }
     gate->openapi = openapi_make(gate->routes);
     gate->page_policy = page_make_policy();

@@ -66,8 +66,9 @@ class JwtTest(unittest.TestCase):
         self.clock = company.cluster.directory / "clock"
         self.clock.write_text("0000")
 
-    def start(self, *options, port=10, issuer=None):
-        environment = {"LD_PRELOAD": harness.preloaded("wrong_clock.so"), "QO_CLOCK_FILE": str(self.clock)}
+    def start(self, *options, port=10, issuer=None, environment=None):
+        environment = {"LD_PRELOAD": harness.preloaded("wrong_clock.so"), "QO_CLOCK_FILE": str(self.clock),
+                       **(environment or {})}
         server = company.gate((issuer or self.issuer).url, *options, port=port, environment=environment)
         self.addCleanup(stop, server)
         return server
@@ -323,6 +324,11 @@ class Keys(JwtTest):
         self.assertEqual(ask(self.start(issuer=issuer), issuer.token()).status, 503)
         trusting = self.start("--oidc-ca-file", folder / "ca.pem", issuer=issuer, port=11)
         self.assertEqual(ask(trusting, issuer.token()).status, 200, trusting.log.read_text())
+        company.ctl("cert", "ca", folder / "other")
+        system = {"SSL_CERT_FILE": str(folder / "ca.pem")}
+        for port, options, status in (12, (), 200), (13, ("--oidc-ca-file", folder / "other/ca.pem"), 503):
+            server = self.start(*options, issuer=issuer, port=port, environment=system)
+            self.assertEqual(ask(server, issuer.token()).status, status, server.log.read_text())
 
 
 class KeyFile(JwtTest):

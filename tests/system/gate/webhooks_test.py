@@ -38,6 +38,7 @@ class Receiver(http.server.ThreadingHTTPServer):
         if context:
             self.socket = context.wrap_socket(self.socket, server_side=True)
         self.connections = 0
+        self.paths = set()
         self.requests = queue.Queue()
         self.answers = queue.Queue()
         self.may_answer = threading.Event()
@@ -59,6 +60,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self):
         body = self.rfile.read(int(self.headers["Content-Length"]))
+        self.server.paths.add(self.path)
         self.server.requests.put((self.headers, body))
         self.server.may_answer.wait()
         try:

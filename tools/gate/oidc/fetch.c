@@ -6,13 +6,13 @@
 #include <errno.h>
 #include <pthread.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <strings.h>
 
 #include "common/assert.h"
 #include "common/bytes.h"
 #include "common/list.h"
 #include "gate_limits.h"
+#include "http/outgoing.h"
 
 struct fetch {
     struct list_link link;
@@ -81,26 +81,18 @@ receive_body(char *data, size_t size, size_t count, void *context)
 }
 
 static void
-set_options(struct fetch *fetch, const char *url, const char *form, const char *ca_file)
+set_options(struct fetch *fetch, const char *url, const char *form)
 {
     CURL *curl = fetch->curl;
     bool is_loopback = false;
     (void)read_url(url, &is_loopback);
-    bool valid =
-        curl_easy_setopt(curl, CURLOPT_URL, url) == CURLE_OK &&
-        curl_easy_setopt(curl, CURLOPT_PRIVATE, fetch) == CURLE_OK &&
-        curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https") == CURLE_OK &&
-        curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, receive_body) == CURLE_OK &&
-        curl_easy_setopt(curl, CURLOPT_WRITEDATA, &fetch->body) == CURLE_OK &&
-        curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, fetch->error) == CURLE_OK &&
-        curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)GATE_OIDC_FETCH_MS) == CURLE_OK &&
-        curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L) == CURLE_OK &&
-        curl_easy_setopt(curl, CURLOPT_QUICK_EXIT, 1L) == CURLE_OK && /* Awaits no lookup. */
-        curl_easy_setopt(curl, CURLOPT_USERAGENT, "quorder-gate/" QO_TOOLS_VERSION) == CURLE_OK &&
-        /* For other hosts, libcurl obeys the variables https_proxy and no_proxy. */
-        (!is_loopback || curl_easy_setopt(curl, CURLOPT_PROXY, "") == CURLE_OK) &&
-        (form == NULL || curl_easy_setopt(curl, CURLOPT_COPYPOSTFIELDS, form) == CURLE_OK) &&
-        (ca_file == NULL || curl_easy_setopt(curl, CURLOPT_CAINFO, ca_file) == CURLE_OK);
+    bool valid = curl_easy_setopt(curl, CURLOPT_PRIVATE, fetch) == CURLE_OK &&
+                 curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, receive_body) == CURLE_OK &&
+                 curl_easy_setopt(curl, CURLOPT_WRITEDATA, &fetch->body) == CURLE_OK &&
+                 curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, fetch->error) == CURLE_OK &&
+                 /* For other hosts, libcurl obeys the variables https_proxy and no_proxy. */
+                 (!is_loopback || curl_easy_setopt(curl, CURLOPT_PROXY, "") == CURLE_OK) &&
+                 (form == NULL || curl_easy_setopt(curl, CURLOPT_COPYPOSTFIELDS, form) == CURLE_OK);
     QO_ASSERT(valid); /* Fails only if memory or a feature of libcurl is missing. */
 }
 
@@ -142,11 +134,12 @@ fetcher_start(struct fetcher *fetcher, const char *url, const char *form, fetche
     bool starts = !fetcher->ending && (form == NULL || fetcher->posts < GATE_OIDC_POSTS_MAX);
     if (starts) {
         struct fetch *fetch = mem_alloc(sizeof *fetch);
-        *fetch = (struct fetch){.curl = curl_easy_init(),
+        const struct outgoing_trust trust = {.instead = fetcher->ca_file};
+        *fetch = (struct fetch){.curl = outgoing_new(url, GATE_OIDC_FETCH_MS, trust),
                                 .is_post = form != NULL,
                                 .callback = callback,
                                 .context = context};
-        set_options(fetch, url, form, fetcher->ca_file);
+        set_options(fetch, url, form);
         fetcher->posts += fetch->is_post;
         list_append(&fetcher->queued, &fetch->link);
         (void)curl_multi_wakeup(fetcher->multi);
@@ -199,8 +192,7 @@ struct fetcher *
 fetcher_new(const char *ca_file)
 {
     struct fetcher *fetcher = mem_zalloc(sizeof *fetcher);
-    const char *usual = getenv("SSL_CERT_FILE"); /* libcurl ignores it, unlike other programs. */
-    fetcher->ca_file = ca_file != NULL ? ca_file : usual != NULL && usual[0] != '\0' ? usual : NULL;
+    fetcher->ca_file = ca_file;
     (void)curl_global_init(CURL_GLOBAL_DEFAULT);
     fetcher->multi = curl_multi_init();
     QO_ASSERT(fetcher->multi != NULL);

@@ -6,13 +6,13 @@
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "common/assert.h"
 #include "common/clock.h"
+#include "common/entropy.h"
+#include "environment.h"
 #include "gate_limits.h"
-#include "http/url.h"
-#include "tools/text.h"
+#include "http/outgoing.h"
 
 struct batch {
     struct buf spans;
@@ -22,9 +22,10 @@ struct batch {
 static struct {
     CURL *curl; /* NULL if traces are off. */
     struct curl_slist *headers;
-    const char *service;
+    json_t *resource;
     pthread_t thread;
     bool is_failing;
+    int64_t resumes_us;      /* Nothing is sent before this time. */
     _Atomic int64_t ends_us; /* 0 until the shutdown. */
     _Atomic uint64_t dropped;
     pthread_mutex_t mutex; /* Protects `queue`. */
@@ -58,25 +59,92 @@ exporter_add(const struct span *span, const char *name)
 
 /* -- The thread ------------------------------------------------------------------------------ */
 
+struct attempt {
+    CURLcode code;
+    long status; /* 0 without a response. */
+    curl_off_t retry_after_s;
+};
+
+static struct attempt
+post_body(void)
+{
+    struct attempt attempt = {.code = curl_easy_perform(exporter.curl)};
+    (void)curl_easy_getinfo(exporter.curl, CURLINFO_RESPONSE_CODE, &attempt.status);
+    (void)curl_easy_getinfo(exporter.curl, CURLINFO_RETRY_AFTER, &attempt.retry_after_s);
+    return attempt;
+}
+
+/* OTLP asks for a retry after these statuses, and if the connection fails or breaks. */
+static bool
+is_transient(const struct attempt *attempt)
+{
+    if (attempt->status != 0) {
+        return attempt->status == 429 || (attempt->status >= 502 && attempt->status <= 504);
+    }
+    return attempt->code == CURLE_COULDNT_RESOLVE_HOST || attempt->code == CURLE_COULDNT_CONNECT ||
+           attempt->code == CURLE_SEND_ERROR || attempt->code == CURLE_RECV_ERROR ||
+           attempt->code == CURLE_GOT_NOTHING;
+}
+
+/* Returns the collector's Retry-After, or else an exponential backoff with jitter. */
+static int64_t
+retry_delay_ms(const struct attempt *attempt, uint32_t retries)
+{
+    if (attempt->retry_after_s > GATE_EXPORT_RETRY_AFTER_S) {
+        return GATE_EXPORT_RETRY_AFTER_S * INT64_C(1000);
+    }
+    if (attempt->retry_after_s > 0) {
+        return attempt->retry_after_s * 1000;
+    }
+    uint32_t half_ms = (uint32_t)GATE_EXPORT_RETRY_MS / 2 << retries, jitter = 0;
+    entropy_fill(&jitter, sizeof jitter);
+    return half_ms + jitter % half_ms;
+}
+
+/* Returns false if the gateway stops before the next attempt is due. */
+static bool
+await_retry(void)
+{
+    while (clock_monotonic_us() < exporter.resumes_us) {
+        if (exporter.ends_us != 0 && exporter.ends_us < exporter.resumes_us) {
+            return false;
+        }
+        (void)poll(NULL, 0, GATE_EXPORT_PAUSE_MS);
+    }
+    return true;
+}
+
+static void
+warn_of_failure(const struct attempt *attempt)
+{
+    char answer[32];
+    CURLcode code =
+        attempt->code == CURLE_ABORTED_BY_CALLBACK ? CURLE_OPERATION_TIMEDOUT : attempt->code;
+    (void)snprintf(answer, sizeof answer, "status %ld", attempt->status);
+    (void)fprintf(
+        stderr, "quorder-gate: warning: cannot export spans: %s; check the collector at %s\n",
+        attempt->status != 0 ? answer : curl_easy_strerror(code), environment_endpoint_name());
+}
+
 static void
 export_batch(const struct batch *batch)
 {
     struct buf body = {0};
-    otlp_put_request(&body, exporter.service, buf_bytes(&batch->spans));
+    otlp_put_request(&body, exporter.resource, buf_bytes(&batch->spans));
     (void)curl_easy_setopt(exporter.curl, CURLOPT_POSTFIELDSIZE, (long)body.size);
     (void)curl_easy_setopt(exporter.curl, CURLOPT_POSTFIELDS, body.data);
-    long status = 0;
-    CURLcode code = curl_easy_perform(exporter.curl);
-    (void)curl_easy_getinfo(exporter.curl, CURLINFO_RESPONSE_CODE, &status);
-    bool has_failed = status / 100 != 2;
+    struct attempt attempt = {.code = CURLE_OPERATION_TIMEDOUT};
+    /* The delay after the last attempt applies to the next batch. */
+    for (uint32_t retries = 0; retries < GATE_EXPORT_ATTEMPTS && await_retry(); retries++) {
+        attempt = post_body();
+        if (!is_transient(&attempt)) {
+            break;
+        }
+        exporter.resumes_us = clock_monotonic_us() + retry_delay_ms(&attempt, retries) * 1000;
+    }
+    bool has_failed = attempt.status / 100 != 2;
     if (has_failed && !exporter.is_failing) {
-        char answer[32];
-        code = code == CURLE_ABORTED_BY_CALLBACK ? CURLE_OPERATION_TIMEDOUT : code;
-        (void)snprintf(answer, sizeof answer, "status %ld", status);
-        (void)fprintf(stderr,
-                      "quorder-gate: warning: cannot export spans: %s; check the collector at "
-                      "OTEL_EXPORTER_OTLP_ENDPOINT\n",
-                      status != 0 ? answer : curl_easy_strerror(code));
+        warn_of_failure(&attempt);
     }
     exporter.is_failing = has_failed;
     exporter.dropped += has_failed ? batch->count : 0;
@@ -125,71 +193,33 @@ discard_response(char *data, size_t size, size_t count, void *context)
 
 /* -- Start and stop -------------------------------------------------------------------------- */
 
-/* OpenTelemetry treats an empty variable like a missing one. */
-static const char *
-read_variable(const char *name)
-{
-    const char *value = getenv(name);
-    return value != NULL && value[0] != '\0' ? value : NULL;
-}
-
-/* `list` has the form NAME=VALUE,NAME=VALUE with percent-encoding, or is NULL. */
 static void
-add_headers(const char *list)
+set_options(CURL *curl)
 {
-    while (list != NULL && *list != '\0') {
-        size_t size = strcspn(list, ",");
-        char *line = url_decode(bytes_make(list, size));
-        char *equals = line != NULL && strpbrk(line, "\r\n") == NULL ? strchr(line, '=') : NULL;
-        if (equals != NULL) {
-            *equals = ':';
-            exporter.headers = curl_slist_append(exporter.headers, line);
-        } else {
-            (void)fprintf(stderr, "quorder-gate: warning: ignoring an item of "
-                                  "OTEL_EXPORTER_OTLP_HEADERS that is not NAME=VALUE\n");
-        }
-        mem_free(line);
-        list += size + strspn(list + size, ", ");
-    }
-}
-
-static void
-set_options(CURL *curl, const char *endpoint)
-{
-    const char *ca_file = read_variable("OTEL_EXPORTER_OTLP_CERTIFICATE");
-    struct buf url = {0};
-    text_format(&url, "%s%sv1/traces", endpoint, endpoint[strlen(endpoint) - 1] == '/' ? "" : "/");
-    buf_put_u8(&url, 0);
-    add_headers("Content-Type=application/x-protobuf,Expect=");
-    add_headers(read_variable("OTEL_EXPORTER_OTLP_HEADERS"));
+    exporter.headers = curl_slist_append(NULL, "Content-Type: application/x-protobuf");
+    exporter.headers = curl_slist_append(exporter.headers, "Expect:"); /* Removes that header. */
+    exporter.headers = environment_add_headers(exporter.headers);
     bool valid =
-        curl_easy_setopt(curl, CURLOPT_URL, url.data) == CURLE_OK &&
-        curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https") == CURLE_OK &&
         curl_easy_setopt(curl, CURLOPT_HTTPHEADER, exporter.headers) == CURLE_OK &&
         curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, discard_response) == CURLE_OK &&
         curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, abort_after_shutdown) == CURLE_OK &&
-        curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L) == CURLE_OK &&
-        curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)GATE_EXPORT_MS) == CURLE_OK &&
-        curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L) == CURLE_OK &&
-        curl_easy_setopt(curl, CURLOPT_QUICK_EXIT, 1L) == CURLE_OK && /* Awaits no lookup. */
-        curl_easy_setopt(curl, CURLOPT_USERAGENT, "quorder-gate/" QO_TOOLS_VERSION) == CURLE_OK &&
-        (ca_file == NULL || curl_easy_setopt(curl, CURLOPT_CAINFO, ca_file) == CURLE_OK);
+        curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L) == CURLE_OK;
     QO_ASSERT(valid); /* Fails only if memory or a feature of libcurl is missing. */
-    buf_free(&url);
 }
 
 bool
 exporter_start(void)
 {
-    const char *endpoint = read_variable("OTEL_EXPORTER_OTLP_ENDPOINT");
-    const char *service = read_variable("OTEL_SERVICE_NAME");
-    if (endpoint == NULL) {
+    char *url = environment_url();
+    if (url == NULL) {
         return true;
     }
     (void)curl_global_init(CURL_GLOBAL_DEFAULT);
-    exporter.service = service != NULL ? service : "quorder-gate";
-    exporter.curl = curl_easy_init();
-    set_options(exporter.curl, endpoint);
+    exporter.resource = environment_resource();
+    exporter.curl = outgoing_new(url, GATE_EXPORT_MS,
+                                 (struct outgoing_trust){.instead = environment_ca_file()});
+    mem_free(url);
+    set_options(exporter.curl);
     int error = pthread_create(&exporter.thread, NULL, run_exports, NULL);
     if (error != 0) {
         (void)fprintf(stderr, "quorder-gate: cannot export spans: %s\n", strerror(error));
@@ -205,6 +235,7 @@ exporter_stop(void)
         pthread_join(exporter.thread, NULL);
         curl_easy_cleanup(exporter.curl);
         curl_slist_free_all(exporter.headers);
+        json_decref(exporter.resource);
         curl_global_cleanup();
     }
 }

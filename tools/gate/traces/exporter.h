@@ -1,7 +1,8 @@
 /*
- * exporter: sends spans to the collector at OTEL_EXPORTER_OTLP_ENDPOINT, from its own thread.
+ * exporter: sends spans to the collector that the environment names, from its own thread.
  *
- * Spans are dropped if the queue is full or an export fails, so no request waits for a collector.
+ * Spans are dropped if the queue is full or the last attempt of an export fails, so no request
+ * waits for a collector.
  *
  * Thread: any; exporter_start() and exporter_stop(): main, while no other thread makes spans.
  */
@@ -10,7 +11,7 @@
 
 #include "otlp.h"
 
-/* Does nothing without the variable. Returns false after printing the reason. */
+/* Does nothing if traces are off. Returns false after printing the reason. */
 bool exporter_start(void);
 /* Sends the remaining spans, for up to GATE_EXPORT_LAST_MS. */
 void exporter_stop(void);

@@ -125,13 +125,17 @@ otlp_put_span(struct buf *out, const struct span *span, const char *name)
 }
 
 void
-otlp_put_request(struct buf *out, const char *service, struct bytes spans)
+otlp_put_request(struct buf *out, json_t *attributes, struct bytes spans)
 {
     struct buf resource = {0};
     struct buf both = {0};
-    put_message(&resource, RESOURCE_ATTRIBUTES, make_pair("service.name", make_string(service)));
-    put_message(&resource, RESOURCE_ATTRIBUTES,
-                make_pair("service.version", make_string(QO_TOOLS_VERSION)));
+    const char *key = NULL;
+    const json_t *value = NULL;
+    json_object_foreach(attributes, key, value)
+    {
+        put_message(&resource, RESOURCE_ATTRIBUTES,
+                    make_pair(key, make_string(json_string_value(value))));
+    }
     put_message(&both, RESOURCE_SPANS_RESOURCE, resource);
     put_bytes(&both, RESOURCE_SPANS_SCOPE_SPANS, spans);
     put_message(out, REQUEST_RESOURCE_SPANS, both);

@@ -9,8 +9,8 @@
 #include "common/clock.h"
 #include "exporter.h"
 #include "gate.h"
-#include "http/params.h"
 #include "http/route.h"
+#include "parent.h"
 #include "tools/notice.h"
 #include "wire/reader.h"
 
@@ -20,8 +20,7 @@ begin_span(const char *parent, enum span_kind kind)
 {
     uint64_t id = 0;
     if (!exporter_is_on() || parent == NULL || !notice_is_traceparent(parent) ||
-        (strtoul(parent + TRACEPARENT_FLAGS, NULL, 16) & 1) == 0 ||
-        gnutls_rnd(GNUTLS_RND_NONCE, &id, sizeof id) != 0) {
+        !parent_is_sampled(parent) || gnutls_rnd(GNUTLS_RND_NONCE, &id, sizeof id) != 0) {
         return NULL;
     }
     struct span *span = mem_alloc(sizeof *span);
@@ -65,10 +64,9 @@ find_name(const struct exchange *exchange, const char *key)
 void
 span_record_request(const struct exchange *exchange, unsigned status)
 {
-    const char *parent =
-        MHD_lookup_connection_value(exchange->connection, MHD_HEADER_KIND, "traceparent");
+    char copy[TRACEPARENT_SIZE];
     struct span *span =
-        begin_span(parent != NULL ? parent : param_text(exchange, "trace"), SPAN_SERVER);
+        begin_span(exporter_is_on() ? parent_find(exchange, copy) : NULL, SPAN_SERVER);
     if (span == NULL) {
         return;
     }

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "common/assert.h"
-#include "tls/context.h"
+#include "http/outgoing.h"
 #include "tools/notice.h"
 #include "traces/spans.h"
 
@@ -16,7 +16,6 @@ struct post {
     CURL *curl;
     struct curl_slist *headers;
     char *body;
-    const char *ca_directory, *ca_file; /* Further authorities, or NULL. */
     void *context;
     struct span *span;  /* May be NULL. */
     bool needs_public;  /* The address that libcurl dials must be public. */
@@ -93,68 +92,21 @@ discard_answer(char *data, size_t size, size_t count, void *context)
     return post->answer_size <= GATE_WEBHOOK_ANSWER_MAX ? size * count : 0;
 }
 
-static CURLcode
-add_authorities(CURL *curl, void *ssl_context, void *context)
-{
-    const struct post *post = context;
-    (void)curl;
-    if (post->ca_directory != NULL) {
-        tls_trust_directory(ssl_context, post->ca_directory);
-    }
-    return post->ca_file == NULL || tls_trust_file(ssl_context, post->ca_file)
-               ? CURLE_OK
-               : CURLE_SSL_CACERT_BADFILE;
-}
-
-/* If libcurl knows of a directory of authorities, as on Debian, it turns its cache off and parses
- * the whole file of authorities for each connection. So the directory is given to OpenSSL directly.
- */
 static void
-set_authorities(struct post *post)
+set_options(struct post *post, const char *proxy)
 {
     CURL *curl = post->curl;
-    const char *library = curl_version_info(CURLVERSION_NOW)->ssl_version;
-    if (library != NULL && strncmp(library, "OpenSSL/", 8) == 0 &&
-        curl_easy_setopt(curl, CURLOPT_SSL_CTX_FUNCTION, add_authorities) == CURLE_OK) {
-        (void)curl_easy_getinfo(curl, CURLINFO_CAPATH, &post->ca_directory); /* A static string. */
-        (void)curl_easy_setopt(curl, CURLOPT_SSL_CTX_DATA, post);
-        (void)curl_easy_setopt(curl, CURLOPT_CAPATH, NULL);
-    } else if (post->ca_file != NULL) {
-        (void)curl_easy_setopt(curl, CURLOPT_CAINFO, post->ca_file);
-    }
-    (void)curl_easy_setopt(curl, CURLOPT_CA_CACHE_TIMEOUT, (long)GATE_WEBHOOK_AUTHORITIES_S);
-}
-
-static void
-set_options(struct post *post, const char *url, const char *proxy)
-{
-    CURL *curl = post->curl;
-    bool valid =
-        curl_easy_setopt(curl, CURLOPT_URL, url) == CURLE_OK &&
-        curl_easy_setopt(curl, CURLOPT_PRIVATE, post) == CURLE_OK &&
-        curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https") == CURLE_OK &&
-        curl_easy_setopt(curl, CURLOPT_FOLLOWLOCATION, 0L) == CURLE_OK &&
-        /* The environment must neither add a proxy nor bypass one: either would evade the check of
-         * the address. */
-        curl_easy_setopt(curl, CURLOPT_PROXY, proxy != NULL ? proxy : "") == CURLE_OK &&
-        curl_easy_setopt(curl, CURLOPT_NOPROXY, "") == CURLE_OK &&
-        /* Otherwise, the end of a request waits for its name lookup, and so does the whole thread.
-         */
-        curl_easy_setopt(curl, CURLOPT_QUICK_EXIT, 1L) == CURLE_OK &&
-        curl_easy_setopt(curl, CURLOPT_OPENSOCKETFUNCTION, open_socket) == CURLE_OK &&
-        curl_easy_setopt(curl, CURLOPT_OPENSOCKETDATA, post) == CURLE_OK &&
-        curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, discard_answer) == CURLE_OK &&
-        curl_easy_setopt(curl, CURLOPT_WRITEDATA, post) == CURLE_OK &&
-        curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)GATE_WEBHOOK_MS) == CURLE_OK &&
-        curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L) == CURLE_OK &&
-        curl_easy_setopt(curl, CURLOPT_USERAGENT, "quorder-gate/" QO_TOOLS_VERSION) == CURLE_OK &&
-        curl_easy_setopt(curl, CURLOPT_HTTPHEADER, post->headers) == CURLE_OK &&
-        curl_easy_setopt(curl, CURLOPT_POSTFIELDS, post->body) == CURLE_OK;
-    /* libcurl ignores this variable, unlike OpenSSL and the program curl. */
-    const char *authorities = getenv("SSL_CERT_FILE");
-    if (authorities != NULL && authorities[0] != '\0') {
-        valid = valid && curl_easy_setopt(curl, CURLOPT_CAINFO, authorities) == CURLE_OK;
-    }
+    bool valid = curl_easy_setopt(curl, CURLOPT_PRIVATE, post) == CURLE_OK &&
+                 /* The environment must neither add a proxy nor bypass one: either would evade the
+                  * check of the address. */
+                 curl_easy_setopt(curl, CURLOPT_PROXY, proxy != NULL ? proxy : "") == CURLE_OK &&
+                 curl_easy_setopt(curl, CURLOPT_NOPROXY, "") == CURLE_OK &&
+                 curl_easy_setopt(curl, CURLOPT_OPENSOCKETFUNCTION, open_socket) == CURLE_OK &&
+                 curl_easy_setopt(curl, CURLOPT_OPENSOCKETDATA, post) == CURLE_OK &&
+                 curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, discard_answer) == CURLE_OK &&
+                 curl_easy_setopt(curl, CURLOPT_WRITEDATA, post) == CURLE_OK &&
+                 curl_easy_setopt(curl, CURLOPT_HTTPHEADER, post->headers) == CURLE_OK &&
+                 curl_easy_setopt(curl, CURLOPT_POSTFIELDS, post->body) == CURLE_OK;
     QO_ASSERT(valid); /* Fails only if memory or a feature of libcurl is missing. */
 }
 
@@ -164,17 +116,15 @@ post_start(CURLM *multi, const struct post_options *options, const struct qo_eve
 {
     struct post *post = mem_zalloc(sizeof *post);
     QO_PRE(options->target != TARGET_REFUSED);
-    post->curl = curl_easy_init();
-    QO_ASSERT(post->curl != NULL);
+    post->curl = outgoing_new(options->url, GATE_WEBHOOK_MS,
+                              (struct outgoing_trust){.also = options->targets->ca_file});
     post->context = context;
     post->needs_public = options->target != TARGET_ALLOWED && options->targets->proxy == NULL;
-    post->ca_file = options->targets->ca_file;
     struct notice notice = notice_make(event);
     post->body = notice.body;
     post->span = span_begin_webhook(event, options->url);
     add_headers(post, options, &notice);
-    set_options(post, options->url, options->targets->proxy);
-    set_authorities(post);
+    set_options(post, options->targets->proxy);
     CURLMcode code = curl_multi_add_handle(multi, post->curl);
     QO_ASSERT(code == CURLM_OK);
     return post;

@@ -15,7 +15,7 @@ import uuid
 import pytest
 
 import harness
-from harness import Client, eventually, gate
+from harness import Client, collector, eventually, gate
 
 
 def curl(*words):
@@ -403,7 +403,7 @@ events:
         for header, value, key, other in (
                 ("Idempotency-Key", "a", "request_id", "b"), ("If-Match", '"1"', "expect_version", 2),
                 ("Prefer", "wait=5", "timeout_ms", 4000), ("Quorder-Actor", "a", "actor", "b"),
-                ("traceparent", "a", "trace", "b")):
+                ("traceparent", collector.SAMPLED, "trace", "b")):
             answer = self.gate.ask("POST", path, {**pay, key: other}, **{header: value})
             self.expect(answer, 400, "bad_request")
         for wrong in ("1", '"1" "2"', 'w/"1"', '*, "1"', "", '"1', ", ".join(f'"{n}"' for n in range(1, 18))):
@@ -442,7 +442,8 @@ events:
             asked = other.ask("OPTIONS", "/orders", Origin="https://shop.example")
             self.assertEqual((asked.status, asked.headers["Access-Control-Allow-Origin"]),
                              (204, "https://shop.example"))
-            self.assertIn("Idempotency-Key", asked.headers["Access-Control-Allow-Headers"])
+            for name in "Idempotency-Key", "traceparent", "tracestate", "baggage":
+                self.assertIn(name, asked.headers["Access-Control-Allow-Headers"].split(", "))
             read = other.ask("GET", "/orders/foreign", Origin="https://shop.example")
             self.assertEqual(read.headers["Access-Control-Allow-Origin"], "https://shop.example")
             self.expect(other.ask("GET", "/orders/foreign", Origin="https://shop.example.evil"), 403,

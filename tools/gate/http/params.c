@@ -13,6 +13,7 @@
 #include "route.h"
 #include "tools/json.h"
 #include "tools/times.h"
+#include "traces/parent.h"
 #include "url.h"
 
 bool
@@ -347,6 +348,9 @@ static bool
 read_header(struct exchange *exchange, const struct wire_param *param, const char *header,
             const char *text, struct param_error *error)
 {
+    if (strcmp(header, "traceparent") == 0 && parent_header_is_ignored(exchange, text)) {
+        return true;
+    }
     bool is_tags = strcmp(header, "If-Match") == 0;
     if (!is_tags && strcmp(header, "Prefer") != 0) {
         return set_param(exchange->given, param, FORM_STRING, json_string(text), header, error);

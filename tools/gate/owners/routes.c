@@ -11,6 +11,7 @@
 #include "owners/answers.h"
 #include "resources.h"
 #include "tools/json.h"
+#include "traces/parent.h"
 
 static enum MHD_Result
 read_as_owner(struct exchange *exchange)
@@ -29,6 +30,7 @@ send_as_owner(struct exchange *exchange)
     }
     json_set(exchange->given, "actor", json_text(exchange->user->actor));
     json_set(exchange->given, "as_owner", json_true());
+    parent_set_for_owner(exchange);
     return named_call(exchange);
 }
 

@@ -47,7 +47,8 @@ class TracesTest(gate.GateTest):
         self.traced = gate.Gate(
             self.cluster, "--webhook-key", key, "--webhook-allow", self.receiver.origin, port=11,
             environment={"OTEL_EXPORTER_OTLP_ENDPOINT": self.collector.origin, "no_proxy": "*",
-                         "OTEL_EXPORTER_OTLP_HEADERS": " x-key = a%20b , broken", "OTEL_SERVICE_NAME": "orders",
+                         "OTEL_EXPORTER_OTLP_HEADERS": " x-key = a%20b , broken",
+                         "OTEL_SERVICE_NAME": "orders",
                          "OTEL_RESOURCE_ATTRIBUTES": "service.name=other, zone = a%2Cb"})
         self.addCleanup(self.traced.stop)
 

@@ -45,7 +45,7 @@ if(NOT QUORDER_CLIENT_ONLY)
     pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
     pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson)
     pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd)
-    pkg_check_modules(GNUTLS REQUIRED IMPORTED_TARGET gnutls) # The TLS library of libmicrohttpd.
+    pkg_check_modules(GNUTLS REQUIRED IMPORTED_TARGET gnutls) # HTTPS in the gateway.
     pkg_check_modules(CJOSE REQUIRED IMPORTED_TARGET cjose)
     pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
     # These have no pkg-config files.

@@ -52,7 +52,7 @@ class WebSocket:
             assert frame.opcode != Opcode.CLOSE, frame
         raise AssertionError("the expected frame does not arrive")
 
-    def next(self, skip=("position", "ready")):
+    def next(self, skip=("position", "ready", "alive")):
         return next(one for one in map(json.loads, self.frames(Opcode.TEXT)) if one["event"] not in skip)
 
     def end(self):

@@ -3,7 +3,6 @@
 # Faults of this build. The repair of one removes its line.
 OPEN = {
     "forgotten_hold": "a full disk refuses the release of a hold",
-    "cut_gateway": "its streams stay open, without events",
     "rename": "in SQL, the new column lacks the values of ended orders",
 }
 

@@ -33,6 +33,7 @@ TINY = {
     "levels": "--orders 1024 --events 100",
     "memory": "--events 1000 --data {data}",
     "idle-connections": "100 20",
+    "idle-streams": "100 20",
     "migration": "2000",
     "owners-speed": "1 1",
     "postgres-speed": "--short",

@@ -23,15 +23,24 @@ foreach(name page schemas)
 endforeach()
 file(CONFIGURE OUTPUT builtin.h CONTENT "@builtin@" @ONLY)
 
+# feed/websocket.c relies on behaviour that libmicrohttpd does not document (src/decisions/0030-public-gateway.md).
+set(tested_microhttpd 0.9.75 1.0.1)
+if(NOT MICROHTTPD_VERSION IN_LIST tested_microhttpd)
+    list(JOIN tested_microhttpd " and " versions)
+    message(WARNING "The gateway's WebSockets were tested with libmicrohttpd ${versions}, "
+        "not with ${MICROHTTPD_VERSION}. Check them with: tests/run --only system --test websocket_test.py")
+endif()
+
 # All sources except main.c form a library, so that unit tests can link them.
 add_library(qo_gate STATIC
     batches.c callers.c cluster.c consumers.c counts.c health.c ids.c login.c machines.c metrics.c orders.c
     resources.c routes.c session.c waiting.c
     feed/addresses.c feed/filters.c feed/follow.c feed/index.c feed/match.c feed/removal.c feed/search.c
-    feed/source.c feed/outlet.c feed/stream.c feed/streams.c feed/websocket.c feed/window.c
+    feed/source.c feed/outlet.c feed/pulse.c feed/stream.c feed/streams.c feed/websocket.c feed/window.c
     http/allowance.c http/outgoing.c http/proxies.c
     http/etags.c http/exchange.c http/headers.c http/named.c http/openapi.c http/origins.c http/params.c http/problems.c http/rates.c
-    http/https.c http/loop.c http/read_json.c http/route.c http/server.c http/tls_socket.c http/url.c
+    http/channel.c http/heap.c http/https.c http/listener.c http/loop.c http/read_json.c http/route.c http/server.c
+    http/tunnel.c http/url.c
     oidc/actor.c oidc/base64url.c oidc/claims.c oidc/fetch.c oidc/flow.c oidc/key_file.c oidc/keys.c oidc/oidc.c
     oidc/provider.c oidc/settings.c oidc/user.c
     owners/admit.c owners/answers.c owners/errors.c owners/routes.c owners/settings.c
@@ -40,6 +49,7 @@ add_library(qo_gate STATIC
     watch/shelf.c watch/watch.c
     webhooks/calls.c webhooks/lease.c webhooks/post.c webhooks/subscriber.c
     webhooks/targets.c webhooks/webhooks.c)
+set_source_files_properties(http/listener.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE) # For accept4().
 target_include_directories(qo_gate
     PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}" PRIVATE "${CMAKE_CURRENT_BINARY_DIR}")
 target_compile_definitions(qo_gate PUBLIC QO_TOOLS_VERSION="${PROJECT_VERSION}")

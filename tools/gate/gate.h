@@ -25,6 +25,7 @@
 
 struct callers;
 struct cluster;
+struct listener;
 struct loop;
 struct machines;
 struct oidc;
@@ -53,10 +54,8 @@ struct gate {
     struct roles_check roles_checks[GATE_OIDC_MAPS_MAX];
 
     struct loop *loops[GATE_THREADS_MAX];
+    struct listener *listeners[GATE_THREADS_MAX];
     uint32_t loops_count;
-    _Atomic int64_t files_left; /* Descriptors that further connections may use. */
-    _Atomic int64_t files_max;  /* Descriptors that all connections together may use. */
-    _Atomic uint32_t connections, connections_max;
 
     struct qo_client *client;
     struct waiting *waiting; /* Clients for long polls (`wait_ms`) that have no token. */

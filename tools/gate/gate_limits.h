@@ -21,6 +21,8 @@
 #define GATE_LOGIN_CONNECTION_BYTES QO_KIB(80u)
 /* The socket send buffer, which fills if a client is slow. The kernel's default is several MiB. */
 #define GATE_UNSENT_BYTES QO_KIB(128u)
+/* The send buffer of each end of a tunnel's socket pair (http/tunnel.h). */
+#define GATE_TUNNEL_BYTES QO_KIB(32u)
 /* A connection is closed after this time without a byte in either direction. Proxies keep an idle
  * connection for a minute. The gateway waits longer, because otherwise a proxy might send a request
  * while the gateway closes the connection. */
@@ -45,11 +47,14 @@
 #define GATE_DRAIN_LAST_MS 1000
 /* Free memory that the process keeps instead of returning it to the kernel. */
 #define GATE_HEAP_KEPT_BYTES (64 * 1024 * 1024)
+#define GATE_TRIM_CONNECTIONS 100 /* Fewer closed connections return no memory (http/heap.h). */
 /* Threads that serve connections. They mostly copy data; the number is an estimate. */
 #define GATE_THREADS_MAX 4u
-/* File descriptors reserved for connections to nodes, the listener and polling. */
+/* File descriptors that connections leave free for the nodes, --metrics-listen and files. */
 #define GATE_FILES_SPARE 96u
 #define GATE_CONNECTIONS_MAX 100000u /* The limit of open files can allow fewer. */
+#define GATE_FULL_LOG_S 60           /* Between two lines that report one of these limits. */
+#define GATE_ACCEPTS_MAX 10u         /* Connections that a loop accepts in one turn. */
 #define GATE_CHAIN_MAX 16u           /* Certificates in --cert-file. */
 #define GATE_ORIGINS_MAX 32u         /* Values of --allow-origin. */
 #define GATE_PROXIES_MAX 64u         /* Values of --trusted-proxy. */
@@ -97,6 +102,8 @@
 /* If other streams are waiting for a page, a slow client may keep its page only for this time. */
 #define GATE_PAGE_TURN_MS 5000
 #define GATE_BEAT_MS 10000        /* Between two keep-alive messages on an idle stream. */
+#define GATE_PULSE_MS 2000        /* Between two checks that the cluster answers (feed/pulse.h). */
+#define GATE_PULSE_FRESH_MS 5000  /* How long after an answer streams get `position` or `alive`. */
 #define GATE_GREET_MS 2000        /* Time for a node to check the filter of a new stream. */
 #define GATE_LINGER_MS 60000      /* How long the window is kept without streams. */
 #define GATE_TOKEN_LINGER_MS 5000 /* The same for a token; browsers reconnect after 3 s. */

@@ -17,6 +17,7 @@
 #include "feed/streams.h"
 #include "gate.h"
 #include "health.h"
+#include "http/heap.h"
 #include "http/https.h"
 #include "http/openapi.h"
 #include "http/origins.h"
@@ -453,6 +454,7 @@ tick_each_second(struct gate *gate)
     streams_tick(gate->streams);
     callers_tick(gate->callers);
     oidc_tick(gate->oidc);
+    heap_tick();
     if (gate->cert_file != NULL) {
         https_tick();
     }

@@ -8,7 +8,9 @@
 #include "common/list.h"
 #include "feed/streams.h"
 #include "health.h"
+#include "http/heap.h"
 #include "http/https.h"
+#include "http/listener.h"
 #include "http/route.h"
 #include "tools/monitor.h"
 #include "tools/text.h"
@@ -213,16 +215,14 @@ write_gauge(struct buf *out, const char *name, const char *help, int64_t value)
     text_format(out, PREFIX "%s %" PRId64 "\n", name, value);
 }
 
-/* The limits are 0 until the server has started. */
 static void
-write_capacity(const struct gate *gate, struct buf *out)
+write_capacity(struct buf *out)
 {
-    int64_t files_max = gate->files_max;
-    write_gauge(out, "connections", "Connections of HTTP clients.", gate->connections);
-    write_gauge(out, "connections_max", "Limit of these connections.", gate->connections_max);
-    write_gauge(out, "files", "File descriptors that these connections use.",
-                files_max > 0 ? files_max - gate->files_left : 0);
-    write_gauge(out, "files_max", "Limit of these file descriptors.", files_max);
+    write_gauge(out, "connections", "Connections of HTTP clients.", heap_connections());
+    write_gauge(out, "connections_max", "Limit of these connections.", GATE_CONNECTIONS_MAX);
+    write_gauge(out, "files", "Open files of the process.", listener_count_files());
+    write_gauge(out, "files_max", "Open files from which on new connections are rejected.",
+                listener_files_max());
 }
 
 void
@@ -246,7 +246,7 @@ metrics_write(void *gate, struct buf *out)
     write_webhooks(out);
     pthread_mutex_unlock(&mutex);
     write_gauges(gate, out);
-    write_capacity(gate, out);
+    write_capacity(out);
     monitor_describe(out, PREFIX, "spans_dropped_total", "counter",
                      "Spans that did not reach the collector.");
     text_format(out, PREFIX "spans_dropped_total %llu\n",

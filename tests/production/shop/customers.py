@@ -4,6 +4,8 @@ import contextlib
 import json
 import urllib.parse
 
+from websockets.frames import Opcode
+
 import harness
 from harness.websocket import WebSocket
 from production import journal
@@ -11,6 +13,21 @@ from production.shop import web
 
 JWT_SECONDS = (30, 3600)  # The expiry of a short one would also end a stream that hangs.
 NO_KEYS_RETRY = "10"  # The header Retry-After of a gateway without the provider's keys.
+FIRST_MESSAGE_SECONDS = 5
+
+
+class Patience:
+    """Limits the wait for a message, as docs/reference/streams.md advises. Pings and comments do not count."""
+
+    def __init__(self, socket):
+        self.socket, self.until = socket, journal.now() + FIRST_MESSAGE_SECONDS
+
+    def read(self, function):
+        self.socket.settimeout(max(self.until - journal.now(), 0.001))
+        return function()
+
+    def renew(self):
+        self.until = journal.now() + web.SILENCE_SECONDS
 
 
 class Customer:
@@ -50,20 +67,26 @@ class Customer:
         with contextlib.suppress(AssertionError), WebSocket(self.server, path) as socket:
             if socket.status != 101:
                 raise web.BadStatus(socket.status)
-            while True:
-                yield socket.next(skip=())
+            patience = Patience(socket.socket)
+            while (frame := patience.read(socket.read)).opcode != Opcode.CLOSE:
+                if frame.opcode == Opcode.TEXT:
+                    yield json.loads(frame.data)
+                    patience.renew()
 
     def read_server_sent_events(self, path):
         with contextlib.closing(self.server.connect()) as connection:
             connection.request("GET", f"{path}&notices=true")
+            socket = connection.sock
             response, fields = connection.getresponse(), {}
             if response.status != 200:
                 raise web.BadStatus(response.status)
-            for line in response:
+            patience = Patience(socket)
+            while line := patience.read(response.readline):
                 name, _, fields[name] = line.decode().rstrip("\n").partition(": ")
                 if line == b"\n":
                     if "data" in fields:
                         yield fields | {"data": json.loads(fields["data"])}
+                        patience.renew()
                     fields = {}
 
     def handle(self, message):

@@ -3,8 +3,10 @@ Goal: the gateway's loops neither stall nor spin, and a worker that has left get
 Method: raw sockets, and the list of a consumer's waiting workers.
 """
 
+import contextlib
 import json
 import pathlib
+import resource
 import signal
 import socket
 
@@ -34,16 +36,15 @@ class Loops(gate.GateTest):
         self.gate.process.send_signal(signal.SIGCONT)
         self.assertEqual({one.getresponse().status for one in connections}, {200})
 
-    def test_all_threads_sleep_during_an_unfinished_handshake(self):
-        files = pki.Pki(self.cluster.directory / "tls")
-        files.issue("gate", extensions=pki.HOST)
-        secure = gate.SecureGate(self.cluster, files.cert("gate"), "--cert-file", files.cert("gate"),
-                                 "--key-file", files.key("gate"), *self.options, port=11)
-        with socket.create_connection(("127.0.0.1", secure.port)) as slow:
-            slow.sendall(b"\x16\x03")
-            self.assertEqual(secure.ask("GET", "/livez").status, 200)
-            eventually(lambda: self.states(secure) == {"S"})
-            self.assertEqual(secure.stop(), 0)
+    def test_all_threads_sleep_while_no_file_is_left(self):
+        pid = self.gate.process.pid
+        limits = resource.prlimit(pid, resource.RLIMIT_NOFILE)
+        resource.prlimit(pid, resource.RLIMIT_NOFILE, (3, limits[1]))
+        with socket.create_connection(("127.0.0.1", self.gate.port)):
+            eventually(lambda: "Too many open files; raise the limit" in self.gate.log.read_text())
+            eventually(lambda: self.states(self.gate) == {"S"})
+            resource.prlimit(pid, resource.RLIMIT_NOFILE, limits)
+        self.assertEqual(self.gate.ask("GET", "/livez").status, 200)
 
     def begin_wait(self, path, **params):
         worker = self.gate.connect(timeout=50)
@@ -69,6 +70,58 @@ class Loops(gate.GateTest):
         eventually(lambda: waiting() == ["new"])
         self.gate.ask("POST", "/orders", {"machine": "order", "attributes": gate.SHOP})
         self.assertEqual(len(gate.Answer(new.getresponse()).json["events"]), 1)
+
+
+class Tunnels(Loops):
+    """Repeats the tests with HTTPS."""
+
+    @classmethod
+    def prepare_cluster(cls):
+        files = pki.Pki(cls.cluster.directory / "tls")
+        files.issue("gate", extensions=pki.HOST)
+        cls.gate = gate.SecureGate(cls.cluster, files.cert("gate"), "--cert-file", files.cert("gate"),
+                                   "--key-file", files.key("gate"), *cls.options)
+        cls.gate.put_machines(*cls.machines)
+
+    def test_all_threads_sleep_during_an_unfinished_handshake(self):
+        with socket.create_connection(("127.0.0.1", self.gate.port)) as slow:
+            slow.sendall(b"\x16\x03")
+            self.assertEqual(self.gate.ask("GET", "/livez").status, 200)
+            eventually(lambda: self.states(self.gate) == {"S"})
+            self.assertEqual(self.gate.stop(), 0)
+        self.gate.start()
+
+    def test_large_messages_and_a_client_that_pauses(self):
+        notes = {f"big-{n}": f"{n:2000}" for n in range(400)}
+        operations = [{"op": "create", "id": order, "machine": "order",
+                       "attributes": {**gate.SHOP, "tracking_id": note}} for order, note in notes.items()]
+        self.assertEqual(self.gate.ask("POST", "/batch", {"atomic": True, "operations": operations}).status, 200)
+        with contextlib.closing(self.gate.connect()) as slow:
+            slow.request("GET", "/orders?machine=order&limit=1000", headers={"Connection": "close"})
+            response = slow.getresponse()
+            eventually(lambda: self.states(self.gate) == {"S"})
+            self.gate.process.terminate()
+            orders = gate.Answer(response).json["orders"]
+        self.assertEqual({one["id"]: one["attributes"]["tracking_id"] for one in orders if one["id"] in notes}, notes)
+        self.assertEqual(self.gate.process.wait(), 0)
+        self.gate.start()
+
+    def test_closed_connections_release_their_files(self):
+        def count_sockets():
+            links = []
+            for one in pathlib.Path(f"/proc/{self.gate.process.pid}/fd").iterdir():
+                with contextlib.suppress(FileNotFoundError):
+                    links.append(one.readlink().name)
+            return sum(link.startswith("socket:") for link in links)
+
+        before = count_sockets()
+        for _ in range(10):
+            self.gate.ask("GET", "/livez")
+            for junk in b"", b"GET / HTTP/1.1\r\n\r\n":
+                with socket.create_connection(("127.0.0.1", self.gate.port)) as stranger:
+                    stranger.sendall(junk)
+        self.gate.ask("GET", "/livez")
+        eventually(lambda: count_sockets() < before + 5)  # The gateway may have dialled a node or a collector.
 
 
 class Followers(harness.Test):

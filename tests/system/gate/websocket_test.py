@@ -3,6 +3,8 @@ Goal: streams work over WebSocket as docs/reference/streams.md describes, with a
 Method: the package `websockets`, and the manual's example in Chromium.
 """
 
+import contextlib
+import itertools
 import json
 import re
 import time
@@ -114,25 +116,70 @@ class Plain(market.MarketTest):
         self.assertEqual(self.gate.stop(), 0)
         self.gate.start()
 
+    def test_the_limit_of_open_files(self):
+        small = self.other_gate("--owners", "--threads", "1", tls=self.tls,
+                                launcher=("prlimit", "--nofile=192"))
+        sockets = []
+
+        def is_rejected():
+            try:
+                sockets.append(self.socket(f"n-{len(sockets)}", server=small))
+            except TimeoutError:
+                raise
+            except (OSError, AssertionError):  # The gateway has closed the connection.
+                return True
+            return sockets[-1].status == 503
+
+        self.assertTrue(any(is_rejected() for _ in range(96)))
+        self.assertGreater(len(sockets), 96 / 3, "a WebSocket needs only one file")
+        self.assertTrue(all(is_rejected() for _ in range(3)))
+        self.assertEqual(small.log.read_text().count("limit of 192 open files; raise it"), 1)
+        self.assertEqual(small.ask_monitor("/metrics").status, 200)
+        self.market.create("n-1", customer="n-0")
+        self.assertEqual(sockets[0].next()["data"]["id"], "n-1")
+        for one in sockets:
+            one.socket.close()
+        eventually(lambda: not is_rejected())
+
+    def test_data_before_the_upgrade(self):
+        connection = self.enterContext(contextlib.closing(self.gate.connect()))
+        connection.send(b"GET /resources/stock?watch=mug HTTP/1.1\r\nHost: gate\r\nConnection: Upgrade\r\n"
+                        b"Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
+                        b"Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n\x88\x80\0\0\0\0")
+        connection.sock.sendall(b"\x88\x80\0\0\0\0")
+        self.assertRegex(connection.sock.makefile("rb").read(), b"(?s)^HTTP/1.1 101 .*data before the upgrade$")
+
 
 class Secure(Plain):
     tls = True
 
-    def test_the_limit_of_open_files(self):
-        small = self.other_gate("--owners", "--threads", "1", tls=True,
-                                launcher=("prlimit", "--nofile=192"))
-        sockets = []
 
-        def is_full():
-            try:
-                sockets.append(self.socket(f"n-{len(sockets)}", server=small))
-            except OSError:
-                return True
-            return sockets[-1].status == 503
+class Silence(gate.GateTest):
+    machines = ("order", "order@2")
 
-        self.assertTrue(any(is_full() for _ in range(40)))
-        self.market.create("n-1", customer="n-0")
-        self.assertEqual(sockets[0].next()["data"]["id"], "n-1")
+    def messages(self, socket):
+        """Returns the events that have arrived."""
+        socket.protocol.send_ping(b"")
+        frames = itertools.takewhile(lambda one: one.opcode != Opcode.PONG, iter(socket.read, None))
+        return [json.loads(one.data)["event"] for one in frames if one.opcode == Opcode.TEXT]
+
+    def test_streams_look_alive_only_while_the_cluster_answers(self):
+        paths = "/feed?notices=true", "/resources/stock?watch=mug"
+        feed, stock = (self.enterContext(WebSocket(self.gate, path)) for path in paths)
+        events, levels = (self.enterContext(contextlib.closing(gate.Watch(self.gate, path))) for path in paths)
+        self.assertEqual(levels.next()[0], "mug")
+        self.cluster.kill_at_once([2, 3])  # Node 1 still answers `feed.read`.
+        while events.response.readline() != b": here\n":
+            pass
+        for socket in feed, stock:
+            self.messages(socket)
+        self.assertEqual([events.response.readline() for _ in range(3)], [b"\n", b": here\n", b"\n"])
+        self.assertEqual([levels.response.readline() for _ in range(4)], [b"\n", b": here\n"] * 2)
+        self.assertEqual([self.messages(feed), self.messages(stock)], [[], []])
+        self.cluster.start()
+        self.assertEqual(feed.next(skip=())["event"], "position")
+        self.assertEqual(stock.next(skip=()), {"event": "alive", "id": None, "data": {}})
+        self.assertIn(b"event: position\n", iter(events.response.readline, b""))
 
 
 class Renames(market.MarketTest):

@@ -112,7 +112,8 @@ make_stream(struct exchange *exchange, uint64_t epoch, uint64_t seq)
                         .iso = exchange->iso,
                         .epoch = epoch != 0 ? epoch : current_epoch,
                         .next_seq = seq != 0 ? seq : next,
-                        .send_alive = true};
+                        .send_alive = true,
+                        .is_confirmed = page != NULL};
     if (filter->owner != NULL && page != NULL) {
         stream->window_seq = next > stream->window_seq ? next : stream->window_seq;
         atomic_store(&gate->access_on, true); /* Otherwise the node would have rejected `owner`. */

@@ -45,13 +45,15 @@ source_resume_all(struct source *source)
 /* Among the streams that wait with this filter, resumes those that need a keep-alive message, and
  * those that must end. */
 static void
-resume_idle(struct filter *filter, uint64_t end_seq, int64_t now_us)
+resume_idle(const struct source *source, struct filter *filter, int64_t now_us)
 {
+    uint64_t end_seq = source->window.next_seq;
+    bool is_available = pulse_is_recent(source->pulse.answered_us, now_us);
     struct stream **place = &filter->waiting;
     while (*place != NULL) {
         struct stream *stream = *place;
         if (now_us - stream->written_us < GATE_BEAT_MS * INT64_C(1000) - 500000 &&
-            !stream_has_expired(stream)) {
+            !(stream->owes_position && is_available) && !stream_has_expired(stream)) {
             place = &stream->next;
             continue;
         }
@@ -169,6 +171,7 @@ source_find(struct streams *streams, struct caller *caller)
     source->caller = caller_retain(caller);
     source->window.bytes_max = caller != NULL ? GATE_TOKEN_WINDOW_BYTES_MAX : GATE_WINDOW_BYTES_MAX;
     source->removal = (struct removal){.window = &source->window, .mutex = &streams->mutex};
+    source->pulse.mutex = &streams->mutex;
     source->used_us = clock_monotonic_us();
     list_append(&streams->sources, &source->link);
     return source;
@@ -186,7 +189,7 @@ source_tick(struct source *source, int64_t now_us)
     const struct list *lists[] = {&source->filters.named, &source->filters.general};
     for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
         LIST_EACH (struct filter, filter, lists[i], link) {
-            resume_idle(filter, source->window.next_seq, now_us);
+            resume_idle(source, filter, now_us);
         }
     }
     source->used_us = source->streams_count > 0 ? now_us : source->used_us;
@@ -194,7 +197,10 @@ source_tick(struct source *source, int64_t now_us)
     int64_t linger_us =
         (source->caller != NULL ? GATE_TOKEN_LINGER_MS : GATE_LINGER_MS) * INT64_C(1000);
     if (now_us - source->used_us > linger_us) {
-        return source->removal.is_pending;
+        return source->removal.is_pending || source->pulse.is_pending;
+    }
+    if (source->streams_count > 0) {
+        pulse_check(&source->pulse, source_client(source), now_us);
     }
     if (source->feed != NULL) {
         removal_check(&source->removal, source_client(source));

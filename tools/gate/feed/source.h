@@ -12,6 +12,7 @@
 #define GATE_FEED_SOURCE_H
 
 #include "filters.h"
+#include "pulse.h"
 #include "removal.h"
 #include "window.h"
 
@@ -25,6 +26,7 @@ struct source {
     struct qo_feed *feed;  /* NULL until a node has answered, and after a failure. */
     struct window window;
     struct removal removal;
+    struct pulse pulse;
     struct filters filters;
     uint64_t kept_seq; /* The cluster's oldest event, as reported by the last error of `feed`. */
     uint32_t streams_count;

@@ -114,13 +114,18 @@ put_position(struct stream *stream, struct room *room, const char *event)
 }
 
 /* Writes a keep-alive message in the format of server-sent events: a comment line, and an `id` line
- * with the stream's position but no data. A browser sends this position back when it reconnects. */
+ * with the stream's position but no data. A browser sends this position back when it reconnects.
+ * Clients take the position as a sign of life, so during an outage only the comment is sent. */
 static void
 put_alive(struct stream *stream, struct room *room)
 {
     char text[96];
     int size = 0;
-    if (stream->epoch == 0 || stream->next_seq == 0) {
+    bool is_available = stream->is_confirmed ||
+                        pulse_is_recent(stream->source->pulse.answered_us, clock_monotonic_us());
+    stream->is_confirmed = false;
+    stream->owes_position = !is_available;
+    if (!is_available || stream->epoch == 0 || stream->next_seq == 0) {
         size = snprintf(text, sizeof text, ": here\n\n");
     } else if (stream->has_notices) {
         put_position(stream, room, "position");
@@ -285,7 +290,7 @@ put_window(struct stream *stream, struct room *room)
 {
     const struct window *window = &stream->source->window;
     stream->epoch = window->epoch != 0 ? window->epoch : stream->epoch;
-    if (stream->has_notices && !stream->is_ready && stream->epoch != 0) {
+    if (stream->has_notices && !stream->is_ready && stream->epoch != 0 && !stream->owes_position) {
         put_position(stream, room, "ready");
         stream->is_ready = true;
     }
@@ -306,6 +311,7 @@ write_stream(struct stream *stream, char *buffer, size_t size)
     struct streams *streams = stream->streams;
     struct room room = {buffer, size};
     bool had_page = false;
+    bool has_failed = false;
     put_rest(stream, &room);
     if (stream->outdated || stream_has_expired(stream)) {
         return room.left < size ? (ssize_t)(size - room.left) : MHD_CONTENT_READER_END_OF_STREAM;
@@ -320,21 +326,24 @@ write_stream(struct stream *stream, char *buffer, size_t size)
     if (room.left > 0 && stream->page != NULL) {
         had_page = true;
         stream->at_end = false;
-        if (!put_page(stream, &room) && room.left == size) {
-            return stream->rejected ? MHD_CONTENT_READER_END_OF_STREAM
-                                    : suspend_in(&streams->postponed, stream);
+        has_failed = !put_page(stream, &room);
+        if (has_failed && stream->rejected && room.left == size) {
+            return MHD_CONTENT_READER_END_OF_STREAM;
         }
     }
-    if (room.left > 0 && stream->page == NULL && is_in_window(stream)) {
+    if (room.left > 0 && !has_failed && stream->page == NULL && is_in_window(stream)) {
         put_window(stream, &room);
     }
     int64_t idle_us = clock_monotonic_us() - stream->written_us;
-    if (room.left == size && had_page && idle_us > GATE_BEAT_MS * INT64_C(1000)) {
+    if (room.left == size && idle_us > GATE_BEAT_MS * INT64_C(1000)) {
         put_alive(stream, &room);
     }
     if (room.left < size) {
         stream->written_us = clock_monotonic_us();
         return (ssize_t)(size - room.left);
+    }
+    if (has_failed) {
+        return suspend_in(&streams->postponed, stream);
     }
     if (is_in_window(stream)) {
         return suspend_in(&stream->filter->waiting, stream);

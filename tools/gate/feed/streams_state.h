@@ -39,6 +39,8 @@ struct stream {
 
     struct stream *next; /* The link in one list: `filter->waiting`, `postponed` or `with_page`. */
     bool send_alive;     /* Send a keep-alive message next. */
+    bool is_confirmed;   /* A node has just reported the end of the feed for this new stream. */
+    bool owes_position;  /* The last keep-alive message had none, because of an outage. */
 };
 
 struct streams {

@@ -1,13 +1,17 @@
 /* See websocket.h. Thread: that of the HTTP request. */
 #include "websocket.h"
 
-#include <errno.h>
+#include <fcntl.h>
 #include <gnutls/crypto.h>
 #include <netinet/tcp.h>
 #include <strings.h>
+#include <unistd.h>
 #include <wslay/wslay.h>
 
 #include "gate.h"
+#include "http/heap.h"
+#include "http/listener.h"
+#include "http/tunnel.h"
 #include "outlet.h"
 #include "tools/base64.h"
 #include "tools/text.h"
@@ -22,17 +26,13 @@ struct websocket {
     struct buf text; /* The beginning of the next server-sent event. */
     bool is_waiting; /* The stream has promised to resume the exchange, which must stay. */
 
-    struct MHD_UpgradeResponseHandle *upgrade; /* NULL once it is returned to the library. */
-    wslay_event_context_ptr frames;
-    int fd;
-    gnutls_session_t tls;        /* NULL for plain HTTP. */
-    struct watcher *watcher;     /* For `fd`. */
-    struct watcher *tls_watcher; /* For the client's socket, if that is not `fd`. */
-    struct buf out;              /* Frames, of which the socket has taken `out_sent` bytes. */
-    size_t out_sent;
+    struct channel channel;
+    struct watcher *watcher;
+    wslay_event_context_ptr frames; /* NULL before the upgrade. */
+    struct backlog out;
     size_t input_bytes; /* Since the last ping. */
     uint32_t age_s, silent_s, closing_s;
-    bool is_closing, is_broken, has_tls_ended;
+    bool is_closing, is_broken;
 };
 
 static const struct ending {
@@ -125,7 +125,7 @@ send_bytes(wslay_event_context_ptr frames, const uint8_t *data, size_t size, int
     struct websocket *websocket = context;
     (void)frames;
     (void)flags;
-    buf_append(&websocket->out, data, size);
+    buf_append(&websocket->out.bytes, data, size);
     return (ssize_t)size;
 }
 
@@ -140,10 +140,10 @@ receive_bytes(wslay_event_context_ptr frames, uint8_t *data, size_t size, int fl
         wslay_event_set_error(frames, WSLAY_ERR_WOULDBLOCK);
         return -1;
     }
-    ssize_t received = recv(websocket->fd, data, size, 0);
+    ssize_t received = channel_read(&websocket->channel, data, size);
     if (received <= 0) {
-        wslay_event_set_error(frames, received < 0 && errno == EAGAIN ? WSLAY_ERR_WOULDBLOCK
-                                                                      : WSLAY_ERR_CALLBACK_FAILURE);
+        wslay_event_set_error(frames,
+                              received == 0 ? WSLAY_ERR_WOULDBLOCK : WSLAY_ERR_CALLBACK_FAILURE);
         return -1;
     }
     websocket->input_bytes += (size_t)received;
@@ -169,60 +169,25 @@ wants_text(const struct websocket *websocket)
     return !websocket->is_waiting && !websocket->is_closing && !websocket->is_broken;
 }
 
+/* Closes the connection. If the stream has promised a resumption, the exchange stays until then. */
 static void
-watch_sockets(struct websocket *websocket, int events)
-{
-    if (websocket->tls != NULL) {
-        watcher_set(websocket->tls_watcher, events & ~WATCHER_READABLE);
-        events &= WATCHER_READABLE;
-    }
-    watcher_set(websocket->watcher, events);
-}
-
-/* libmicrohttpd 0.9.75 keeps an upgraded TLS connection until its socket reports the end. */
-static void
-end_tls(struct websocket *websocket)
-{
-    if (websocket->tls != NULL && !websocket->has_tls_ended) {
-        websocket->has_tls_ended = true;
-        (void)gnutls_bye(websocket->tls, GNUTLS_SHUT_WR);
-        (void)shutdown(socket_of(websocket->exchange->connection), SHUT_RDWR);
-    }
-}
-
-/* Returns the connection to libmicrohttpd, which then frees the exchange. */
-static void
-release_connection(struct websocket *websocket)
+end_websocket(struct websocket *websocket)
 {
     websocket->is_broken = true;
     atomic_store(&websocket->exchange->is_closed, true);
-    watch_sockets(websocket, 0);
-    (void)shutdown(websocket->fd, SHUT_WR);
-    end_tls(websocket);
-    if (!websocket->is_waiting && websocket->upgrade != NULL) {
-        (void)MHD_upgrade_action(websocket->upgrade, MHD_UPGRADE_ACTION_CLOSE);
-        websocket->upgrade = NULL;
+    watcher_free(websocket->watcher);
+    websocket->watcher = NULL;
+    channel_close(&websocket->channel);
+    if (!websocket->is_waiting) {
+        exchange_free(websocket->exchange);
     }
 }
 
 static void
 write_frames(struct websocket *websocket)
 {
-    websocket->is_broken = websocket->is_broken || wslay_event_send(websocket->frames) != 0;
-    while (!websocket->is_broken && websocket->out_sent < websocket->out.size) {
-        const uint8_t *data = websocket->out.data + websocket->out_sent;
-        size_t size = websocket->out.size - websocket->out_sent;
-        ssize_t sent = websocket->tls != NULL ? gnutls_record_send(websocket->tls, data, size)
-                                              : send(websocket->fd, data, size, 0);
-        if (sent < 0) {
-            websocket->is_broken =
-                websocket->tls != NULL ? sent != GNUTLS_E_AGAIN : errno != EAGAIN;
-            return;
-        }
-        websocket->out_sent += (size_t)sent;
-    }
-    buf_free(&websocket->out);
-    websocket->out_sent = 0;
+    websocket->is_broken = websocket->is_broken || wslay_event_send(websocket->frames) != 0 ||
+                           !channel_write(&websocket->channel, &websocket->out);
 }
 
 static void
@@ -230,21 +195,21 @@ send_messages(struct websocket *websocket)
 {
     /* The second read usually finds no more text, which saves a turn of the loop. */
     for (int i = 0; i < 2; i++) {
-        if (wants_text(websocket) && websocket->out.size == 0) {
+        if (wants_text(websocket) && websocket->out.bytes.size == 0) {
             read_stream(websocket);
         }
         write_frames(websocket);
     }
-    bool is_full = websocket->out.size > 0;
+    bool is_full = websocket->out.bytes.size > 0;
     if (websocket->is_broken || (!is_full && !wslay_event_want_read(websocket->frames))) {
-        release_connection(websocket);
+        end_websocket(websocket);
         return;
     }
     /* While the socket is full, each ping that is read would add a pong to `out`. */
     bool reads = !is_full && websocket->input_bytes <= GATE_WEBSOCKET_INPUT_MAX;
     bool writes = is_full || wants_text(websocket);
-    watch_sockets(websocket, WATCHER_HANGUP | (reads ? WATCHER_READABLE : 0) |
-                                 (writes ? WATCHER_WRITABLE : 0));
+    watcher_set(websocket->watcher,
+                WATCHER_HANGUP | (reads ? WATCHER_READABLE : 0) | (writes ? WATCHER_WRITABLE : 0));
 }
 
 static void
@@ -283,14 +248,6 @@ handle_events(void *context, int events)
     send_messages(websocket);
 }
 
-static void
-handle_tls_events(void *context, int events)
-{
-    if (events != WATCHER_TICK) {
-        handle_events(context, events);
-    }
-}
-
 void
 websocket_resume(struct websocket *websocket)
 {
@@ -310,27 +267,45 @@ open_websocket(void *context, struct MHD_Connection *connection, void *exchange,
                                                            .on_frame_recv_start_callback =
                                                                reject_messages};
     struct websocket *websocket = context;
+    char byte = 0;
+    (void)connection;
     (void)early;
     exchange_count(exchange, false);
     int error = wslay_event_context_server_init(&websocket->frames, &callbacks, websocket);
     QO_ASSERT(error == 0);
     wslay_event_config_set_no_buffering(websocket->frames, 1);
-    websocket->upgrade = upgrade;
-    websocket->fd = fd;
-    websocket->watcher = watcher_new(fd, handle_events, websocket, WATCHER_WRITABLE);
-    if (fd != socket_of(connection)) {
-        websocket->tls =
-            MHD_get_connection_info(connection, MHD_CONNECTION_INFO_GNUTLS_SESSION)->tls_session;
-        websocket->tls_watcher =
-            watcher_new(socket_of(connection), handle_tls_events, websocket, 0);
+    heap_count_connection(1);
+    bool has_early_data = early_size > 0;
+    if (websocket->exchange->gate->cert_file != NULL) {
+        has_early_data |= recv(fd, &byte, 1, MSG_DONTWAIT) > 0;
+        websocket->channel = tunnel_detach(fd, &websocket->out);
     }
-    (void)setsockopt(socket_of(connection), IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
-    if (early_size > 0) { /* RFC 6455, 4.1 */
+    if (has_early_data) { /* RFC 6455, 4.1 */
         begin_closing(websocket,
                       (struct ending){WSLAY_CODE_PROTOCOL_ERROR, "data before the upgrade"});
     }
+    /* The library closes `fd` without shutdown(), so a duplicate stays connected. */
+    (void)MHD_upgrade_action(upgrade, MHD_UPGRADE_ACTION_CLOSE);
 }
 /* NOLINTEND(readability-function-size,bugprone-easily-swappable-parameters) */
+
+bool
+websocket_take_over(struct websocket *websocket)
+{
+    /* The library ends its last requests after their loop has stopped. */
+    if (websocket == NULL || websocket->frames == NULL || websocket->channel.fd < 0 ||
+        loop_current() == NULL) {
+        return false;
+    }
+    struct exchange *exchange = websocket->exchange;
+    int fd = websocket->channel.fd;
+    exchange->connection = NULL; /* It also held the following strings. */
+    exchange->method = exchange->origin = exchange->token = NULL;
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
+    websocket->watcher = watcher_new(fd, handle_events, websocket, WATCHER_WRITABLE);
+    watcher_start_ticks(websocket->watcher);
+    return true;
+}
 
 static const char *
 header_of(const struct exchange *exchange, const char *name)
@@ -339,10 +314,18 @@ header_of(const struct exchange *exchange, const char *name)
     return value != NULL ? value : "";
 }
 
-static int
-further_files(const struct gate *gate)
+/* Without TLS, a WebSocket needs its own descriptor, because the library will close the present
+ * one. Returns false at the limit of open files. */
+static bool
+duplicate_socket(const struct exchange *exchange, struct channel *channel_out)
 {
-    return gate->cert_file != NULL ? 2 : 0;
+    int fd = fcntl(socket_of(exchange->connection), F_DUPFD_CLOEXEC, 0);
+    if (listener_admits(exchange->gate, fd)) {
+        channel_out->fd = fd;
+    } else if (fd >= 0) {
+        (void)close(fd);
+    }
+    return channel_out->fd >= 0;
 }
 
 bool
@@ -368,21 +351,20 @@ add_accept_header(struct MHD_Response *response, const char *key)
 enum MHD_Result
 websocket_respond(struct exchange *exchange, MHD_ContentReaderCallback read, void *context)
 {
-    struct gate *gate = exchange->gate;
+    struct channel channel = CHANNEL_CLOSED;
     const char *key = header_of(exchange, "Sec-WebSocket-Key");
     if (strlen(key) != KEY_CHARACTERS ||
         strcmp(header_of(exchange, "Sec-WebSocket-Version"), "13") != 0) {
         return exchange_reject(exchange, "Upgrade",
                                "A WebSocket needs `Sec-WebSocket-Key` and version 13.");
     }
-    if (gate->files_left < further_files(gate)) {
+    if (exchange->gate->cert_file == NULL && !duplicate_socket(exchange, &channel)) {
         return exchange_problem(exchange, MHD_HTTP_SERVICE_UNAVAILABLE, "overloaded",
                                 "This gateway has reached its limit of open files.", 10);
     }
-    gate->files_left -= further_files(gate);
     exchange->websocket = mem_alloc(sizeof *exchange->websocket);
-    *exchange->websocket =
-        (struct websocket){.exchange = exchange, .read = read, .context = context};
+    *exchange->websocket = (struct websocket){
+        .exchange = exchange, .read = read, .context = context, .channel = channel};
     struct MHD_Response *response =
         MHD_create_response_for_upgrade(open_websocket, exchange->websocket);
     QO_ASSERT(response != NULL);
@@ -395,11 +377,11 @@ void
 websocket_free(struct websocket *websocket)
 {
     if (websocket != NULL) {
-        struct gate *gate = websocket->exchange->gate;
-        gate->files_left += further_files(gate);
-        watcher_free(websocket->watcher);
-        watcher_free(websocket->tls_watcher);
-        buf_free(&websocket->out);
+        if (websocket->frames != NULL) {
+            heap_count_connection(-1);
+        }
+        channel_close(&websocket->channel);
+        buf_free(&websocket->out.bytes);
         wslay_event_context_free(websocket->frames);
         buf_free(&websocket->text);
         mem_free(websocket);

@@ -1,6 +1,7 @@
 /* See https.h. */
 #include "https.h"
 
+#include <gnutls/abstract.h>
 #include <pthread.h>
 #include <stdio.h>
 
@@ -10,7 +11,12 @@
 #include "tls/issue.h"
 #include "tls/watch.h"
 
+/* The default ciphers of GnuTLS, without TLS 1.0 and 1.1 (RFC 8996). */
+#define PRIORITIES "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2"
+
 static struct tls_watch watch;
+static gnutls_certificate_credentials_t credentials;
+static gnutls_priority_t priorities;
 
 /* Each handshake parses its own copy of `current`, so a certificate can be replaced at any time. */
 static pthread_rwlock_t lock = PTHREAD_RWLOCK_INITIALIZER;
@@ -58,11 +64,10 @@ parse_pair(const struct tls_pair *pair, struct parsed *out)
 }
 
 /* NOLINTBEGIN(readability-function-size): GnuTLS defines the parameters. */
-int
-https_choose_certificate(gnutls_session_t session, const struct gnutls_cert_retr_st *info,
-                         gnutls_pcert_st **chain_out, unsigned *count_out,
-                         gnutls_ocsp_data_st **ocsp_out, unsigned *ocsp_count_out,
-                         gnutls_privkey_t *key_out, unsigned *flags_out)
+static int
+choose_certificate(gnutls_session_t session, const struct gnutls_cert_retr_st *info,
+                   gnutls_pcert_st **chain_out, unsigned *count_out, gnutls_ocsp_data_st **ocsp_out,
+                   unsigned *ocsp_count_out, gnutls_privkey_t *key_out, unsigned *flags_out)
 {
     struct parsed parsed;
     (void)session;
@@ -128,11 +133,34 @@ https_open(const char *cert_file, const char *key_file)
 {
     char why[TLS_WHY_MAX];
     watch = (struct tls_watch){.files = {.cert = cert_file, .key = key_file}};
-    bool used = use_changed_files(why);
-    if (!used) {
+    if (!use_changed_files(why)) {
         fprintf(stderr, "quorder-gate: %s\n", why);
+        return false;
     }
-    return used;
+    int error = gnutls_priority_init(&priorities, PRIORITIES, NULL);
+    error = error != 0 ? error : gnutls_certificate_allocate_credentials(&credentials);
+    if (error != 0) {
+        fprintf(stderr, "quorder-gate: cannot set up TLS: %s\n", gnutls_strerror(error));
+        return false;
+    }
+    gnutls_certificate_set_retrieve_function3(credentials, choose_certificate);
+    return true;
+}
+
+gnutls_session_t
+https_new_session(int fd)
+{
+    static unsigned char newer[] = "http/1.1", older[] = "http/1.0";
+    const gnutls_datum_t protocols[] = {{newer, sizeof newer - 1}, {older, sizeof older - 1}};
+    gnutls_session_t session = NULL;
+    bool has_memory =
+        gnutls_init(&session, GNUTLS_SERVER | GNUTLS_NONBLOCK | GNUTLS_NO_SIGNAL) == 0 &&
+        gnutls_priority_set(session, priorities) == 0 &&
+        gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE, credentials) == 0 &&
+        gnutls_alpn_set_protocols(session, protocols, 2, 0) == 0;
+    QO_ASSERT(has_memory);
+    gnutls_transport_set_int(session, fd);
+    return session;
 }
 
 void
@@ -149,6 +177,10 @@ https_tick(void)
 void
 https_close(void)
 {
+    if (credentials != NULL) {
+        gnutls_certificate_free_credentials(credentials);
+        gnutls_priority_deinit(priorities);
+    }
     replace_current((struct tls_pair){0}, 0);
 }
 

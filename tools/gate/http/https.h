@@ -11,12 +11,9 @@
 #ifndef GATE_HTTP_HTTPS_H
 #define GATE_HTTP_HTTPS_H
 
-#include <gnutls/abstract.h>
+#include <gnutls/gnutls.h>
 #include <stdbool.h>
 #include <stdint.h>
-
-/* The default ciphers of GnuTLS, without TLS 1.0 and 1.1 (RFC 8996). */
-#define HTTPS_PRIORITIES "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2"
 
 /* Reads the files. Returns false after printing the reason. */
 bool https_open(const char *cert_file, const char *key_file);
@@ -27,8 +24,9 @@ void https_tick(void);
 /* Call it after the server has stopped. */
 void https_close(void);
 
-/* Gives GnuTLS the current certificate for a handshake. Thread: any. */
-gnutls_certificate_retrieve_function3 https_choose_certificate;
+/* Returns a server's session for the non-blocking socket `fd`, before its handshake. Thread: any.
+ */
+gnutls_session_t https_new_session(int fd);
 
 /* Returns the earliest expiry in the certificate's chain, in Unix seconds. Thread: any. */
 int64_t https_expiry_s(void);

@@ -2,11 +2,9 @@
 #include "loop.h"
 
 #include <pthread.h>
-#include <unistd.h>
 #include <uv.h>
 
 #include "common/bytes.h"
-#include "gate_limits.h"
 
 struct loop {
     struct MHD_Daemon *daemon;
@@ -16,10 +14,20 @@ struct loop {
     uv_poll_t sockets;
     uv_timer_t timeout;
     uv_async_t posted;
-    struct loop_task stop_listening, stop;
-    struct list deferred;
+    struct loop_task stop;
+    bool is_stopping;
+    struct list deferred, watchers;
     pthread_mutex_t mutex; /* Protects `tasks`. */
     struct list tasks;
+};
+
+struct watcher {
+    struct list_link link;
+    uv_poll_t poll;
+    uv_timer_t timer;
+    int events, open_handles;
+    watcher_fn callback;
+    void *context;
 };
 
 static _Thread_local struct loop *current;
@@ -28,6 +36,18 @@ struct loop *
 loop_current(void)
 {
     return current;
+}
+
+struct MHD_Daemon *
+loop_daemon(const struct loop *loop)
+{
+    return loop->daemon;
+}
+
+bool
+loop_is_stopping(void)
+{
+    return current->is_stopping;
 }
 
 /* -- Running --------------------------------------------------------------------------------- */
@@ -87,12 +107,9 @@ run_turn(uv_prepare_t *turn)
     run_tasks(loop);
     (void)MHD_run(loop->daemon);
     drain_tasks(&loop->deferred);
-    /* The library's timeout omits some work: freeing a closed WebSocket with TLS, and listening
-     * again after the limit of connections. */
-    if (MHD_get_timeout(loop->daemon, &wait_ms) == MHD_NO || wait_ms > GATE_TICK_MS) {
-        wait_ms = GATE_TICK_MS;
+    if (MHD_get_timeout(loop->daemon, &wait_ms) == MHD_YES) {
+        (void)uv_timer_start(&loop->timeout, wake_for_timeout, wait_ms, 0);
     }
-    (void)uv_timer_start(&loop->timeout, wake_for_timeout, wait_ms, 0);
 }
 
 static void *
@@ -107,10 +124,10 @@ run_loop(void *context)
 /* -- Start and stop -------------------------------------------------------------------------- */
 
 static void
-close_listener(void *context)
+report_tick(uv_timer_t *timer)
 {
-    const struct loop *loop = context;
-    (void)close(MHD_quiesce_daemon(loop->daemon));
+    const struct watcher *watcher = timer->data;
+    watcher->callback(watcher->context, WATCHER_TICK);
 }
 
 /* From now on, only watchers keep the loop running. */
@@ -118,6 +135,10 @@ static void
 release_handles(void *context)
 {
     struct loop *loop = context;
+    loop->is_stopping = true;
+    LIST_EACH (struct watcher, watcher, &loop->watchers, link) {
+        (void)uv_timer_start(&watcher->timer, report_tick, 0, 1000);
+    }
     uv_unref((uv_handle_t *)&loop->turn);
     uv_unref((uv_handle_t *)&loop->sockets);
     uv_unref((uv_handle_t *)&loop->timeout);
@@ -149,10 +170,8 @@ loop_start(struct MHD_Daemon *daemon)
 {
     int epoll_fd = MHD_get_daemon_info(daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
     struct loop *loop = mem_alloc(sizeof *loop);
-    *loop = (struct loop){.daemon = daemon,
-                          .turn.data = loop,
-                          .stop_listening = {.run = close_listener, .context = loop},
-                          .stop = {.run = release_handles, .context = loop}};
+    *loop = (struct loop){
+        .daemon = daemon, .turn.data = loop, .stop = {.run = release_handles, .context = loop}};
     if (uv_loop_init(&loop->uv) != 0) {
         MHD_stop_daemon(daemon);
         mem_free(loop);
@@ -173,12 +192,6 @@ loop_start(struct MHD_Daemon *daemon)
 }
 
 void
-loop_stop_listening(struct loop *loop)
-{
-    loop_post(loop, &loop->stop_listening);
-}
-
-void
 loop_stop(struct loop *loop)
 {
     loop_post(loop, &loop->stop);
@@ -192,27 +205,12 @@ static_assert(WATCHER_READABLE == (int)UV_READABLE && WATCHER_WRITABLE == (int)U
                   WATCHER_HANGUP == (int)UV_DISCONNECT,
               "events are passed on unchanged");
 
-struct watcher {
-    uv_poll_t poll;
-    uv_timer_t timer;
-    int events, open_handles;
-    watcher_fn callback;
-    void *context;
-};
-
 static void
 report_events(uv_poll_t *poll, int status, int events)
 {
     const struct watcher *watcher = poll->data;
     watcher->callback(watcher->context,
                       status == 0 ? events : WATCHER_READABLE | WATCHER_WRITABLE | WATCHER_HANGUP);
-}
-
-static void
-report_tick(uv_timer_t *timer)
-{
-    const struct watcher *watcher = timer->data;
-    watcher->callback(watcher->context, WATCHER_TICK);
 }
 
 struct watcher *
@@ -227,7 +225,7 @@ watcher_new(int fd, watcher_fn callback, void *context, int events)
     int error = uv_poll_init(&current->uv, &watcher->poll, fd);
     QO_ASSERT(error == 0);
     (void)uv_timer_init(&current->uv, &watcher->timer);
-    (void)uv_timer_start(&watcher->timer, report_tick, 1000, 1000);
+    list_append(&current->watchers, &watcher->link);
     watcher_set(watcher, events);
     return watcher;
 }
@@ -238,6 +236,14 @@ watcher_set(struct watcher *watcher, int events)
     if (watcher->events != events) {
         watcher->events = events;
         (void)uv_poll_start(&watcher->poll, events, report_events);
+    }
+}
+
+void
+watcher_start_ticks(struct watcher *watcher)
+{
+    if (!uv_is_active((uv_handle_t *)&watcher->timer)) {
+        (void)uv_timer_start(&watcher->timer, report_tick, 1000, 1000);
     }
 }
 
@@ -254,6 +260,7 @@ void
 watcher_free(struct watcher *watcher)
 {
     if (watcher != NULL) {
+        list_remove(&current->watchers, &watcher->link);
         uv_close((uv_handle_t *)&watcher->poll, release_watcher);
         uv_close((uv_handle_t *)&watcher->timer, release_watcher);
     }

@@ -21,8 +21,8 @@ struct loop;
 
 /* Takes ownership of `daemon`. Returns NULL if the process has no thread or descriptor left. */
 struct loop *loop_start(struct MHD_Daemon *daemon);
-void loop_stop_listening(struct loop *loop);
-/* Waits until all watchers have been freed. Then closes all connections and frees the loop. */
+/* Starts the ticks of all watchers, the first one at once, and waits until the watchers have been
+ * freed. Then closes all connections and frees the loop. */
 void loop_stop(struct loop *loop);
 
 /* -- Any thread ------------------------------------------------------------------------------ */
@@ -38,14 +38,17 @@ void loop_post(struct loop *loop, struct loop_task *task);
 
 /* -- The thread of a loop -------------------------------------------------------------------- */
 
+/* Returns NULL on other threads. */
 struct loop *loop_current(void);
+struct MHD_Daemon *loop_daemon(const struct loop *loop);
+bool loop_is_stopping(void);
 
 /* Runs the task once libmicrohttpd has served all connections that are ready. Only for the handler
  * of a request. */
 void loop_defer(struct loop_task *task);
 
-/* A watcher reports the events of a connection's socket while libmicrohttpd ignores it. An error
- * counts as all three events. In addition, the callback gets WATCHER_TICK once a second. */
+/* A watcher reports the events of a socket that libmicrohttpd does not watch. An error counts as
+ * all three events. */
 struct watcher;
 enum { WATCHER_TICK = 0, WATCHER_READABLE = 1, WATCHER_WRITABLE = 2, WATCHER_HANGUP = 4 };
 typedef void (*watcher_fn)(void *context, int events);
@@ -53,6 +56,8 @@ typedef void (*watcher_fn)(void *context, int events);
 /* A socket can have only one watcher, which must be freed before the socket is closed. */
 struct watcher *watcher_new(int fd, watcher_fn callback, void *context, int events);
 void watcher_set(struct watcher *watcher, int events);
+/* From now on, the callback also gets WATCHER_TICK once a second. */
+void watcher_start_ticks(struct watcher *watcher);
 /* `watcher` may be NULL. */
 void watcher_free(struct watcher *watcher);
 

@@ -11,21 +11,20 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <malloc.h>
-#include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
-#include <sys/resource.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include "allowance.h"
 #include "callers.h"
 #include "common/assert.h"
 #include "common/clock.h"
-#include "common/host_port.h"
+#include "feed/websocket.h"
 #include "headers.h"
+#include "heap.h"
 #include "https.h"
+#include "listener.h"
 #include "login.h"
 #include "named.h"
 #include "oidc/actor.h"
@@ -33,7 +32,6 @@
 #include "origins.h"
 #include "params.h"
 #include "route.h"
-#include "tls_socket.h"
 #include "url.h"
 
 /* -- The head -------------------------------------------------------------------------------- */
@@ -305,7 +303,9 @@ end_request(void *context, struct MHD_Connection *connection, void **exchange_ou
     if (exchange->reading) {
         atomic_fetch_sub(&exchange->gate->bodies_bytes, exchange->body.size);
     }
-    exchange_free(exchange);
+    if (!websocket_take_over(exchange->websocket)) {
+        exchange_free(exchange);
+    }
     *exchange_out = NULL;
 }
 
@@ -321,100 +321,42 @@ leave_encoded(void *context, struct MHD_Connection *connection, char *text)
     return strlen(text);
 }
 
-/* Returns a listening socket, or -1 after printing the reason. */
-static int
-open_listener(const char *listen_at)
-{
-    struct addrinfo *addresses = NULL;
-    int unresolved = host_port_look_up(listen_at, &addresses);
-    if (unresolved != 0) {
-        fprintf(stderr, "quorder-gate: cannot resolve %s: %s\n", listen_at,
-                gai_strerror(unresolved));
-        return -1;
-    }
-    const int yes = 1;
-    const int unsent = GATE_UNSENT_BYTES; /* Accepted sockets inherit this buffer size. */
-    int fd = socket(addresses->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) != 0 ||
-        setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &unsent, sizeof unsent) != 0 ||
-        bind(fd, addresses->ai_addr, addresses->ai_addrlen) != 0 || listen(fd, SOMAXCONN) != 0) {
-        fprintf(stderr, "quorder-gate: cannot listen on %s: %s\n", listen_at, strerror(errno));
-        if (fd >= 0) {
-            close(fd);
-        }
-        fd = -1;
-    }
-    freeaddrinfo(addresses);
-    return fd;
-}
-
-/* Raises the limit of open files as far as possible, and returns how many connections may use. */
-static int64_t
-files_max(void)
-{
-    struct rlimit files = {0, 0};
-    if (getrlimit(RLIMIT_NOFILE, &files) == 0 && files.rlim_cur < files.rlim_max) {
-        files.rlim_cur = files.rlim_max;
-        (void)setrlimit(RLIMIT_NOFILE, &files);
-    }
-    if (getrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_cur < 2 * GATE_FILES_SPARE) {
-        return GATE_FILES_SPARE;
-    }
-    return (int64_t)files.rlim_cur - GATE_FILES_SPARE;
-}
-
-/* The library's own limit does not cover the further descriptors of WebSockets. */
-static enum MHD_Result
-admit_connection(void *context, const struct sockaddr *address, socklen_t size)
-{
-    const struct gate *gate = context;
-    (void)address;
-    (void)size;
-    return atomic_load(&gate->files_left) > 0 ? MHD_YES : MHD_NO;
-}
-
 static void
-track_connection(void *context, struct MHD_Connection *connection, void **tls,
+count_connection(void *context, struct MHD_Connection *connection, void **state,
                  enum MHD_ConnectionNotificationCode code)
 {
-    struct gate *gate = context;
-    if (code == MHD_CONNECTION_NOTIFY_STARTED) {
-        gate->files_left--;
-        gate->connections++;
-        *tls = gate->cert_file != NULL ? tls_socket_new(gate, connection) : NULL;
-    } else {
-        gate->files_left++;
-        gate->connections--;
-        mem_free(*tls);
-    }
+    (void)context;
+    (void)connection;
+    (void)state;
+    heap_count_connection(code == MHD_CONNECTION_NOTIFY_STARTED ? 1 : -1);
 }
 
 /* Returns false if a resource of the process is exhausted. */
 static bool
-add_loop(int listener, struct gate *gate, uint32_t connections)
+add_loop(int listener, struct gate *gate)
 {
-    bool is_tls = gate->cert_file != NULL;
     size_t buffer_bytes =
         oidc_has_login(gate->oidc) ? GATE_LOGIN_CONNECTION_BYTES : GATE_CONNECTION_BYTES;
     int fd = fcntl(listener, F_DUPFD_CLOEXEC, 0); /* Each loop closes its own. */
     if (fd < 0) {
         return false;
     }
+    /* The listener limits the connections. */
     struct MHD_Daemon *daemon = MHD_start_daemon(
-        MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | MHD_ALLOW_UPGRADE | (is_tls ? MHD_USE_TLS : 0),
-        0, admit_connection, gate, handle_request, gate, MHD_OPTION_LISTEN_SOCKET, fd,
-        MHD_OPTION_CONNECTION_LIMIT, connections, MHD_OPTION_CONNECTION_MEMORY_LIMIT, buffer_bytes,
-        MHD_OPTION_CONNECTION_TIMEOUT, GATE_SILENCE_S, MHD_OPTION_UNESCAPE_CALLBACK, leave_encoded,
-        NULL, MHD_OPTION_NOTIFY_COMPLETED, end_request, NULL, MHD_OPTION_NOTIFY_CONNECTION,
-        track_connection, gate, MHD_OPTION_SIGPIPE_HANDLED_BY_APP, 1,
-        /* For plain HTTP, the list ends here. */
-        is_tls ? MHD_OPTION_HTTPS_PRIORITIES : MHD_OPTION_END, HTTPS_PRIORITIES,
-        MHD_OPTION_HTTPS_CERT_CALLBACK2, https_choose_certificate, MHD_OPTION_END);
+        MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME | MHD_ALLOW_UPGRADE, 0,
+        NULL, NULL, handle_request, gate, MHD_OPTION_CONNECTION_LIMIT, UINT32_MAX,
+        MHD_OPTION_CONNECTION_MEMORY_LIMIT, buffer_bytes, MHD_OPTION_CONNECTION_TIMEOUT,
+        GATE_SILENCE_S, MHD_OPTION_UNESCAPE_CALLBACK, leave_encoded, NULL,
+        MHD_OPTION_NOTIFY_COMPLETED, end_request, NULL, MHD_OPTION_NOTIFY_CONNECTION,
+        count_connection, NULL, MHD_OPTION_SIGPIPE_HANDLED_BY_APP, 1, MHD_OPTION_END);
     struct loop *loop = daemon != NULL ? loop_start(daemon) : NULL;
-    if (loop != NULL) {
-        gate->loops[gate->loops_count++] = loop;
+    if (loop == NULL) {
+        close(fd);
+        return false;
     }
-    return loop != NULL;
+    gate->listeners[gate->loops_count] = listener_start(gate, loop, fd);
+    gate->loops[gate->loops_count++] = loop;
+    return true;
 }
 
 bool
@@ -423,19 +365,14 @@ server_start(struct gate *gate, uint32_t threads)
     if (gate->cert_file != NULL && !https_open(gate->cert_file, gate->key_file)) {
         return false;
     }
-    int listener = open_listener(gate->listen);
+    int listener = listener_open_socket(gate);
     if (listener < 0) {
         return false;
     }
     /* Every request allocates blocks above 1 KiB, and malloc empties its fast bins for each of
      * them. So these bins cost more than they save. */
     (void)mallopt(M_MXFAST, 0);
-    int64_t files = files_max();
-    uint32_t connections = files < GATE_CONNECTIONS_MAX ? (uint32_t)files : GATE_CONNECTIONS_MAX;
-    gate->files_left = files;
-    gate->files_max = files;
-    gate->connections_max = connections / threads * threads;
-    while (gate->loops_count < threads && add_loop(listener, gate, connections / threads)) {
+    while (gate->loops_count < threads && add_loop(listener, gate)) {
     }
     close(listener);
     if (gate->loops_count < threads) {
@@ -448,7 +385,7 @@ void
 server_stop_listening(struct gate *gate)
 {
     for (uint32_t i = 0; i < gate->loops_count; i++) {
-        loop_stop_listening(gate->loops[i]);
+        listener_stop(gate->listeners[i]);
     }
 }
 

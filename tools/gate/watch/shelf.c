@@ -135,6 +135,7 @@ receive_levels(struct qo_result *result, void *context)
         qo_result_code(result) == QO_CODE_OK ? json_of_key(result, "resources") : NULL;
     pthread_mutex_lock(&watches->mutex);
     if (resources != NULL) {
+        shelf->answered_us = clock_monotonic_us();
         store_levels(reading, resources);
     } else {
         report_failure(shelf, result);

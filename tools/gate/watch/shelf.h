@@ -51,6 +51,7 @@ struct shelf {
     uint64_t reads_started;    /* Also the number of the latest call. */
     uint32_t reads_pending;
     int64_t round_us;
+    int64_t answered_us; /* When a call last succeeded; 0 before the first one. */
 };
 
 /* Returns the shelf, and creates it if there is none. */

@@ -6,6 +6,8 @@
 
 #include "common/clock.h"
 #include "feed/outlet.h"
+#include "feed/pulse.h"
+#include "feed/websocket.h"
 #include "http/params.h"
 #include "shelf.h"
 #include "tools/json.h"
@@ -23,7 +25,7 @@ struct watch {
     struct list_link link; /* In `shelf->open` if `is_open`, else in `shelf->opening`. */
     struct shelf *shelf;
     struct exchange *exchange;
-    bool is_open, is_suspended, has_ended;
+    bool is_websocket, is_open, is_suspended, has_ended;
     struct problem problem; /* The reason why it could not open. */
     uint64_t since;         /* The first values must come from calls with a higher number. */
     uint32_t fresh_count;   /* The leading slots that have such a value. */
@@ -103,10 +105,13 @@ has_expired(const struct watch *watch)
     return outlet_check(watch->exchange) != OUTLET_OPEN;
 }
 
+/* A WebSocket gets `alive`, but only while the cluster answers. Server-sent events always get a
+ * comment instead, because their readers may take every line `data:` for a level. */
 static bool
 needs_beat(const struct watch *watch, int64_t now_us)
 {
-    return now_us - watch->written_us >= (GATE_BEAT_MS - 1000) * INT64_C(1000);
+    return now_us - watch->written_us >= (GATE_BEAT_MS - 1000) * INT64_C(1000) &&
+           (!watch->is_websocket || pulse_is_recent(watch->shelf->answered_us, now_us));
 }
 
 static void
@@ -135,7 +140,8 @@ put_changes(struct watch *watch)
         }
     }
     if (watch->text.size == 0 && needs_beat(watch, now_us)) {
-        text_format(&watch->text, ": here\n\n");
+        text_format(&watch->text, "%s",
+                    watch->is_websocket ? "event: alive\ndata: {}\n\n" : ": here\n\n");
     }
     watch->written_us = watch->text.size > 0 ? now_us : watch->written_us;
 }
@@ -240,6 +246,7 @@ open_watch(struct exchange *exchange, const json_t *names)
     struct watch *watch = mem_zalloc(sizeof *watch + json_array_size(names) * sizeof(struct slot));
     watch->shelf = shelf;
     watch->exchange = exchange;
+    watch->is_websocket = websocket_is_requested(exchange);
     watch->since = shelf->reads_started;
     list_append(&shelf->opening, &watch->link);
     if (!add_slots(watch, names)) {

@@ -1,0 +1,19 @@
+/*
+ * heap: returns free memory to the kernel after many connections have closed. malloc does not do
+ * that by itself while any later allocation is in use.
+ *
+ * Thread: any, except where noted.
+ */
+#ifndef GATE_HTTP_HEAP_H
+#define GATE_HTTP_HEAP_H
+
+/* `change` is 1 for a new connection or WebSocket, and -1 for a closed one. */
+void heap_count_connection(int change);
+
+/* Returns the number of open connections and WebSockets. */
+int heap_connections(void);
+
+/* Called once a second. Thread: main. */
+void heap_tick(void);
+
+#endif

@@ -1,0 +1,34 @@
+/*
+ * listener: accepts connections for one loop and passes them to its daemon of libmicrohttpd, with
+ * HTTPS through a tunnel (tunnel.h). At the gateway's limit, it closes new connections at once.
+ *
+ * Linux always assigns the lowest free descriptor. So the number of a new descriptor shows whether
+ * the process is near its limit of open files, whatever it uses the other descriptors for.
+ *
+ * Thread: see each function.
+ */
+#ifndef GATE_HTTP_LISTENER_H
+#define GATE_HTTP_LISTENER_H
+
+#include "gate.h"
+#include "loop.h"
+
+/* Raises the limit of open files as far as possible, and returns a socket that listens on
+ * `gate->listen`. Returns -1 after printing the reason. Thread: main. */
+int listener_open_socket(const struct gate *gate);
+
+/* Accepts connections on `loop`, and takes ownership of the socket `fd`. Thread: main. */
+struct listener *listener_start(const struct gate *gate, struct loop *loop, int fd);
+/* Closes the socket and frees the listener, both on its loop. Thread: main. */
+void listener_stop(struct listener *listener);
+
+/* Reports whether a connection may keep the new descriptor `fd`, which is -1 if the process had
+ * none left. If not, logs the limit. Thread: any. */
+bool listener_admits(const struct gate *gate, int fd);
+
+/* Return the number of open files from which on connections are rejected, and the number that the
+ * process has. Counting takes time in proportion to that number. Thread: any. */
+int64_t listener_files_max(void);
+int64_t listener_count_files(void);
+
+#endif

@@ -17,7 +17,7 @@ FIRST_MESSAGE_SECONDS = 5
 
 
 class Patience:
-    """Limits the wait for a message, as docs/reference/streams.md advises. Pings and comments do not count."""
+    """Limits the wait for a message, as docs/reference/streams.md advises. Keep-alives do not count."""
 
     def __init__(self, socket):
         self.socket, self.until = socket, journal.now() + FIRST_MESSAGE_SECONDS

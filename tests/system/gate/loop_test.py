@@ -95,14 +95,16 @@ class Tunnels(Loops):
         notes = {f"big-{n}": f"{n:2000}" for n in range(400)}
         operations = [{"op": "create", "id": order, "machine": "order",
                        "attributes": {**gate.SHOP, "tracking_id": note}} for order, note in notes.items()]
-        self.assertEqual(self.gate.ask("POST", "/batch", {"atomic": True, "operations": operations}).status, 200)
+        answer = self.gate.ask("POST", "/batch", {"atomic": True, "operations": operations})
+        self.assertEqual(answer.status, 200)
         with contextlib.closing(self.gate.connect()) as slow:
             slow.request("GET", "/orders?machine=order&limit=1000", headers={"Connection": "close"})
             response = slow.getresponse()
             eventually(lambda: self.states(self.gate) == {"S"})
             self.gate.process.terminate()
             orders = gate.Answer(response).json["orders"]
-        self.assertEqual({one["id"]: one["attributes"]["tracking_id"] for one in orders if one["id"] in notes}, notes)
+        found = {one["id"]: one["attributes"]["tracking_id"] for one in orders if one["id"] in notes}
+        self.assertEqual(found, notes)
         self.assertEqual(self.gate.process.wait(), 0)
         self.gate.start()
 
@@ -121,7 +123,7 @@ class Tunnels(Loops):
                 with socket.create_connection(("127.0.0.1", self.gate.port)) as stranger:
                     stranger.sendall(junk)
         self.gate.ask("GET", "/livez")
-        eventually(lambda: count_sockets() < before + 5)  # The gateway may have dialled a node or a collector.
+        eventually(lambda: count_sockets() < before + 5)  # The gateway may have dialled a collector.
 
 
 class Followers(harness.Test):

@@ -147,7 +147,8 @@ class Plain(market.MarketTest):
                         b"Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
                         b"Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n\x88\x80\0\0\0\0")
         connection.sock.sendall(b"\x88\x80\0\0\0\0")
-        self.assertRegex(connection.sock.makefile("rb").read(), b"(?s)^HTTP/1.1 101 .*data before the upgrade$")
+        self.assertRegex(connection.sock.makefile("rb").read(),
+                         b"(?s)^HTTP/1.1 101 .*data before the upgrade$")
 
 
 class Secure(Plain):
@@ -166,7 +167,8 @@ class Silence(gate.GateTest):
     def test_streams_look_alive_only_while_the_cluster_answers(self):
         paths = "/feed?notices=true", "/resources/stock?watch=mug"
         feed, stock = (self.enterContext(WebSocket(self.gate, path)) for path in paths)
-        events, levels = (self.enterContext(contextlib.closing(gate.Watch(self.gate, path))) for path in paths)
+        events, levels = (self.enterContext(contextlib.closing(gate.Watch(self.gate, path)))
+                          for path in paths)
         self.assertEqual(levels.next()[0], "mug")
         self.cluster.kill_at_once([2, 3])  # Node 1 still answers `feed.read`.
         while events.response.readline() != b": here\n":

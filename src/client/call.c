@@ -2,6 +2,8 @@
  * noted in call.h. */
 #include "call.h"
 
+#include <string.h>
+
 #include "common/assert.h"
 #include "judge.h"
 #include "nodes/node.h"
@@ -325,6 +327,15 @@ is_hello_without_rights(const struct call *call, const struct qo_result *result)
     return wire_read_array(&reader) == 0;
 }
 
+/* A cleaning has a time limit of hours, and the operator who must make room is waiting for it. */
+static bool
+is_cleaning_without_room(const struct call *call, const struct qo_result *result)
+{
+    return call->request.wire.method == WIRE_KEEP_CLEAN &&
+           result->facts.code == QO_CODE_OVERLOADED && result->failure->reason != NULL &&
+           strcmp(result->failure->reason, "disk") == 0;
+}
+
 /* Repeats the call if its token is being replaced. In that case, takes ownership of the result and
  * returns true. */
 static bool
@@ -361,6 +372,9 @@ take_answer(void *context, struct node *node, const struct wire_answer *answer)
     enum verdict verdict = judge_result(call, result);
     if (result->facts.code == QO_CODE_POSITION_LOST && !cluster_knows_epoch(call->calls->cluster)) {
         verdict = VERDICT_AGAIN;
+    }
+    if (is_cleaning_without_room(call, result)) {
+        verdict = VERDICT_BROKEN;
     }
     if (suggests_other_leader(result->facts.code)) {
         cluster_suspect(node);

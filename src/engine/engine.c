@@ -109,9 +109,11 @@ engine_leads(const struct engine *engine, bool write)
 }
 
 void
-engine_set_disk_low(struct engine *engine, bool low)
+engine_set_disk_low(struct engine *engine, bool low, bool exhausted)
 {
+    QO_PRE(QO_IMPLIES(exhausted, low));
     engine->disk_low = low;
+    engine->disk_exhausted = exhausted;
     consensus_set_disk_low(engine->consensus, low);
 }
 
@@ -491,9 +493,9 @@ engine_tick(struct engine *engine)
     report_time_ahead(engine);
     if (!engine->disk_low) {
         timers_tick(engine);
-        forgets_tick(engine);
-        keeping_tick(engine);
     }
+    forgets_tick(engine);
+    keeping_tick(engine);
 }
 
 void

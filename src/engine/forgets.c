@@ -246,13 +246,20 @@ forgets_executed(struct engine *engine, bool executed)
     }
 }
 
+/* An erasure adds an event, so it may use the disk's reserve only if a removal waits for it. */
+static bool
+has_disk_room(const struct engine *engine)
+{
+    return !engine->disk_low || (!engine->disk_exhausted && keeping_awaits_erasure(engine));
+}
+
 static void
 scan_done(struct host_work *work)
 {
     struct engine *engine = work->owner;
     struct forgets *forgets = engine->forgets;
     QO_ASSERT(forgets->busy);
-    if (forgets->count == 0 || !engine->view.ready || engine->disk_low) {
+    if (forgets->count == 0 || !engine->view.ready || !has_disk_room(engine)) {
         forgets->busy = false;
         return;
     }
@@ -265,7 +272,7 @@ forgets_tick(struct engine *engine)
     struct forgets *forgets = engine->forgets;
     int64_t now_us = engine_now_us(engine);
     if (!engine->view.ready || engine->view.level < FEATURE_PERSONAL || forgets->busy ||
-        now_us < forgets->next_us) {
+        now_us < forgets->next_us || !has_disk_room(engine)) {
         return;
     }
     forgets->busy = true;

@@ -26,6 +26,9 @@ struct keeping {
     bool in_round;
     uint32_t machine; /* The next machine to visit. */
     int64_t until;
+    /* The round has found expired orders that must be forgotten before their removal. The search
+     * sets the first field, and the loop copies it to the second. */
+    bool found_unforgotten, awaits_erasure;
 
     /* `busy` is true during a search, and until the removals (commands that delete old data) that
      * it has found are executed. The fields from `leads` to `spread` are valid during this time.
@@ -201,6 +204,7 @@ search_removal(struct keeping *keeping, struct store_view *view, uint16_t machin
     uint64_t expired = keep_find_time(view, start, time + 1, &oldest);
     if (limit > start && expired > start) {
         uint64_t forgotten = end_of_forgotten(keeping, view, machine);
+        keeping->found_unforgotten |= forgotten < limit && forgotten < expired;
         limit = forgotten < limit ? forgotten : limit;
     }
     uint64_t end = limit < expired ? limit : expired;
@@ -300,7 +304,13 @@ keeping_removal_executed(struct engine *engine, bool executed)
 bool
 keeping_removal_due(const struct engine *engine)
 {
-    return spread_is_due(&engine->keeping->spread) && !engine->disk_low;
+    return spread_is_due(&engine->keeping->spread) && !engine->disk_exhausted;
+}
+
+bool
+keeping_awaits_erasure(const struct engine *engine)
+{
+    return engine->keeping->awaits_erasure;
 }
 
 struct command
@@ -322,7 +332,8 @@ search_done(struct host_work *work)
     struct engine *engine = work->owner;
     struct keeping *keeping = engine->keeping;
     QO_ASSERT(keeping->busy);
-    if (!keeping->found || !keeping->leads || !engine->view.ready || engine->disk_low) {
+    keeping->awaits_erasure = keeping->found_unforgotten || (keeping->found && keeping->is_repeat);
+    if (!keeping->found || !keeping->leads || !engine->view.ready || engine->disk_exhausted) {
         keeping->busy = keeping->in_round = false;
         return;
     }
@@ -364,6 +375,7 @@ keeping_tick(struct engine *engine)
     if (!keeping->in_round) {
         keeping->in_round = true;
         keeping->machine = 0;
+        keeping->found_unforgotten = false;
         keeping->looks = QO_KEEP_LOOK_MAX;
         keeping->backlog_looks = QO_KEEP_BACKLOG_MAX;
         keeping->next_us = now_us + (int64_t)QO_KEEP_EVERY_MS * 1000;

@@ -9,6 +9,8 @@
  * search continues. Followers search as well, but propose nothing. They do so to compute the metric
  * `keep_overdue_seconds`, and to load the orders that will be removed into RocksDB's block cache.
  *
+ * Removals make room, so they continue below the disk's reserve, until the disk is exhausted.
+ *
  * Limit: QO_KEEP_REMOVALS_MAX removals for each search. Thread: loop.
  */
 #ifndef ENGINE_KEEPING_H
@@ -22,6 +24,8 @@ void keeping_tick(struct engine *engine);
 
 /* Returns whether the next entry should contain a removal. */
 bool keeping_removal_due(const struct engine *engine);
+/* Returns whether the last search has found a removal that waits for forgets.h. */
+bool keeping_awaits_erasure(const struct engine *engine);
 /* Returns the removal for the entry that is being made. Call it only if keeping_removal_due(). The
  * result is valid until the removal was executed. */
 struct command keeping_next_removal(struct engine *engine);

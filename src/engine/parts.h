@@ -44,7 +44,8 @@ struct engine {
     uint64_t own_executed;             /* Counts the executed proposals of the engine itself. */
     struct manual_clock *manual_clock; /* NULL if the time follows the members' clocks. */
     int64_t manual_time;               /* The time of new entries, if there is a manual clock. */
-    bool disk_low;
+    bool disk_low;                     /* Ordinary writes are rejected. */
+    bool disk_exhausted;  /* Remedies and removals are rejected too. Implies `disk_low`. */
     bool watermark_moved; /* New events were executed in this iteration of the loop. */
     bool writes_member;   /* A COMMAND_MEMBER is in flight. */
     bool writes_nothing;  /* An entry of engine_write_nothing() is in flight. */

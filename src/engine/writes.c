@@ -63,8 +63,8 @@ writes_open(struct engine *engine)
 /* -- Admission -------------------------------------------------------------------------------- */
 
 bool
-engine_admit(const struct engine *engine, const struct engine_request *request, bool create,
-             uint32_t operations, struct engine_failure *failure_out)
+engine_admit(const struct engine *engine, const struct engine_request *request,
+             enum admission_class class, uint32_t operations, struct engine_failure *failure_out)
 {
     const struct writes *writes = engine->writes;
     uint64_t bytes = writes->pending.bytes + writes->in_flight_bytes;
@@ -73,11 +73,11 @@ engine_admit(const struct engine *engine, const struct engine_request *request, 
     bool is_light = pending_is_light(&writes->pending, request, operations);
     bool many = !is_light && operations > 1 &&
                 writes->pending.operations + operations > QO_PENDING_BATCHED_MAX;
-    if (create) {
+    if (class == ADMISSION_CREATE) {
         bytes_max = bytes_max / 100 * QO_PENDING_CREATE_PERCENT;
     }
     bytes_max += is_light ? QO_PENDING_LIGHT_BYTES : 0;
-    if (engine->disk_low) {
+    if (class == ADMISSION_REMEDY ? engine->disk_exhausted : engine->disk_low) {
         /* If another member can lead, this node is about to transfer the leadership to it, so a
          * retry soon succeeds. Otherwise writes are refused until an operator frees space. */
         uint32_t wait_ms =

@@ -308,8 +308,9 @@ default_disk_reserve(uint64_t disk_bytes)
     return share < QO_DISK_RESERVE_MAX ? share : QO_DISK_RESERVE_MAX;
 }
 
-/* Measures the free disk space. While it is below `disk_reserve`, new writes are rejected. The log
- * and the store use the reserve to finish the accepted writes, and operators use it for repairs. */
+/* Measures the free disk space. While it is below `disk_reserve`, ordinary writes are rejected. The
+ * first half of the reserve is for making room. The log and the store need the second half to
+ * finish the accepted writes. */
 static void
 check_disk(uv_timer_t *timer)
 {
@@ -334,7 +335,7 @@ check_disk(uv_timer_t *timer)
     node.disk_free = free_bytes;
     node.disk_size = size;
     node.disk_reserve = reserve;
-    engine_set_disk_low(node.engine, low);
+    engine_set_disk_low(node.engine, low, free_bytes < node_disk_floor(&node));
 }
 
 /* Does the periodic background work on the store. It checks the room for compactions, deletes stale

@@ -37,8 +37,8 @@ struct node_options {
     bool leads_last;
     struct engine_paused paused;
     uint32_t timeout_grace_ms;
-    /* Writes are rejected if fewer bytes are free on the disk. UINT64_MAX selects the default: 5 %
-     * of the disk, at most 1 GiB. */
+    /* Ordinary writes are rejected if fewer bytes are free on the disk. UINT64_MAX selects the
+     * default: 5 % of the disk, at most 1 GiB. */
     uint64_t disk_reserve;
     /* The memory budget and its parts. budget_divide() replaces each 0 before the node starts. */
     uint64_t memory_bytes;
@@ -127,6 +127,13 @@ static inline uint64_t
 node_reads_bytes_max(const struct node *node)
 {
     return node->options.queue_bytes != 0 ? 2 * node->options.queue_bytes : QO_READS_BYTES_MAX;
+}
+
+/* Returns the free disk space below which even the remedies for a full disk are rejected. */
+static inline uint64_t
+node_disk_floor(const struct node *node)
+{
+    return node->disk_reserve / 2;
 }
 
 /* Returns the loop's cached monotonic time in microseconds. The time is updated at the start of

@@ -289,7 +289,7 @@ indexes_find_value(const struct machine_indexes *indexes, struct bytes attribute
 static const struct machine_index *
 newest_index(const struct machine_indexes *indexes, const struct machine *latest, struct bytes name)
 {
-    for (uint32_t i = atomic_load_explicit(&indexes->count, memory_order_relaxed); i > 0; i--) {
+    for (uint32_t i = atomic_load_explicit(&indexes->count, memory_order_acquire); i > 0; i--) {
         if (lineage_is_same(latest, LINEAGE_ATTRIBUTE, indexes->items[i - 1].name, name)) {
             return &indexes->items[i - 1];
         }
@@ -307,6 +307,19 @@ needs_index(const struct machine_indexes *indexes, const struct machine *machine
     const struct machine_index *index =
         newest_index(indexes, machine, machine_attribute_name(machine, attribute));
     return index == NULL || (match_form(machine, attribute) & ~index->form) != 0;
+}
+
+bool
+registry_would_add_index(const struct registry *registry, const struct machine *machine)
+{
+    const struct definition *latest =
+        registry_find(registry, REGISTRY_PUBLISHED, machine_name(machine), 0);
+    bool adds = false;
+    for (uint16_t i = 0; !adds && i < machine_attribute_count(machine); i++) {
+        adds = latest == NULL ? machine_attribute_indexed(machine, i)
+                              : needs_index(latest->indexes, machine, i);
+    }
+    return adds;
 }
 
 bool

@@ -236,7 +236,8 @@ clean_some(struct store *store, bool all)
         struct key first = key_event(from > RUN_EVENTS_MAX ? from - RUN_EVENTS_MAX : 0);
         struct key behind = key_event(end);
         progress = PROGRESS_FAILED;
-        if (rocks_compact(store->rocks, FAMILY_EVENTS, &first, &behind)) {
+        if (!atomic_load(&removal->lacks_room) &&
+            rocks_compact(store->rocks, FAMILY_EVENTS, &first, &behind)) {
             note_cleaned(store, from, end, droppable);
             progress = PROGRESS_MADE;
         }

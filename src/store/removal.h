@@ -46,6 +46,10 @@ struct removal {
     struct store_keep awaited;
     bool is_awaited;
 
+    /* Set by store_check_room(): see store_room_for_cleaning(). */
+    _Atomic uint64_t cleaning_bytes;
+    _Atomic bool lacks_room;
+
     pthread_mutex_t cleaning;
     /* For each machine: its removed events below this seq are no longer in the files. */
     uint64_t cleaned[QO_DEFINITIONS_MAX];
@@ -62,7 +66,7 @@ void removal_put_time(struct store *store, int64_t at);
  * removal is not durable yet, or if an older view is still open. */
 bool removal_may_drop(struct store *store, const struct store_keep *keep);
 /* Deletes the droppable events from the files. If store_clean_events() is running, waits until it
- * has finished. Returns false if a compaction has failed. */
+ * has finished. Returns false if a compaction has failed, or has no room. */
 bool removal_clean(struct store *store);
 
 /* Counts a new view, and returns its generation for removal_view_ends(). Must be called before the

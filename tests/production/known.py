@@ -2,7 +2,6 @@
 
 # Faults of this build. The repair of one removes its line.
 OPEN = {
-    "forgotten_hold": "a full disk refuses the release of a hold",
     "rename": "in SQL, the new column lacks the values of ended orders",
 }
 

@@ -396,7 +396,7 @@ execute_request(struct server *server, struct asked *asked)
     const struct request *request = &asked->request;
     struct engine_failure failure;
     if (asked->core.write &&
-        !engine_admit(server->engine, &asked->core, false, request->count, &failure)) {
+        !engine_admit(server->engine, &asked->core, ADMISSION_ORDINARY, request->count, &failure)) {
         reject_request(server, asked, &failure);
     } else if (!is_permitted(server, request->kind)) {
         answer(server, asked, &(struct answer){.error = QO_BAD_REQUEST, .decided = true});

@@ -19,6 +19,7 @@
 /* The state of a request. */
 struct compilation {
     bool succeeded;
+    bool adds_index;
     struct buf warnings; /* Encoded for the answer; empty if there were none. */
 };
 
@@ -128,14 +129,12 @@ warn_of_period(struct store_view *view, const struct machine *machine,
 }
 
 static void
-warn_of_removal(struct store_view *view, struct bytes compiled, struct machine_findings *found)
+warn_of_removal(struct store_view *view, const struct machine *machine,
+                struct machine_findings *found)
 {
-    struct machine *machine = machine_open(compiled);
-    QO_ASSERT(machine != NULL);
     warn_of_period(view, machine, machine_keep, "`keep` period removes", found);
     warn_of_period(view, machine, machine_forget, "`forget` period applies to the personal data of",
                    found);
-    machine_close(machine);
 }
 
 /* -- Compiling --------------------------------------------------------------------------------- */
@@ -161,7 +160,11 @@ compile_definition(struct reading *reading)
                                                     .column = error.column,
                                                     .why = bytes_text(error.why)});
     } else {
-        warn_of_removal(reading->view, buf_bytes(&job->out), &found);
+        struct machine *machine = machine_open(buf_bytes(&job->out));
+        QO_ASSERT(machine != NULL);
+        compilation->adds_index = registry_would_add_index(reading->registry, machine);
+        warn_of_removal(reading->view, machine, &found);
+        machine_close(machine);
         append_warnings(&compilation->warnings, &found);
     }
 }
@@ -189,6 +192,8 @@ propose_definition(struct node *node, struct read_job *job)
     struct request *request = job->request;
     struct engine_failure failure;
     const struct compilation *compilation = request->state;
+    /* A new index is filled with a row for each existing order. */
+    enum admission_class class = compilation->adds_index ? ADMISSION_ORDINARY : ADMISSION_REMEDY;
     if (!compilation->succeeded) {
         request_answer(node, request, buf_bytes(&job->out));
     } else if (machine_level(buf_bytes(&job->out)) > node->view->level) {
@@ -196,7 +201,7 @@ propose_definition(struct node *node, struct read_job *job)
     } else if (!request->core.answered && !node->view->ready) {
         request_fail_for_now(node, request, QO_UNAVAILABLE);
     } else if (!request->core.answered &&
-               !engine_admit(node->engine, &request->core, false, 1, &failure)) {
+               !engine_admit(node->engine, &request->core, class, 1, &failure)) {
         request_fail_engine(node, request, &failure);
     }
     if (request->core.answered) {

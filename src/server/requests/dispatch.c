@@ -49,6 +49,22 @@ creates_orders(const struct wire_request *wire)
     return false;
 }
 
+/* Decides which writes are admitted below the disk's reserve: the small ones with which an operator
+ * makes room or stops a writer. */
+static enum admission_class
+classify_write(const struct wire_request *wire)
+{
+    static const bool is_remedy[WIRE_METHODS_COUNT] = {
+        [WIRE_KEEP_HOLD] = true,     [WIRE_KEEP_RELEASE] = true, [WIRE_ACCESS_PUT] = true,
+        [WIRE_ACCESS_REMOVE] = true, [WIRE_ACCESS_SET] = true,   [WIRE_MEMBER_CHANGE] = true,
+        [WIRE_MEMBER_JOIN] = true,   [WIRE_MACHINE_PUT] = true, /* Its handler checks the definition
+                                                                   for new indexes. */
+    };
+    return is_remedy[wire->method] ? ADMISSION_REMEDY
+           : creates_orders(wire)  ? ADMISSION_CREATE
+                                   : ADMISSION_ORDINARY;
+}
+
 static uint32_t
 count_operations(const struct wire_request *wire)
 {
@@ -64,7 +80,7 @@ answer_as_leader(struct node *node, struct request *request, const struct wire_r
         return;
     }
     if (request->core.write && !request->handler->needs_no_room &&
-        !engine_admit(node->engine, &request->core, creates_orders(wire), count_operations(wire),
+        !engine_admit(node->engine, &request->core, classify_write(wire), count_operations(wire),
                       &failure)) {
         request_fail_engine(node, request, &failure);
         request_release(node, request);

@@ -2,6 +2,8 @@
  * (consensus/host.h). */
 #include "retention/cleans.h"
 
+#include <stdio.h>
+
 #include "apply/refusals.h"
 #include "common/assert.h"
 #include "common/limits.h"
@@ -11,6 +13,7 @@
 #include "requests/handler.h"
 #include "requests/wait.h"
 #include "store/clean.h"
+#include "store/room.h"
 #include "wire/response.h"
 #include "wire/writer.h"
 
@@ -75,6 +78,15 @@ cleans_unclean_us(const struct node *node)
     int64_t since_us = store_unclean_since(node->store);
     int64_t age_us = log_time_estimate(node->view->time) - since_us;
     return since_us == 0 ? 0 : age_us > 0 ? age_us : 1;
+}
+
+/* Returns how many more bytes must be free before the store's files can be rewritten. */
+static uint64_t
+missing_room(const struct node *node)
+{
+    uint64_t needed = store_room_for_cleaning(node->store);
+    needed = needed > node_disk_floor(node) ? needed : node_disk_floor(node);
+    return needed > node->disk_free ? needed - node->disk_free : 0;
 }
 
 /* -- Questions to the leader ------------------------------------------------------------------- */
@@ -245,12 +257,30 @@ advance_goal(struct cleans *cleans, struct goal *goal, int64_t now_us)
     return goal->run > cleans->run;
 }
 
-/* Answers and releases requests that are done. Returns whether any goal needs another run. */
+static void
+reject_for_room(struct node *node, struct request *request)
+{
+    char message[128];
+    (void)snprintf(message, sizeof message,
+                   "Member %u needs %llu MiB more free disk space to clean its files.",
+                   node->identity->node_id, (unsigned long long)(missing_room(node) >> 20) + 1);
+    const struct wire_failure failure = {.error = QO_OVERLOADED,
+                                         .has_retry_after_ms = true,
+                                         .retry_after_ms = QO_CLEAN_RETRY_MS,
+                                         .reason = bytes_text("disk"),
+                                         .message = bytes_text(message)};
+    request_refuse(node, request, &failure);
+}
+
+/* Answers and releases requests that are done, or that would wait for room on the disk. Returns
+ * whether any goal needs another run. */
 static bool
 review_goals(struct cleans *cleans, int64_t now_us)
 {
     struct node *node = cleans->node;
     bool wanted = false;
+    bool is_stuck = (cleans->step == STEP_IDLE || cleans->step == STEP_STORE) && !cleans->working &&
+                    missing_room(node) > 0;
     for (uint32_t i = 0; i < QO_CLEANS_WAITING_MAX; i++) {
         wanted = advance_goal(cleans, &cleans->named[i].goal, now_us) || wanted;
     }
@@ -261,6 +291,9 @@ review_goals(struct cleans *cleans, int64_t now_us)
             wait_unpark(request);
             wire_put_map(request_result_begin(node, request), 0);
             request_finish(node, request);
+        } else if (is_stuck && goal->run != 0) {
+            wait_unpark(request);
+            reject_for_room(node, request);
         }
     }
     return wanted;
@@ -342,7 +375,9 @@ take_step(struct cleans *cleans, int64_t now_us)
     case STEP_IDLE:
         return;
     case STEP_STORE:
-        start_work(cleans, run_clean);
+        if (missing_room(node) == 0) {
+            start_work(cleans, run_clean);
+        }
         return;
     case STEP_LOG:
         if (consensus_is_clean(node->consensus)) {
@@ -367,7 +402,7 @@ cleans_tick(struct node *node, int64_t now_us)
     bool wanted = review_goals(cleans, now_us);
     bool due = cleans_unclean_us(node) > (int64_t)QO_CLEAN_AFTER_MS * 1000 ||
                store_needs_repair(node->store);
-    if (cleans->step == STEP_IDLE && (wanted || due) && !node->disk_low) {
+    if (cleans->step == STEP_IDLE && (wanted || due) && missing_room(node) == 0) {
         cleans->run++;
         cleans->step = STEP_STORE;
     }

@@ -15,6 +15,9 @@
  * next run. If the request times out, the run continues. A repeat with the same `request_id` waits
  * for the same run, or it would never be answered while orders are being erased.
  *
+ * A run makes room, so it may use the first half of the disk's reserve. While the disk has too
+ * little room for it (store/room.h), requests fail with `overloaded` instead of waiting.
+ *
  * Messages between members (PARCEL_CLEAN in consensus/parcels.h; integers are little-endian)
  *   question  0:u8 number:u64            propose an entry, and return the last index
  *   answer    1:u8 number:u64 index:u64

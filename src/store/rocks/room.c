@@ -47,15 +47,26 @@ compact_orders(struct rocks *rocks, bool on, uint32_t extra_tiers)
     rocks->extra_tiers = extra_tiers;
 }
 
+static uint64_t
+family_bytes(struct rocks *rocks, enum family family)
+{
+    uint64_t bytes = 0;
+    (void)rocksdb_property_int_cf(rocks->db, rocks->families[family], "rocksdb.live-sst-files-size",
+                                  &bytes);
+    return bytes;
+}
+
 void
 store_check_room(struct store *store, uint64_t free_bytes, uint64_t margin_bytes)
 {
     struct rocks *rocks = store->rocks;
-    uint64_t orders_bytes = 0;
-    (void)rocksdb_property_int_cf(rocks->db, rocks->families[FAMILY_ORDERS],
-                                  "rocksdb.live-sst-files-size", &orders_bytes);
+    uint64_t orders_bytes = family_bytes(rocks, FAMILY_ORDERS);
     uint64_t needed_bytes = orders_bytes + margin_bytes;
     bool lacks = orders_bytes > margin_bytes && free_bytes < needed_bytes;
+    uint64_t copy_bytes = orders_bytes + family_bytes(rocks, FAMILY_INDEX) + margin_bytes / 2;
+    bool orders_need_more = orders_bytes > margin_bytes && needed_bytes > copy_bytes;
+    atomic_store(&store->removal.cleaning_bytes, orders_need_more ? needed_bytes : copy_bytes);
+    atomic_store(&store->removal.lacks_room, free_bytes < margin_bytes / 2);
     enum room now = lacks ? ROOM_LACKING : ROOM_ENOUGH;
     enum room before = atomic_exchange(&rocks->room, now);
     uint32_t tiers = count_flushed_tiers(rocks);
@@ -69,6 +80,12 @@ store_check_room(struct store *store, uint64_t free_bytes, uint64_t margin_bytes
                  "free_bytes=%llu needed_bytes=%llu", (unsigned long long)free_bytes,
                  (unsigned long long)needed_bytes);
     }
+}
+
+uint64_t
+store_room_for_cleaning(const struct store *store)
+{
+    return atomic_load(&store->removal.cleaning_bytes);
 }
 
 bool

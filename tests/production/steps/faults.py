@@ -18,6 +18,7 @@ from production.shop import business
 KILLS, PAUSE_SECONDS, CRASH_SECONDS = 3, 4, 4
 BURST_CARTS, BURST_READS, BURST_CONNECTIONS = 5000, 1000, 600
 ROOM_BYTES, FILLING_BATCHES_MAX = 16 << 20, 500
+FULL_DISK = "runbooks/full-disk"
 
 
 def choose(rng, services):
@@ -188,7 +189,7 @@ def tls_burst(world, rng):
 
 
 def forgotten_hold(world, _):
-    """Let a hold fill the disks. The operator releases it, and then gets larger disks."""
+    """Let a hold fill the disks. The operator follows the runbook, and gets larger disks."""
     journal.begin_fault()
     site = world.site
     site.operate("quorderctl keep hold lawsuit")
@@ -200,6 +201,9 @@ def forgotten_hold(world, _):
             last_for(0.1, journal.now())  # Nodes do not measure their disks all the time.
         journal.fail(Rule.EFFECT, "expected full disks")
     world.alerts.require_one("the disks are full")
-    site.operate("quorderctl keep release lawsuit")
+    site.operate(site.manual.block(FULL_DISK, "keep status"))
+    site.operate(site.manual.block(FULL_DISK, "keep release"))
     for host in site.members:
         host.resize_disk(DISK_BYTES)
+    journal.wait_until(site.is_healthy, "room on all disks")
+    site.operate(site.manual.block(FULL_DISK, "status --check"))

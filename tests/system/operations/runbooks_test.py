@@ -234,6 +234,39 @@ class Runbooks(unittest.TestCase):
         self.assertIn("but all timeouts are paused", status)
         self.assertIn("have resumed", resumed)
 
+    def test_full_disk(self):
+        """The disk of member 2 is too full to compact, so the first cleaning fails."""
+        def run(commands):
+            status, text = self.anywhere(commands)
+            self.assertEqual(status, 0, f"{commands}\n{text}{self.logs()}")
+            return text
+
+        page = (PAGES / "full-disk.md").read_text()
+        self.assertLessEqual(len(page.splitlines()), LINES)
+        (_, look), (_, release), (_, clean), (n, move), (_, finish) = steps_of(page)
+        machine = self.directory / "order.yaml"
+        machine.write_text(CUSTOMERS + "keep: 1s\n")
+        run(f"quorderctl keep hold lawsuit; quorderctl machine put {shlex.quote(str(machine))}; "
+            "quorderctl order create o-1 order")
+        self.run_on(n, "systemctl stop quorderd; mv /var/lib/quorder/node /srv/quorder/")
+        data = self.host(n) / "data"
+        harness.run(["mount", "-t", "tmpfs", "-o", "size=1g", "tmpfs", data], check=True)
+        self.addCleanup(subprocess.run, ["umount", "-l", data], check=False)
+        self.run_on(n, "mv /srv/quorder/node /var/lib/quorder/")
+        small = shutil.disk_usage(data).used + (96 << 20)
+        harness.run(["mount", "-o", f"remount,size={small}", data], check=True)
+        self.run_on(n, "echo 'disk_reserve: 300000000' >>/etc/quorder/quorderd.yaml; systemctl start quorderd")
+        harness.eventually(lambda: re.search(r"(?s)\blow\b.*lawsuit", self.anywhere(look)[1]), what="a full disk")
+        run(release)
+        harness.eventually(lambda: "not_found" in self.anywhere("quorderctl order get o-1")[1],
+                           what="the removal")
+        status, text = self.anywhere(clean)
+        self.assertEqual(status, 1, text)
+        self.assertRegex(text, r"Member 2 needs \d+ MiB more")
+        self.run_on(n, move)
+        harness.eventually(self.is_healthy, what="a healthy cluster")
+        run(finish)
+
     def test_no_majority(self):
         self.lose(2)
         self.lose(3)

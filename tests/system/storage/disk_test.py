@@ -1,14 +1,27 @@
 """
 Goal: if free disk space is below the reserve, writes are rejected with `overloaded`, reason `disk`, while
 reads and the feed continue. Writes resume when there is room again. If only one member has room, that
-member becomes the leader.
-Method: restart the nodes with a reserve that is larger than any disk, then with a small one.
+member becomes the leader. Down to half of the reserve, the remedies for a full disk still work.
+Method: restart the nodes with a reserve that is larger than their free space, then with a small one.
 """
+
+import shutil
 
 import harness
 
 STORAGE = 12  # Exit status of quorderd.
 LARGER_THAN_ANY_DISK = str(1 << 60)
+# An order must be forgotten before it can be removed.
+CART = """
+machine: cart
+version: %d
+keep: 2s
+forget: 1s
+initial: OPEN
+attributes: {name: {type: string, personal: true}, shop: {type: string, indexed: true}%s}
+states: {OPEN: {}, CLOSED: {final: true}}
+events: {close: {from: OPEN, to: CLOSED}}
+"""
 
 
 class Disk(harness.Test):
@@ -30,6 +43,7 @@ class Disk(harness.Test):
             ("order.batch", {"atomic": True, "operations": [
                 {"op": "create", "id": "new", "machine": "toggle"}]}),
             ("machine.put", {"source": harness.PARCEL}),
+            ("keep.hold", {"name": "late"}),
         ]
         for n in self.cluster.all():
             with self.cluster.connect(n) as connection:
@@ -74,3 +88,40 @@ class Disk(harness.Test):
         # RocksDB 9.10 has no such assertion, and reports the next file that it cannot write.
         self.assertRegex(done.stderr, "the disk is full or damaged|File too large")
         self.cluster.restart(stopped)
+
+
+class Remedies(harness.Test):
+    machines = (CART % (1, ""),)
+
+    def test_remedies_work_below_the_reserve(self):
+        """All requests go through a follower whose disk is full too."""
+        def is_removed(order):
+            return client.call("order.get_many", ids=[order])["orders"] == [None]
+
+        def create(order, *events):
+            return [{"op": "create", "id": order, "machine": "cart", "attributes": {"name": "A"}},
+                    *({"op": "transition", "id": order, "event": event} for event in events)]
+
+        with self.cluster.client(self.rng) as client:
+            client.call("keep.hold", name="lawsuit")
+            client.call("order.batch", atomic=True, operations=create("ended", "close") + create("live"))
+        reserve = shutil.disk_usage(self.cluster.directory).free * 3 // 2
+        for n in self.cluster.all():
+            self.cluster.restart(n, "--disk-reserve", str(reserve))
+        follower = self.cluster.others(self.cluster.leader())[0]
+        with self.cluster.at(follower) as client, self.cluster.connect(follower) as connection:
+            client.call("machine.put", source=CART % (2, ", note: {type: string}"))
+            for method, params in (
+                    ("machine.put", {"source": CART % (3, ", note: {type: string, indexed: true}")}),
+                    ("order.create", {"id": "imported", "machine": "cart", "state": "CLOSED"}),
+                    ("order.amend", {"id": "live", "state": "CLOSED", "reason": "a test"}),
+                    ("order.migrate", {"machine": "cart", "machine_version": 2, "ids": ["live"]})):
+                self.assertEqual(self.refused(400, connection.call, method, **params)["reason"], "disk", method)
+            client.call("keep.hold", name="lawsuit", seq=0)
+            self.assertFalse(is_removed("ended"))
+            client.call("keep.release", name="lawsuit")
+            harness.eventually(lambda: is_removed("ended"), what="the removal")
+        self.ctl("keep", "clean")
+        self.cluster.join(4, "--disk-reserve", "1")
+        harness.eventually(lambda: self.cluster.leader() == 4, what="leadership of the larger member")
+        self.ctl("order", "create", "new", "cart")

@@ -196,6 +196,34 @@ class RoomForCompaction(SmallDisks):
         harness.eventually(lambda: self.logged("compaction_resumes"), what="room for compactions")
 
 
+class ForgottenHold(SmallDisks):
+    nodes = 1
+    machines = ("{machine: cart, version: 1, keep: 1s, initial: CLOSED, states: {CLOSED: {final: true}},"
+                " attributes: {note: {type: string}}, events: {}}",)
+
+    def test_removal_and_cleaning_make_room_below_the_reserve(self):
+        def is_low():
+            return self.cluster.metric(1, "quorder_disk_low")
+
+        self.ctl("keep", "hold", "lawsuit")
+        with self.cluster.at(1) as client:
+            for batch in range(30):
+                client.call("order.batch", atomic=True, operations=[
+                    {"op": "create", "id": f"c-{batch}-{i}", "machine": "cart",
+                     "attributes": {"note": base64.b64encode(self.rng.randbytes(NOTE_BYTES * 3 // 4)).decode()}}
+                    for i in range(50)])
+        self.cluster.stop()
+        self.cluster.restart(1, "--disk-reserve", str(shutil.disk_usage(self.cluster.data(1)).free + (20 << 20)))
+        self.cluster.leader()
+        self.assertTrue(is_low())
+        self.ctl("keep", "release", "lawsuit")
+        harness.eventually(lambda: not self.cluster.at(1).call("order.count", machine="cart")["states"],
+                           what="the removal")
+        self.ctl("keep", "clean")
+        harness.eventually(lambda: not is_low(), what="room")
+        self.ctl("order", "create", "new", "cart")
+
+
 @pytest.mark.slow
 class FullDisk(SmallDisks):
     def test_node_runs_again_when_there_is_room(self):

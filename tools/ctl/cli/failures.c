@@ -176,6 +176,8 @@ print_problem(struct ctl *ctl, const struct qo_failure *failure)
         time_to_text(failure->limit, limit);
         fprintf(stderr, "quorderctl: %s: --as-of may be at most %s, the current time.\n",
                 qo_code_name(failure->code), limit);
+    } else if (is_out_of_disk(failure) && strstr(failure->message, "clean") != NULL) {
+        fprintf(stderr, "quorderctl: overloaded: %s\n", failure->message);
     } else if (is_out_of_disk(failure)) {
         fprintf(stderr, "quorderctl: overloaded: the free disk space is below the reserve.\n");
     } else if (failure->code == QO_CODE_UNREACHABLE && ctl->node == NULL &&

@@ -280,10 +280,17 @@ bool engine_leads(const struct engine *engine, bool write);
 /* Returns whether any request waits for the result of a proposed entry. */
 bool engine_has_proposed(const struct engine *engine);
 
+enum admission_class {
+    ADMISSION_ORDINARY,
+    ADMISSION_CREATE, /* Creates orders. It is rejected before the queue is completely full. */
+    ADMISSION_REMEDY, /* A small write that makes room or stops a writer. It may use the reserve. */
+};
+
 /* Returns whether there is room for a write with this number of operations. If not, fills
- * `failure_out`. `create` is true if the write creates orders. */
-bool engine_admit(const struct engine *engine, const struct engine_request *request, bool create,
-                  uint32_t operations, struct engine_failure *failure_out);
+ * `failure_out`. */
+bool engine_admit(const struct engine *engine, const struct engine_request *request,
+                  enum admission_class class, uint32_t operations,
+                  struct engine_failure *failure_out);
 /* Queues a request and its commands (1 to QO_ENTRY_COMMANDS_MAX), which are proposed in one entry.
  * Returns false, and queues nothing, if the encoded commands are larger than
  * QO_REQUEST_ENTRY_BYTES_MAX. */
@@ -296,9 +303,9 @@ bool engine_level_is_known(const struct engine *engine);
  * yet reported which level it supports. Returns 0 if all members support the newest level; a
  * COMMAND_LEVEL may then be written. */
 uint32_t engine_level_lacks(const struct engine *engine);
-/* Tells the engine whether the free disk space is below the node's configured minimum. While `low`
- * is true, the engine refuses writes. */
-void engine_set_disk_low(struct engine *engine, bool low);
+/* Sets the state of this node's disk. While it is `low`, that is, below the reserve, the engine
+ * proposes only remedies and the removal of old data. These stop too once it is `exhausted`. */
+void engine_set_disk_low(struct engine *engine, bool low, bool exhausted);
 /* While `delayed` is true, the engine proposes no timeouts, as if they were paused. */
 void engine_delay_timeouts(struct engine *engine, bool delayed);
 

@@ -120,6 +120,9 @@ bool registry_has_name(const struct registry *registry, enum registry_view view,
 /* Returns the indexed attributes of the machine, which must exist. */
 const struct machine_indexes *registry_indexes(const struct registry *registry,
                                                enum registry_view view, uint16_t machine_number);
+/* Reports whether a definition that is not stored yet needs an index that its machine does not
+ * have. Thread: any. */
+bool registry_would_add_index(const struct registry *registry, const struct machine *machine);
 /* The number of different states in all versions of the machine. */
 uint32_t registry_states_count(const struct registry *registry, enum registry_view view,
                                uint16_t machine_number);

@@ -26,4 +26,10 @@ void store_check_room(struct store *store, uint64_t free_bytes, uint64_t margin_
 /* Returns whether the last check has found too little room. Thread: any. */
 bool store_lacks_room(const struct store *store);
 
+/* Returns the free disk space that a cleaning needs, as of the last check: room for a copy of the
+ * orders and the indexes, and half of the margin. The events that it rewrites cannot be estimated.
+ * So their compaction, which proceeds in ranges, pauses while less than half of the margin is free.
+ * Thread: any. */
+uint64_t store_room_for_cleaning(const struct store *store);
+
 #endif

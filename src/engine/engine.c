@@ -488,6 +488,7 @@ engine_tick(struct engine *engine)
 {
     executor_hurry(engine->executor);
     expire_requests(engine);
+    reads_expire(engine);
     writes_expire(engine);
     forward_tick(engine);
     report_time_ahead(engine);

@@ -1,6 +1,8 @@
 /* See forward.h. Thread: loop. */
 #include "forward.h"
 
+#include <stdlib.h>
+
 #include "common/assert.h"
 #include "common/limits.h"
 #include "consensus/parcels.h"
@@ -18,6 +20,7 @@ enum {
 };
 static_assert(8 + REQUEST_HEAD + QO_PEER_MESSAGE_MAX <= QO_LINK_PARCEL_BYTES_MAX,
               "a parcel has room for one forwarded message, or for one answer");
+static_assert(QO_FORWARDS_MAX * 8 <= QO_LINK_PARCEL_BYTES_MAX, "one parcel can cancel all reads");
 
 struct offer {
     uint32_t member; /* 0 if no leader is known. */
@@ -194,6 +197,19 @@ flush_requests(struct engine *engine)
     buf_clear(&forward->waiting);
 }
 
+/* Cancels the reads whose ids are in `ids`. If the link is full, the next tick finds them again. */
+static void
+send_cancels(struct engine *engine, struct bytes ids)
+{
+    struct cursor cursor = cursor_of(ids);
+    if (consensus_send_parcel(engine->consensus, engine->forward->offer.member,
+                              PARCEL_FORWARD_CANCELS, ids)) {
+        while (!cursor_done(&cursor)) {
+            release_request(engine, place_of(engine->forward, cursor_le64(&cursor)));
+        }
+    }
+}
+
 /* -- Parcels from the leader ------------------------------------------------------------------- */
 
 static void
@@ -345,6 +361,48 @@ receive_requests(struct engine *engine, uint32_t from, struct bytes parcel)
     }
 }
 
+static bool
+is_read_of(const struct engine_request *request, uint32_t member)
+{
+    return request->origin.member == member && !request->write;
+}
+
+static int
+compare_ids(const void *a, const void *b)
+{
+    uint64_t first = get_le64(a), second = get_le64(b);
+    return (first > second) - (first < second);
+}
+
+/* A cancelled read counts as answered, so the queue that has it drops it. */
+static void
+receive_cancels(struct engine *engine, uint32_t from, struct bytes parcel)
+{
+    struct buf ids = {0};
+    size_t count = parcel.size / 8;
+    if (count == 0) {
+        return;
+    }
+    buf_append(&ids, parcel.data, parcel.size);
+    qsort(ids.data, count, 8, compare_ids);
+    LIST_EACH (struct engine_request, request, &engine->requests, link) {
+        uint8_t id[8];
+        put_le64(id, request->origin.id);
+        if (is_read_of(request, from) && bsearch(id, ids.data, count, 8, compare_ids) != NULL) {
+            request->answered = true;
+        }
+    }
+    buf_free(&ids);
+}
+
+static void
+cancel_reads_of(struct engine *engine, uint32_t member)
+{
+    LIST_EACH (struct engine_request, request, &engine->requests, link) {
+        request->answered = request->answered || is_read_of(request, member);
+    }
+}
+
 void
 forward_leads(struct engine *engine)
 {
@@ -407,6 +465,7 @@ forward_tick(struct engine *engine)
     int64_t now_us = exact_now_us(engine);
     bool replaced = forward->replaced_us != 0 &&
                     now_us - forward->replaced_us > QO_FORWARD_FORMER_MS * INT64_C(1000);
+    struct buf cancels = {0};
     forward->replaced_us = replaced ? 0 : forward->replaced_us;
     for (uint32_t i = 0; forward->count > 0 && i < QO_FORWARDS_MAX; i++) {
         struct sent *sent = &forward->places[i];
@@ -417,7 +476,14 @@ forward_tick(struct engine *engine)
             release_request(engine, sent);
         } else if (replaced && sent->term < forward->offer.term) {
             fail_sent_request(engine, sent);
+        } else if (!sent->request->write && sent->to == forward->offer.member &&
+                   !engine_wanted(engine, sent->request)) {
+            buf_put_le64(&cancels, sent->id);
         }
+    }
+    if (cancels.size > 0) {
+        send_cancels(engine, buf_bytes(&cancels));
+        buf_free(&cancels);
     }
 }
 
@@ -436,6 +502,7 @@ link_changed(void *context, uint32_t member, bool up)
         return;
     }
     buf_clear(&follower->parcel);
+    cancel_reads_of(engine, member);
     if (forward->offer.member == member) {
         forward->offer.member = 0; /* Keep `term`, so that older offers are still ignored. */
     }
@@ -460,6 +527,9 @@ receive_forwarded(void *context, uint32_t from, uint8_t kind, struct bytes parce
         break;
     case PARCEL_FORWARD_ANSWERS:
         receive_answers(engine, parcel);
+        break;
+    case PARCEL_FORWARD_CANCELS:
+        receive_cancels(engine, from, parcel);
         break;
     default:
         engine->client.parcel(engine->client.context, from, kind, parcel);

@@ -29,6 +29,10 @@
  * sent at the end of a loop iteration. Those whose client has disconnected or whose deadline has
  * passed by then are not sent.
  *
+ * Cancelling: if the client of a read disconnects after the read was sent, the follower reports the
+ * id to the leader, which drops the read without an answer. The leader also drops a member's reads
+ * when the link to it breaks. Leaders before 0.5.0 ignore the report. Writes are never cancelled.
+ *
  * Limits: QO_FORWARDS_MAX requests in flight, and QO_LINK_PARCELS_BYTES_MAX bytes of requests that
  * are not yet sent. Above that, requests fail with `overloaded`. If the link to a member is full,
  * at most one parcel of answers waits until the link has room.
@@ -38,6 +42,7 @@
  *   offer     term (u64), clock (u64, microseconds)
  *   requests  term (u64), then for each: id (u64), deadline (u64), message (u32 size and bytes)
  *   answers   for each: id (u64), answer (u32 size and bytes)
+ *   cancels   for each: id (u64)
  *
  * The ids of a member's requests rise, also across its restarts.
  *
@@ -51,15 +56,15 @@
 struct forward;
 
 /* Starts forwarding. From now on, this module receives all parcels. It passes those that are not
- * offers, requests or answers to the callback `parcel` of struct engine_client. */
+ * its own to the callback `parcel` of struct engine_client. */
 struct forward *forward_open(struct engine *engine);
 
 /* Sends the collected requests and answers. Called at the end of each loop iteration. */
 void forward_flush(struct engine *engine);
 /* Sends the answers that have been collected so far. */
 void forward_flush_answers(struct engine *engine);
-/* Releases requests whose deadline has passed on this node, and fails the requests that were sent
- * to a former leader. */
+/* Releases requests whose deadline has passed on this node, cancels the reads whose client has
+ * left, and fails the requests that were sent to a former leader. */
 void forward_tick(struct engine *engine);
 /* Called when this node has become ready to lead. */
 void forward_leads(struct engine *engine);

@@ -40,7 +40,8 @@ static void
 read_point_known(void *context, enum qo_error status, uint64_t index)
 {
     struct round *round = context;
-    QO_ASSERT(round->reads.count > 0 && round->index == 0);
+    QO_ASSERT(round->is_asking && round->index == 0);
+    round->is_asking = false;
     if (status == QO_OK) {
         round->index = index;
         LIST_EACH (struct engine_read, read, &round->reads, link) {
@@ -56,17 +57,42 @@ reads_flush(struct engine *engine)
 {
     struct reads *reads = &engine->reads;
     struct round *round = reads->rounds;
-    while (round < reads->rounds + ROUNDS_MAX && round->reads.count > 0) {
+    while (round < reads->rounds + ROUNDS_MAX && (round->reads.count > 0 || round->is_asking)) {
         round++;
     }
     if (reads->arrived.count == 0 || round == reads->rounds + ROUNDS_MAX) {
         return;
     }
-    *round = (struct round){.engine = engine};
+    *round = (struct round){.engine = engine, .is_asking = true};
     list_move(&round->reads, &reads->arrived);
     if (!engine->view.ready ||
         consensus_read_point(engine->consensus, read_point_known, round) != QO_OK) {
+        round->is_asking = false;
         end_round(round, QO_UNAVAILABLE);
+    }
+}
+
+static void
+take_unwanted(struct engine *engine, struct list *reads, struct list *unwanted)
+{
+    LIST_EACH (struct engine_read, read, reads, link) {
+        if (!engine_wanted(engine, read->request)) {
+            list_remove(reads, &read->link);
+            list_append(unwanted, &read->link);
+        }
+    }
+}
+
+void
+reads_expire(struct engine *engine)
+{
+    struct list unwanted = {0};
+    take_unwanted(engine, &engine->reads.arrived, &unwanted);
+    for (uint32_t i = 0; i < ROUNDS_MAX; i++) {
+        take_unwanted(engine, &engine->reads.rounds[i].reads, &unwanted);
+    }
+    LIST_EACH (struct engine_read, read, &unwanted, link) {
+        engine->client.dropped(engine->client.context, read);
     }
 }
 

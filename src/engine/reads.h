@@ -21,7 +21,8 @@ enum { ROUNDS_MAX = 4 };
 /* Reads that share a read point. */
 struct round {
     struct engine *engine;
-    struct list reads; /* Empty if the round is unused. */
+    struct list reads; /* Empty if the round is unused, or if all its reads were dropped. */
+    bool is_asking;    /* The consensus module has yet to report the read point. */
     uint64_t index;    /* The read point, or 0 until it is known. */
 };
 
@@ -34,6 +35,8 @@ struct reads {
 void reads_flush(struct engine *engine);
 /* Runs the reads whose read point has been reached. Called in each turn. */
 void reads_progress(struct engine *engine);
+/* Drops the reads that are no longer wanted. Called on every tick. */
+void reads_expire(struct engine *engine);
 /* Returns whether this node has executed the log up to the read point of a round whose reads have
  * not run yet. */
 bool reads_may_begin(const struct engine *engine);

@@ -19,8 +19,8 @@ struct subscription {
     size_t bytes;             /* Size of the filters. */
     uint64_t credit;          /* How many more events the client has agreed to receive. */
     int64_t sent_us;
-    bool reading; /* A job on a reader thread is reading events for this subscription. */
-    bool ended;   /* Ended while a job was in progress; send_events() will free it. */
+    struct read_job *job; /* Reads events for this subscription. May be NULL. */
+    bool ended;           /* Ended while a job was in progress; send_events() will free it. */
     /* The last job found no removed events, although first_position() is past `wire.from_seq`, and
      * there was no credit for its result. See send_more(). */
     bool spared;
@@ -173,7 +173,7 @@ HANDLER(WIRE_FEED_READ) = {.start = start_read};
 static void
 free_subscription(struct node *node, struct subscription *subscription)
 {
-    QO_PRE(!subscription->reading);
+    QO_PRE(subscription->job == NULL);
     list_remove(&node->feeds->subscriptions, &subscription->link);
     QO_ASSERT(node->feeds->subscriptions_bytes >= subscription->bytes);
     node->feeds->subscriptions_bytes -= subscription->bytes;
@@ -184,7 +184,8 @@ free_subscription(struct node *node, struct subscription *subscription)
 static void
 end_subscription(struct node *node, struct subscription *subscription)
 {
-    if (subscription->reading) {
+    if (subscription->job != NULL) {
+        readers_abandon(node, subscription->job);
         subscription->ended = true; /* send_events() frees it. */
     } else {
         free_subscription(node, subscription);
@@ -234,8 +235,9 @@ send_events(struct node *node, struct read_job *job)
     const struct feed_job *feed_job = job->context;
     const struct feed_page *page = &feed_job->page;
     struct subscription *subscription = feed_job->subscription;
-    QO_ASSERT(subscription->reading && page->next_seq >= subscription->wire.from_seq);
-    subscription->reading = false;
+    QO_ASSERT(subscription->job == job);
+    QO_ASSERT(subscription->ended || page->next_seq >= subscription->wire.from_seq);
+    subscription->job = NULL;
     struct buf *out = subscription->ended ? NULL : session_output(node, subscription->session);
     if (out == NULL) {
         if (subscription->ended) {
@@ -287,7 +289,7 @@ send_more(struct node *node, struct subscription *subscription, bool heartbeat)
     bool news = subscription->wire.from_seq <= node->view->seq &&
                 (subscription->credit > 0 || may_be_lost) &&
                 !session_is_backlogged(node, subscription->session);
-    if (subscription->reading || subscription->ended || (!news && !heartbeat)) {
+    if (subscription->job != NULL || subscription->ended || (!news && !heartbeat)) {
         return;
     }
     if (!news) {
@@ -318,7 +320,7 @@ send_more(struct node *node, struct subscription *subscription, bool heartbeat)
     job->is_bulk = subscription->wire.from_seq + QO_FEED_LOOK_MAX < node->view->seq;
     job->run = events_notify;
     job->done = send_events;
-    subscription->reading = true;
+    subscription->job = job;
     readers_submit(node, job);
 }
 

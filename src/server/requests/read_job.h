@@ -12,6 +12,8 @@
 #ifndef SERVER_REQUESTS_READ_JOB_H
 #define SERVER_REQUESTS_READ_JOB_H
 
+#include <stdatomic.h>
+
 #include "common/arena.h"
 #include "node.h"
 #include "requests/request.h"
@@ -23,7 +25,8 @@ struct read_job {
     struct engine_read read; /* Must be the first field: the engine returns a pointer to it. */
     /* Called on a reader: writes the answer to `out`. May use only the job and its reading. */
     void (*run)(struct reading *reading);
-    /* Called on the loop after `run`. Owns the job until it calls read_job_free(). */
+    /* Called on the loop after `run`. Owns the job until it calls read_job_free(). If the job's
+     * request is no longer awaited, the job may be dropped instead, before or after `run`. */
     void (*done)(struct node *node, struct read_job *job);
     void *context; /* For `run` and `done`. */
 
@@ -41,6 +44,7 @@ struct read_job {
     /* Set by readers.c: where the job runs, and whether it was a long scan. */
     uint8_t pool;
     bool took_long;
+    _Atomic bool is_abandoned; /* See readers_abandon(). */
     uint32_t connection_queue;
     uint64_t min_seq; /* The job waits until the store has this event. */
     int64_t until_us; /* At this time it runs without that event. */

@@ -42,6 +42,8 @@ struct readers {
 
     /* Used by the loop only: */
     struct list submitted; /* Jobs that were submitted in this loop iteration. */
+    struct list requests;  /* The requests of all jobs that are submitted and not finished. */
+    uint32_t abandoned;    /* Jobs that are abandoned and not finished. */
     uint32_t tried_here;   /* Jobs that readers_run_here() has tried in this loop iteration. */
     /* Indexed by engine_queue_of(). The last one is for jobs without a request. */
     struct connection_reads connections[QO_CONNECTION_QUEUES + 1];
@@ -51,6 +53,12 @@ static uint32_t
 queues_count(const struct list queues[QUEUES])
 {
     return queues[QUEUE_FEW].count + queues[QUEUE_MANY].count;
+}
+
+static bool
+is_abandoned(const struct read_job *job)
+{
+    return atomic_load_explicit(&job->is_abandoned, memory_order_relaxed);
 }
 
 /* -- A reader ---------------------------------------------------------------------------------- */
@@ -131,7 +139,9 @@ run_chunk(const struct pool *pool, struct list *chunk)
     struct store_view *view = store_view_begin(readers->store);
     struct read_job *job;
     while ((job = read_job_pop(chunk)) != NULL) {
-        reading_run(job, readers->store, view);
+        if (!is_abandoned(job)) {
+            reading_run(job, readers->store, view);
+        }
         /* Reading the clock takes a noticeable time compared with a lookup. */
         if (scans || chunk->count % 8 == 0) {
             int64_t before_us = now_us;
@@ -174,11 +184,30 @@ reader_main(void *argument)
 /* -- The loop ---------------------------------------------------------------------------------- */
 
 static void
+finish_jobs(struct readers *readers, struct list *jobs)
+{
+    struct read_job *job;
+    while ((job = read_job_pop(jobs)) != NULL) {
+        struct connection_reads *connection = &readers->connections[job->connection_queue];
+        connection->jobs[job->pool]--;
+        if (is_abandoned(job)) {
+            readers->abandoned--;
+        } else if (job->pool != POOL_LOOKUPS) {
+            connection->scans_long = job->took_long;
+        }
+        if (job->request != NULL) {
+            list_remove(&readers->requests, &job->request->submitted.link);
+        }
+        bool is_dropped = job->request != NULL && is_abandoned(job);
+        (is_dropped ? read_job_drop : job->done)(readers->node, job);
+    }
+}
+
+static void
 handle_finished_jobs(uv_async_t *async)
 {
     struct readers *readers = async->data;
     struct list done = {0};
-    struct read_job *job;
     QO_PRE(thread_is(THREAD_LOOP));
     pthread_mutex_lock(&readers->lock);
     list_move(&done, &readers->finished);
@@ -187,14 +216,7 @@ handle_finished_jobs(uv_async_t *async)
     }
     readers->finished_bytes = 0;
     pthread_mutex_unlock(&readers->lock);
-    while ((job = read_job_pop(&done)) != NULL) {
-        struct connection_reads *connection = &readers->connections[job->connection_queue];
-        connection->jobs[job->pool]--;
-        if (job->pool != POOL_LOOKUPS) {
-            connection->scans_long = job->took_long;
-        }
-        job->done(readers->node, job);
-    }
+    finish_jobs(readers, &done);
 }
 
 static void
@@ -259,6 +281,8 @@ readers_submit(struct node *node, struct read_job *job)
     connection->jobs[job->pool]++;
     list_append(&node->readers->submitted, &job->link);
     if (job->request != NULL) {
+        job->request->submitted.job = job;
+        list_append(&node->readers->requests, &job->request->submitted.link);
         engine_enter(node->engine, &job->request->core, STAGE_READER);
     }
 }
@@ -310,41 +334,45 @@ readers_flush(struct node *node)
     pthread_mutex_unlock(&readers->lock);
 }
 
-/* Removes the jobs whose client no longer waits. Skips a queue that is no longer than a chunk,
- * because the readers will soon have emptied it. */
-static void
-drop_unwanted_jobs(struct node *node, struct pool *pool, struct list *queue)
+void
+readers_abandon(struct node *node, struct read_job *job)
 {
-    struct readers *readers = node->readers;
-    struct list all = {0}, wanted = {0}, unwanted = {0};
-    struct read_job *job;
-    pthread_mutex_lock(&readers->lock);
-    if (queue->count > QO_READ_CHUNK_MAX) {
-        list_move(&all, queue);
+    if (!is_abandoned(job)) {
+        atomic_store_explicit(&job->is_abandoned, true, memory_order_relaxed);
+        node->readers->abandoned++;
     }
-    pthread_mutex_unlock(&readers->lock);
-    while ((job = read_job_pop(&all)) != NULL) {
-        bool gone = job->request != NULL && !request_awaited(node, job->request);
-        list_append(gone ? &unwanted : &wanted, &job->link);
-    }
-    if (wanted.count > 0) {
-        pthread_mutex_lock(&readers->lock);
-        list_move(queue, &wanted);
-        pthread_cond_broadcast(&pool->work);
-        pthread_mutex_unlock(&readers->lock);
-    }
-    while ((job = read_job_pop(&unwanted)) != NULL) {
-        readers->connections[job->connection_queue].jobs[job->pool]--;
-        read_job_drop(node, job);
+}
+
+static void
+take_abandoned(struct list *queue, struct list *abandoned)
+{
+    LIST_EACH (struct read_job, job, queue, link) {
+        if (is_abandoned(job)) {
+            list_remove(queue, &job->link);
+            list_append(abandoned, &job->link);
+        }
     }
 }
 
 void
 readers_expire(struct node *node)
 {
-    for (int kind = 0; kind < POOLS; kind++) {
-        struct pool *pool = &node->readers->pools[kind];
-        drop_unwanted_jobs(node, pool, &pool->queues[QUEUE_FEW]);
-        drop_unwanted_jobs(node, pool, &pool->queues[QUEUE_MANY]);
+    struct readers *readers = node->readers;
+    struct list abandoned = {0};
+    LIST_EACH (struct request, request, &readers->requests, submitted.link) {
+        if (!request_awaited(node, request)) {
+            readers_abandon(node, request->submitted.job);
+        }
     }
+    if (readers->abandoned == 0) {
+        return;
+    }
+    /* The readers would skip these jobs, but until then they would count towards the limits. */
+    pthread_mutex_lock(&readers->lock);
+    for (int kind = 0; kind < POOLS; kind++) {
+        take_abandoned(&readers->pools[kind].queues[QUEUE_FEW], &abandoned);
+        take_abandoned(&readers->pools[kind].queues[QUEUE_MANY], &abandoned);
+    }
+    pthread_mutex_unlock(&readers->lock);
+    finish_jobs(readers, &abandoned);
 }

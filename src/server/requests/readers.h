@@ -19,7 +19,7 @@
  * A forwarded request counts for the connection of its client (engine_queue_of()).
  *
  * The queues and the list of finished jobs are under one lock, which is held for a few
- * instructions.
+ * instructions, and for one pass over the queues after jobs were abandoned.
  *
  * Limit: readers pause while QO_READ_ANSWERS_BYTES_MAX bytes of answers wait for the loop.
  *
@@ -40,8 +40,11 @@ bool readers_run_here(struct node *node, struct read_job *job);
 void readers_submit(struct node *node, struct read_job *job);
 /* Passes the jobs of this loop iteration to the readers. */
 void readers_flush(struct node *node);
-/* Drops queued jobs whose client no longer waits, so that they do not delay others. Called on every
- * tick. */
+/* Prevents a submitted job from running, unless it has begun. Its `done` is still called if it has
+ * no request. */
+void readers_abandon(struct node *node, struct read_job *job);
+/* Abandons the jobs whose client no longer waits, and removes abandoned jobs from the queues.
+ * Called on every tick. */
 void readers_expire(struct node *node);
 
 #endif

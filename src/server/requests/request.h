@@ -19,6 +19,7 @@
 struct handler;
 struct identity;
 struct node;
+struct read_job;
 
 struct request {
     struct engine_request core; /* Must be the first field: see request_of(). */
@@ -53,6 +54,11 @@ struct request {
         void *context; /* For the code that has parked it. */
         struct list_link link;
     } wait;
+    /* Valid while the readers have a job of this request (readers.c). */
+    struct {
+        struct read_job *job;
+        struct list_link link;
+    } submitted;
     struct request *next_free; /* In the pool. */
 };
 

@@ -434,6 +434,15 @@ sessions_close_reset(struct node *node)
     }
 }
 
+/* libuv reports a reset only while it reads the socket. It does not at the limit of pending
+ * requests, or after the client's end of stream. */
+static bool
+was_reset_unnoticed(const struct session *session)
+{
+    return (session->state == SESSION_OPEN || session->state == SESSION_ENDING) &&
+           !session->reading && session->msgids.count > 0 && session_was_reset(session);
+}
+
 void
 sessions_expire(struct node *node, int64_t now_us)
 {
@@ -443,7 +452,7 @@ sessions_expire(struct node *node, int64_t now_us)
     for (uint32_t i = 0; i < sessions->slots_used; i++) {
         struct session *session = sessions->slots[i];
         if ((session->state == SESSION_DRAINING && now_us >= session->close_us) ||
-            encrypted_is_overdue(session, now_us)) {
+            encrypted_is_overdue(session, now_us) || was_reset_unnoticed(session)) {
             session_close_now(session);
         } else if (session->spare &&
                    now_us - session->accepted_us >= (int64_t)QO_CONNECTION_SPARE_MS * 1000) {

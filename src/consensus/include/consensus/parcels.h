@@ -20,6 +20,7 @@ enum parcel_kind {
     PARCEL_WAITING = 10,         /* server/consumers/waiting.h */
     PARCEL_CONNECTIONS = 11,     /* server/status/connections.h */
     PARCEL_OUTAGE = 12,          /* server/timeouts/outages.h */
+    PARCEL_FORWARD_CANCELS = 13, /* engine/forward.h */
 };
 
 #endif

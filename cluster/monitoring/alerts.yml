@@ -127,7 +127,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The gateway at {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its open files or connections"
-          description: "At the limit, new connections hang or fail. Raise LimitNOFILE in its service, or start more gateways."
+          description: "At the limit, it closes new connections at once. Raise LimitNOFILE in its service, or start more gateways."
 
       # Like QuorderWritesFail, this rule leaves an outage of the cluster to QuorderNoLeader.
       - alert: QuorderGatewayFails

@@ -492,9 +492,7 @@ engine_tick(struct engine *engine)
     writes_expire(engine);
     forward_tick(engine);
     report_time_ahead(engine);
-    if (!engine->disk_low) {
-        timers_tick(engine);
-    }
+    timers_tick(engine);
     forgets_tick(engine);
     keeping_tick(engine);
 }

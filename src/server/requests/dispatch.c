@@ -50,15 +50,16 @@ creates_orders(const struct wire_request *wire)
 }
 
 /* Decides which writes are admitted below the disk's reserve: the small ones with which an operator
- * makes room or stops a writer. */
+ * makes room or stops a writer. The handler of machine.put rejects a definition with a new index.
+ */
 static enum admission_class
 classify_write(const struct wire_request *wire)
 {
     static const bool is_remedy[WIRE_METHODS_COUNT] = {
-        [WIRE_KEEP_HOLD] = true,     [WIRE_KEEP_RELEASE] = true, [WIRE_ACCESS_PUT] = true,
-        [WIRE_ACCESS_REMOVE] = true, [WIRE_ACCESS_SET] = true,   [WIRE_MEMBER_CHANGE] = true,
-        [WIRE_MEMBER_JOIN] = true,   [WIRE_MACHINE_PUT] = true, /* Its handler checks the definition
-                                                                   for new indexes. */
+        [WIRE_KEEP_HOLD] = true,     [WIRE_KEEP_RELEASE] = true,   [WIRE_ACCESS_PUT] = true,
+        [WIRE_ACCESS_REMOVE] = true, [WIRE_ACCESS_SET] = true,     [WIRE_MEMBER_CHANGE] = true,
+        [WIRE_MEMBER_JOIN] = true,   [WIRE_TIMEOUTS_PAUSE] = true, [WIRE_TIMEOUTS_RESUME] = true,
+        [WIRE_MACHINE_PUT] = true,
     };
     return is_remedy[wire->method] ? ADMISSION_REMEDY
            : creates_orders(wire)  ? ADMISSION_CREATE

@@ -111,6 +111,7 @@ struct node {
     /* Set once this node has caught up with a leader since its start (status/health.h). */
     bool caught_up;
     struct commit_stall commit_stall;
+    uint64_t rejected_certificates; /* Of clients, since the start. */
 
     /* At the last check, `disk_free` was below `disk_reserve`. */
     bool disk_low;

@@ -6,6 +6,10 @@ target_link_libraries(qo_cost_lives PRIVATE qo_apply qo_store qo_machine qo_wire
 add_executable(wire_benchmark wire.c)
 target_link_libraries(wire_benchmark PRIVATE qo_wire qo_common qo_flags)
 
+add_executable(qo_handshakes handshakes.c)
+target_link_libraries(qo_handshakes PRIVATE qo_tls qo_common qo_flags)
+set_target_properties(qo_handshakes PROPERTIES OUTPUT_NAME handshakes)
+
 add_executable(qo_gate_bearers gate/bearers.c gate/keepalive.c)
 target_link_libraries(qo_gate_bearers PRIVATE qo_common qo_flags)
 set_target_properties(qo_gate_bearers PROPERTIES OUTPUT_NAME bearers)

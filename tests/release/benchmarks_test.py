@@ -45,6 +45,7 @@ TINY = {
     "speed": "reads-during-writes backups",
     "start": "2",
     "tls": "1",
+    "tls-burst": "20",
     "transitions": "HEAD",
     "volume": "find 2000, queue 20000, keep 2000",
     "webhook-speed": "300",

@@ -13,7 +13,7 @@
 #define ADDRESS_WHY_MAX 256
 
 /* The backlog of listen(): how many connections may wait to be accepted. */
-enum { ADDRESS_BACKLOG = 512 };
+enum { ADDRESS_BACKLOG = 4096 };
 
 /* Checks that an address has the form host:port, with a port from 1 to 65535. Does not look up the
  * name. */

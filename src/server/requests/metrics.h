@@ -1,6 +1,6 @@
 /*
  * metrics: counts the answers to clients, by method and error, and measures how long they took.
- * Also has the counters of backups and of rejected certificates. metrics_page.c publishes the
+ * Also has the counters of backups. metrics_page.c publishes the
  * counts, which start at 0 when the process starts. Thread: loop.
  */
 #ifndef SERVER_REQUESTS_METRICS_H
@@ -22,7 +22,6 @@ enum {
 struct metrics {
     uint64_t answers[WIRE_METHODS_COUNT][METRICS_ERRORS];
     struct histogram durations[WIRE_METHODS_COUNT];
-    uint64_t rejected_certificates;
     uint64_t full_backups, log_backups; /* See backup/backups.h. */
     int64_t started_at_us;              /* Wall-clock time. */
 };

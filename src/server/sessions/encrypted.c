@@ -5,7 +5,6 @@
 #include "common/assert.h"
 #include "common/clock.h"
 #include "common/log.h"
-#include "requests/metrics.h"
 #include "tls/stream.h"
 
 bool
@@ -16,54 +15,67 @@ encrypted_opening(const struct node *node, struct bytes first)
 
 /* -- Handshakes that wait ---------------------------------------------------------------------- */
 
-/* Counts a step of a TLS handshake. A step processes the bytes of one read from the socket. Returns
- * false if the step must wait, because this loop iteration has reached its limit of steps or
- * because other handshakes are already waiting. */
+/* Counts a step of a TLS handshake. Returns false if this loop iteration has no time for it. */
 static bool
 begin_step(struct sessions *sessions)
 {
     struct handshakes *handshakes = &sessions->handshakes;
+    int64_t now_us = clock_monotonic_us();
     if (handshakes->iteration_us != sessions->node->polled_last_us) {
         handshakes->iteration_us = sessions->node->polled_last_us;
+        handshakes->until_us = now_us + QO_TLS_STEPS_MS * INT64_C(1000);
         handshakes->steps = 0;
     }
-    return handshakes->held == 0 && ++handshakes->steps <= QO_TLS_STEPS_MAX;
+    return ++handshakes->steps <= QO_TLS_STEPS_MAX && now_us < handshakes->until_us;
 }
 
-static void
-release_held(struct session *session)
+static struct list *
+queue_of(const struct session *session)
 {
     struct handshakes *handshakes = &session->node->sessions->handshakes;
-    if (session->held.size > 0) {
-        QO_ASSERT(handshakes->held > 0);
-        handshakes->held--;
+    return session->has_begun_handshake ? &handshakes->begun : &handshakes->fresh;
+}
+
+/* Ends the wait of a handshake, and returns its bytes. */
+static struct buf
+take_held(struct session *session)
+{
+    struct buf held = session->held;
+    if (held.size > 0) {
+        list_remove(queue_of(session), &session->held_link);
     }
-    buf_free(&session->held);
+    session->held = (struct buf){0};
+    return held;
+}
+
+/* Returns the session whose handshake continues next, or NULL if none waits. */
+static struct session *
+next_held(const struct handshakes *handshakes)
+{
+    const struct list *queue =
+        handshakes->begun.count > 0 ? &handshakes->begun : &handshakes->fresh;
+    return LIST_ITEM(queue->first, struct session, held_link);
 }
 
 static void receive_now(struct session *session, struct bytes received);
 
-/* Continues up to QO_TLS_STEPS_MAX waiting handshakes, round-robin. Runs in each loop iteration as
- * long as any handshake waits. */
+/* Runs in each loop iteration as long as any handshake waits. */
 static void
 continue_handshakes(uv_idle_t *idle)
 {
     struct sessions *sessions = idle->data;
-    struct handshakes *handshakes = &sessions->handshakes;
-    uint32_t steps = 0;
-    for (uint32_t i = 0; i < sessions->slots_used && steps < QO_TLS_STEPS_MAX; i++) {
-        struct session *session = sessions->slots[handshakes->next++ % sessions->slots_used];
-        if (session->held.size > 0 && session->state == SESSION_OPEN) {
-            struct buf held = session->held;
-            session->held = (struct buf){0};
-            handshakes->held--;
-            steps++;
+    struct session *session;
+    while ((session = next_held(&sessions->handshakes)) != NULL && begin_step(sessions)) {
+        struct buf held = take_held(session);
+        if (session->state == SESSION_OPEN && session_was_reset(session)) {
+            session_close_now(session);
+        } else if (session->state == SESSION_OPEN) {
             receive_now(session, buf_bytes(&held));
-            buf_free(&held);
             session_resume_reading(session);
         }
+        buf_free(&held);
     }
-    if (handshakes->held == 0) {
+    if (session == NULL) {
         (void)uv_idle_stop(idle);
     }
 }
@@ -80,7 +92,8 @@ hold_back(struct session *session, struct bytes received)
         (void)uv_idle_init(&session->node->loop, &handshakes->idle);
         handshakes->idle.data = sessions;
     }
-    handshakes->held++;
+    (session->has_begun_handshake ? list_append : list_prepend)(queue_of(session),
+                                                                &session->held_link);
     (void)uv_idle_start(&handshakes->idle, continue_handshakes);
 }
 
@@ -102,6 +115,7 @@ static void
 receive_now(struct session *session, struct bytes received)
 {
     QO_PRE(session->tls != NULL && session->state == SESSION_OPEN);
+    session->has_begun_handshake = true;
     enum tls_result result = tls_receive(session->tls, received, &session->in, &session->sealed);
     if (session->sealed.size > 0) {
         session_queue_flush(session);
@@ -119,7 +133,7 @@ receive_now(struct session *session, struct bytes received)
         return;
     }
     if (result == TLS_FAILED) {
-        session->node->metrics->rejected_certificates += tls_rejected_certificate(session->tls);
+        session->node->rejected_certificates += tls_rejected_certificate(session->tls);
         log_limited(&session->node->sessions->defect_log, LOG_WARN, "connection_refused",
                     "%s why=%s", session_label(session).text,
                     log_quote(bytes_text(tls_why(session->tls))).text);
@@ -133,7 +147,9 @@ receive_now(struct session *session, struct bytes received)
 void
 encrypted_receive(struct session *session, struct bytes received)
 {
-    if (tls_is_open(session->tls) || begin_step(session->node->sessions)) {
+    struct sessions *sessions = session->node->sessions;
+    if (tls_is_open(session->tls) ||
+        (next_held(&sessions->handshakes) == NULL && begin_step(sessions))) {
         receive_now(session, received);
     } else {
         hold_back(session, received);
@@ -179,7 +195,7 @@ encrypted_close_untrusted(struct sessions *sessions)
         checks++;
         const char *reason = tls_check_client(session->tls, context, now_s);
         if (reason != NULL) {
-            sessions->node->metrics->rejected_certificates++;
+            sessions->node->rejected_certificates++;
             log_limited(&sessions->defect_log, LOG_WARN, "connection_untrusted",
                         "%s certificate=%s why=%s", session_label(session).text,
                         log_quote(bytes_text(tls_peer_name(session->tls))).text,
@@ -192,7 +208,8 @@ encrypted_close_untrusted(struct sessions *sessions)
 void
 encrypted_free(struct session *session)
 {
-    release_held(session);
+    struct buf held = take_held(session);
+    buf_free(&held);
     buf_free(&session->sealed);
     tls_free(session->tls);
     session->tls = NULL;

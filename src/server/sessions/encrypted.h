@@ -6,9 +6,13 @@
  * sent, so that session.c handles both kinds in the same way.
  *
  * A handshake takes more time than most requests. It proceeds in steps, each of which handles the
- * bytes of one read from the socket. After QO_TLS_STEPS_MAX steps in one loop iteration, further
- * handshakes wait for a later iteration. This leaves time for the messages of other members, so the
- * links to them stay up when thousands of clients connect at once.
+ * bytes of one read from the socket. After QO_TLS_STEPS_MAX steps or QO_TLS_STEPS_MS in one loop
+ * iteration, further handshakes wait for a later iteration. This leaves time for the messages of
+ * other members, so the links to them stay up when thousands of clients connect at once.
+ *
+ * Such a crowd takes longer than a client waits. If clients were served in turn, each would give up
+ * before its second step, and none would ever get in. So handshakes that have begun finish first,
+ * and then the newest one begins, whose client has the most time left.
  *
  * Thread: loop.
  */

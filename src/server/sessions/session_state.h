@@ -75,6 +75,8 @@ struct session {
     struct tls_stream *tls; /* NULL if the connection is not encrypted. */
     struct buf sealed;      /* Encrypted output. */
     struct buf held;        /* Bytes of a postponed handshake. Meanwhile, the socket is not read. */
+    struct list_link held_link;
+    bool has_begun_handshake;
 
     char address[SESSION_ADDRESS_SIZE];            /* The client's host:port, or "unknown". */
     bool names_connection;                         /* See struct arrival. */
@@ -105,10 +107,12 @@ struct listening {
 /* Limits the TLS handshakes in each loop iteration (encrypted.h). */
 struct handshakes {
     uv_idle_t idle; /* Active while handshakes wait. */
-    uint32_t held;  /* Number of handshakes that wait. */
-    uint32_t next;  /* The slot at which the search for waiting handshakes continues. */
+    /* The sessions that wait for their first step, newest first, and for a later one, oldest first.
+     */
+    struct list fresh, begun;
     uint32_t steps; /* Steps in the loop iteration that began at `iteration_us`. */
     int64_t iteration_us;
+    int64_t until_us; /* From this time on, that iteration begins no step. */
 };
 
 struct sessions {

@@ -434,7 +434,7 @@ sample_certificate_expiry(const struct metrics_sources *r)
       sample_certificate_expiry(r))                                                                \
     X("tls_rejected_certificates_total", "counter",                                                \
       "Connections that this node has refused or closed because of the client's certificate.",     \
-      sample_integer(r, n->metrics->rejected_certificates))                                        \
+      sample_integer(r, n->rejected_certificates))                                                 \
     X("backups_total", "counter",                                                                  \
       "Backups that this node has sent, by kind: `full` for a whole state, and `log` each time "   \
       "that `backup follow` has caught up.",                                                       \

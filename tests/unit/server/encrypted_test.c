@@ -150,6 +150,24 @@ count_open(void)
     return count;
 }
 
+static uint32_t
+count_half_open(void)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < node.sessions->slots_used; i++) {
+        const struct session *session = node.sessions->slots[i];
+        count += session->tls != NULL && session->has_begun_handshake && !tls_is_open(session->tls);
+    }
+    return count;
+}
+
+static uint32_t
+count_held(void)
+{
+    return (uint32_t)(node.sessions->handshakes.fresh.count +
+                      node.sessions->handshakes.begun.count);
+}
+
 /* -- Clients ----------------------------------------------------------------------------------- */
 
 static void
@@ -214,16 +232,18 @@ serves_many_clients_a_few_at_a_time(void **state)
                 memcmp(clients[i].answer.data + clients[i].answer.size - 5, "/page", 5) == 0;
         }
         run_iteration();
-        uint32_t held = node.sessions->handshakes.held, now_open = count_open();
+        uint32_t held = count_held(), now_open = count_open();
         held_most = held > held_most ? held : held_most;
         /* An iteration completes at most QO_TLS_STEPS_MAX handshakes that earlier iterations have
          * postponed, and at most as many others. */
         assert_true(now_open <= open + 2 * QO_TLS_STEPS_MAX);
+        /* Otherwise each client would wait for the first steps of all others, and give up. */
+        assert_true(count_half_open() <= 4 * QO_TLS_STEPS_MAX);
         open = now_open;
     }
     assert_int_equal(answered, CLIENTS);
     assert_true(held_most > CLIENTS / 2);
-    assert_int_equal(node.sessions->handshakes.held, 0);
+    assert_int_equal(count_held(), 0);
     for (uint32_t i = 0; i < CLIENTS; i++) {
         close_client(&clients[i]);
     }

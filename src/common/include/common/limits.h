@@ -420,9 +420,10 @@
 #define QO_CONNECTIONS_SPARE 32u
 /* The time that a spare connection has to send its first bytes. Guessed: a few round trips. */
 #define QO_CONNECTION_SPARE_MS 2000u
-/* Steps of TLS handshakes in one loop iteration; the others wait. Derived: 4 steps of 0.1 to 0.3 ms
- * are too short to delay a heartbeat, and still let 1,000 clients connect in a second. */
+/* Steps of TLS handshakes in one loop iteration, and the time after which it begins no further one.
+ * A handshake takes from a millisecond to many, depending on the key (tests/bench/tls-burst). */
 #define QO_TLS_STEPS_MAX 4u
+#define QO_TLS_STEPS_MS 5u
 /* Certificates of connected clients that a node verifies again in one tick. Derived: as
  * much work as 16 steps of handshakes, and QO_CONNECTIONS_MAX take about 5 s. */
 #define QO_TLS_CHECKS_MAX 16u

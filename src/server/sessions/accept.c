@@ -83,14 +83,9 @@ store_address(struct session *session)
 }
 
 static void
-on_connection(uv_stream_t *listener, int status)
+accept_connection(struct sessions *sessions)
 {
-    struct sessions *sessions = listener->data;
-    if (status != 0) {
-        log_limited(&sessions->refused_log, LOG_WARN, "accept_failed", "why=\"%s\"",
-                    uv_strerror(status));
-        return;
-    }
+    uv_stream_t *listener = (uv_stream_t *)&sessions->listener;
     bool spare = sessions_are_full(sessions);
     if (spare && sessions->spare_count == QO_CONNECTIONS_SPARE) {
         close_oldest_spare(sessions);
@@ -127,6 +122,31 @@ on_connection(uv_stream_t *listener, int status)
     uv_tcp_nodelay(&session->socket, 1);
     uv_tcp_keepalive(&session->socket, 1, 60);
     session_resume_reading(session);
+}
+
+static void
+resume_accepting(uv_idle_t *idle)
+{
+    struct sessions *sessions = idle->data;
+    (void)uv_idle_stop(idle);
+    sessions->listening.accepted = 0;
+    accept_connection(sessions);
+}
+
+/* Before 1.45, libuv accepts until the kernel's queue is empty, which would delay heartbeats. It
+ * pauses as long as a connection is not taken with uv_accept(). */
+static void
+on_connection(uv_stream_t *listener, int status)
+{
+    struct sessions *sessions = listener->data;
+    if (status != 0) {
+        log_limited(&sessions->refused_log, LOG_WARN, "accept_failed", "why=\"%s\"",
+                    uv_strerror(status));
+    } else if (++sessions->listening.accepted < QO_ACCEPTS_MAX) {
+        accept_connection(sessions);
+    } else {
+        (void)uv_idle_start(&sessions->listening.pause, resume_accepting);
+    }
 }
 
 /* Raises the soft limit of open files to the hard one, and returns how many connections this limit
@@ -224,5 +244,7 @@ sessions_listen(struct node *node, const char *address, void (*done)(const char 
     sessions->listener.data = sessions;
     uv_timer_init(&node->loop, &listening->retry);
     listening->retry.data = sessions;
+    uv_idle_init(&node->loop, &listening->pause);
+    listening->pause.data = sessions;
     try_to_listen(&listening->retry);
 }

@@ -80,6 +80,23 @@ continue_handshakes(uv_idle_t *idle)
     }
 }
 
+void
+encrypted_close_abandoned(struct sessions *sessions)
+{
+    for (uint32_t i = 0; i < QO_ACCEPTS_MAX; i++) {
+        struct session *oldest =
+            LIST_ITEM(sessions->handshakes.fresh.last, struct session, held_link);
+        if (oldest == NULL || (oldest->state == SESSION_OPEN && !session_was_reset(oldest))) {
+            return;
+        }
+        struct buf held = take_held(oldest);
+        buf_free(&held);
+        if (oldest->state == SESSION_OPEN) {
+            session_close_now(oldest);
+        }
+    }
+}
+
 static void
 hold_back(struct session *session, struct bytes received)
 {

@@ -41,6 +41,10 @@ struct buf *encrypted_output(struct session *session, bool last);
 /* Returns whether the handshake has taken too long. */
 bool encrypted_is_overdue(const struct session *session, int64_t now_us);
 
+/* Closes the oldest waiting handshakes whose clients have reset their connections. Their next
+ * attempts would otherwise fill the node's limit of connections. Called on every tick. */
+void encrypted_close_abandoned(struct sessions *sessions);
+
 /* Closes the sessions whose client certificate has expired, or whose authority is no longer
  * trusted. Verifies at most QO_TLS_CHECKS_MAX certificates; the next call continues. */
 void encrypted_close_untrusted(struct sessions *sessions);

@@ -448,6 +448,7 @@ sessions_expire(struct node *node, int64_t now_us)
 {
     struct sessions *sessions = node->sessions;
     encrypted_close_untrusted(sessions);
+    encrypted_close_abandoned(sessions);
     buffers_tick(sessions, now_us);
     for (uint32_t i = 0; i < sessions->slots_used; i++) {
         struct session *session = sessions->slots[i];

@@ -101,7 +101,9 @@ struct listening {
     struct sockaddr_storage where;
     void (*done)(const char *address);
     uv_timer_t retry;
-    int64_t until_us; /* When to give up; 0 if the port was free at once. */
+    int64_t until_us;  /* When to give up; 0 if the port was free at once. */
+    uint32_t accepted; /* Connections since the last pause. */
+    uv_idle_t pause;   /* Active while a connection waits for the next loop iteration. */
 };
 
 /* Limits the TLS handshakes in each loop iteration (encrypted.h). */

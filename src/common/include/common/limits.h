@@ -420,6 +420,8 @@
 #define QO_CONNECTIONS_SPARE 32u
 /* The time that a spare connection has to send its first bytes. Guessed: a few round trips. */
 #define QO_CONNECTION_SPARE_MS 2000u
+/* Connections that one loop iteration accepts, and waiting handshakes that one tick closes. */
+#define QO_ACCEPTS_MAX 64u
 /* Steps of TLS handshakes in one loop iteration, and the time after which it begins no further one.
  * A handshake takes from a millisecond to many, depending on the key (tests/bench/tls-burst). */
 #define QO_TLS_STEPS_MAX 4u

@@ -79,7 +79,8 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "{{ $value | printf \"%.1f\" }} writes a second fail because of a missing leader, a timeout or overload"
+          summary: "{{ $value | printf \"%.1f\" }} writes a second fail because of changes of the leader, a timeout or overload"
+          description: "Group quorder_requests_total by code. For `overloaded`, check the free disk space, then reduce the load. For the other codes, look for slow disks."
 
       # Names the client whose requests take the most time. A full disk also causes `overloaded`.
       - alert: QuorderClientOverloads
@@ -168,7 +169,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The free disk space of {{ $labels.instance }} is below the reserve"
-          description: "Other members lead, so writes continue. If they run out of space too, writes are rejected."
+          description: "Writes continue only while another voter has room and leads. Otherwise follow docs/operate/runbooks/full-disk.md."
 
       - alert: QuorderDiskFills
         expr: quorder_disk_free_bytes < 0.15 * quorder_disk_size_bytes

@@ -5,6 +5,8 @@ global:
 scrape_configs:
   - job_name: quorder
     scrape_interval: 5s
+    # With access control, the nodes need the token of any principal.
+    #authorization: {credentials_file: /etc/prometheus/quorder.token}
     static_configs:
       - targets: [10.0.0.1:7401, 10.0.0.2:7401, 10.0.0.3:7401]
 

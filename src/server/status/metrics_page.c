@@ -403,7 +403,7 @@ sample_certificate_expiry(const struct metrics_sources *r)
     X("consumer_stopped", "gauge", "1 while a consumer is stopped.",                               \
       sample_consumers(r, CONSUMER_GAUGE_STOPPED))                                                 \
     X("timers_due", "gauge",                                                                       \
-      "Expired timeouts that are not executed yet, at most 256. Leader only.",                     \
+      "Timeouts that the leader has proposed and not executed, at most 256. 0 during a pause.",    \
       sample_integer(r, r->counts->timers_due))                                                    \
     X("timer_lateness_seconds", "histogram",                                                       \
       "Time from an order's deadline to the event of its timeout. Leader only.",                   \

@@ -179,7 +179,10 @@ print_problem(struct ctl *ctl, const struct qo_failure *failure)
     } else if (is_out_of_disk(failure) && strstr(failure->message, "clean") != NULL) {
         fprintf(stderr, "quorderctl: overloaded: %s\n", failure->message);
     } else if (is_out_of_disk(failure)) {
-        fprintf(stderr, "quorderctl: overloaded: the free disk space is below the reserve.\n");
+        fprintf(
+            stderr,
+            "quorderctl: overloaded: the free disk space is below the "
+            "reserve.\ndocs/operate/runbooks/full-disk.md lists the commands that still work.\n");
     } else if (failure->code == QO_CODE_UNREACHABLE && ctl->node == NULL &&
                ctl->endpoints.count > 1) {
         fprintf(stderr, "quorderctl: unreachable: none of %u nodes answers. Last error: %s\n",

@@ -39,6 +39,8 @@ run_timeouts_pause(struct ctl *ctl)
 int
 run_timeouts_resume(struct ctl *ctl)
 {
-    return change_pause(ctl, "timeouts.resume", "The timeouts have resumed; overdue ones fire now.",
+    return change_pause(ctl, "timeouts.resume",
+                        "The timeouts have resumed. Overdue ones fire now, or after the delay that "
+                        "follows an outage.",
                         "The timeouts are not paused; nothing has changed.");
 }

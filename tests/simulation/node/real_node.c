@@ -60,7 +60,9 @@ run_job(void *context)
 {
     struct store *store = real_node_of(member_running())->store;
     struct store_view *view = store_view_begin(store);
-    reading_run(context, store, view);
+    if (!((struct read_job *)context)->is_abandoned) {
+        reading_run(context, store, view);
+    }
     store_view_end(view);
     member_skip_turn();
     event_plan(reader_delay_us(), member_running(), finish_job, context);
@@ -79,6 +81,13 @@ readers_submit(struct node *node, struct read_job *job)
 {
     QO_PRE(job->done != NULL);
     event_plan(reader_delay_us(), node->identity->node_id, run_job, job);
+}
+
+void
+readers_abandon(struct node *node, struct read_job *job)
+{
+    (void)node;
+    job->is_abandoned = true;
 }
 
 /* -- Pools ------------------------------------------------------------------------------------- */

@@ -29,6 +29,8 @@ RARE_KEYS.add("Event.shortened")
 # These need a setting or a tool: see leads_last_test.py and versions_test.py in tests/system/members.
 RARE_KEYS |= {"member.leads_last", "ClientConnection.version", "Status.older_tools", "tool.name",
               "tool.version", "tool.address"}
+# This key needs a backlog: see tests/system/orders/lag_test.py.
+RARE_KEYS.add("Consumer.lag_incomplete")
 # This key needs a pause: see tests/system/orders/outage_test.py.
 RARE_KEYS.add("Status.timeouts_paused")
 # This error needs a log that is long enough to be truncated.

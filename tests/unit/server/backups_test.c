@@ -14,6 +14,7 @@
 
 #include "backup/backups.h"
 #include "requests/handler.h"
+#include "requests/metrics.h"
 #include "wire/response.h"
 
 enum { FIRST = 11, SECOND = 12, MINUTE_MS = 60000 };
@@ -156,6 +157,8 @@ open_store(void **state)
     }
     test.node.store = test.world->store;
     test.node.view = &test.view;
+    static struct metrics metrics;
+    test.node.metrics = &metrics;
     test.backups = test.node.backups = backups_open(&test.node);
     return 0;
 }

@@ -167,10 +167,11 @@ long_scans_delay_neither_lookups_nor_short_scans(void **state)
 
     /* These connections are now known for long scans. A new one may start one scan as a short one.
      */
-    static struct request newcomer = {.method = WIRE_ORDER_COUNT, .core.connection = 102};
+    static struct request newcomer[COUNTS];
     for (uint32_t i = 0; i < COUNTS; i++) {
         submit_for(&counts[i], read_slowly);
-        submit_for(&newcomer, read_slowly);
+        newcomer[i] = (struct request){.method = WIRE_ORDER_COUNT, .core.connection = 102};
+        submit_for(&newcomer[i], read_slowly);
     }
     /* A reader must not have taken the list together with the newcomer's first count. */
     while (atomic_load(&slow_begun) < COUNTS + QO_READERS + 1) {

@@ -130,9 +130,9 @@ class Plain(market.MarketTest):
                 return True
             return sockets[-1].status == 503
 
-        self.assertTrue(any(is_rejected() for _ in range(96)))
+        # An upgrade briefly holds further files, so a single rejection can precede the lasting limit.
+        self.assertTrue(any(all(is_rejected() for _ in range(4)) for _ in range(96)))
         self.assertGreater(len(sockets), 96 / 3, "a WebSocket needs only one file")
-        self.assertTrue(all(is_rejected() for _ in range(3)))
         self.assertEqual(small.log.read_text().count("limit of 192 open files; raise it"), 1)
         self.assertEqual(small.ask_monitor("/metrics").status, 200)
         self.market.create("n-1", customer="n-0")

@@ -102,6 +102,7 @@ static const struct field machine_fields[] = {
     F("version", NATURAL, version),
     F("checksum", TEXT, checksum),
     F("source", TEXT, source),
+    FIELD_OR_NONE(wire_machine, "events", FIELD_OBJECT, events),
 };
 #undef F
 #define F(key, kind, member) FIELD(wire_machine_version, key, FIELD_##kind, member)

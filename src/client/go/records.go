@@ -280,6 +280,8 @@ type Machine struct {
 	Checksum string `json:"checksum"`
 	// Only from `machine.get`. The definition, in YAML.
 	Source string `json:"source,omitempty"`
+	// Only from `machine.get`. The names of its events, sorted. Nodes before 0.5.0 omit this key.
+	Events []string `json:"events,omitempty"`
 	// Only from `machine.put`. False if there was nothing to change.
 	Changed bool `json:"changed,omitempty"`
 	// Only from `machine.put`. Valid parts of the definition that may be mistakes.

@@ -3,6 +3,16 @@
 #include "machine/machine.h"
 #include "requests/handler.h"
 #include "requests/reading.h"
+#include "wire/writer.h"
+
+static void
+put_event_names(struct buf *out, const struct machine *machine)
+{
+    wire_put_array(out, machine_event_count(machine));
+    for (uint16_t i = 0; i < machine_event_count(machine); i++) {
+        wire_put_text(out, machine_event_name(machine, i));
+    }
+}
 
 static void
 read_machine_get(struct reading *reading)
@@ -18,14 +28,18 @@ read_machine_get(struct reading *reading)
         reading_fail_not_found(reading, known ? "version" : "machine");
         return;
     }
+    struct buf events = {0};
+    put_event_names(&events, definition->machine);
     const struct wire_machine machine = {
         .machine = machine_name(definition->machine),
         .version = machine_version(definition->machine),
         .checksum = bytes_text(machine_checksum(definition->machine)),
         .source = definition->source,
+        .events = buf_bytes(&events),
     };
     wire_put_result(reading->out, wire->msgid);
     wire_put_machine(reading->out, &machine);
+    buf_free(&events);
 }
 
 /* Appends a machine with its versions in ascending order. No sorting is needed, because definitions

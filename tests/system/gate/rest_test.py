@@ -383,6 +383,7 @@ events:
         machine = self.gate.ask("GET", "/machines/order").json
         self.assertEqual(machine["source"], (gate.MACHINES / "order.yaml").read_text())
         ways = {(w["from"], w["event"]): w for w in machine["outline"]["ways"]}
+        self.assertEqual(machine["events"], sorted({event for _, event in ways}))
         self.assertEqual(ways["CREATED", "pay"]["requires"], ["payment_id"])
         self.assertEqual(ways["CREATED", "expire"]["after"], "30m")
         wrong = machine["source"].replace("initial: CREATED", "initial: NOWHERE")

@@ -149,10 +149,12 @@ class Machine(Record):
     version: int  # The version of the machine.
     checksum: str  # The checksum of the definition, in hex.
     source: str  # Only from `machine.get`. The definition, in YAML.
+    # Only from `machine.get`. The names of its events, sorted. Nodes before 0.5.0 omit this key.
+    events: Optional[List[str]]
     changed: bool  # Only from `machine.put`. False if there was nothing to change.
     # Only from `machine.put`. Valid parts of the definition that may be mistakes. Keys: line, column, why.
     warnings: Optional[List[Dict[str, Any]]]
-    may_lack = frozenset({"warnings"})
+    may_lack = frozenset({"events", "warnings"})
 
 
 class Status(Record):

@@ -309,7 +309,7 @@ struct wire_log {
 };
 
 /* One version of a machine: the result of machine.get or machine.put. Only machine.get has
- * `source`. */
+ * `source` and `events`. */
 struct wire_machine {
     struct bytes machine;
     uint64_t version;
@@ -317,6 +317,7 @@ struct wire_machine {
     bool changed;
     struct bytes warnings; /* An encoded list. If BYTES_NONE, the key is omitted. */
     struct bytes source;
+    struct bytes events; /* An encoded list of names. BYTES_NONE from nodes before 0.5.0. */
 };
 
 struct wire_machine_version {

@@ -4,6 +4,7 @@ package io.quorder;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * The result of {@code machine.get} or {@code machine.put}.
@@ -15,6 +16,8 @@ import java.util.Map;
  * @param changed Only from {@code machine.put}. False if there was nothing to change.
  * @param warnings Only from {@code machine.put}. Valid parts of the definition that may be
  *     mistakes. Keys: {@code line}, {@code column}, {@code why}.
+ * @param events Only from {@code machine.get}. The names of its events, sorted. Nodes before 0.5.0
+ *     omit this key.
  */
 public record Machine(
     String machine,
@@ -22,7 +25,19 @@ public record Machine(
     String checksum,
     String source,
     boolean changed,
-    List<Map<String, Object>> warnings) {
+    List<Map<String, Object>> warnings,
+    List<String> events) {
+  /** Creates a record without {@code events} and later components. */
+  public Machine(
+      String machine,
+      long version,
+      String checksum,
+      String source,
+      boolean changed,
+      List<Map<String, Object>> warnings) {
+    this(machine, version, checksum, source, changed, warnings, List.of());
+  }
+
   static Machine of(Fields from) {
     return new Machine(
         from.string("machine"),
@@ -30,6 +45,24 @@ public record Machine(
         from.string("checksum"),
         from.string("source"),
         from.bool("changed"),
-        from.maps("warnings"));
+        from.maps("warnings"),
+        from.strings("events"));
+  }
+
+  /** Ignores {@code events} and later components. */
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof Machine that
+        && Objects.equals(machine, that.machine)
+        && Objects.equals(version, that.version)
+        && Objects.equals(checksum, that.checksum)
+        && Objects.equals(source, that.source)
+        && Objects.equals(changed, that.changed)
+        && Objects.equals(warnings, that.warnings);
+  }
+
+  @Override
+  public int hashCode() {
+    return Objects.hash(machine, version, checksum, source, changed, warnings);
   }
 }

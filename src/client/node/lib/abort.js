@@ -2,6 +2,9 @@
 // listeners, and adding a listener takes longer with each one that the signal already has.
 'use strict';
 
+const { TIMER } = require('./limits.js');
+const { clearTimeout, setTimeout } = require('./system.js');
+
 /** @type {WeakMap<AbortSignal, Set<() => void>>} */
 const callbacks = new WeakMap();
 
@@ -28,4 +31,23 @@ function onAbort(signal, callback) {
   };
 }
 
-module.exports = { onAbort };
+/**
+ * Waits for `ms`, or until the signal is aborted.
+ * @param {number} ms
+ * @param {AbortSignal} signal
+ * @returns {Promise<void>}
+ */
+function pauseUnlessAborted(ms, signal) {
+  return new Promise((resolve) => {
+    const end = () => {
+      clearTimeout(timer);
+      ignoreAbort();
+      resolve();
+    };
+    const timer = setTimeout(end, Math.min(ms, TIMER));
+    const ignoreAbort = onAbort(signal, end);
+    if (signal.aborted) end();
+  });
+}
+
+module.exports = { onAbort, pauseUnlessAborted };

@@ -24,6 +24,7 @@ const { fromWire, Message } = require('./values.js');
  * @property {boolean} [isIdempotent] a repeat succeeds and changes nothing more, so it needs no id
  * @property {boolean} [isOwn] a call of a feed or a worker, to which `callsMax` and `bytesMax` do not apply
  * @property {string} [node] "host:port": send to this node only
+ * @property {number} [epoch] send only to nodes of this epoch; after a restore, end with VersionConflict
  * @property {number} timeoutMs for one copy
  * @property {number} deadlineMs for the call
  * @property {number} [waitMs] how long the node may wait before it answers

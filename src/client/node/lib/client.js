@@ -11,6 +11,7 @@ const { kindOf, paramsOf } = require('./methods.js');
 const { addressesOf, checkNode, checkOptions, checkRange, settingsOf } = require('./options.js');
 const { monotonic, pause } = require('./system.js');
 const { fromWire, toParams } = require('./values.js');
+const { QueueWorker } = require('./work.js');
 
 const INDEX_PAUSE_MS = 100; // Between two requests for a page whose index is being built.
 
@@ -83,7 +84,7 @@ class Client {
    * @param {string} method
    * @param {object} params
    * @param {import('../index.js').CallOptions} options may also contain parameters of `method`
-   * @param {Pick<import('./call.js').Frame, 'accept' | 'isOwn'>} [own] further settings, for the client's own use
+   * @param {Pick<import('./call.js').Frame, 'accept' | 'epoch' | 'isOwn'>} [own] for the client's own use
    * @returns {Promise<any>}
    */
   async #call(method, params, options, own) {
@@ -205,6 +206,12 @@ class Client {
   /** @type {import('../index.js').Client['take']} */
   async take(machine, state, event, attributes, options = {}) {
     return (await this.#call('order.take', { machine, state, event, attributes }, options)).orders;
+  }
+
+  /** @type {import('../index.js').Client['work']} */
+  async work(machine, state, event, handler, options = {}) {
+    const queue = { machine, state, event };
+    await new QueueWorker(this.#cluster, this.#call.bind(this), queue, handler, options).run();
   }
 
   /** @type {import('../index.js').Client['listRefusals']} */

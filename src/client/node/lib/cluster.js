@@ -3,7 +3,7 @@
 'use strict';
 
 const { ClusterId } = require('./cluster-id.js');
-const { Closed, LocalOverloaded, WrongCluster } = require('./errors.js');
+const { Closed, LocalOverloaded, VersionConflict, WrongCluster } = require('./errors.js');
 const { LateCopies } = require('./late.js');
 const { LEADERLESS, NODES, SUSPECT, TICK } = require('./limits.js');
 const { Node, parseAddress } = require('./node.js');
@@ -29,6 +29,7 @@ class Cluster {
   #leaderlessSince = Infinity; // Since this time, calls have been waiting and no node has named a leader.
   #lacksLeader = false; // The missing leader was logged.
   isClosed = false;
+  closing = new AbortController(); // Aborted by close().
   feeds = 0; // The number of open feeds.
   #tickedAt = monotonic();
   #skipped = false;
@@ -244,6 +245,10 @@ class Cluster {
           call.interrupt(() => new WrongCluster(why));
           continue;
         }
+        if ((call.frame.epoch ?? node.epoch) !== node.epoch) {
+          call.interrupt(() => new VersionConflict('The cluster has been restored.'));
+          continue;
+        }
         if (!node.hasRoom()) break;
         queue.delete(call);
         node.sendCopy(call);
@@ -278,6 +283,7 @@ class Cluster {
     const closed = () => new Closed('The client was closed before the answer came.');
     for (const call of [...this.#calls]) call.interrupt(closed);
     for (const node of this.#nodes.values()) node.lose('the client was closed');
+    this.closing.abort();
   }
 }
 

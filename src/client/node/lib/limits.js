@@ -57,3 +57,13 @@ exports.BATCH_TIME = 1_000;
 exports.ERROR_BYTES = 256; // The longest error message that is reported for a failed event.
 /** The events of a lease, unless the consumer's `concurrency` needs more. */
 exports.LEASE_EVENTS = 100;
+
+// The shutdown of work() waits for its open take, so these two times are short.
+exports.TAKE_WAIT = 2_000; // How long one order.take waits on the node if there are no orders.
+exports.TAKE_DEADLINE = 10_000; // How long it waits for the cluster.
+exports.BUSY_TAKE_WAIT = 500; // The shortest such wait while jobs run, so that a short `waitMs` cannot spin.
+exports.SLOT_PAUSE = { min: 1_000, max: 60_000 }; // After a failed job. It doubles until the slot succeeds.
+exports.HEARTBEAT_MIN = 100; // The shortest time between two heartbeats of a job.
+exports.LEASE_CHECK = 3_000; // If the read at an order's deadline takes longer, the lease is lost.
+exports.OVERDUE_CHECK = { min: 100, max: 1_000 }; // Between two reads of an order whose timeout is overdue.
+exports.TIMER = 2 ** 31 - 1; // Node.js fires a longer timer at once.

@@ -63,8 +63,10 @@ const OPTIONS = {
   'keep.status': [...CALL, 'machine', 'keep'],
   'machine.get': [...CALL, 'version'],
   hello: [...CALL, 'token'],
+  // These are methods of the client only.
   call: CALL,
-  consume: ['waitMs', 'limit', 'actor', 'signal'], // These two are methods of the client only.
+  consume: ['waitMs', 'limit', 'actor', 'signal'],
+  work: ['done', 'failed', 'heartbeat', 'concurrency', 'match', 'attributes', 'actor', 'waitMs', 'signal'],
 };
 
 /** @param {string} key */

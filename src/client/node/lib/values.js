@@ -278,4 +278,14 @@ function copyOperations(operations) {
   return /** @type {object[]} */ (toWire(operations.map(toParams), 'operations', 1));
 }
 
-module.exports = { copyOperations, decodeMessage, encodeNotification, fromWire, isDate, Message, toParams };
+/**
+ * Copies parameters that are sent later or repeatedly, because the program may reuse its objects.
+ * @param {object} params
+ */
+function copyParams(params) {
+  return /** @type {Record<string, any>} */ (toWire(toParams(params), '', 0));
+}
+
+module.exports = {
+  copyOperations, copyParams, decodeMessage, encodeNotification, fromWire, isDate, Message, toParams,
+};

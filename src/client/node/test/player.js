@@ -57,7 +57,21 @@ async function collect(items, count = Infinity) {
   return all;
 }
 
-/** @type {Record<string, (question: any) => Promise<object>>} */
+/**
+ * @typedef {import('quorder').Job} Job
+ * @typedef {{ job: Job, resolve: (attributes: any) => void, reject: (error: Error) => void }} Blocked
+ * @type {Map<string, { jobs: Blocked[], stop: AbortController }>}
+ */
+const workers = new Map();
+
+/** @param {string} name */
+function workerOf(name) {
+  const worker = workers.get(name) ?? { jobs: [], stop: new AbortController() };
+  workers.set(name, worker);
+  return worker;
+}
+
+/** @type {Record<string, (question: any) => object | Promise<object>>} */
 const actions = {
   create: ({ id, machine, attributes, ...options }) => client.create(id, machine, attributes, options),
   send: ({ id, event, attributes, ...options }) => client.send(id, event, attributes, options),
@@ -100,12 +114,34 @@ const actions = {
     await client.consume(name, handle, options);
     return { seqs };
   },
+  async work({ worker, machine, state, event, ...options }) {
+    const { jobs, stop } = workerOf(worker);
+    /** @type {import('quorder').JobHandler} */
+    const block = (job) => new Promise((resolve, reject) => jobs.push({ job, resolve, reject }));
+    await client.work(machine, state, event, block, { ...options, signal: stop.signal });
+    return {};
+  },
+  jobs: ({ worker }) => ({
+    jobs: workerOf(worker).jobs.map(({ job }) => ({ ...job.order, lost: job.signal.aborted })),
+  }),
+  job_send: ({ worker, job, event, attributes, ...options }) =>
+    workerOf(worker).jobs[job].job.send(event, attributes, options),
+  job_end({ worker, job, attributes, error }) {
+    const { resolve, reject } = workerOf(worker).jobs[job];
+    if (error === undefined) resolve(attributes);
+    else reject(new Error(error));
+    return {};
+  },
+  stop({ worker }) {
+    workerOf(worker).stop.abort();
+    return {};
+  },
 };
 
 /** @param {any} question */
 async function answer({ n, do: what, call_ms: deadlineMs, ...question }) {
   const options = deadlineMs === undefined ? {} : { deadlineMs };
-  const told = await actions[what]({ ...ownKeys(question), ...options }).then(
+  const told = await Promise.resolve(actions[what]({ ...ownKeys(question), ...options })).then(
     (result) => ({ outcome: 'ok', ...protocolKeys(result) }),
     failure,
   );

@@ -1,0 +1,241 @@
+// Works on a queue: takes an order for each free slot, calls the handler, and sends the event for its result.
+// lease.js ensures that a job changes its order only while it holds the lease.
+'use strict';
+
+const { onAbort, pauseUnlessAborted } = require('./abort.js');
+const { BadRequest, Closed } = require('./errors.js');
+const { describe, textOf } = require('./failures.js');
+const { Lease } = require('./lease.js');
+const { BUSY_TAKE_WAIT, SLOT_PAUSE, TAKE_DEADLINE, TAKE_WAIT } = require('./limits.js');
+const { Link } = require('./link.js');
+const { checkOptions, checkRange } = require('./options.js');
+const { monotonic } = require('./system.js');
+const { copyParams } = require('./values.js');
+
+const EVENT_OPTIONS = /** @type {const} */ (['done', 'failed', 'heartbeat']);
+
+/** @param {any} error */
+function reasonOf(error) {
+  try {
+    return describe(error.message || error);
+  } catch {
+    return describe(error); // A handler can throw any value, such as null.
+  }
+}
+
+/**
+ * @param {unknown} handler
+ * @param {object} given
+ * @returns {import('../index.js').WorkOptions}
+ */
+function checkArguments(handler, given) {
+  const options = checkOptions('work', given);
+  if (typeof handler !== 'function') {
+    throw new BadRequest('The handler must be a function.', { field: 'handler' });
+  }
+  checkRange('concurrency', options.concurrency ?? 1, Number.MAX_SAFE_INTEGER);
+  if (options.waitMs !== undefined && !(typeof options.waitMs === 'number' && options.waitMs >= 0)) {
+    throw new BadRequest('`waitMs` must be a number of at least 0.', { field: 'wait_ms' });
+  }
+  for (const field of EVENT_OPTIONS) {
+    options[field] ??= undefined;
+    if (options[field] !== undefined && typeof options[field] !== 'string') {
+      throw new BadRequest(`\`${field}\` must be the name of an event.`, { field });
+    }
+  }
+  return options;
+}
+
+/** One call of work(). */
+class QueueWorker {
+  #cluster;
+  #link;
+  #handler;
+  #options;
+  #takeParams;
+  #stop = new AbortController(); // Ends the takes and the pauses, but not the jobs.
+  /** @type {Set<Promise<void>>} The slots that have a job or a pause. */
+  #busy = new Set();
+  /** @type {number[]} For each free slot whose last job has failed, its consecutive failures. */
+  #failures = [];
+  /** @type {Set<Lease>} */
+  #leases = new Set();
+  #idleSince = monotonic();
+  #wake = () => {}; // Ends the wait for a free slot.
+
+  /**
+   * @param {import('./cluster.js').Cluster} cluster
+   * @param {import('./link.js').CallOnce} call
+   * @param {{ machine: string, state: string, event: string }} queue
+   * @param {import('../index.js').JobHandler} handler
+   * @param {import('../index.js').WorkOptions} options
+   */
+  constructor(cluster, call, queue, handler, options) {
+    this.#cluster = cluster;
+    this.#handler = handler;
+    this.#options = checkArguments(handler, options);
+    const { match, attributes, actor } = this.#options;
+    this.#takeParams = copyParams({ ...queue, match, attributes, actor });
+    this.#link = new Link(cluster, call, `${queue.machine} in ${queue.state}`);
+  }
+
+  async run() {
+    const { signal } = this.#options;
+    if (signal?.aborted) return;
+    const listeners = [onAbort(signal, () => this.#stop.abort())];
+    /** @type {Promise<never>} */
+    const closed = new Promise((_, reject) => {
+      listeners.push(onAbort(this.#cluster.closing.signal, () => this.#abandon(reject)));
+    });
+    try {
+      await Promise.race([this.#work().finally(() => this.#finish()), closed]);
+    } finally {
+      for (const ignoreAbort of listeners) ignoreAbort();
+    }
+  }
+
+  /**
+   * Ends the worker without waiting for its handlers, because their results can no longer be sent.
+   * @param {(error: Error) => void} reject
+   */
+  #abandon(reject) {
+    const isComplete = this.#options.signal?.aborted && this.#leases.size === 0;
+    if (!isComplete) reject(new Closed('The client was closed.'));
+    this.#stop.abort();
+    for (const lease of this.#leases) lease.lose('the client was closed');
+  }
+
+  async #finish() {
+    this.#stop.abort();
+    await Promise.all(this.#busy);
+  }
+
+  async #work() {
+    const { signal } = this.#stop;
+    try {
+      await this.#checkEvents();
+      while (!signal.aborted) {
+        if (this.#busy.size >= (this.#options.concurrency ?? 1)) {
+          await new Promise((resolve) => (this.#wake = () => resolve(undefined)));
+          continue;
+        }
+        // A job that ends during the take may return its order to the queue, so another take must follow.
+        const wasIdle = this.#busy.size === 0;
+        if (!(await this.#take()) && wasIdle && this.#waitLeft() === 0) return;
+      }
+    } catch (error) {
+      if (!signal.aborted || !(error instanceof Closed || this.#link.isOutage(error))) throw error;
+    }
+  }
+
+  /** Returns the time until `waitMs` is over. It counts only while no slot is busy. */
+  #waitLeft() {
+    const { waitMs = Infinity } = this.#options;
+    if (this.#busy.size > 0) return Math.max(waitMs, BUSY_TAKE_WAIT);
+    return Math.max(0, this.#idleSince + waitMs - monotonic());
+  }
+
+  /**
+   * Repeats a call during an outage, until the shutdown or the end of `waitMs`.
+   * @param {string} method
+   * @param {Record<string, any>} params
+   * @param {Pick<import('./call.js').Frame, 'accept' | 'signal'>} settings
+   */
+  #call(method, params, settings) {
+    const deadlineMs = Math.min(TAKE_DEADLINE, this.#cluster.options.deadlineMs + (params.wait_ms ?? 0));
+    const isOver = () => this.#stop.signal.aborted || this.#waitLeft() === 0;
+    return this.#link.call(method, params, { ...settings, deadlineMs }, isOver);
+  }
+
+  /** Rejects an event that no version of the machine has. This also proves the right `read`. */
+  async #checkEvents() {
+    const { machine } = this.#takeParams;
+    const settings = { signal: this.#stop.signal };
+    let unknown = EVENT_OPTIONS.filter((field) => this.#options[field] !== undefined);
+    const consult = async (/** @type {number | undefined} */ version) => {
+      const { events } = await this.#call('machine.get', { machine, version }, settings);
+      // Nodes before 0.5.0 do not list the events.
+      unknown = unknown.filter((field) => events && !events.includes(this.#options[field]));
+    };
+    await consult(undefined);
+    if (unknown.length === 0) return;
+    /** @type {import('../index.js').Machines} */
+    const { machines } = await this.#call('machine.list', {}, settings);
+    for (const { version } of machines.find((one) => one.machine === machine)?.versions.reverse() ?? []) {
+      await consult(version);
+      if (unknown.length === 0) return;
+    }
+    const [field] = unknown;
+    const name = this.#options[field];
+    const message = `The machine \`${machine}\` has no event \`${name}\`; correct the option \`${field}\`.`;
+    throw new BadRequest(message, { field, outcome: 'refused' });
+  }
+
+  /** Takes an order, and starts its job. Returns false if there was none. */
+  async #take() {
+    let epoch = 0;
+    const params = { ...this.#takeParams, wait_ms: Math.ceil(Math.min(TAKE_WAIT, this.#waitLeft())) };
+    // The shutdown does not abort this call, because the cluster may already have taken an order.
+    const { orders } = await this.#call('order.take', params, { accept: (node) => (epoch = node.epoch) });
+    if (orders.length === 0) return false;
+    const slot = this.#occupy(orders[0], epoch).finally(() => {
+      this.#busy.delete(slot);
+      this.#idleSince = monotonic();
+      this.#wake();
+    });
+    this.#busy.add(slot);
+    return true;
+  }
+
+  /**
+   * Runs a job in a free slot, and pauses after a failure.
+   * @param {import('../index.js').Order} order
+   * @param {number} epoch
+   */
+  async #occupy(order, epoch) {
+    if (this.#cluster.isClosed) return;
+    let failures = this.#failures.pop() ?? 0;
+    const lease = new Lease(this.#link, order, epoch, this.#options);
+    this.#leases.add(lease);
+    const hasSucceeded = await this.#runJob(order, lease);
+    await lease.settle();
+    lease.end();
+    this.#leases.delete(lease);
+    if (!lease.signal.aborted) {
+      if (hasSucceeded) return;
+      await pauseUnlessAborted(Math.min(SLOT_PAUSE.min * 2 ** failures, SLOT_PAUSE.max), this.#stop.signal);
+      failures += 1;
+    }
+    if (failures > 0) this.#failures.push(failures);
+  }
+
+  /**
+   * Calls the handler, and sends `done` or `failed`. Returns false after a failure.
+   * @param {import('../index.js').Order} order
+   * @param {Lease} lease
+   */
+  async #runJob(order, lease) {
+    const { id } = order;
+    const { done, failed } = this.#options;
+    try {
+      const result = await this.#handler({ order, signal: lease.signal, send: lease.send });
+      if (done === undefined || !lease.isHeld) return true;
+      const { attributes } = copyParams({ attributes: result ?? undefined });
+      await lease.settle();
+      if (lease.isHeld) await lease.send(done, attributes);
+      return true;
+    } catch (error) {
+      if (!lease.signal.aborted || error !== lease.signal.reason) {
+        this.#link.warn(`the job of order ${id} has failed: ${textOf(error)}`);
+      }
+      await lease.settle();
+      if (failed === undefined || !lease.isHeld) return false;
+      await lease.send(failed, undefined, { reason: reasonOf(error) }).catch((refusal) => {
+        if (lease.isHeld) this.#link.warn(`order ${id} has refused \`${failed}\`: ${textOf(refusal)}`);
+      });
+      return false;
+    }
+  }
+}
+
+module.exports = { QueueWorker };

@@ -27,6 +27,17 @@ export default tseslint.config(
     },
   },
   {
+    files: ['browser.js'],
+    languageOptions: {
+      parserOptions: { projectService: false, project: 'tsconfig.browser.json' },
+      // The module needs only these, so that it also runs in workers and in apps without a DOM.
+      globals: Object.fromEntries(
+        ['AbortController', 'WebSocket', 'clearTimeout', 'crypto', 'fetch', 'setTimeout'].map((name) => [name, false]),
+      ),
+    },
+    rules: { 'no-undef': 'error' },
+  },
+  {
     files: ['lib/*.js'],
     rules: {
       // Tests of services replace these with fakes: see lib/system.js.

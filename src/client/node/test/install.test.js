@@ -71,9 +71,15 @@ async function checkTypes(project) {
     new Client(7401);`;
   const files = ['required.cts', 'imported.mts'];
   for (const name of files) await writeFile(join(project, name), program);
+  const page = `import { owner, type Order } from 'quorder/browser';
+    const me = owner('https://api.shop.example', async ({ refresh }) => String(refresh));
+    export const order: Promise<Order<{ address: string }>> = me.get('o-1');
+    // @ts-expect-error
+    me.orders({ machine: 'order' }, ({ orders }) => orders.length);`;
+  await writeFile(join(project, 'page.mts'), page);
   const modules = join(root, 'src/client/node/node_modules');
   const options = ['--strict', '--noEmit', '--module', 'node16', '--target', 'es2022', '--skipDefaultLibCheck'];
-  await run(process.execPath, [join(modules, 'typescript/bin/tsc'), ...options, ...files], { cwd: project });
+  await run(process.execPath, [join(modules, 'typescript/bin/tsc'), ...options, ...files, 'page.mts'], { cwd: project });
 }
 
 test('npm installs it from a folder and from a git address', async (t) => {
@@ -104,6 +110,7 @@ test('npm installs it from a folder and from a git address', async (t) => {
       assert.equal(stdout, 'paid, at version 2\nis PAID now and accepts cancel, correct, ship\n', time);
     }
     await run(process.execPath, [...withoutEsm, '-e', 'require("quorder/testing")'], { cwd: project });
+    await run(process.execPath, ['--input-type=module', '-e', 'import { owner } from "quorder/browser"'], { cwd: project });
   }
   await checkTypes(join(place, 'copied'));
   await checkCopiedExamples(join(place, 'copied'), cluster.addresses.join());

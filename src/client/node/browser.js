@@ -1,0 +1,490 @@
+// `quorder/browser`: live orders and stock from a gateway for owners. browser.d.ts describes the API.
+// A page loads this file directly, so it imports nothing. It measures time only with timers, because the
+// user can change the clock.
+
+/** @import * as api from './browser.js' */
+
+const REQUEST_MS = 15_000; // For the JWT and the answer, or for the first message of a connection.
+const SILENCE_MS = 25_000; // An idle connection gets a message every 10 s while the cluster answers.
+const SEND_MS = 30_000; // After this time, send() starts no further attempt.
+const FIRST_PAUSE_MS = 500;
+const PAUSE_MS_MAX = 10_000;
+const RETRY_AFTER_MS_MAX = 3_600_000; // A timer with a huge delay would fire at once.
+const LIST_MS = 500; // Between the starts of two lists. An owner has 600 requests a minute.
+const PAGE_MS = 200; // Each further page of a list delays the next list by this time.
+const PAGE_ORDERS_MAX = 1000;
+const DEFAULT_LIMIT = 100;
+const STOCK_NAMES_MAX = 256;
+const CLOSE_UNAUTHORIZED = 4401;
+
+export class QuorderError extends Error {
+  /** @param {string} message @param {Partial<api.QuorderError>} details */
+  constructor(message, details) {
+    super(message);
+    this.name = 'QuorderError';
+    this.code = 'unreachable';
+    this.outcome = 'failed';
+    Object.assign(this, details);
+  }
+}
+
+// -- Time -------------------------------------------------------------------------------------------------
+
+/** Resolves after `ms`, or as soon as `signal` is aborted. @param {number} ms @param {AbortSignal} [signal] */
+function sleep(ms, signal) {
+  return new Promise((resolve) => {
+    const end = () => {
+      clearTimeout(timer);
+      signal?.removeEventListener('abort', end);
+      resolve(undefined);
+    };
+    const timer = setTimeout(end, ms);
+    signal?.addEventListener('abort', end);
+    if (signal?.aborted) end();
+  });
+}
+
+/**
+ * Returns the pause after a failure. It is random, so that the pages of all customers do not return together.
+ * @param {number} earlier the number of failures directly before this one @param {number} [retryAfterMs]
+ */
+function pauseMs(earlier, retryAfterMs) {
+  if (retryAfterMs) return retryAfterMs + (Math.random() * FIRST_PAUSE_MS) / 2;
+  return (Math.min(FIRST_PAUSE_MS * 2 ** earlier, PAUSE_MS_MAX) * (1 + Math.random())) / 2;
+}
+
+/** Spaces out the lists of one owner, in the order of their arrival. */
+class Pacer {
+  #free = Promise.resolve();
+
+  /**
+   * Resolves at the caller's turn, which lasts `ms`. A caller that has stopped by then delays no other.
+   * @param {number} ms @param {AbortSignal} signal
+   */
+  turn(ms, signal) {
+    const turn = this.#free;
+    this.#free = turn.then(() => (signal.aborted ? undefined : sleep(ms)));
+    return turn;
+  }
+}
+
+// -- Requests ---------------------------------------------------------------------------------------------
+
+/** @param {Record<string, string | number | string[] | null | undefined>} params */
+function queryOf(params) {
+  return Object.entries(params)
+    .flatMap(([name, values]) => [values ?? []].flat().map((value) => `${name}=${encodeURIComponent(value)}`))
+    .join('&');
+}
+
+/** @param {string} id */
+const pathOf = (id) => `/orders/${encodeURIComponent(id)}`;
+
+/** @param {number | undefined} status undefined without an answer */
+const isTemporary = (status) => status === undefined || status === 429 || status >= 500;
+
+/** @param {Response} response @param {any} problem its body; null if a proxy has answered without JSON */
+function errorOf({ status, headers }, problem) {
+  const retryAfterMs = Math.min(Number(headers.get('Retry-After')) * 1000, RETRY_AFTER_MS_MAX);
+  return new QuorderError(problem?.detail ?? `unexpected answer with status ${status}`, {
+    code: problem?.code ?? { 401: 'unauthorized', 429: 'overloaded' }[status] ?? 'unreachable',
+    outcome: isTemporary(status) ? 'failed' : 'refused',
+    status,
+    attribute: problem?.attribute,
+    retryAfterMs: retryAfterMs > 0 ? retryAfterMs : undefined,
+  });
+}
+
+/**
+ * @typedef {object} Call
+ * @property {string} path
+ * @property {AbortSignal} [signal]
+ * @property {{key: string, body: string}} [post]
+ * @property {number} [doubts] Attempts that were sent and did not end with `applied: false`.
+ */
+
+/** Sends requests with the owner's JWT. */
+class Gateway {
+  #url;
+  #getJwt;
+
+  /** @param {string} url @param {api.GetJwt | undefined} getJwt */
+  constructor(url, getJwt) {
+    this.#url = String(url).replace(/\/+$/, '');
+    this.#getJwt = getJwt;
+  }
+
+  /** @param {string} path */
+  socketUrl(path) {
+    return this.#url.replace(/^http/i, 'ws') + path;
+  }
+
+  /** @param {boolean} refresh */
+  async jwt(refresh) {
+    try {
+      return (await this.#getJwt?.({ refresh })) ?? '';
+    } catch (cause) {
+      throw new QuorderError('cannot get a JWT from the login', { code: 'unauthorized', cause });
+    }
+  }
+
+  /** Returns the body of the answer, or throws a QuorderError. @param {Call} call @returns {Promise<any>} */
+  async request(call) {
+    try {
+      return await this.#attempt(call, false);
+    } catch (error) {
+      if (/** @type {api.QuorderError} */ (error).status !== 401) throw error;
+      return this.#attempt(call, true);
+    }
+  }
+
+  /** @param {Call} call @param {boolean} refresh */
+  async #attempt(call, refresh) {
+    const attempt = new AbortController();
+    const end = () => attempt.abort();
+    call.signal?.addEventListener('abort', end);
+    if (call.signal?.aborted) end();
+    const timeout = sleep(REQUEST_MS, attempt.signal).then(() => {
+      throw new QuorderError(`no answer within ${REQUEST_MS / 1000} s`, {});
+    });
+    try {
+      const jwt = await Promise.race([timeout, this.jwt(refresh)]);
+      return await Promise.race([timeout, this.#fetch(call, jwt, attempt.signal)]);
+    } finally {
+      call.signal?.removeEventListener('abort', end);
+      end();
+    }
+  }
+
+  /** @param {Call} call @param {string} jwt @param {AbortSignal} signal */
+  async #fetch(call, jwt, signal) {
+    const { path, post } = call;
+    const headers = {
+      Authorization: `Bearer ${jwt}`,
+      ...(post && { 'Content-Type': 'application/json', 'Idempotency-Key': post.key }),
+    };
+    call.doubts = (call.doubts ?? 0) + 1;
+    let response;
+    try {
+      // A restore reuses versions, so a cached order with the same ETag can be wrong.
+      const method = post ? 'POST' : 'GET';
+      response = await fetch(this.#url + path, { method, headers, body: post?.body, cache: 'no-store', signal });
+    } catch (cause) {
+      throw new QuorderError('cannot reach the gateway', { cause });
+    }
+    const body = await response.json().catch(() => null);
+    if (response.ok && body) return body;
+    if (response.ok) throw new QuorderError('the answer is incomplete, or is not from the gateway', {});
+    if (body?.applied === false) call.doubts--;
+    throw errorOf(response, body);
+  }
+}
+
+function randomKey() {
+  const bytes = crypto.getRandomValues(new Uint8Array(16));
+  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
+}
+
+/** Repeats a command until it has a final answer, or its time is over. @param {Gateway} gateway @param {Call} call */
+async function command(gateway, call) {
+  const over = new AbortController();
+  const timer = setTimeout(() => over.abort(), SEND_MS);
+  try {
+    for (let failures = 0; ; failures++) {
+      try {
+        return await gateway.request(call);
+      } catch (thrown) {
+        const error = /** @type {api.QuorderError} */ (thrown);
+        const pause = pauseMs(failures, error.retryAfterMs);
+        const repeats = isTemporary(error.status) && error.code !== 'unauthorized' && pause < SEND_MS;
+        if (repeats) await sleep(pause, over.signal);
+        if (repeats && !over.signal.aborted) continue;
+        throw Object.assign(error, { key: call.post?.key, outcome: call.doubts ? 'unknown' : error.outcome });
+      }
+    }
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+/** @param {Gateway} gateway @param {string} id */
+async function readHistory(gateway, id) {
+  /** @type {api.OrderEvent[]} */
+  const events = [];
+  for (let query = ''; ; query = `?from_version=${events[events.length - 1].version + 1}`) {
+    const page = await gateway.request({ path: `${pathOf(id)}/history${query}` });
+    events.push(...page.events);
+    if (!page.more) return events;
+  }
+}
+
+// -- Connections ------------------------------------------------------------------------------------------
+
+/**
+ * @typedef {object} Stream
+ * @property {(refresh: boolean) => string | Promise<string>} url
+ * @property {(event: string, data: any) => void} receive Gets each message but `position`.
+ * @property {(hasExpired: boolean) => void} lose Called when a connection has failed or ended.
+ */
+
+/**
+ * Runs one connection until it closes, stops responding, or `signal` is aborted. Resolves to its close code, if any.
+ * @param {() => string | Promise<string>} url @param {Stream['receive']} receive @param {AbortSignal} signal
+ * @returns {Promise<number | undefined>}
+ */
+function connect(url, receive, signal) {
+  return new Promise((resolve) => {
+    /** @type {WebSocket | undefined} */
+    let socket;
+    let hasEnded = false;
+    // On a dead network, the event `close` comes minutes after close(), so this does not wait for it.
+    const end = (/** @type {number | undefined} */ code) => {
+      if (hasEnded) return;
+      hasEnded = true;
+      clearTimeout(timer);
+      signal.removeEventListener('abort', giveUp);
+      socket?.close();
+      resolve(code);
+    };
+    const giveUp = () => end(undefined);
+    let timer = setTimeout(giveUp, REQUEST_MS);
+    signal.addEventListener('abort', giveUp);
+
+    const open = async () => {
+      const address = await url();
+      if (hasEnded) return;
+      socket = new WebSocket(address);
+      socket.onclose = (event) => end(event?.code);
+      socket.onerror = giveUp;
+      socket.onmessage = (message) => {
+        if (hasEnded) return;
+        clearTimeout(timer);
+        timer = setTimeout(giveUp, SILENCE_MS);
+        const { event, data } = JSON.parse(message.data);
+        if (event !== 'position') receive(event, data);
+      };
+    };
+    open().catch(giveUp);
+  });
+}
+
+/** Keeps a stream connected until `signal` is aborted. @param {Stream} stream @param {AbortSignal} signal */
+async function stayConnected(stream, signal) {
+  let failures = 0;
+  let hasExpired = false;
+  /** @type {Stream['receive']} */
+  const receive = (event, data) => {
+    failures = 0;
+    stream.receive(event, data);
+  };
+  while (!signal.aborted) {
+    hasExpired = (await connect(() => stream.url(hasExpired), receive, signal)) === CLOSE_UNAUTHORIZED;
+    stream.lose(hasExpired);
+    await sleep(pauseMs(failures++), signal);
+  }
+}
+
+/**
+ * Calls the application, unless it has stopped. Its exceptions are only logged.
+ * @template View @param {(view: View) => unknown} callback @param {View} view @param {AbortSignal} signal
+ */
+async function notify(callback, view, signal) {
+  try {
+    if (!signal.aborted) await callback({ ...view });
+  } catch (error) {
+    globalThis.console?.error(error);
+  }
+}
+
+// -- Lists of orders --------------------------------------------------------------------------------------
+
+/** The connection that the lists of one machine share. Its messages only cause new lists. */
+class Feed {
+  /** @type {Set<List>} */
+  lists = new Set();
+  /** @type {object | null} Identifies the connection from its `ready` to its end. */
+  session = null;
+  /** False until the first `ready` or failure. Both cause a list, so an earlier one would be wasted. */
+  hasStarted = false;
+  closed = new AbortController();
+
+  /** @param {Gateway} gateway @param {string} machine */
+  constructor(gateway, machine) {
+    /** @type {Stream} */
+    const stream = {
+      url: async (refresh) =>
+        gateway.socketUrl(`/feed?${queryOf({ machine, access_token: await gateway.jwt(refresh) })}`),
+      receive: (event) => {
+        this.hasStarted = true;
+        if (event === 'ready') this.session ??= {};
+        for (const list of this.lists) list.refresh(event === 'ready');
+      },
+      // Browsers hide why a connection has failed. A list reports the cause, and works without WebSockets.
+      lose: (hasExpired) => {
+        this.hasStarted = true;
+        this.session = null;
+        for (const list of this.lists) {
+          list.disconnect();
+          if (!hasExpired) list.refresh(false);
+        }
+      },
+    };
+    void stayConnected(stream, this.closed.signal);
+  }
+}
+
+/** One call of orders(). */
+class List {
+  /** @type {api.OrdersView} */
+  #view = { orders: null, more: false, live: false, error: null };
+  #stopped = new AbortController();
+  #isOutdated = false;
+  #isReading = false;
+  /** @type {AbortController | undefined} Ends the pause after a failed list, unless it is a `Retry-After`. */
+  #pause;
+  #source;
+  #filter;
+  #callback;
+
+  /**
+   * @param {{gateway: Gateway, pacer: Pacer, feed: Feed}} source
+   * @param {api.Filter} filter @param {(view: api.OrdersView) => unknown} callback
+   */
+  constructor(source, { machine, states, limit }, callback) {
+    this.#source = source;
+    this.#filter = { machine, states: states?.join(',') || undefined, limit: limit ?? DEFAULT_LIMIT };
+    this.#callback = callback;
+  }
+
+  /** Requests a list that begins after this call. @param {boolean} isReady the gateway has just proved to work */
+  refresh(isReady) {
+    this.#isOutdated = true;
+    if (isReady) this.#pause?.abort();
+    if (!this.#isReading) void this.#readUntilCurrent();
+  }
+
+  disconnect() {
+    if (this.#view.live) this.#show({ live: false });
+  }
+
+  stop() {
+    this.#stopped.abort();
+    this.#pause?.abort();
+  }
+
+  /** @param {Partial<api.OrdersView>} changes */
+  #show(changes) {
+    void notify(this.#callback, Object.assign(this.#view, changes), this.#stopped.signal);
+  }
+
+  async #readUntilCurrent() {
+    const { pacer, feed } = this.#source;
+    const { signal } = this.#stopped;
+    this.#isReading = true;
+    for (let failures = 0; this.#isOutdated && !signal.aborted; ) {
+      await pacer.turn(LIST_MS, signal);
+      if (signal.aborted) break;
+      const { session } = feed;
+      const pause = (this.#pause = new AbortController());
+      this.#isOutdated = false;
+      try {
+        const list = await this.#readPages();
+        failures = 0;
+        this.#show({ ...list, live: session !== null && session === feed.session, error: null });
+      } catch (thrown) {
+        const error = /** @type {api.QuorderError} */ (thrown);
+        this.#isOutdated = true;
+        this.#show({ live: false, error });
+        await sleep(pauseMs(failures++, error.retryAfterMs), error.retryAfterMs ? signal : pause.signal);
+      }
+    }
+    this.#isReading = false;
+  }
+
+  async #readPages() {
+    const { gateway, pacer } = this.#source;
+    const { signal } = this.#stopped;
+    /** @type {api.Order[]} */
+    const orders = [];
+    for (let cursor = null; ; void pacer.turn(PAGE_MS, signal)) {
+      const limit = Math.min(this.#filter.limit - orders.length, PAGE_ORDERS_MAX);
+      const query = queryOf({ ...this.#filter, descending: 'true', limit, cursor });
+      /** @type {{orders: api.Order[], cursor: string | null}} */
+      const page = await gateway.request({ path: `/orders?${query}`, signal });
+      orders.push(...page.orders);
+      cursor = page.cursor;
+      if (!cursor || orders.length >= this.#filter.limit) return { orders, more: Boolean(cursor) };
+    }
+  }
+}
+
+// -- Stock ------------------------------------------------------------------------------------------------
+
+/**
+ * @param {Gateway} gateway @param {string} kind @param {string[]} names without duplicates
+ * @param {(view: api.StockView) => unknown} callback
+ */
+function watchStock(gateway, kind, names, callback) {
+  if (names.length > STOCK_NAMES_MAX) {
+    throw new QuorderError(`stock() can watch at most ${STOCK_NAMES_MAX} names`, { code: 'bad_request' });
+  }
+  const stopped = new AbortController();
+  /** @type {Map<string, number>} */
+  const levels = new Map();
+  let missing = new Set(names); // Names without a level from the present connection.
+  const show = () => notify(callback, { levels: Object.fromEntries(levels), live: missing.size === 0 }, stopped.signal);
+  // `watch` would split a name at a comma.
+  const query = queryOf(names.some((name) => name.includes(',')) ? { watch_name: names } : { watch: names });
+  /** @type {Stream} */
+  const stream = {
+    url: () => gateway.socketUrl(`/resources/${encodeURIComponent(kind)}?${query}`),
+    receive: (event, data) => {
+      if (event !== 'level') return;
+      levels.set(data.name, data.available);
+      missing.delete(data.name);
+      void show();
+    },
+    lose: () => {
+      const wasLive = missing.size === 0;
+      missing = new Set(names);
+      if (wasLive) void show();
+    },
+  };
+  void (names.length > 0 ? stayConnected(stream, stopped.signal) : Promise.resolve().then(show));
+  return () => stopped.abort();
+}
+
+// -- The API ----------------------------------------------------------------------------------------------
+
+/** @type {typeof api.owner} */
+export function owner(url, getJwt) {
+  const gateway = new Gateway(url, getJwt);
+  const pacer = new Pacer();
+  /** @type {Map<string, Feed>} */
+  const feeds = new Map();
+  return {
+    orders(filter, callback) {
+      const { machine } = filter;
+      const feed = feeds.get(machine) ?? new Feed(gateway, machine);
+      const list = new List({ gateway, pacer, feed }, filter, /** @type {any} */ (callback));
+      feeds.set(machine, feed);
+      feed.lists.add(list);
+      if (feed.hasStarted) list.refresh(false);
+      return () => {
+        list.stop();
+        if (feed.lists.delete(list) && feed.lists.size === 0) {
+          feeds.delete(machine);
+          feed.closed.abort();
+        }
+      };
+    },
+    stock: (kind, names, callback) => watchStock(gateway, kind, [...new Set(names)], callback),
+    async send(order, event, attributes, options) {
+      const body = JSON.stringify({ attributes: attributes ?? undefined, expect_state: order.state });
+      const path = `${pathOf(order.id)}/events/${encodeURIComponent(event)}`;
+      return command(gateway, { path, post: { key: options?.key ?? randomKey(), body } });
+    },
+    get: async (id) => gateway.request({ path: pathOf(id) }),
+    history: (id) => readHistory(gateway, id),
+  };
+}

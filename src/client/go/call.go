@@ -27,6 +27,7 @@ var (
 	errNoAnswer = failure(ErrTimeout, nil, "The time ran out before a node answered.")
 	errClosed   = failure(ErrClosed, nil, "The client is closed.")
 	errCanceled = failure(ErrCanceled, nil, "The call was canceled.")
+	errRestored = failure(ErrVersionConflict, nil, "The cluster has been restored.")
 )
 
 // A call is one request of the program. It runs on the caller's goroutine, and sends copies until
@@ -41,6 +42,9 @@ type call struct {
 	ids          []scopedID // The request ids by which the cluster recognizes a repeat.
 	deduplicated bool       // The cluster recognizes a repeat, even without ids.
 	isBatch      bool       // A batch that is not atomic: its results are in parts.
+	epoch        int64      // If not 0, only nodes of this epoch get the request.
+
+	answeredEpoch int64 // Of the node that has answered the last copy.
 
 	client    *Client
 	request   []byte
@@ -121,7 +125,7 @@ func (k *call) run(ctx context.Context) error {
 }
 
 // acquire waits for a connection with room for the call. It returns none if the call must end,
-// and an error if the reason is the id of the cluster.
+// and an error if the reason is the id or the epoch of the cluster.
 func (k *call) acquire(ctx context.Context) (*node, *conn, *Error) {
 	cl := k.client.cluster
 	for ctx.Err() == nil && !k.client.closed.Load() {
@@ -136,6 +140,9 @@ func (k *call) acquire(ctx context.Context) (*node, *conn, *Error) {
 			}
 			k.await(ctx, changed, nil, left)
 			continue
+		}
+		if k.epoch != 0 && k.epoch != c.epoch.Load() {
+			return nil, nil, errRestored
 		}
 		select {
 		case c.room <- struct{}{}:
@@ -173,6 +180,7 @@ func (k *call) attempt(ctx context.Context, n *node, c *conn) (verdict, *nodeErr
 	past := history{doubt: k.doubt, live: now.Before(k.liveUntil), deduplicated: k.deduplicated}
 	x := k.send(ctx, c, now)
 	defer x.release()
+	k.answeredEpoch = c.epoch.Load()
 
 	var refusal *nodeError
 	if x.lost == nil {

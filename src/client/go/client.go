@@ -21,7 +21,7 @@ import (
 
 // A Client is connected to one cluster. It is safe for concurrent use. At most 65,536 calls and
 // 64 MiB of requests may be in progress; further calls return [ErrLocalOverloaded]. This does not
-// affect [Client.Consume] and [Client.Feed].
+// affect [Client.Work], [Client.Consume] and [Client.Feed].
 type Client struct {
 	cluster   *cluster
 	late      lateCopies

@@ -164,10 +164,11 @@ func (cl *cluster) greeted(n *node, c *conn, h hello) *Error {
 	if h.Epoch < cl.epoch {
 		return notANode(n.address, errors.New("it has the data from before the cluster was restored or recovered"))
 	}
-	cl.epoch, n.epoch = h.Epoch, h.Epoch
+	cl.epoch = h.Epoch
+	c.epoch.Store(h.Epoch)
 	n.conn, n.failures, n.unreachable, n.knowsLeader = c, 0, false, h.Leader != ""
 	for _, other := range cl.nodes {
-		if other.conn != nil && other.epoch < cl.epoch {
+		if other.conn != nil && other.conn.epoch.Load() < cl.epoch {
 			other.conn.fail(unreachable(other.address, errors.New("another node has a newer epoch")))
 			other.conn = nil
 		}
@@ -279,6 +280,12 @@ func (cl *cluster) knowsEpoch() bool {
 	defer cl.mu.Unlock()
 	knowsLeader := func(n *node) bool { return n.conn != nil && n.knowsLeader }
 	return !slices.ContainsFunc(cl.nodes, (*node).isUntried) && slices.ContainsFunc(cl.nodes, knowsLeader)
+}
+
+func (cl *cluster) highestEpoch() int64 {
+	cl.mu.Lock()
+	defer cl.mu.Unlock()
+	return cl.epoch
 }
 
 // whyNoAnswer explains why a call has received no answer at all.

@@ -64,6 +64,7 @@ type conn struct {
 	closed  chan struct{}
 	heard   atomic.Pointer[time.Time] // When the last bytes arrived.
 	token   reading                   // From the opening of the connection.
+	epoch   atomic.Int64              // From the last answer to hello.
 
 	writing sync.Mutex // Held from takeBatch to the end of writeBatch.
 	batch   []byte

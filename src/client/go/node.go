@@ -33,7 +33,6 @@ type node struct {
 	unreachable  bool   // The last attempt to connect has failed.
 	otherCluster *Error // Not nil if the last connection has reached another cluster.
 	knowsLeader  bool
-	epoch        int64
 	suspectUntil time.Time
 }
 

@@ -23,8 +23,8 @@ const (
 	keyLoop = "@loop"
 )
 
-// inLoop exempts a call of a consumer or a feed from the client's limit, so that other calls cannot
-// end the loop or cost it a lease. Each loop has at most two calls in progress.
+// inLoop exempts a call of a worker or a feed from the client's limit, so that other calls cannot
+// end the loop or cost it a lease. Each loop or job has at most two calls in progress.
 var inLoop = Option{keyLoop, true}
 
 func (o Option) isSent() bool { return o.key != keyNode && o.key != keyWait && o.key != keyLoop }
@@ -143,7 +143,7 @@ func WithDeadOnly() Option { return Option{"dead", true} }
 func WithLimit(limit int) Option { return Option{"limit", limit} }
 
 // WithWait sets how long [Client.Take] waits for an order (at most a minute), or how long
-// [Client.Consume] waits for an event.
+// [Client.Consume] and [Client.Work] wait while they have nothing to do.
 func WithWait(d time.Duration) Option { return Option{keyWait, max(d, 0)} }
 
 // WithNode sends a call only to the node at "host:port".

@@ -123,6 +123,8 @@ func ask(ctx context.Context, c *quorder.Client, q question) (any, error) {
 		return object{"events": events}, err
 	case "consume":
 		return consume(ctx, c, q)
+	case "work", "jobs", "job_send", "job_end", "stop":
+		return workerOf(q.text("worker")).ask(c, q)
 	}
 	return nil, fmt.Errorf("unknown action %v", q["do"])
 }

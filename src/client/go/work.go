@@ -1,0 +1,293 @@
+package quorder
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// A shutdown waits for the open take, so the take waits only this long for an order, and for the
+	// cluster.
+	takeWait    = 2 * time.Second
+	takeTimeout = 10 * time.Second
+	// The shortest wait for an order while jobs run, so that a short WithWait cannot spin.
+	busyTakeWait = 500 * time.Millisecond
+	// The pause of a slot after a failed job. It doubles until the slot has a success.
+	slotPauseLeast = time.Second
+	slotPauseMost  = time.Minute
+)
+
+// WithDone names the event that [Client.Work] sends when its handler succeeds.
+func WithDone(event string) Option { return unlessEmpty("done", event) }
+
+// WithFailed names the event that [Client.Work] sends if its handler fails, if the event of
+// [WithDone] is refused, or if the order is edited during the job. It usually returns the order to
+// the queue. Without it, the state's timeout does that.
+func WithFailed(event string) Option { return unlessEmpty("failed", event) }
+
+// WithHeartbeat names an event that stays in the state and has `restart: true`. [Client.Work] sends
+// it after each third of the time from the take to the order's deadline.
+func WithHeartbeat(event string) Option { return unlessEmpty("heartbeat", event) }
+
+// WithConcurrency sets how many handlers [Client.Work] runs at once. The default is 1.
+func WithConcurrency(n int) Option { return Option{"concurrency", n} }
+
+// WithAttributes sets the attributes of the event with which [Client.Work] takes an order.
+func WithAttributes(attributes Attributes) Option { return withAttributes(attributes) }
+
+// Work works on a queue: it takes the oldest order in state by sending it event, calls handler, and
+// sends the event for the result. It accepts [WithDone], [WithFailed], [WithHeartbeat],
+// [WithConcurrency], [WithMatch], [WithAttributes] and [WithActor]. With [WithWait], it returns nil
+// after that time without jobs, pauses and orders.
+//
+// A job may run twice, for example after a crash, so give each call of another service an
+// idempotency key. After a failure, the job's slot pauses for 1 s, 2 s, 4 s and so on, up to a minute.
+//
+// When ctx ends, Work starts no further take, finishes its jobs undisturbed, and returns the error of
+// ctx. It outlasts outages, a replaced token and a restore. Any other error is a mistake: a refused
+// take, an event that the machine does not have, a missing right (it needs read and write), the
+// wrong cluster, or an outage that outlasts [WithWait]. After [Client.Close], it returns [ErrClosed]
+// without waiting for its handlers.
+func (c *Client) Work(ctx context.Context, machine, state, event string, handler JobHandler, options ...Option) error {
+	w := &queueWorker{client: c, handler: handler, machine: machine, wait: forever, idleSince: time.Now()}
+	w.log = c.cluster.config.Logger.With("machine", machine, "state", state)
+	w.takeParams = params{{"machine", machine}, {"state", state}, {"event", event}}
+	if e := w.configure(newParams(options)); e != nil {
+		return e
+	}
+	stopping, stop := context.WithCancel(ctx)
+	defer context.AfterFunc(c.cluster.ctx, stop)()
+	err := w.run(stopping)
+	stop()
+	w.slots.Wait()
+	switch {
+	case ctx.Err() != nil && !w.hasAbandonedJob.Load():
+		return ctx.Err()
+	case c.closed.Load():
+		return failure(ErrClosed, nil, "%s", errClosed.Message)
+	}
+	return err
+}
+
+// A queueWorker is one call of Work.
+type queueWorker struct {
+	client                  *Client
+	handler                 JobHandler
+	log                     *slog.Logger
+	machine                 string
+	takeParams              params
+	done, failed, heartbeat string
+	actor                   Option
+	concurrency             int
+	wait                    time.Duration
+
+	tokenHasWorked, tokenIsRejected atomic.Bool
+	hasAbandonedJob                 atomic.Bool // The client was closed during a job.
+	slots                           sync.WaitGroup
+
+	mu        sync.Mutex
+	busy      int   // The slots that have a job or a pause.
+	failures  []int // For each free slot whose last job has failed, its consecutive failures.
+	idleSince time.Time
+}
+
+func (w *queueWorker) configure(options params) *Error {
+	w.concurrency = 1
+	for _, o := range options {
+		ok := true
+		switch o.key {
+		case "done":
+			w.done, ok = o.value.(string)
+		case "failed":
+			w.failed, ok = o.value.(string)
+		case "heartbeat":
+			w.heartbeat, ok = o.value.(string)
+		case "concurrency":
+			if w.concurrency, _ = o.value.(int); w.concurrency < 1 {
+				return badRequest(o.key, "The concurrency must be at least 1.")
+			}
+		case keyWait:
+			w.wait, ok = o.value.(time.Duration)
+		case "actor":
+			w.actor, w.takeParams = o, append(w.takeParams, o)
+		case "match", "attributes":
+			w.takeParams = append(w.takeParams, o)
+		default:
+			ok = false
+		}
+		if !ok {
+			return badRequest(o.key, "Work does not accept the option `%s`.", o.key)
+		}
+	}
+	if w.handler == nil {
+		return badRequest("handler", "The handler is nil.")
+	}
+	return nil
+}
+
+// run takes an order for each free slot, until ctx ends or the wait is over.
+func (w *queueWorker) run(ctx context.Context) error {
+	if err := w.checkEvents(ctx); err != nil {
+		return err
+	}
+	room := make(chan struct{}, w.concurrency)
+	for {
+		select {
+		case room <- struct{}{}:
+		case <-ctx.Done():
+		}
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		// A job that ends during the take may return its order to the queue, so another take must follow.
+		wait, wasIdle := w.waitLeft()
+		var taken page
+		// The shutdown does not cancel the take, because the cluster may already have taken an order.
+		p := newParams(w.takeParams, WithWait(min(wait, takeWait)))
+		epoch, err := w.request(ctx, context.WithoutCancel(ctx), "order.take", p, &taken)
+		if err != nil {
+			return err
+		}
+		if len(taken.Orders) > 0 {
+			w.occupy(ctx, taken.Orders[0], epoch, room)
+			continue
+		}
+		<-room
+		if wait, _ = w.waitLeft(); wasIdle && wait == 0 {
+			return nil
+		}
+	}
+}
+
+// waitLeft returns the time until the wait is over. It counts only while no slot is busy.
+func (w *queueWorker) waitLeft() (left time.Duration, isIdle bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.busy > 0 {
+		return max(w.wait, busyTakeWait), false
+	}
+	return max(w.wait-time.Since(w.idleSince), 0), true
+}
+
+// occupy starts a job in a free slot. After the job and its pause, it releases one unit of room.
+func (w *queueWorker) occupy(ctx context.Context, order Order, epoch int64, room <-chan struct{}) {
+	job := &Job{Order: order, lease: newJobLease(ctx, w, order, epoch)}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	failures := 0
+	if last := len(w.failures) - 1; last >= 0 {
+		failures, w.failures = w.failures[last], w.failures[:last]
+	}
+	w.busy++
+	w.slots.Add(1)
+	go func() {
+		defer w.slots.Done()
+		switch err := w.runJob(job); {
+		case job.Lost(): // Neither a success nor a failure.
+		case err == nil:
+			failures = 0
+		default:
+			_ = sleep(ctx, min(slotPauseLeast<<min(failures, 16), slotPauseMost))
+			failures++
+		}
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		if failures > 0 {
+			w.failures = append(w.failures, failures)
+		}
+		w.busy, w.idleSince = w.busy-1, time.Now()
+		<-room
+	}()
+}
+
+// checkEvents rejects an event that no version of the machine has. It also proves the right to read.
+func (w *queueWorker) checkEvents(ctx context.Context) error {
+	unknown := newParams([]Option{WithDone(w.done), WithFailed(w.failed), WithHeartbeat(w.heartbeat)})
+	consult := func(version int) error {
+		var m Machine
+		p := newParams(nil, Option{"machine", w.machine}, unlessEmpty("version", version))
+		_, err := w.request(ctx, ctx, "machine.get", p, &m)
+		unknown = slices.DeleteFunc(unknown, func(o Option) bool {
+			// Nodes before 0.5.0 do not list the events.
+			return m.Events == nil || slices.Contains(m.Events, asString(o.value))
+		})
+		return err
+	}
+	if err := consult(0); err != nil || len(unknown) == 0 {
+		return err
+	}
+	var list struct {
+		Machines []MachineVersions `json:"machines"`
+	}
+	if _, err := w.request(ctx, ctx, "machine.list", nil, &list); err != nil {
+		return err
+	}
+	for _, m := range slices.DeleteFunc(list.Machines, func(m MachineVersions) bool { return m.Name != w.machine }) {
+		for _, stored := range slices.Backward(m.Versions) {
+			if err := consult(stored.Version); err != nil || len(unknown) == 0 {
+				return err
+			}
+		}
+	}
+	o := unknown[0]
+	return badRequest(o.key, "The machine `%s` has no event `%s`; correct the option for `%s`.", w.machine, o.value, o.key)
+}
+
+// request repeats a call during an outage, until stopping ends or the wait is over. Only ctx
+// interrupts a call. request returns the epoch of the node that has answered.
+func (w *queueWorker) request(stopping, ctx context.Context, method string, p params, result any) (epoch int64, err error) {
+	isOver := func() bool {
+		left, _ := w.waitLeft()
+		return left == 0
+	}
+	err = w.outlast(stopping, isOver, func() error {
+		k, e := newCall(method, newParams(p, inLoop), result)
+		if e != nil {
+			return e
+		}
+		limited, cancel := context.WithTimeout(ctx, min(takeTimeout, k.wait+w.client.cluster.config.Timeout))
+		defer cancel()
+		err := w.client.do(limited, &k)
+		epoch = k.answeredEpoch
+		return err
+	})
+	return epoch, err
+}
+
+// outlast repeats attempt during an outage, until ctx ends or isOver reports true.
+func (w *queueWorker) outlast(ctx context.Context, isOver func() bool, attempt func() error) error {
+	var last error
+	for attempts := 0; ; attempts++ {
+		err := attempt()
+		if err == nil {
+			w.tokenHasWorked.Store(true)
+			w.tokenIsRejected.Store(false)
+		}
+		if !w.isOutage(err) {
+			return err
+		}
+		if errors.Is(err, ErrUnauthorized) && !w.tokenIsRejected.Swap(true) {
+			w.log.Warn("quorder: the worker waits for a valid token", "error", err)
+		}
+		if !errors.Is(last, ErrUnknownOutcome) { // Only an answer of the cluster resolves a doubt.
+			last = err
+		}
+		if isOver() || sleep(ctx, backoff(attempts, retryLeast, retryMost)) != nil || ctx.Err() != nil {
+			return last
+		}
+	}
+}
+
+// isOutage reports whether a repeat may succeed. A token that has worked may be replaced at any
+// moment, so its rejection counts as an outage.
+func (w *queueWorker) isOutage(err error) bool {
+	if errors.Is(err, ErrUnauthorized) {
+		return w.tokenHasWorked.Load()
+	}
+	return isOutage(err) || errors.Is(err, ErrInternal) || errors.Is(err, ErrCanceled)
+}

@@ -1,0 +1,151 @@
+package quorder_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"runtime"
+	"strings"
+	"sync"
+	"testing"
+
+	"quorder.example/quorder"
+)
+
+// These tests cover the parts of Work that are special to Go. tests/system/clients/work_test.py has
+// the scenarios that all clients share.
+
+const food = `
+machine: food
+version: 1
+initial: PLACED
+attributes: {tray: {type: string}}
+states:
+  PLACED:  {}
+  COOKING: {timeout: {after: 10m, event: give_back}}
+  SERVED:  {final: true}
+  SPOILT:  {final: true}
+events:
+  cook:      {from: PLACED, to: COOKING}
+  note:      {from: COOKING, accepts: [tray]}
+  serve:     {from: COOKING, to: SERVED, accepts: [tray]}
+  spoil:     {from: COOKING, to: SPOILT}
+  give_back: {from: COOKING, to: PLACED}
+`
+
+// kitchen returns a client of a node with the orders f-0, f-1 and so on.
+func kitchen(t *testing.T, count int) *quorder.Client {
+	_, q := start(t)
+	must(q.PutMachine(ctx, food))
+	for i := range count {
+		must(q.Create(ctx, fmt.Sprint("f-", i), "food", nil))
+	}
+	return q
+}
+
+func cook(ctx context.Context, q *quorder.Client, handler quorder.JobHandler, options ...quorder.Option) error {
+	return q.Work(ctx, "food", "PLACED", "cook", handler, append(options, quorder.WithDone("serve"), quorder.WithFailed("spoil"))...)
+}
+
+func TestShutdownDoesNotEndTheContextOfAJob(t *testing.T) {
+	q := kitchen(t, 2)
+	type key struct{}
+	stopping, stop := context.WithCancel(context.WithValue(ctx, key{}, "t-1"))
+	defer stop()
+	is(t, cook(stopping, q, func(ctx context.Context, job *quorder.Job) (quorder.Attributes, error) {
+		stop()
+		_, err := job.Send(ctx, "note", nil)
+		return quorder.Attributes{"tray": ctx.Value(key{})}, errors.Join(err, ctx.Err())
+	}), context.Canceled)
+	equal(t, must(q.Get(ctx, "f-0")).Attributes, quorder.Attributes{"tray": "t-1"})
+	equal(t, must(q.Get(ctx, "f-1")).Version, 1)
+}
+
+func TestCloseEndsTheContextOfAJobAndDoesNotWait(t *testing.T) {
+	q := kitchen(t, 1)
+	returned, cause := make(chan struct{}), make(chan error)
+	is(t, cook(ctx, q, func(ctx context.Context, _ *quorder.Job) (quorder.Attributes, error) {
+		_ = q.Close()
+		<-returned
+		cause <- context.Cause(ctx)
+		return nil, nil
+	}), quorder.ErrClosed)
+	close(returned)
+	is(t, <-cause, quorder.ErrVersionConflict)
+}
+
+func TestAPanicGoexitOrInvalidResultFailsTheJob(t *testing.T) {
+	q := kitchen(t, 3)
+	stopping, stop := context.WithCancel(ctx)
+	defer stop()
+	is(t, cook(stopping, q, func(_ context.Context, job *quorder.Job) (quorder.Attributes, error) {
+		switch job.Order.ID {
+		case "f-0":
+			panic("oops")
+		case "f-1":
+			runtime.Goexit()
+		}
+		stop() // Also ends the pauses.
+		return quorder.Attributes{"tray": make(chan int)}, nil
+	}, quorder.WithConcurrency(3)), context.Canceled)
+	for i, want := range []string{"panic: oops", "runtime.Goexit", "`attributes` is invalid"} {
+		if e := all(q.History(ctx, fmt.Sprint("f-", i)))[2]; e.Name != "spoil" || !strings.Contains(e.Reason, want) {
+			t.Errorf("got %+v, want the reason %q", e, want)
+		}
+	}
+}
+
+func TestAJobSendsFromManyGoroutines(t *testing.T) {
+	q := kitchen(t, 1)
+	const senders = 8
+	is(t, cook(ctx, q, func(ctx context.Context, job *quorder.Job) (quorder.Attributes, error) {
+		var group sync.WaitGroup
+		for i := range senders {
+			group.Add(1)
+			go func() {
+				defer group.Done()
+				is(t, errOf(job.Send(ctx, "note", quorder.Attributes{"tray": fmt.Sprint(i)})), nil)
+			}()
+		}
+		group.Wait()
+		return nil, nil
+	}, quorder.WithWait(0)), nil)
+	order := must(q.Get(ctx, "f-0"))
+	equal(t, order.State, "SERVED")
+	equal(t, order.Version, senders+3)
+}
+
+func TestTheSendOfAJobHasTheOptionsOfTheClient(t *testing.T) {
+	q := kitchen(t, 1)
+	var replayed []bool
+	once := quorder.WithRequestID("once")
+	is(t, cook(ctx, q, func(own context.Context, job *quorder.Job) (quorder.Attributes, error) {
+		replayed = append(replayed, must(job.Send(own, "note", quorder.Attributes{"tray": "a"}, once)).Replayed)
+		is(t, errOf(job.Send(own, "note", quorder.Attributes{"tray": "b"}, once)), quorder.ErrRequestIDReused)
+		for _, o := range []quorder.Option{quorder.WithExpectState("PLACED"), quorder.WithExpectVersion(1), quorder.WithExpectVersion(99)} {
+			is(t, errOf(job.Send(own, "note", nil, o)), quorder.ErrVersionConflict)
+		}
+		canceled, cancel := context.WithCancel(own)
+		cancel()
+		is(t, errOf(job.Send(canceled, "note", nil)), context.Canceled, quorder.ErrFailed)
+		equal(t, job.Lost(), false)
+		if len(replayed) == 1 {
+			must(q.Send(ctx, "f-0", "give_back", nil))
+			is(t, errOf(job.Send(own, "note", nil)), quorder.ErrVersionConflict, quorder.ErrRefused)
+			is(t, own.Err(), context.Canceled)
+		}
+		return nil, own.Err()
+	}, quorder.WithWait(0)), nil)
+	equal(t, replayed, []bool{false, true})
+	equal(t, must(q.Get(ctx, "f-0")).State, "SERVED")
+}
+
+func TestWorkRejectsInvalidOptionsBeforeItTakesAnOrder(t *testing.T) {
+	q := kitchen(t, 1)
+	handler := func(context.Context, *quorder.Job) (quorder.Attributes, error) { return nil, nil }
+	for _, o := range []quorder.Option{quorder.WithConcurrency(0), quorder.WithLimit(2)} {
+		is(t, cook(ctx, q, handler, o), quorder.ErrBadRequest)
+	}
+	is(t, cook(ctx, q, nil), quorder.ErrBadRequest)
+	equal(t, must(q.Get(ctx, "f-0")).Version, 1)
+}

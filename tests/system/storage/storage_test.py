@@ -141,6 +141,15 @@ class SmallDisks(Storage):
             except OSError:
                 file.truncate(file.tell() - leave)
 
+    def leave_only(self, free_bytes):
+        """Grows the filler, because compactions and checkpoints may have freed some space."""
+        disk = os.statvfs(self.cluster.data(1))
+        excess = disk.f_bavail * disk.f_frsize - free_bytes
+        with open(self.cluster.data(1) / "filler", "ab") as file:
+            if excess > 0:
+                os.posix_fallocate(file.fileno(), file.tell(), excess)
+        return True
+
     def occupy(self, n, leave):
         """Leaves only `leave` bytes free, like fill(). Unlike fill(), it never takes the last bytes even
         briefly, because the node may need them."""
@@ -167,15 +176,6 @@ class RoomForCompaction(SmallDisks):
         note = base64.b64encode(self.rng.randbytes(NOTE_BYTES * 3 // 4)).decode()
         self.cluster.at(1).call("order.create", id=name, machine="toggle", request_id=name,
                                 attributes={"note": note})
-
-    def leave_only(self, free_bytes):
-        """Grows the filler, because compactions and checkpoints may have freed some space."""
-        disk = os.statvfs(self.cluster.data(1))
-        excess = disk.f_bavail * disk.f_frsize - free_bytes
-        with open(self.cluster.data(1) / "filler", "ab") as file:
-            if excess > 0:
-                os.posix_fallocate(file.fileno(), file.tell(), excess)
-        return True
 
     def logged(self, event):
         return self.cluster.log(1).read_text().count(f" {event} ")
@@ -213,9 +213,10 @@ class ForgottenHold(SmallDisks):
                      "attributes": {"note": base64.b64encode(self.rng.randbytes(NOTE_BYTES * 3 // 4)).decode()}}
                     for i in range(50)])
         self.cluster.stop()
-        self.cluster.restart(1, "--disk-reserve", str(shutil.disk_usage(self.cluster.data(1)).free + (20 << 20)))
+        reserve = SMALL // 2
+        self.cluster.restart(1, "--disk-reserve", str(reserve))
         self.cluster.leader()
-        self.assertTrue(is_low())
+        harness.eventually(lambda: self.leave_only(reserve - (20 << 20)) and is_low(), what="too little room")
         self.ctl("keep", "release", "lawsuit")
         harness.eventually(lambda: not self.cluster.at(1).call("order.count", machine="cart")["states"],
                            what="the removal")

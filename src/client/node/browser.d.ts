@@ -103,7 +103,10 @@ export interface Owner {
   history(id: string): Promise<OrderEvent[]>;
 }
 
-/** Returns the user's JWT. It is called before each request. With `refresh`, the gateway has rejected the last one. */
+/**
+ * Returns the user's JWT, or '' if the user is not logged in. It is called before each request. With `refresh`,
+ * the gateway has rejected the last JWT. An exception counts as an outage, with the code `unreachable`.
+ */
 export type GetJwt = (request: { refresh: boolean }) => string | Promise<string>;
 
 /** `url` is the address of the gateway, such as `https://api.shop.example`. Only stock() works without `getJwt`. */
@@ -111,7 +114,7 @@ export function owner(url: string, getJwt?: GetJwt): Owner;
 
 export class QuorderError extends Error {
   private constructor();
-  /** The gateway's code, such as `version_conflict`. `unreachable` without its answer; `unauthorized` without a JWT. */
+  /** The gateway's code, such as `version_conflict`. Without an answer from the gateway, `unreachable`. */
   code: string;
   /**
    * `refused`: the request was rejected. `failed`: it had no effect, and may succeed later. `unknown`, only from

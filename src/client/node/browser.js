@@ -124,7 +124,8 @@ class Gateway {
     try {
       return (await this.#getJwt?.({ refresh })) ?? '';
     } catch (cause) {
-      throw new QuorderError('cannot get a JWT from the login', { code: 'unauthorized', cause });
+      // Not `unauthorized`: a login also fails while the network is down, and the user is still logged in.
+      throw new QuorderError('cannot get a JWT from the login', { cause });
     }
   }
 
@@ -164,10 +165,10 @@ class Gateway {
       ...(post && { 'Content-Type': 'application/json', 'Idempotency-Key': post.key }),
     };
     call.doubts = (call.doubts ?? 0) + 1;
+    const method = post ? 'POST' : 'GET';
     let response;
     try {
       // A restore reuses versions, so a cached order with the same ETag can be wrong.
-      const method = post ? 'POST' : 'GET';
       response = await fetch(this.#url + path, { method, headers, body: post?.body, cache: 'no-store', signal });
     } catch (cause) {
       throw new QuorderError('cannot reach the gateway', { cause });
@@ -196,7 +197,7 @@ async function command(gateway, call) {
       } catch (thrown) {
         const error = /** @type {api.QuorderError} */ (thrown);
         const pause = pauseMs(failures, error.retryAfterMs);
-        const repeats = isTemporary(error.status) && error.code !== 'unauthorized' && pause < SEND_MS;
+        const repeats = isTemporary(error.status) && pause < SEND_MS;
         if (repeats) await sleep(pause, over.signal);
         if (repeats && !over.signal.aborted) continue;
         throw Object.assign(error, { key: call.post?.key, outcome: call.doubts ? 'unknown' : error.outcome });

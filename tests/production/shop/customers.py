@@ -1,4 +1,5 @@
-"""Customers whose apps keep a live list, as docs/build/owners.md describes."""
+"""Customers whose apps keep a live list. They resume their streams and apply each event, as
+docs/reference/streams.md allows. A new list after each message would hide a lost event."""
 
 import contextlib
 import json

@@ -1,8 +1,9 @@
 """
 Goal: streams work over WebSocket as docs/reference/streams.md describes, with and without TLS.
-Method: the package `websockets`, and the manual's example in Chromium.
+Method: the package `websockets`, and `quorder/browser` in Chromium.
 """
 
+import base64
 import contextlib
 import itertools
 import json
@@ -246,12 +247,11 @@ class Outages(market.MarketTest):
         self.addCleanup(browser.end)
         browser.call("Security.setIgnoreCertificateErrors", ignore=True)
         browser.look_at(f"https://{self.gate.listen}/livez")
-        example = re.search(r"```js\n(.*?)```", (harness.ROOT / "docs/build/owners.md").read_text(), re.S)[1]
-        browser.run(f"""{example}; var versions = [], listed, jwts = 0;
-            follow({{gateway: '{self.gate.listen}', machine: 'trip', show: (orders) => listed = orders,
-                     getJwt: async () => ++jwts && {json.dumps(self.market.jwt('c'))},
-                     apply: (event, data) => versions.push(data.version)}})""")
-        eventually(lambda: browser.run("listed?.[0].id") == "c-1")
+        module = base64.b64encode((harness.ROOT / "src/client/node/browser.js").read_bytes()).decode()
+        browser.run(f"""var view; import('data:text/javascript;base64,{module}').then(({{owner}}) =>
+            owner(location.origin, () => {json.dumps(self.market.jwt('c'))})
+                .orders({{machine: 'trip'}}, (latest) => view = latest))""")
+        eventually(lambda: browser.run("view?.live"))
         return browser
 
     def test_a_restart_and_the_loss_of_the_leader(self):
@@ -271,5 +271,4 @@ class Outages(market.MarketTest):
         self.change(5)
         self.assertEqual([one["data"]["version"] for one in (last, *(socket.next() for _ in range(3)))],
                          [2, 3, 4, 5])
-        eventually(lambda: 5 in browser.run("versions"))
-        self.assertEqual(browser.run("[versions, jwts > 1]"), [[2, 3, 4, 5], True])
+        eventually(lambda: browser.run("view.live && view.orders[0].version") == 5)

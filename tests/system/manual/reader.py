@@ -17,6 +17,8 @@ QUICKSTART = "127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403"
 # Ports that pages use for nodes, a gateway and an application, with their offsets in the test's range.
 PORTS = {7401: 1, 7411: 12, 7480: 10, 8000: 11}
 HOSTS = ROOT / "tests/system/manual/hosts.bash"
+# Programs that continue a page in Chromium.
+VISITS = {"tracking-page.md": "system.manual.tracking_page", "browser.md": "system.manual.live_list"}
 
 
 def localized(text, cluster):
@@ -98,8 +100,8 @@ def check(path):
     """Runs a page, and fails with all its faults."""
     steps = page.steps_of(path.read_text())
     faults = [] if any(isinstance(step, page.Command) for step in steps) else [f"{path}: no commands"]
-    if path.name == "tracking-page.md":
-        line = ["env", f"QUORDER_BUILD={BUILD}", str(harness.PYTHON), "-m", "system.manual.tracking_page"]
+    if path.name in VISITS:
+        line = ["env", f"QUORDER_BUILD={BUILD}", str(harness.PYTHON), "-m", VISITS[path.name]]
         steps.append(page.Command(0, shlex.join(line)))
     cluster = harness.Cluster(f"manual-{path.stem}", nodes=1)
     try:

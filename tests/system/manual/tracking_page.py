@@ -1,35 +1,20 @@
 """Continues docs/recipes/tracking-page.md in its shell: opens the link in Chromium, as a guest would."""
 
-import contextlib
 import re
-import urllib.request
 
 import harness
-from harness.browser import Browser, Loading
+from harness.browser import Browser
 from system.manual import page
+from system.manual.visitor import responds, wait_for_text
 
 LINES_MAX = 60
-
-
-def responds(url):
-    with contextlib.suppress(OSError), urllib.request.urlopen(url, timeout=harness.HANG) as response:
-        return response.read().decode()
-    return None
-
-
-def wait_for_text(browser, pattern):
-    def shown():
-        with contextlib.suppress(Loading):
-            return re.fullmatch(pattern, " ".join(browser.run("document.body?.innerText ?? ''").split()))
-        return None
-    harness.eventually(shown, what=f"the text {pattern}")
 
 
 def main():
     steps = page.steps_of((harness.ROOT / "docs" / "recipes" / "tracking-page.md").read_text())
     assert sum(len(step.text.splitlines()) for step in steps) < LINES_MAX
     link = harness.output(["python3", "link.py", "p-1"], text=True).strip()
-    gateway = re.search(r"ws://([\d.:]+)", harness.eventually(lambda: responds(link)))[1]
+    gateway = re.search(r"http://([\d.:]+)", harness.eventually(lambda: responds(link)))[1]
     harness.eventually(lambda: responds(f"http://{gateway}/readyz"))
     time = r"[\d/,: APM]+"
     shipped = f"Your order{time}ORDERED{time}SHIPPED Z-4711"

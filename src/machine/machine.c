@@ -6,6 +6,7 @@
 #include "language/code.h"
 #include "language/quantity.h"
 #include "opened.h"
+#include "versions/assured.h"
 
 /* Fills the fields that are computed from the definition. */
 static void
@@ -31,6 +32,7 @@ fill_derived(struct machine *machine)
     }
     QO_ASSERT(edge == definition->edges_count);
     machine->first_edge[definition->states_count] = edge;
+    machine->assured = assured_solve(definition);
     struct sha256 sum = hash_sha256(bytes_make(machine->compiled + COMPILED_HEADER_SIZE,
                                                machine->compiled_size - COMPILED_HEADER_SIZE));
     hash_hex(bytes_make(sum.bytes, sizeof sum.bytes), machine->checksum);
@@ -75,6 +77,7 @@ machine_close(struct machine *machine)
     }
     definition_free(&machine->definition);
     mem_free(machine->first_edge);
+    mem_free(machine->assured);
     mem_free(machine->own_aliases);
     mem_free(machine->compiled);
     mem_free(machine);
@@ -90,7 +93,8 @@ uint32_t
 machine_level(struct bytes compiled)
 {
     QO_PRE(compiled.size > COMPILED_HEADER_SIZE);
-    return compiled.data[0] >= COMPILED_FORMAT_7         ? FEATURE_MIGRATIONS
+    return compiled.data[0] >= COMPILED_FORMAT_8         ? FEATURE_LATE_RENAMES
+           : compiled.data[0] >= COMPILED_FORMAT_7       ? FEATURE_MIGRATIONS
            : compiled.data[0] >= COMPILED_FORMAT_6       ? FEATURE_OWNERS
            : compiled.data[0] >= COMPILED_FORMAT_5       ? FEATURE_FUNCTIONS
            : compiled.data[0] >= COMPILED_FORMAT_EARLIER ? FEATURE_PERSONAL
@@ -283,6 +287,19 @@ machine_may_stay(const struct machine *machine, uint16_t state, uint16_t event)
     for (uint32_t i = machine->first_edge[state]; i < machine->first_edge[state + 1]; i++) {
         const struct definition_edge *edge = &machine->definition.edges[i];
         if (edge->event == event && edge->to == state) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool
+machine_may_restart(const struct machine *machine, uint16_t state)
+{
+    QO_PRE(state < machine->definition.states_count);
+    for (uint32_t i = machine->first_edge[state]; i < machine->first_edge[state + 1]; i++) {
+        const struct definition_edge *edge = &machine->definition.edges[i];
+        if (edge->to == state && machine->definition.rules[edge->rule].restart) {
             return true;
         }
     }

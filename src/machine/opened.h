@@ -13,6 +13,7 @@ struct machine {
      * first_edge[s + 1]. */
     uint32_t *first_edge;
     struct attribute_set required;
+    struct attribute_set *assured; /* By state. See versions/assured.h. */
     uint16_t uniques[QO_DECLARED_ATTRIBUTES_MAX];
     uint16_t uniques_count;
     char checksum[2 * sizeof(struct sha256) + 1];
@@ -20,6 +21,8 @@ struct machine {
     const struct machine *before;
     const struct aliases *aliases; /* By enum lineage_part. NULL if nothing was ever renamed. */
     struct aliases *own_aliases;
+    /* `migrate` has a name that the version before does not have. */
+    bool has_earlier_names;
 };
 
 /* Returns the first edge of an event out of a state, or NULL if the state does not accept the

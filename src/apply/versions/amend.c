@@ -85,6 +85,7 @@ decide_migration(struct apply *apply, const struct operation *operation, struct 
                                           .state = operation->state,
                                           .attributes = operation->attributes,
                                           .now = apply->applied.time,
+                                          .level = apply->applied.level,
                                           .arena = &apply->scratch,
                                           .budget = &apply->cost};
     struct migration *migration = arena_alloc(&apply->scratch, sizeof *migration);

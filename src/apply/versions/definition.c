@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "apply/migration.h"
 #include "apply/personal.h"
 #include "common/assert.h"
 #include "common/level.h"
@@ -66,6 +67,10 @@ apply_admits_definition(const struct registry *registry, uint32_t level, struct 
     struct machine_error error;
     if (latest != NULL && !lineage_link(machine, latest->machine, &error)) {
         (void)snprintf(sentence, sentence_size, "%s", error.why);
+        return false;
+    }
+    if (level < lineage_level(machine)) {
+        (void)snprintf(sentence, sentence_size, "%s", APPLY_EARLIER_NAMES_WHY);
         return false;
     }
     if (!registry_fits(registry, machine) ||

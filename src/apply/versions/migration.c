@@ -3,7 +3,9 @@
 
 #include "common/arena.h"
 #include "common/attributes.h"
+#include "common/level.h"
 #include "machine/lineage.h"
+#include "versions/schedule.h"
 #include "wire/request.h"
 
 /* -- Values ------------------------------------------------------------------------------------ */
@@ -63,10 +65,10 @@ refuse_values(const struct migration_input *input, const struct machine_refusal 
     return false;
 }
 
-/* Sets `declared_out` to the state to which the definitions alone would lead. */
+/* Sets `order` to the result of the definitions alone, without the corrections. */
 static bool
 find_migrated_step(const struct migration_input *input, struct machine_step *step,
-                   struct bytes *declared_out, struct outcome *outcome)
+                   struct migrated_order *order, struct outcome *outcome)
 {
     struct machine_command command = {.state = input->record->state,
                                       .held = input->record->attributes,
@@ -74,23 +76,21 @@ find_migrated_step(const struct migration_input *input, struct machine_step *ste
                                       .now = input->now,
                                       .arena = input->arena,
                                       .budget = input->budget};
-    struct migrated_order order;
     struct machine_refusal refusal = {.error = QO_OK};
-    if (!lineage_migrate(input->from, input->to, &command, &order, &refusal)) {
+    if (!lineage_migrate(input->from, input->to, input->level, &command, order, &refusal)) {
         return refuse_values(input, &refusal, outcome);
     }
-    *declared_out = order.state;
-    struct bytes name = input->state.data != NULL ? input->state : order.state;
+    struct bytes name = input->state.data != NULL ? input->state : order->state;
     int32_t state = machine_state_find(input->to, name);
     if (state < 0) {
         outcome->error = QO_NOT_FOUND;
         outcome->what = "state";
-        outcome->state = order.state;
+        outcome->state = order->state;
         return false;
     }
 
     command.state = (uint16_t)state;
-    command.brought = list_changes(command.held, order.attributes, false, input->arena);
+    command.brought = list_changes(command.held, order->attributes, false, input->arena);
     if (input->attributes.data != NULL) {
         command.brought = list_changes(command.brought, input->attributes, true, input->arena);
     }
@@ -107,20 +107,90 @@ find_migrated_step(const struct migration_input *input, struct machine_step *ste
            refuse_limit("attributes", QO_ATTRIBUTES_MAX, outcome);
 }
 
+/* Adds the values that an order of the new version would have in this state. A value that the old
+ * version assures too was removed or never imported, so the migration is not the cause. */
+static void
+add_missing_values(struct order_side before, struct order_side after, struct hazards *hazards)
+{
+    const struct machine *latest = lineage_newer(before.machine, after.machine);
+    for (uint16_t i = 0; i < machine_attribute_count(after.machine); i++) {
+        struct bytes name = machine_attribute_name(after.machine, i);
+        struct attribute held;
+        if (!lineage_assures(after.machine, after.state, i) ||
+            attributes_find(after.attributes, name, &held)) {
+            continue;
+        }
+        int32_t old = lineage_find(latest, LINEAGE_ATTRIBUTE, before.machine, name);
+        if (old < 0 || !lineage_assures(before.machine, before.state, (uint16_t)old)) {
+            struct bytes state = machine_state_name(after.machine, after.state);
+            hazards_add(hazards, HAZARD_VALUES,
+                        "the order has no `%.*s`, which every way to `%.*s` sets: add a `default` "
+                        "under `migrate`",
+                        BYTES_FORMAT(name), BYTES_FORMAT(state));
+        }
+    }
+}
+
+/* Adds the unique values that get another name. Reports whether any value does. */
+static bool
+add_renamed_values(const struct machine *to, const struct migrated_order *order,
+                   struct hazards *hazards)
+{
+    if (bytes_equal(order->moved, order->renamed)) {
+        return false;
+    }
+    uint16_t count = 0;
+    const uint16_t *uniques = machine_uniques(to, &count);
+    for (uint16_t i = 0; i < count; i++) {
+        struct bytes name = machine_attribute_name(to, uniques[i]);
+        struct attribute old;
+        struct attribute now;
+        if (attributes_find(order->moved, name, &old) &&
+            attributes_find(order->renamed, name, &now) && !bytes_equal(old.value, now.value)) {
+            hazards_add(hazards, HAZARD_VALUES,
+                        "the unique value of `%.*s` is renamed, so a new order can take it until "
+                        "this one moves",
+                        BYTES_FORMAT(name));
+        }
+    }
+    return true;
+}
+
+/* Adds the hazards of the values. Reports whether any value changes or is new. */
+static bool
+check_values(const struct migration_input *input, const struct migrated_order *order,
+             struct order_side after, struct hazards *hazards)
+{
+    const struct order_side before = {input->from, input->record->state, order->renamed};
+    bool is_renamed = add_renamed_values(input->to, order, hazards);
+    bool is_changed = hazards_of_values(hazards, before, after);
+    if (input->level >= FEATURE_KEPT_PAST) {
+        add_missing_values(before, after, hazards);
+    }
+    if (order->read_early.data != NULL) {
+        hazards_add(hazards, HAZARD_VALUES,
+                    "a value is computed before `%.*s` gets its latest `default`: `set` that value "
+                    "again under `migrate`",
+                    BYTES_FORMAT(order->read_early));
+    }
+    return is_renamed || is_changed;
+}
+
 /* -- The state --------------------------------------------------------------------------------- */
 
 static void
-decide_entry(const struct migration_input *input, struct bytes declared,
+decide_entry(const struct migration_input *input, const struct migrated_order *declared,
              struct migration *migration, struct hazards *hazards)
 {
     const struct machine *latest = lineage_newer(input->from, input->to);
     struct bytes from = machine_state_name(input->from, input->record->state);
     struct bytes to = machine_state_name(input->to, migration->step.to);
     bool is_final = machine_state_final(input->to, migration->step.to);
+    bool is_late = declared->is_renamed_late && bytes_equal(declared->state, to);
     /* A correction onto a state that the old version does not know counts as a rename too. */
-    bool is_same =
-        lineage_is_same(latest, LINEAGE_STATE, from, to) ||
-        (!bytes_equal(declared, to) && lineage_find(latest, LINEAGE_STATE, input->from, to) < 0);
+    bool is_same = is_late || lineage_is_same(latest, LINEAGE_STATE, from, to) ||
+                   (!bytes_equal(declared->state, to) &&
+                    lineage_find(latest, LINEAGE_STATE, input->from, to) < 0);
     /* Retention finds an ended order by the event with which it has entered its state. */
     migration->step.stays =
         is_same && is_final == machine_state_final(input->from, input->record->state);
@@ -128,93 +198,10 @@ decide_entry(const struct migration_input *input, struct bytes declared,
     if (!migration->step.stays) {
         hazards_add(hazards, HAZARD_ENTERS, "the order in `%.*s` %s `%.*s`", BYTES_FORMAT(from),
                     is_final ? "ends in" : "enters", BYTES_FORMAT(to));
-    }
-}
-
-/* -- Timeouts ---------------------------------------------------------------------------------- */
-
-/* A timeout that the order had before the migration. */
-struct old_timeout {
-    struct machine_timeout declared;
-    struct bytes event; /* No data once a new timeout has taken its place. */
-    int64_t nominal;    /* Its time by the definition, without restarts. */
-    struct order_timeout pending;
-};
-
-static uint32_t
-list_old_timeouts(const struct migration_input *input, struct old_timeout *olds)
-{
-    const struct order_record *record = input->record;
-    uint32_t count = machine_timeouts_count(input->from, record->state);
-    for (uint32_t i = 0; i < count; i++) {
-        olds[i].declared = machine_timeout(input->from, record->state, i);
-        olds[i].event = machine_event_name(input->from, olds[i].declared.event);
-        olds[i].nominal = machine_timeout_due(input->from, record->state, i, record->attributes,
-                                              record->entered_at);
-        olds[i].pending = record->timeouts_count > 0
-                              ? record->timeouts[i]
-                              : (struct order_timeout){.due = record->deadline};
-    }
-    return count;
-}
-
-/* Gives an unchanged timeout the time that it had. Returns false if it is new or changed. */
-static bool
-keep_timeout(struct old_timeout *olds, uint32_t count, struct bytes event, int64_t after_us,
-             struct order_timeout *timeout)
-{
-    for (uint32_t i = 0; i < count; i++) {
-        if (bytes_equal(olds[i].event, event) && olds[i].declared.after_us == after_us &&
-            olds[i].nominal == timeout->due) {
-            *timeout = olds[i].pending;
-            olds[i].event = BYTES_NONE;
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Reports whether a changed reminder was already sent at its old time. */
-static bool
-was_reminded(struct old_timeout *olds, uint32_t count, struct bytes event)
-{
-    for (uint32_t i = 0; i < count; i++) {
-        if (bytes_equal(olds[i].event, event) && olds[i].nominal != 0 && olds[i].pending.due == 0) {
-            olds[i].event = BYTES_NONE;
-            return true;
-        }
-    }
-    return false;
-}
-
-static void
-decide_timeouts(const struct migration_input *input, struct order_side after,
-                struct migration *migration, struct hazards *hazards)
-{
-    struct old_timeout olds[MACHINE_TIMEOUTS_MAX];
-    bool is_kept[MACHINE_TIMEOUTS_MAX] = {false};
-    uint32_t olds_count = migration->step.stays ? list_old_timeouts(input, olds) : 0;
-    int64_t since = migration->step.stays ? input->record->entered_at : input->now;
-    uint32_t count = machine_timeouts_count(input->to, after.state);
-    for (uint32_t i = 0; i < count; i++) {
-        const struct machine_timeout declared = machine_timeout(input->to, after.state, i);
-        migration->timeouts[i].due =
-            machine_timeout_due(input->to, after.state, i, after.attributes, since);
-        is_kept[i] = keep_timeout(olds, olds_count, machine_event_name(input->to, declared.event),
-                                  declared.after_us, &migration->timeouts[i]);
-    }
-    for (uint32_t i = 0; i < count; i++) {
-        uint16_t event = machine_timeout(input->to, after.state, i).event;
-        int64_t *due = &migration->timeouts[i].due;
-        if (is_kept[i] || *due == 0 || *due > input->now) {
-            continue;
-        }
-        if (machine_may_stay(input->to, after.state, event) &&
-            was_reminded(olds, olds_count, machine_event_name(input->to, event))) {
-            *due = 0;
-        } else {
-            hazards_add_timeout(hazards, after, i);
-        }
+    } else if (is_late) {
+        hazards_add(hazards, HAZARD_ENTERS,
+                    "the order in `%.*s` moves to the end of the list of `%.*s`",
+                    BYTES_FORMAT(from), BYTES_FORMAT(to));
     }
 }
 
@@ -224,17 +211,19 @@ bool
 migration_decide(const struct migration_input *input, struct migration *migration_out,
                  struct hazards *hazards, struct outcome *refusal_out)
 {
-    struct bytes declared = BYTES_NONE;
+    struct migrated_order declared;
     *migration_out = (struct migration){.renames_state = false};
     if (!find_migrated_step(input, &migration_out->step, &declared, refusal_out)) {
         return false;
     }
     const struct order_side before = {input->from, input->record->state, input->record->attributes};
     const struct order_side after = {input->to, migration_out->step.to, migration_out->step.held};
-    decide_entry(input, declared, migration_out, hazards);
-    decide_timeouts(input, after, migration_out, hazards);
+    decide_entry(input, &declared, migration_out, hazards);
+    schedule_decide(input, migration_out, hazards);
     migration_out->needs = hazards_of_stock(hazards, before, after, input->arena);
-    migration_out->changes_values = hazards_of_values(hazards, before, after);
+    migration_out->changes_values = check_values(input, &declared, after, hazards);
+    migration_out->moved = declared.moved;
+    migration_out->renamed = declared.renamed;
     return true;
 }
 
@@ -260,8 +249,7 @@ describe_attribute(const struct outcome *refusal)
     case MACHINE_MAX:
         return "is above its `max`";
     case MACHINE_ENUM_VALUE:
-        return "has a value that the enum no longer has: keep that value until these orders have "
-               "ended or are corrected";
+        return "has a value that the enum no longer has: add it to `values` under `migrate`";
     case MACHINE_TYPE:
     case MACHINE_NOT_ACCEPTED:
     case MACHINE_IMMUTABLE:

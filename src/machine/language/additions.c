@@ -1,5 +1,5 @@
 /* Encodes and decodes additions, the optional fields at the end of a compiled definition of format
- * 4 to 7 (definition.h). Each addition begins with a tag of one byte. The additions are sorted by
+ * 4 to 8 (definition.h). Each addition begins with a tag of one byte. The additions are sorted by
  * tag. Thread: any; pure. */
 #include "code.h"
 #include "decode.h"
@@ -14,6 +14,7 @@ enum addition {
     ADDITION_OWNERS = 5,
     ADDITION_MONEY = 6,
     ADDITION_MIGRATE = 7,
+    ADDITION_RENAMED_VALUES = 8,
 };
 
 /* Returns the attributes that are personal, have a loose index, or are money. */
@@ -130,6 +131,32 @@ put_migration(struct buf *out, const struct definition *definition)
     }
 }
 
+static void
+put_renamed_values(struct buf *out, const struct definition *definition)
+{
+    if (!definition_uses_format_8(definition)) {
+        return;
+    }
+    const struct definition_renames *values = definition->migration->values;
+    struct attribute_set enums = {{0, 0}};
+    for (uint16_t i = 0; i < definition->attributes_count; i++) {
+        if (values[i].count > 0) {
+            set_add(&enums, i);
+        }
+    }
+    buf_put_u8(out, ADDITION_RENAMED_VALUES);
+    encode_set(out, &enums, definition->attributes_count);
+    for (uint16_t i = 0; i < definition->attributes_count; i++) {
+        if (values[i].count > 0) {
+            buf_put_le16(out, (uint16_t)values[i].count);
+        }
+        for (uint32_t k = 0; k < values[i].count; k++) {
+            buf_put_bytes8(out, values[i].items[k].old);
+            buf_put_bytes8(out, values[i].items[k].to);
+        }
+    }
+}
+
 void
 definition_put_additions(struct buf *out, const struct definition *definition)
 {
@@ -140,6 +167,7 @@ definition_put_additions(struct buf *out, const struct definition *definition)
     put_owners(out, definition);
     put_money(out, definition);
     put_migration(out, definition);
+    put_renamed_values(out, definition);
     buf_put_u8(out, ADDITION_END);
 }
 
@@ -220,8 +248,36 @@ get_migration(struct cursor *cursor, struct definition *definition)
                         &migration->attributes) &&
            get_mappings(cursor, QO_DECLARED_ATTRIBUTES_MAX, 1, &migration->drops) &&
            get_computed(cursor, definition, migration->defaults) &&
-           get_computed(cursor, definition, migration->sets) &&
-           !definition_migration_is_empty(migration);
+           get_computed(cursor, definition, migration->sets);
+}
+
+static bool
+get_renames(struct cursor *cursor, struct definition *definition, uint16_t attribute)
+{
+    const struct definition_attribute *declared = &definition->attributes[attribute];
+    struct definition_rename rename = {BYTES_NONE, BYTES_NONE};
+    uint16_t count = cursor_le16(cursor);
+    bool valid = count >= 1 && count <= QO_RENAMED_VALUES_MAX;
+    for (uint16_t i = 0; valid && i < count; i++) {
+        valid = decode_name(cursor, rename.old, &rename.old) &&
+                decode_name(cursor, BYTES_NONE, &rename.to) &&
+                !definition_has_value(definition, declared, rename.old) &&
+                definition_has_value(definition, declared, rename.to);
+        definition_add_rename(&definition->migration->values[attribute], rename);
+    }
+    return valid;
+}
+
+static bool
+get_renamed_values(struct cursor *cursor, struct definition *definition)
+{
+    struct attribute_set enums;
+    bool valid = definition->migration != NULL &&
+                 decode_set(cursor, definition->attributes_count, &enums) && !set_empty(&enums);
+    for (uint16_t i = 0; valid && i < definition->attributes_count; i++) {
+        valid = !set_contains(&enums, i) || get_renames(cursor, definition, i);
+    }
+    return valid;
 }
 
 static bool
@@ -238,6 +294,8 @@ get_addition(struct cursor *cursor, uint8_t tag, struct definition *definition)
                (definition->keep_us == 0 || definition->forget_us < definition->keep_us);
     case ADDITION_MIGRATE:
         return get_migration(cursor, definition);
+    case ADDITION_RENAMED_VALUES:
+        return get_renamed_values(cursor, definition);
     case ADDITION_OWNERS:
         return get_owners(cursor, definition);
     case ADDITION_MONEY:
@@ -258,5 +316,6 @@ definition_get_additions(struct cursor *cursor, struct definition *definition)
             return false;
         }
     }
-    return !cursor->failed;
+    return !cursor->failed &&
+           (definition->migration == NULL || !definition_migration_is_empty(definition->migration));
 }

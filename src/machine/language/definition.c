@@ -77,6 +77,12 @@ definition_add_mapping(struct definition_mappings *mappings, struct definition_m
     mappings->items = append_element(mappings->items, &mappings->count, &mapping, sizeof mapping);
 }
 
+void
+definition_add_rename(struct definition_renames *renames, struct definition_rename rename)
+{
+    renames->items = append_element(renames->items, &renames->count, &rename, sizeof rename);
+}
+
 int32_t
 definition_map(const struct definition_mappings *mappings, struct bytes old)
 {
@@ -100,9 +106,20 @@ definition_migration_is_empty(const struct definition_migration *migration)
 {
     size_t size = migration->states.count + migration->attributes.count + migration->drops.count;
     for (uint32_t i = 0; i < QO_DECLARED_ATTRIBUTES_MAX; i++) {
-        size += migration->defaults[i].size + migration->sets[i].size;
+        size += migration->defaults[i].size + migration->sets[i].size + migration->values[i].count;
     }
     return size == 0;
+}
+
+bool
+definition_uses_format_8(const struct definition *definition)
+{
+    for (uint16_t i = 0; definition->migration != NULL && i < definition->attributes_count; i++) {
+        if (definition->migration->values[i].count > 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static bool
@@ -332,6 +349,9 @@ definition_free(struct definition *definition)
         mem_free(definition->migration->states.items);
         mem_free(definition->migration->attributes.items);
         mem_free(definition->migration->drops.items);
+        for (uint32_t i = 0; i < QO_DECLARED_ATTRIBUTES_MAX; i++) {
+            mem_free(definition->migration->values[i].items);
+        }
         mem_free(definition->migration);
     }
     *definition = (struct definition){0};

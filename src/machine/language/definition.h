@@ -69,9 +69,16 @@
  *
  * Format 7 has the layout of format 6. A definition has format 7 if it has a step under `migrate`.
  *
- *   addition  = … | 7:u8 states:mappings attributes:mappings drop:mappings default:values
- * set:values mappings  = count:le16 (old:bytes8 to:u8)*, sorted; `to` is 0 for `drop` values    =
- * attributes:set value:code*, one for each
+ *   addition  = … | 7:u8 states:mappings attributes:mappings drop:mappings
+ *               default:computed set:computed
+ *   mappings  = count:le16 (old:bytes8 to:u8)*, sorted; `to` is 0 for `drop`
+ *   computed  = attributes:set value:code*, one for each
+ *
+ * Format 8 has the layout of format 7. A definition has format 8 if it has `values` under
+ * `migrate`.
+ *
+ *   addition  = … | 8:u8 enums:set renames*, one for each
+ *   renames   = count:le16 (old:bytes8 new:bytes8)*, sorted
  *
  * Thread: any. Memory: the definition owns its arrays; strings point into the source or the
  * compiled form.
@@ -95,6 +102,7 @@ enum {
     COMPILED_FORMAT_5 = 5,       /* Needs LEVEL_6. */
     COMPILED_FORMAT_6 = 6,       /* Needs LEVEL_7. */
     COMPILED_FORMAT_7 = 7,       /* Needs LEVEL_8. */
+    COMPILED_FORMAT_8 = 8,       /* Needs LEVEL_9. */
     COMPILED_SUPPLY_SHIFT = 6,   /* The position of enum machine_supply in the byte of a kind. */
     COMPILED_HEADER_SIZE = 9,    /* Bytes before the content. */
     VERSION_MAX_BITS = 31,
@@ -290,7 +298,7 @@ struct definition_creation {
     uint16_t to, rule;
 };
 
-/* Names of the version before, each with a state or an attribute of this version. */
+/* Names of earlier versions, each with a state or an attribute of this version. */
 struct definition_mappings {
     struct definition_mapping {
         struct bytes old; /* The first field, as definition_find() requires. */
@@ -299,9 +307,19 @@ struct definition_mappings {
     uint32_t count;
 };
 
+/* The old values of an enum, each with its new name. */
+struct definition_renames {
+    struct definition_rename {
+        struct bytes old; /* The first field, as definition_find() requires. */
+        struct bytes to;
+    } * items; /* Sorted. */
+    uint32_t count;
+};
+
 /* The section `migrate`. */
 struct definition_migration {
     struct definition_mappings states, attributes, drops;
+    struct definition_renames values[QO_DECLARED_ATTRIBUTES_MAX]; /* By attribute. */
     /* Compiled expressions by attribute, or no data. */
     struct bytes defaults[QO_DECLARED_ATTRIBUTES_MAX], sets[QO_DECLARED_ATTRIBUTES_MAX];
 };
@@ -353,6 +371,7 @@ void definition_add_effect(struct definition *definition, struct definition_effe
 void definition_add_with(struct definition *definition, struct definition_with with);
 void definition_add_mapping(struct definition_mappings *mappings,
                             struct definition_mapping mapping);
+void definition_add_rename(struct definition_renames *renames, struct definition_rename rename);
 
 /* Returns `to` of the mapping with this old name, or -1. */
 int32_t definition_map(const struct definition_mappings *mappings, struct bytes old);
@@ -377,6 +396,9 @@ bool definition_uses_format_5(const struct definition *definition);
 
 /* Whether the definition has `owners`, `money`, `removes` or `sets`. */
 bool definition_uses_format_6(const struct definition *definition);
+
+/* Whether the definition has `values` under `migrate`. */
+bool definition_uses_format_8(const struct definition *definition);
 
 /* The kinds that the rule lists under the keyword, one bit for each. */
 uint32_t definition_supplied_kinds(const struct definition *definition,

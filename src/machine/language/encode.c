@@ -227,7 +227,8 @@ inner_format(const struct definition *definition)
 uint8_t
 encode_format(const struct definition *definition)
 {
-    return definition->migration != NULL          ? COMPILED_FORMAT_7
+    return definition_uses_format_8(definition)   ? COMPILED_FORMAT_8
+           : definition->migration != NULL        ? COMPILED_FORMAT_7
            : definition_uses_format_6(definition) ? COMPILED_FORMAT_6
            : definition_uses_format_5(definition) ? COMPILED_FORMAT_5
            : definition_has_additions(definition) ? COMPILED_FORMAT_MORE

@@ -70,7 +70,7 @@ void read_currencies(struct draft *draft);
 
 /* Reads `owners`. The attributes must have been read. */
 void read_owners(struct draft *draft, struct pair owners);
-/* The same for `migrate`. lineage_link() compares it with the version before. */
+/* The same for `migrate`. lineage_link() compares it with the earlier versions. */
 void read_migrate(struct draft *draft, struct pair migrate);
 
 /* Reads the kinds of resources: those under `resources`, and those that events list under

@@ -9,6 +9,7 @@
 enum {
     MIGRATE_STATES,
     MIGRATE_ATTRIBUTES,
+    MIGRATE_VALUES,
     MIGRATE_DROP,
     MIGRATE_DEFAULT,
     MIGRATE_SET,
@@ -16,7 +17,7 @@ enum {
 };
 
 static const struct vocabulary migrate_vocabulary = {
-    "`migrate`", {"states", "attributes", "drop", "default", "set"}};
+    "`migrate`", {"states", "attributes", "values", "drop", "default", "set"}};
 
 static void
 read_mappings(struct draft *draft, struct pair pair, const struct draft_names *names, uint32_t max,
@@ -39,6 +40,58 @@ read_mappings(struct draft *draft, struct pair pair, const struct draft_names *n
     }
     if (mappings->count > 1) {
         qsort(mappings->items, mappings->count, sizeof mappings->items[0], bytes_compare_items);
+    }
+}
+
+static void
+read_renames(struct draft *draft, struct pair pair, const struct definition_attribute *declared,
+             struct definition_renames *renames)
+{
+    const struct node *key = read_map(draft, pair, QO_RENAMED_VALUES_MAX, "{OLD: NEW}");
+    for (; key != NULL; key = key->next->next) {
+        const struct node *to = key->next;
+        if (!read_first_use(draft, pair.value, key) ||
+            !read_name(draft, key, key, "an old value") ||
+            !read_name(draft, to, read_blame((struct pair){key, to}), "a new value")) {
+            continue;
+        }
+        if (!definition_has_value(&draft->definition, declared, to->text)) {
+            (void)DRAFT_ERROR(draft, to, "`%s` is not a value of `%s`: add it to the enum",
+                              QUOTE(to->text), QUOTE(pair.key->text));
+        } else if (bytes_equal(key->text, to->text)) {
+            continue;
+        } else if (definition_has_value(&draft->definition, declared, key->text)) {
+            (void)DRAFT_ERROR(draft, key,
+                              "`%s` is renamed, but still a value of `%s`: remove it from the enum",
+                              QUOTE(key->text), QUOTE(pair.key->text));
+        } else {
+            definition_add_rename(renames, (struct definition_rename){key->text, to->text});
+        }
+    }
+    if (renames->count > 1) {
+        qsort(renames->items, renames->count, sizeof renames->items[0], bytes_compare_items);
+    }
+}
+
+static void
+read_renamed_values(struct draft *draft, struct pair pair, struct definition_renames *values)
+{
+    const struct node *key =
+        pair.key == NULL ? NULL
+                         : read_map(draft, pair, QO_DECLARED_ATTRIBUTES_MAX, "{size: {S: SMALL}}");
+    for (; key != NULL; key = key->next->next) {
+        uint16_t attribute = 0;
+        if (!read_first_use(draft, pair.value, key) ||
+            !read_index(draft, &draft->attributes, key, key, &attribute)) {
+            continue;
+        }
+        const struct definition_attribute *declared = &draft->definition.attributes[attribute];
+        if (declared->type == MACHINE_ENUM) {
+            read_renames(draft, (struct pair){key, key->next}, declared, &values[attribute]);
+        } else {
+            (void)DRAFT_ERROR(draft, key, "`%s` is not an enum: change its values with `set`",
+                              QUOTE(key->text));
+        }
     }
 }
 
@@ -99,6 +152,7 @@ read_migrate(struct draft *draft, struct pair migrate)
     read_mappings(draft, pairs[MIGRATE_STATES], &draft->states, QO_STATES_MAX, &migration->states);
     read_mappings(draft, pairs[MIGRATE_ATTRIBUTES], &draft->attributes, QO_DECLARED_ATTRIBUTES_MAX,
                   &migration->attributes);
+    read_renamed_values(draft, pairs[MIGRATE_VALUES], migration->values);
     read_drops(draft, pairs[MIGRATE_DROP], &migration->drops);
     read_computed(draft, pairs[MIGRATE_DEFAULT], migration->defaults);
     read_computed(draft, pairs[MIGRATE_SET], migration->sets);

@@ -2,6 +2,7 @@
 #include "versions/aliases.h"
 
 #include "common/attributes.h"
+#include "common/level.h"
 
 #include <stdlib.h>
 
@@ -138,4 +139,61 @@ lineage_sets(const struct machine *machine, uint16_t attribute)
 {
     return machine->definition.migration != NULL &&
            machine->definition.migration->sets[attribute].size > 0;
+}
+
+struct bytes
+lineage_late_source(const struct machine *machine, uint16_t attribute)
+{
+    struct bytes old =
+        machine->has_earlier_names ? lineage_renamed_from(machine, attribute) : BYTES_NONE;
+    return old.data != NULL && is_late_name(machine, LINEAGE_ATTRIBUTE, old) ? old : BYTES_NONE;
+}
+
+uint32_t
+lineage_level(const struct machine *machine)
+{
+    return machine->has_earlier_names ? FEATURE_LATE_RENAMES : LEVEL_1;
+}
+
+bool
+lineage_renames_values(const struct machine *machine, uint16_t attribute)
+{
+    return machine->definition.migration != NULL &&
+           machine->definition.migration->values[attribute].count > 0;
+}
+
+struct bytes
+lineage_new_value(const struct machine *machine, uint16_t attribute, struct bytes value)
+{
+    if (!lineage_renames_values(machine, attribute)) {
+        return value;
+    }
+    const struct definition_renames *renames = &machine->definition.migration->values[attribute];
+    int32_t found =
+        definition_find(renames->items, renames->count, sizeof renames->items[0], value);
+    return found < 0 ? value : renames->items[found].to;
+}
+
+struct bytes
+lineage_renamed_value(const struct machine *machine, uint16_t attribute, uint32_t index,
+                      struct bytes *new_out)
+{
+    const struct definition_migration *migration = machine->definition.migration;
+    if (migration == NULL || index >= migration->values[attribute].count) {
+        return BYTES_NONE;
+    }
+    *new_out = migration->values[attribute].items[index].to;
+    return migration->values[attribute].items[index].old;
+}
+
+bool
+aliases_coexist(const struct machine *latest, enum lineage_part part, struct bytes a,
+                struct bytes b)
+{
+    const struct machine *version = latest;
+    while (version != NULL && (lineage_find(latest, part, version, a) < 0 ||
+                               lineage_find(latest, part, version, b) < 0)) {
+        version = version->before;
+    }
+    return version != NULL;
 }

@@ -38,4 +38,15 @@ part_find(const struct machine *machine, enum lineage_part part, struct bytes na
                                  : machine_attribute_find(machine, name);
 }
 
+/* Reports whether an old name under `migrate` of the version belongs to a late mapping. */
+static inline bool
+is_late_name(const struct machine *machine, enum lineage_part part, struct bytes old)
+{
+    return lineage_find(machine->before, part, machine->before, old) < 0;
+}
+
+/* Reports whether any version up to `latest` has both things, under any of their names. */
+bool aliases_coexist(const struct machine *latest, enum lineage_part part, struct bytes a,
+                     struct bytes b);
+
 #endif

@@ -373,10 +373,29 @@ compare_events(struct comparison *comparison)
 }
 
 static void
-list_computed(struct comparison *comparison, const struct machine *version)
+list_steps(struct comparison *comparison, const struct machine *version)
 {
     const struct definition_migration *migration = version->definition.migration;
+    for (uint32_t i = 0; migration != NULL && i < migration->states.count; i++) {
+        const struct definition_mapping *mapping = &migration->states.items[i];
+        if (is_late_name(version, LINEAGE_STATE, mapping->old)) {
+            add_words(comparison, "+ migrate: move %.*s to %.*s", BYTES_FORMAT(mapping->old),
+                      BYTES_FORMAT(machine_state_name(version, mapping->to)));
+            end_line(comparison);
+        }
+    }
     for (uint16_t i = 0; migration != NULL && i < machine_attribute_count(version); i++) {
+        if (lineage_late_source(version, i).data != NULL) {
+            add_words(comparison, "+ migrate: move %.*s to %.*s",
+                      BYTES_FORMAT(lineage_late_source(version, i)),
+                      BYTES_FORMAT(machine_attribute_name(version, i)));
+            end_line(comparison);
+        }
+        if (migration->values[i].count > 0) {
+            add_words(comparison, "+ migrate: values %.*s",
+                      BYTES_FORMAT(machine_attribute_name(version, i)));
+            end_line(comparison);
+        }
         if (migration->sets[i].size > 0 || migration->defaults[i].size > 0) {
             add_words(comparison, "+ migrate: %s %.*s",
                       migration->sets[i].size > 0 ? "set" : "default",
@@ -398,6 +417,6 @@ lineage_compare(const struct machine *from, const struct machine *to, lineage_di
     compare_parts(&comparison, LINEAGE_STATE, "state");
     compare_events(&comparison);
     for (; to != from; to = to->before) {
-        list_computed(&comparison, to);
+        list_steps(&comparison, to);
     }
 }

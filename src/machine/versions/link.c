@@ -58,7 +58,57 @@ add_rename(struct machine *machine, enum lineage_part part, struct bytes from, s
                        part_words[part], QO_ALIASES_MAX, BYTES_FORMAT(from));
 }
 
-/* Records the mappings that are renames. The other mappings of states are merges. */
+/* Checks a mapping whose old name only a version before the previous one has. */
+static bool
+check_earlier_name(const struct machine *machine, enum lineage_part part,
+                   const struct definition_mappings *mappings, uint32_t index,
+                   struct machine_error *error)
+{
+    const struct machine *before = machine->before;
+    struct bytes from = mappings->items[index].old;
+    struct bytes to = part_name(machine, part, mappings->items[index].to);
+    if (!was_ever_used(before, part, from)) {
+        return reject_link(error,
+                           "`migrate` names the %s `%.*s`, which no earlier version has: check "
+                           "its spelling",
+                           part_words[part], BYTES_FORMAT(from));
+    }
+    for (uint32_t i = 0; i < mappings->count; i++) {
+        struct bytes other = mappings->items[i].old;
+        if (i != index && lineage_is_same(before, part, from, other)) {
+            return reject_link(error, "`%.*s` and `%.*s` are names of the same %s: list only one",
+                               BYTES_FORMAT(from), BYTES_FORMAT(other), part_words[part]);
+        }
+    }
+    if (part == LINEAGE_STATE || !is_late_name(machine, part, from)) {
+        return true;
+    }
+    if (aliases_coexist(machine, part, from, to)) {
+        return reject_link(error,
+                           "`migrate` renames `%.*s` to `%.*s`, but one version has both: choose "
+                           "a name that no version has used",
+                           BYTES_FORMAT(from), BYTES_FORMAT(to));
+    }
+    return !lineage_is_personal(before, from) || lineage_is_personal(machine, to) ||
+           reject_link(error, "`%.*s` has personal data: add `personal: true` to `%.*s`",
+                       BYTES_FORMAT(from), BYTES_FORMAT(to));
+}
+
+/* Returns the number of things of the version before that the mappings lead to `to`. */
+static uint32_t
+count_present_sources(const struct machine *machine, enum lineage_part part,
+                      const struct definition_mappings *mappings, uint16_t to)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < mappings->count; i++) {
+        count +=
+            mappings->items[i].to == to && !is_late_name(machine, part, mappings->items[i].old);
+    }
+    return count;
+}
+
+/* Records the mappings that are renames. The other mappings are late, repeat an earlier rename, or
+ * merge states. */
 static bool
 link_mappings(struct machine *machine, enum lineage_part part,
               const struct definition_mappings *mappings, struct machine_error *error)
@@ -68,11 +118,20 @@ link_mappings(struct machine *machine, enum lineage_part part,
         struct bytes from = mappings->items[i].old;
         struct bytes to = part_name(machine, part, mappings->items[i].to);
         if (part_find(before, part, from) < 0) {
-            return reject_unknown(before, part, from, error);
+            machine->has_earlier_names = true;
+            if (!check_earlier_name(machine, part, mappings, i, error)) {
+                return false;
+            }
+            int32_t same = lineage_find(before, part, before, from);
+            if (same < 0 || bytes_equal(part_name(before, part, (uint16_t)same), to)) {
+                continue;
+            }
+            from = part_name(before, part, (uint16_t)same);
         }
-        bool is_rename = was_ever_used(before, part, to)
-                             ? !bytes_equal(from, to) && lineage_is_same(before, part, from, to)
-                             : definition_count_sources(mappings, mappings->items[i].to) == 1;
+        bool is_rename =
+            was_ever_used(before, part, to)
+                ? !bytes_equal(from, to) && lineage_is_same(before, part, from, to)
+                : count_present_sources(machine, part, mappings, mappings->items[i].to) == 1;
         if (!is_rename && part == LINEAGE_ATTRIBUTE) {
             return reject_link(error,
                                "`migrate` renames `%.*s` to `%.*s`, the name of another attribute: "
@@ -165,6 +224,43 @@ check_drops(const struct machine *machine, struct machine_error *error)
     return true;
 }
 
+/* Reports whether an order of an earlier version can have the value in the attribute `name`. */
+static bool
+was_ever_valid(const struct machine *machine, struct bytes name, struct bytes value)
+{
+    for (const struct machine *old = machine->before; old != NULL; old = old->before) {
+        int32_t found = lineage_find(machine, LINEAGE_ATTRIBUTE, old, name);
+        const struct definition_attribute *declared =
+            found < 0 ? NULL : &old->definition.attributes[found];
+        if (declared != NULL && (declared->type == MACHINE_STRING ||
+                                 definition_has_value(&old->definition, declared, value))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+check_values(const struct machine *machine, struct machine_error *error)
+{
+    for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
+        const struct definition_renames *renames = &machine->definition.migration->values[i];
+        struct bytes name = machine_attribute_name(machine, i);
+        struct bytes late = lineage_late_source(machine, i);
+        for (uint32_t k = 0; k < renames->count; k++) {
+            struct bytes old = renames->items[k].old;
+            if (!was_ever_valid(machine, name, old) &&
+                (late.data == NULL || !was_ever_valid(machine, late, old))) {
+                return reject_link(error,
+                                   "`migrate` names the value `%.*s` of `%.*s`, which no earlier "
+                                   "version has: check its spelling",
+                                   BYTES_FORMAT(old), BYTES_FORMAT(name));
+            }
+        }
+    }
+    return true;
+}
+
 bool
 lineage_link(struct machine *machine, const struct machine *before, struct machine_error *error_out)
 {
@@ -180,5 +276,6 @@ lineage_link(struct machine *machine, const struct machine *before, struct machi
            check_no_old_names(machine, LINEAGE_STATE, error_out) &&
            check_no_old_names(machine, LINEAGE_ATTRIBUTE, error_out) &&
            (migration == NULL ||
-            (check_drops(machine, error_out) && check_types(machine, error_out)));
+            (check_drops(machine, error_out) && check_types(machine, error_out) &&
+             check_values(machine, error_out)));
 }

@@ -27,12 +27,27 @@ struct plan {
     const struct machine *target;
     struct machine *planned[QO_PLAN_SOURCES_MAX];
     int64_t now;
+    uint32_t level;
     struct upload upload;
     struct machine_budget budget;
     struct arena arena; /* For one order. */
     struct hazard_report report;
     struct version_count counts[QO_DEFINITIONS_MAX]; /* By the number of the definition. */
 };
+
+static bool
+check_level(const struct plan *plan, const struct machine *machine, struct machine_error *error)
+{
+    bool has_new_syntax = plan->level < machine_level(machine_compiled(machine));
+    if (!has_new_syntax && plan->level >= lineage_level(machine)) {
+        return true;
+    }
+    (void)snprintf(error->why, sizeof error->why, "%s",
+                   has_new_syntax ? "The definition needs a higher cluster level: run quorderctl "
+                                    "cluster upgrade."
+                                  : APPLY_EARLIER_NAMES_WHY);
+    return false;
+}
 
 /* Compiles the next version. Returns false and fills `error` if it is invalid. */
 static bool
@@ -58,7 +73,7 @@ add_planned(struct plan *plan, uint32_t index, struct machine_error *error)
         return false;
     }
     plan->target = machine;
-    return lineage_link(machine, before, error);
+    return lineage_link(machine, before, error) && check_level(plan, machine, error);
 }
 
 /* -- Claims: apply/orders/uniques.c and apply/resources/claims.c check the same on the state thread
@@ -141,6 +156,7 @@ plan_order(struct plan *plan, struct bytes id, const struct order_record *record
         .id = id,
         .record = record,
         .now = plan->now,
+        .level = plan->level,
         .arena = &plan->arena,
         .budget = &plan->budget};
     struct hazards hazards = {.arena = &plan->arena};
@@ -254,6 +270,7 @@ read_plan(struct reading *reading)
         plan->stored = stored;
         plan->target = stored->machine;
         plan->now = log_time_estimate(store_view_applied(reading->view)->time);
+        plan->level = store_view_applied(reading->view)->level;
         answer_plan(plan, position);
         for (uint32_t i = 0; i < wire->sources.count; i++) {
             machine_close(plan->planned[i]);

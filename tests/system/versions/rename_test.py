@@ -94,7 +94,7 @@ class Renames(bags.Test):
 
     def test_invalid_sections(self):
         for body, migrate, why in (
-                (RENAMED, "states: {PAKED: READY}", "`PAKED`, which version 1 does not have"),
+                (RENAMED, "states: {PAKED: READY}", "`PAKED`, which no earlier version has"),
                 (RENAMED, "states: {PACKED: REDY}", "READY"),
                 (RENAMED, "attributes: {customer: note}", "the name of another attribute"),
                 (RENAMED, "attributes: {customer: account, code: account}", "two attributes become"),

@@ -13,6 +13,11 @@
 #include "apply/apply.h"
 #include "apply/hazards.h"
 
+/* The error for a definition whose lineage_level() is above the cluster's level. */
+#define APPLY_EARLIER_NAMES_WHY                                                                    \
+    "`migrate` has a name that the version before does not have, which needs a higher cluster "    \
+    "level: run quorderctl cluster upgrade."
+
 struct migration_input {
     const struct machine *from, *to; /* Linked (machine/lineage.h). */
     struct bytes id;
@@ -20,6 +25,7 @@ struct migration_input {
     /* Optional corrections of order.amend, which apply after the steps under `migrate`. */
     struct bytes state, attributes;
     int64_t now;
+    uint32_t level;      /* Of the cluster. */
     struct arena *arena; /* For the migration, and for the strings of a refusal. */
     struct machine_budget *budget;
 };
@@ -28,6 +34,7 @@ struct migration {
     struct machine_step step; /* `stays` is also set if the state only gets another name. */
     bool renames_state;
     bool changes_values;
+    struct bytes moved, renamed; /* The old values, as in struct migrated_order. */
     struct order_timeout timeouts[RECORD_TIMEOUTS_MAX]; /* One for each timeout of the new state. */
     struct machine_uses needs; /* The units of resources that the order does not hold yet. */
 };

@@ -114,5 +114,10 @@
 /* An `order.forget` that finds nothing to erase leaves no audit record. */
 #define FEATURE_SILENT_FORGET LEVEL_9
 #define FEATURE_PAUSE LEVEL_9 /* An operator can pause all timeouts of a running cluster. */
+/* `values` under `migrate`, and names of any earlier version under `states` and `attributes`. */
+#define FEATURE_LATE_RENAMES LEVEL_9
+/* A migration keeps the start of a changed timeout, and does not repeat one that has fired. The
+ * latest `default` wins, and a missing value is a hazard. */
+#define FEATURE_KEPT_PAST LEVEL_9
 
 #endif

@@ -33,10 +33,13 @@
 #define QO_DEFINITIONS_MAX 4096u
 /* The old and new names of all renamed states of a machine, and likewise of its attributes. */
 #define QO_ALIASES_MAX 256u
-#define QO_PLAN_SOURCES_MAX 64u   /* Versions of one machine that machine.plan compiles. */
-#define QO_HAZARD_EXAMPLES_MAX 5u /* Ids of orders that a report has for one kind of hazard. */
-#define QO_HAZARD_REASONS_MAX 16u /* Different messages for one kind. */
-#define QO_MIGRATION_RUNS_MAX 16u /* Runs of order.migrate that a leader remembers as audited. */
+#define QO_RENAMED_VALUES_MAX 256u /* Values of one enum that one version renames. */
+#define QO_PLAN_SAMPLES_MAX 32u    /* Changes to values for which a plan shows an order. */
+#define QO_PLAN_VALUE_MAX 256u     /* Bytes of a value that a plan shows. */
+#define QO_PLAN_SOURCES_MAX 64u    /* Versions of one machine that machine.plan compiles. */
+#define QO_HAZARD_EXAMPLES_MAX 5u  /* Ids of orders that a report has for one kind of hazard. */
+#define QO_HAZARD_REASONS_MAX 16u  /* Different messages for one kind. */
+#define QO_MIGRATION_RUNS_MAX 16u  /* Runs of order.migrate that a leader remembers as audited. */
 /* Total size of all machine definitions, in both source and compiled form. */
 #define QO_DEFINITIONS_BYTES_MAX QO_MIB(128u)
 #define QO_LIMIT_DEFAULT 100u

@@ -5,6 +5,10 @@
  * belongs to two things, so a later version knows the right aliases for all earlier orders and
  * events. `latest` below is any linked version that is at least as new as the other arguments.
  *
+ * A *late mapping* names a state or an attribute that the version before no longer has under any
+ * name, because its author has forgotten `migrate`. Both names may already have their own rows in
+ * the store, so they become no aliases. Only a migration follows a late mapping.
+ *
  * Thread: any, once the version is linked. Memory: names belong to the versions, and a version can
  * be used only while all earlier ones are open.
  */
@@ -52,6 +56,23 @@ struct bytes lineage_renamed_from(const struct machine *machine, uint16_t attrib
 bool lineage_has_migration(const struct machine *machine);
 /* Reports whether `migrate` of this version has `set` for the attribute. */
 bool lineage_sets(const struct machine *machine, uint16_t attribute);
+/* Like lineage_renamed_from(), but only for a late mapping. */
+struct bytes lineage_late_source(const struct machine *machine, uint16_t attribute);
+/* Returns the cluster level that a linked version needs for the names under its `migrate`. */
+uint32_t lineage_level(const struct machine *machine);
+
+/* These three functions read `values` under `migrate` of one version, which need not be linked.
+ * Values are plain strings, not MessagePack. */
+bool lineage_renames_values(const struct machine *machine, uint16_t attribute);
+/* Returns `value` if it is not renamed. */
+struct bytes lineage_new_value(const struct machine *machine, uint16_t attribute,
+                               struct bytes value);
+/* Returns the old value at `index` and sets its new name. Returns no data after the last one. */
+struct bytes lineage_renamed_value(const struct machine *machine, uint16_t attribute,
+                                   uint32_t index, struct bytes *new_out);
+
+/* Reports whether every way to the state sets the attribute. */
+bool lineage_assures(const struct machine *machine, uint16_t state, uint16_t attribute);
 
 static inline const struct machine *
 lineage_newer(const struct machine *a, const struct machine *b)
@@ -61,6 +82,14 @@ lineage_newer(const struct machine *a, const struct machine *b)
 
 struct migrated_order {
     struct bytes state, attributes;
+    /* The old values, under the names that late mappings give them. */
+    struct bytes moved;
+    /* Like `moved`, but with the new names of enum values, unless `values` merges several. */
+    struct bytes renamed;
+    bool is_renamed_late; /* Only renames, one of them late, have led to `state`. */
+    bool is_merged;       /* A mapping that is no rename has led to `state`. */
+    /* An attribute that an expression has read before it had its latest `default`, or no data. */
+    struct bytes read_early;
 };
 
 /* Applies `migrate` of each version after `from`, up to `to`. If `to` is older, only undoes the
@@ -69,7 +98,7 @@ struct migrated_order {
  *
  * The caller checks the result against `to`. It need not satisfy the versions between, so that an
  * order can pass a version that was a mistake. */
-bool lineage_migrate(const struct machine *from, const struct machine *to,
+bool lineage_migrate(const struct machine *from, const struct machine *to, uint32_t level,
                      const struct machine_command *command, struct migrated_order *order_out,
                      struct machine_refusal *refusal_out);
 

@@ -138,6 +138,8 @@ int64_t machine_timeout_due(const struct machine *machine, uint16_t state, uint3
                             struct bytes held, int64_t since);
 /* Whether the event has an entry that stays in the state. */
 bool machine_may_stay(const struct machine *machine, uint16_t state, uint16_t event);
+/* Whether an event has `restart` in the state. */
+bool machine_may_restart(const struct machine *machine, uint16_t state);
 
 /* These two functions are short forms for the first timeout of a state, which may have none. Then
  * they return false and 0. */

@@ -1,0 +1,42 @@
+/* See assured.h, and lineage_assures() in machine/lineage.h. The result decides whether an order
+ * migrates, so only a new level may change it. Thread: any; pure. */
+#include "versions/assured.h"
+
+#include "checks/held.h"
+#include "machine/lineage.h"
+#include "opened.h"
+
+/* Repeats the compiler's analysis, on a draft with only the tables that it reads. */
+struct attribute_set *
+assured_solve(const struct definition *definition)
+{
+    struct arena arena = {0};
+    struct draft draft = {
+        .arena = &arena,
+        .definition = *definition,
+        .states = {.count = definition->states_count},
+        .rules = definition->rules,
+        .edges = arena_alloc(&arena, definition->edges_count * sizeof(struct draft_edge)),
+        .edges_count = definition->edges_count,
+        .creations = arena_alloc(&arena, definition->creations_count * sizeof(struct draft_edge)),
+        .creations_count = definition->creations_count};
+    for (uint32_t i = 0; i < draft.edges_count; i++) {
+        const struct definition_edge *edge = &definition->edges[i];
+        draft.edges[i] = (struct draft_edge){edge->event, edge->from, edge->to, edge->rule};
+    }
+    for (uint32_t i = 0; i < draft.creations_count; i++) {
+        const struct definition_creation *creation = &definition->creations[i];
+        draft.creations[i] = (struct draft_edge){.to = creation->to, .rule = creation->rule};
+    }
+    struct attribute_set *assured = mem_alloc(definition->states_count * sizeof *assured);
+    held_prepare(&draft);
+    held_solve(&draft, assured);
+    arena_free(&arena);
+    return assured;
+}
+
+bool
+lineage_assures(const struct machine *machine, uint16_t state, uint16_t attribute)
+{
+    return set_contains(&machine->assured[state], attribute);
+}

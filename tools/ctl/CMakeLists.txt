@@ -23,8 +23,8 @@ add_library(qo_ctl STATIC
     orders/amend.c orders/amendment.c orders/amendments.c orders/batch.c orders/feed.c orders/filters.c
     orders/forget.c orders/lists.c orders/notes.c orders/orders.c orders/preview.c orders/refusals.c
     orders/resources.c
-    queue/consume.c queue/job.c queue/outage.c queue/printed.c queue/signals.c queue/skipped.c
-    queue/take.c
+    queue/consume.c queue/job.c queue/lease.c queue/outage.c queue/printed.c queue/signals.c
+    queue/skipped.c queue/take.c
     versions/catalog.c versions/hazards.c versions/migrate.c versions/plan.c versions/put.c
     versions/upload.c versions/upload_hazards.c)
 set_source_files_properties(root.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE)

@@ -58,14 +58,16 @@ const struct command commands[] = {
      run_order_count},
     {"order", "take", "MACHINE STATE EVENT", 3, 3,
      OWN(KEY_MATCH) | OWN(KEY_ATTRIBUTE) | OWN(KEY_ACTOR) | OWN(KEY_LIMIT) | OWN(KEY_WAIT) |
-         OWN(KEY_EXEC) | OWN(KEY_DONE) | OWN(KEY_FAILED),
+         OWN(KEY_EXEC) | OWN(KEY_DONE) | OWN(KEY_FAILED) | OWN(KEY_HEARTBEAT),
      "Take the oldest orders in a state by sending them an event.",
      "  quorderctl order take food PLACED cook --actor eva\n"
      "  quorderctl order take food PLACED cook --exec ./cook --done serve --failed give_back\n\n"
      "Any number of workers can take orders: no two receive the same one. With --exec, the "
      "command\n"
      "runs until SIGTERM or Ctrl-C and finishes the current order first. If a worker dies, the\n"
-     "timeout of the state after EVENT returns its order, so define one.\n",
+     "timeout of the state after EVENT returns its order, so define one. For long jobs, name an\n"
+     "event with `restart: true` in --heartbeat. If another client moves or edits the order, the\n"
+     "program finishes, but the worker sends neither --done nor --failed.\n",
      run_order_take},
     {"order", "amend", "[ID]", 0, 1,
      WRITES | OWN(KEY_ATTRIBUTE) | OWN(KEY_ACTOR) | OWN(KEY_REASON) | OWN(KEY_EXPECT_VERSION) |

@@ -90,6 +90,7 @@ enum ctl_key {
     KEY_EXEC,
     KEY_DONE,
     KEY_FAILED,
+    KEY_HEARTBEAT,
     KEY_TO_VERSION,
     KEY_EVENTS,
     KEY_SKIP_IMPORTED,
@@ -177,6 +178,7 @@ struct ctl {
     /* Options of `order take`. */
     uint64_t wait_ms;
     const char *exec, *done, *failed; /* The program, and the events for success and failure. */
+    const char *heartbeat;
     /* Options of `consumer put`. */
     const char *events[FILTERS_MAX], *enters[FILTERS_MAX], *headers[FILTERS_MAX],
         *workers[FILTERS_MAX], *resources[FILTERS_MAX];

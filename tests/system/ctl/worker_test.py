@@ -14,7 +14,7 @@ import subprocess
 import tempfile
 
 import harness
-from harness import CTL, eventually
+from harness import CTL, SERVER, eventually
 
 ORDER = """
 machine: meal
@@ -172,15 +172,15 @@ class Worker(harness.Test):
         self.assertTrue(any(self.signal_ends_pause(f"bad-{turn}") for turn in range(5)))
 
     def signal_ends_pause(self, order):
-        """The program always fails. So the worker takes the order four times, after 0, 0, 1 and 3 seconds,
+        """The program always fails. So the worker takes the order three times, after 0, 1 and 3 seconds,
         and then pauses for 4 seconds. Returns whether a signal ended this pause."""
         self.order(order, order)
         worker = self.start("order", "take", "meal", "PLACED", "cook", "--match", f"guest={order}",
                             "--exec", "false", "--done", "serve", "--failed", "forget")
         lines = iter(worker.stderr.readline, "")
-        self.assertIn("3 failures in sequence; taking the next order in 2 s",
+        self.assertIn("2 failures in sequence; taking the next order in 2 s",
                       next(line for line in lines if "in sequence" in line))
-        self.assertIn("4 failures in sequence; taking the next order in 4 s",
+        self.assertIn("3 failures in sequence; taking the next order in 4 s",
                       next(line for line in lines if "in sequence" in line))
         worker.send_signal(signal.SIGTERM)
         try:
@@ -189,7 +189,7 @@ class Worker(harness.Test):
             worker.communicate(timeout=harness.HANG)
             return False
         self.assertEqual(worker.returncode, 1)
-        return self.state(order)["version"] == 1 + 4 * 2
+        return self.state(order)["version"] == 1 + 3 * 2
 
     def test_finishes_the_current_order_after_sigterm(self):
         self.order("slow-1", "slow")
@@ -229,6 +229,7 @@ class Worker(harness.Test):
         self.assertEqual(self.ctl("order", "take", "meal", "PLACED", "cook", "--match",
                                   "guest=absent", "--exec", str(self.cook), "--wait", "300ms").output, "")
         self.ctl("order", "take", "meal", "PLACED", "cook", "--done", "serve", status=2)
+        self.ctl("order", "take", "meal", "PLACED", "cook", "--heartbeat", "serve", status=2)
 
     def test_takes_no_order_with_wrong_arguments(self):
         self.order("m-1", "mistyped")
@@ -242,6 +243,7 @@ class Worker(harness.Test):
         work = ("PLACED", "cook", "--exec")
         self.assertIn("did you mean `serve`", take(*work, str(self.cook), "--done", "serv"))
         self.assertIn("did you mean `forget`", take(*work, str(self.cook), "--failed", "forgt"))
+        self.assertIn("did you mean `forget`", take(*work, str(self.cook), "--heartbeat", "forgt"))
         self.assertIn("cannot run", take(*work, "/nowhere/cook"))
         self.assertIn("cannot run", take(*work, "no-such-cook"))
         self.assertEqual(self.state("m-1")["state"], "PLACED")
@@ -265,3 +267,163 @@ class Worker(harness.Test):
         self.assertIn("p-1", take("PLACED", "cook"))
         self.assertIn("requires `bill`", take("COOKED", "pay"))
         self.assertNotIn("skipped", take("SERVED", "pay"))
+
+
+JOB = """
+machine: NAME
+version: 3
+initial: NEW
+attributes: {note: {type: string}, beats: {type: integer}}
+states: {NEW: {}, TAKEN: {TIMEOUT}, LATE: {}, DONE: {final: true}}
+events:
+  take:      {from: NEW, to: TAKEN}
+  alive:     {from: TAKEN, restart: true, set: {beats: beats + 1}}
+  remind:    {from: TAKEN}
+  edit:      {from: TAKEN, accepts: [note]}
+  expire:    {from: TAKEN, to: LATE}
+  finish:    {from: [TAKEN, LATE], to: DONE}
+  give_back: {from: [TAKEN, LATE], to: NEW}
+"""
+# Exits with the status that the test writes to its pipe.
+OBEDIENT = '#!/bin/sh\necho started >&2\nread -r status < "$0.go"\nexit "$status"\n'
+LONG = "timeout: {after: 1h, event: expire}"
+
+
+class Leases(harness.Test):
+    """Each test has a machine with one order, and a worker that takes only this order."""
+    make_cluster = staticmethod(functools.partial(harness.Cluster, options=("--secret",)))
+    nodes = 1
+
+    def root(self, *words, **options):
+        return self.ctl("--secret-file", self.cluster.directory / "secret", "--timeout", "1m", *words, **options)
+
+    def create(self, name, timeout=LONG):
+        self.name, self.program = name, self.cluster.directory / name
+        self.program.write_text(OBEDIENT)
+        self.program.chmod(0o700)
+        os.mkfifo(f"{self.program}.go")
+        source = self.program.with_suffix(".yaml")
+        source.write_text(JOB.replace("NAME", name).replace("TIMEOUT", timeout))
+        self.root("machine", "put", source)
+        self.root("order", "create", name, name)
+
+    def start(self, *words):
+        line = [CTL, "order", "take", self.name, "NEW", "take", "--exec", self.program, "--done", "finish",
+                "--failed", "give_back", "-n", "1", "-e", self.cluster.address(1), *words]
+        self.worker = harness.Process(line, log=self.program.with_suffix(".out"))
+        self.addCleanup(self.worker.kill)
+        self.wait_for("started")
+
+    def wait_for(self, text):
+        eventually(lambda: text in self.program.with_suffix(".out").read_text(), what=f"`{text}` in the output")
+
+    def send(self, event, *words):
+        self.root("order", "transition", self.name, event, *words)
+
+    def events(self):
+        lines = self.root("order", "history", self.name, "-o", "jsonl").stdout.splitlines()
+        return [json.loads(line)["event"] for line in lines[1:]]
+
+    def end_program(self, status=0):
+        pathlib.Path(f"{self.program}.go").write_text(f"{status}\n", encoding="utf-8")
+
+    def expect(self, status, *events):
+        self.assertEqual(self.worker.wait(harness.HANG), status, self.program.with_suffix(".out").read_text())
+        self.assertEqual([event for event in self.events() if event != "alive"], list(events))
+
+    def test_heartbeats_keep_the_lease(self):
+        self.create("beating", "timeout: {after: 6s, event: expire}")
+        self.start("--heartbeat", "alive")
+        self.send("remind")
+        eventually(lambda: self.events().count("alive") >= 2, what="two heartbeats")
+        self.end_program()
+        self.expect(0, "take", "remind", "finish")
+
+    def test_a_reminder_keeps_the_lease(self):
+        self.create("reminded", "timeouts: [{after: 300ms, event: remind}, {after: 1h, event: expire}]")
+        self.start("--heartbeat", "take")  # The state does not accept it.
+        self.wait_for("the heartbeat take was refused")
+        eventually(lambda: "remind" in self.events(), what="the reminder")
+        self.send("remind")
+        self.end_program()
+        self.expect(0, "take", "remind", "remind", "finish")
+
+    def test_an_edit_ends_the_lease(self):
+        self.create("edited")
+        self.start()
+        self.send("edit", "-a", "note=new")
+        self.end_program()
+        self.expect(4, "take", "edit")
+
+    def test_the_loss_is_noticed_at_the_deadline(self):
+        self.create("late", "timeout: {after: 200ms, event: expire}")
+        self.start()
+        self.wait_for("the lease is lost")
+        self.end_program(status=1)
+        self.expect(4, "take", "expire")
+
+    def test_a_misspelt_event_is_found_although_version_1_is_missing(self):
+        self.create("misspelt")
+        self.root("order", "take", "misspelt", "NEW", "take", "--exec", "true", "--done", "finnish", "-n", "1",
+                  status=1)
+        self.assertEqual(self.events(), [])
+
+    def test_an_outage_and_sigterm_do_not_disturb_a_job(self):
+        self.create("patient")
+        self.start("--timeout", "2s")
+        self.worker.terminate()
+        self.cluster.kill(1)
+        self.end_program()
+        self.wait_for("waiting for the cluster")
+        self.cluster.start()
+        self.expect(0, "take", "finish")
+
+    def test_a_restore_ends_the_lease(self):
+        """After the restore, the take of another worker has the version that this worker expects."""
+        folder = self.cluster.directory
+        self.create("restored")
+        self.root("backup", "create", folder / "backup.tar")
+        self.start("--timeout", "1m")
+        self.cluster.stop()
+        self.end_program()
+        self.worker.send_signal(signal.SIGSTOP)
+        self.cluster.data(1).rename(folder / "original")
+        harness.run([SERVER, "restore", "--from", folder / "backup.tar", "--data", self.cluster.data(1),
+                     "--id", "1", f"--member=1={self.cluster.address(1)}"], check=True, capture_output=True)
+        self.cluster.start()
+        self.send("take")
+        self.worker.send_signal(signal.SIGCONT)
+        self.expect(4, "take")
+
+    def require_token(self, principal, rights):
+        """Turns access control on for one test. Returns the file with the token of a new principal."""
+        token = self.cluster.directory / f"{principal}.token"
+        token.write_text(self.root("access", "put", principal, "--may", rights).stdout)
+        self.root("access", "put", "ann", "--may", "admin")
+        self.root("access", "on")
+        self.addCleanup(self.root, "access", "off")
+        return token
+
+    def test_without_the_right_read(self):
+        token = self.require_token("cook", "write")
+        self.create("blind", "timeout: {after: 6s, event: expire}")
+        self.start("--heartbeat", "alive", "--token-file", token)
+        eventually(lambda: "alive" in self.events(), what="a heartbeat")
+        self.end_program()
+        self.expect(0, "take", "finish")
+
+        self.create("disturbed")
+        self.start("--token-file", token)
+        self.send("remind")
+        self.end_program()
+        self.expect(4, "take", "remind")
+
+    def test_a_revoked_token_is_an_outage(self):
+        token = self.require_token("waiter", "read,write")
+        self.create("revoked")
+        self.start("--token-file", token)
+        replaced = self.root("access", "token", "waiter", "--only").stdout
+        self.end_program()
+        self.wait_for("waiting for the cluster: unauthorized")
+        token.write_text(replaced)
+        self.expect(0, "take", "finish")

@@ -101,6 +101,7 @@ static const struct binding bindings[KEYS_END] = {
     [KEY_EXEC] = STRING(exec),
     [KEY_DONE] = STRING(done),
     [KEY_FAILED] = STRING(failed),
+    [KEY_HEARTBEAT] = STRING(heartbeat),
     [KEY_EVENT] = LIST(events, FILTERS_MAX),
     [KEY_RETRY] = STRING(retry),
     [KEY_LEASE] = STRING(lease),

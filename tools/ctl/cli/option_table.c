@@ -110,6 +110,9 @@ const struct option_spec option_specs[] = {
      "that it prints sets the attributes\nof --done"},
     {KEY_DONE, 0, "done", "EVENT", "event to send if the program exits with 0"},
     {KEY_FAILED, 0, "failed", "EVENT", "event to send if it fails, or if --done is refused"},
+    {KEY_HEARTBEAT, 0, "heartbeat", "EVENT",
+     "event to send while the program runs, after each third of the\ntime from the take to the "
+     "order's deadline"},
     {KEY_TO_VERSION, 0, "to-version", "N", "new machine version of the orders"},
     {KEY_EVENTS, 0, "events", NULL,
      "send the events that lead an order to its state, with all their\neffects: stock is spent, "

@@ -215,7 +215,7 @@ end_lease(const struct consuming *consuming, const struct lease *lease)
     (void)qo_request_set_integer(request, "count", (int64_t)schedule_handled(lease->schedule));
     (void)qo_request_set_raw(request, "failed", raw.data, raw.size);
     buf_free(&raw);
-    struct qo_result *result = outage_call(ctl, request, OUTAGE_ANY_EPOCH);
+    struct qo_result *result = outage_call(ctl, request);
     int status = EXIT_OK;
     if (qo_result_code(result) == QO_CODE_NOT_FOUND && continues(consuming)) {
         fprintf(stderr, "quorderctl: the lease has ended; its events may be delivered again.\n");
@@ -325,7 +325,7 @@ take_events(struct ctl *ctl, uint64_t limit, uint32_t wait_ms)
         (void)qo_request_set_text(request, "actor", ctl->actor);
     }
     ctl->timeout_ms = timeout_ms + wait_ms;
-    struct qo_result *result = outage_call(ctl, request, OUTAGE_ANY_EPOCH);
+    struct qo_result *result = outage_call(ctl, request);
     ctl->timeout_ms = timeout_ms;
     qo_request_free(request);
     return result;
@@ -402,7 +402,7 @@ run_consumer_run(struct ctl *ctl)
     while (status == EXIT_OK && continues(&consuming)) {
         struct qo_result *result =
             take_events(ctl, next_limit(&consuming), next_wait_ms(&consuming));
-        if (!outage_was_interrupted(result)) {
+        if (!outage_was_interrupted(ctl, result)) {
             status = ctl_check_result(ctl, result);
             status = status == EXIT_OK ? process_result(&consuming, result) : status;
         }

@@ -1,4 +1,4 @@
-/* See job.h. Thread: main. */
+/* See job.h. Thread: main, and the thread of the job. */
 #include "queue/job.h"
 
 #include <errno.h>
@@ -8,6 +8,7 @@
 #include <sys/wait.h>
 
 #include "common/assert.h"
+#include "common/clock.h"
 #include "program.h"
 #include "queue/printed.h"
 #include "tools/json.h"
@@ -125,8 +126,15 @@ set_failure(const struct qo_order *order, int status, FILE *output, struct job *
     append_last_line(output, job->failure);
 }
 
-void
-job_run(const struct ctl *ctl, const struct qo_order *order, struct job *out)
+static void
+fail_to_start(struct job *job, int error)
+{
+    job_report_start_error(job->ctl, error);
+    (void)snprintf(job->failure, sizeof job->failure, "the program could not be run");
+}
+
+static void
+run_program(const struct ctl *ctl, const struct qo_order *order, struct job *out)
 {
     char program[QO_PATH_MAX];
     char *const words[] = {program, NULL};
@@ -137,10 +145,9 @@ job_run(const struct ctl *ctl, const struct qo_order *order, struct job *out)
     FILE *input = program_make_input(bytes_text(text)), *output = tmpfile();
     int error =
         input == NULL || output == NULL ? errno : program_run(ctl, words, input, output, &status);
-    *out = (struct job){.has_run = error == 0};
+    out->has_run = error == 0;
     if (error != 0) {
-        job_report_start_error(ctl, error);
-        (void)snprintf(out->failure, sizeof out->failure, "the program could not be run");
+        fail_to_start(out, error);
     } else if (status != 0) {
         print_output(ctl, output, 0);
         set_failure(order, status, output, out);
@@ -158,8 +165,59 @@ job_run(const struct ctl *ctl, const struct qo_order *order, struct job *out)
     free(text);
 }
 
+static void *
+run_job(void *context)
+{
+    struct job *job = context;
+    run_program(job->ctl, job->order, job);
+    (void)pthread_mutex_lock(&job->mutex);
+    job->has_ended = true;
+    (void)pthread_cond_signal(&job->ended);
+    (void)pthread_mutex_unlock(&job->mutex);
+    return NULL;
+}
+
+void
+job_start(const struct ctl *ctl, const struct qo_order *order, struct job *job)
+{
+    pthread_condattr_t monotonic;
+    *job = (struct job){.ctl = ctl, .order = order, .mutex = PTHREAD_MUTEX_INITIALIZER};
+    (void)pthread_condattr_init(&monotonic);
+    (void)pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
+    (void)pthread_cond_init(&job->ended, &monotonic);
+    (void)pthread_condattr_destroy(&monotonic);
+    int error = pthread_create(&job->thread, NULL, run_job, job);
+    job->has_thread = error == 0;
+    if (error != 0) {
+        fail_to_start(job, error);
+        job->has_ended = true;
+    }
+}
+
+bool
+job_wait(struct job *job, int64_t until_us)
+{
+    (void)pthread_mutex_lock(&job->mutex);
+    while (!job->has_ended && clock_monotonic_us() < until_us) {
+        if (until_us == INT64_MAX) {
+            (void)pthread_cond_wait(&job->ended, &job->mutex);
+        } else {
+            const struct timespec until = clock_condition_until(until_us);
+            (void)pthread_cond_timedwait(&job->ended, &job->mutex, &until);
+        }
+    }
+    bool has_ended = job->has_ended;
+    (void)pthread_mutex_unlock(&job->mutex);
+    return has_ended;
+}
+
 void
 job_free(struct job *job)
 {
+    if (job->has_thread) {
+        (void)pthread_join(job->thread, NULL);
+    }
+    (void)pthread_cond_destroy(&job->ended);
+    (void)pthread_mutex_destroy(&job->mutex);
     qo_attributes_free(job->attributes);
 }

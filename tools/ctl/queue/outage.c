@@ -4,20 +4,17 @@
 #include <stdio.h>
 
 #include "calls.h"
-#include "client/guide.h"
 #include "common/assert.h"
 #include "common/clock.h"
 #include "queue/signals.h"
 
-enum { PAUSE_MS = 200 };
-
-static bool
-is_outage(const struct qo_result *result)
+bool
+outage_is_cause(const struct ctl *ctl, const struct qo_result *result)
 {
     enum qo_code code = qo_result_code(result);
     bool is_temporary = (code >= QO_CODE_NOT_LEADER && code < QO_CODE_INTERNAL) ||
                         code == QO_CODE_UNREACHABLE || code == QO_CODE_PROTOCOL;
-    return is_temporary ||
+    return is_temporary || (code == QO_CODE_UNAUTHORIZED && ctl->outlasts_outages) ||
            (qo_result_outcome(result) == QO_OUTCOME_UNKNOWN && code != QO_CODE_WRONG_CLUSTER);
 }
 
@@ -29,16 +26,35 @@ has_outage_ended(const struct ctl *ctl)
     const struct qo_request request = {
         .method = QO_METHOD_GET, .id = "probe", .node = ctl->node, .deadline_ms = ctl->timeout_ms};
     struct qo_result *result = qo_call(ctl->client, &request);
-    bool has_ended = !is_outage(result);
+    bool has_ended = !outage_is_cause(ctl, result);
     qo_result_free(result);
     return has_ended;
+}
+
+bool
+outage_outlasts_wait(const struct ctl *ctl, int64_t since_us)
+{
+    uint64_t waited_ms = (uint64_t)(clock_monotonic_us() - since_us) / 1000;
+    return (ctl->given & OWN(KEY_WAIT)) != 0 && waited_ms >= ctl->wait_ms;
 }
 
 static bool
 may_wait(const struct ctl *ctl, int64_t since_us)
 {
-    uint64_t waited_ms = (uint64_t)(clock_monotonic_us() - since_us) / 1000;
-    return !signals_arrived() && ((ctl->given & OWN(KEY_WAIT)) == 0 || waited_ms < ctl->wait_ms);
+    return !signals_arrived() && !outage_outlasts_wait(ctl, since_us);
+}
+
+void
+outage_report_start(const struct qo_result *result)
+{
+    fprintf(stderr, "quorderctl: waiting for the cluster: %s: %s\n",
+            qo_code_name(qo_result_code(result)), qo_result_failure(result)->message);
+}
+
+void
+outage_report_end(void)
+{
+    fprintf(stderr, "quorderctl: the cluster answers again.\n");
 }
 
 /* Returns false if the worker must give up. */
@@ -46,7 +62,7 @@ static bool
 wait_for_cluster(const struct ctl *ctl, int64_t since_us)
 {
     do {
-        signals_sleep(PAUSE_MS);
+        signals_sleep(OUTAGE_PAUSE_MS);
         if (!may_wait(ctl, since_us)) {
             return false;
         }
@@ -55,29 +71,27 @@ wait_for_cluster(const struct ctl *ctl, int64_t since_us)
 }
 
 struct qo_result *
-outage_call(struct ctl *ctl, struct qo_request *request, uint64_t epoch)
+outage_call(struct ctl *ctl, struct qo_request *request)
 {
     QO_PRE(ctl->client != NULL);
     int64_t since_us = clock_monotonic_us();
     struct qo_result *result = ctl_call(ctl, request);
-    if (!is_outage(result) || !may_wait(ctl, since_us)) {
+    if (!outage_is_cause(ctl, result) || !may_wait(ctl, since_us)) {
         return result;
     }
-    fprintf(stderr, "quorderctl: waiting for the cluster: %s: %s\n",
-            qo_code_name(qo_result_code(result)), qo_result_failure(result)->message);
-    while (is_outage(result) && wait_for_cluster(ctl, since_us) &&
-           (epoch == OUTAGE_ANY_EPOCH || epoch == guide_epoch())) {
+    outage_report_start(result);
+    while (outage_is_cause(ctl, result) && wait_for_cluster(ctl, since_us)) {
         qo_result_free(result);
         result = ctl_call(ctl, request);
     }
-    if (!is_outage(result)) {
-        fprintf(stderr, "quorderctl: the cluster answers again.\n");
+    if (!outage_is_cause(ctl, result)) {
+        outage_report_end();
     }
     return result;
 }
 
 bool
-outage_was_interrupted(const struct qo_result *result)
+outage_was_interrupted(const struct ctl *ctl, const struct qo_result *result)
 {
-    return signals_arrived() && is_outage(result);
+    return signals_arrived() && outage_is_cause(ctl, result);
 }

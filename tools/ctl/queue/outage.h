@@ -8,14 +8,21 @@
 
 #include "ctl.h"
 
-enum { OUTAGE_ANY_EPOCH = 0 };
+enum { OUTAGE_PAUSE_MS = 200 };
 
 /* Like ctl_call(), but repeats the request after an outage. Returns the last failure if a signal
- * arrives, if the outage outlasts --wait, or if the cluster returns with another epoch than
- * `epoch`. The client must be open. */
-struct qo_result *outage_call(struct ctl *ctl, struct qo_request *request, uint64_t epoch);
+ * arrives, or if the outage outlasts --wait. The client must be open. */
+struct qo_result *outage_call(struct ctl *ctl, struct qo_request *request);
 
 /* Reports whether a signal has ended the wait of outage_call(), given its result. */
-bool outage_was_interrupted(const struct qo_result *result);
+bool outage_was_interrupted(const struct ctl *ctl, const struct qo_result *result);
+
+/* Reports whether a request has failed because of an outage. Once a take of `order take --exec` has
+ * succeeded, this includes `unauthorized`, because an operator may be replacing the token. */
+bool outage_is_cause(const struct ctl *ctl, const struct qo_result *result);
+/* `since_us` is the start of the outage, from clock_monotonic_us(). */
+bool outage_outlasts_wait(const struct ctl *ctl, int64_t since_us);
+void outage_report_start(const struct qo_result *result);
+void outage_report_end(void);
 
 #endif

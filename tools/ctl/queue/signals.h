@@ -17,8 +17,10 @@
 void signals_block(void);
 /* Returns whether a signal has arrived. */
 bool signals_arrived(void);
-/* Sleeps for `ms` milliseconds, or until a signal arrives. The signal stays pending, so
- * signals_arrived() reports it. */
+/* Returns whether SIGINT or a second signal has arrived. The worker then no longer waits for the
+ * cluster to complete its order. */
+bool signals_are_urgent(void);
+/* Sleeps for `ms` milliseconds, unless a signal arrives or has arrived. */
 void signals_sleep(uint32_t ms);
 
 #endif

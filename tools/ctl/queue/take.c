@@ -7,19 +7,19 @@
  */
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "calls.h"
 #include "cli/attributes.h"
 #include "cli/failures.h"
-#include "cli/hints.h"
 #include "cli/output.h"
-#include "client/guide.h"
 #include "commands.h"
 #include "common/assert.h"
-#include "common/entropy.h"
+#include "machines/cache.h"
 #include "orders/orders.h"
 #include "program.h"
 #include "queue/job.h"
+#include "queue/lease.h"
 #include "queue/outage.h"
 #include "queue/signals.h"
 #include "queue/skipped.h"
@@ -33,7 +33,7 @@ enum {
      * because the request may already have taken an order, which the worker must then process. So
      * an idle worker may need this long to exit after a signal. */
     WORKER_WAIT_MS = 2000,
-    /* The pause after two consecutive failures. Each further failure doubles it. */
+    /* The pause after a failure. Each further failure doubles it, until a job succeeds. */
     PAUSE_MS_MIN = 1000,
     PAUSE_MS_MAX = 60000,
     PAUSE_MS_REPORTED = 2000, /* Shorter pauses are not reported. */
@@ -87,9 +87,8 @@ take_orders(struct ctl *ctl, struct qo_request *request, uint64_t wait_ms)
         ctl->timeout_ms = timeout_ms + now_ms;
         ctl->subject_id = NULL; /* It may still name the previous order. */
         ctl->subject_machine = ctl->arguments[0];
-        struct qo_result *result = ctl->outlasts_outages
-                                       ? outage_call(ctl, request, OUTAGE_ANY_EPOCH)
-                                       : ctl_call(ctl, request);
+        struct qo_result *result =
+            ctl->outlasts_outages ? outage_call(ctl, request) : ctl_call(ctl, request);
         ctl->timeout_ms = timeout_ms;
         wait_ms -= now_ms;
         bool is_ok = result != NULL && qo_result_outcome(result) == QO_OUTCOME_OK;
@@ -127,21 +126,17 @@ struct worker {
     /* The number of orders taken, and how many of them did not receive the event of --done or
      * --failed because sending it did not succeed. */
     uint64_t taken, unsettled;
-    /* The epoch in which the current order was taken. A restored cluster reuses versions, so there
-     * `expect_version` could match the take of another worker. */
-    uint64_t epoch;
-    uint32_t failures; /* The number of consecutive failures. */
+    uint32_t failures; /* The number of failures since the last success. */
+    bool must_pause;   /* The last job has failed, and has not lost its lease. */
     int status;        /* The exit status: EXIT_OK unless something has failed. */
 };
 
-/* Returns whether the cluster has refused an event and would refuse it again. Returns false for a
- * version conflict: another client has changed the order, so the worker must leave it alone. */
+/* Returns whether the cluster has refused an event and would refuse it again. */
 static bool
 is_permanently_refused(const struct qo_result *result)
 {
-    enum qo_code code = qo_result_code(result);
-    return code == QO_CODE_BAD_REQUEST ||
-           (qo_result_outcome(result) == QO_OUTCOME_REFUSED && code != QO_CODE_VERSION_CONFLICT);
+    return qo_result_code(result) == QO_CODE_BAD_REQUEST ||
+           qo_result_outcome(result) == QO_OUTCOME_REFUSED;
 }
 
 /* Prints one line for an event that the worker has sent: as text, or else the receipt as JSON. */
@@ -163,63 +158,60 @@ print_sent_event(const struct ctl *ctl, const char *event, const struct qo_recei
     (void)fflush(stdout);
 }
 
-/* Sends an event to an order, unless another client has changed the order. The caller frees the
- * result. */
-static struct qo_result *
-send_event(struct worker *worker, const struct qo_order *order, const char *event,
-           const char *reason, const struct qo_attributes *attributes)
+/* Sends --done, or --failed with its `reason`, and reports the result. Returns the error, or
+ * QO_CODE_OK. `is_refused_out` receives whether the event was refused although the lease holds. */
+static enum qo_code
+send_event(struct worker *worker, struct lease *lease, const char *event, const char *reason,
+           bool *is_refused_out)
 {
-    char request_id[sizeof worker->ctl->request_id_made];
-    entropy_hex(request_id, sizeof request_id);
-    struct qo_request request = {.method = QO_METHOD_TRANSITION,
-                                 .request_id = request_id,
-                                 .id = order->id,
-                                 .event = event,
-                                 .expect_version = order->version,
-                                 .attributes = attributes,
-                                 .actor = worker->ctl->actor,
-                                 .reason = reason};
-    struct qo_result *result = outage_call(worker->ctl, &request, worker->epoch);
-    int status = ctl_check_result(worker->ctl, result);
-    if (status == EXIT_OK) {
-        print_sent_event(worker->ctl, event, qo_result_receipt(result));
+    struct ctl *ctl = worker->ctl;
+    struct qo_result *result =
+        lease_send(lease, event, reason, reason == NULL ? lease->job->attributes : NULL);
+    enum qo_code code = result != NULL ? qo_result_code(result) : QO_CODE_VERSION_CONFLICT;
+    ctl->subject_id = lease->order->id;
+    if (result == NULL) {
+        const struct qo_failure failure = {.code = code,
+                                           .message = "The worker no longer has the order.",
+                                           .version = lease->seen_version,
+                                           .state = lease->seen_state};
+        worker->status = ctl_report_failure(ctl, QO_OUTCOME_REFUSED, &failure, NULL);
+    } else if (code == QO_CODE_OK) {
+        print_sent_event(ctl, event, qo_result_receipt(result));
     } else {
-        worker->status = status;
+        worker->status = ctl_check_result(ctl, result);
     }
-    return result;
+    *is_refused_out = !lease->is_lost && is_permanently_refused(result);
+    qo_result_free(result);
+    return code;
 }
 
 /* Sends the event of --done. Sends the event of --failed instead if the program has failed, or if
  * the cluster refuses the event of --done. Returns whether the order is done. */
 static bool
-settle_order(struct worker *worker, const struct qo_order *order, const struct job *job)
+settle_order(struct worker *worker, struct lease *lease)
 {
     const struct ctl *ctl = worker->ctl;
-    bool has_failed = job->failure[0] != '\0';
+    const char *id = lease->order->id, *failure = lease->job->failure;
+    bool has_failed = failure[0] != '\0', is_refused = false;
     const char *event = has_failed ? ctl->failed : ctl->done;
     if (event == NULL) {
-        return !has_failed;
+        return !has_failed && !lease->is_lost;
     }
-    struct qo_result *result =
-        send_event(worker, order, event, has_failed ? job->failure : NULL, job->attributes);
-    bool is_done = !has_failed && qo_result_outcome(result) == QO_OUTCOME_OK;
-    if (!has_failed && ctl->failed != NULL && is_permanently_refused(result)) {
+    enum qo_code code = send_event(worker, lease, event, has_failed ? failure : NULL, &is_refused);
+    bool is_done = !has_failed && code == QO_CODE_OK;
+    if (!has_failed && ctl->failed != NULL && is_refused) {
         char reason[QO_REASON_MAX + 1];
-        (void)snprintf(reason, sizeof reason, "%s was refused: %s", event,
-                       qo_code_name(qo_result_code(result)));
-        fprintf(stderr, "quorderctl: order '%s': %s was refused; sending %s.\n", order->id, event,
+        (void)snprintf(reason, sizeof reason, "%s was refused: %s", event, qo_code_name(code));
+        fprintf(stderr, "quorderctl: order '%s': %s was refused; sending %s.\n", id, event,
                 ctl->failed);
-        qo_result_free(result);
-        result = send_event(worker, order, ctl->failed, reason, NULL);
+        code = send_event(worker, lease, ctl->failed, reason, &is_refused);
     }
-    if (qo_result_outcome(result) != QO_OUTCOME_OK) {
+    if (code != QO_CODE_OK) {
         fprintf(stderr,
                 "quorderctl: order '%s' did not receive its event; %llu of %llu so far have had "
                 "this problem.\n",
-                order->id, (unsigned long long)++worker->unsettled,
-                (unsigned long long)worker->taken);
+                id, (unsigned long long)++worker->unsettled, (unsigned long long)worker->taken);
     }
-    qo_result_free(result);
     return is_done;
 }
 
@@ -229,32 +221,68 @@ static bool
 process_order(struct worker *worker, const struct qo_order *order)
 {
     struct job job;
-    job_run(worker->ctl, order, &job);
+    struct lease lease;
+    lease_begin(&lease, worker->ctl, order, &job);
+    job_start(worker->ctl, order, &job);
+    lease_keep(&lease);
+    (void)job_wait(&job, INT64_MAX);
     QO_ASSERT(job.has_run || job.failure[0] != '\0');
     if (job.failure[0] != '\0' && worker->status == EXIT_OK) {
         worker->status = EXIT_ERROR;
     }
-    worker->failures = settle_order(worker, order, &job) ? 0 : worker->failures + 1;
+    bool is_done = settle_order(worker, &lease);
+    worker->must_pause = !is_done && !lease.is_lost;
+    worker->failures = is_done ? 0 : worker->failures + worker->must_pause;
     job_free(&job);
     return job.has_run;
 }
 
-/* Checks that the program of --exec and the events of --done and --failed exist, before the first
- * order is taken. Otherwise a worker with a wrong option would take orders that it cannot complete.
- * Returns the exit status. */
+/* Reports whether no stored version of the machine has an event. Returns false if that is unknown,
+ * for example without the right `read`. */
+static bool
+is_event_missing(struct machine_cache *cache, const char *name, const char *event)
+{
+    const struct machine *machine = machine_cache_get(cache, name, 0);
+    if (machine == NULL || machine_event_find(machine, bytes_text(event)) >= 0) {
+        return false;
+    }
+    struct qo_request request = {.method = QO_METHOD_MACHINE_LIST};
+    struct qo_result *result = ctl_look_up(cache->ctl, &request);
+    size_t count = 0;
+    const struct qo_machine *stored = result != NULL ? qo_result_machines(result, &count) : NULL;
+    bool is_missing = result != NULL;
+    for (size_t i = 0; i < count && is_missing; i++) {
+        if (strcmp(stored[i].machine, name) == 0) {
+            machine = machine_cache_get(cache, name, stored[i].version);
+            is_missing = machine != NULL && machine_event_find(machine, bytes_text(event)) < 0;
+        }
+    }
+    qo_result_free(result);
+    return is_missing;
+}
+
+/* Checks that the program of --exec and the events of the options exist, before the first order is
+ * taken. Otherwise a worker with a wrong option would take orders that it cannot complete. Returns
+ * the exit status. */
 static int
 check_options(struct ctl *ctl)
 {
-    const char *const events[] = {ctl->done, ctl->failed};
-    for (size_t i = 0; i < sizeof events / sizeof events[0]; i++) {
-        if (events[i] != NULL && !hint_event_exists(ctl, ctl->arguments[0], events[i])) {
-            const struct qo_failure failure = {.code = QO_CODE_NOT_FOUND,
-                                               .what = "event",
-                                               .message = "The machine has no such event."};
-            ctl->subject_machine = ctl->arguments[0];
-            ctl->subject_event = events[i];
-            return ctl_report_failure(ctl, QO_OUTCOME_FAILED, &failure, NULL);
+    const char *const events[] = {ctl->done, ctl->failed, ctl->heartbeat};
+    const char *missing = NULL;
+    struct machine_cache cache = {.ctl = ctl};
+    for (size_t i = 0; i < sizeof events / sizeof events[0] && missing == NULL; i++) {
+        if (events[i] != NULL && is_event_missing(&cache, ctl->arguments[0], events[i])) {
+            missing = events[i];
         }
+    }
+    machine_cache_free(&cache);
+    if (missing != NULL) {
+        const struct qo_failure failure = {.code = QO_CODE_NOT_FOUND,
+                                           .what = "event",
+                                           .message = "The machine has no such event."};
+        ctl->subject_machine = ctl->arguments[0];
+        ctl->subject_event = missing;
+        return ctl_report_failure(ctl, QO_OUTCOME_FAILED, &failure, NULL);
     }
     int error = program_check(ctl->exec);
     if (error != 0) {
@@ -263,13 +291,13 @@ check_options(struct ctl *ctl)
     return error == 0 ? EXIT_OK : EXIT_ERROR;
 }
 
-/* Pauses longer after each consecutive failure. The next order would probably fail too, and every
- * failure adds events to an order's history. */
+/* Pauses longer after each failure. The next order would probably fail too, and every failure adds
+ * events to an order's history. */
 static void
 pause_after_failures(const struct worker *worker)
 {
-    uint32_t ms = worker->failures < 2 ? 0 : PAUSE_MS_MIN;
-    for (uint32_t i = 2; i < worker->failures && ms < PAUSE_MS_MAX; i++) {
+    uint32_t ms = PAUSE_MS_MIN;
+    for (uint32_t i = 1; i < worker->failures && ms < PAUSE_MS_MAX; i++) {
         ms *= 2;
     }
     ms = ms < PAUSE_MS_MAX ? ms : PAUSE_MS_MAX;
@@ -287,7 +315,9 @@ worker_continues(const struct worker *worker)
     if (signals_arrived() || (worker->ctl->limit > 0 && worker->taken >= worker->ctl->limit)) {
         return false;
     }
-    pause_after_failures(worker);
+    if (worker->must_pause) {
+        pause_after_failures(worker);
+    }
     return !signals_arrived();
 }
 
@@ -305,9 +335,8 @@ run_worker(struct ctl *ctl, struct qo_request *request)
     while (status == EXIT_OK && has_order && worker_continues(&worker)) {
         size_t count = 0;
         struct qo_result *result = take_orders(ctl, request, wait_ms);
-        bool is_stopped = ctl->outlasts_outages && outage_was_interrupted(result);
+        bool is_stopped = ctl->outlasts_outages && outage_was_interrupted(ctl, result);
         status = is_stopped ? EXIT_OK : ctl_check_result(ctl, result);
-        worker.epoch = guide_epoch();
         const struct qo_order *order = result != NULL ? qo_result_orders(result, &count) : NULL;
         has_order = count > 0;
         worker.taken += count;
@@ -322,8 +351,8 @@ run_worker(struct ctl *ctl, struct qo_request *request)
 int
 run_order_take(struct ctl *ctl)
 {
-    if (ctl->exec == NULL && (ctl->done != NULL || ctl->failed != NULL)) {
-        fprintf(stderr, "quorderctl: --done and --failed require --exec.\n");
+    if (ctl->exec == NULL && (ctl->done != NULL || ctl->failed != NULL || ctl->heartbeat != NULL)) {
+        fprintf(stderr, "quorderctl: --done, --failed and --heartbeat require --exec.\n");
         return EXIT_USAGE;
     }
     struct qo_request *request = make_take_request(ctl);

@@ -5,20 +5,20 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.quorder.FailedException;
 import io.quorder.InvalidTransitionException;
+import io.quorder.Job;
+import io.quorder.JobHandler;
 import io.quorder.NotFoundException;
 import io.quorder.Order;
 import io.quorder.QuorderClient;
 import io.quorder.RefusedException;
-import io.quorder.TakeOptions;
 import io.quorder.UnknownOutcomeException;
+import io.quorder.WorkOptions;
 import io.quorder.WriteOptions;
 import java.io.IOException;
-import java.lang.System.Logger.Level;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -26,8 +26,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Executors;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.Function;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
@@ -38,7 +36,6 @@ import javax.crypto.spec.SecretKeySpec;
  */
 public final class Shop {
   private static final Map<String, Long> PRICES = Map.of("mug", 1999L, "tea", 450L); // In cents.
-  private static final System.Logger LOG = System.getLogger("shop");
   private static final Gson JSON = new Gson();
 
   private record Cart(@SerializedName("customer_id") String customerId, Map<String, Long> goods) {}
@@ -53,7 +50,6 @@ public final class Shop {
       Objects.requireNonNull(System.getenv("PAYMENT_SECRET"), "set PAYMENT_SECRET")
           .getBytes(StandardCharsets.UTF_8);
   private final List<Thread> workers = new ArrayList<>();
-  private volatile boolean stopping;
 
   private Shop() {}
 
@@ -63,9 +59,9 @@ public final class Shop {
         HttpServer.create(new InetSocketAddress("127.0.0.1", Integer.parseInt(args[0])), 0);
     server.createContext("/", shop::serve);
     server.setExecutor(Executors.newFixedThreadPool(32));
-    shop.startWorker("purchase", "PAID", "pack", Shop::pack, "ship");
-    shop.startWorker("refund", "DUE", "take", Shop::payBack, "paid");
-    shop.startWorker("notice", "DUE", "take", Shop::write, "sent");
+    shop.startWorker("purchase", "PAID", "pack", Shop::pack, "ship", "give_back");
+    shop.startWorker("refund", "DUE", "take", Shop::payBack, "paid", "give_back");
+    shop.startWorker("notice", "DUE", "take", Shop::write, "sent", "failed");
     Runtime.getRuntime().addShutdownHook(new Thread(shop::stop));
     server.start();
   }
@@ -179,40 +175,25 @@ public final class Shop {
   }
 
   /**
-   * Starts a worker. It takes the oldest order in {@code state} by sending it {@code event}, runs
-   * the job, and then sends the event {@code done} with the result of the job.
+   * Starts a worker. It takes the oldest order in {@code state} by sending it {@code event}, and
+   * runs the job. It then sends {@code done} with the result, or {@code failed} after an exception.
    */
   private void startWorker(
-      String machine,
-      String state,
-      String event,
-      Function<Order, Map<String, ?>> job,
-      String done) {
-    TakeOptions waiting = new TakeOptions().maxWait(Duration.ofSeconds(2));
-    Thread worker =
-        new Thread(
-            () -> {
-              while (!stopping) {
-                try {
-                  for (Order order : quorder.take(machine, state, event, waiting)) {
-                    quorder.send(order.id(), done, job.apply(order));
-                  }
-                } catch (RuntimeException e) {
-                  LOG.log(
-                      Level.WARNING,
-                      machine + ": if an order was taken, a timeout returns it to " + state,
-                      e);
-                  LockSupport.parkNanos(Duration.ofSeconds(1).toNanos());
-                }
-              }
-            });
+      String machine, String state, String event, JobHandler job, String done, String failed) {
+    WorkOptions options = new WorkOptions().done(done).failed(failed);
+    Thread worker = new Thread(() -> quorder.work(machine, state, event, job, options));
+    worker.setUncaughtExceptionHandler( // Only a mistake ends a worker, such as a missing right.
+        (thread, error) -> {
+          error.printStackTrace();
+          Runtime.getRuntime().halt(1);
+        });
     workers.add(worker);
     worker.start();
   }
 
   /** Lets the workers finish their orders. */
   private void stop() {
-    stopping = true;
+    workers.forEach(Thread::interrupt);
     try {
       for (Thread worker : workers) {
         worker.join();
@@ -225,20 +206,24 @@ public final class Shop {
   }
 
   // These methods stand for calls to other services. A job can run twice, for example if its worker
-  // was killed, so pass the id of the order as the key by which the service recognises a repeat.
-  private static Map<String, ?> pack(Order purchase) {
-    return Map.of("tracking_id", "t-" + purchase.id());
+  // was killed, so each call has an idempotency key that names its step of the business. A refund
+  // and a notice make only one call, so their id is enough.
+  private static Map<String, ?> pack(Job job) {
+    String key = job.order().id() + ".ship";
+    return Map.of("tracking_id", "t-" + key);
   }
 
-  private static Map<String, ?> payBack(Order refund) {
-    System.out.println("pay back " + refund.attributes().get("payment_id"));
+  private static Map<String, ?> payBack(Job job) {
+    Order refund = job.order();
+    System.out.printf("pay back %s (key %s)%n", refund.attributes().get("payment_id"), refund.id());
     return Map.of();
   }
 
-  private static Map<String, ?> write(Order notice) {
-    Map<String, Object> text = notice.attributes();
-    System.out.println(
-        "to " + text.get("to") + ": your order " + text.get("about") + " is " + text.get("text"));
+  private static Map<String, ?> write(Job job) {
+    Map<String, Object> notice = job.order().attributes();
+    System.out.printf(
+        "to %s: your order %s is %s (key %s)%n",
+        notice.get("to"), notice.get("about"), notice.get("text"), job.order().id());
     return Map.of();
   }
 }

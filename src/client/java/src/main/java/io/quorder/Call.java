@@ -29,6 +29,9 @@ final class Call<T> extends CompletableFuture<T> {
   /** Whether the future has no callbacks of the program, so that the I/O thread may complete it. */
   final boolean isInternal;
 
+  /** See {@link Command#fenced}. */
+  final Long requiredEpoch;
+
   private final EventLoop loop;
   private final Function<Fields, T> convert;
 
@@ -57,6 +60,9 @@ final class Call<T> extends CompletableFuture<T> {
   /** The copy in flight, or null. */
   Node.Copy copy;
 
+  /** The epoch of the node that got the last copy. The caller may read it after the call. */
+  long nodeEpoch;
+
   private Fields result;
   private QuorderException error;
 
@@ -80,6 +86,7 @@ final class Call<T> extends CompletableFuture<T> {
     isRecognised = !requestIds.isEmpty() || command.isIdempotent();
     request = new Request(command);
     destination = command.destination();
+    requiredEpoch = command.epoch;
     waitMillis = command.waitMillis();
     deadline = Clock.now() + waitMillis + timeout.toMillis();
   }

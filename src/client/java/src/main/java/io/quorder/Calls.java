@@ -123,7 +123,18 @@ final class Calls {
     for (Iterator<Call<?>> next = queue.iterator();
         node != null && node.hasRoom() && next.hasNext(); ) {
       Call<?> call = next.next();
+      if (call.requiredEpoch != null && node.epoch == 0) {
+        continue; // The cluster is starting. A later hello has its epoch.
+      }
       next.remove();
+      if (call.requiredEpoch != null
+          && call.requiredEpoch != 0
+          && call.requiredEpoch != node.epoch) {
+        call.lastFault = Fault.unreachable("The cluster was restored or recovered.");
+        giveUp(call);
+        continue;
+      }
+      call.nodeEpoch = node.epoch;
       long left = call.deadline - now;
       if (call.waitMillis >= left) {
         // A node must not wait beyond the deadline: it could assign an order to a caller that has

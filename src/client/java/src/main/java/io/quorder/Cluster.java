@@ -58,7 +58,7 @@ final class Cluster {
   private Node leader;
 
   /** The highest epoch of any node. */
-  private long epoch;
+  private volatile long epoch;
 
   private Fault lastLoss = Fault.unreachable("The time ran out before a node was reached.");
   private long leaderlessSince = Clock.NEVER;
@@ -88,6 +88,11 @@ final class Cluster {
       due = Math.min(due, check(node, now));
     }
     return Math.min(due, calls.due());
+  }
+
+  /** Returns the highest epoch of any node. Any thread may call this method. */
+  long epoch() {
+    return epoch;
   }
 
   void close() {

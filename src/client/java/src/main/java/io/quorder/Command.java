@@ -38,6 +38,9 @@ final class Command {
    */
   boolean isExempt;
 
+  /** See {@link #fenced}. Null if any node may get the request. */
+  Long epoch;
+
   Command(String method) {
     this(method, new HashMap<>(), null);
   }
@@ -81,6 +84,20 @@ final class Command {
   Command exempt() {
     isExempt = true;
     return this;
+  }
+
+  /**
+   * Sends the request only to nodes whose hello had this epoch. With 0, any epoch is accepted, but
+   * the call waits until the node has named one.
+   */
+  Command fenced(long required) {
+    epoch = required;
+    return this;
+  }
+
+  /** Returns a command with the same method and parameters, and another time limit. */
+  Command within(Duration limit) {
+    return new Command(method, params, limit);
   }
 
   String destination() {

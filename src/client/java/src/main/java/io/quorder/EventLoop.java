@@ -8,6 +8,8 @@ import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -26,6 +28,9 @@ import java.util.function.Function;
 final class EventLoop {
   static final int MAX_CALLS = 65_536;
   static final long MAX_REQUEST_BYTES = 64 << 20;
+
+  /** Wake the workers when the client has closed. They must not block. */
+  final Set<Runnable> closeListeners = ConcurrentHashMap.newKeySet();
 
   private final Settings settings;
   private final Selector selector;
@@ -139,6 +144,10 @@ final class EventLoop {
     }
   }
 
+  long epoch() {
+    return cluster.epoch();
+  }
+
   boolean isClosed() {
     return isClosed;
   }
@@ -197,6 +206,7 @@ final class EventLoop {
         runInbox();
         cluster.close();
         publish(ended);
+        closeListeners.forEach(Runnable::run);
         helpers.shutdown();
       }
     } catch (IOException e) {

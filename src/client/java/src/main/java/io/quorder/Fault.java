@@ -24,6 +24,15 @@ record Fault(int number, String code, String message, Map<String, Object> detail
     return new Fault(100, "bad_request", message, Map.of("field", field));
   }
 
+  /** A job has sent an event after the end of its lease. */
+  static Fault leaseEnded(Order order) {
+    return new Fault(
+        203,
+        "version_conflict",
+        "The job no longer has the order `" + order.id() + "`.",
+        Map.of("version", order.version(), "state", order.state()));
+  }
+
   static Fault unknownOutcome(String message) {
     return new Fault(302, "unknown_outcome", message, Map.of());
   }

@@ -151,6 +151,29 @@ public final class QuorderClient implements AutoCloseable {
         answer -> answer.objects("orders", Order::of));
   }
 
+  /** Calls a handler for the orders of a queue, with the default options. */
+  public void work(String machine, String state, String event, JobHandler handler) {
+    work(machine, state, event, handler, new WorkOptions());
+  }
+
+  /**
+   * Takes the orders in a state by sending them an event, and calls a handler for each on another
+   * thread. When the handler returns, the worker sends {@link WorkOptions#done}. If it throws, the
+   * worker sends {@link WorkOptions#failed}, and the job's slot pauses. The worker outlasts
+   * outages, and needs the rights read and write. A job may run twice, for example after a crash.
+   *
+   * <p>The method returns after the idle timeout. If the thread is interrupted, it finishes the
+   * jobs and returns, and the thread stays interrupted. After a second interrupt or {@link #close},
+   * it interrupts the handlers and does not wait; their jobs are lost.
+   *
+   * @throws QuorderException after a mistake: a misspelt event, a refused take, a missing right,
+   *     the wrong cluster, a closed client, or an outage that outlasts the idle timeout
+   */
+  public void work(
+      String machine, String state, String event, JobHandler handler, WorkOptions options) {
+    new QueueWorker(loop, machine, state, event, handler, options).run();
+  }
+
   /** Returns an order, with the default options. */
   public Order get(String id) {
     return get(id, new ReadOptions());

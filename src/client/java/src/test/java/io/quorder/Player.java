@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
@@ -36,6 +37,7 @@ public final class Player {
 
   private final QuorderClient client;
   private final ExecutorService threads = Executors.newCachedThreadPool();
+  private final Map<Object, PlayedWorker> workers = new ConcurrentHashMap<>();
 
   private Player(QuorderClient client) {
     this.client = client;
@@ -216,8 +218,17 @@ public final class Player {
                   .map(Player::event)
                   .toList());
       case "consume" -> consume(q);
+      case "work" -> worker(q).work(client, q);
+      case "jobs" -> worker(q).describeJobs();
+      case "job_send" -> receipt(worker(q).send(q));
+      case "job_end" -> worker(q).end(q);
+      case "stop" -> worker(q).stop();
       default -> throw new IllegalArgumentException("unknown question " + q);
     };
+  }
+
+  private PlayedWorker worker(Fields q) {
+    return workers.computeIfAbsent(q.get("worker"), name -> new PlayedWorker());
   }
 
   private Map<String, Object> consume(Fields q) {
@@ -293,7 +304,7 @@ public final class Player {
         r.chosen());
   }
 
-  private static Map<String, Object> order(Order o) {
+  static Map<String, Object> order(Order o) {
     return map(
         "id", o.id(), "state", o.state(), "version", o.version(), "attributes", o.attributes());
   }

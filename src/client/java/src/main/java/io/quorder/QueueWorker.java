@@ -1,0 +1,275 @@
+package io.quorder;
+
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+
+/**
+ * One call of {@link QuorderClient#work}. The calling thread takes orders whenever slots are free.
+ * Each job has two threads: one runs the handler, and one keeps the {@link JobLease}.
+ */
+final class QueueWorker {
+  private static final System.Logger LOG = System.getLogger("io.quorder");
+
+  // A shutdown waits for the open take, which may still bring an order. These times limit it.
+  private static final long MAX_WAIT_MS = 2_000;
+  static final long MAX_CALL_MS = 10_000;
+
+  /** The pause before a call is repeated. Without a valid token, calls fail at once. */
+  static final long OUTAGE_PAUSE_MS = 200;
+
+  /** The limit of the protocol for the orders of one take. */
+  private static final int MAX_ORDERS = 100;
+
+  // The pause of a slot after a failure. Each further failure doubles it.
+  private static final long MIN_PAUSE_MS = 1_000;
+  private static final long MAX_PAUSE_MS = 60_000;
+
+  private final EventLoop loop;
+  private final String machine;
+  private final JobHandler handler;
+  private final JobEvents events;
+  private final int concurrency;
+  private final Command take;
+  private final long idleMillis;
+  private final ExecutorService threads =
+      Executors.newCachedThreadPool(EventLoop.daemons("quorder-job"));
+
+  /** Whether the cluster has answered, which shows that the token and the settings are right. */
+  private boolean hasBegun;
+
+  private long outageSince = Clock.NEVER;
+
+  /** The first interrupt starts the shutdown, and the second one abandons the jobs. */
+  private int interrupts;
+
+  /** When the first take began, or a slot last became free. */
+  private volatile long idleSince;
+
+  // Guarded by this.
+  /** The leases of the slots that are busy or paused. */
+  private final Set<JobLease> leases = new HashSet<>();
+
+  /** The last pause of each free slot that has been used, or 0 after a success. */
+  private final Deque<Long> freeSlots = new ArrayDeque<>();
+
+  private boolean isEnding;
+
+  QueueWorker(
+      EventLoop loop,
+      String machine,
+      String state,
+      String event,
+      JobHandler handler,
+      WorkOptions options) {
+    this.loop = loop;
+    this.machine = machine;
+    this.handler = handler;
+    events = JobEvents.of(options);
+    concurrency = options.concurrency;
+    Command given = options.command("order.take");
+    idleMillis = given.params.containsKey("wait_ms") ? given.waitMillis() : Clock.NEVER;
+    long timeout = Math.min(MAX_CALL_MS, loop.timeoutOf(given).toMillis());
+    take = given.within(Duration.ofMillis(timeout)).exempt().fenced(0);
+    take.with("machine", machine).with("state", state).with("event", event);
+  }
+
+  static boolean isOutage(QuorderException error, boolean hasBegun) {
+    return error instanceof UnknownOutcomeException
+        || error instanceof InternalException
+        || (error instanceof UnauthorizedException && hasBegun)
+        || (error instanceof FailedException failed && failed.isOutage(hasBegun));
+  }
+
+  void run() {
+    Runnable wake = this::wake;
+    loop.closeListeners.add(wake);
+    try {
+      events.check(machine, this::read);
+      idleSince = Clock.now();
+      boolean continues = true;
+      while (continues && awaitSlot()) {
+        continues = takeOrders();
+      }
+    } catch (CancelledException e) {
+      // The thread was interrupted before the first take.
+    } finally {
+      finishJobs();
+      loop.closeListeners.remove(wake);
+    }
+    if (loop.isClosed()) {
+      throw Fault.closed().toException();
+    }
+  }
+
+  private synchronized void wake() {
+    notifyAll();
+  }
+
+  /** Makes a call before the first take, and repeats it during an outage. */
+  private Fields read(Command command) {
+    while (interrupts == 0) {
+      long start = Clock.now();
+      try {
+        Fields answer = loop.execute(command.within(take.timeout).exempt(), Function.identity());
+        hasBegun = true;
+        outageSince = Clock.NEVER;
+        return answer;
+      } catch (QuorderException e) {
+        outlast(e, start);
+      }
+    }
+    throw Fault.cancelled().toException();
+  }
+
+  /**
+   * Pauses after a call that has failed in an outage. Throws any other error, and an outage that
+   * has outlasted the idle timeout.
+   */
+  private void outlast(QuorderException error, long callStart) {
+    if (!isOutage(error, hasBegun)) {
+      throw error;
+    }
+    if (outageSince == Clock.NEVER) {
+      outageSince = callStart;
+      LOG.log(Level.WARNING, "{0}: waiting for the cluster: {1}", machine, error.getMessage());
+    }
+    if (interrupts == 0 && idleEnd() != Clock.NEVER && Clock.now() - outageSince >= idleMillis) {
+      throw error;
+    }
+    await(() -> interrupts > 0, Clock.now() + OUTAGE_PAUSE_MS);
+  }
+
+  /** Returns when the worker ends unless it gets an order. */
+  private synchronized long idleEnd() {
+    return idleMillis == Clock.NEVER || !leases.isEmpty() ? Clock.NEVER : idleSince + idleMillis;
+  }
+
+  private synchronized int countFreeSlots() {
+    return concurrency - leases.size();
+  }
+
+  /** Returns false after an interrupt. */
+  private boolean awaitSlot() {
+    await(() -> interrupts > 0 || countFreeSlots() > 0, Clock.NEVER);
+    return interrupts == 0;
+  }
+
+  /** Blocks the calling thread until a condition holds, a time is reached, or the client closes. */
+  private synchronized void await(BooleanSupplier condition, long end) {
+    interrupts += Thread.interrupted() ? 1 : 0;
+    while (!condition.getAsBoolean() && !loop.isClosed() && Clock.now() < end) {
+      try {
+        wait(Math.max(1, end - Clock.now()));
+      } catch (InterruptedException e) {
+        interrupts++;
+      }
+    }
+  }
+
+  /** Sends one take, and starts the jobs of its orders. Returns false after the idle timeout. */
+  private boolean takeOrders() {
+    long start = Clock.now();
+    long end = idleEnd();
+    take.with("wait_ms", Math.max(0, Math.min(MAX_WAIT_MS, end - start)));
+    take.with("limit", Math.min(MAX_ORDERS, countFreeSlots()));
+    try {
+      Call<List<Order>> call = loop.start(take, taken -> taken.objects("orders", Order::of), true);
+      List<Order> orders = awaitTake(call);
+      outageSince = Clock.NEVER;
+      orders.forEach(order -> start(new JobLease(loop, events, order, call.nodeEpoch)));
+      return !orders.isEmpty() || Clock.now() < end;
+    } catch (QuorderException e) {
+      outlast(e, start);
+      return true;
+    }
+  }
+
+  private List<Order> awaitTake(Call<List<Order>> call) {
+    while (interrupts < 2) {
+      try {
+        return call.get();
+      } catch (ExecutionException e) {
+        throw Call.forCaller(e.getCause());
+      } catch (InterruptedException e) {
+        interrupts++;
+      }
+    }
+    loop.abandon(call);
+    return List.of();
+  }
+
+  private synchronized void start(JobLease lease) {
+    long lastPause = freeSlots.isEmpty() ? 0 : freeSlots.pop();
+    leases.add(lease);
+    threads.execute(lease::keep);
+    threads.execute(() -> runSlot(lease, lastPause));
+  }
+
+  private void runSlot(JobLease lease, long lastPause) {
+    long pause = lastPause;
+    try {
+      boolean isDone = runJob(lease);
+      if (isDone) {
+        pause = 0;
+      } else if (!lease.isLost()) {
+        pause = Math.max(MIN_PAUSE_MS, Math.min(MAX_PAUSE_MS, 2 * lastPause));
+        pauseUntil(Clock.now() + pause);
+      }
+    } catch (InterruptedException e) {
+      // The worker has abandoned its jobs.
+    } finally {
+      release(lease, pause);
+    }
+  }
+
+  /** Returns whether the job has succeeded. */
+  private boolean runJob(JobLease lease) {
+    Map<String, ?> result = null;
+    Throwable error = null;
+    try {
+      result = handler.handle(new Job(lease));
+    } catch (Throwable e) {
+      error = e;
+    }
+    Thread.interrupted(); // An interrupt that the handler has left must not cancel the last event.
+    return lease.settle(result, error);
+  }
+
+  private synchronized void pauseUntil(long end) throws InterruptedException {
+    while (!isEnding && Clock.now() < end) {
+      wait(Math.max(1, end - Clock.now()));
+    }
+  }
+
+  private synchronized void release(JobLease lease, long pause) {
+    leases.remove(lease);
+    freeSlots.push(pause);
+    idleSince = Clock.now();
+    notifyAll();
+  }
+
+  /**
+   * Ends the pauses, and waits for the jobs unless the client closes or a second interrupt comes.
+   */
+  private synchronized void finishJobs() {
+    isEnding = true;
+    notifyAll();
+    await(() -> leases.isEmpty() || interrupts > 1, Clock.NEVER);
+    leases.forEach(JobLease::abandon);
+    threads.shutdownNow();
+    if (interrupts > 0) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

@@ -8,13 +8,19 @@ src/client/scenarios.md.
 
 COPY_MS is the time limit of each copy of a request, and CALL_MS is the time limit of the whole call.
 With --believe-refusals the client has a defect: it treats every refusal as final. With --blocking, the
-calls use the connections of a Client instead of an AsyncClient.
+calls use the connections of a Client instead of an AsyncClient, and `work` is that of the Client.
 """
 
 import asyncio
+import collections
+import concurrent.futures
+import functools
 import json
 import pathlib
+import queue
+import signal
 import sys
+import threading
 
 import quorder
 from quorder import judge
@@ -106,6 +112,117 @@ async def do_consume(client, name, wait_ms, file, fail="", operate=None, wait_fo
     return {"seqs": seqs}
 
 
+class Worker:
+    """A call of AsyncClient.work(). Each handler obeys the commands in its queue. A command is a pair of the
+    question, and for `job_send` the future of the answer."""
+
+    def __init__(self):
+        self.jobs = []  # Pairs of a job and its queue.
+        self.task = None
+
+    @staticmethod
+    def result_of(question):
+        if "error" in question:
+            raise ValueError(question["error"])
+        return question.get("attributes")
+
+    async def handle(self, job):
+        self.jobs.append((job, commands := asyncio.Queue()))
+        while True:
+            question, sent = await commands.get()
+            if sent is None:
+                return self.result_of(question)
+            try:
+                sent.set_result(await job.send(question["event"], question.get("attributes")))
+            except quorder.QuorderError as error:
+                sent.set_exception(error)
+
+    async def run(self, client, *arguments, **options):
+        self.task = asyncio.ensure_future(client.work(*arguments, self.handle, **options))
+        await asyncio.wait([self.task])
+        if not self.task.cancelled():
+            self.task.result()
+
+    async def stop(self):
+        self.task.cancel()
+
+
+class BlockingWorker(Worker):
+    """A call of Client.work(). Only the main thread receives KeyboardInterrupt, so it runs the worker if it
+    is free. The other workers cannot be stopped."""
+
+    client = None
+    main_calls = queue.SimpleQueue()  # None ends the main thread.
+    on_main = None
+
+    def handle(self, job):
+        self.jobs.append((job, commands := queue.Queue()))
+        while True:
+            question, sent = commands.get()
+            if sent is None:
+                return self.result_of(question)
+            try:
+                sent.set_result(job.send(question["event"], question.get("attributes")))
+            except quorder.QuorderError as error:
+                sent.set_exception(error)
+
+    def work(self, ended, *arguments, **options):
+        error = None
+        try:
+            self.client.work(*arguments, self.handle, **options)
+        except KeyboardInterrupt:
+            pass
+        except quorder.QuorderError as raised:
+            error = raised
+        if BlockingWorker.on_main is self:
+            BlockingWorker.on_main = None
+        ended.set_result(error)
+
+    async def run(self, _, *arguments, **options):
+        ended = concurrent.futures.Future()
+        call = functools.partial(self.work, ended, *arguments, **options)
+        if BlockingWorker.on_main:
+            threading.Thread(target=call).start()
+        else:
+            BlockingWorker.on_main = self
+            self.main_calls.put(call)
+        if error := await asyncio.wrap_future(ended):
+            raise error
+
+    async def stop(self):
+        assert BlockingWorker.on_main is self
+        signal.pthread_kill(threading.main_thread().ident, signal.SIGINT)
+
+
+workers = collections.defaultdict(lambda: BlockingWorker() if BlockingWorker.client else Worker())
+
+
+async def do_work(client, worker, machine, state, event, wait_ms=None, **options):
+    wait = None if wait_ms is None else wait_ms / 1000
+    await workers[worker].run(client, machine, state, event, wait=wait, **options)
+    return {}
+
+
+async def do_jobs(_, worker):
+    return {"jobs": [dict(job.order, lost=job.lost) for job, _ in workers[worker].jobs]}
+
+
+async def do_job_send(_, worker, job, **question):
+    sent = concurrent.futures.Future()
+    workers[worker].jobs[job][1].put_nowait((question, sent))
+    return await asyncio.wrap_future(sent)
+
+
+async def do_job_end(_, worker, job, **question):
+    workers[worker].jobs[job][1].put_nowait((question, None))
+    return {}
+
+
+async def do_stop(_, worker):
+    await workers[worker].stop()
+    return {}
+
+
 async def answer(client, question):
     number, what, call_ms = question.pop("n"), question.pop("do"), question.pop("call_ms", None)
     if call_ms:
@@ -138,7 +255,13 @@ def main():
         judge.judge = lambda error, live, unrecognised: right(error, False, unrecognised)
     if flags == ["--blocking"]:
         with quorder.Client(endpoints, **options) as blocking:
-            blocking.wait(play(blocking.client))
+            BlockingWorker.client = blocking
+            signal.signal(signal.SIGINT, signal.default_int_handler)  # A background job ignores the signal.
+            playing = blocking.submit(play)
+            playing.add_done_callback(lambda _: BlockingWorker.main_calls.put(None))
+            for call in iter(BlockingWorker.main_calls.get, None):
+                call()
+            playing.result()
     else:
         asyncio.run(play(quorder.AsyncClient(endpoints, **options)))
 

@@ -12,22 +12,23 @@ decides whether a call is repeated after an answer) and core.py.
 
 # Not in __all__, which lists only classes.
 from . import testing as testing  # noqa: F401 # pylint: disable=useless-import-alias
-from .blocking import Client
+from .blocking import Client, Job
 from .client import AsyncClient
 from .errors import (AlreadyExists, BadRequest, Closed, Failed, Forbidden, Insufficient, Internal,
                      InvalidAttribute, InvalidMachine, InvalidTransition, LocalOverloaded, NotFound,
                      NotLeader, NotUnique, Overloaded, PositionLost, ProtocolError, QuorderError, Refused,
                      RequestIdReused, ResourceTaken, Timeout, Unauthorized, Unavailable, UnknownMethod,
                      UnknownOutcome, Unreachable, VersionConflict, WrongCluster)
+from .job import AsyncJob
 from .records import (Consumer, Counts, Erasure, Event, FailedEvent, Machine, Order, Receipt, Record, Refusal,
                       Resource, ResourceChange, Retention, Status)
 
 __all__ = [
-    "AlreadyExists", "AsyncClient", "BadRequest", "Client", "Closed", "Consumer", "Counts", "Erasure",
-    "Event", "Failed", "FailedEvent", "Forbidden", "Insufficient", "Internal", "InvalidAttribute",
-    "InvalidMachine", "InvalidTransition", "LocalOverloaded", "Machine", "NotFound", "NotLeader",
-    "NotUnique", "Order", "Overloaded", "PositionLost", "ProtocolError", "QuorderError", "Receipt",
-    "Record", "Refusal", "Refused", "RequestIdReused", "Resource", "ResourceChange", "ResourceTaken",
-    "Retention", "Status", "Timeout", "Unauthorized", "Unavailable", "UnknownMethod", "UnknownOutcome",
-    "Unreachable", "VersionConflict", "WrongCluster",
+    "AlreadyExists", "AsyncClient", "AsyncJob", "BadRequest", "Client", "Closed", "Consumer", "Counts",
+    "Erasure", "Event", "Failed", "FailedEvent", "Forbidden", "Insufficient", "Internal",
+    "InvalidAttribute", "InvalidMachine", "InvalidTransition", "Job", "LocalOverloaded", "Machine",
+    "NotFound", "NotLeader", "NotUnique", "Order", "Overloaded", "PositionLost", "ProtocolError",
+    "QuorderError", "Receipt", "Record", "Refusal", "Refused", "RequestIdReused", "Resource",
+    "ResourceChange", "ResourceTaken", "Retention", "Status", "Timeout", "Unauthorized", "Unavailable",
+    "UnknownMethod", "UnknownOutcome", "Unreachable", "VersionConflict", "WrongCluster",
 ]

@@ -7,15 +7,18 @@ import weakref
 from concurrent.futures import Future
 from functools import partial, wraps
 from operator import attrgetter
-from typing import TYPE_CHECKING, Any, Callable, Coroutine, Dict, Generic, Iterator, Optional, TypeVar
+from typing import TYPE_CHECKING, Any, Callable, Coroutine, Dict, Generic, Iterator, Optional, Set, TypeVar
 
-from .client import DEFAULT_ENDPOINTS, AsyncClient, Endpoints
+from .client import DEFAULT_ENDPOINTS, AsyncClient, Attributes, Endpoints, Match
+from .core import Fence
 from .errors import Closed
 from .handoff import Handoff, Submitted
+from .job import AsyncJob
 from .pages import Pages
 from .poller import Poller, Waiter
 from .records import Event
 from .session import Session
+from .work import QueueWorker
 
 if TYPE_CHECKING:
     from typing_extensions import Concatenate, ParamSpec
@@ -55,6 +58,31 @@ def _iterated(method: "Callable[Concatenate[AsyncClient, P], Pages[T]]",
     def call(self: "Client", /, *args: "P.args", **options: "P.kwargs") -> "Items[T]":
         return Items(method(self._direct, *args, **options))
     return call
+
+
+def _on_loop(method: "Callable[Concatenate[AsyncJob, P], Coroutine[Any, Any, T]]",
+             ) -> "Callable[Concatenate[Job, P], T]":
+    """Turns a method of AsyncJob into one that waits for the answer."""
+    @wraps(method)
+    def call(self: "Job", /, *args: "P.args", **options: "P.kwargs") -> T:
+        return self._session.wait(method(self._job, *args, **options))
+    return call
+
+
+class Job:
+    """An order that Client.work() has taken. `order` is the order just after the take."""
+
+    def __init__(self, job: AsyncJob, session: Session) -> None:
+        self.order = job.order
+        self._job = job
+        self._session = session
+
+    @property
+    def lost(self) -> bool:
+        """True if the job has lost its lease. Its result is then ignored, so the handler should stop."""
+        return self._job.lost
+
+    send = _on_loop(AsyncJob.send)
 
 
 class Items(Iterator[T], Generic[T]):
@@ -107,12 +135,13 @@ class _Direct(AsyncClient):
             session.close()
 
     async def _call(self, method: str, params: Dict[str, Any], *, to: Optional[str] = None,
-                    timeout: Optional[float] = None, is_limited: bool = True) -> Any:
+                    timeout: Optional[float] = None, is_limited: bool = True,
+                    fence: Optional[Fence] = None) -> Any:
         session, waiter = self.session(), Waiter()
         if session.must_hand_off():
-            prepare = partial(self._prepare, method, params, to, timeout)
+            prepare = partial(self._prepare, method, params, to, timeout, fence=fence)
             return session.wait(session.call(prepare, is_limited))
-        call = self._prepare(method, params, to, timeout, waiter.finish)
+        call = self._prepare(method, params, to, timeout, waiter.finish, fence)
         if session.loop:
             session.wait_for_starts()
         session.poller.run(call, is_limited, waiter)
@@ -156,10 +185,15 @@ class _OnLoop(AsyncClient):
         self._is_closed = True
         with contextlib.suppress(Closed):
             self._direct.session().poller.close()
+            self._direct.session().close_workers()
+
+    def _running_workers(self) -> Set[QueueWorker]:
+        return self._direct.session().workers
 
     async def _call(self, method: str, params: Dict[str, Any], *, to: Optional[str] = None,
-                    timeout: Optional[float] = None, is_limited: bool = True) -> Any:
-        prepare = partial(self._prepare, method, params, to, timeout)
+                    timeout: Optional[float] = None, is_limited: bool = True,
+                    fence: Optional[Fence] = None) -> Any:
+        prepare = partial(self._prepare, method, params, to, timeout, fence=fence)
         return await self._direct.session().call(prepare, is_limited)
 
 
@@ -167,8 +201,8 @@ class Client:
     """AsyncClient for programs without asyncio, with the same options.
 
     Any thread or greenlet may use it. They share one connection to each node, and do the I/O themselves.
-    After os.fork(), the child opens its own connections. submit(), wait() and consume() start an event loop
-    on a separate thread. So does the main thread, if it shares the client with other threads.
+    After os.fork(), the child opens its own connections. submit(), wait(), work() and consume() start an
+    event loop on a separate thread. So does the main thread, if it shares the client with other threads.
     """
 
     def __init__(self, endpoints: Endpoints = DEFAULT_ENDPOINTS, **options: Any) -> None:
@@ -201,6 +235,21 @@ class Client:
             call.close()
             raise
         return session.wait(call)
+
+    def work(self, machine: str, state: str, event: str, handler: Callable[[Job], Any], /, *,
+             done: Optional[str] = None, failed: Optional[str] = None, heartbeat: Optional[str] = None,
+             concurrency: int = 1, match: Match = None, attributes: Attributes = None,
+             actor: Optional[str] = None, wait: Optional[float] = None) -> None:
+        """Like AsyncClient.work(), but `handler` is an ordinary function, which runs on other threads. After
+        KeyboardInterrupt, or sys.exit() in a signal handler, the worker finishes its jobs and then raises
+        that exception. After a second one, it raises it at once, and its jobs lose their leases."""
+        if inspect.iscoroutinefunction(handler):
+            raise TypeError("the handler is an async function; use AsyncClient.work()")
+        session = self._direct.session()
+        session.wait_gracefully(self.client.work(
+            machine, state, event, lambda job: handler(Job(job, session)), done=done, failed=failed,
+            heartbeat=heartbeat, concurrency=concurrency, match=match, attributes=attributes, actor=actor,
+            wait=wait))
 
     def consume(self, name: str, handler: Callable[[Event], Any], /, *, wait: Optional[float] = None,
                 limit: Optional[int] = None, actor: Optional[str] = None) -> None:

@@ -6,14 +6,15 @@ import re
 from asyncio import Future
 from datetime import datetime
 from functools import partial, wraps
-from typing import (Any, Callable, Coroutine, Dict, Iterable, List, Mapping, Optional, Sequence, TypeVar,
+from typing import (Any, Callable, Coroutine, Dict, Iterable, List, Mapping, Optional, Sequence, Set, TypeVar,
                     Union, cast)
 
 from . import clock
 from .connections import Connections
 from .consume import Handler, Worker
-from .core import ANY, LEADER, Call, Done
+from .core import ANY, FOREVER, LEADER, Call, Done, Fence
 from .errors import Closed, InvalidAttribute, QuorderError
+from .job import AsyncJob
 from .methods import METHODS, UNKNOWN, add_request_ids, check_call, scoped_ids
 from .pages import Feed, History, Listing, Orders, Pages
 from .records import (Consumer, Counts, Erasure, Event, FailedEvent, Machine, Order, Receipt, Record, Refusal,
@@ -22,6 +23,7 @@ from .security import Security
 from .sockets import Settings, host_and_port
 from .values import is_plain, plain
 from .wire import Request
+from .work import QueueSettings, QueueWorker
 
 _log = logging.getLogger("quorder")
 
@@ -151,6 +153,7 @@ class AsyncClient:
         self._connections: Optional[Connections] = None
         self._process = 0  # The id of the process that opened the connections.
         self._is_closed = False
+        self._workers: Set[QueueWorker] = set()
         self._timeout = timeout
         self._copy_timeout = copy_timeout
 
@@ -165,6 +168,12 @@ class AsyncClient:
         self._is_closed = True
         if self._connections and self._process == os.getpid():
             self._connections.close()
+            for worker in self._workers:
+                worker.close()
+
+    def _running_workers(self) -> Set[QueueWorker]:
+        """Returns the workers that close() must end, because they may have no call in progress."""
+        return self._workers
 
     def _connected(self) -> Connections:
         if self._is_closed:
@@ -176,7 +185,7 @@ class AsyncClient:
         return self._connections
 
     def _prepare(self, method: str, given: Dict[str, Any], to: Optional[str], timeout: Optional[float],
-                 done: Done) -> Call:
+                 done: Done, fence: Optional[Fence] = None) -> Call:
         params = {key: one for key, one in given.items() if one is not None}
         kind, repeat = METHODS.get(method, UNKNOWN)
         is_write = kind == "write" and not params.get("dry_run")
@@ -188,14 +197,15 @@ class AsyncClient:
         deadline = clock.now() + wait + (self._timeout if timeout is None else timeout)
         return Call(Request(method, params), to, done, self._copy_timeout, deadline, wait, is_write, ids,
                     params.get("request_id", params.get("lease")), scoped_ids(repeat, params) if ids else (),
-                    repeat == "idempotent")
+                    repeat == "idempotent", fence)
 
     async def _call(self, method: str, params: Dict[str, Any], *, to: Optional[str] = None,
-                    timeout: Optional[float] = None, is_limited: bool = True) -> Any:
+                    timeout: Optional[float] = None, is_limited: bool = True,
+                    fence: Optional[Fence] = None) -> Any:
         """Sends a request and repeats it until the outcome is known or the call times out."""
         connections = self._connected()
         future = connections.loop.create_future()
-        call = self._prepare(method, params, to, timeout, partial(complete_future, future))
+        call = self._prepare(method, params, to, timeout, partial(complete_future, future), fence)
         connections.begin(call, is_limited)
         try:
             return await future
@@ -313,6 +323,41 @@ class AsyncClient:
                   "wait_ms": round(wait * 1000) or None}
         taken = await self._call("order.take", params, timeout=timeout)
         return [Order(one) for one in taken["orders"]]
+
+    async def work(self, machine: str, state: str, event: str, handler: Callable[[AsyncJob], Any], /, *,
+                   done: Optional[str] = None, failed: Optional[str] = None, heartbeat: Optional[str] = None,
+                   concurrency: int = 1, match: Match = None, attributes: Attributes = None,
+                   actor: Optional[str] = None, wait: Optional[float] = None) -> None:
+        """Works on a queue: takes orders from `state` with `event`, and calls `handler` with a job for each,
+        up to `concurrency` at a time. A handler that is no async function runs on another thread.
+
+        done       the event to send when the handler returns, with the returned attributes
+        failed     the event to send after an exception, a refused `done`, or an edit of the order. After a
+                   failure, the job's slot pauses for 1 s, 2 s, 4 s and so on, up to a minute
+        heartbeat  an event that restarts the state's timeout, sent after each third of that time
+        match      as in take(), like `attributes`
+        actor      the actor of all events
+        wait       returns after this many seconds without jobs, pauses and orders; by default never
+
+        A job has a lease while its order stays in the state and is not edited. After that, `job.lost` is
+        true, and the job changes nothing. The worker needs the rights `read` and `write`. It outlasts outages
+        that are shorter than `wait`, and raises an error only after a mistake, such as a misspelt event.
+
+        After a cancellation, the worker finishes its jobs and then raises CancelledError. A second
+        cancellation, or close(), cancels the jobs. If a handler raises a BaseException that is no Exception,
+        its job fails, and the worker finishes the other jobs and raises it.
+        """
+        take = {"machine": machine, "state": state, "event": event, "match": match,
+                "attributes": attributes or None, "actor": actor}
+        settings = QueueSettings(take, done, failed, heartbeat, concurrency,
+                                 FOREVER if wait is None else wait)
+        worker = QueueWorker(partial(self._call, is_limited=False), settings, handler)
+        workers = self._running_workers()
+        workers.add(worker)
+        try:
+            await worker.run()
+        finally:
+            workers.remove(worker)
 
     async def consume(self, name: str, handler: Handler, /, *, wait: Optional[float] = None,
                       limit: Optional[int] = None, actor: Optional[str] = None,

@@ -36,7 +36,7 @@ ERROR_BYTES = 256  # The longest error message that the cluster stores for a fai
 _log = logging.getLogger("quorder")
 
 
-def _describe(error: BaseException) -> str:
+def describe_error(error: BaseException) -> str:
     sentence = f"{type(error).__name__}: {error}" if str(error) else type(error).__name__
     allowed = "".join(character for character in sentence if character >= " " or character in "\n\t")
     return allowed.encode(errors="replace")[:ERROR_BYTES].decode(errors="ignore")
@@ -50,7 +50,7 @@ def is_shutdown(error: BaseException) -> bool:
     return isinstance(error, (KeyboardInterrupt, GeneratorExit))
 
 
-def _is_cancellation(error: BaseException) -> bool:
+def is_cancellation(error: BaseException) -> bool:
     """A handler also raises CancelledError if it has awaited another task that was cancelled. Only Python
     3.11 and later can tell the two apart."""
     cancelling = getattr(asyncio.current_task(), "cancelling", lambda: True)
@@ -268,13 +268,13 @@ class Worker:
                 step.operations = _operations_of(await self.handler(step.event))
             except BaseException as error:  # pylint: disable=broad-exception-caught
                 if not isinstance(error, Exception):
-                    if is_shutdown(error) or _is_cancellation(error) or self.is_closed():
+                    if is_shutdown(error) or is_cancellation(error) or self.is_closed():
                         raise
                     self.fatal = error
                     schedule.end = 0.0  # Earlier events must finish, or the failure cannot be reported.
                 _log.warning("%s: event %d of order %s failed", self.name, step.event.seq, step.event.id,
                              exc_info=True)
-                step.error = _describe(error)
+                step.error = describe_error(error)
             schedule.finish(step)
 
     async def renew(self, lease: str) -> None:
@@ -322,7 +322,7 @@ class Worker:
                 # the first one that has operations.
                 del steps[steps.index(report.owners[0]) + 1:]
             else:
-                report.owners[index or 0].error = _describe(error)
+                report.owners[index or 0].error = describe_error(error)
             return False
         except (*OUTAGE, UnknownOutcome) as error:
             _log.warning("%s: results were not stored, so events may be repeated: %s", self.name, error)

@@ -17,8 +17,8 @@ from typing import Any, Callable, Dict, Iterable, List, Optional, Sequence, Set,
 from . import judge
 from .cluster_id import ClusterId
 from .errors import (Closed, LocalOverloaded, NotFound, NotLeader, PositionLost, ProtocolError, QuorderError,
-                     Timeout, Unauthorized, Unavailable, UnknownOutcome, Unreachable, WrongCluster, error_of,
-                     explain)
+                     Refused, Timeout, Unauthorized, Unavailable, UnknownOutcome, Unreachable, WrongCluster,
+                     error_of, explain)
 from .judge import Verdict
 from .records import Receipt
 from .wire import MSGID_MAX, Messages, Request
@@ -62,13 +62,39 @@ _NOT_LEADING = (NotLeader, Unavailable, UnknownOutcome, Timeout)
 Done = Callable[[Any, Optional[QuorderError]], None]
 
 
+class Fence:
+    """Confines calls to one epoch, because a restored cluster reuses the versions of its orders. Until the
+    fence is fixed, it records the epoch of the node that receives the latest copy."""
+
+    def __init__(self, working_since: float) -> None:
+        self.working_since = working_since  # By this time, the cluster had answered a read.
+        self.epoch = 0
+        self.is_fixed = False
+
+    def trusts(self, node: "Node") -> bool:
+        """Until its first log entry, a restored cluster reports the epoch 0, and a new one 1. But clusters
+        from old releases keep the epoch 1, so a later hello must confirm it."""
+        if node.epoch == 1 and not self.is_fixed:
+            return node.asked_at >= self.working_since and not node.hello_msgid
+        return node.epoch != 0
+
+    def admits(self, epoch: int) -> bool:
+        if not self.is_fixed:
+            self.epoch = epoch
+        return epoch == self.epoch
+
+
+class Restored(Refused):
+    """Ends a call whose fence has another epoch than the cluster."""
+
+
 class Call:
     """A request of the application that is in progress. It ends when `done` receives its result or error."""
 
     def __init__(self, request: Request, to: str, done: Done, copy_timeout: float, deadline: float,
                  wait: float = 0.0, is_write: bool = False, request_ids: Sequence[str] = (),
                  request_id: Optional[str] = None, scoped_ids: Sequence[Tuple[str, str]] = (),
-                 is_recognised: bool = False) -> None:
+                 is_recognised: bool = False, fence: Optional[Fence] = None) -> None:
         self.request = request
         self.to = to
         self.done = done
@@ -80,6 +106,7 @@ class Call:
         self.request_id = request_id  # The request id of the whole call, or None.
         self.scoped_ids = scoped_ids  # Pairs of an order or a consumer, and a request id.
         self.is_recognised = is_recognised or bool(request_ids)  # The cluster recognises a repeat.
+        self.fence = fence
         # The state of the call, over all copies.
         self.attempts = 0
         self.redirects = 0
@@ -344,6 +371,12 @@ class Core:
 
     def send(self, call: Call, node: Node) -> None:
         assert call.node is None and node.ready, "one copy at a time, after the greeting"
+        if call.fence and not call.fence.trusts(node):
+            self.rest_a_while(call)
+            return
+        if call.fence and not call.fence.admits(node.epoch):
+            self.end_call(call, None, Restored("The cluster was restored."))
+            return
         left = call.deadline - self.now
         if 0 < call.wait >= left:
             # Less time than `wait` is left, because an earlier copy has used some or the call has been in the

@@ -1,4 +1,4 @@
-"""The state of a Client in one process: its poller, and the threads for submit(), wait() and consume()."""
+"""The state of a Client in one process: its poller, and the threads for submit(), wait() and the workers."""
 
 import asyncio
 import contextlib
@@ -14,6 +14,7 @@ from .client import complete_future
 from .core import Call, Done
 from .errors import Closed, QuorderError
 from .poller import Poller, Waiter
+from .work import QueueWorker
 
 T = TypeVar("T")
 
@@ -37,6 +38,7 @@ class Session:
         self.callbacks: "queue.SimpleQueue[Optional[Callable[[], object]]]" = queue.SimpleQueue()
         # Only the event loop uses the following fields.
         self.awaited: "Set[asyncio.Future[Any]]" = set()  # Results that workers await from their handlers.
+        self.workers: Set[QueueWorker] = set()
         self.pending = 0  # Calls in progress.
         self.idle = Waiter()  # Done when `pending` has returned to 0.
 
@@ -98,6 +100,37 @@ class Session:
         finally:
             future.cancel()  # Has an effect only if this thread was interrupted.
             del future  # Avoids a reference cycle: the future has the error, whose traceback has this frame.
+
+    def wait_gracefully(self, call: Coroutine[Any, Any, None]) -> None:
+        """Like wait(), but after an interruption, cancels the call and waits for its end. A second
+        interruption cancels it again, and does not wait."""
+        tasks: "List[asyncio.Task[Any]]" = []
+
+        async def run() -> Optional[BaseException]:
+            tasks.extend(filter(None, [asyncio.current_task()]))
+            try:
+                await call
+            except BaseException as raised:  # pylint: disable=broad-exception-caught
+                return raised  # Here, SystemExit would end the event loop.
+            return None
+
+        async def cancel() -> None:
+            tasks[0].cancel()
+
+        self.check_thread()
+        future = self.start(run())
+        try:
+            error = future.result()
+        except BaseException:
+            try:
+                with contextlib.suppress(Closed):
+                    self.start(cancel())
+                future.result()
+            finally:
+                future.cancel()
+            raise
+        if error is not None:
+            raise error
 
     def wait_for_starts(self) -> None:
         """Keeps a blocking call from overtaking a call that was submitted before it."""
@@ -170,7 +203,12 @@ class Session:
             if thread is not threading.current_thread():
                 thread.join()
 
+    def close_workers(self) -> None:
+        for worker in self.workers:
+            worker.close()
+
     async def end_tasks(self) -> None:
+        self.close_workers()
         for result in self.awaited:
             result.cancel()  # A handler that has called close() cannot return until close() does.
         others = asyncio.all_tasks() - {asyncio.current_task()}

@@ -217,10 +217,7 @@ func (l *jobLease) advanceLocked(why purpose, version int64, event, from, to str
 	l.version, l.state = version, to
 	switch {
 	case from == to:
-		select {
-		case l.stale <- struct{}{}:
-		default:
-		}
+		notify(l.stale)
 	case why == byJob || why == afterEdit:
 		l.stay = stayOver // The requests continue, because this event may still need its receipt.
 	default:

@@ -13,8 +13,9 @@ import (
 const (
 	// A shutdown waits for the open take, so the take waits only this long for an order, and for the
 	// cluster.
-	takeWait    = 2 * time.Second
-	takeTimeout = 10 * time.Second
+	takeWait      = 2 * time.Second
+	takeTimeout   = 10 * time.Second
+	takeOrdersMax = 100 // The protocol's limit.
 	// The shortest wait for an order while jobs run, so that a short WithWait cannot spin.
 	busyTakeWait = 500 * time.Millisecond
 	// The pause of a slot after a failed job. It doubles until the slot has a success.
@@ -56,6 +57,7 @@ func WithAttributes(attributes Attributes) Option { return withAttributes(attrib
 func (c *Client) Work(ctx context.Context, machine, state, event string, handler JobHandler, options ...Option) error {
 	w := &queueWorker{client: c, handler: handler, machine: machine, wait: forever, idleSince: time.Now()}
 	w.log = c.cluster.config.Logger.With("machine", machine, "state", state)
+	w.freed = make(chan struct{}, 1)
 	w.takeParams = params{{"machine", machine}, {"state", state}, {"event", event}}
 	if e := w.configure(newParams(options)); e != nil {
 		return e
@@ -89,6 +91,7 @@ type queueWorker struct {
 	tokenHasWorked, tokenIsRejected atomic.Bool
 	hasAbandonedJob                 atomic.Bool // The client was closed during a job.
 	slots                           sync.WaitGroup
+	freed                           chan struct{} // Signals that a slot has become free.
 
 	mu        sync.Mutex
 	busy      int   // The slots that have a job or a pause.
@@ -135,47 +138,45 @@ func (w *queueWorker) run(ctx context.Context) error {
 	if err := w.checkEvents(ctx); err != nil {
 		return err
 	}
-	room := make(chan struct{}, w.concurrency)
-	for {
-		select {
-		case room <- struct{}{}:
-		case <-ctx.Done():
+	for ctx.Err() == nil {
+		free, wait := w.status()
+		if free == 0 {
+			select {
+			case <-w.freed:
+			case <-ctx.Done():
+			}
+			continue
 		}
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-		// A job that ends during the take may return its order to the queue, so another take must follow.
-		wait, wasIdle := w.waitLeft()
 		var taken page
+		p := newParams(w.takeParams, WithLimit(min(free, takeOrdersMax)), WithWait(min(wait, takeWait)))
 		// The shutdown does not cancel the take, because the cluster may already have taken an order.
-		p := newParams(w.takeParams, WithWait(min(wait, takeWait)))
 		epoch, err := w.request(ctx, context.WithoutCancel(ctx), "order.take", p, &taken)
 		if err != nil {
 			return err
 		}
-		if len(taken.Orders) > 0 {
-			w.occupy(ctx, taken.Orders[0], epoch, room)
-			continue
+		for _, order := range taken.Orders {
+			w.occupy(ctx, order, epoch)
 		}
-		<-room
-		if wait, _ = w.waitLeft(); wasIdle && wait == 0 {
+		// A job that has ended during the take may have returned its order, so another take must follow.
+		if _, wait = w.status(); wait == 0 && free == w.concurrency && len(taken.Orders) == 0 {
 			return nil
 		}
 	}
+	return ctx.Err()
 }
 
-// waitLeft returns the time until the wait is over. It counts only while no slot is busy.
-func (w *queueWorker) waitLeft() (left time.Duration, isIdle bool) {
+// status returns the number of free slots, and the rest of the wait, which counts only while all are free.
+func (w *queueWorker) status() (free int, wait time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.busy > 0 {
-		return max(w.wait, busyTakeWait), false
+		return w.concurrency - w.busy, max(w.wait, busyTakeWait)
 	}
-	return max(w.wait-time.Since(w.idleSince), 0), true
+	return w.concurrency, max(w.wait-time.Since(w.idleSince), 0)
 }
 
-// occupy starts a job in a free slot. After the job and its pause, it releases one unit of room.
-func (w *queueWorker) occupy(ctx context.Context, order Order, epoch int64, room <-chan struct{}) {
+// occupy starts a job in a free slot, which stays busy during the pause after a failure.
+func (w *queueWorker) occupy(ctx context.Context, order Order, epoch int64) {
 	job := &Job{Order: order, lease: newJobLease(ctx, w, order, epoch)}
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -201,7 +202,7 @@ func (w *queueWorker) occupy(ctx context.Context, order Order, epoch int64, room
 			w.failures = append(w.failures, failures)
 		}
 		w.busy, w.idleSince = w.busy-1, time.Now()
-		<-room
+		notify(w.freed)
 	}()
 }
 
@@ -238,12 +239,13 @@ func (w *queueWorker) checkEvents(ctx context.Context) error {
 	return badRequest(o.key, "The machine `%s` has no event `%s`; correct the option for `%s`.", w.machine, o.value, o.key)
 }
 
-// request repeats a call during an outage, until stopping ends or the wait is over. Only ctx
-// interrupts a call. request returns the epoch of the node that has answered.
+// request repeats a call during an outage, and returns the epoch of the node that has answered. It
+// gives up when stopping ends, or after the wait if no slot is busy. Only ctx interrupts a call.
 func (w *queueWorker) request(stopping, ctx context.Context, method string, p params, result any) (epoch int64, err error) {
+	begin := time.Now()
 	isOver := func() bool {
-		left, _ := w.waitLeft()
-		return left == 0
+		free, _ := w.status()
+		return free == w.concurrency && time.Since(begin) >= w.wait
 	}
 	err = w.outlast(stopping, isOver, func() error {
 		k, e := newCall(method, newParams(p, inLoop), result)
@@ -290,4 +292,12 @@ func (w *queueWorker) isOutage(err error) bool {
 		return w.tokenHasWorked.Load()
 	}
 	return isOutage(err) || errors.Is(err, ErrInternal) || errors.Is(err, ErrCanceled)
+}
+
+// notify signals a channel with a buffer of one, unless a signal is already pending.
+func notify(signal chan<- struct{}) {
+	select {
+	case signal <- struct{}{}:
+	default:
+	}
 }

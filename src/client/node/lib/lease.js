@@ -6,7 +6,9 @@
 'use strict';
 
 const { onAbort } = require('./abort.js');
-const { Closed, NotFound, RequestIdReused, VersionConflict, WrongCluster } = require('./errors.js');
+const {
+  AbortError, Closed, NotFound, RequestIdReused, Timeout, VersionConflict, WrongCluster,
+} = require('./errors.js');
 const { textOf } = require('./failures.js');
 const { HEARTBEAT_MIN, LEASE_CHECK, OVERDUE_CHECK, TIMER } = require('./limits.js');
 const { checkOptions } = require('./options.js');
@@ -19,6 +21,28 @@ const { copyParams } = require('./values.js');
  * @typedef {import('../index.js').CallOptions} CallOptions
  * @typedef {'job' | 'heartbeat' | 'give back'} Purpose
  */
+
+/**
+ * Waits for the earlier events of a job, which may take as long as an outage, within the limits of a call.
+ * @param {Promise<void>} line
+ * @param {CallOptions} options
+ * @returns {Promise<void>}
+ */
+function waitFor(line, { signal, deadlineMs }) {
+  return new Promise((resolve, reject) => {
+    const abort = () => reject(new AbortError('The call was aborted.', { cause: signal?.reason }));
+    const late = "The call's time ran out before an earlier event of the job was answered.";
+    const expire = () => reject(/** @type {Error} */ (new Timeout(late)));
+    const timer = deadlineMs === undefined ? undefined : setTimeout(expire, deadlineMs);
+    const ignoreAbort = onAbort(signal, abort);
+    if (signal?.aborted) abort();
+    void line.then(() => {
+      clearTimeout(timer);
+      ignoreAbort();
+      resolve();
+    });
+  });
+}
 
 class Lease {
   #link;
@@ -38,7 +62,7 @@ class Lease {
   #end = new AbortController(); // Ends the requests in progress.
   /** @type {Map<string | null, Purpose>} Own events without a final answer, by request id. */
   #pending = new Map();
-  /** @type {Promise<unknown>} The last event in line. Each event needs the version from the one before. */
+  /** @type {Promise<void>} The last event in line. Each event needs the version from the one before. */
   #line = Promise.resolve();
   #readVersion = 0; // The version at which the deadline was last read.
   #hasDeadline = false;
@@ -85,7 +109,8 @@ class Lease {
     const { timeoutMs, deadlineMs, node, signal, ...more } = checkOptions('order.transition', given);
     const params = copyParams({ actor: this.#options.actor, ...more, event, attributes });
     if (!this.isHeld) throw this.#conflict();
-    return this.#inTurn(() => this.#transition(params, { timeoutMs, deadlineMs, node, signal }, 'job'));
+    const options = { timeoutMs, deadlineMs, node, signal };
+    return this.#inTurn(() => this.#transition(params, options, 'job'), options);
   };
 
   /** Stops the heartbeat, and waits for the events in line. */
@@ -132,10 +157,11 @@ class Lease {
   /**
    * @template T
    * @param {() => Promise<T>} action
+   * @param {CallOptions} [options]
    */
-  #inTurn(action) {
-    const result = this.#line.then(action);
-    this.#line = result.catch(() => {});
+  #inTurn(action, options = {}) {
+    const result = waitFor(this.#line, options).then(action);
+    this.#line = Promise.allSettled([this.#line, result]).then(() => {});
     return result;
   }
 

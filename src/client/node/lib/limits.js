@@ -6,6 +6,7 @@
 exports.MESSAGE_BYTES = 1_048_576;
 exports.OPERATIONS = 1_024;
 exports.IDS = 256;
+exports.TAKE_ORDERS = 100;
 // The depth of nested lists and maps in a request. Attributes may have a depth of only 16, but the client
 // leaves that check to the node, whose error names the attribute.
 exports.NESTING = 32;

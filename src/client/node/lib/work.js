@@ -6,7 +6,7 @@ const { onAbort, pauseUnlessAborted } = require('./abort.js');
 const { BadRequest, Closed } = require('./errors.js');
 const { describe, textOf } = require('./failures.js');
 const { Lease } = require('./lease.js');
-const { BUSY_TAKE_WAIT, SLOT_PAUSE, TAKE_DEADLINE, TAKE_WAIT } = require('./limits.js');
+const { BUSY_TAKE_WAIT, SLOT_PAUSE, TAKE_DEADLINE, TAKE_ORDERS, TAKE_WAIT } = require('./limits.js');
 const { Link } = require('./link.js');
 const { checkOptions, checkRange } = require('./options.js');
 const { monotonic } = require('./system.js');
@@ -115,7 +115,7 @@ class QueueWorker {
     try {
       await this.#checkEvents();
       while (!signal.aborted) {
-        if (this.#busy.size >= (this.#options.concurrency ?? 1)) {
+        if (this.#freeSlots === 0) {
           await new Promise((resolve) => (this.#wake = () => resolve(undefined)));
           continue;
         }
@@ -128,6 +128,10 @@ class QueueWorker {
     }
   }
 
+  get #freeSlots() {
+    return (this.#options.concurrency ?? 1) - this.#busy.size;
+  }
+
   /** Returns the time until `waitMs` is over. It counts only while no slot is busy. */
   #waitLeft() {
     const { waitMs = Infinity } = this.#options;
@@ -136,14 +140,15 @@ class QueueWorker {
   }
 
   /**
-   * Repeats a call during an outage, until the shutdown or the end of `waitMs`.
+   * Repeats a call during an outage. Gives up at the shutdown, or after `waitMs` if no slot is busy.
    * @param {string} method
    * @param {Record<string, any>} params
    * @param {Pick<import('./call.js').Frame, 'accept' | 'signal'>} settings
    */
   #call(method, params, settings) {
     const deadlineMs = Math.min(TAKE_DEADLINE, this.#cluster.options.deadlineMs + (params.wait_ms ?? 0));
-    const isOver = () => this.#stop.signal.aborted || this.#waitLeft() === 0;
+    const end = monotonic() + (this.#options.waitMs ?? Infinity);
+    const isOver = () => this.#stop.signal.aborted || (this.#busy.size === 0 && monotonic() >= end);
     return this.#link.call(method, params, { ...settings, deadlineMs }, isOver);
   }
 
@@ -171,20 +176,22 @@ class QueueWorker {
     throw new BadRequest(message, { field, outcome: 'refused' });
   }
 
-  /** Takes an order, and starts its job. Returns false if there was none. */
+  /** Takes orders for the free slots, and starts their jobs. Returns false if there were none. */
   async #take() {
     let epoch = 0;
-    const params = { ...this.#takeParams, wait_ms: Math.ceil(Math.min(TAKE_WAIT, this.#waitLeft())) };
+    const limit = Math.min(this.#freeSlots, TAKE_ORDERS);
+    const params = { ...this.#takeParams, limit, wait_ms: Math.ceil(Math.min(TAKE_WAIT, this.#waitLeft())) };
     // The shutdown does not abort this call, because the cluster may already have taken an order.
     const { orders } = await this.#call('order.take', params, { accept: (node) => (epoch = node.epoch) });
-    if (orders.length === 0) return false;
-    const slot = this.#occupy(orders[0], epoch).finally(() => {
-      this.#busy.delete(slot);
-      this.#idleSince = monotonic();
-      this.#wake();
-    });
-    this.#busy.add(slot);
-    return true;
+    for (const order of orders) {
+      const slot = this.#occupy(order, epoch).finally(() => {
+        this.#busy.delete(slot);
+        this.#idleSince = monotonic();
+        this.#wake();
+      });
+      this.#busy.add(slot);
+    }
+    return orders.length > 0;
   }
 
   /**

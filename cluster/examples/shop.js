@@ -5,7 +5,6 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { createServer } from 'node:http';
 import { buffer } from 'node:stream/consumers';
-import { setTimeout as pause } from 'node:timers/promises';
 import { Client, InvalidTransition, NotFound } from 'quorder';
 
 const PRICES = new Map([['mug', 1999], ['tea', 450]]); // In cents.
@@ -13,6 +12,7 @@ const { PAYMENT_SECRET } = process.env;
 if (!PAYMENT_SECRET) throw new Error('PAYMENT_SECRET is not set');
 const q = new Client(); // Connects to QUORDER_ENDPOINTS.
 const stop = new AbortController();
+const { signal } = stop;
 
 async function showOrder(orderId) {
   const { id, state, attributes } = await q.get(orderId);
@@ -69,32 +69,23 @@ async function respond(request) {
   }
 }
 
-/** Takes the oldest order in a state, does the job, and sends the event `done` with the job's result. */
-async function work(machine, state, event, job, done) {
-  while (!stop.signal.aborted) {
-    try {
-      const orders = await q.take(machine, state, event, {}, { waitMs: 2000 });
-      for (const { id, attributes } of orders) await q.send(id, done, await job(id, attributes));
-    } catch (error) {
-      console.error(`${machine}: if an order was taken, a timeout returns it to ${state}.`, error);
-      await pause(1000);
-    }
-  }
+// These jobs stand for calls to other services. A job can run twice, for example if its worker was killed, so
+// each call has an idempotency key that names its step. A refund or a notice is one step, so its id suffices.
+function pack({ order: { id } }) {
+  console.log(`buy a label (key ${id}.label)`);
+  return { tracking_id: `t-${id}` };
 }
-
-// These functions stand for calls to other services. A job can run twice, for example if its worker was
-// killed, so pass the order's id as the key by which the service recognises a repeat.
-const pack = (orderId) => ({ tracking_id: `t-${orderId}` });
-const payBack = (_, refund) => console.log('pay back', refund.payment_id);
-const write = (_, { to, about, text }) => console.log(`to ${to}: your order ${about} is ${text}`);
+const payBack = ({ order: { id, attributes } }) => console.log(`pay back ${attributes.payment_id} (key ${id})`);
+const write = ({ order: { id, attributes: { to, about, text } } }) =>
+  console.log(`to ${to}: your order ${about} is ${text} (key ${id})`);
 
 createServer(async (request, response) => {
   const [status, body] = await respond(request);
   response.writeHead(status, { 'Content-Type': 'application/json' }).end(JSON.stringify(body));
-}).listen({ host: '127.0.0.1', port: Number(process.argv[2]), signal: stop.signal });
+}).listen({ host: '127.0.0.1', port: Number(process.argv[2]), signal });
 process.once('SIGTERM', () => stop.abort()); // Closes the server. The workers finish their orders.
 await Promise.all([
-  work('purchase', 'PAID', 'pack', pack, 'ship'),
-  work('refund', 'DUE', 'take', payBack, 'paid'),
-  work('notice', 'DUE', 'take', write, 'sent'),
+  q.work('purchase', 'PAID', 'pack', pack, { done: 'ship', failed: 'give_back', signal }),
+  q.work('refund', 'DUE', 'take', payBack, { done: 'paid', failed: 'give_back', signal }),
+  q.work('notice', 'DUE', 'take', write, { done: 'sent', failed: 'failed', signal }),
 ]).finally(() => q.close());

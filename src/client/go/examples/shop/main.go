@@ -15,7 +15,6 @@ import (
 	"fmt"
 	"io"
 	"log"
-	"log/slog"
 	"net/http"
 	"os"
 	"os/signal"
@@ -130,42 +129,23 @@ func failure(err error) (status int, body map[string]any) {
 	return http.StatusConflict, map[string]any{"error": e.Message, "code": e.Code} // For example, sold out.
 }
 
-// A queue is a state whose oldest order a worker takes by sending it the event take. The worker
-// then calls job, and sends the event done with the job's result.
-type queue struct {
-	machine, state, take, done string
-	job                        func(quorder.Order) quorder.Attributes
-}
-
 // The jobs stand for calls to other services. A job can run twice, for example if its worker was
-// killed, so pass the order's id as the key by which the service recognizes a repeat.
-var queues = []queue{
-	{"purchase", "PAID", "pack", "ship", func(o quorder.Order) quorder.Attributes {
-		return quorder.Attributes{"tracking_id": "t-" + o.ID}
-	}},
-	{"refund", "DUE", "take", "paid", func(o quorder.Order) quorder.Attributes {
-		fmt.Println("pay back", o.Attributes["payment_id"])
-		return nil
-	}},
-	{"notice", "DUE", "take", "sent", func(o quorder.Order) quorder.Attributes {
-		fmt.Printf("to %s: your order %s is %s\n", o.Attributes["to"], o.Attributes["about"], o.Attributes["text"])
-		return nil
-	}},
+// killed, so each call has an idempotency key that names its step. A refund or a notice is one step,
+// so its id suffices.
+func pack(_ context.Context, job *quorder.Job) (quorder.Attributes, error) {
+	fmt.Printf("buy a label (key %s.label)\n", job.Order.ID)
+	return quorder.Attributes{"tracking_id": "t-" + job.Order.ID}, nil
 }
 
-// work runs a worker until stopping ends. It finishes the order that it has taken.
-func (s shop) work(stopping context.Context, w queue) {
-	ctx := context.WithoutCancel(stopping)
-	for stopping.Err() == nil {
-		orders, err := s.q.Take(ctx, w.machine, w.state, w.take, nil, quorder.WithWait(2*time.Second))
-		if len(orders) > 0 {
-			_, err = s.q.Send(ctx, orders[0].ID, w.done, w.job(orders[0]))
-		}
-		if err != nil {
-			slog.Warn("if an order was taken, a timeout returns it", "machine", w.machine, "error", err)
-			time.Sleep(time.Second)
-		}
-	}
+func payBack(_ context.Context, job *quorder.Job) (quorder.Attributes, error) {
+	fmt.Printf("pay back %s (key %s)\n", job.Order.Attributes["payment_id"], job.Order.ID)
+	return nil, nil
+}
+
+func write(_ context.Context, job *quorder.Job) (quorder.Attributes, error) {
+	notice := job.Order.Attributes
+	fmt.Printf("to %s: your order %s is %s (key %s)\n", notice["to"], notice["about"], notice["text"], job.Order.ID)
+	return nil, nil
 }
 
 func main() {
@@ -183,14 +163,18 @@ func main() {
 	defer stop()
 
 	var workers sync.WaitGroup
-	defer workers.Wait()
-	for _, w := range queues {
-		workers.Add(1)
-		go func() {
-			defer workers.Done()
-			s.work(stopping, w)
-		}()
+	defer workers.Wait() // The workers finish their jobs.
+	work := func(machine, state, event string, job quorder.JobHandler, done, failed string) {
+		defer workers.Done()
+		err := q.Work(stopping, machine, state, event, job, quorder.WithDone(done), quorder.WithFailed(failed))
+		if stopping.Err() == nil {
+			log.Fatal(err) // Only a mistake ends a worker, such as a missing definition.
+		}
 	}
+	workers.Add(3)
+	go work("purchase", "PAID", "pack", pack, "ship", "give_back")
+	go work("refund", "DUE", "take", payBack, "paid", "give_back")
+	go work("notice", "DUE", "take", write, "sent", "failed")
 
 	mux := http.NewServeMux()
 	mux.Handle("GET /orders/{id}", serve(s.showOrder))

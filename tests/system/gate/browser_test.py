@@ -11,7 +11,7 @@ import time
 import pytest
 
 from harness import eventually, gate
-from system.gate import page
+from system.gate import page, silence
 
 MARKUP = '<img src=x onerror="window.hurt=1"><script>window.hurt=1</script>\'"&amp;'
 
@@ -234,3 +234,29 @@ events:
         self.see("during-error", "#feed ol")
         self.assertEqual(self.text("#feed ol").count("before-error"), 1)
         self.browser.told.clear()  # The failed requests are not errors of the page.
+
+    def test_notices_a_silent_stream(self):
+        def is_warned(advance_ms=0):
+            return self.browser.run(f"advance({advance_ms}).then(() => !$('#silent').hidden)")
+        proxy = silence.Proxy(self.gate)
+        self.addCleanup(proxy.end)
+        silence.control_timers(self.browser)
+        # The page uses server-sent events if its first WebSocket gets no answer.
+        for kind, silenced in ("WebSocket", None), ("EventSource", "GET /feed(?!.*notices)"):
+            proxy.silenced = silenced
+            self.browser.look_at(f"{proxy.url}/#order")
+            self.see("CREATED", "#picture")
+            eventually(lambda: self.browser.run(f"advance({5000 if silenced else 0}).then(() => "
+                                                f"source instanceof {kind} && source.readyState === 1)"))
+            self.create(f"before-{kind}")
+            self.see(f"before-{kind}", "#feed ol")
+            self.assertFalse(is_warned())
+            proxy.silenced = "GET /feed"
+            self.create(f"during-{kind}")
+            eventually(lambda: is_warned(5000), what="the warning")
+            proxy.silenced = silenced
+            eventually(lambda: not is_warned(2000), what="the end of the warning")
+            self.see(f"during-{kind}", "#feed ol")
+            self.assertEqual(self.text("#feed ol").count(f"before-{kind}"), 1)
+        self.browser.look_at("about:blank")
+        self.browser.told.clear()  # The abandoned connections are not errors of the page.

@@ -4,7 +4,7 @@ import js from '@eslint/js';
 // The globals that the script uses. Browsers have more, for example `name`, `event` and `status`. Listing
 // those would hide a variable of the same name that the script forgets to declare.
 const browser = ['document', 'window', 'location', 'fetch', 'setTimeout', 'setInterval', 'addEventListener',
-  'WebSocket',
+  'WebSocket', 'clearTimeout',
   'matchMedia', 'EventSource', 'URLSearchParams', 'DOMParser', 'crypto', 'AbortSignal', 'localStorage', 'Blob', 'URL',
   'TextEncoder', 'sessionStorage', 'navigator'];
 

@@ -2,6 +2,7 @@
 
 const FEED_ROWS = 60;      // The maximum number of events on the page.
 const FEED_RATE_MAX = 400; // Above this many events per second, the page shows only samples.
+const SILENCE_MS = 25000;  // An idle stream gets a message every 10 seconds while the cluster answers.
 
 let source = null;
 let feedQuery = '';    // Query string with the start of the next stream. If empty, it has only new events.
@@ -9,6 +10,7 @@ let arrived = [];      // Events since the last call of drawFeed().
 let arrivedCount = 0;  // Number of events in this second.
 let hasWebSocket = false; // A WebSocket has opened before.
 let paused = false;
+let silenceTimer = null; // Runs from the last message, also across reconnections.
 
 function eventRow(event) {
   return element('li', {},
@@ -55,29 +57,54 @@ function drawFeed() {
   arrived = [];
 }
 
+/* A network can fail without closing the stream. The page then shows a warning, and opens another stream. */
+function watchSilence() {
+  clearTimeout(silenceTimer);
+  silenceTimer = setTimeout(() => {
+    silenceTimer = null;
+    if (document.hidden) return;
+    $('#silent').hidden = false;
+    if (source instanceof WebSocket) replaceWebSocket(0);
+    else restartFeed(0);
+  }, SILENCE_MS);
+}
+
+function receiveMessage(event, data) {
+  $('#silent').hidden = true;
+  watchSilence();
+  if (event === 'order') receiveEvent(data);
+  if (event === 'position_lost') forgetOutlines();
+}
+
 /* Opens the stream of events at `fromSeq`, or else where the last stream ended. */
 function openFeed(fromSeq) {
   if (fromSeq) feedQuery = `?from_seq=${fromSeq}`;
+  if (fromSeq || silenceTimer === null) watchSilence();
   const socket = new WebSocket(`${location.origin.replace('http', 'ws')}/feed${feedQuery}`);
   source = socket;
   socket.onopen = () => { hasWebSocket = true; };
   socket.onmessage = (message) => {
     const { event, data } = JSON.parse(message.data, parseExact);
-    if (event === 'order') receiveEvent(data);
-    if (event === 'position_lost') forgetOutlines();
+    receiveMessage(event, data);
   };
   socket.onclose = () => {
-    if (source !== socket) return;
-    if (hasWebSocket) restartFeed(2000);
-    else openEventSource();
+    if (source === socket) replaceWebSocket(2000);
   };
+}
+
+function replaceWebSocket(delay) {
+  if (hasWebSocket) restartFeed(delay);
+  else openEventSource();
 }
 
 /* Serves a page behind a proxy that does not forward WebSockets. */
 function openEventSource() {
-  source = new EventSource(`/feed${feedQuery}`);
-  source.addEventListener('order', ({ data }) => receiveEvent(JSON.parse(data, parseExact)));
-  source.addEventListener('position_lost', forgetOutlines);
+  closeFeed();
+  if (silenceTimer === null) watchSilence();
+  source = new EventSource(`/feed${feedQuery}${feedQuery ? '&' : '?'}notices=true`);
+  for (const event of ['order', 'position', 'position_lost']) {
+    source.addEventListener(event, ({ data }) => receiveMessage(event, JSON.parse(data, parseExact)));
+  }
   source.onerror = () => restartFeed(2000);
 }
 

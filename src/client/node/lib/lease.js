@@ -31,8 +31,9 @@ const { copyParams } = require('./values.js');
 function waitFor(line, { signal, deadlineMs }) {
   return new Promise((resolve, reject) => {
     const abort = () => reject(new AbortError('The call was aborted.', { cause: signal?.reason }));
-    const late = "The call's time ran out before an earlier event of the job was answered.";
-    const expire = () => reject(/** @type {Error} */ (new Timeout(late)));
+    /** @type {() => Error} */
+    const late = () => new Timeout("The call's time ran out while an earlier event of the job was pending.");
+    const expire = () => reject(late());
     const timer = deadlineMs === undefined ? undefined : setTimeout(expire, deadlineMs);
     const ignoreAbort = onAbort(signal, abort);
     if (signal?.aborted) abort();

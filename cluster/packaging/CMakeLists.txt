@@ -33,10 +33,14 @@ function(install_manual_page program folder section description)
     set(component service ${ARGN}) # The last element counts.
     list(GET component -1 component)
     set(page "${CMAKE_CURRENT_BINARY_DIR}/${program}.${section}")
+    set(help --help)
+    if(program STREQUAL quorderctl)
+        set(help "help all")
+    endif()
     install(CODE "
         execute_process(COMMAND_ERROR_IS_FATAL ANY OUTPUT_FILE \"${page}\"
             COMMAND \"${HELP2MAN}\" --no-info --section=${section} \"--name=${description}\"
-                \"--version-string=${program} ${PROJECT_VERSION}\"
+                \"--version-string=${program} ${PROJECT_VERSION}\" \"--help-option=${help}\"
                 \"${PROJECT_BINARY_DIR}/${folder}/${program}\")
         execute_process(COMMAND_ERROR_IS_FATAL ANY COMMAND gzip -9nf \"${page}\")"
         COMPONENT ${component} EXCLUDE_FROM_ALL)

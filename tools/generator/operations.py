@@ -45,8 +45,8 @@ def command_section(name: str, text: str, shared: dict[str, str]) -> str:
 
 
 def commands(_argument: str, _present: str) -> str:
-    overview = help_of("quorderctl")
-    listing = overview.split("\n\n")[2]
+    overview = help_of("quorderctl", "all")
+    listing = overview.split("Options of every command")[0]
     names = re.findall(r"^  ([a-z]+(?: [a-z]+(?= ))?)", listing, re.M)
     nouns: dict[str, list[str]] = {}
     for name in names:

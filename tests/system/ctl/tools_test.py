@@ -7,6 +7,7 @@ without a leader.
 
 import json
 import pathlib
+import re
 import signal
 import subprocess
 import time
@@ -354,6 +355,14 @@ class Tools(harness.Test):
         self.assertIn("1 to 1000", err)
         out, _ = self.ctl("help")
         self.assertIn("order create", out)
+        self.assertLess(len(out.splitlines()), 45)
+        nouns = re.findall(r"^  ([a-z]+)  ", out, re.M)
+        completed = re.search(r"' '\) reply='([a-z ]+)", self.ctl("completion", "bash")[0])[1].split()
+        self.assertCountEqual(nouns, set(completed))
+        self.assertIn("member rebuild", self.ctl("help", "all")[0])
+        self.assertIn("\\\n    --map Status=state", self.ctl("order", "--help")[0])
+        _, err = self.ctl("order", "send", "o-1", "pay", "-a", "payment_id=p-1", status=2)
+        self.assertIn("order transition", err)
         out, _ = self.ctl("help", "order", "create")
         self.assertIn("--machine-version", out)
         out, err = self.ctl("order", "create", "r-2", "toggle")

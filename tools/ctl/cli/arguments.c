@@ -398,7 +398,9 @@ arguments_find_command(struct ctl *ctl, bool help, int *status_out)
     if (is_noun_known && verb == NULL) {
         help_print_noun(help ? stdout : stderr, noun);
     } else if (noun == NULL) {
-        help_print_all(help ? stdout : stderr);
+        help_print_overview(help ? stdout : stderr);
+    } else if (help && verb == NULL && strcmp(noun, "all") == 0) {
+        help_print_all(stdout);
     } else {
         *status_out = EXIT_USAGE;
         report_unknown_command(noun, verb, is_noun_known);
@@ -459,6 +461,12 @@ check_limit(const struct ctl *ctl, const struct command *command)
 int
 arguments_check(const struct ctl *ctl, const struct command *command)
 {
+    /* The clients call a transition `send`. */
+    if (command->run == run_order_send && ctl->arguments_count == 2) {
+        fprintf(stderr, "quorderctl order send reads one file. To send an event to one order, use\n"
+                        "quorderctl order transition ID EVENT.\n");
+        return EXIT_USAGE;
+    }
     if (!check_options(ctl, command) || !check_limit(ctl, command)) {
         return EXIT_USAGE;
     }

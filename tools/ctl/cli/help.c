@@ -21,49 +21,112 @@ is_of_command(int key, const void *context)
     return key >= KEY_OWN && (command->options & OWN(key)) != 0;
 }
 
+static const struct noun {
+    const char *heading; /* NULL if the noun is in the same group as the previous one. */
+    const char *name, *summary;
+} nouns[] = {
+    {"Orders", "order", "Create, change, find, import and export orders."},
+    {NULL, "machine", "Test and store definitions, and migrate orders to a new version."},
+    {NULL, "resource", "Set and show stock, seats and other capacities."},
+    {NULL, "feed", "Follow all events."},
+    {NULL, "consumer", "Deliver events to workers and webhooks."},
+    {"Data and security", "keep", "Hold back the removal of old data, and clean the files."},
+    {NULL, "backup", "Create, follow and verify backups."},
+    {NULL, "access", "Manage principals, their rights and their tokens."},
+    {NULL, "audit", "Show the audit log."},
+    {NULL, "cert", "Make certificates for TLS."},
+    {"The cluster", "cluster", "Show its health, and enable the features of a new release."},
+    {NULL, "member", "List, replace and remove members."},
+    {NULL, "leader", "Transfer the leadership."},
+    {NULL, "timeouts", "Pause and resume the timeouts of all orders."},
+    {NULL, "ping", "Check whether the nodes answer."},
+    {"Other", "clock", "Advance the clock of a node for tests."},
+    {NULL, "completion", "Print a script for the completion in a shell."},
+};
+
+static void
+print_commands(FILE *out, const char *noun, bool with_noun)
+{
+    for (uint32_t i = 0; i < commands_count; i++) {
+        const struct command *one = &commands[i];
+        if (strcmp(one->noun, noun) == 0) {
+            char words[64];
+            (void)snprintf(words, sizeof words, "%s%s%s %s", with_noun ? noun : "",
+                           with_noun && one->verb[0] != '\0' ? " " : "", one->verb, one->arguments);
+            fprintf(out, "  %-*s %s\n", with_noun ? 32 : 26, words, one->summary);
+        }
+    }
+}
+
+static void
+print_nouns(FILE *out, bool with_commands)
+{
+    fprintf(out, "quorderctl controls Quorder: orders, machines, the feed, and the cluster.\n\n"
+                 "Usage: quorderctl NOUN VERB [arguments] [options]\n");
+    for (size_t i = 0; i < sizeof nouns / sizeof *nouns; i++) {
+        if (nouns[i].heading != NULL) {
+            fprintf(out, "\n%s:\n", nouns[i].heading);
+        }
+        if (with_commands) {
+            print_commands(out, nouns[i].name, true);
+        } else {
+            fprintf(out, "  %-12s %s\n", nouns[i].name, nouns[i].summary);
+        }
+    }
+}
+
+void
+help_print_overview(FILE *out)
+{
+    print_nouns(out, false);
+    fprintf(out,
+            "\nFirst steps:\n"
+            "  quorderctl machine put cluster/definitions/order.yaml\n"
+            "  quorderctl order create o-1 order -a customer_id=c-7 -a total_cents:=1999 "
+            "-a currency=EUR\n"
+            "  quorderctl order transition o-1 pay -a payment_id=p-1\n"
+            "  quorderctl feed tail --from-seq 1\n\n"
+            "More help:\n"
+            "  quorderctl order --help           the commands of a noun\n"
+            "  quorderctl order create --help    the options and examples of a command\n"
+            "  quorderctl help all               all commands, shared options, exit statuses\n");
+}
+
 void
 help_print_all(FILE *out)
 {
-    fprintf(out, "quorderctl controls Quorder: orders, machines, the feed, and the cluster.\n\n"
-                 "Usage: quorderctl NOUN VERB [arguments] [options]\n\n");
-    for (uint32_t i = 0; i < commands_count; i++) {
-        char words[64];
-        (void)snprintf(words, sizeof words, "%s %s%s%s", commands[i].noun, commands[i].verb,
-                       commands[i].verb[0] != '\0' ? " " : "", commands[i].arguments);
-        fprintf(out, "  %-32s %s\n", words, commands[i].summary);
-    }
+    print_nouns(out, true);
     fprintf(out, "\nOptions of every command:\n");
     options_help(out, option_specs, option_specs_count, is_global, NULL);
     fprintf(
         out,
-        "\nExamples:\n"
-        "  quorderctl machine put cluster/definitions/order.yaml\n"
-        "  quorderctl order create o-1 order -a customer_id=c-7 -a total_cents:=1999 "
-        "-a currency=EUR\n"
-        "  quorderctl order transition o-1 pay -a payment_id=p-1\n"
-        "  quorderctl feed tail --from-seq 1\n\n"
-        "Use \"quorderctl NOUN VERB --help\" for more information about a command.\n\n"
+        "\nUse \"quorderctl NOUN VERB --help\" for more information about a command.\n\n"
         "Exit status: 0 success, 1 error, 2 usage error, 3 no node is reachable, 4 refused "
         "by the\nmachine, 5 no leader, 6 unknown outcome: repeat the request with the same "
         "request id,\n7 not allowed: the token is missing or invalid, or has too few rights.\n");
+}
+
+/* Returns the length of the first example, which continues after a backslash. */
+static int
+first_example_length(const char *examples)
+{
+    const char *end = strchr(examples, '\n');
+    while (end[-1] == '\\') {
+        end = strchr(end + 1, '\n');
+    }
+    return (int)(end - examples);
 }
 
 void
 help_print_noun(FILE *out, const char *noun)
 {
     fprintf(out, "Usage: quorderctl %s VERB [arguments] [options]\n\n", noun);
-    for (uint32_t i = 0; i < commands_count; i++) {
-        if (strcmp(commands[i].noun, noun) == 0) {
-            char words[64];
-            (void)snprintf(words, sizeof words, "%s %s", commands[i].verb, commands[i].arguments);
-            fprintf(out, "  %-26s %s\n", words, commands[i].summary);
-        }
-    }
+    print_commands(out, noun, false);
     fprintf(out, "\nExamples:\n");
     for (uint32_t i = 0; i < commands_count; i++) {
         if (strcmp(commands[i].noun, noun) == 0) {
-            const char *end = strchr(commands[i].examples, '\n');
-            fprintf(out, "%.*s\n", (int)(end - commands[i].examples), commands[i].examples);
+            const char *examples = commands[i].examples;
+            fprintf(out, "%.*s\n", first_example_length(examples), examples);
         }
     }
     fprintf(out, "\nUse \"quorderctl %s VERB --help\" for more information about a command.\n",

@@ -10,6 +10,7 @@
 
 struct command;
 
+void help_print_overview(FILE *out);
 void help_print_all(FILE *out);
 void help_print_noun(FILE *out, const char *noun);
 void help_print_command(FILE *out, const struct command *command);

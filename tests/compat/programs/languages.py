@@ -146,6 +146,7 @@ class Languages:
                                                f'replace quorder.example/quorder => "{client}"\n')
         run("go", "mod", "download", error=Missing, cwd=self.directory)
         self.compare_names("go", go_names(self.build.project))
+        shutil.copy(sorted(HERE.glob("*/go/comparable.go"))[-1], self.directory)  # Compiled with each program.
         for release, _ in self.variants("go"):
             shutil.copy(release / "go" / "program_test.go", self.directory)
             run("go", "test", "-count=1", "-vet=off", ".", cwd=self.directory, env=self.environment)

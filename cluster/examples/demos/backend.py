@@ -1,7 +1,8 @@
 """The parts that all three backends share: the web server, logins, errors, and calls to other companies.
 
 Environment: QUORDER_ENDPOINTS, QUORDER_TOKEN_FILE, PORT, LOGIN_KEY (the public key of the login),
-GATEWAY_URL (the gateway for owners) and OUTSIDE_URL (the other companies).
+GATEWAY_URL (the gateway for owners), OUTSIDE_URL (the other companies) and BROWSER_MODULE (the file of
+`quorder/browser` in the npm package).
 """
 
 import asyncio
@@ -33,8 +34,8 @@ class Declined(Exception):
 
 
 async def call(service: str, *, key: str, **body: Any) -> str:
-    """Calls another company, and returns its reference. A worker can crash after the call, and its successor
-    then repeats it, so `key` must be the same for each attempt."""
+    """Calls another company, and returns its reference. The call may be repeated, so `key` names a step of
+    the business: see "Idempotency keys for other systems" in docs/build/retries.md."""
     response = await outside.post(f"/services/{service}", json=body, headers={"Idempotency-Key": key})
     if response.status_code == 402:
         raise Declined
@@ -75,7 +76,7 @@ async def report(_: Request, error: QuorderError) -> JSONResponse:
 
 
 def serve(folder: Path, catalogue: object, *workers: Awaitable[None]) -> None:
-    """Runs the API, the page and the workers. If a worker fails, the process ends and must be restarted."""
+    """Runs the API, the page and the workers. A worker outlasts outages; if it ends, so does the process."""
     @api.get("/")
     async def page() -> FileResponse:
         return FileResponse(folder / "page.html", headers={"X-Frame-Options": "DENY"})
@@ -83,6 +84,10 @@ def serve(folder: Path, catalogue: object, *workers: Awaitable[None]) -> None:
     @api.get("/page.js")
     async def script() -> FileResponse:
         return FileResponse(folder / "page.js")
+
+    @api.get("/quorder/browser.js")
+    async def module() -> FileResponse:
+        return FileResponse(os.environ["BROWSER_MODULE"])
 
     @api.get("/settings")
     async def settings() -> dict[str, Any]:

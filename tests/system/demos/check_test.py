@@ -1,5 +1,6 @@
 """
 Goal: the records of each demo agree after crashes, and `--check` notices a payment that is made twice.
+No state of a demo waits forever.
 Method: run cluster/demo. The deliberate mistake is a new idempotency key for each attempt.
 """
 
@@ -7,6 +8,7 @@ import socket
 import unittest
 
 import pytest
+import yaml
 
 import harness
 from system.demos.demo import DEMOS, Demo
@@ -29,7 +31,7 @@ class Agreement(unittest.TestCase):
         self.check("meals", r"orders 11 = 11, authorised 12250 = 12250, money [1-9].*stock.*messages")
 
     def test_books(self):
-        self.check("books", "money 15400 = 15400, stock 12 = 12, messages 10 = 10")
+        self.check("books", "money 50600 = 50600, stock 39 = 39, messages 10 = 10")
 
 
 class OldData(unittest.TestCase):
@@ -55,7 +57,7 @@ class OldData(unittest.TestCase):
 
 class Mistakes(unittest.TestCase):
     def test_paying_twice_fails_the_check(self):
-        mistake = "app.py", '"capture", key=event.id', '"capture", key=__import__("uuid").uuid4().hex'
+        mistake = "app.py", 'f"{event.id}.capture"', '__import__("uuid").uuid4().hex'
         status, output = Demo("shop", mistake).run("--check")
         self.assertEqual(status, 1, output)
         self.assertRegex(output.splitlines()[-1], r"FAILED: .* money 33000 != \d+, refunds 5200 = 5200")
@@ -78,6 +80,16 @@ class Mistakes(unittest.TestCase):
     def test_wrong_arguments(self):
         for words in (["books"], ["--base-port=65500"], ["--data"], ["--chek"]):
             self.assertEqual(Demo("shop").run(*words)[0], 2, words)
+
+    def test_each_state_that_waits_has_a_timeout(self):
+        ended_by_another_order = {  # The flows of the definitions show this.
+            "order-tracking": {"CREATED", "CONFIRMED", "PACKED", "SHIPPED", "OUT_FOR_DELIVERY"},
+            "meal": {"READY"}, "trip": {"CARRYING"}, "charge": {"USED"}}
+        at_rest = {"cart": {"EMPTY"}, "guest": {"ACTIVE", "BLOCKED"}, "provider": {"UP", "PROBE"}}
+        for path in (harness.ROOT / DEMOS).glob("*/*.yaml"):
+            states = yaml.safe_load(path.read_text())["states"]
+            unlimited = {name for name, state in states.items() if not {"final", "timeout"} & set(state)}
+            self.assertEqual(unlimited, (ended_by_another_order | at_rest).get(path.stem, set()), path)
 
     def test_definitions_are_explored_and_have_no_warnings(self):
         for name in ("shop", "meals", "books"):

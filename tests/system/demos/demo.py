@@ -49,6 +49,15 @@ class Demo:
         finally:
             self.stop()
 
+    def local(self, *words):
+        harness.run(["env", f"QUORDER_BUILD={harness.BUILD}", f"QUORDER_POINTER={self.data}/current",
+                     self.root / "cluster/local", *words, "--data", self.data], check=True)
+
+    def ctl(self, token, *words):
+        nodes = ",".join(f"127.0.0.1:{self.port + node}" for node in (1, 2, 3))
+        harness.run([harness.CTL, "--endpoints", nodes, "--token-file", self.data / f"{token}.token",
+                     "--timeout", f"{harness.HANG:.0f}s", *words], check=True)
+
     def stop(self):
         self.process.send_signal(signal.SIGINT)
         status = self.process.wait(harness.HANG)

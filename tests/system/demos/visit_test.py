@@ -1,5 +1,5 @@
 """
-Goal: a visitor can play each demo to its end, also while the leader is killed.
+Goal: a visitor can play each demo to its end, also while the leader is killed or the cluster is down.
 Method: Chromium clicks through the pages. With QO_PICTURES=DIRECTORY, the screenshots go there;
 docs/pictures/demo.webp is shop-1280.webp.
 """
@@ -13,7 +13,7 @@ import unittest
 
 import pytest
 
-from harness import CTL, HANG, eventually, run
+from harness import eventually
 from harness.browser import Browser, Loading
 from system.demos.demo import Demo
 
@@ -53,11 +53,20 @@ class Visit(unittest.TestCase):
         shown = "one.onclick().then(() => document.querySelector('#error').textContent || 'no error')"
         self.assertEqual(self.find(f"{within} button", label, shown), error)
 
+    def see_marked(self, machine, state):
+        self.click("#machines", machine)
+        self.find("#diagram .here .name", state)
+        self.find("#rules pre", f"machine: {machine}\n")
+
+    def id_in(self, link):
+        return self.find("#customer a", link, "one.href").rpartition("/")[2]
+
     def take_pictures(self):
         folder = os.environ.get("QO_PICTURES")
         for width in (390, 1280):
             self.browser.call("Emulation.setDeviceMetricsOverride", width=width, height=800,
                               deviceScaleFactor=1, mobile=False)
+            self.find("#diagram svg", "", "(one.clientHeight > one.clientWidth) === innerWidth < 800")
             self.assertEqual(self.browser.run("document.documentElement.scrollWidth"), width)
             if not folder:
                 continue
@@ -83,52 +92,101 @@ class Shop(Visit):
         self.find("select", "", "one.value = 'declined'")
         self.click("#checkout", "To review", "Place order", "Try again", "To review")
         self.find("#checkout", "Place order")
+        self.see_marked("checkout", "REVIEW")
         self.browser.look_at(self.demo.url)
         self.find("#checkout", "€136.00, to <b>Mill Lane")
+        self.demo.ctl("staff", "order", "create", "loss-1", "stock", "-a", "lost=vase=1")
         self.click("#checkout", "Back", "To review", "Place order")
+        self.find("#checkout", "We no longer have all goods")
+        self.click("#cart", "Remove one")
+        self.click("#checkout", "Try again", "To review")
+        self.find("#checkout", "€68.00, to")
+        self.click("#checkout", "Place order")
         self.find("#cart:empty", "")
         self.find("#orders .history", "Delivered")
         for step in ("created", "confirmed", "packed", "shipped", "out for delivery", "delivered"):
             self.find("#inbox", f"Your order is {step}.")
         self.click("#orders", "Return")
-        self.find("#orders", "refund of €136.00")
+        self.find("#orders", "refund of €68.00")
         self.click("main", "Add", "Check out")
         self.find("#checkout", "Address")
+        self.see_marked("order", "RETURNED")
         self.take_pictures()
 
 
 class Meals(Visit):
-    def test_three_owners_and_a_killed_leader(self):
-        self.visit("meals", ("trip.yaml", "after: 20s", "after: 1h"))
+    def test_three_owners_an_outage_and_a_killed_leader(self):
+        self.visit("meals", ("trip.yaml", "after: 20s", "after: 1h"),
+                   ("../stage/hosts.py", "RESTARTS_MAX = 10", "RESTARTS_MAX = 1"))  # No program may end.
         self.find("select", "", "one.value = 'declined'")
         self.see_error("#products", "Order", "Your card was declined.")
         self.find("select", "", "one.value = 'valid'")
         self.click("main", "Order", "Confirm: 15", "Accept")
+        self.demo.ctl("staff", "order", "transition", self.id_in("Correct"), "correct_address",
+                      "-a", "address=Mill Lane")
+        self.find("#driver", "To Mill Lane")
+        self.see_marked("trip", "ACCEPTED")
+        self.outlast_an_outage()
         self.click("aside", "Kill the leader")
         eventually(lambda: "Killed the leader" in self.demo.log.read_text())
         self.click("main", "Ready", "Pick up", "Deliver")
         self.find("#customer", "Delivered")
         self.find("#inbox", "Enjoy your meal")
-        self.click(".product:nth-child(2)", "Order")
-        self.click("main", "Confirm: 30")
-        self.find("#driver", "Decline")
+
+        self.order_six_meals()
+        self.click("#restaurant", "Confirm: 30")
+        self.click("#driver", "Accept")
+        self.find("#restaurant article:first-child", "Cooking")
+        self.click("#restaurant", "Confirm: 30")  # This trip waits, because the only driver is busy.
+        self.find("#restaurant article:nth-child(2)", "Cooking")
         self.take_pictures()
+        self.click("main", "Ready", "Pick up", "Cancel, for half")
+        self.find("#inbox", "You get half of the price back.")
+        self.find("#driver", "Offered")
         self.click("#driver", "Decline")
-        self.find("#inbox", "We found no driver. You pay nothing.")
+        self.find("#restaurant article:first-child", "Placed")
+
+    def outlast_an_outage(self):
+        """The page notices the silence after 25 seconds, by when each take of the backend has failed."""
+        for node in "123":
+            self.demo.local("kill", node)
+        self.find("#stale", "may be out of date")
+        for node in "123":
+            self.demo.local("restart", node)
+        self.find("#stale:empty", "")
+
+    def order_six_meals(self):
+        """The visitor orders the first one. A guest may order only five, so another one orders the rest."""
+        self.click(".product:nth-child(2)", "Order")
+        self.find("#restaurant", "Curry")
+        self.browser.run("""import('/web/owner.js').then(({ logIn }) => Promise.all([1, 2, 3, 4, 5].map((n) =>
+          logIn('customer', 'visitor-2').post('/meals',
+            { restaurant: 'visitor-restaurant', dish: 'ramen', card: 'valid', address: `Road ${n}` }))))""")
+        self.find("#restaurant article:nth-child(6)", "Ramen")
 
 
 class Books(Visit):
     def test_an_operator_repeats_a_delivery_after_a_restart(self):
         self.visit("books")
-        self.click("main", "E-book")
+        self.click("main", "Add", "e-books")
         self.find("#receipt", "needs no delivery")
-        self.click("main", "Buy in print", "Pick up", "Damaged")
-        link = self.find("#customer a", "operator", "one.href")
+        self.click("main", "Add", "Add")
+        self.click(".product:nth-child(2)", "Add")
+        self.click("main", "Buy in print", "Pick up")
+        self.find("#customer", "1 × Middlemarch, 2 × Moby-Dick")
+        for address in ("Mill Lane", "Mill Road"):
+            self.demo.ctl("staff", "order", "transition", self.id_in("Correct"), "correct_address",
+                          "-a", f"address={address}")
+            self.find("#partner", f"To {address}")
+        self.click("main", "Damaged")
+        link = self.find("#customer a", "Try again", "one.href")
+        self.see_marked("delivery", "PENDING_BY_OPERATOR")
         self.assertEqual(self.browser.run("document.querySelectorAll('#customer article').length"), 1)
         self.check_that_other_sites_cannot_kill()
-        errors = self.browser.run("""import('/web/owner.js').then(({ logIn, request }) => Promise.all(
-          [request, logIn('customer', 'visitor').post].map((post) =>
-            post('/parcels/R-1/delivered', { body: {} }).catch((error) => error.message))))""")
+        self.check_that_a_key_names_one_request()
+        errors = self.browser.run("""import('/web/owner.js').then(({ logIn, post }) => Promise.all(
+          [post, logIn('customer', 'visitor').post].map((send) =>
+            send('/parcels/R-1/delivered').catch((error) => error.message))))""")
         self.assertEqual(errors, ["Log in first.", "This needs the role partner."])
         self.check_that_a_missing_role_loses_no_payment()
 
@@ -144,31 +202,41 @@ class Books(Visit):
         self.browser.look_at(self.demo.url)
         self.click("main", "Pick up")
         self.find("#partner", "Lost")
+        self.find("#partner", "To Mill Road")
         self.take_pictures()
         self.click("main", "Deliver", "Confirm")
-        self.find("#inbox", "Moby-Dick has arrived")
+        self.find("#inbox", "The purchase is complete.")
 
     def check_that_a_missing_role_loses_no_payment(self):
         """The provider repeats its message after a 503. The next start of the demo restores the role."""
-        run([CTL, "--endpoints", f"127.0.0.1:{self.demo.port + 1}", "--timeout", f"{HANG:.0f}s",
-             "--token-file", self.demo.data / "admin.token",
-             "access", "put", "backend", "--may", "read,write", "--role", "partner"], check=True)
-        status = self.browser.run("""import('/web/owner.js').then(async ({ request, settings }) => {
-          const jwt = await request(`${settings.outside}/login`,
-            { body: { role: 'payments', person: 'visitor' } });
+        self.demo.ctl("admin", "access", "put", "backend", "--may", "read,write", "--role", "partner")
+        status = self.browser.run("""import('/web/owner.js').then(async ({ post, settings }) => {
+          const jwt = await post(`${settings.outside}/login`, { role: 'payments', person: 'visitor' });
           const headers = { Authorization: `Bearer ${jwt}`, 'Content-Type': 'application/json' };
           const body = JSON.stringify(
-            { purchase: 'p', customer: 'c', title: 't', format: 'print', cents: 1 });
+            { purchase: 'p', customer: 'c', books: { t: 1 }, address: 'a', format: 'print', cents: 1 });
           return (await fetch('/payments', { method: 'POST', headers, body })).status; })""")
         self.assertEqual(status, 503)
 
-    def check_that_other_sites_cannot_kill(self):
-        def request(method, path, **headers):
-            connection = http.client.HTTPConnection("127.0.0.1", self.demo.port + 83)
-            self.addCleanup(connection.close)
-            connection.request(method, path, headers=headers)
-            return connection.getresponse()
+    def ask_outside(self, method, path, body=None, **headers):
+        connection = http.client.HTTPConnection("127.0.0.1", self.demo.port + 83)
+        self.addCleanup(connection.close)
+        connection.request(method, path, body, headers)
+        return connection.getresponse()
 
+    def check_that_a_key_names_one_request(self):
+        def final_status(service, amount):
+            status = self.ask_outside(
+                "POST", f"/services/{service}", json.dumps({"about": "o", "amount": amount}),
+                **{"Content-Type": "application/json", "Idempotency-Key": "o"}).status
+            return status != 503 and status  # The provider has outages.
+
+        calls = [("authorise", 5), ("authorise", 5), ("authorise", 6), ("refund", 5)]
+        self.assertEqual([eventually(lambda call=call: final_status(*call)) for call in calls],
+                         [200, 200, 422, 422])
+
+    def check_that_other_sites_cannot_kill(self):
+        request = self.ask_outside
         for origin in ("https://other.example", "null", "http://127.0.0.1"):
             self.assertEqual(request("POST", "/kill-leader", Origin=origin).status, 403)
         self.assertEqual(request("POST", "/kill-leader", Host="other.example").status, 400)

@@ -8,19 +8,22 @@ from pathlib import Path
 from typing import Literal
 
 from fastapi import Body, Depends, HTTPException
-from pydantic import BaseModel
+from pydantic import BaseModel, Field, PositiveInt
 from quorder import Event
 
 from demos.backend import api, call, caller, q, serve
 from demos.books import PRICES
 
 PAYMENTS, PARTNER = Depends(caller("payments")), Depends(caller("partner"))
+RESULTS = {"DELIVERY_CONFIRMED": "Delivered: {}. The purchase is complete.",
+           "GIVEN_UP": "Not delivered: {}. Refund the purchase."}
 
 
 class Payment(BaseModel):
     purchase: str
     customer: str
-    title: str
+    books: dict[str, PositiveInt]
+    address: str = Field(min_length=1, max_length=100)
     format: Literal["print", "ebook"]
     cents: int
 
@@ -29,8 +32,8 @@ class Payment(BaseModel):
 async def paid(payment: Payment) -> None:
     if payment.format == "print":
         await q.create(f"delivery-{payment.purchase}", "delivery", ordering_id=payment.purchase,
-                       customer_id=payment.customer, title=payment.title, cents=payment.cents,
-                       request_id="create")
+                       customer_id=payment.customer, books=payment.books, address=payment.address,
+                       cents=payment.cents, request_id="create")
 
 
 async def delivery_of(number: str) -> str:
@@ -55,15 +58,24 @@ async def failed(number: str, reason: str = Body(embed=True)) -> None:
 
 
 async def contact_partner(event: Event) -> None:
-    await call("parcel", key=event.id, about=event.id, to=event.attributes["customer_id"],
-               text=event.attributes["title"])
+    """The order may have a newer address than the event, but a repeat must send the same one."""
+    assert event.order
+    if event.order["state"] not in ("CREATED", "PICKED_UP"):
+        return  # This delivery is over.
+    parcel = {"about": event.id, "to": event.order["attributes"]["customer_id"],
+              "text": event.attributes["address"]}
+    if event.event == "create":
+        books = sum(event.attributes["books"].values())
+        await call("parcel", key=f"{event.id}.parcel", amount=books, **parcel)
+    else:
+        await call("redirect", key=f"{event.id}.redirect.{event.attributes['corrections']}", **parcel)
 
 
 async def notify_order_management(event: Event) -> None:
     assert event.order
     delivery = event.order["attributes"]
-    await call("mail", key=event.id, about=delivery["ordering_id"], to=delivery["customer_id"],
-               text=f"{delivery['title']} has arrived. The purchase is complete.")
+    await call("mail", key=f"{event.id}.result", about=delivery["ordering_id"], to=delivery["customer_id"],
+               text=RESULTS[event.to].format(", ".join(delivery["books"])))
 
 
 if __name__ == "__main__":

@@ -9,15 +9,17 @@ from demos.stage.world import Audit, World, habit
 
 SHOWN = "delivery"
 UNFINISHED = {"delivery": ["CREATED", "PICKED_UP", "DELIVERED", "DELIVERY_FAILED", "PENDING_BY_OPERATOR"]}
-HABITS = {3: "ebook", 5: "CUSTOMER_ABSENT", 8: "ebook", 10: "DAMAGED"}
+HABITS = {3: "ebook", 5: "WRONG_ADDRESS", 8: "ebook", 10: "DAMAGED"}
 
 
 async def arrive(world: World, number: int) -> None:
-    customer, purchase, title = f"customer-{number}", f"{number:06}", list(PRICES)[number % 3]
+    customer, purchase = f"customer-{number}", f"{number:06}"
+    books = dict.fromkeys(list(PRICES)[:1 + number % 3], 1 + number % 2)
+    cents = sum(PRICES[title] * count for title, count in books.items())
     edition = "ebook" if habit(customer, HABITS) == "ebook" else "print"
-    world.record(f"paid {edition}", purchase, purchase, PRICES[title])
-    await world.post("payments", "provider", "/payments", purchase=purchase, customer=customer, title=title,
-                     format=edition, cents=PRICES[title])
+    world.record(f"paid {edition}", purchase, purchase, cents)
+    await world.post("payments", "provider", "/payments", purchase=purchase, customer=customer, books=books,
+                     address="Hill Road 1", format=edition, cents=cents)
 
 
 async def act(world: World, order: Order) -> None:
@@ -37,15 +39,17 @@ async def act(world: World, order: Order) -> None:
             await world.post("partner", "courier", f"{path}/delivered")
         case "DELIVERED":
             await world.send("customer", customer, order, "confirm")
+        case "PENDING_BY_OPERATOR" if manner == "WRONG_ADDRESS" and "corrections" not in order.attributes:
+            await world.q.send(order.id, "correct_address", address="Mill Road 1")
         case "PENDING_BY_OPERATOR":
             await world.q.send(order.id, "try_again")
 
 
 async def audit(world: World, customers: int) -> Audit:
-    """The money is that for printed books, and the stock is the parcels that the partner was to fetch."""
+    """The money is that for printed books, and the stock is the books that the partner was to fetch."""
     money, parcels, messages = Counter[str](), Counter[str](), Counter[str]()
     async for delivery in world.q.orders("delivery"):
-        parcels[delivery.id] += 1
+        parcels[delivery.id] += sum(delivery.attributes["books"].values())
         if delivery.state == "DELIVERY_CONFIRMED":
             money[delivery.attributes["ordering_id"]] += delivery.attributes["cents"]
             messages[delivery.attributes["ordering_id"]] += 1

@@ -14,9 +14,12 @@ NEARBY_DRIVERS = {
 }
 OWNERS = ["customer", "restaurant", "driver"]
 ROLES = {"backend": ["service"], "staff": ["support"]}
+RETRY_MS = [1000 * seconds for seconds in (1, 1, 2, 5, 10, 30, 60)]
 
 
 async def install(q: AsyncClient) -> None:
     await q.put_resource("kitchen", "*", 20)
+    await q.put_consumer("dispatch", machines=["trip"], events=["create", "decline", "deliver", "stop"],
+                         lease_ms=5000, retry_ms=RETRY_MS)
     with suppress(AlreadyExists):
         await q.create("cards", "provider")

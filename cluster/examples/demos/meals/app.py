@@ -1,30 +1,29 @@
-"""The backend of the delivery service. It creates meals, and works on three queues.
+"""The backend of the delivery service. It creates meals, finds drivers, and works on two queues.
 
 Customers, restaurants and drivers send their events to the gateway for owners. Retries, time limits and the
 circuit breaker are in the definitions. Any number of instances can run.
 """
 
 import asyncio
-from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from pathlib import Path
 
-import httpx
 from fastapi import Depends, HTTPException
-from pydantic import BaseModel
-from quorder import AlreadyExists, InvalidTransition, Order, VersionConflict
+from pydantic import BaseModel, Field
+from quorder import AlreadyExists, AsyncJob, Event, InvalidTransition, ResourceTaken
 
 from demos.backend import CUSTOMER, Declined, api, call, q, request_key, serve
 from demos.meals import NEARBY_DRIVERS, PRICES
 
 WAIT_SECONDS = 20
-Outcome = tuple[str, dict[str, str]]  # An event and its attributes.
+CALLS_AT_ONCE = 4
 
 
 class Meal(BaseModel):
     restaurant: str
     dish: str
     card: str
+    address: str = Field(min_length=1, max_length=100)
 
 
 @api.post("/meals")
@@ -45,45 +44,40 @@ async def order_meal(meal: Meal, customer: str = CUSTOMER, key: str = Depends(re
         raise HTTPException(402, "Your card was declined.")
     try:
         await q.create(f"meal-{key}", "meal", guest=customer, restaurant_id=meal.restaurant, charge=charge.id,
-                       dishes={meal.dish: 1}, drivers=NEARBY_DRIVERS[meal.restaurant], request_id="create")
+                       dishes={meal.dish: 1}, address=meal.address, drivers=NEARBY_DRIVERS[meal.restaurant],
+                       request_id="create")
     except InvalidTransition as error:
         if error.order == customer:
             raise HTTPException(409, "You can order five meals an hour.") from error
         raise
 
 
-async def pay(charge: Order) -> Outcome:
-    task, cents, card = (charge.attributes[name] for name in ("task", "cents", "card"))
+async def pay(job: AsyncJob) -> dict[str, str] | None:
+    charge, task = job.order, job.order.attributes["task"].lower()
+    cents = charge.attributes["refund_cents" if task == "refund" else "cents"]
     try:
-        reference = await call(task.lower(), key=charge.id, about=charge.id, amount=cents, card=card)
+        return {"reference": await call(task, key=f"{charge.id}.{task}", about=charge.id, amount=cents,
+                                        card=charge.attributes["card"])}
     except Declined:
-        return "declined", {}
-    return "done", {"reference": reference}
+        await job.send("declined")
+        return None
 
 
-async def notify(notice: Order) -> Outcome:
+async def notify(job: AsyncJob) -> None:
+    notice = job.order
     await call("mail", key=notice.id, **{name: notice.attributes[name] for name in ("about", "to", "text")})
-    return "sent", {}
 
 
-async def work(machine: str, take: str, handle: Callable[[Order], Awaitable[Outcome]]) -> None:
-    while True:
-        for order in await q.take(machine, "DUE", take, wait=WAIT_SECONDS):
-            try:
-                event, attributes = await handle(order)
-            except httpx.HTTPError:
-                event, attributes = "failed", {}
-            with suppress(VersionConflict):  # The order has changed. Its timeout returns it to the queue.
-                await q.send(order.id, event, attributes, expect_version=order.version)
-
-
-async def dispatch(driver: str) -> None:
-    """Offers the oldest suitable trip whenever the driver is free."""
-    while True:
-        await q.take("trip", "WANTED", "offer", driver_id=driver, wait=WAIT_SECONDS)
+async def dispatch(event: Event) -> None:
+    """Offers a trip to its first free driver. If all are busy, it waits for an event that frees one."""
+    if event.to == "WANTED":
+        with suppress(ResourceTaken, InvalidTransition):  # The trip may have a driver by now.
+            await q.send(event.id, "offer", first_of={"driver_id": event.attributes["drivers"]})
+    if driver := event.attributes.get("freed"):
+        await q.take("trip", "WANTED", "offer", driver_id=driver)  # The oldest trip near this driver.
 
 
 if __name__ == "__main__":
-    drivers = {driver for nearby in NEARBY_DRIVERS.values() for driver in nearby}
-    serve(Path(__file__).parent, PRICES,
-          work("charge", "call", pay), work("notice", "take", notify), *map(dispatch, drivers))
+    serve(Path(__file__).parent, PRICES, q.consume("dispatch", dispatch),
+          q.work("charge", "DUE", "call", pay, done="done", failed="failed", concurrency=CALLS_AT_ONCE),
+          q.work("notice", "DUE", "take", notify, done="sent", failed="failed", concurrency=CALLS_AT_ONCE))

@@ -1,5 +1,6 @@
 # The payment of a meal. `task` is the next call to the provider, which workers take from DUE. A failed call
 # is repeated after 1, 3, 7 and 15 seconds; after the fifth failure, the charge waits for support in REVIEW.
+# Money is never given up: unless support settles the charge, the calls begin again a day later.
 #
 # A refund waits for a capture that is in progress.
 #> card create provider -> UP
@@ -9,8 +10,12 @@
 #> p-1 use {meal: m-1} -> USED
 #> p-1 capture -> DUE
 #> p-1 call -> CALLING
-#> p-1 refund -> CALLING {task: CAPTURE}
-#> p-1 done {reference: A-18} -> DUE {task: REFUND}
+#> p-1 refund {percent: 50} -> CALLING {task: CAPTURE}
+#> p-1 done {reference: A-18} -> DUE {task: REFUND, refund_cents: 450}
+#> wait 1h
+#> p-1 = REVIEW
+#> wait 1d
+#> p-1 = DUE {task: REFUND}
 #
 # Without a meal, no money is taken.
 #> card create provider -> UP
@@ -31,18 +36,19 @@ attributes:
   task:         {type: enum, values: [AUTHORISE, CAPTURE, VOID, REFUND]}
   reference:    {type: string, indexed: true}                      # of the provider's last answer
   meal:         {type: string}
+  percent:      {type: integer, min: 1, max: 100}                  # the share that is refunded
   refund_cents: {type: integer, money: EUR}
   tries:        {type: integer}       # failed calls
   pause:        {type: integer}       # microseconds before the next call
   again_at:     {type: timestamp}
 
 states:
-  DUE:        {}
+  DUE:        {timeout: {after: 1h, event: escalate}}
   CALLING:    {timeout: {after: 10s, event: lost}}
   WAITING:    {timeout: {at: again_at, event: again}}
-  REVIEW:     {}
+  REVIEW:     {timeout: {after: 1d, event: retry}}
   AUTHORISED: {has: [reference], timeout: {after: 30m, event: void}}
-  USED:       {has: [reference]}
+  USED:       {has: [reference]}      # the meal captures or voids it
   CAPTURED:   {timeout: {after: 180d, event: close}}
   DECLINED:   {final: true}
   CLOSED:     {final: true}
@@ -86,6 +92,7 @@ events:
       then: [{order: provider, event: bad, optional: true}]
   lost:     {from: CALLING, to: DUE}              # the worker died: another one repeats the call
   again:    {from: WAITING, to: DUE}
+  escalate: {from: DUE, to: REVIEW, roles: []}
   retry:    {from: REVIEW, to: DUE, set: {tries: nil, pause: nil}}
   # People have settled it by hand, for example because its provider is retired and takes no more calls.
   settle:   {from: [DUE, REVIEW], to: CLOSED, roles: [support]}
@@ -95,6 +102,10 @@ events:
     - {from: AUTHORISED, to: DUE, set: {task: VOID}}
     - {from: USED, to: DUE, set: {task: VOID}, roles: []}
   refund:
-    - {from: CAPTURED, to: DUE, set: {task: REFUND, refund_cents: cents}, roles: []}
-    - {from: [DUE, CALLING, WAITING, REVIEW], when: task = CAPTURE, set: {refund_cents: cents}, roles: []}
+    - {from: CAPTURED, to: DUE, requires: [percent], set: {task: REFUND, refund_cents: cents * percent / 100}, roles: []}
+    - from: [DUE, CALLING, WAITING, REVIEW]
+      when: task = CAPTURE
+      requires: [percent]
+      set: {refund_cents: cents * percent / 100}
+      roles: []
   close:    {from: CAPTURED, to: CLOSED, roles: []}

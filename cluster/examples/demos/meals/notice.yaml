@@ -22,7 +22,7 @@ attributes:
   again_at: {type: timestamp}
 
 states:
-  DUE:     {}
+  DUE:     {timeout: {after: 1d, event: drop}}
   SENDING: {timeout: {after: 10s, event: failed}}
   WAITING: {timeout: {at: again_at, event: again}}
   DEAD:    {timeout: {after: 30d, event: drop}}
@@ -37,4 +37,4 @@ events:
     - {from: SENDING, to: WAITING, set: {tries: tries + 1, pause: pause + pause + 1s, again_at: now + pause + pause + 1s}}
   again:      {from: WAITING, to: DUE}
   send_again: {from: DEAD, to: DUE, set: {tries: nil, pause: nil}}
-  drop:       {from: DEAD, to: DROPPED}
+  drop:       {from: [DUE, DEAD], to: DROPPED}

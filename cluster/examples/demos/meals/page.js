@@ -1,34 +1,49 @@
 import { logIn, settings } from './web/owner.js';
-import { visitor, watchStage } from './web/stage.js';
-import { $, actions, button, card, clock, draw, note, product, select, words } from './web/view.js';
+import { markOrder } from './web/rules.js';
+import { staffLink, visitor, watchStage } from './web/stage.js';
+import { $, actions, button, card, clock, draw, field, note, product, select, words } from './web/view.js';
 
 const RESTAURANT = 'visitor-restaurant';
 const customer = logIn('customer', visitor);
 const restaurant = logIn('restaurant', RESTAURANT);
 const driver = logIn('driver', 'visitor-driver');
+const DEADLINES = { PLACED: 'An answer is due', OFFERED: 'An answer is due', ACCEPTED: 'The pick-up is due' };
 
-/* Shows an owner's orders, with a button for each of `choices` that the cluster allows. */
-function pane(selector, owner, machine, choices) {
-  owner.follow(machine, (orders) => draw(selector, orders.map((order) => {
-    const { dishes, minutes, is_ready: isReady } = order.attributes;
-    const isEarly = order.state === 'ACCEPTED' && !isReady;
-    return card(order, Object.keys(dishes).map(words).join(', '),
-      order.deadline && note(`An answer is due by ${clock(order.deadline.at)}.`),
-      order.state === 'COOKING' && note(`The preparation takes ${minutes} minutes.`),
-      isEarly ? note('The meal is not ready yet.') : actions(choices.map(([label, event, style, attributes]) =>
-        order.allowed.includes(event) && button(label, () => owner.send(order, event, attributes), style))));
-  })));
+/* Shows an order, with a button for each of `choices` that the cluster allows. */
+function orderCard(owner, order, choices, ...children) {
+  const { dishes, minutes, address } = order.attributes;
+  return card(order, Object.keys(dishes).map(words).join(', '),
+    address && note(`To ${address}`),
+    order.deadline && order.state in DEADLINES && note(`${DEADLINES[order.state]} by ${clock(order.deadline.at)}.`),
+    order.state === 'COOKING' && note(`The preparation takes ${minutes} minutes.`),
+    ...children,
+    actions(choices.map(([label, event, style, attributes]) =>
+      order.allowed.includes(event) && button(label, () => owner.send(order, event, attributes), style))));
 }
 
-const orderMeal = (dish) => customer.post('/meals', { restaurant: RESTAURANT, dish, card: $('select').value });
+const orderMeal = (dish) => $('input').reportValidity() &&
+  customer.post('/meals', { restaurant: RESTAURANT, dish, address: $('input').value, card: $('select').value });
 draw('#products', Object.entries(settings.catalogue).map(([dish, cents]) =>
   product(dish, words(dish), cents, button('Order', () => orderMeal(dish), 'plain'))));
-draw('#card', actions(select('Pay with', { valid: 'A valid card', declined: 'A card that is declined' })));
+draw('#card', actions(field('Address', 'Hill Road 1'),
+  select('Pay with', { valid: 'A valid card', declined: 'A card that is declined' })));
 
-pane('#customer', customer, 'meal', [['Cancel', 'cancel', 'plain']]);
-pane('#restaurant', restaurant, 'meal', [
-  ...[15, 30].map((minutes) => [`Confirm: ${minutes} min`, 'accept', 'main', { minutes }]),
-  ['Ready', 'ready'], ['Reject', 'reject', 'plain']]);
-pane('#driver', driver, 'trip', [
-  ['Accept', 'accept'], ['Decline', 'decline', 'plain'], ['Pick up', 'pick_up'], ['Deliver', 'deliver']]);
+customer.follow({ machine: 'meal' }, (meals) => {
+  markOrder(...meals);
+  draw('#customer', meals.map((meal) => orderCard(customer, meal,
+    [[meal.state === 'ON_THE_WAY' ? 'Cancel, for half of the price' : 'Cancel', 'cancel', 'plain']],
+    !meal.final && staffLink('Correct the address as support', `meal//${meal.id}`))));
+});
+// Without `states`, meals that have ended would push the waiting ones out of the list.
+restaurant.follow({ machine: 'meal', states: ['PLACED', 'COOKING', 'READY'], limit: Infinity }, (meals) =>
+  draw('#restaurant', meals.toReversed().map((meal) => orderCard(restaurant, meal, [
+    ...[15, 30].map((minutes) => [`Confirm: ${minutes} min`, 'accept', 'main', { minutes }]),
+    ['Ready', 'ready'], ['Reject', 'reject', 'plain']]))));
+driver.follow({ machine: 'trip' }, (trips) => {
+  markOrder(...trips);
+  draw('#driver', trips.filter((trip) => !trip.final).map((trip) => orderCard(driver, trip,
+    [['Accept', 'accept'], ...(trip.attributes.is_ready ? [['Pick up', 'pick_up']] : []), ['Deliver', 'deliver'],
+      ['Decline', 'decline', 'plain']],
+    !trip.attributes.is_ready && note('The meal is not ready yet.'))));
+});
 watchStage();

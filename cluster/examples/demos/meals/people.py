@@ -14,6 +14,7 @@ UNFINISHED = {"meal": ["PLACED", "COOKING", "READY", "ON_THE_WAY"],
               "notice": ["DUE", "SENDING", "WAITING", "DEAD"]}
 HABITS = {2: "silent driver", 3: "bad card", 4: "one driver declines", 5: "rejected", 7: "cancels late",
           9: "all drivers decline"}
+REFUNDED_PERCENT = {"deliver": 0, "cancel": 50, "lose": 100}
 
 
 async def arrive(world: World, number: int) -> None:
@@ -21,7 +22,7 @@ async def arrive(world: World, number: int) -> None:
     manner = habit(customer, HABITS)
     restaurant = f"restaurant-{3 if manner == 'silent driver' else number % 3}"
     await world.post("customer", customer, "/meals", restaurant=restaurant, dish=list(PRICES)[number % 3],
-                     card="declined" if manner == "bad card" else "valid")
+                     address="Hill Road 1", card="declined" if manner == "bad card" else "valid")
 
 
 async def act(world: World, order: Order) -> None:
@@ -71,12 +72,14 @@ async def audit(world: World, customers: int) -> Audit:
               "stock": world.sums("counter"), "messages": world.sums("mail")}
     ours: dict[str, Counter[str]] = {name: Counter() for name in theirs}
     async for meal in world.q.orders("meal"):
-        states = {event.to async for event in world.q.history(meal.id)}
+        events = [event async for event in world.q.history(meal.id)]
+        states, last = {event.to for event in events}, events[-1]
         charge, [dish] = meal.attributes["charge"], meal.attributes["dishes"]
         ours["orders"][meal.attributes["guest"]] += 1
         ours["authorised"][charge] = PRICES[dish]
         ours["money" if "ON_THE_WAY" in states else "voided"][charge] = PRICES[dish]
-        ours["refunds"][charge] = PRICES[dish] if states >= {"ON_THE_WAY", "CANCELLED"} else 0
+        if last["from"] == "ON_THE_WAY":
+            ours["refunds"][charge] = PRICES[dish] * REFUNDED_PERCENT[last.event] // 100
         ours["stock"][meal.id] = int("ON_THE_WAY" in states)
         ours["messages"][meal.id] = len(states - {"PLACED", "READY"})
     return {name: (ours[name], theirs[name]) for name in theirs}

@@ -13,7 +13,8 @@ from quorder import Event, Insufficient, InvalidTransition
 from demos.backend import CUSTOMER, Declined, api, call, q, request_key, serve
 from demos.shop import PRICES
 
-Operations = list[dict[str, Any]]
+FAILURES: dict[type, str] = {
+    Declined: "CARD_DECLINED", InvalidTransition: "CART_CHANGED", Insufficient: "SOLD_OUT"}
 
 
 class Item(BaseModel):
@@ -35,41 +36,42 @@ async def add_to_cart(item: Item, customer: str = CUSTOMER, key: str = Depends(r
         raise HTTPException(409, f"Not enough in stock: {stock.available} left.") from error
 
 
+@api.post("/cart/removals")
+async def remove_from_cart(item: Item, customer: str = CUSTOMER, key: str = Depends(request_key)) -> None:
+    await q.send(f"cart-{customer}", "remove", items={item.article: item.count}, request_id=key)
+
+
 @api.post("/checkouts")
 async def begin_checkout(customer: str = CUSTOMER, key: str = Depends(request_key)) -> None:
     await q.create(f"checkout-{key}", "checkout", customer_id=customer, cart=f"cart-{customer}",
                    request_id="create")
 
 
-def transition(event: Event, name: str, **attributes: str) -> Operations:
-    """If a handler returns this, the cluster executes it in the step that marks `event` as done."""
-    return [{"op": "transition", "id": event.id, "event": name, "attributes": attributes}]
-
-
-async def place(event: Event) -> Operations:
+async def place(event: Event) -> None:
     """Verifies the card. `confirm` then empties the cart, and creates the order and its tracking."""
     assert event.order
+    if event.order["version"] != event.version:
+        return  # This placing is over, and the customer may have chosen another card since.
     order = event.id.replace("checkout", "order")
     try:
-        await call("verify", key=f"{event.id}.{event.version}", about=order, **event.order["attributes"])
-        await q.send(event.id, "confirm", order=order, expect_version=event.version, request_id="confirm")
-    except Declined:
-        return transition(event, "fail", error="CARD_DECLINED")
-    except InvalidTransition:
-        return transition(event, "fail", error="CART_CHANGED")
-    return []
+        await call("verify", key=f"{event.id}.verify.{event.attributes['placings']}", about=order,
+                   card=event.order["attributes"]["card"])
+        await q.send(event.id, "confirm", order=order, expect_version=event.version)
+    except (Declined, InvalidTransition, Insufficient) as error:
+        await q.send(event.id, "fail", error=FAILURES[type(error)], expect_version=event.version)
 
 
-async def bill(event: Event) -> Operations:
+async def bill(event: Event) -> list[dict[str, Any]]:
     """The events of an order arrive in sequence, so a refund never overtakes its payment."""
     assert event.order
     customer = event.order["attributes"]["customer_id"]
     if event.event == "create":
         cents = event.attributes["total_cents"]
-        payment = await call("capture", key=event.id, about=event.id, to=customer, amount=cents)
-        return transition(event, "pay", payment_id=payment)
+        payment = await call("capture", key=f"{event.id}.capture", about=event.id, to=customer, amount=cents)
+        # The cluster executes this in the step that marks `event` as done.
+        return [{"op": "transition", "id": event.id, "event": "pay", "attributes": {"payment_id": payment}}]
     if cents := event.attributes.get("refund_cents"):
-        await call("refund", key=event.id, about=event.id, to=customer, amount=cents)
+        await call("refund", key=f"{event.id}.refund", about=event.id, to=customer, amount=cents)
     return []
 
 

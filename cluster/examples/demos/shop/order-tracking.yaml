@@ -1,4 +1,5 @@
-# The way of an order to the door. The order and its tracking change in the same step.
+# The way of an order to the door. The order and its tracking change in the same step, so the timeouts
+# of the order also end its tracking.
 #
 #> put stock/mug 1
 #> o-1 create order {customer_id: c-1, goods: {mug: 1}, total_cents: 900} -> CREATED
@@ -7,6 +8,7 @@
 #> o-1.tracking.1 pack -> PACKED
 #> never o-1 = CANCELLED and o-1.tracking.1 = SHIPPED
 #> never o-1 = SHIPPED and o-1.tracking.1 = DELIVERED
+#> never o-1 = LOST and o-1.tracking.1 = OUT_FOR_DELIVERY
 #> explore
 machine: order-tracking
 version: 1
@@ -25,6 +27,7 @@ states:
   OUT_FOR_DELIVERY: {}
   DELIVERED:        {final: true}
   CANCELLED:        {final: true}
+  LOST:             {final: true}
 events:
   create:           {roles: []}
   confirm:          {from: CREATED, to: CONFIRMED, roles: []}
@@ -33,3 +36,4 @@ events:
   out_for_delivery: {from: SHIPPED, to: OUT_FOR_DELIVERY, roles: [carrier]}
   deliver:          {from: OUT_FOR_DELIVERY, to: DELIVERED, roles: [carrier], then: [{order: order, event: deliver}]}
   cancel:           {from: [CREATED, CONFIRMED, PACKED], to: CANCELLED, roles: []}
+  lose:             {from: [SHIPPED, OUT_FOR_DELIVERY], to: LOST, roles: []}

@@ -7,11 +7,27 @@
 #> stock/mug = 1 free
 #> o-1 pay {payment_id: p-1} -> CANCELLED {refund_cents: 900}
 #
+# The warehouse never ships, and the carrier loses a parcel. Both customers get their money back.
+#> put stock/mug 2
+#> o-1 create order {customer_id: c-1, goods: {mug: 1}, total_cents: 900} -> CREATED
+#> o-1 pay {payment_id: p-1} -> PAID
+#> o-2 create order {customer_id: c-2, goods: {mug: 1}, total_cents: 900} -> CREATED
+#> o-2 pay {payment_id: p-2} -> PAID
+#> o-2.tracking.1 pack -> PACKED
+#> o-2.tracking.1 ship -> SHIPPED
+#> wait 30d
+#> o-1 = CANCELLED {refund_cents: 900}
+#> o-1.tracking.1 = CANCELLED
+#> o-2 = LOST {refund_cents: 900}
+#> o-2.tracking.1 = LOST
+#> stock/mug = 1 free
+#
 # The shop keeps the money exactly if the customer keeps the goods.
 #> put stock/mug 1
 #> o-1 create order {customer_id: c-1, goods: {mug: 1}, total_cents: 900} -> CREATED
 #> never o-1 = CANCELLED and o-1 where payment_id != nil and refund_cents != total_cents
 #> never o-1 = RETURNED and o-1 where refund_cents != total_cents
+#> never o-1 = LOST and o-1 where refund_cents != total_cents
 #> never o-1 = COMPLETED and o-1 where payment_id = nil or refund_cents != nil
 #> explore
 machine: order
@@ -31,11 +47,12 @@ owners:
 resources: {stock: goods}
 states:
   CREATED:   {holds: [stock], timeout: {after: 30m, event: cancel}}
-  PAID:      {holds: [stock], has: [payment_id]}
-  SHIPPED:   {}
+  PAID:      {holds: [stock], has: [payment_id], timeout: {after: 14d, event: cancel}}
+  SHIPPED:   {timeout: {after: 30d, event: lose}}
   DELIVERED: {timeout: {after: 30d, event: complete}}
   CANCELLED: {timeout: {after: 30d, event: close}}    # a payment may still arrive
-  RETURNING: {}
+  RETURNING: {timeout: {after: 30d, event: complete}} # the goods have not come back
+  LOST:      {final: true}
   COMPLETED: {final: true}
   RETURNED:  {final: true}
   CLOSED:    {final: true}
@@ -53,10 +70,16 @@ events:
       to: CANCELLED
       set: {refund_cents: total_cents}
       roles: [customer, support]
-      then: [{order: tracking, event: cancel}]
+      then: [{order: tracking, event: cancel, optional: true}]
   ship:     {from: PAID, to: SHIPPED, spends: [stock], roles: []}
   deliver:  {from: SHIPPED, to: DELIVERED, roles: []}
-  complete: {from: DELIVERED, to: COMPLETED, roles: [customer, support]}
+  lose:
+    from: SHIPPED
+    to: LOST
+    set: {refund_cents: total_cents}
+    roles: [carrier, support]
+    then: [{order: tracking, event: lose, optional: true}]
+  complete: {from: [DELIVERED, RETURNING], to: COMPLETED, roles: [customer, support]}
   # The customer announces a return. The refund waits until the warehouse has the goods.
   send_back: {from: DELIVERED, to: RETURNING, roles: [customer, support]}
   return:   {from: RETURNING, to: RETURNED, set: {refund_cents: total_cents}, supplies: {stock: goods}, roles: [warehouse]}

@@ -1,8 +1,16 @@
-import { listen, logIn, settings } from './web/owner.js';
+import { logIn, settings } from './web/owner.js';
+import { markOrder } from './web/rules.js';
 import { visitor, watchStage } from './web/stage.js';
-import { $, actions, button, card, clock, draw, euros, goods, h, note, product, row, select, words } from './web/view.js';
+import {
+  $, actions, button, card, clock, draw, euros, field, goods, h, note, product, row, select, showLive, words,
+} from './web/view.js';
 
-const ERRORS = { CARD_DECLINED: 'Your card was declined.', CART_CHANGED: 'Your cart has changed or expired.' };
+const ERRORS = {
+  CARD_DECLINED: 'Your card was declined.',
+  CART_CHANGED: 'Your cart has changed or expired.',
+  SOLD_OUT: 'We no longer have all goods in your cart. Please remove some.',
+  NO_ANSWER: 'We could not check your card in time.',
+};
 const ORDER_EVENTS = { cancel: 'Cancel', send_back: 'Return' };
 const customer = logIn('customer', visitor);
 const histories = new Map();
@@ -18,7 +26,7 @@ function checkoutStep() {
   const { address = { street: 'Hill Road 1' }, error } = checkout.attributes;
   switch (checkout.state) {
     case 'SHIPPING':
-      return [h('label', 'Address', Object.assign(h('input'), { value: address.street, maxLength: 100, required: true })),
+      return [field('Address', address.street),
         actions(button('To payment', () =>
           $('input').reportValidity() && send('enter_shipping', { address: { street: $('input').value } })), back)];
     case 'PAYMENT':
@@ -28,7 +36,8 @@ function checkoutStep() {
       return [note(`${euros(total())}, to ${address.street}`),
         actions(button('Place order', () => send('place', { agreed_cents: total() })), back)];
     case 'FAILED':
-      return [h('p.problem', ERRORS[error]), actions(button('Try again', () => send('retry')))];
+      return [h('p.problem', ERRORS[error]), actions(button('Try again', () => send('retry')),
+        button('Leave', () => send('leave'), 'plain'))];
     default:
       return [note('Checking your card…')];
   }
@@ -36,7 +45,8 @@ function checkoutStep() {
 
 function drawCart() {
   draw('#cart', cart?.state === 'FILLED' && [
-    ...lines().map(({ article, count, cents }) => row(goods({ [article]: count }), h('span', euros(cents)))),
+    ...lines().map(({ article, count, cents }) => row(goods({ [article]: count }), h('span', euros(cents), ' ',
+      button('Remove one', () => customer.post('/cart/removals', { article, count: 1 }), 'small')))),
     row(h('b', 'Total'), h('b', euros(total()))),
     note(`Reserved until ${clock(cart.deadline.at)}`),
     !checkout && actions(button('Check out', () => customer.post('/checkouts')),
@@ -59,24 +69,31 @@ draw('#products', Object.entries(settings.catalogue).map(([article, cents]) =>
   product(article, words(article), cents, h(`p.note.${article}`, '…'),
     button('Add to cart', () => customer.post('/cart', { article, count: 1 }), 'plain'))));
 
-listen(async () => `/resources/stock?watch=${Object.keys(settings.catalogue)}`, ({ event, data }) => {
-  if (event === 'level') draw(`.${data.name}`, `${data.available} left`);
+customer.stock('stock', Object.keys(settings.catalogue), ({ levels, live }) => {
+  showLive('stock', live);
+  for (const [name, count] of Object.entries(levels)) draw(`.${name}`, `${count} left`);
 });
-customer.follow('cart', (carts) => {
+customer.follow({ machine: 'cart' }, (carts) => {
   [cart] = carts;
+  markOrder(cart);
   drawCart();
 });
-customer.follow('checkout', (checkouts) => {
-  checkout = checkouts.find((one) => !one.final);
+customer.follow({ machine: 'checkout', limit: 1 }, ([newest]) => {
+  checkout = newest?.final ? undefined : newest;
+  markOrder(newest);
   drawCart();
 });
-customer.follow('order', (newest) => {
+customer.follow({ machine: 'order' }, (newest) => {
   orders = newest;
+  markOrder(...orders);
   drawOrders();
 });
-customer.follow('order-tracking', async (trackings) => {
+customer.follow({ machine: 'order-tracking' }, async (trackings) => {
+  markOrder(...trackings);
   for (const { id, version } of trackings) {
-    if (histories.get(id)?.length !== version) histories.set(id, await customer.history(id));
+    if (histories.get(id)?.length === version) continue;
+    const events = await customer.history(id);
+    if (events.length > (histories.get(id)?.length ?? 0)) histories.set(id, events); // Answers can overtake.
   }
   drawOrders();
 });

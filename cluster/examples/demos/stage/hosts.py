@@ -12,6 +12,7 @@ from pathlib import Path
 from quorder import AsyncClient, Unauthorized
 
 DEMOS = Path(__file__).parents[1]
+BROWSER_MODULE = DEMOS.parents[2] / "src/client/node/browser.js"
 BUILD = Path(os.environ["QUORDER_BUILD"])
 NODES = (1, 2, 3)
 OFFSETS = {"staff": 80, "owners": 81, "backend": 82, "outside": 83}
@@ -99,7 +100,7 @@ class Hosts:
                        *(f"--oidc-map=role:{role}={role}.token" for role in self.business.OWNERS)],
             "backend": ["env", "QUORDER_TOKEN_FILE=backend.token", f"PORT={self.ports['backend']}",
                         f"LOGIN_KEY={key.read_text()}", f"GATEWAY_URL={self.urls['owners']}",
-                        f"OUTSIDE_URL={self.urls['outside']}",
+                        f"OUTSIDE_URL={self.urls['outside']}", f"BROWSER_MODULE={BROWSER_MODULE}",
                         sys.executable, "-m", f"demos.{self.name}.app"],
         }
 

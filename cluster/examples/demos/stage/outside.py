@@ -5,7 +5,7 @@ It trusts every program on this host, but no web site except the demo's page.
 
 from collections import deque
 from collections.abc import Awaitable, Callable
-from typing import Any
+from typing import Any, Literal
 
 from fastapi import Body, FastAPI, Header, HTTPException, Request, Response
 from fastapi.middleware.cors import CORSMiddleware
@@ -37,13 +37,14 @@ class Outside:
         self.events: deque[dict[str, Any]] = deque(maxlen=EVENTS_SHOWN)
         self.api = api = FastAPI(openapi_url=None)
         api.add_middleware(CORSMiddleware, allow_origins=self.hosts.origins, allow_methods=["GET", "POST"],
-                           allow_headers=["Idempotency-Key"])
+                           allow_headers=["Authorization", "Idempotency-Key"])
         api.middleware("http")(self.reject_other_sites)
         api.add_middleware(TrustedHostMiddleware, allowed_hosts=["127.0.0.1", "localhost"])
         api.post("/services/{service}")(self.serve)
         api.post("/login")(self.log_in)
         api.post("/kill-leader")(self.kill_leader)
         api.get("/status")(self.status)
+        api.get("/machines/{name}")(self.describe)
         api.get("/staff")(self.open_staff_page)
 
     async def reject_other_sites(self, request: Request,
@@ -57,6 +58,8 @@ class Outside:
         if self.failures_left and service != "mail":
             self.failures_left -= 1
             raise HTTPException(503)
+        if not self.world.claim_key(idempotency_key, f"{service} {call}"):
+            raise HTTPException(422, "This idempotency key was used for another request.")
         if call.card == "declined":
             raise HTTPException(402)
         self.world.record(service, idempotency_key, call.about, call.amount, call.to, call.text)
@@ -75,10 +78,23 @@ class Outside:
             raise HTTPException(403, "The name of a visitor must begin with 'visitor'.")
         return self.world.sign(role, person)
 
+    def staff_token(self) -> str:
+        return (self.hosts.data / "staff.token").read_text().strip()
+
+    async def describe(self, name: str, direction: Literal["right", "down"]) -> dict[str, str]:
+        """A gateway for owners shows no definitions, so the diagram comes from the one for staff."""
+        source = (await self.world.q.get_machine(name)).source
+        picture = await self.world.request(
+            "GET", f"{self.hosts.urls['staff']}/machines/{name}/graph.svg",
+            params={"direction": direction, "conditions": "false"},
+            headers={"Authorization": f"Bearer {self.staff_token()}"})
+        picture.raise_for_status()
+        return {"source": source, "picture": picture.text}
+
     async def open_staff_page(self, request: Request) -> Response:
         """Logs the visitor in at the gateway. Its cookie is valid for all ports of a host."""
-        token = (self.hosts.data / "staff.token").read_text().strip()
-        login = await self.world.request("POST", f"{self.hosts.urls['staff']}/login", json={"token": token})
+        login = await self.world.request("POST", f"{self.hosts.urls['staff']}/login",
+                                         json={"token": self.staff_token()})
         self.world.http.cookies.clear()
         response = RedirectResponse(f"http://{request.url.hostname}:{self.hosts.ports['staff']}/")
         for cookie in login.headers.get_list("Set-Cookie"):

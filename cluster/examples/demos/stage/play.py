@@ -6,14 +6,15 @@ import time
 from contextlib import suppress
 from typing import Protocol
 
-from quorder import InvalidTransition, Order
+from quorder import Failed, InvalidTransition, Order, UnknownOutcome
 
 from demos.stage.hosts import PATIENCE_SECONDS
-from demos.stage.world import Audit, World
+from demos.stage.world import Audit, NoAnswer, World
 
 CHECKED_CUSTOMERS = 12
 ROUND_SECONDS, THINKING_SECONDS, ARRIVAL_SECONDS = 0.25, 1.5, 4
 ROUNDS_MAX = int(1.5 * PATIENCE_SECONDS / ROUND_SECONDS)  # A slow host has longer rounds, and so more time.
+OUTAGE = (Failed, UnknownOutcome, NoAnswer)  # These end a check, but not a show.
 
 
 class Disagreement(Exception):
@@ -53,13 +54,15 @@ async def show(world: World, people: People) -> None:
     async def arrive() -> None:
         for number in itertools.count(world.sums("arrival").total()):
             world.record("arrival", str(number), "customers")
-            await people.arrive(world, number)
+            with suppress(*OUTAGE):
+                await people.arrive(world, number)
             await asyncio.sleep(ARRIVAL_SECONDS)
 
     async with asyncio.TaskGroup() as tasks:
         tasks.create_task(arrive())
         while True:
-            await play_round(world, people, THINKING_SECONDS)
+            with suppress(*OUTAGE):
+                await play_round(world, people, THINKING_SECONDS)
 
 
 async def finish(world: World, people: People) -> list[str]:

@@ -21,6 +21,10 @@ JWT_SECONDS = 3600
 Audit = dict[str, tuple[Counter[str], Counter[str]]]
 
 
+class NoAnswer(DemoError):
+    """A request has had no final answer in time."""
+
+
 def habit(customer: str, habits: dict[int, str]) -> str:
     """Returns how a customer behaves. The habits repeat after twelve customers."""
     kind, _, number = customer.partition("-")
@@ -41,7 +45,14 @@ class World:
             PRAGMA synchronous = OFF;
             CREATE TABLE IF NOT EXISTS records (service, key, about, amount, person, text,
                                                 UNIQUE (service, key));
-            CREATE INDEX IF NOT EXISTS by_person ON records (person);""")
+            CREATE INDEX IF NOT EXISTS by_person ON records (person);
+            CREATE TABLE IF NOT EXISTS keys (key PRIMARY KEY, content);""")
+
+    def claim_key(self, key: str, content: str) -> bool:
+        """Returns False if the key has come with other content before, even for another service."""
+        self.db.execute("INSERT OR IGNORE INTO keys VALUES (?, ?)", (key, content))
+        [first] = self.db.execute("SELECT content FROM keys WHERE key = ?", (key,)).fetchone()
+        return bool(first == content)
 
     def record(self, service: str, key: str, about: str, amount: int = 1, to: str = "",
                text: str = "") -> None:
@@ -75,7 +86,7 @@ class World:
                 if self.has_ended:  # Older versions of httpx can swallow a cancellation while they connect.
                     raise asyncio.CancelledError
             await asyncio.sleep(RETRY_SECONDS)
-        raise DemoError(f"{url} does not answer")
+        raise NoAnswer(f"{url} does not answer")
 
     async def post(self, role: str, person: str, path: str, **body: Any) -> bool:
         """Sends a request twice, like a double click. Returns whether it was accepted."""

@@ -1,62 +1,35 @@
-// The browser's side of an owner: requests with a JWT, and lists that stay current.
+// Connects a page to the gateway for owners, and to its own backend.
+import { owner } from 'quorder/browser';
+import { showLive } from './view.js';
+
 export const settings = await (await fetch('/settings')).json();
 
-const ATTEMPTS_MAX = 60;
-const RETRY_MS = 500;
-const ORDERS_SHOWN = 5;
+const unanswered = new Map(); // The idempotency keys of requests whose outcome is unknown.
 
-export const pause = () => new Promise((resolve) => setTimeout(resolve, RETRY_MS * (0.5 + Math.random())));
-
-/* Sends a GET, or a POST if there is a body. Repeats it with the same key until the answer is final. */
-export async function request(url, { jwt, body } = {}) {
-  const headers = {
-    ...(jwt && { Authorization: `Bearer ${jwt}` }),
-    ...(body && { 'Content-Type': 'application/json', 'Idempotency-Key': crypto.randomUUID() }),
-  };
-  const options = { method: body ? 'POST' : 'GET', headers, body: JSON.stringify(body) };
-  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-    const response = await fetch(url, options).catch(() => null);
-    if (response?.ok) return response.json();
-    if (response?.status < 500 && response.status !== 429) throw new Error((await response.json()).detail);
-    await pause();
+/* If the outcome is unknown and the visitor tries again, the request has the same idempotency key. */
+export async function post(url, content = {}, jwt = '') {
+  const body = JSON.stringify(content);
+  const key = unanswered.get(url + body) ?? crypto.randomUUID();
+  const headers = { 'Content-Type': 'application/json', 'Idempotency-Key': key, Authorization: `Bearer ${jwt}` };
+  const response = await fetch(url, { method: 'POST', headers, body }).catch(() => null);
+  if (!response || response.status >= 500) {
+    unanswered.set(url + body, key);
+    throw new Error('The service does not answer. Please try again: the step will happen only once.');
   }
-  throw new Error('The service does not answer. Your last step may or may not have happened.');
-}
-
-/* Passes the messages of a WebSocket to `handle`, one at a time. Reconnects after any failure. */
-export async function listen(getPath, handle) {
-  for (;; await pause()) {
-    const path = await getPath().catch(() => null);
-    if (!path) continue;
-    const socket = new WebSocket(settings.gateway.replace('http', 'ws') + path);
-    let handled = Promise.resolve();
-    socket.onmessage = ({ data }) => {
-      handled = handled.then(() => handle(JSON.parse(data))).catch((error) => {
-        socket.close();
-        console.error(error);
-      });
-    };
-    await new Promise((resolve) => { socket.onclose = resolve; });
-    await handled;
-  }
+  unanswered.delete(url + body);
+  if (!response.ok) throw new Error((await response.json()).detail);
+  return response.json();
 }
 
 export function logIn(role, person) {
-  const getJwt = () => request(`${settings.outside}/login`, { body: { role, person } }); // Your login.
-  const post = async (url, body = {}) => request(url, { jwt: await getJwt(), body });
-  const get = async (path) => request(settings.gateway + path, { jwt: await getJwt() });
-  const path = (id) => `/orders/${encodeURIComponent(id)}`;
+  const getJwt = () => post(`${settings.outside}/login`, { role, person }); // Your login.
+  const me = owner(settings.gateway, getJwt);
   return {
-    post,
-    history: async (id) => (await get(`${path(id)}/history`)).events,
-    send: (order, event, attributes = {}) =>
-      post(`${settings.gateway}${path(order.id)}/events/${event}`, { attributes, expect_state: order.state }),
-    /* Calls `show` with the owner's newest orders, and again after each change. */
-    follow: (machine, show) => listen(
-      async () => `/feed?machine=${machine}&access_token=${await getJwt()}`,
-      async ({ event }) => {
-        if (event === 'position') return;
-        await show((await get(`/orders?machine=${machine}&descending=true&limit=${ORDERS_SHOWN}`)).orders);
-      }),
+    ...me,
+    post: async (path, content) => post(path, content, await getJwt()),
+    follow: (query, show) => me.orders(query, ({ orders, live }) => {
+      showLive(query, live);
+      if (orders) show(orders);
+    }),
   };
 }

@@ -2,7 +2,7 @@
 const ERROR_MS = 8000;
 const TONES = {
   good: ['DELIVERED', 'COMPLETED', 'DELIVERY_CONFIRMED'],
-  bad: ['CANCELLED', 'RETURNED', 'DELIVERY_FAILED', 'PENDING_BY_OPERATOR'],
+  bad: ['CANCELLED', 'RETURNED', 'DELIVERY_FAILED', 'PENDING_BY_OPERATOR', 'LOST', 'GIVEN_UP'],
   over: ['OVER', 'REPLACED', 'CLOSED'],
 };
 
@@ -60,6 +60,18 @@ export function draw(selector, ...children) {
 export function product(name, title, cents, ...children) {
   const drawing = $('template').content.querySelector(`[data-name="${name}"]`).cloneNode(true);
   return h('div.product', drawing, row(h('h3', title), h('span', euros(cents))), ...children);
+}
+
+export function field(label, value) {
+  return h('label', label, Object.assign(h('input'), { value, maxLength: 100, required: true }));
+}
+
+const stale = new Set();
+/* Warns the visitor while any source of the page is not current. */
+export function showLive(source, isLive) {
+  if (isLive) stale.delete(source);
+  else stale.add(source);
+  draw('#stale', stale.size > 0 && 'Connecting. This page may be out of date.');
 }
 
 export function select(label, options) {

@@ -138,6 +138,9 @@ func (w *queueWorker) run(ctx context.Context) error {
 	if err := w.checkEvents(ctx); err != nil {
 		return err
 	}
+	if err := w.awaitEpoch(ctx); err != nil {
+		return err
+	}
 	for ctx.Err() == nil {
 		free, wait := w.status()
 		if free == 0 {
@@ -239,6 +242,27 @@ func (w *queueWorker) checkEvents(ctx context.Context) error {
 	return badRequest(o.key, "The machine `%s` has no event `%s`; correct the option for `%s`.", w.machine, o.value, o.key)
 }
 
+// awaitEpoch waits until the client knows the cluster's epoch. Until its first log entry, a restored
+// cluster reports 0, and a new one 1. A job that was taken after such a hello would lose its lease at
+// the next one. The cluster has now answered a read, so the leader's hello is final. It may still be
+// 1, in a cluster that an old release has created.
+func (w *queueWorker) awaitEpoch(ctx context.Context) error {
+	cl := w.client.cluster
+	cl.calls.Add(1) // The connections repeat hello often only while a call is in progress.
+	defer cl.calls.Add(-1)
+	for cl.highestEpoch() <= 1 {
+		var h hello
+		_, err := w.request(ctx, ctx, "hello", params{{"protocol", 1}, {"client", cl.config.Name}}, &h)
+		if err != nil || h.Epoch != 0 && h.Epoch <= cl.highestEpoch() {
+			return err
+		}
+		if err := sleep(ctx, tick); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // request repeats a call during an outage, and returns the epoch of the node that has answered. It
 // gives up when stopping ends, or after the wait if no slot is busy. Only ctx interrupts a call.
 func (w *queueWorker) request(stopping, ctx context.Context, method string, p params, result any) (epoch int64, err error) {
@@ -252,6 +276,7 @@ func (w *queueWorker) request(stopping, ctx context.Context, method string, p pa
 		if e != nil {
 			return e
 		}
+		k.to = toLeader
 		limited, cancel := context.WithTimeout(ctx, min(takeTimeout, k.wait+w.client.cluster.config.Timeout))
 		defer cancel()
 		err := w.client.do(limited, &k)

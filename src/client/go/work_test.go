@@ -4,10 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"runtime"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
+
+	"github.com/vmihailenco/msgpack/v5"
 
 	"quorder.example/quorder"
 )
@@ -148,4 +152,57 @@ func TestWorkRejectsInvalidOptionsBeforeItTakesAnOrder(t *testing.T) {
 	}
 	is(t, cook(ctx, q, nil), quorder.ErrBadRequest)
 	equal(t, must(q.Get(ctx, "f-0")).Version, 1)
+}
+
+// simulate returns the client of a simulated node, which calls answer for each request.
+func simulate(t *testing.T, answer func(method string) map[string]any) *quorder.Client {
+	listener := must(net.Listen("tcp", "127.0.0.1:0"))
+	defer listener.Close()
+	q := must(quorder.New(quorder.Config{Endpoints: []string{listener.Addr().String()}, IgnoreEnvironment: true}))
+	t.Cleanup(func() { _ = q.Close() })
+	socket := must(listener.Accept())
+	go func() {
+		defer socket.Close()
+		input, output := msgpack.NewDecoder(socket), msgpack.NewEncoder(socket)
+		for {
+			request, err := input.DecodeSlice()
+			if err != nil || output.Encode([]any{1, request[1], nil, answer(request[2].(string))}) != nil {
+				return
+			}
+		}
+	}()
+	return q
+}
+
+// A real cluster reports an early epoch only for a moment, before its first log entry.
+func TestAJobKeepsItsLeaseIfTheFirstHelloHadAnEarlyEpoch(t *testing.T) {
+	t.Parallel()
+	for _, epochs := range [][2]int{{0, 7}, {1, 7}, {1, 1}} {
+		epoch := epochs[0]
+		orders := []map[string]any{{"id": "f-1", "state": "COOKING", "version": 2}}
+		var hellos, events atomic.Int64
+		q := simulate(t, func(method string) (result map[string]any) {
+			switch method {
+			case "hello":
+				hellos.Add(1)
+				return map[string]any{"protocol": 1, "cluster_id": "c", "epoch": epoch}
+			case "order.take":
+				result, orders = map[string]any{"orders": orders}, nil
+				return result
+			case "order.transition":
+				events.Add(1)
+			}
+			epoch = epochs[1]
+			// For machine.get, this is also the answer of a node that does not list the events.
+			return map[string]any{"from": "COOKING", "to": "SERVED", "version": 3}
+		})
+		is(t, cook(ctx, q, func(context.Context, *quorder.Job) (quorder.Attributes, error) {
+			// The client sends the second hello only after it has read the answer to the first.
+			for before := hellos.Load(); hellos.Load() < before+2; {
+				is(t, q.Call(ctx, "ping", nil, nil), nil)
+			}
+			return nil, nil
+		}, quorder.WithWait(0)), nil)
+		equal(t, events.Load(), 1)
+	}
 }

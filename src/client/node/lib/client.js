@@ -84,7 +84,7 @@ class Client {
    * @param {string} method
    * @param {object} params
    * @param {import('../index.js').CallOptions} options may also contain parameters of `method`
-   * @param {Pick<import('./call.js').Frame, 'accept' | 'epoch' | 'isOwn'>} [own] for the client's own use
+   * @param {Partial<import('./call.js').Frame>} [own] further settings, for the client's own use
    * @returns {Promise<any>}
    */
   async #call(method, params, options, own) {

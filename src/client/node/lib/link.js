@@ -9,7 +9,7 @@ const { RETRY } = require('./limits.js');
 
 /**
  * @typedef {import('../index.js').CallOptions} CallOptions
- * @typedef {Pick<import('./call.js').Frame, 'accept' | 'epoch' | 'isOwn'>} Own
+ * @typedef {Partial<import('./call.js').Frame>} Own
  * @typedef {(method: string, params: object, options: CallOptions, own: Own) => Promise<any>} CallOnce
  */
 
@@ -57,11 +57,12 @@ class Link {
    */
   async call(method, params, { accept, epoch, ...options }, isOver) {
     const { signal = this.#cluster.closing.signal } = options;
+    const own = { accept, epoch, isOwn: true, wantsLeader: true };
     /** @type {unknown} */
     let doubt; // An earlier error with an unknown outcome. Only an answer of the cluster replaces it.
     for (let attempts = 0; ; attempts += 1) {
       try {
-        const result = await this.#callOnce(method, params, options, { accept, epoch, isOwn: true });
+        const result = await this.#callOnce(method, params, options, own);
         this.#token = 'accepted';
         return result;
       } catch (/** @type {any} */ error) {

@@ -6,7 +6,7 @@ const { onAbort, pauseUnlessAborted } = require('./abort.js');
 const { BadRequest, Closed } = require('./errors.js');
 const { describe, textOf } = require('./failures.js');
 const { Lease } = require('./lease.js');
-const { BUSY_TAKE_WAIT, SLOT_PAUSE, TAKE_DEADLINE, TAKE_ORDERS, TAKE_WAIT } = require('./limits.js');
+const { BUSY_TAKE_WAIT, SLOT_PAUSE, TAKE_DEADLINE, TAKE_ORDERS, TAKE_WAIT, TICK } = require('./limits.js');
 const { Link } = require('./link.js');
 const { checkOptions, checkRange } = require('./options.js');
 const { monotonic } = require('./system.js');
@@ -114,6 +114,7 @@ class QueueWorker {
     const { signal } = this.#stop;
     try {
       await this.#checkEvents();
+      await this.#awaitEpoch();
       while (!signal.aborted) {
         if (this.#freeSlots === 0) {
           await new Promise((resolve) => (this.#wake = () => resolve(undefined)));
@@ -174,6 +175,23 @@ class QueueWorker {
     const name = this.#options[field];
     const message = `The machine \`${machine}\` has no event \`${name}\`; correct the option \`${field}\`.`;
     throw new BadRequest(message, { field, outcome: 'refused' });
+  }
+
+  /**
+   * Until its first log entry, a restored cluster reports the epoch 0, and a new one 1. A job that was taken
+   * after such a hello would lose its lease at the next one. The cluster has now answered a read, so the
+   * leader's hello is final. It may still be 1, in a cluster that an old release has created.
+   */
+  async #awaitEpoch() {
+    const cluster = this.#cluster;
+    const { signal } = this.#stop;
+    /** @type {import('./call.js').Frame['accept']} */
+    const accept = (node, hello) => void cluster.greeted(node, hello);
+    while (cluster.epoch <= 1) {
+      const params = { protocol: 1, client: cluster.options.name };
+      if ((await this.#call('hello', params, { signal, accept })).epoch !== 0) return;
+      await pauseUnlessAborted(TICK, signal);
+    }
   }
 
   /** Takes orders for the free slots, and starts their jobs. Returns false if there were none. */

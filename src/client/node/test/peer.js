@@ -13,6 +13,7 @@ import { decodeMultiStream, encode } from '@msgpack/msgpack';
 export class Peer {
   /** @type {{ method: string, params: any }[]} */
   requests = []; // All requests except hello.
+  hellos = 0;
   isLeader = true;
   epoch = 1;
   advertised = ''; // If set, replaces its own address as that of the leader.
@@ -54,7 +55,8 @@ export class Peer {
     try {
       for await (const message of decodeMultiStream(socket)) {
         const [, msgid, method, [params] = [{}]] = /** @type {any} */ (message);
-        if (method !== 'hello') this.requests.push({ method, params });
+        if (method === 'hello') this.hellos += 1;
+        else this.requests.push({ method, params });
         const leader = this.isLeader ? this.advertised || this.address : null;
         const hello = { protocol: 1, cluster_id: 'c', leader, epoch: this.epoch };
         const said = method === 'hello' ? { result: hello } : answer(params, { method, lose });

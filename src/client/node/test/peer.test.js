@@ -411,3 +411,23 @@ test('a feed learns an epoch that begins after the last hello', { timeout: 30_00
   await assert.rejects(client.feed({ fromSeq: 1 }).next(), { code: 'forbidden' });
   assert.equal(peer.requests.at(-1)?.params.epoch, 5);
 });
+
+for (const [early, final] of [[0, 7], [1, 7], [1, 1]]) {
+  test(`a job keeps its lease in the epoch ${final} if the first hello had ${early}`, async (t) => {
+    const orders = [{ id: 'f-1', state: 'COOKING', version: 2, updated_at: 0, deadline: null }];
+    const { peer, client } = await start(t, (_, { method }) => {
+      peer.epoch = final;
+      if (method === 'order.take') return { result: { orders: orders.splice(0) } };
+      // For machine.get, this is also the answer of a node that does not list the events.
+      return { result: { from: 'COOKING', to: 'SERVED', version: 3 } };
+    });
+    peer.epoch = early;
+    const cook = async () => {
+      const { hellos } = peer;
+      while (peer.hellos === hellos) await client.ping();
+      await client.ping(); // The client has now read the answer to the next hello.
+    };
+    await client.work('food', 'PLACED', 'cook', cook, { done: 'serve', waitMs: 0 });
+    assert.equal(peer.requests.filter(({ method }) => method === 'order.transition').length, 1);
+  });
+}

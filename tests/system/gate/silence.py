@@ -36,6 +36,7 @@ class Forwarder(socketserver.BaseRequestHandler):
 
     def handle(self):
         with contextlib.suppress(OSError), socket.create_connection(self.server.target) as onward:
+            self.server.sockets += [self.request, onward]
             threading.Thread(target=self.forward_answers, args=(onward,), daemon=True).start()
             while data := self.request.recv(1 << 16):
                 if line := REQUEST_LINE.match(data):
@@ -64,12 +65,16 @@ class Proxy(socketserver.ThreadingTCPServer):
     def __init__(self, gate):
         super().__init__(("127.0.0.1", 0), Forwarder)
         self.target, self.url = ("127.0.0.1", gate.port), f"http://127.0.0.1:{self.server_address[1]}"
-        self.silenced, self.requests, self.dropped = None, [], []
+        self.silenced, self.requests, self.dropped, self.sockets = None, [], [], []
         threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
 
     def count(self, prefix):
         return sum(request.startswith(prefix) for request in self.requests)
 
     def end(self):
+        """Also closes all connections, which Chromium can keep open after it has left their page."""
         self.shutdown()
         self.server_close()
+        for one in self.sockets:
+            with contextlib.suppress(OSError):
+                one.shutdown(socket.SHUT_RDWR)

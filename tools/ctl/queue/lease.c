@@ -14,6 +14,7 @@
 #define NEVER INT64_MAX
 
 enum {
+    FIRST_EPOCH = 1,
     HEARTBEAT_US_MIN = 100000,
     GRACE_US = 3000000,   /* The lease is lost if no read succeeds this long after the deadline. */
     CALL_US_MIN = 500000, /* The time limit of a call that starts just before the deadline. */
@@ -71,15 +72,31 @@ note_order(struct lease *lease, const struct qo_order *order)
     note_deadline(lease, order, lease->taken_us);
 }
 
+/* Returns the epoch of the take. If the client's last hello came before the cluster's first entry,
+ * it had at most FIRST_EPOCH, so this function asks again. */
+static uint64_t
+find_epoch(struct ctl *ctl)
+{
+    uint64_t epoch = guide_epoch();
+    struct qo_request request = {.method = QO_METHOD_HELLO};
+    struct qo_result *result = epoch <= FIRST_EPOCH ? ctl_look_up(ctl, &request) : NULL;
+    if (result != NULL && qo_result_hello(result)->epoch > epoch) {
+        epoch = qo_result_hello(result)->epoch;
+    }
+    qo_result_free(result);
+    return epoch;
+}
+
 void
 lease_begin(struct lease *lease, struct ctl *ctl, const struct qo_order *order, struct job *job)
 {
+    int64_t taken_us = clock_monotonic_us();
     *lease = (struct lease){.ctl = ctl,
                             .order = order,
                             .job = job,
-                            .epoch = guide_epoch(),
+                            .epoch = find_epoch(ctl),
                             .version = order->version,
-                            .taken_us = clock_monotonic_us(),
+                            .taken_us = taken_us,
                             .outage_us = NEVER};
     note_order(lease, order);
 }
@@ -99,7 +116,7 @@ call_until(struct lease *lease, struct qo_request *request, int64_t end_us)
     if (lease->epoch == 0) {
         lease->epoch = guide_epoch();
     }
-    if (lease->epoch != guide_epoch()) {
+    if (lease->epoch < guide_epoch()) {
         lose_lease(lease, "the cluster was restored");
     } else if (outage_is_cause(ctl, result) && lease->outage_us == NEVER) {
         lease->outage_us = start_us;
@@ -315,10 +332,6 @@ send_heartbeat(struct lease *lease)
 void
 lease_keep(struct lease *lease)
 {
-    /* The client repeats hello until a cluster that has just started names its epoch. */
-    while (lease->epoch == 0 && !job_wait(lease->job, clock_monotonic_us() + POLL_US_MIN)) {
-        lease->epoch = guide_epoch();
-    }
     bool beats = lease->ctl->heartbeat != NULL && lease->expires_us != NEVER;
     int64_t period_us = later(HEARTBEAT_US_MIN, time_to_deadline(lease, lease->order) / 3);
     int64_t beat_us = beats ? lease->taken_us + period_us : NEVER;

@@ -18,7 +18,7 @@ struct lease {
     const struct qo_order *order; /* The result of the take. */
     struct job *job;
     /* A restored cluster reuses versions, so there `expect_version` could match the take of another
-     * worker. 0 while a new cluster has not named its epoch. */
+     * worker. 0 until a restored cluster has named its epoch. */
     uint64_t epoch;
     uint64_t version;
     /* The order as it was last read, for the report of a loss. */

@@ -29,8 +29,8 @@ final class Call<T> extends CompletableFuture<T> {
   /** Whether the future has no callbacks of the program, so that the I/O thread may complete it. */
   final boolean isInternal;
 
-  /** See {@link Command#fenced}. */
-  final Long requiredEpoch;
+  /** May be null. */
+  final Fence fence;
 
   private final EventLoop loop;
   private final Function<Fields, T> convert;
@@ -86,7 +86,7 @@ final class Call<T> extends CompletableFuture<T> {
     isRecognised = !requestIds.isEmpty() || command.isIdempotent();
     request = new Request(command);
     destination = command.destination();
-    requiredEpoch = command.epoch;
+    fence = command.fence;
     waitMillis = command.waitMillis();
     deadline = Clock.now() + waitMillis + timeout.toMillis();
   }

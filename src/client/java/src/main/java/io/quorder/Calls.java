@@ -123,13 +123,11 @@ final class Calls {
     for (Iterator<Call<?>> next = queue.iterator();
         node != null && node.hasRoom() && next.hasNext(); ) {
       Call<?> call = next.next();
-      if (call.requiredEpoch != null && node.epoch == 0) {
-        continue; // The cluster is starting. A later hello has its epoch.
+      if (call.fence != null && call.fence.awaitsHello(node)) {
+        continue;
       }
       next.remove();
-      if (call.requiredEpoch != null
-          && call.requiredEpoch != 0
-          && call.requiredEpoch != node.epoch) {
+      if (call.fence != null && !call.fence.admits(node)) {
         call.lastFault = Fault.unreachable("The cluster was restored or recovered.");
         giveUp(call);
         continue;

@@ -346,6 +346,7 @@ final class Cluster {
       return;
     }
     node.epoch = hello.integer("epoch");
+    node.epochAskedAt = node.askedAt;
     require(
         node.epoch >= epoch, "it has the data from before the cluster was restored or recovered");
     epoch = node.epoch;

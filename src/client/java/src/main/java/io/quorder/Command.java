@@ -38,8 +38,8 @@ final class Command {
    */
   boolean isExempt;
 
-  /** See {@link #fenced}. Null if any node may get the request. */
-  Long epoch;
+  /** Null if a node of any epoch may get the request. */
+  Fence fence;
 
   Command(String method) {
     this(method, new HashMap<>(), null);
@@ -86,12 +86,8 @@ final class Command {
     return this;
   }
 
-  /**
-   * Sends the request only to nodes whose hello had this epoch. With 0, any epoch is accepted, but
-   * the call waits until the node has named one.
-   */
-  Command fenced(long required) {
-    epoch = required;
+  Command fenced(Fence limit) {
+    fence = limit;
     return this;
   }
 

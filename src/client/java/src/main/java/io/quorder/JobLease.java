@@ -218,6 +218,9 @@ final class JobLease {
         return receipt;
       } catch (RefusedException e) {
         ownIds.remove(id);
+        if (e instanceof RequestIdReusedException && expectEarlierUse(id, expected)) {
+          continue;
+        }
         if (!(e instanceof VersionConflictException || e instanceof NotFoundException)) {
           throw e;
         }
@@ -228,6 +231,24 @@ final class JobLease {
       }
     }
     return null;
+  }
+
+  /**
+   * Prepares the repeat of a request that an earlier job has made. Returns false if the history
+   * does not have it, or if the refused request has already expected its version.
+   */
+  private boolean expectEarlierUse(String id, long refused) {
+    for (long from = 1; from <= version; ) {
+      List<Event> page = readHistory(from, graceEnd());
+      for (Event event : page) {
+        if (id.equals(event.requestId()) && event.version() - 1 != refused) {
+          ownIds.put(id, event.version() - 1);
+          return true;
+        }
+      }
+      from = page.isEmpty() ? Long.MAX_VALUE : page.get(page.size() - 1).version() + 1;
+    }
+    return false;
   }
 
   /**
@@ -263,18 +284,21 @@ final class JobLease {
   }
 
   private Receipt noteReceipt(Receipt receipt) {
-    version = Math.max(version, receipt.version());
-    needsRead = true;
-    if (!receipt.to().equals(receipt.from())) {
-      state.compareAndSet(State.HELD, State.RELEASED);
+    if (receipt.version() > version) { // Otherwise it is the receipt of a repeat.
+      version = receipt.version();
+      if (!receipt.to().equals(receipt.from())) {
+        state.compareAndSet(State.HELD, State.RELEASED);
+      }
     }
+    needsRead = true;
     return receipt;
   }
 
   /** Makes a call that ends at about {@code end}. */
   private <T> T call(Command command, Function<Fields, T> convert, long end) {
     long limit = Math.max(MIN_CALL_MS, Math.min(QueueWorker.MAX_CALL_MS, end - Clock.now()));
-    return loop.execute(command.within(Duration.ofMillis(limit)).exempt().fenced(epoch), convert);
+    return loop.execute(
+        command.within(Duration.ofMillis(limit)).exempt().fenced(Fence.of(epoch)), convert);
   }
 
   /** Ends the lease if no later call can reach the cluster of the take. Returns whether it has. */
@@ -295,7 +319,7 @@ final class JobLease {
 
   /** Reads the order and its new events, to learn whether the lease holds, and until when. */
   private void refresh() {
-    long end = expiresAt == Clock.NEVER ? expiresAt : Math.max(Clock.now(), expiresAt) + GRACE_MS;
+    long end = graceEnd();
     Order present = read(new Command("order.get"), Order::of, end);
     if (present == null) {
       return;
@@ -303,16 +327,25 @@ final class JobLease {
     needsRead = false;
     noteDeadline(present);
     while (isInStay() && version != present.version()) {
-      Command history = new Command("order.history").with("from_version", version + 1);
-      List<Event> page = read(history, answer -> answer.objects("events", Event::of), end);
       long before = version;
-      if (page != null) {
-        page.stream().filter(event -> event.version() <= present.version()).forEach(this::follow);
-      }
+      readHistory(version + 1, end).stream()
+          .filter(event -> event.version() <= present.version())
+          .forEach(this::follow);
       if (version == before) {
         lose(State.LOST, INCOMPLETE);
       }
     }
+  }
+
+  private long graceEnd() {
+    return expiresAt == Clock.NEVER ? expiresAt : Math.max(Clock.now(), expiresAt) + GRACE_MS;
+  }
+
+  /** Returns one page, which is empty if the lease is lost. */
+  private List<Event> readHistory(long from, long end) {
+    Command command = new Command("order.history").with("from_version", from);
+    List<Event> page = read(command, answer -> answer.objects("events", Event::of), end);
+    return page == null ? List.of() : page;
   }
 
   /** Repeats a read until {@code end}. Without a result, ends the lease and returns null. */

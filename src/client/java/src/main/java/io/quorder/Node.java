@@ -58,6 +58,10 @@ final class Node {
 
   int failures;
   long epoch;
+
+  /** When the hello was sent whose answer had the epoch. */
+  long epochAskedAt;
+
   long connectAt;
   long suspectUntil;
 

@@ -80,7 +80,7 @@ final class QueueWorker {
     Command given = options.command("order.take");
     idleMillis = given.params.containsKey("wait_ms") ? given.waitMillis() : Clock.NEVER;
     long timeout = Math.min(MAX_CALL_MS, loop.timeoutOf(given).toMillis());
-    take = given.within(Duration.ofMillis(timeout)).exempt().fenced(0);
+    take = given.within(Duration.ofMillis(timeout)).exempt();
     take.with("machine", machine).with("state", state).with("event", event);
   }
 
@@ -97,6 +97,7 @@ final class QueueWorker {
     try {
       events.check(machine, this::read);
       idleSince = Clock.now();
+      take.fenced(new Fence(0, idleSince));
       boolean continues = true;
       while (continues && awaitSlot()) {
         continues = takeOrders();

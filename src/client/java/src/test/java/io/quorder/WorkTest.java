@@ -57,18 +57,17 @@ class WorkTest {
     AtomicInteger runs = new AtomicInteger();
     work(
         job -> {
+          WriteOptions once = new WriteOptions().requestId("tray");
+          job.send("note", Map.of("tray", "t-1"), once);
+          job.send("note", Map.of("tray", "t-1"), once);
           if (runs.incrementAndGet() == 1) {
             throw new StackOverflowError();
           }
-          WriteOptions once = new WriteOptions().requestId("tray");
-          node.fault("lost_answer");
-          job.send("note", Map.of("tray", "t-1"), once);
-          job.send("note", Map.of("tray", "t-1"), once);
           node.fault("lost_answer");
           Thread.currentThread().interrupt();
           return null;
         });
-    assertEquals(List.of("cook", "give_back", "cook", "note", "serve"), events());
+    assertEquals(List.of("cook", "note", "give_back", "cook", "serve"), events());
   }
 
   @Test

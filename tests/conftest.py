@@ -20,6 +20,7 @@ failed = []  # The failed tests of this process, which runs one class.
 def pytest_addoption(parser):
     parser.addoption("--step", help="run only the tests of this step of tests/run or .ci/run")
     parser.addoption("--sanitize-slow", action="store_true", help="ignore the marker slow_sanitized")
+    parser.addoption("--cpu-file", default=os.devnull, help="append the processor time of each class to it")
     parser.addoption("--match", default="", help="run only tests whose id contains this regular expression")
 
 
@@ -27,7 +28,7 @@ def pytest_configure(config):
     if not harness.SERVER.exists():
         raise pytest.UsageError(f"{harness.SERVER} is missing: run tests/run once, and set "
                                 "QUORDER_BUILD=build/verified")
-    config.pluginmanager.register(forking.ForkPerClass())
+    config.pluginmanager.register(forking.ForkPerClass(config.getoption("cpu_file")))
     threads.watch()
     os.environ["QUORDER_BUILD"] = str(harness.BUILD)
     os.environ["PATH"] += ":/usr/sbin:/sbin"  # Only root has these in its PATH.

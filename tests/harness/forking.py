@@ -24,7 +24,9 @@ def unit(item):
 
 
 class ForkPerClass:
-    def __init__(self):
+    def __init__(self, cpu_file):
+        self.cpu_file = cpu_file
+        self.name = None  # Of the class that the child runs.
         self.child = None  # A pid in the parent, and 0 in the child.
         self.pipe = None
 
@@ -67,11 +69,14 @@ class ForkPerClass:
     def end_child(self):
         child, self.child = self.child, None
         self.pipe.close()
-        return os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
+        _, status, usage = os.wait4(child, 0)
+        with open(self.cpu_file, "a", encoding="utf-8") as file:
+            print(f"{usage.ru_utime + usage.ru_stime:5.0f} s  {self.name}", file=file)
+        return os.waitstatus_to_exitcode(status)
 
     def fork(self, item):
         ours, theirs = multiprocessing.Pipe()
-        self.child = os.fork()
+        self.name, self.child = unit(item).nodeid, os.fork()
         self.pipe, unused = (ours, theirs) if self.child else (theirs, ours)
         unused.close()
         if self.child == 0:

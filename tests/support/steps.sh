@@ -9,6 +9,7 @@
 #   NAME.result   passed, failed and skipped tests, and seconds
 #   NAME.report   the details of failures and skips, which summarize() prints
 #   NAME.times    the seconds of each of its tests
+#   NAME.cpu      the processor time of each class of system tests, with its nodes and tools
 
 logs=$PWD/run/tests
 # shellcheck disable=SC2034 # Both scripts use it.
@@ -135,7 +136,7 @@ run_pytest() { # preset, number of parallel tests, further options of pytest
     local status workers=$2
     [[ $pattern != *::* ]] || workers=1
     QUORDER_BUILD=build/$1 /usr/bin/python3 -u -m pytest tests -v -n "$workers" --step "$current" \
-        --match "$pattern" --junitxml "$logs/$current.pytest.xml" "${@:3}"
+        --match "$pattern" --junitxml "$logs/$current.pytest.xml" --cpu-file="$logs/$current.cpu" "${@:3}"
     status=$?
     ((status == 0)) || stop_abandoned_clusters
     return $status
@@ -173,7 +174,7 @@ step() { # name
     local current=$1 begin=$SECONDS status passed=0 failed=0 skipped=0
     local base=$logs/$1 repeat="$script --only $1"
     [[ $mode == default || $mode == quick ]] || repeat="$script --$mode --only $1"
-    rm -rf "${logs:?}/$1" "$base".{xml,pytest.xml,report}
+    rm -rf "${logs:?}/$1" "$base".{xml,pytest.xml,report,cpu}
     echo "== $1"
     "step_$1" </dev/null 2>&1 | tee "$base.log" |
         sed -unE "/$progress/s/^ *(\[gw[0-9]+\] )?/$1: /p"

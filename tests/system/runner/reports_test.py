@@ -31,6 +31,7 @@ CONFTEST = """
 def pytest_addoption(parser):
     parser.addoption("--step")
     parser.addoption("--match")
+    parser.addoption("--cpu-file")
 def pytest_collection_modifyitems(config, items):
     items[:] = [item for item in items if config.getoption("match") in item.nodeid]
 """

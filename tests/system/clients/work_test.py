@@ -14,6 +14,7 @@ from unittest import mock
 import pytest
 
 import harness
+from harness import jvm
 from system.clients import players, secure_test
 from system.clients.scenarios_test import Player
 
@@ -138,7 +139,7 @@ def scenario(timeout=LONG, orders=1):
 
 @pytest.mark.slow_sanitized
 class Stage(harness.Test):
-    flags = harness.CALM
+    flags = (*harness.CALM, "--timeout-grace-ms", "0")
 
     @classmethod
     def player_lines(cls):
@@ -336,6 +337,23 @@ class Rules:
         queue.expect_end(jobs=1)
         self.assertEqual([queue.events(0), queue.events(1)], [["cook", "remind", "serve"], []])
 
+    @scenario()
+    def test_a_shutdown_finishes_a_job_that_the_open_take_brings(self, queue):
+        queue.work(concurrency=2, wait_ms=None)
+        yield
+        queue.job()
+        yield self.check_open_takes
+        queue.ask("stop")
+        queue.create(1)
+        queue.finish(0)
+        yield
+        harness.eventually(lambda: queue.jobs()[1:] or not queue.ending.empty(), what="a job or the end")
+        was_taken = bool(queue.events(1))  # The take may have ended just before the creation.
+        if was_taken:
+            queue.finish(1)
+        queue.expect_end(jobs=1 + was_taken)
+        self.assertEqual(queue.events(1), ["cook", "serve"] * was_taken)
+
     def kill_leader(self):
         self.cluster.kill(self.killed)
         self.cluster.leader(self.cluster.others(self.killed))
@@ -482,12 +500,13 @@ class Outages:
 
 
 @pytest.mark.slow
-@pytest.mark.needs("node", "go")
+@pytest.mark.needs("node", "go", "java")
 class AllClients(Stage):
     @classmethod
     def player_lines(cls):
         return {"python": players.Python.player_line, "blocking": players.BlockingPython.player_line,
-                "node": players.Node.player_line, "go": players.Go.player_line}
+                "node": players.Node.player_line, "go": players.Go.player_line,
+                "java": jvm.java("io.quorder.Player")}
 
 
 class RulesOfAll(Rules, AllClients):

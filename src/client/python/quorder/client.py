@@ -324,6 +324,7 @@ class AsyncClient:
         taken = await self._call("order.take", params, timeout=timeout)
         return [Order(one) for one in taken["orders"]]
 
+    # pylint: disable-next=too-many-locals
     async def work(self, machine: str, state: str, event: str, handler: Callable[[AsyncJob], Any], /, *,
                    done: Optional[str] = None, failed: Optional[str] = None, heartbeat: Optional[str] = None,
                    concurrency: int = 1, match: Match = None, attributes: Attributes = None,

@@ -40,7 +40,7 @@ class Lease:
 
     def __init__(self, call: Ask, order: Order, fence: Fence, actor: Optional[str]) -> None:
         self.call = call
-        self.id = order.id
+        self.order_id = order.id
         self.fence = fence
         self.actor = actor
         self.is_lost = self.is_over = False
@@ -70,21 +70,21 @@ class Lease:
 
     def lose(self, why: str, is_over: bool = True) -> None:
         if self.is_held():
-            _log.warning("order %s: the job has lost its lease, because %s", self.id, why)
+            _log.warning("order %s: the job has lost its lease, because %s", self.order_id, why)
             self.is_lost = True
         self.is_over = self.is_over or is_over
         self.changes.notify()
 
     def conflict(self) -> VersionConflict:
         what = "has lost its lease on" if self.is_lost else "has already released"
-        return VersionConflict(f"The job {what} the order `{self.id}`.",
+        return VersionConflict(f"The job {what} the order `{self.order_id}`.",
                                {"version": self.version, "state": self.state})
 
     # -- Requests ----------------------------------------------------------------------------------
 
     async def ask(self, method: str, params: Dict[str, Any], until: float = FOREVER) -> Any:
         """Repeats a request about the order during an outage, but only until the lease has ended for good."""
-        params = dict(params, id=self.id)
+        params = dict(params, id=self.order_id)
 
         async def repeat() -> Any:
             while True:
@@ -188,7 +188,10 @@ class Lease:
                 self.lose(f"the order cannot be read: {error}")
 
     async def refresh(self) -> Order:
+        known = self.version
         order = Order(await self.ask("order.get", {}))
+        if order.version < known:
+            self.lose("the order was removed and created again")
         await self.catch_up(order.version)
         self.deadline, self.is_stale = self.deadline_of(order), order.version < self.version
         self.changes.notify()
@@ -212,7 +215,7 @@ class Lease:
             receipt = await self.try_send({"event": event}) if self.deadline < FOREVER else None
             if receipt and receipt["from"] != receipt.to:
                 _log.warning("order %s: the job has lost its lease, because its heartbeat has moved the "
-                             "order to %s", self.id, receipt.to)
+                             "order to %s", self.order_id, receipt.to)
                 self.is_lost = True
 
     async def try_send(self, params: Dict[str, Any], after_edit: bool = False) -> Optional[Receipt]:
@@ -221,5 +224,5 @@ class Lease:
             return await self.send(params, after_edit=after_edit)
         except Refused as refusal:
             if self.is_edited() if after_edit else self.is_held():
-                _log.warning("order %s: `%s` was refused: %s", self.id, params["event"], refusal)
+                _log.warning("order %s: `%s` was refused: %s", self.order_id, params["event"], refusal)
             return None

@@ -222,14 +222,14 @@ class QueueWorker:
                 raise
             if not isinstance(error, (Exception, asyncio.CancelledError)):
                 self.stop(error)
-            _log.warning("order %s: the job has failed", lease.id, exc_info=True)
+            _log.warning("order %s: the job has failed", lease.order_id, exc_info=True)
             return describe_error(error)
         try:
             if self.settings.done and lease.is_held():
                 await lease.send({"event": self.settings.done, "attributes": attributes})
         except Refused as refusal:
             if lease.is_held():
-                _log.warning("order %s: the job has failed, because `%s` was refused: %s", lease.id,
+                _log.warning("order %s: the job has failed, because `%s` was refused: %s", lease.order_id,
                              self.settings.done, refusal)
                 return describe_error(refusal)
         return None

@@ -1,0 +1,118 @@
+"""
+Goal: work() of the Python clients handles the interruptions, threads and request ids that the shared
+scenarios of work_test.py cannot express.
+Method: run workers in this process, against one node.
+"""
+
+import asyncio
+import signal
+import sys
+import threading
+import types
+import unittest
+
+import harness
+import quorder
+from harness.cluster import TemporaryNode
+from quorder import core
+from system.clients.work_test import FOOD, LONG
+
+
+class PythonWorkers(harness.Test):
+    make_cluster = TemporaryNode
+    nodes = 1
+
+    def setUp(self):
+        self.name = self.id().rpartition(".test_")[2][:60]
+        self.q = quorder.Client(self.cluster.addresses())
+        self.addCleanup(self.q.close)
+        self.q.put_machine(FOOD.replace("NAME", self.name).replace("TIMEOUT", LONG))
+        self.q.create(self.name, self.name)
+
+    def work(self, client, handler):
+        return client.work(self.name, "PLACED", "cook", handler, done="serve", failed="give_back", wait=0)
+
+    def events(self):
+        return [one["event"] for one in self.cluster.history(1, self.name)[1:]]
+
+    def test_a_second_cancellation_does_not_wait(self):
+        async def play():
+            jobs = asyncio.Queue()
+
+            async def cook(job):
+                jobs.put_nowait(job)
+                await asyncio.Event().wait()
+
+            async with quorder.AsyncClient(self.cluster.addresses()) as client:
+                worker = asyncio.create_task(self.work(client, cook))
+                job = await jobs.get()
+                worker.cancel()
+                await job.send("remind")
+                self.assertFalse(worker.done())
+                worker.cancel()
+                with self.assertRaises(asyncio.CancelledError):
+                    await worker
+                with self.assertRaises(quorder.VersionConflict):
+                    await job.send("remind")
+        asyncio.run(play())
+        self.assertEqual(self.events(), ["cook", "remind"])
+
+    def test_a_second_keyboard_interrupt_does_not_wait(self):
+        jobs, released = [], threading.Event()
+        self.addCleanup(released.set)
+        previous = signal.signal(signal.SIGINT, signal.default_int_handler)
+        self.addCleanup(signal.signal, signal.SIGINT, previous)
+
+        def cook(job):
+            jobs.append(job)
+            [worker] = self.q.client._running_workers()  # pylint: disable=protected-access
+            signal.pthread_kill(threading.main_thread().ident, signal.SIGINT)
+            harness.eventually(lambda: worker.is_stopping, what="the shutdown")
+            job.send("remind")
+            signal.pthread_kill(threading.main_thread().ident, signal.SIGINT)
+            released.wait()
+
+        self.assertRaises(KeyboardInterrupt, self.work, self.q, cook)
+        harness.eventually(lambda: jobs[0].lost, what="the loss of the lease")
+        self.assertEqual(self.events(), ["cook", "remind"])
+
+    def test_a_handler_can_close_its_client(self):
+        self.assertRaises(quorder.Closed, self.work, self.q, lambda _: self.q.close())
+        self.assertEqual(self.events(), ["cook"])
+
+    def test_an_exit_in_a_handler_returns_the_order_and_ends_the_worker(self):
+        with self.assertLogs("quorder"), self.assertRaises(SystemExit):
+            self.work(self.q, lambda _: sys.exit("no\x7f\x85\ud800 gas"))
+        self.assertEqual(self.events(), ["cook", "give_back"])
+        self.assertEqual(self.q.submit(quorder.AsyncClient.get, self.name).result().state, "PLACED")
+
+    def test_an_ordinary_function_does_not_block_the_event_loop(self):
+        async def play():
+            async with quorder.AsyncClient(self.cluster.addresses()) as client:
+                await self.work(client, lambda _: {"tray": threading.current_thread().name})
+        asyncio.run(play())
+        self.assertEqual(self.q.get(self.name).attributes["tray"], "quorder-job")
+
+    def test_a_second_job_can_repeat_a_request_id(self):
+        replayed = []
+
+        def cook(job):
+            for _ in range(2):
+                replayed.append(job.send("edit", note="hot", request_id="note").replayed)
+            with self.assertRaises(quorder.RequestIdReused):
+                job.send("edit", note="cold", request_id="note")
+            return job.send("give_back") if len(replayed) == 2 else None
+
+        self.work(self.q, cook)
+        self.assertEqual(replayed, [False, True, True, True])
+        self.assertEqual(self.events(), ["cook", "edit", "give_back", "cook", "serve"])
+
+
+class Fences(unittest.TestCase):
+    def test_a_take_waits_for_the_epoch_of_a_new_or_restored_cluster(self):
+        fence = core.Fence(working_since=10.0)
+        for epoch, asked_at, hello_msgid, is_trusted in ((0, 11.0, 0, False), (1, 9.0, 0, False),
+                                                         (1, 11.0, 7, False), (1, 11.0, 0, True),
+                                                         (1_800_000_000, 9.0, 7, True)):
+            node = types.SimpleNamespace(epoch=epoch, asked_at=asked_at, hello_msgid=hello_msgid)
+            self.assertEqual(fence.trusts(node), is_trusted, node)

@@ -5,22 +5,22 @@
 It keeps no state, so you can run several instances. Every request can be repeated, on any instance.
 """
 
+import asyncio
+import contextlib
 import hashlib
 import hmac
 import json
-import logging
 import os
 import signal
 import sys
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from quorder import Client, Failed, InvalidTransition, NotFound, Refused, UnknownOutcome
+from quorder import AsyncClient, Client, Failed, InvalidTransition, NotFound, Refused, UnknownOutcome
 
 PRICES = {"mug": 1999, "tea": 450}  # In cents.
 SECRET = os.environ["PAYMENT_SECRET"].encode()
 q = Client()  # Connects to QUORDER_ENDPOINTS.
-stopping = threading.Event()
 
 
 def show_order(order_id):
@@ -87,38 +87,34 @@ class Handler(BaseHTTPRequestHandler):
     do_GET = do_PUT = do_POST = answer
 
 
-def work(machine, state, event, job, done):
-    """Runs a worker. It takes the oldest order in `state` by sending it `event`, calls `job`, and then sends
-    the event `done` with the job's result."""
-    while not stopping.is_set():
-        try:
-            for order in q.take(machine, state, event, wait=2):
-                q.send(order.id, done, job(order.id, order.attributes))
-        except Exception:  # pylint: disable=broad-except
-            logging.exception("%s: if an order was taken, a timeout returns it to %s", machine, state)
-            stopping.wait(1)
-
-
 # These functions stand for calls to other services. A job can run twice, for example if its worker was
-# killed, so pass the order's id as the key by which the service recognises a repeat.
-def pack(order_id, _):
-    return {"tracking_id": f"t-{order_id}"}
+# killed, so each call has an idempotency key that names its step of the business. A refund or a notice is
+# an order that makes only one call, so its id is the key.
+def pack(job):
+    key = f"{job.order.id}.ship"
+    return {"tracking_id": f"t-{key}"}
 
 
-def pay_back(_, refund):
-    print(f"pay back {refund['payment_id']}", flush=True)
+def pay_back(job):
+    print(f"pay back {job.order.attributes['payment_id']} (key {job.order.id})", flush=True)
 
 
-def write(_, notice):
-    print(f"to {notice['to']}: your order {notice['about']} is {notice['text']}", flush=True)
+def write(job):
+    message = "to {to}: your order {about} is {text}".format_map(job.order.attributes)
+    print(f"{message} (key {job.order.id})", flush=True)
+
+
+async def main(port):
+    """Runs until SIGTERM or Ctrl-C. The workers then finish their jobs."""
+    asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, asyncio.current_task().cancel)
+    server = ThreadingHTTPServer(("127.0.0.1", port), Handler)
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    async with AsyncClient() as client, asyncio.TaskGroup() as workers:
+        workers.create_task(client.work("purchase", "PAID", "pack", pack, done="ship", failed="give_back"))
+        workers.create_task(client.work("refund", "DUE", "take", pay_back, done="paid", failed="give_back"))
+        workers.create_task(client.work("notice", "DUE", "take", write, done="sent", failed="failed"))
 
 
 if __name__ == "__main__":
-    for queue in (("purchase", "PAID", "pack", pack, "ship"), ("refund", "DUE", "take", pay_back, "paid"),
-                  ("notice", "DUE", "take", write, "sent")):
-        threading.Thread(target=work, args=queue).start()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit())
-    try:
-        ThreadingHTTPServer(("127.0.0.1", int(sys.argv[1])), Handler).serve_forever()
-    finally:
-        stopping.set()  # The workers finish their orders.
+    with contextlib.suppress(asyncio.CancelledError, KeyboardInterrupt):
+        asyncio.run(main(int(sys.argv[1])))

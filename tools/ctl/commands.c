@@ -69,19 +69,16 @@ const struct command commands[] = {
      "event with `restart: true` in --heartbeat. If another client moves or edits the order, the\n"
      "program finishes, but the worker sends neither --done nor --failed.\n",
      run_order_take},
-    {"order", "amend", "[ID]", 0, 1,
+    {"order", "amend", "ID", 0, 1,
      WRITES | OWN(KEY_ATTRIBUTE) | OWN(KEY_ACTOR) | OWN(KEY_REASON) | OWN(KEY_EXPECT_VERSION) |
          OWN(KEY_MACHINE) | OWN(KEY_FROM_VERSION) | OWN(KEY_TO_VERSION) | OWN(KEY_STATE) |
          OWN(KEY_DRY_RUN),
-     "Correct an order, or migrate live orders to another version of their machine.",
+     "Correct the state or the attributes of an order.",
      "  quorderctl order amend o-1 --state PAID --reason 'paid in cash'\n"
-     "  quorderctl order amend o-1 -a customer_id=c-8 --reason 'wrong customer' --dry-run\n"
-     "  quorderctl order amend --machine food --from-version 1 --to-version 2 --dry-run\n"
-     "  quorderctl order amend --machine food --from-version 1 --to-version 2 --state "
-     "COOKED=READY\n\n"
+     "  quorderctl order amend o-1 -a customer_id=c-8 --reason 'wrong customer' --dry-run\n\n"
      "You can set any state and any attribute, even one that no event changes, as long as the\n"
      "order meets the requirements of the state. The history shows the event @amend.\n"
-     "Unlike `machine migrate`, --machine also moves orders that lose values, stock or time.\n",
+     "To move orders to a new version of their machine, use `quorderctl machine migrate`.\n",
      run_order_amend},
     {"order", "refusals", "", 0, 0,
      READS | OWN(KEY_MACHINE) | OWN(KEY_ID) | OWN(KEY_CODE) | OWN(KEY_LIMIT) | OWN(KEY_CURSOR) |

@@ -2,7 +2,6 @@
 #include "versions/schedule.h"
 
 #include "common/level.h"
-#include "machine/lineage.h"
 
 struct timeout {
     struct machine_timeout declared;
@@ -10,6 +9,7 @@ struct timeout {
     bool may_stay;                /* Its event can leave the order in the state. */
     int64_t nominal;              /* Its time by the definition, without restarts; 0 for never. */
     struct order_timeout pending; /* Only for an old timeout. */
+    int64_t rank;                 /* Sorts the timeouts of a version by when they fire. */
     struct timeout *partner;      /* In the other version. May be NULL. */
 };
 
@@ -75,54 +75,43 @@ pair_unchanged(struct schedule *schedule, struct timeout *now, struct order_time
     }
 }
 
-/* Reports whether both timeouts have `after`, or take their time from the same attribute. */
-static bool
-share_clock(const struct schedule *schedule, const struct timeout *old, const struct timeout *now)
+/* Returns the earliest timeout without a partner that sends the event, or NULL. */
+static struct timeout *
+find_earliest(struct timeouts *list, struct bytes event)
 {
-    if (old->declared.after_us != 0 || now->declared.after_us != 0) {
-        return old->declared.after_us != 0 && now->declared.after_us != 0;
-    }
-    return lineage_is_same(lineage_newer(schedule->input->from, schedule->input->to),
-                           LINEAGE_ATTRIBUTE, old->declared.attribute, now->declared.attribute);
-}
-
-/* Compares two timeouts of one version: those that have fired come first, and those without a time
- * last. has_fired() holds for each new timeout with a time, so these sort by time alone. */
-static bool
-comes_before(const struct timeout *a, const struct timeout *b)
-{
-    if (has_fired(a) != has_fired(b)) {
-        return has_fired(a);
-    }
-    return a->nominal != 0 && (b->nominal == 0 || a->nominal < b->nominal);
-}
-
-/* Pairs the earliest old and the earliest new timeout with the same event, among those without a
- * partner. Returns false if there is no such pair. */
-static bool
-pair_earliest(struct schedule *schedule, bool needs_same_clock)
-{
-    struct timeout *best_old = NULL;
-    struct timeout *best_new = NULL;
-    for (uint32_t i = 0; i < schedule->olds.count; i++) {
-        for (uint32_t k = 0; k < schedule->news.count; k++) {
-            struct timeout *old = &schedule->olds.of[i];
-            struct timeout *now = &schedule->news.of[k];
-            if (old->partner == NULL && now->partner == NULL && old->nominal != 0 &&
-                bytes_equal(old->event, now->event) &&
-                (!needs_same_clock || share_clock(schedule, old, now)) &&
-                (best_old == NULL || comes_before(old, best_old) ||
-                 (old == best_old && comes_before(now, best_new)))) {
-                best_old = old;
-                best_new = now;
-            }
+    struct timeout *earliest = NULL;
+    for (uint32_t i = 0; i < list->count; i++) {
+        struct timeout *one = &list->of[i];
+        if (one->partner == NULL && bytes_equal(one->event, event) &&
+            (earliest == NULL || one->rank < earliest->rank)) {
+            earliest = one;
         }
     }
-    if (best_old != NULL) {
-        best_old->partner = best_new;
-        best_new->partner = best_old;
+    return earliest;
+}
+
+/* Pairs the remaining timeouts of each event in the sequence in which they fire. So an order that
+ * has had the first of two reminders gets the second one of the new version. */
+static void
+pair_changed(struct schedule *schedule, int64_t start)
+{
+    const struct order_side after = schedule->after;
+    for (uint32_t i = 0; i < schedule->olds.count; i++) {
+        struct timeout *old = &schedule->olds.of[i];
+        old->rank = old->nominal == 0 ? INT64_MAX : old->pending.due;
     }
-    return best_old != NULL;
+    for (uint32_t i = 0; i < schedule->news.count; i++) {
+        int64_t due = machine_timeout_due(after.machine, after.state, i, after.attributes, start);
+        schedule->news.of[i].rank = due == 0 ? INT64_MAX : due;
+    }
+    for (uint32_t i = 0; i < schedule->olds.count; i++) {
+        struct timeout *old = find_earliest(&schedule->olds, schedule->olds.of[i].event);
+        struct timeout *now = find_earliest(&schedule->news, schedule->olds.of[i].event);
+        if (old != NULL && now != NULL) {
+            old->partner = now;
+            now->partner = old;
+        }
+    }
 }
 
 /* -- Times ------------------------------------------------------------------------------------- */
@@ -141,12 +130,13 @@ find_own_start(const struct order_record *record, const struct timeout *old)
     return start > record->entered_at ? start : record->entered_at;
 }
 
-/* Returns the time from which a new or changed timeout with `after` counts. */
+/* Returns the time from which a timeout with `after` counts, given its partner, which may be NULL.
+ */
 static int64_t
-find_start(const struct schedule *schedule, const struct timeout *now)
+find_start(const struct schedule *schedule, const struct timeout *old)
 {
     const struct order_record *record = schedule->input->record;
-    int64_t start = find_own_start(record, now->partner);
+    int64_t start = find_own_start(record, old);
     if (start != 0) {
         return start;
     }
@@ -213,7 +203,7 @@ continue_timeout(const struct schedule *schedule, uint32_t index)
                            "is new, and may repeat one that has fired under another name");
     }
     return machine_timeout_due(schedule->after.machine, schedule->after.state, index,
-                               schedule->after.attributes, find_start(schedule, now));
+                               schedule->after.attributes, find_start(schedule, old));
 }
 
 /* Below FEATURE_KEPT_PAST: reports whether an overdue reminder was already sent at its old time. */
@@ -248,7 +238,8 @@ schedule_decide(const struct migration_input *input, struct migration *migration
         pair_unchanged(&schedule, &news->of[i], &migration->timeouts[i]);
         is_unchanged[i] = news->of[i].partner != NULL;
     }
-    while (keeps_past && (pair_earliest(&schedule, true) || pair_earliest(&schedule, false))) {
+    if (keeps_past) {
+        pair_changed(&schedule, find_start(&schedule, NULL));
     }
     for (uint32_t i = 0; i < news->count; i++) {
         if (keeps_past) {

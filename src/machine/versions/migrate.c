@@ -453,3 +453,36 @@ lineage_migrate(const struct machine *from, const struct machine *to, uint32_t l
     buf_free(&way.awaited);
     return is_valid;
 }
+
+/* -- Personal data ----------------------------------------------------------------------------- */
+
+static bool
+reads_personal(const struct machine *latest, const struct machine *version, struct bytes code)
+{
+    if (code.size == 0) {
+        return false;
+    }
+    const struct probe_terms terms = probe_terms(code, NULL);
+    for (uint16_t i = 0; i < machine_attribute_count(version); i++) {
+        if (terms.reads[i] && lineage_is_personal(latest, machine_attribute_name(version, i))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool
+lineage_copies_personal(const struct machine *from, const struct machine *to)
+{
+    for (const struct machine *version = to; version != from; version = version->before) {
+        const struct definition_migration *migration = version->definition.migration;
+        for (uint16_t i = 0; migration != NULL && i < machine_attribute_count(version); i++) {
+            if ((reads_personal(to, version, migration->defaults[i]) ||
+                 reads_personal(to, version, migration->sets[i])) &&
+                !lineage_is_personal(to, machine_attribute_name(version, i))) {
+                return true;
+            }
+        }
+    }
+    return false;
+}

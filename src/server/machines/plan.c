@@ -3,6 +3,7 @@
 #include "apply/migration.h"
 #include "common/attributes.h"
 #include "machine/lineage.h"
+#include "machines/samples.h"
 #include "machines/upload_hazards.h"
 #include "process/log_time.h"
 #include "render/hazard_report.h"
@@ -32,6 +33,7 @@ struct plan {
     struct machine_budget budget;
     struct arena arena; /* For one order. */
     struct hazard_report report;
+    struct samples samples;
     struct version_count counts[QO_DEFINITIONS_MAX]; /* By the number of the definition. */
 };
 
@@ -167,10 +169,12 @@ plan_order(struct plan *plan, struct bytes id, const struct order_record *record
     plan->counts[record->definition].live += !has_ended;
     plan->budget.spent += record->attributes.size;
     plan->budget.limit = plan->budget.spent + QO_GROUP_COST_MAX;
-    if (!has_ended && input.from != input.to &&
-        !(migration_decide(&input, &migration, &hazards, &refusal) &&
-          are_values_free(plan, &input, &migration.step, &refusal) &&
-          are_resources_free(plan, migration.needs, &refusal))) {
+    bool is_due = !has_ended && input.from != input.to;
+    if (is_due && migration_decide(&input, &migration, &hazards, &refusal) &&
+        are_values_free(plan, &input, &migration.step, &refusal) &&
+        are_resources_free(plan, migration.needs, &refusal)) {
+        plan_samples_add(&plan->samples, &input, &migration);
+    } else if (is_due) {
         hazards.first = NULL;
         migration_explain(&refusal, &hazards);
     }
@@ -242,11 +246,13 @@ answer_plan(struct plan *plan, uint64_t position)
     bool is_last = plan_page(plan, &position);
     cursor_write(position, cursor);
     wire_put_result(reading->out, reading->wire->msgid);
-    wire_put_map(reading->out, 4);
+    wire_put_map(reading->out, 5);
     wire_put_key(reading->out, "versions");
     put_versions(reading->out, plan);
     wire_put_key(reading->out, "hazards");
     hazard_report_put(reading->out, &plan->report);
+    wire_put_key(reading->out, "samples");
+    plan_samples_put(reading->out, &plan->samples);
     wire_put_key(reading->out, "cursor");
     wire_put_text(reading->out, is_last ? BYTES_NONE : bytes_text(cursor));
     wire_put_key(reading->out, "applied_seq");
@@ -276,6 +282,7 @@ read_plan(struct reading *reading)
             machine_close(plan->planned[i]);
         }
         hazard_report_free(&plan->report);
+        plan_samples_free(&plan->samples);
         arena_free(&plan->arena);
         mem_free(plan);
     }

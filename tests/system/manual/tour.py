@@ -200,6 +200,8 @@ class Tour:
         self.call("machine.put", source=first.replace("1", "2").replace("NEW", "OPEN")
                   + "migrate: {states: {NEW: OPEN}, drop: [note]}")
         self.show("machine.plan", machine="bag")
+        personal = first.replace("1", "3").replace("NEW", "OPEN").replace("string", "string, personal: true")
+        self.call("machine.plan", machine="bag", sources=[personal])
         self.fail("not_found", "machine.plan", machine="none")
         self.fail("invalid_machine", "machine.plan", machine="bag", sources=[first])
         both: dict[str, Any] = {"machine": "bag", "ids": ["b-1", "b-2"]}

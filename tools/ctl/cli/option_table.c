@@ -185,10 +185,7 @@ static const struct {
     {run_resource_put, KEY_REASON, "with --book: reason, for the history"},
     {run_resource_put, KEY_REFUSED,
      "write refused rows to FILE with the reason, so that you can\ncorrect and send them"},
-    {run_order_amend, KEY_MACHINE, "migrate all live orders of this machine, instead of one ID"},
-    {run_order_amend, KEY_FROM_VERSION, "current machine version of the orders, with --machine"},
-    {run_order_amend, KEY_STATE,
-     "new state; with --machine, OLD=NEW for each renamed state;\nrepeatable"},
+    {run_order_amend, KEY_STATE, "new state"},
     {run_order_amend, KEY_REASON,
      "reason; stored with the event, and required for one order\nwithout --dry-run"},
     {run_order_amend, KEY_DRY_RUN,
@@ -234,4 +231,12 @@ option_specs_of(const struct command *command, struct option_spec specs_out[KEYS
             specs_out[special_help[i].key - 1].help = special_help[i].help;
         }
     }
+}
+
+bool
+option_is_offered(const struct command *command, int key)
+{
+    const option_set superseded = OWN(KEY_MACHINE) | OWN(KEY_FROM_VERSION) | OWN(KEY_TO_VERSION);
+    return (command->options & OWN(key)) != 0 &&
+           (command->run != run_order_amend || (superseded & OWN(key)) == 0);
 }

@@ -111,7 +111,7 @@ find_usage_error(const struct ctl *ctl)
 {
     bool is_one = ctl->arguments_count == 1;
     if (is_one == (ctl->machines_count > 0)) {
-        return "requires either an ID or --machine";
+        return is_one ? "accepts either an ID or --machine" : "requires an ID";
     }
     if (is_one && ctl->reason == NULL && !ctl->dry_run) {
         return "requires a --reason, which the history of the order shows";

@@ -9,6 +9,7 @@
 #include "tools/json.h"
 #include "tools/results.h"
 #include "versions/hazards.h"
+#include "versions/samples.h"
 #include "versions/upload.h"
 #include "wire/writer.h"
 
@@ -22,7 +23,7 @@ struct planning {
 struct machine_plan {
     char name[QO_NAME_MAX + 1];
     const struct machine *from, *to; /* `from` is NULL for a new machine. */
-    json_t *changes;
+    json_t *changes, *samples;
     json_t *versions; /* As in the result of machine.plan, ascending. */
     struct hazard_report report;
 };
@@ -80,6 +81,7 @@ scan_orders(struct planning *planning, struct machine_plan *plan, struct hazards
         enum qo_code code = qo_result_code(result);
         if (code == QO_CODE_OK) {
             add_version_counts(plan->versions, result);
+            samples_collect(plan->samples, result);
             status = hazards_collect(&plan->report, result);
         } else if (code == QO_CODE_FORBIDDEN) {
             json_add(
@@ -122,6 +124,7 @@ print_machine_plan(const struct machine_plan *plan, uint32_t accepted)
         printf("  orders of version %lld: %lld live, %lld ended\n", json_integer_at(sum, "version"),
                json_integer_at(sum, "live"), json_integer_at(sum, "ended"));
     }
+    samples_print(plan->samples);
     hazards_print(stdout, &plan->report, accepted);
 }
 
@@ -164,6 +167,7 @@ plan_machine(struct planning *planning, const struct machine *file)
     struct machine_plan plan = {.from = catalog_latest_stored(&planning->upload.catalog, name),
                                 .to = catalog_latest(&planning->upload.catalog, name),
                                 .changes = json_array(),
+                                .samples = json_array(),
                                 .versions = json_array()};
     struct hazards hazards = {.arena = &plan.report.strings};
     int status = EXIT_OK;
@@ -185,10 +189,10 @@ plan_machine(struct planning *planning, const struct machine *file)
     }
     hazards_to_json(planning->hazards, &plan.report, name, planning->accepted);
     json_add(planning->machines,
-             json_pack("{sssosososo}", "machine", plan.name, "stored_version",
+             json_pack("{sssososososo}", "machine", plan.name, "stored_version",
                        plan.from == NULL ? json_null() : json_natural(machine_version(plan.from)),
                        "version", json_natural(machine_version(plan.to)), "changes", plan.changes,
-                       "orders", plan.versions));
+                       "orders", plan.versions, "samples", plan.samples));
     hazard_report_free(&plan.report);
     return status;
 }

@@ -102,6 +102,10 @@ bool lineage_migrate(const struct machine *from, const struct machine *to, uint3
                      const struct machine_command *command, struct migrated_order *order_out,
                      struct machine_refusal *refusal_out);
 
+/* Reports whether a `default` or a `set` after `from`, up to `to`, computes an attribute that is
+ * not personal from one that is. */
+bool lineage_copies_personal(const struct machine *from, const struct machine *to);
+
 /* Describes each difference between two linked versions in one line, such as "~ state NEW: …". */
 typedef void lineage_difference_fn(void *context, struct bytes line);
 void lineage_compare(const struct machine *from, const struct machine *to,

@@ -1,0 +1,106 @@
+"""
+Goal: a migration respects an order's past, a later version can add a forgotten `migrate`, enum values can
+be renamed, and the plan shows the changed values.
+Method: plan and migrate bags on a node with a manual clock. tests/unit/apply/twins_past_test.c and
+late_steps_test.c cover random timeouts, chains of defaults and level 8.
+"""
+
+from system.versions import bags
+from system.versions.bags import BAG, HOUR, RENAMED, RENAMES, counts, edit
+
+SIZED = edit(BAG, "  note:", "  size: {type: enum, values: [S, XS, M, L], indexed: true}\n"
+                             "  shelf: {type: enum, values: [A, B], unique: true}\n  note:")
+RESIZED = edit(SIZED, "S, XS, M, L", "SMALL, MEDIUM, L", "[A, B]", "[TOP, B]")
+VALUES = "values: {size: {S: SMALL, XS: SMALL, M: MEDIUM}, shelf: {A: TOP}}"
+REMINDED = edit(BAG, "timeout: {after: 72h, event: no_show}",
+                "timeouts: [{after: 1h, event: remind}, {after: 72h, event: no_show}]",
+                "  wave:", "  remind: {from: PACKED}\n  wave:")
+
+
+class Past(bags.Test):
+    def message(self, *definition):
+        return self.plan(*definition)["hazards"][0]["message"]
+
+    def test_missing_value(self):
+        self.bag(1, "pack")
+        self.bag(2)
+        self.bag(3, "pack", note="n")
+        body = edit(BAG, "to: PACKED}", "to: PACKED, requires: [note]}")
+        plan = self.plan(2, body)
+        self.assertEqual(counts(plan), {"values": 1})
+        self.assertIn("no `note`, which every way to `PACKED` sets", plan["hazards"][0]["message"])
+        self.plan(2, body, "default: {note: id}", status=0)
+
+    def test_fired_reminder(self):
+        self.put(2, REMINDED)
+        self.bag(1, "pack")
+        self.cluster.advance(2 * HOUR)
+        self.assertIn("under another name", self.message(3, edit(REMINDED, "remind", "nag", "1h", "9h")))
+        self.assertIn("never takes the order out",
+                      self.message(3, edit(REMINDED, "remind: {from: PACKED", "remind: {to: DONE, from: PACKED")))
+
+    def test_forgotten_migrate(self):
+        order = self.bag(1, "pack", customer="c", phone="1", code="k")
+        self.cluster.advance(HOUR)
+        before = self.get(order)
+        self.put(2, RENAMED)
+        self.assertIn("add `personal: true` to `mobile`", self.put(3, RENAMED, RENAMES, status=4).stderr)
+        self.put(3, edit(RENAMED, "loose", "loose, personal: true"), RENAMES)
+        self.assertEqual(counts(self.migrate(status=4)), {"enters": 1})
+        self.migrate("--accept", "enters")
+        after = self.get(order)
+        self.assertEqual((after["state"], after["attributes"], after["deadline"]),
+                         ("READY", {"account": "c", "mobile": "1", "barcode": "k"}, before["deadline"]))
+        self.assertEqual((self.ids(state="READY"), self.ids(state="PACKED")), ([order], []))
+        self.assertEqual((self.ids(match={"account": "c"}), self.ids(match={"customer": "c"})), ([order], []))
+        self.assertEqual(self.refused(205, self.bag, 2, barcode="k")["held_by"], order)
+
+    def test_enum_values(self):
+        self.put(2, SIZED)
+        renamed, kept, merged = (self.bag(size, size=size) for size in ("M", "L", "XS"))
+        unique = self.bag("A", shelf="A")
+        self.assertIn("add it to `values`", self.message(3, RESIZED))
+        self.put(3, RESIZED, VALUES)
+        self.assertCountEqual(self.migrate(status=4)["hazards"][0]["examples"], [merged, unique])
+        self.migrate("--accept", "values")
+        self.assertEqual([self.ids(match={"size": size}) for size in ("MEDIUM", "L", "SMALL", "M")],
+                         [[renamed], [kept], [merged], []])
+        self.assertEqual(self.history(renamed)[-1]["attributes"], {"size": "MEDIUM"})
+        self.assertEqual(self.refused(205, self.bag, 2, shelf="TOP")["held_by"], unique)
+
+    def test_invalid_values(self):
+        many = ", ".join(f"v{i}: L" for i in range(257))
+        for values, why in (("goods: {S: L}", "`goods` is not an enum"),
+                            ("size: {S: TINY}", "`TINY` is not a value of `size`"),
+                            ("size: {L: SMALL}", "still a value of `size`"),
+                            ("size: {XXS: SMALL}", "`XXS` of `size`, which no earlier version has"),
+                            (f"size: {{{many}}}", "at most 256 keys")):
+            files = self.yaml(2, SIZED), self.yaml(3, RESIZED, f"values: {{{values}}}")
+            self.assertIn(why, self.ctl("machine", "check", *files, status=4).stderr)
+
+    def test_samples(self):
+        self.put(2, SIZED)
+        first = self.bag(1, size="M", total=7, phone="555", note="n" * 300)
+        self.bag(2, size="M", total=8)
+        steps = VALUES + ", drop: [phone, note], default: {customer: id}, set: {total: total * 100}"
+        text = self.ctl("machine", "plan", self.yaml(3, RESIZED, steps), status=4).stdout
+        self.assertEqual([line.strip() for line in text.splitlines() if ", as in " in line], [
+            f"note is dropped, as in {first}: not shown (large)",
+            f"phone is dropped, as in {first}: not shown (personal)",
+            f'size is renamed, as in {first}: "M" -> "MEDIUM"',
+            f"total is replaced, as in {first}: 7 -> 700",
+            f'customer is added, as in {first}: nil -> "{first}"'])
+        copied = self.plan(3, SIZED, "default: {customer: phone}", status=None)["machines"][0]["samples"]
+        self.assertEqual(copied, [{"attribute": "customer", "change": "added", "id": first, "hidden": "personal"}])
+
+    def test_limit_of_samples(self):
+        self.bag(1)
+        names = [f"a{i}" for i in range(33)]
+        body = edit(BAG, "  note:", "".join(f"  {name}: {{type: integer}}\n" for name in names) + "  note:")
+        plan = self.plan(2, body, f"default: {{{', '.join(f'{name}: 1' for name in names)}}}", status=0)
+        self.assertEqual(len(plan["machines"][0]["samples"]), 32)
+
+    def test_help_offers_one_way(self):
+        text = self.ctl("order", "amend", "--help").stdout
+        self.assertIn("machine migrate", text)
+        self.assertNotRegex(text, "--machine|--to-version|--from-version")

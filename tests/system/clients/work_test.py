@@ -459,13 +459,17 @@ class Outages:
             self.assert_error(queue.result(), "refused", "forbidden")
         self.allow(self.token_file.read_text(), "read", "write")
         yield
-        queue.work(concurrency=2)
+        queue.work(concurrency=2, wait_ms=None)
         queue.job()
         yield self.revoke_token
         queue.finish()
         yield self.write_token
-        queue.expect_end(jobs=1)
-        self.assertEqual(queue.events(), ["cook", "serve"])
+        queue.wait_for("cook", "serve")
+        queue.create(1)
+        queue.finish(1)
+        queue.ask("stop")
+        yield
+        queue.expect_end(jobs=2)
 
     def back_up(self):
         with mock.patch.dict(os.environ, QUORDER_TOKEN=secure_test.TOKEN):

@@ -6,6 +6,7 @@
 
 #include "common/assert.h"
 #include "judge.h"
+#include "nodes/learnt.h"
 #include "nodes/node.h"
 #include "results/result.h"
 #include "wire/reader.h"
@@ -458,7 +459,7 @@ call_dispatch(struct calls *calls)
         struct node *node =
             cluster_choose(calls->cluster, call->request.node_address, call->request.wants_leader);
         QO_ASSERT(node == NULL || node->state == NODE_READY);
-        if (call->is_cancelled) {
+        if (call->is_cancelled || (node != NULL && !learnt_admits(node))) {
             expire_call(call);
         } else if (node != NULL && node_has_room(node)) {
             list_remove(link);

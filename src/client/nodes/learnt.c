@@ -14,7 +14,7 @@ enum { ADOPT_INTERVAL_US = 250000 };
 static struct {
     /* Without a guide, no thread locks the mutex, so the program may fork. */
     _Atomic bool exists;
-    _Atomic uint64_t epoch;
+    _Atomic uint64_t epoch, required_epoch;
     pthread_mutex_t mutex;            /* Protects the following fields. */
     struct guide_addresses endpoints; /* See guide_list_endpoints(). */
     struct guide_addresses members;   /* As advertised, so they may be unreachable. */
@@ -107,4 +107,17 @@ uint64_t
 guide_epoch(void)
 {
     return learnt.epoch;
+}
+
+void
+guide_require_epoch(uint64_t epoch)
+{
+    learnt.required_epoch = epoch;
+}
+
+bool
+learnt_admits(const struct node *node)
+{
+    uint64_t required = learnt.required_epoch;
+    return !node->cluster->is_guide || required == 0 || node->epoch <= required;
 }

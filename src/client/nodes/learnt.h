@@ -12,5 +12,7 @@
 void learnt_publish(const struct cluster *cluster, const struct wire_hello *hello);
 /* If the client has no connection, adds the guide's addresses to its nodes. */
 void learnt_adopt(struct cluster *cluster);
+/* Reports whether the client may send calls to a node: see guide_require_epoch(). */
+bool learnt_admits(const struct node *node);
 
 #endif

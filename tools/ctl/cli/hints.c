@@ -287,9 +287,3 @@ hint_state_exists(struct ctl *ctl, const char *machine, const char *state)
 {
     return exists_in_any_version(ctl, machine, state, machine_state_find);
 }
-
-bool
-hint_event_exists(struct ctl *ctl, const char *machine, const char *event)
-{
-    return exists_in_any_version(ctl, machine, event, machine_event_find);
-}

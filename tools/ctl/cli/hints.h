@@ -28,9 +28,8 @@ void hint_missing_attributes(const struct machine *machine, json_t *given, struc
  * instead, returns that order's machine. Returns NULL if the machine cannot be fetched. */
 const struct machine *hint_subject_machine(struct machine_cache *cache);
 
-/* These return whether any version of a machine has the state or event. Old versions count because
- * existing orders may still use them. Both also return true if the machine cannot be fetched. */
+/* Returns whether any version of a machine has the state. Old versions count because
+ * existing orders may still use them. Also returns true if the machine cannot be fetched. */
 bool hint_state_exists(struct ctl *ctl, const char *machine, const char *state);
-bool hint_event_exists(struct ctl *ctl, const char *machine, const char *event);
 
 #endif

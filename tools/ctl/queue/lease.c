@@ -111,7 +111,9 @@ call_until(struct lease *lease, struct qo_request *request, int64_t end_us)
     uint32_t timeout_ms = ctl->timeout_ms;
     int64_t start_us = clock_monotonic_us();
     ctl->timeout_ms = (uint32_t)earlier(timeout_ms, later(CALL_US_MIN, end_us - start_us) / 1000);
+    guide_require_epoch(lease->epoch);
     struct qo_result *result = ctl_call(ctl, request);
+    guide_require_epoch(0);
     ctl->timeout_ms = timeout_ms;
     if (lease->epoch == 0) {
         lease->epoch = guide_epoch();
@@ -237,21 +239,6 @@ refresh_lease(struct lease *lease)
 
 /* -- Writing --------------------------------------------------------------------------------- */
 
-/* Makes one attempt to send an event. A ping comes first, because the client may be disconnected,
- * and would then send the event to the next node that it reaches, even to a restored one. Returns
- * the failure of the ping, or NULL if the ping has shown a restore. */
-static struct qo_result *
-attempt_event(struct lease *lease, struct qo_request *request)
-{
-    struct qo_request ping = {.method = QO_METHOD_PING};
-    struct qo_result *result = call_until(lease, &ping, lease->expires_us);
-    if (!lease->is_lost && outage_is_cause(lease->ctl, result)) {
-        return result;
-    }
-    qo_result_free(result);
-    return lease->is_lost ? NULL : call_until(lease, request, lease->expires_us);
-}
-
 /* Repeats one request until its outcome is known or the lease is lost. */
 static struct qo_result *
 write_event(struct lease *lease, struct qo_request *request)
@@ -262,16 +249,21 @@ write_event(struct lease *lease, struct qo_request *request)
     request->request_id = lease->request_id;
     request->expect_version = lease->version;
     while (repeats && !lease->is_lost) {
-        struct qo_result *result = attempt_event(lease, request);
+        struct qo_result *result = call_until(lease, request, lease->expires_us);
         repeats = awaits_cluster(lease, result, lease->expires_us);
         /* An attempt without an answer says nothing about an earlier one. */
         bool is_in_doubt = kept != NULL && qo_result_outcome(kept) == QO_OUTCOME_UNKNOWN;
-        bool is_dropped = result == NULL || (is_in_doubt && outage_is_cause(lease->ctl, result));
+        bool is_dropped = is_in_doubt && outage_is_cause(lease->ctl, result);
         qo_result_free(is_dropped ? result : kept);
         kept = is_dropped ? kept : result;
         if (repeats && clock_monotonic_us() >= lease->expires_us) {
             refresh_lease(lease);
         }
+    }
+    if (kept != NULL && lease->epoch < guide_epoch() &&
+        qo_result_outcome(kept) == QO_OUTCOME_FAILED) {
+        qo_result_free(kept); /* The cause is the restore, not the outage. */
+        return NULL;
     }
     return kept;
 }

@@ -28,4 +28,8 @@ void guide_list_endpoints(struct guide_addresses *out);
 /* Returns the highest epoch that the guide has seen. */
 uint64_t guide_epoch(void);
 
+/* From now on, a call of the guide expires instead of being sent to a node with a higher epoch. 0
+ * admits all nodes again. */
+void guide_require_epoch(uint64_t epoch);
+
 #endif

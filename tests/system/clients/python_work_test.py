@@ -107,6 +107,19 @@ class PythonWorkers(harness.Test):
         self.assertEqual(replayed, [False, True, True, True])
         self.assertEqual(self.events(), ["cook", "edit", "give_back", "cook", "serve"])
 
+    def test_an_expected_version_cannot_bypass_the_lease(self):
+        def cook(job):
+            if job.order.version == 2:
+                self.q.send(self.name, "remind")
+                for wrong in 2, 9:
+                    self.assertRaises(quorder.VersionConflict, job.send, "remind", expect_version=wrong)
+                job.send("remind", expect_version=3)
+                edit = self.q.send(self.name, "edit", note="hot")
+                self.assertRaises(quorder.VersionConflict, job.send, "decline", expect_version=edit.version)
+
+        self.work(self.q, cook)
+        self.assertEqual(self.events(), ["cook", "remind", "remind", "edit", "give_back", "cook", "serve"])
+
 
 class Fences(unittest.TestCase):
     def test_a_take_waits_for_the_epoch_of_a_new_or_restored_cluster(self):

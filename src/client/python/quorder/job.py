@@ -27,16 +27,17 @@ class AsyncJob:
         return self._lease.is_lost
 
     async def send(self, event: str, /, attributes: Optional[Mapping[str, Any]] = None, *,
-                   first_of: Optional[Mapping[str, Sequence[Any]]] = None, expect_state: Optional[str] = None,
+                   first_of: Optional[Mapping[str, Sequence[Any]]] = None,
+                   expect_version: Optional[int] = None, expect_state: Optional[str] = None,
                    actor: Optional[str] = None, reason: Optional[str] = None,
                    request_id: Optional[str] = None, trace: Optional[str] = None,
                    timeout: Optional[float] = None, **more: Any) -> Receipt:
-        """Sends an event to the job's order like the client's send(), but sets `expect_version` itself.
+        """Sends an event to the job's order like the client's send(), but needs no `expect_version`.
         Raises VersionConflict if the job has lost its lease. Without `timeout`, it waits during an outage for
         as long as the lease holds. If the event moves the order to another state, nothing more is sent."""
         params = {"event": event, "attributes": {**(attributes or {}), **more} or None, "first_of": first_of,
-                  "expect_state": expect_state, "actor": actor, "reason": reason, "request_id": request_id,
-                  "trace": trace}
+                  "expect_version": expect_version, "expect_state": expect_state, "actor": actor,
+                  "reason": reason, "request_id": request_id, "trace": trace}
         return await self._lease.send(params, FOREVER if timeout is None else clock.now() + timeout)
 
 

@@ -13,8 +13,8 @@ from typing import Any, Dict, Optional
 from . import clock
 from .changes import Changes
 from .core import FOREVER, Fence, Restored
-from .errors import (Closed, NotFound, QuorderError, Refused, RequestIdReused, Unauthorized, VersionConflict,
-                     WrongCluster)
+from .errors import (Closed, NotFound, QuorderError, Refused, RequestIdReused, Unauthorized, UnknownOutcome,
+                     VersionConflict, WrongCluster)
 from .methods import new_request_id
 from .pages import Ask, History
 from .records import Order, Receipt
@@ -87,13 +87,17 @@ class Lease:
         params = dict(params, id=self.order_id)
 
         async def repeat() -> Any:
+            unknown: Optional[QuorderError] = None  # A later failure does not settle an unknown outcome.
             while True:
                 timeout = until - clock.now() if until < FOREVER else None
                 try:
                     return await self.call(method, params, fence=self.fence, timeout=timeout)
                 except QuorderError as error:
-                    if not is_outage(error) or clock.now() + REPEAT_PAUSE >= until:
+                    if not is_outage(error):
                         raise
+                    unknown = error if isinstance(error, UnknownOutcome) else unknown
+                    if clock.now() + REPEAT_PAUSE >= until:
+                        raise (unknown or error) from None
                 await clock.sleep(REPEAT_PAUSE)
 
         try:
@@ -111,28 +115,38 @@ class Lease:
     async def send(self, params: Dict[str, Any], until: float = FOREVER, after_edit: bool = False) -> Receipt:
         """Sends an event while the lease holds. Raises VersionConflict if it does not."""
         may_send = self.is_edited if after_edit else self.is_held
-        given = params.get("request_id")
+        given, wanted = params.get("request_id"), params.get("expect_version")
         params = dict(params, actor=params.get("actor") or self.actor,
                       request_id=given or f"{self.prefix}-{new_request_id()[:16]}")
         async with self.sending:
+            if wanted is not None and wanted > self.version:
+                await self.verify(wanted)
             while may_send():
                 # The cluster recognises a repeat only if it expects the same version.
                 expected = self.expected.setdefault(given, self.version) if given else self.version
-                params["expect_version"] = expected
+                params["expect_version"] = expected if wanted is None else wanted
                 try:
                     receipt = Receipt(await self.ask("order.transition", params, until))
                 except Refused as refusal:
                     self.expected.pop(params["request_id"], None)
                     if isinstance(refusal, VersionConflict) and refusal.order is None:
                         await self.catch_up(refusal.version)
-                        if self.version != expected:
+                        if self.version != expected and wanted is None:
                             continue
-                    if given and isinstance(refusal, RequestIdReused) and await self.recall(given, expected):
+                    is_reused = isinstance(refusal, RequestIdReused) and wanted is None
+                    if is_reused and given and await self.recall(given, expected):
                         continue
                     raise
                 self.advance(receipt, is_own=True)
                 return receipt
         raise self.conflict()
+
+    async def verify(self, version: int) -> None:
+        """The handler's own `expect_version` must not skip an event that has ended the lease."""
+        await self.refresh()
+        if self.is_held() and version > self.version:
+            raise VersionConflict(f"The order `{self.order_id}` has version {self.version}, not {version}.",
+                                  {"version": self.version, "state": self.state})
 
     async def recall(self, request_id: str, refused: int) -> bool:
         """An earlier job may have sent the same event with this request id. If it has expected another

@@ -221,6 +221,14 @@ probe_way(const struct machine *machine, uint32_t way)
                               .reads_actor = rule_reads_actor(definition, rule)};
 }
 
+struct bytes
+probe_creation_when(const struct machine *machine, uint32_t creation)
+{
+    const struct definition *definition = &machine->definition;
+    QO_PRE(creation < definition->creations_count);
+    return definition->rules[definition->creations[creation].rule].when;
+}
+
 bool
 probe_reads_actor(const struct machine *machine)
 {

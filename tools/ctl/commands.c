@@ -153,7 +153,7 @@ const struct command commands[] = {
      run_order_send},
     {"order", "export", "MACHINE", 1, 1,
      READS | OWN(KEY_STATE) | OWN(KEY_ENTERED_BEFORE) | OWN(KEY_ENTERED_AFTER) | OWN(KEY_MATCH) |
-         OWN(KEY_NEWEST) | OWN(KEY_WITHOUT_PERSONAL),
+         OWN(KEY_NEWEST) | OWN(KEY_WITHOUT_PERSONAL) | OWN(KEY_NEW_NAMES),
      "Export the orders of a machine as a table (CSV) or JSON.",
      "  quorderctl order export order > orders.csv\n"
      "  quorderctl order export order --match customer_id=c-7 --state PAID -o jsonl\n\n"
@@ -165,7 +165,7 @@ const struct command commands[] = {
     {"machine", "check", "FILE ...", 1, 64, OWN(KEY_ENCODING),
      "Check definitions without a server.",
      "  quorderctl machine check cluster/definitions/order.yaml\n", run_machine_check},
-    {"machine", "test", "FILE ...", 1, 64, OWN(KEY_ENCODING),
+    {"machine", "test", "FILE ...", 1, 64, OWN(KEY_ENCODING) | OWN(KEY_SHOW_TRIED),
      "Run the flows in the comments of definitions, without a server.",
      "  quorderctl machine test cluster/definitions/order.yaml\n"
      "  quorderctl machine test meal.yaml trip.yaml      machines that use each other\n\n"

@@ -51,9 +51,10 @@ class Explore(unittest.TestCase):
             (self.directory / f"{number}.yaml").write_text((head if number == 0 else "") + source)
         return [f"{number}.yaml" for number in range(len(sources))]
 
-    def play(self, status, lines, *sources, output="json"):
-        done = harness.run([CTL, "machine", "test", "-o", output, *self.files(lines, sources)], text=True,
-                           cwd=self.directory, capture_output=True, timeout=harness.HANG, check=False)
+    def play(self, status, lines, *sources, output="json", options=()):
+        done = harness.run([CTL, "machine", "test", "-o", output, *options, *self.files(lines, sources)],
+                           text=True, cwd=self.directory, capture_output=True, timeout=harness.HANG,
+                           check=False)
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         return json.loads(done.stdout)[0] if output == "json" else done.stdout, done.stderr
 
@@ -140,7 +141,7 @@ class Explore(unittest.TestCase):
         self.assertEqual(self.passes([NEW, "explore 3"], LINE), (3, True))
         out, _ = self.play(0, [NEW, "explore 50", "", NEW, "o end -> Z", "explore"], COUNTER, output="table")
         self.assertIn("0.yaml:2: explored 50 situations, stopped at its bound\n", out)
-        self.assertIn("0.yaml:6: explored 1 situation, complete\n", out)
+        self.assertIn("0.yaml:6: explored 1 situation, complete for the tried values\n", out)
 
     def test_ids_limit_events_and_traps(self):
         start = ["o create m {n: 1} -> A", "p create m -> A", "p go -> B"]
@@ -493,22 +494,42 @@ class Explore(unittest.TestCase):
 
     # -- Output and limits -------------------------------------------------------------------------
 
+    def test_values_come_from_the_conditions_of_a_created_order(self):
+        """Only the created order knows which amounts lead to the forbidden state."""
+        for when, sent, amount in (("cents >= 700 and cents <= 710", "", r"7[01]\d"),
+                                   ("cents > least", ", least: 800", "801"),
+                                   ("cents = least", ", least: fee", "930")):
+            refund = machine("A: {}", f"create: {{when: {when}}}, {END}",
+                             "cents: {type: integer}, least: {type: integer}", name="refund")
+            effect = f"then: [{{create: refund, id: slip, with: {{cents: paid{sent}}}}}]"
+            for ask in "requires: [paid]", "requires: [asked], set: {paid: asked}":
+                source = machine("A: {}, B: {}, C: {}", f"ask: {{from: A, to: B, {ask}}}, "
+                                 f"repay: {{from: B, to: C, {effect}}}, end: {{from: [A, B, C], to: Z}}",
+                                 "asked: {type: integer}, paid: {type: integer}, fee: {type: integer}, "
+                                 "slip: {type: string}")
+                flow = self.fails(["o create m {fee: 930, slip: r} -> A", "never o = C", "explore"],
+                                  source, refund, reason="broken rule")
+                self.assertRegex(flow[-2], rf"ask \{{\w+: {amount}\}}")
+
     def test_lists_of_a_search_that_passes(self):
         source = machine("A: {}, B: {}", "go: {from: A, to: B, when: n > 0}, end: {from: [A, B], to: Z, "
                          "then: [{order: other, event: end, optional: true}]}",
                          "n: {type: integer}, other: {type: string}")
         lines = ["o create m {other: p} -> A", "explore"]
         out, _ = self.play(0, lines, source, output="table")
-        self.assertEqual(out.splitlines()[:3], ["0.yaml:2: explored 2 situations, complete",
-                                                "  never accepted: m go from A when n > 0",
-                                                "  optional effect refused: end, sent by m end: not_found"])
+        self.assertEqual(out.splitlines()[:3], [
+            "0.yaml:2: explored 2 situations, complete for the tried values",
+            "  never accepted: m go from A when n > 0",
+            "  optional effect refused: end, sent by m end: not_found"])
         self.assertEqual(self.play(0, lines, source, output="table")[0], out)
 
     def test_values_and_gaps_are_listed(self):
         source = machine("A: {}", "up: {from: A, requires: [x, at], when: x = n + 1, set: {n: x}}, "
                          "end: {from: A, to: Z, when: n * n = 10000}",
                          "n: {type: integer}, x: {type: integer}, at: {type: timestamp}")
-        lines = self.play(0, [NEW, "explore 30"], source, output="table")[0].splitlines()
+        flow = [NEW, "explore 30"]
+        self.assertNotIn("tried: ", self.play(0, flow, source, output="table")[0])
+        lines = self.play(0, flow, source, output="table", options=["--show-tried"])[0].splitlines()
         self.assertEqual(lines[1], "  not reached: some sequences of 30 or more steps; the 1 entry below; "
                                    "so it is unknown whether order o can always end from A")
         self.assertEqual(lines[3], '  tried: m at ["now + 1h"]')

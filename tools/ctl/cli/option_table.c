@@ -90,6 +90,10 @@ const struct option_spec option_specs[] = {
      "give each order the machine_version that it has in a JSON export"},
     {KEY_WITHOUT_PERSONAL, 0, "without-personal", NULL,
      "omit the values of attributes that are personal in any version"},
+    {KEY_NEW_NAMES, 0, "new-names", NULL,
+     "for reports: show the values of older orders also under the new\nnames of renamed "
+     "attributes"},
+    {KEY_SHOW_TRIED, 0, "show-tried", NULL, "list the values that `explore` has tried"},
     {KEY_REFUSED, 0, "refused", "FILE",
      "write refused orders to FILE with the reason, so that you can\ncorrect and import them"},
     {KEY_DRY_RUN, 0, "dry-run", NULL, "read and check everything, but change nothing"},

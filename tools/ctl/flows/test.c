@@ -208,7 +208,8 @@ print_result(const struct ctl *ctl, const struct test *test)
         lines += file->played.lines;
         json_add(rows, json_of_file(file));
         if (ctl->format == FORMAT_TABLE) {
-            report_searches(file->path, file->played.explorations);
+            report_searches(file->path, file->played.explorations,
+                            (ctl->given & OWN(KEY_SHOW_TRIED)) != 0);
         }
     }
     ctl_print_rows(ctl, rows, columns, sizeof columns / sizeof columns[0]);

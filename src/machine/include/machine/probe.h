@@ -44,6 +44,8 @@ struct probe_way {
     bool reads_actor; /* In its condition, in `set` or in `with`. */
 };
 struct probe_way probe_way(const struct machine *machine, uint32_t way);
+/* Returns the code of the condition of an entry of `create`; may be empty. */
+struct bytes probe_creation_when(const struct machine *machine, uint32_t creation);
 /* Whether any expression of the definition reads `actor`. */
 bool probe_reads_actor(const struct machine *machine);
 

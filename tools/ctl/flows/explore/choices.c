@@ -34,6 +34,14 @@ struct choices {
 
 /* -- Definitions ----------------------------------------------------------------------------- */
 
+static const struct value_condition *
+prepend_code(const struct value_condition *list, struct bytes code, struct arena *arena)
+{
+    struct value_condition *added = arena_alloc(arena, sizeof *added);
+    *added = (struct value_condition){list, code};
+    return added;
+}
+
 static void
 plan_condition(void *context, struct bytes code)
 {
@@ -48,9 +56,8 @@ plan_condition(void *context, struct bytes code)
         values_add_condition(&plan->sources[i], code, choices->samples, &choices->arena);
         plan->has_actors[i] = plan->has_actors[i] || (terms.has_actor && terms.reads[i]);
         if (terms.reads[i]) {
-            struct value_condition *added = arena_alloc(&choices->arena, sizeof *added);
-            *added = (struct value_condition){plan->sources[i].conditions, code};
-            plan->sources[i].conditions = added;
+            plan->sources[i].conditions =
+                prepend_code(plan->sources[i].conditions, code, &choices->arena);
         }
     }
 }
@@ -135,18 +142,61 @@ struct origin {
     const struct plan *plan;
     uint16_t attribute;
     bool is_remote; /* An effect takes the value to the root's order. */
+    /* The formulas of this definition under `with` that the root's conditions compare it with. */
+    const struct value_condition *rivals;
 };
 
 /* A breadth-first search for the origins of one attribute. */
 struct trace {
     struct origin root;
+    /* The conditions that read the root. Only values from effects meet those of `create`. */
+    const struct value_condition *local_conditions, *remote_conditions;
     const struct origin *current;
     struct plan *writer; /* The definition whose assignments are being examined. */
 };
 
+/* A search for the other items of `with` that reach a condition together with `assignment`. */
+struct rival_search {
+    const struct trace *trace;
+    const struct probe_assignment *assignment;
+    const struct value_condition *found;
+};
+
+static void
+add_rival(void *context, const struct probe_assignment *other)
+{
+    struct rival_search *search = context;
+    const struct origin *root = &search->trace->root;
+    int32_t attribute = machine_attribute_find(root->plan->definition->machine, other->target);
+    if (attribute < 0 || attribute == root->attribute ||
+        !bytes_equal(other->event, search->assignment->event) ||
+        !bytes_equal(other->machine, search->assignment->machine)) {
+        return;
+    }
+    for (const struct value_condition *one = search->trace->remote_conditions; one != NULL;
+         one = one->next) {
+        if (probe_terms(one->code, NULL).reads[attribute]) {
+            search->found = prepend_code(search->found, other->code, &root->plan->choices->arena);
+            return;
+        }
+    }
+}
+
+/* In `amount > limit`, the same effect may bring `limit`, so no order has that value yet. */
+static const struct value_condition *
+find_rivals(const struct trace *trace, const struct probe_assignment *assignment)
+{
+    struct rival_search search = {trace, assignment, NULL};
+    if (trace->current == &trace->root) {
+        probe_each_assignment(trace->writer->definition->machine, add_rival, &search);
+    }
+    return search.found;
+}
+
 /* Returns false if the origin is known already. */
 static bool
-add_origin(struct trace *trace, uint16_t attribute, bool is_remote)
+add_origin(struct trace *trace, uint16_t attribute, bool is_remote,
+           const struct value_condition *rivals)
 {
     struct origin *last = NULL;
     for (struct origin *one = &trace->root; one != NULL; one = one->next) {
@@ -157,7 +207,7 @@ add_origin(struct trace *trace, uint16_t attribute, bool is_remote)
         last = one;
     }
     last->next = arena_alloc(&trace->writer->choices->arena, sizeof *last);
-    *last->next = (struct origin){NULL, trace->writer, attribute, is_remote};
+    *last->next = (struct origin){NULL, trace->writer, attribute, is_remote, rivals};
     return true;
 }
 
@@ -179,13 +229,22 @@ trace_assignment(void *context, const struct probe_assignment *assignment)
     }
     const struct probe_terms terms = probe_terms(assignment->code, NULL);
     const struct origin *root = &trace->root;
-    const struct value_target reached = {root->plan->definition->machine, root->attribute,
-                                         is_effect || target->is_remote,
-                                         root->plan->sources[root->attribute].conditions};
+    bool is_remote = is_effect || target->is_remote;
+    const struct value_target reached = {
+        root->plan->definition->machine, root->attribute, is_remote,
+        is_remote ? trace->remote_conditions : trace->local_conditions};
+    const struct value_condition *rivals =
+        is_effect ? find_rivals(trace, assignment) : target->rivals;
     for (uint16_t i = 0; i < machine_attribute_count(trace->writer->definition->machine); i++) {
-        if (terms.reads[i] && add_origin(trace, i, reached.is_remote)) {
-            values_add_target(&trace->writer->sources[i], &reached, choices->samples,
-                              &choices->arena);
+        struct value_sources *sources = &trace->writer->sources[i];
+        if (!terms.reads[i]) {
+            continue;
+        }
+        if (add_origin(trace, i, is_remote, rivals)) {
+            values_add_target(sources, &reached, choices->samples, &choices->arena);
+        }
+        for (const struct value_condition *one = rivals; one != NULL; one = one->next) {
+            values_add_formula(sources, one->code, choices->samples, &choices->arena);
         }
     }
 }
@@ -194,7 +253,16 @@ static void
 trace_attribute(const struct plan *plan, uint16_t attribute)
 {
     struct choices *choices = plan->choices;
-    struct trace trace = {.root = {.plan = plan, .attribute = attribute}};
+    const struct machine *machine = plan->definition->machine;
+    struct trace trace = {.root = {.plan = plan, .attribute = attribute},
+                          .local_conditions = plan->sources[attribute].conditions,
+                          .remote_conditions = plan->sources[attribute].conditions};
+    for (uint32_t i = 0; i < machine_creations_count(machine); i++) {
+        struct bytes when = probe_creation_when(machine, i);
+        if (probe_terms(when, NULL).reads[attribute]) {
+            trace.remote_conditions = prepend_code(trace.remote_conditions, when, &choices->arena);
+        }
+    }
     for (trace.current = &trace.root; trace.current != NULL; trace.current = trace.current->next) {
         for (uint32_t i = 0; i < choices->plans_count; i++) {
             trace.writer = &choices->plans[i];

@@ -96,7 +96,7 @@ put_unreached(struct buf *out, json_t *result)
 }
 
 static void
-put_search(struct buf *out, const char *path, json_t *result)
+put_search(struct buf *out, const char *path, json_t *result, bool shows_tried)
 {
     json_t *entries = json_object_get(result, "never_accepted");
     json_t *effects = json_object_get(result, "refused_effects");
@@ -108,7 +108,7 @@ put_search(struct buf *out, const char *path, json_t *result)
     text_show(out, bytes_text(path));
     text_format(out, ":%lld: explored %lld situation%s, %s",
                 json_integer_value(json_object_get(result, "line")), count, count == 1 ? "" : "s",
-                is_complete     ? "complete"
+                is_complete     ? "complete for the tried values"
                 : limit == NULL ? "not complete"
                                 : "stopped at its bound");
     if (limit != NULL && strcmp(json_string_value(limit), "situations") != 0) {
@@ -129,19 +129,19 @@ put_search(struct buf *out, const char *path, json_t *result)
                   json_array_get(rules, i));
         text_format(out, "\n");
     }
-    for (size_t i = 0; i < json_array_size(tried); i++) {
+    for (size_t i = 0; shows_tried && i < json_array_size(tried); i++) {
         put_tried(out, json_array_get(tried, i));
     }
 }
 
 void
-report_searches(const char *path, json_t *results)
+report_searches(const char *path, json_t *results, bool shows_tried)
 {
     for (size_t i = 0; i < json_array_size(results); i++) {
         json_t *result = json_array_get(results, i);
         if (json_object_get(result, "reason") == NULL) {
             struct buf out = {0};
-            put_search(&out, path, result);
+            put_search(&out, path, result, shows_tried);
             (void)fwrite(out.data, 1, out.size, stdout);
             buf_free(&out);
         }

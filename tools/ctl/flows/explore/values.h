@@ -8,7 +8,8 @@
  *   - the constants and the order's other values in the conditions, bounds and rules that name it,
  *     and in formulas that subtract or compare. Numbers are also tried plus and minus 1, and times
  *     plus and minus a second, or a duration in the condition;
- *   - the same for each attribute that it reaches through `set` and `with`, in any machine;
+ *   - the same for each attribute that it reaches through `set` and `with`, in any machine.
+ *     This includes the conditions of `create`, and their operands that the same effect brings;
  *   - for an integer alone on one side of a comparison, as in `amount = net + tax`: the result of
  *     the other side, plus and minus 1;
  *   - for a list, counts or amounts: one item with such a string or number. Counts and amounts also

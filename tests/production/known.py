@@ -1,9 +1,7 @@
 """Steps that a seed does not choose, because they meet a known fault. --steps runs them anyway."""
 
 # Faults of this build. The repair of one removes its line.
-OPEN = {
-    "rename": "in SQL, the new column lacks the values of ended orders",
-}
+OPEN: dict[str, str] = {}
 
 # Faults of 0.4.0, which count until the step `update`.
 LAST_RELEASE = {

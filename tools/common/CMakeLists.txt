@@ -35,4 +35,5 @@ target_sources(qo_tools_monitor PUBLIC
     FILE_SET HEADERS BASE_DIRS include FILES include/tools/monitor.h)
 target_link_libraries(qo_tools_monitor PUBLIC qo_tools PRIVATE PkgConfig::MICROHTTPD qo_flags)
 
-qo_module(tools_renames SOURCES renames.c HEADERS include/tools/renames.h USES_IN_HEADERS tools machine)
+qo_module(tools_renames SOURCES old_names.c renames.c
+    HEADERS include/tools/old_names.h include/tools/renames.h USES_IN_HEADERS tools machine)

@@ -34,7 +34,7 @@ endif()
 # All sources except main.c form a library, so that unit tests can link them.
 add_library(qo_gate STATIC
     batches.c callers.c cluster.c consumers.c counts.c health.c ids.c login.c machines.c metrics.c orders.c
-    resources.c routes.c session.c waiting.c
+    resources.c routes.c session.c versions.c waiting.c
     feed/addresses.c feed/filters.c feed/follow.c feed/index.c feed/match.c feed/removal.c feed/search.c
     feed/source.c feed/outlet.c feed/pulse.c feed/stream.c feed/streams.c feed/websocket.c feed/window.c
     http/allowance.c http/outgoing.c http/proxies.c

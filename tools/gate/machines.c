@@ -16,14 +16,13 @@
 #include "machine/rules.h"
 #include "tools/json.h"
 #include "tools/picture.h"
-#include "tools/renames.h"
 #include "tools/results.h"
 
 struct machines {
     pthread_mutex_t mutex;
     struct machine *items[QO_DEFINITIONS_MAX];
     uint32_t count;
-    json_t *forms; /* See machines_keep_forms(). At most QO_DEFINITIONS_MAX entries. */
+    json_t *summaries; /* See machines_keep_summary(). At most QO_DEFINITIONS_MAX entries. */
 };
 
 struct machines *
@@ -31,7 +30,7 @@ machines_new(void)
 {
     struct machines *machines = mem_zalloc(sizeof *machines);
     pthread_mutex_init(&machines->mutex, NULL);
-    machines->forms = json_object();
+    machines->summaries = json_object();
     return machines;
 }
 
@@ -41,7 +40,7 @@ machines_free(struct machines *machines)
     for (uint32_t i = 0; i < machines->count; i++) {
         machine_close(machines->items[i]);
     }
-    json_decref(machines->forms);
+    json_decref(machines->summaries);
     pthread_mutex_destroy(&machines->mutex);
     mem_free(machines);
 }
@@ -60,19 +59,25 @@ compile_and_open(const struct qo_machine *definition)
     return machine;
 }
 
+static struct machine *
+find_cached(const struct machines *machines, const char *checksum)
+{
+    for (uint32_t i = 0; i < machines->count; i++) {
+        if (strcmp(machine_checksum(machines->items[i]), checksum) == 0) {
+            return machines->items[i];
+        }
+    }
+    return NULL;
+}
+
 const struct machine *
 machines_open(struct machines *machines, const struct qo_result *result)
 {
     size_t count = 0;
     const struct qo_machine *definition = qo_result_machines(result, &count);
-    struct machine *found = NULL;
     QO_PRE(count == 1);
     pthread_mutex_lock(&machines->mutex);
-    for (uint32_t i = 0; found == NULL && i < machines->count; i++) {
-        if (strcmp(machine_checksum(machines->items[i]), definition->checksum) == 0) {
-            found = machines->items[i];
-        }
-    }
+    struct machine *found = find_cached(machines, definition->checksum);
     if (found == NULL && machines->count < QO_DEFINITIONS_MAX) {
         found = compile_and_open(definition);
         if (found != NULL) {
@@ -83,42 +88,32 @@ machines_open(struct machines *machines, const struct qo_result *result)
     return found;
 }
 
-void
-machines_add_forms(const struct machine *machine, json_t *forms)
+const struct machine *
+machines_find(struct machines *machines, const char *checksum)
 {
-    if (json_object_get(forms, "@renames") == NULL) {
-        json_set(forms, "@renames", json_object());
-    }
-    if (machine != NULL) {
-        renames_add(json_object_get(forms, "@renames"), machine);
-    }
-    for (uint16_t i = 0; machine != NULL && i < machine_attribute_count(machine); i++) {
-        if (match_form(machine, i) != 0) {
-            json_t *name = json_bytes(machine_attribute_name(machine, i));
-            json_int_t known = json_integer_value(json_object_get(forms, json_string_value(name)));
-            json_set(forms, json_string_value(name), json_integer(known | match_form(machine, i)));
-            json_decref(name);
-        }
-    }
+    pthread_mutex_lock(&machines->mutex);
+    const struct machine *found = find_cached(machines, checksum);
+    pthread_mutex_unlock(&machines->mutex);
+    return found;
 }
 
 void
-machines_keep_forms(struct machines *machines, const char *checksum, const json_t *forms)
+machines_keep_summary(struct machines *machines, const char *checksum, const json_t *summary)
 {
     pthread_mutex_lock(&machines->mutex);
-    if (json_object_size(machines->forms) < QO_DEFINITIONS_MAX) {
-        json_set(machines->forms, checksum, json_deep_copy(forms));
+    if (json_object_size(machines->summaries) < QO_DEFINITIONS_MAX) {
+        json_set(machines->summaries, checksum, json_deep_copy(summary));
     }
     pthread_mutex_unlock(&machines->mutex);
 }
 
 json_t *
-machines_find_forms(struct machines *machines, const char *checksum)
+machines_find_summary(struct machines *machines, const char *checksum)
 {
     pthread_mutex_lock(&machines->mutex);
-    json_t *forms = json_deep_copy(json_object_get(machines->forms, checksum));
+    json_t *summary = json_deep_copy(json_object_get(machines->summaries, checksum));
     pthread_mutex_unlock(&machines->mutex);
-    return forms;
+    return summary;
 }
 
 /* -- Values ---------------------------------------------------------------------------------- */

@@ -26,14 +26,13 @@ void machines_free(struct machines *machines);
  * it. The definition is valid as long as `machines`. */
 const struct machine *machines_open(struct machines *machines, const struct qo_result *result);
 
-/* `forms` is a JSON object with the form (machine/match.h) of each attribute of a machine, unless
- * that is 0. Its key `@renames` is for tools/renames.h. Adds the forms that one version declares;
- * `machine` may be NULL. */
-void machines_add_forms(const struct machine *machine, json_t *forms);
-/* Caches the forms of all versions of a machine under the checksum of the latest one. */
-void machines_keep_forms(struct machines *machines, const char *checksum, const json_t *forms);
-/* Returns a copy of the cached forms, which the caller releases, or NULL. */
-json_t *machines_find_forms(struct machines *machines, const char *checksum);
+/* Returns a definition that machines_open() has returned before, or NULL. */
+const struct machine *machines_find(struct machines *machines, const char *checksum);
+
+/* Caches the summary (versions.h) of a machine under the checksum of its latest version. */
+void machines_keep_summary(struct machines *machines, const char *checksum, const json_t *summary);
+/* Returns a copy of the cached summary, which the caller releases, or NULL. */
+json_t *machines_find_summary(struct machines *machines, const char *checksum);
 
 /* Asks the cluster for the definition of the machine that the HTTP request names. Calls `then`
  * when the result has arrived. */

@@ -137,6 +137,36 @@ class Owners(market.MarketTest):
         self.assertEqual(self.get("ab", "/orders/v-1").json["attributes"], {})
         self.assertIn("`guest` is no longer under `owners`", self.put_version("old", 4, ("guest:", "gest:")))
 
+    def test_a_list_with_new_names(self):
+        def put(version, migrate, names):
+            declared = "".join(f", {name}: {{type: integer}}" for name in names)
+            self.market.call("machine.put", source=f"""
+                machine: till
+                version: {version}
+                {migrate}
+                initial: OPEN
+                attributes: {{customer: {{type: string, indexed: true}}{declared}}}
+                owners: {{customer: {{is: customer, sees: [{", ".join(names[:2])}]}}}}
+                states: {{OPEN: {{}}, DONE: {{final: true}}}}
+                events: {{end: {{from: OPEN, to: DONE}}}}""")
+            self.market.call("order.create", id=f"till-{version}", machine="till", state="DONE",
+                             attributes={"customer": "t", **dict.fromkeys(names, version)})
+
+        def attributes(query):
+            self.assertEqual(self.listed("t", f"machine=till&limit=1{query}"), ["till-1", "till-2"])
+            return [one["attributes"] for one in self.get("t", f"/orders?machine=till{query}").json["orders"]]
+
+        put(1, "", ["cents", "kg", "cost"])
+        put(2, "migrate: {attributes: {cents: total, kg: grams, cost: outlay}, set: {grams: grams * 1000}}",
+            ["total", "grams", "outlay"])
+        newer = {"total": 2, "grams": 2}
+        for query in "", "&new_names=false":
+            self.assertEqual(attributes(query), [{"cents": 1, "kg": 1}, newer])
+        self.assertEqual(attributes("&new_names=true"), [{"cents": 1, "kg": 1, "total": 1}, newer])
+        for query in "machine=none", "state=DONE":
+            self.assertEqual(self.get("t", f"/orders?{query}&new_names=true").status,
+                             self.get("t", f"/orders?{query}").status)
+
     def test_roles_change_and_other_gateways_refuse_owners(self):
         full = self.other_gate()
         self.market.create("s-1", customer="s")

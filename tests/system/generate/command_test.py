@@ -6,6 +6,7 @@ Method: run it in a temporary folder, without a node. languages_test.py compiles
 
 import json
 import pathlib
+import re
 import tempfile
 import unittest
 
@@ -48,6 +49,16 @@ class Command(unittest.TestCase):
                              dict.fromkeys(created, "current"))
         self.assertIn("// Create creates an order.", (self.out / "awkward.go").read_text())
         self.assertIn("VERSION: Final = 2\n", (self.out / "parcel.py").read_text())
+
+    def test_renames_without_all_versions(self):
+        for names, rows, is_noted in ((["till@2.yaml"], ['(1, 1, "cents", "amount"'], False),
+                                      (["till@3.yaml", "till.yaml"], ['(2, 2, "amount", "total"'], True),
+                                      (["till@3.yaml", "till@2.yaml"],
+                                       ['(2, 2, "amount", "total"', '(1, 1, "cents", "total"'], False)):
+            done = self.call(*(HERE / name for name in names), "--language", "python", "--out", self.out)
+            self.assertEqual("version 2 of 'till' is missing" in done.stderr, is_noted)
+            text = (self.out / "till.py").read_text()
+            self.assertEqual(re.findall(r'\(\d, \d, "(?!size)\w+", "\w+"', text), rows)
 
     def test_check(self):
         self.assertEqual(self.generate(PARCEL, "--check", status=1), {"parcel.py": "missing"})

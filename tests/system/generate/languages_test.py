@@ -1,6 +1,6 @@
 """
 Goal: generated code compiles for all shipped definitions and for awkward ones, wrong calls do not compile,
-and a service can use the code with the test node, also to read orders of a later version.
+and a service can use the code with the test node, also to read orders of other versions.
 Method: for each language, create a project outside the checkout from programs/. The projects for TypeScript
 and Python install their client from a git URL. (../clients has the installation tests for Go and Java.) The
 compiler must reject exactly the lines that are marked `wrong`.
@@ -49,7 +49,7 @@ class Project(unittest.TestCase):
         sources = awkward.definitions()
         for name, source in sources.items():
             (self.folder / name).write_text(source)
-        packages = {"machines": ["parcel.yaml", *sources]}
+        packages = {"machines": ["parcel.yaml", "till.yaml", "till@2.yaml", "till@3.yaml", *sources]}
         # Each version of a machine needs a package of its own, and so do the folders of the examples.
         for path in sorted((ROOT / "cluster" / "machines").rglob("*.yaml")):
             packages.setdefault(f"shipped_{path.parent.name}{path.stem.partition('@')[2]}", []).append(path)
@@ -141,5 +141,6 @@ class Python(Project):
         self.call(python, "-c", "\n".join(f"import {path.parent.name}.{path.stem}"
                                           for path in self.folder.glob("*/*.py")))
         (self.folder / "pytest.ini").write_text(
-            "[pytest]\nquorder_machines = parcel.yaml parcel@2.yaml awkward.yaml\n")
-        self.assertIn("4 passed", self.call(python, "-m", "pytest", "parcel_checks.py"))
+            "[pytest]\nquorder_machines = parcel.yaml parcel@2.yaml awkward.yaml\n"
+            "  till.yaml till@2.yaml till@3.yaml\n")
+        self.assertIn("5 passed", self.call(python, "-m", "pytest", "parcel_checks.py"))

@@ -340,6 +340,61 @@ class Views(Base):
                                           SET enable_seqscan = off;
                                           EXPLAIN SELECT id FROM @.typed_view WHERE s = 'x'"""))
 
+    def test_columns_follow_renames(self):
+        def put(version, migrate, **attributes):
+            self.call("machine.put", source=simple("till", version, migrate and f"migrate: {migrate}",
+                                                   **attributes))
+
+        def end(order, **attributes):
+            self.create(order, "till", attributes=attributes)
+            self.send(order, "end")
+
+        def expect(**columns):
+            self.caught_up()
+            query = ", ".join(f"array_agg({name} ORDER BY id) AS {name}" for name in columns)
+            eventually(lambda: columns.keys() <= dict(self.columns("till_view")).keys()
+                       and self.rows(f"SELECT {query} FROM @.till_view") == [columns], what=str(columns))
+
+        secret = "string, personal: true"
+        put(1, "", cents="integer", kg="integer", size="enum, values: [S, L]", who=secret, fee="integer",
+            town="string")
+        end("till-1", cents=1, kg=1, size="S", who="ann", fee=1, town="Graz")
+        running = self.copy()
+        rest = {"grams": "integer", "cut": "enum, values: [SMALL, L]", "buyer": secret, "tip": "integer",
+                "city": secret}
+        put(2, "{attributes: {cents: total, kg: grams, size: cut, who: buyer}, values: {cut: {S: SMALL}}, "
+               "set: {grams: grams * 1000}}", total="integer", **rest)
+        end("till-2", total=2, grams=2000, tip=2)
+        expect(cents=[1, None], total=[1, 2], kg=[1, None], grams=[None, 2000], size=["S", None],
+               cut=["SMALL", None], buyer=["ann", None], tip=[None, 2])
+        self.sql("CREATE VIEW @.mine AS SELECT total FROM @.till_view")
+
+        # No column is added. Erasure would miss `town`, so `city` must not show it.
+        put(3, "{attributes: {fee: tip, town: city}}", total="integer", **rest)
+        expect(tip=[1, 2], city=[None, None])
+        put(4, "{attributes: {total: amount}}", amount="number", **rest)
+        end("till-4", amount=4.5)
+        self.call("order.forget", id="till-1", reason="asked")
+        expect(total=[1, 2, None], amount=[1, 2, 4.5], who=[None] * 3, buyer=[None] * 3)
+        put(5, "{set: {amount: 0.5}}", amount="number", **rest)
+        expect(total=[1, 2, None], amount=[None, None, 4.5])
+
+        # The relay leaves a current view alone, and replaces that of an earlier release.
+        version = "SELECT xmin FROM pg_rewrite WHERE ev_class = '@.till_view'::regclass"
+        before = self.sql(version)
+        running.stop()
+        running = self.copy()
+        end("till-5")
+        self.caught_up()
+        self.assertEqual(self.sql(version), before)
+        running.stop()
+        query = self.sql("SELECT pg_get_viewdef('@.till_view')")
+        query = re.sub(r"CASE\s+WHEN.*?ELSE (\S+ -> \S+)\s+END\) AS", r"\1) AS", query, flags=re.S)
+        self.sql("CREATE OR REPLACE VIEW @.till_view AS " + re.sub(r"renames_\w+\.?", "", query))
+        self.assertEqual(self.sql("SELECT sum(total) FROM @.mine"), "2")
+        self.copy()
+        eventually(lambda: self.sql("SELECT sum(total) FROM @.mine") == "3")
+
     def test_names(self):
         def cut(name, kept):
             return f"{name[:kept]}${hashlib.sha256(name.encode()).hexdigest()[:8]}"

@@ -25,6 +25,7 @@
 #include "tables/seen.h"
 #include "tables/values.h"
 #include "tools/json.h"
+#include "tools/old_names.h"
 #include "tools/renames.h"
 #include "tools/results.h"
 #include "tools/times.h"
@@ -35,6 +36,7 @@ struct export
     struct machine_cache cache;
     json_t *columns;            /* Its keys are the names of the attributes, from left to right. */
     json_t *personal, *renames; /* See tools/renames.h. */
+    json_t *old_names;          /* Only with --new-names. See tools/old_names.h. */
     bool omits_personal;
     uint64_t unimportable; /* Written orders that are invalid without their personal values. */
     char unimportable_why[PLAN_WHY_SIZE]; /* The reason for one of them. */
@@ -79,15 +81,21 @@ find_columns(struct export *export)
     size_t count = 0;
     const struct qo_machine *machines =
         status == EXIT_OK ? qo_result_machines(result, &count) : NULL;
-    bool found = false;
+    const struct machine **versions =
+        (const struct machine **)mem_zalloc((count + 1) * sizeof *versions);
+    size_t found = 0;
     for (size_t i = 0; i < count && status == EXIT_OK; i++) {
         if (strcmp(machines[i].machine, name) == 0) {
-            found = true;
             status = add_columns(export, name, machines[i].version) ? EXIT_OK : EXIT_ERROR;
+            versions[found++] = machine_cache_get(&export->cache, name, machines[i].version);
         }
     }
+    if (status == EXIT_OK && found > 0 && (export->ctl->given & OWN(KEY_NEW_NAMES)) != 0) {
+        export->old_names = old_names_find(versions, found, NULL);
+    }
+    mem_free((void *)versions);
     qo_result_free(result);
-    if (status == EXIT_OK && !found) {
+    if (status == EXIT_OK && found == 0) {
         fprintf(stderr, "quorderctl: not_found: there is no machine '%s'.\n", name);
         return EXIT_ERROR;
     }
@@ -123,12 +131,35 @@ omit_personal(struct export *export, const struct qo_order *order, json_t *attri
 }
 
 static void
+apply_options(struct export *export, const struct qo_order *order, json_t *attributes)
+{
+    if (export->omits_personal) {
+        omit_personal(export, order, attributes);
+    }
+    old_names_add_newer(export->old_names, order->machine_version, attributes);
+}
+
+static void
 put_string(struct buf *out, const char *text)
 {
     struct buf harmless = {0};
     value_for_sheet(&harmless, bytes_text(text));
     csv_put(out, buf_bytes(&harmless));
     buf_free(&harmless);
+}
+
+/* Returns the name of a column's attribute in the version of the order. */
+static const char *
+find_held_name(const struct export *export, const struct qo_order *order, const char *column)
+{
+    for (size_t i = 0; i < json_array_size(export->old_names); i++) {
+        const struct old_name row = old_names_row(export->old_names, i);
+        if (order->machine_version >= row.first && order->machine_version <= row.last &&
+            strcmp(row.name, column) == 0) {
+            return row.old;
+        }
+    }
+    return column;
 }
 
 static void
@@ -199,9 +230,7 @@ put_order_row(struct export *export, const struct qo_order *order)
     json_t *attributes = json_of_attributes(order);
     const char *name = NULL;
     json_t *unused = NULL;
-    if (export->omits_personal) {
-        omit_personal(export, order, attributes);
-    }
+    apply_options(export, order, attributes);
     put_string(&export->row, order->id);
     buf_put_u8(&export->row, ',');
     put_string(&export->row, order->machine);
@@ -211,7 +240,8 @@ put_order_row(struct export *export, const struct qo_order *order)
     {
         (void)unused;
         buf_put_u8(&export->row, ',');
-        put_exported_value(export, machine, name, json_object_get(attributes, name));
+        put_exported_value(export, machine, find_held_name(export, order, name),
+                           json_object_get(attributes, name));
     }
     const int64_t at[] = {order->created_at_us, order->entered_at_us};
     for (size_t i = 0; i < sizeof times / sizeof times[0]; i++) {
@@ -227,10 +257,10 @@ put_order_row(struct export *export, const struct qo_order *order)
 }
 
 static char *
-print_without_personal(struct export *export, const struct qo_order *order)
+print_with_options(struct export *export, const struct qo_order *order)
 {
     json_t *object = json_of_order(order);
-    omit_personal(export, order, json_object_get(object, "attributes"));
+    apply_options(export, order, json_object_get(object, "attributes"));
     char *text = json_print(object, JSON_COMPACT);
     json_decref(object);
     return text;
@@ -240,8 +270,9 @@ static void
 put_order_json(struct export *export, const struct qo_order *order)
 {
     bool is_in_list = export->ctl->format == FORMAT_JSON;
-    char *text =
-        export->omits_personal ? print_without_personal(export, order) : print_order(order);
+    char *text = export->omits_personal || export->old_names != NULL
+                     ? print_with_options(export, order)
+                     : print_order(order);
     buf_append(&export->row, export->written > 0 ? ",\n" : "[\n", is_in_list ? 2 : 0);
     buf_append(&export->row, text, strlen(text));
     buf_append(&export->row, "\n", is_in_list ? 0 : 1);
@@ -378,6 +409,7 @@ run_order_export(struct ctl *ctl)
     json_decref(export.columns);
     json_decref(export.personal);
     json_decref(export.renames);
+    json_decref(export.old_names);
     seen_free(&export.seen);
     machine_cache_free(&export.cache);
     buf_free(&export.row);

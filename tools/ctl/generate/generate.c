@@ -68,7 +68,7 @@ read_sources(const struct ctl *ctl, struct source *sources)
     return status;
 }
 
-/* Sorts by name, and the highest version first. */
+/* Sorts by name, and then by version. */
 static int
 compare_sources(const void *left, const void *right)
 {
@@ -76,24 +76,28 @@ compare_sources(const void *left, const void *right)
     const struct machine *b = ((const struct source *)right)->machine;
     int by_name = bytes_compare(machine_name(a), machine_name(b));
     return by_name != 0 ? by_name
-                        : (machine_version(a) < machine_version(b)) -
-                              (machine_version(a) > machine_version(b));
+                        : (machine_version(a) > machine_version(b)) -
+                              (machine_version(a) < machine_version(b));
 }
 
-/* Selects the highest version of each machine. Returns their number, or 0 after printing an error.
- */
+/* Groups the versions by machine. The groups point into `sorted_out`. Returns their number, or 0
+ * after printing an error. */
 static uint32_t
-select_latest(struct source *sources, uint32_t count, struct machine **latest_out)
+group_versions(struct source *sources, uint32_t count, const struct machine **sorted_out,
+               struct model_versions *groups_out)
 {
     uint32_t selected = 0;
     qsort(sources, count, sizeof *sources, compare_sources);
     for (uint32_t i = 0; i < count; i++) {
         struct machine *machine = sources[i].machine;
         if (i == 0 || !bytes_equal(machine_name(machine), machine_name(sources[i - 1].machine))) {
-            latest_out[selected++] = machine;
-        } else if (compare_sources(&sources[i - 1], &sources[i]) == 0 &&
-                   strcmp(machine_checksum(machine), machine_checksum(sources[i - 1].machine)) !=
-                       0) {
+            groups_out[selected++].items = sorted_out;
+        }
+        if (i == 0 || compare_sources(&sources[i - 1], &sources[i]) != 0) {
+            *sorted_out++ = machine;
+            groups_out[selected - 1].count++;
+        } else if (strcmp(machine_checksum(machine), machine_checksum(sources[i - 1].machine)) !=
+                   0) {
             fprintf(stderr,
                     "quorderctl: '%s' and '%s' are different definitions of version %u of the "
                     "machine '%.*s'; give one of them a new version.\n",
@@ -105,9 +109,23 @@ select_latest(struct source *sources, uint32_t count, struct machine **latest_ou
     return selected;
 }
 
+static void
+report_missing_versions(const struct writer *writer)
+{
+    for (const struct model *model = writer->models; model < writer->models + writer->models_count;
+         model++) {
+        if (model->oldest_version > 1) {
+            fprintf(stderr,
+                    "Note: version %u of '%s' is missing or does not fit the next one, so the code "
+                    "cannot follow renames in older orders. Name the files of all versions.\n",
+                    model->oldest_version, model->name);
+        }
+    }
+}
+
 static int
 generate_files(const struct ctl *ctl, const struct language *language,
-               struct machine *const *machines, uint32_t count)
+               const struct model_versions *machines, uint32_t count)
 {
     static const struct table_column columns[] = {{"FILE", "file", TABLE_PLAIN},
                                                   {"STATUS", "status", TABLE_PLAIN}};
@@ -115,6 +133,7 @@ generate_files(const struct ctl *ctl, const struct language *language,
                             .package = ctl->package != NULL ? ctl->package : "machines"};
     json_t *rows = json_array();
     writer_open(&writer, machines, count);
+    report_missing_versions(&writer);
     language->write(&writer);
     bool is_done = (ctl->given & OWN(KEY_CHECK)) != 0 ? folder_check(&writer, ctl->out, rows)
                                                       : folder_update(&writer, ctl->out, rows);
@@ -135,16 +154,18 @@ run_machine_generate(struct ctl *ctl)
     }
     uint32_t count = (uint32_t)ctl->arguments_count;
     struct source *sources = mem_zalloc(count * sizeof *sources);
-    struct machine **latest = (struct machine **)mem_zalloc(count * sizeof *latest);
+    const struct machine **sorted = (const struct machine **)mem_zalloc(count * sizeof *sorted);
+    struct model_versions *groups = mem_zalloc(count * sizeof *groups);
     int status = read_sources(ctl, sources);
     if (status == EXIT_OK) {
-        uint32_t selected = select_latest(sources, count, latest);
-        status = selected > 0 ? generate_files(ctl, language, latest, selected) : EXIT_REFUSED;
+        uint32_t selected = group_versions(sources, count, sorted, groups);
+        status = selected > 0 ? generate_files(ctl, language, groups, selected) : EXIT_REFUSED;
     }
     for (uint32_t i = 0; i < count; i++) {
         machine_close(sources[i].machine);
     }
-    mem_free((void *)latest);
+    mem_free(groups);
+    mem_free((void *)sorted);
     mem_free(sources);
     return status;
 }

@@ -48,6 +48,25 @@ static const char shared[] =
     "\tfor _, name := range names {\n"
     "\t\tr.fits = r.fits && r.attributes[name] != nil\n\t}\n}\n";
 
+static const char translating[] =
+    "\n// A rename says that orders of the versions first to last hold the attribute name as old.\n"
+    "type rename struct {\n\tfirst, last int64\n\told, name   string\n"
+    "\tvalues      map[string]string\n}\n"
+    "\n// withNewNames returns a copy of an order with the names of the generated version.\n"
+    "func withNewNames(raw quorder.Order, finalStates map[string]string, renames []rename) "
+    "quorder.Order {\n"
+    "\torder, version := raw, int64(raw.MachineVersion)\n"
+    "\tif state, ok := finalStates[raw.State]; ok && raw.Final {\n\t\torder.State = state\n\t}\n"
+    "\torder.Attributes = quorder.Attributes{}\n"
+    "\tfor name, value := range raw.Attributes {\n\t\torder.Attributes[name] = value\n\t}\n"
+    "\tfor _, one := range renames {\n"
+    "\t\tvalue := raw.Attributes[one.old]\n"
+    "\t\tif text, ok := value.(string); ok && one.values[text] != \"\" {\n"
+    "\t\t\tvalue = one.values[text]\n\t\t}\n"
+    "\t\tif value != nil && version >= one.first && version <= one.last {\n"
+    "\t\t\torder.Attributes[one.name] = value\n\t\t}\n\t}\n"
+    "\treturn order\n}\n";
+
 /* The identifiers of one machine. */
 struct unit {
     struct writer *writer;
@@ -256,11 +275,29 @@ emit_methods(const struct unit *unit)
     }
 }
 
+/* Writes the statement that declares `held`. */
+static void
+emit_renames(struct writer *writer, const struct model *model)
+{
+    emit(writer, "\theld := withNewNames(raw, map[string]string{");
+    emit_mappings(writer, model->final_states, "\"", "\": \"", "\"");
+    emit(writer, "}, []rename{%s", model->renames_count > 0 ? "\n" : "");
+    for (uint32_t i = 0; i < model->renames_count; i++) {
+        const struct model_rename *one = &model->renames[i];
+        emit(writer, "\t\t{%u, %u, \"%s\", \"%s\", map[string]string{", one->first, one->last,
+             one->old, one->name);
+        emit_mappings(writer, one->values, "\"", "\": \"", "\"");
+        emit(writer, "}},\n");
+    }
+    emit(writer, "%s})\n", model->renames_count > 0 ? "\t" : "");
+}
+
 static void
 emit_reading(const struct unit *unit)
 {
     struct writer *writer = unit->writer;
     const struct model *model = unit->model;
+    const char *held = model_has_renames(model) ? "held" : "raw";
     emit(writer,
          "\n// Get reads an order.\nfunc (c %s) Get(ctx context.Context, id string, options "
          "...quorder.Option) (%s, error) {\n\traw, err := c.client.Get(ctx, id, options...)\n"
@@ -268,9 +305,13 @@ emit_reading(const struct unit *unit)
          unit->client, unit->order, unit->order, unit->parse);
     emit(writer,
          "\n// %s converts an order from any call of the client.\n"
-         "func %s(raw quorder.Order) %s {\n\tvar attributes %s\n"
-         "\tr := &attributeReader{attributes: raw.Attributes, fits: raw.Machine == %s}\n",
-         unit->parse, unit->parse, unit->order, unit->attributes, unit->machine);
+         "func %s(raw quorder.Order) %s {\n\tvar attributes %s\n",
+         unit->parse, unit->parse, unit->order, unit->attributes);
+    if (model_has_renames(model)) {
+        emit_renames(writer, model);
+    }
+    emit(writer, "\tr := &attributeReader{attributes: %s.Attributes, fits: raw.Machine == %s}\n",
+         held, unit->machine);
     for (uint32_t i = 0; i < model->attributes_count; i++) {
         const struct model_attribute *attribute = &model->attributes[i];
         emit(writer, "\treadAttribute(r, \"%s\", &attributes.%s)\n", model->attribute_names[i],
@@ -281,7 +322,7 @@ emit_reading(const struct unit *unit)
             emit(writer, ")\n");
         }
     }
-    emit(writer, "\tswitch raw.State {\n");
+    emit(writer, "\tswitch %s.State {\n", held);
     for (uint32_t i = 0; i < model->states_count; i++) {
         emit(writer, "\tcase \"%s\":\n\t\tr.require(", model->state_names[i]);
         (void)emit_has(writer, model, i, "\"", ", ");
@@ -290,9 +331,9 @@ emit_reading(const struct unit *unit)
     emit(writer,
          "\tdefault:\n\t\tr.fits = false\n\t}\n"
          "\torder := %s{ID: raw.ID, Version: raw.Version, Known: r.fits, Raw: raw}\n"
-         "\tif order.Known {\n\t\torder.State, order.Attributes = %s(raw.State), attributes\n\t}\n"
+         "\tif order.Known {\n\t\torder.State, order.Attributes = %s(%s.State), attributes\n\t}\n"
          "\treturn order\n}\n",
-         unit->order, unit->state);
+         unit->order, unit->state, held);
 }
 
 static void
@@ -349,14 +390,16 @@ write_go(struct writer *writer)
     struct scope package = writer_scope(writer, "Ptr");
     const char **orders = scope_add_all(&package, (struct name_form){.style = STYLE_GO_PASCAL},
                                         writer->machine_names, writer->models_count);
+    bool has_renames = false;
     for (uint32_t i = 0; i < writer->models_count; i++) {
+        has_renames = has_renames || model_has_renames(&writer->models[i]);
         struct unit unit = {
             .writer = writer, .model = &writer->models[i], .package = &package, .order = orders[i]};
         writer_start_file(writer, stems[i]);
         emit_unit(&unit);
     }
     writer_start_file(writer, "quorder");
-    emit(writer, "\npackage %s\n\n%s", writer->package, shared);
+    emit(writer, "\npackage %s\n\n%s%s", writer->package, shared, has_renames ? translating : "");
 }
 
 static bool

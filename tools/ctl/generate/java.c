@@ -78,17 +78,18 @@ static const char reading[] =
     "\n  /** Converts an order from any call of the client. */\n"
     "  public static Order parseOrder(io.quorder.Order raw) {\n"
     "    if (!raw.machine().equals(MACHINE)) {\n      return new Unknown(raw);\n    }\n"
-    "    try {\n      return switch (raw.state()) {\n";
+    "    try {\n";
 
-static const char reader[] =
+static const char reader_head[] =
     "        default -> new Unknown(raw);\n      };\n"
     "    } catch (Misfit e) {\n      return new Unknown(raw);\n    }\n  }\n"
     "\n  /** An attribute is missing, or has another type. */\n"
     "  private static final class Misfit extends RuntimeException {\n"
     "    private static final long serialVersionUID = 1;\n  }\n"
     "\n  private record Reader(io.quorder.Order raw) {\n"
-    "    <T> Optional<T> optional(String name, Function<Object, T> convert) {\n"
-    "      return Optional.ofNullable(raw.attributes().get(name)).map(convert);\n    }\n"
+    "    <T> Optional<T> optional(String name, Function<Object, T> convert) {\n";
+
+static const char reader[] =
     "\n    <T> T present(String name, Function<Object, T> convert) {\n"
     "      return optional(name, convert).orElseThrow(Misfit::new);\n    }\n"
     "\n    static <T> T cast(Object value, Class<T> type) {\n"
@@ -111,8 +112,26 @@ static const char reader[] =
     "      Map<?, ?> source = cast(value, Map.class);\n"
     "      Map<String, T> entries = new LinkedHashMap<>();\n"
     "      source.forEach((name, item) -> entries.put(string(name), convert.apply(item)));\n"
-    "      return Collections.unmodifiableMap(entries);\n    }\n"
-    "  }\n}\n";
+    "      return Collections.unmodifiableMap(entries);\n    }\n";
+
+static const char translating[] =
+    "\n    String state() {\n"
+    "      return raw.isFinal() ? FINAL_STATES.getOrDefault(raw.state(), raw.state()) : "
+    "raw.state();\n    }\n"
+    "\n    /** Returns the value of an attribute, which older versions may have renamed. */\n"
+    "    Object held(String name) {\n"
+    "      long version = raw.machineVersion();\n"
+    "      for (Rename one : RENAMES) {\n"
+    "        if (one.name().equals(name) && version >= one.first() && version <= one.last()) {\n"
+    "          Object value = raw.attributes().getOrDefault(one.old(), "
+    "raw.attributes().get(name));\n"
+    "          return value instanceof String text ? one.values().getOrDefault(text, text) : "
+    "value;\n"
+    "        }\n      }\n"
+    "      return raw.attributes().get(name);\n    }\n"
+    "\n    private record Rename(long first, long last, String old, String name, "
+    "Map<String, String> values) {}\n"
+    "\n    private static final Rename[] RENAMES = {\n";
 
 /* The identifiers of one machine. */
 struct unit {
@@ -407,6 +426,43 @@ emit_all_methods(struct unit *unit)
 }
 
 static void
+emit_renames(struct writer *writer, const struct model *model)
+{
+    emit(writer, "%s", translating);
+    for (uint32_t i = 0; i < model->renames_count; i++) {
+        const struct model_rename *one = &model->renames[i];
+        emit(writer, "      new Rename(%uL, %uL, \"%s\", \"%s\", Map.ofEntries(", one->first,
+             one->last, one->old, one->name);
+        emit_mappings(writer, one->values, "Map.entry(\"", "\", \"", "\")");
+        emit(writer, ")),\n");
+    }
+    emit(writer,
+         "    };\n\n    private static final Map<String, String> FINAL_STATES = Map.ofEntries(");
+    emit_mappings(writer, model->final_states, "Map.entry(\"", "\", \"", "\")");
+    emit(writer, ");\n");
+}
+
+static void
+emit_reading(const struct unit *unit)
+{
+    struct writer *writer = unit->writer;
+    const struct model *model = unit->model;
+    bool has_renames = model_has_renames(model);
+    emit(writer, "%s      return switch (%s.state()) {\n", reading,
+         has_renames ? "new Reader(raw)" : "raw");
+    for (uint32_t i = 0; i < model->states_count; i++) {
+        emit(writer, "        case \"%s\" -> new %s(new Reader(raw));\n", model->state_names[i],
+             unit->states[i]);
+    }
+    emit(writer, "%s      return Optional.ofNullable(%s(name)).map(convert);\n    }\n%s",
+         reader_head, has_renames ? "held" : "raw.attributes().get", reader);
+    if (has_renames) {
+        emit_renames(writer, model);
+    }
+    emit(writer, "  }\n}\n");
+}
+
+static void
 emit_class(struct writer *writer, const struct model *model, const char *name)
 {
     const struct name_form pascal = {.style = STYLE_PASCAL}, camel = {.style = STYLE_CAMEL};
@@ -430,12 +486,7 @@ emit_class(struct writer *writer, const struct model *model, const char *name)
          writer->package, imports, model->name, name, model->name, model->version, name);
     emit_types(&unit);
     emit_all_methods(&unit);
-    emit(writer, "%s", reading);
-    for (uint32_t i = 0; i < model->states_count; i++) {
-        emit(writer, "        case \"%s\" -> new %s(new Reader(raw));\n", model->state_names[i],
-             unit.states[i]);
-    }
-    emit(writer, "%s", reader);
+    emit_reading(&unit);
 }
 
 static void

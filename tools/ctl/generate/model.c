@@ -2,7 +2,10 @@
 #include "generate/model.h"
 
 #include "generate/names.h"
+#include "machine/holder.h"
 #include "machine/outline.h"
+#include "tools/json.h"
+#include "tools/old_names.h"
 
 static const char *
 copy_name(struct arena *arena, struct bytes name)
@@ -133,9 +136,66 @@ add_event(struct arena *arena, const struct machine *machine, uint16_t event, st
     buf_free(&sources);
 }
 
-struct model
-model_of(struct arena *arena, const struct machine *machine)
+static struct model_mappings
+copy_mappings(struct arena *arena, json_t *object)
 {
+    uint32_t count = (uint32_t)json_object_size(object);
+    struct model_mappings mappings = {names_alloc(arena, count), names_alloc(arena, count), 0};
+    const char *old = NULL;
+    json_t *name = NULL;
+    json_object_foreach(object, old, name)
+    {
+        mappings.olds[mappings.count] = copy_name(arena, bytes_text(old));
+        mappings.news[mappings.count++] = copy_name(arena, bytes_text(json_string_value(name)));
+    }
+    return mappings;
+}
+
+static void
+add_renames(struct arena *arena, struct model_versions versions, struct model *model)
+{
+    json_t *table = old_names_find(versions.items, versions.count, &model->oldest_version);
+    model->renames = arena_zalloc(arena, json_array_size(table) * sizeof *model->renames);
+    for (size_t i = 0; i < json_array_size(table); i++) {
+        const struct old_name row = old_names_row(table, i);
+        if (machine_attribute_find(versions.items[versions.count - 1], bytes_text(row.name)) >= 0) {
+            model->renames[model->renames_count++] = (struct model_rename){
+                copy_name(arena, bytes_text(row.name)), copy_name(arena, bytes_text(row.old)),
+                row.first, row.last, copy_mappings(arena, row.values)};
+        }
+    }
+    json_decref(table);
+}
+
+/* Finds the states that the latest version no longer has, and that migrations lead to a final one.
+ */
+static void
+add_final_states(struct arena *arena, struct model_versions versions, struct model *model)
+{
+    const struct machine *latest = versions.items[versions.count - 1];
+    json_t *finals = json_object();
+    for (uint32_t n = versions.count; n > 0; n--) {
+        struct bytes old, name;
+        for (uint32_t i = 0; (old = holder_old_state(versions.items[n - 1], i, &name)).data != NULL;
+             i++) {
+            int32_t state = machine_state_find(latest, name);
+            json_t *last = json_object_getn(finals, (const char *)name.data, name.size);
+            bool is_final =
+                state >= 0 ? machine_state_final(latest, (uint16_t)state) : last != NULL;
+            if (is_final && machine_state_find(latest, old) < 0) {
+                json_set(finals, copy_name(arena, old),
+                         state >= 0 ? json_bytes(name) : json_incref(last));
+            }
+        }
+    }
+    model->final_states = copy_mappings(arena, finals);
+    json_decref(finals);
+}
+
+struct model
+model_of(struct arena *arena, struct model_versions versions)
+{
+    const struct machine *machine = versions.items[versions.count - 1];
     uint32_t functions_max = machine_event_count(machine) + 1U;
     struct model model = {
         .name = copy_name(arena, machine_name(machine)),
@@ -148,6 +208,8 @@ model_of(struct arena *arena, const struct machine *machine)
     };
     add_states(arena, machine, &model);
     add_attributes(arena, machine, &model);
+    add_renames(arena, versions, &model);
+    add_final_states(arena, versions, &model);
     add_creation(machine, &model);
     for (uint16_t event = 0; event < machine_event_count(machine); event++) {
         add_event(arena, machine, event, &model);

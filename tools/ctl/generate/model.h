@@ -3,7 +3,7 @@
  *
  * Names consist of the characters [A-Za-z0-9_.:-], so they need no escapes in a string literal or a
  * comment. Only the description can contain other characters. All lists are sorted by name, except
- * that the creation is the first function.
+ * that the creation is the first function. Mappings are not sorted.
  *
  * Thread: any. Memory: a model is in the arena, and its description belongs to the machine.
  */
@@ -35,6 +35,25 @@ struct model_state {
     bool has[QO_DECLARED_ATTRIBUTES_MAX]; /* The attributes that every order in the state has. */
 };
 
+/* Old names, each with its present name. */
+struct model_mappings {
+    const char **olds, **news;
+    uint32_t count;
+};
+
+/* Orders of the versions `first` to `last` hold the attribute `name` as `old`. */
+struct model_rename {
+    const char *name, *old;
+    uint32_t first, last;
+    struct model_mappings values; /* Of an enum. */
+};
+
+/* The known versions of one machine, oldest first. */
+struct model_versions {
+    const struct machine *const *items;
+    uint32_t count;
+};
+
 struct model {
     const char *name;
     uint32_t version;
@@ -45,9 +64,20 @@ struct model {
     struct model_function *functions;
     const char **attribute_names, **state_names, **function_names;
     const char **enum_names; /* Like `attribute_names`, but NULL for other types than enum. */
+    struct model_rename *renames;
+    uint32_t renames_count;
+    struct model_mappings final_states; /* They apply only to orders that have ended. */
+    uint32_t oldest_version;            /* `renames` is missing the versions before this one. */
 };
 
-struct model model_of(struct arena *arena, const struct machine *machine);
+/* Describes the last of the versions. */
+struct model model_of(struct arena *arena, struct model_versions versions);
+
+static inline bool
+model_has_renames(const struct model *model)
+{
+    return model->renames_count > 0 || model->final_states.count > 0;
+}
 
 static inline bool
 model_is_optional(enum model_use use)

@@ -98,9 +98,9 @@ static const char reading[] =
     "    \"\"\"Reads an order, with the options of Client.get().\"\"\"\n"
     "    return parse_order(client.get(id, **options))\n"
     "\n\ndef parse_order(raw: quorder.Order) -> Union[Order, Unknown]:\n"
-    "    \"\"\"Converts an order from any call of a client.\"\"\"\n"
-    "    state: Any = raw.state\n"
-    "    held = raw.attributes\n"
+    "    \"\"\"Converts an order from any call of a client.\"\"\"\n";
+
+static const char checking[] =
     "    if raw.machine != MACHINE or state not in _HAS or None in [held.get(name) for name in "
     "_HAS[state]]:\n"
     "        return Unknown(raw.id, raw.version, raw)\n"
@@ -136,6 +136,17 @@ static const char helpers[] =
     "    raise ValueError(value)\n"
     "\n\n_COUNTS: Final = object()\n"
     "_HAS: Dict[str, List[str]] = {\n";
+
+static const char translating[] =
+    "\n\ndef _translate(raw: quorder.Order) -> Tuple[Any, Dict[str, Any]]:\n"
+    "    \"\"\"Returns the state and the attributes under the names of this version.\"\"\"\n"
+    "    held = dict(raw.attributes)\n"
+    "    for first, last, old, name, values in _RENAMES:\n"
+    "        value = raw.attributes.get(old)\n"
+    "        if first <= raw.machine_version <= last and value is not None:\n"
+    "            held[name] = values.get(value, value) if isinstance(value, str) else value\n"
+    "    return _FINAL_STATES.get(raw.state, raw.state) if raw.final else raw.state, held\n"
+    "\n\n_RENAMES: List[Tuple[int, int, str, str, Dict[str, str]]] = [\n";
 
 struct module {
     struct writer *writer;
@@ -279,11 +290,29 @@ emit_function(const struct module *module, const struct model_function *function
 }
 
 static void
+emit_renames(struct writer *writer, const struct model *model)
+{
+    emit(writer, "%s", translating);
+    for (uint32_t i = 0; i < model->renames_count; i++) {
+        const struct model_rename *one = &model->renames[i];
+        emit(writer, "    (%u, %u, \"%s\", \"%s\", {", one->first, one->last, one->old, one->name);
+        emit_mappings(writer, one->values, "\"", "\": \"", "\"");
+        emit(writer, "}),\n");
+    }
+    emit(writer, "]\n_FINAL_STATES: Dict[str, str] = {");
+    emit_mappings(writer, model->final_states, "\"", "\": \"", "\"");
+    emit(writer, "}\n");
+}
+
+static void
 emit_reading(const struct module *module)
 {
     struct writer *writer = module->writer;
     const struct model *model = module->model;
-    emit(writer, "%s", reading);
+    emit(writer, "%s%s%s", reading,
+         model_has_renames(model) ? "    state, held = _translate(raw)\n"
+                                  : "    state: Any = raw.state\n    held = raw.attributes\n",
+         checking);
     for (uint32_t i = 0; i < model->attributes_count; i++) {
         emit(writer, "            %s=_convert(held.get(\"%s\"), ", module->attributes[i],
              model->attribute_names[i]);
@@ -331,6 +360,9 @@ emit_module(struct writer *writer, const struct model *model)
         emit_function(&module, &model->functions[i], scope_add(&functions, wanted), true);
     }
     emit_reading(&module);
+    if (model_has_renames(model)) {
+        emit_renames(writer, model);
+    }
 }
 
 static void

@@ -59,18 +59,9 @@ static const char reading[] =
     "}\n"
     "\n/** Converts an order from any call of the client, such as `list` or `take`. */\n"
     "export function parseOrder(raw: quorder.Order): Order {\n"
-    "  const unknown: Unknown = { ...raw, state: '@unknown', raw };\n"
-    "  const attributes: Record<string, unknown> = Object.create(null);\n"
-    "  for (const [name, value] of Object.entries(raw.attributes)) {\n"
-    "    if (value === null) continue;\n"
-    "    const type = TYPES.get(name);\n"
-    "    attributes[name] = type ? convert(value, type) : value;\n"
-    "    if (attributes[name] === undefined) return unknown;\n"
-    "  }\n"
-    "  const fits = raw.machine === MACHINE && HAS.get(raw.state)?.every((name) => name in "
-    "attributes);\n"
-    "  return fits ? ({ ...raw, attributes, raw } as unknown as Order) : unknown;\n"
-    "}\n"
+    "  const unknown: Unknown = { ...raw, state: '@unknown', raw };\n";
+
+static const char converting[] =
     "\n/** Returns undefined if the value has another type. */\n"
     "function convert(value: quorder.Stored, type: Type): unknown {\n"
     "  const isInteger = (item: unknown) => typeof item === 'bigint' || Number.isInteger(item);\n"
@@ -84,6 +75,20 @@ static const char reading[] =
     "  return Object.fromEntries(Object.entries(value).map(([name, count]) => [name, "
     "Number(count)]));\n"
     "}\n";
+
+static const char translating[] =
+    "  const held = new Map(Object.entries(raw.attributes));\n"
+    "  const attributes = new Map(held);\n"
+    "  for (const [first, last, old, name, values] of RENAMES) {\n"
+    "    const value = held.get(old);\n"
+    "    if (value !== undefined && raw.machineVersion >= first && raw.machineVersion <= last) {\n"
+    "      attributes.set(name, values.find((pair) => pair[0] === value)?.[1] ?? value);\n"
+    "    }\n"
+    "  }\n"
+    "  const state = (raw.final && FINAL_STATES.get(raw.state)) || raw.state;\n"
+    "  return { ...raw, state, attributes: Object.fromEntries(attributes) };\n"
+    "}\n"
+    "\nconst RENAMES: [number, number, string, string, [string, string][]][] = [\n";
 
 struct module {
     struct writer *writer;
@@ -249,6 +254,48 @@ emit_tables(const struct module *module)
     emit(writer, "]);\n");
 }
 
+/* `translate` is the name of the function that follows renames, or NULL. */
+static void
+emit_reading(struct writer *writer, const char *translate)
+{
+    const char *order = translate != NULL ? "order" : "raw";
+    emit(writer, "%s", reading);
+    if (translate != NULL) {
+        emit(writer, "  const order = %s(raw);\n", translate);
+    }
+    emit(writer,
+         "  const attributes: Record<string, unknown> = Object.create(null);\n"
+         "  for (const [name, value] of Object.entries(%s.attributes)) {\n"
+         "    if (value === null) continue;\n"
+         "    const type = TYPES.get(name);\n"
+         "    attributes[name] = type ? convert(value, type) : value;\n"
+         "    if (attributes[name] === undefined) return unknown;\n"
+         "  }\n"
+         "  const fits = raw.machine === MACHINE && HAS.get(%s.state)?.every((name) => name in "
+         "attributes);\n"
+         "  return fits ? ({ ...%s, attributes, raw } as unknown as Order) : unknown;\n"
+         "}\n%s",
+         order, order, order, converting);
+}
+
+static void
+emit_renames(struct writer *writer, const struct model *model, const char *translate)
+{
+    emit(writer,
+         "\n/** Returns the order with the names of this version. */\n"
+         "function %s(raw: quorder.Order): quorder.Order {\n%s",
+         translate, translating);
+    for (uint32_t i = 0; i < model->renames_count; i++) {
+        const struct model_rename *one = &model->renames[i];
+        emit(writer, "  [%u, %u, '%s', '%s', [", one->first, one->last, one->old, one->name);
+        emit_mappings(writer, one->values, "['", "', '", "']");
+        emit(writer, "]],\n");
+    }
+    emit(writer, "];\n\nconst FINAL_STATES = new Map<string, string>([");
+    emit_mappings(writer, model->final_states, "['", "', '", "']");
+    emit(writer, "]);\n");
+}
+
 static void
 emit_module(struct writer *writer, const struct model *model)
 {
@@ -277,8 +324,12 @@ emit_module(struct writer *writer, const struct model *model)
         emit_function(&module, i);
         emit_builder(&module, i);
     }
-    emit(writer, "%s", reading);
+    const char *translate = model_has_renames(model) ? scope_add(&values, "withNewNames") : NULL;
+    emit_reading(writer, translate);
     emit_tables(&module);
+    if (translate != NULL) {
+        emit_renames(writer, model, translate);
+    }
 }
 
 static void

@@ -7,7 +7,7 @@
 #include "tools/json.h"
 
 void
-writer_open(struct writer *writer, struct machine *const *machines, uint32_t count)
+writer_open(struct writer *writer, const struct model_versions *machines, uint32_t count)
 {
     writer->models = arena_zalloc(&writer->arena, count * sizeof *writer->models);
     writer->machine_names = names_alloc(&writer->arena, count);
@@ -83,6 +83,16 @@ emit_names(struct writer *writer, const char *const *names, uint32_t count, cons
 {
     for (uint32_t i = 0; i < count; i++) {
         emit(writer, "%s%s%s%s", i > 0 ? separator : "", quote, names[i], quote);
+    }
+}
+
+void
+emit_mappings(struct writer *writer, struct model_mappings mappings, const char *before,
+              const char *between, const char *after)
+{
+    for (uint32_t i = 0; i < mappings.count; i++) {
+        emit(writer, "%s%s%s%s%s%s", i > 0 ? ", " : "", before, mappings.olds[i], between,
+             mappings.news[i], after);
     }
 }
 

@@ -38,7 +38,7 @@ struct language {
 extern const struct language language_go, language_java, language_python, language_typescript;
 
 /* Creates a writer for machines that are sorted by name. */
-void writer_open(struct writer *writer, struct machine *const *machines, uint32_t count);
+void writer_open(struct writer *writer, const struct model_versions *machines, uint32_t count);
 void writer_close(struct writer *writer);
 
 /* The first line of every generated file, without the line break. */
@@ -53,6 +53,9 @@ void emit(struct writer *writer, const char *format, ...) __attribute__((format(
 /* Writes each name in `quote`, with `separator` between them. */
 void emit_names(struct writer *writer, const char *const *names, uint32_t count, const char *quote,
                 const char *separator);
+/* Writes each old name and its present one as `before` old `between` new `after`, with commas. */
+void emit_mappings(struct writer *writer, struct model_mappings mappings, const char *before,
+                   const char *between, const char *after);
 /* Like emit_names(), for the attributes that a state has. Returns their number. */
 uint32_t emit_has(struct writer *writer, const struct model *model, uint32_t state,
                   const char *quote, const char *separator);

@@ -6,6 +6,7 @@
 #include "machines.h"
 #include "tools/json.h"
 #include "tools/renames.h"
+#include "versions.h"
 
 static const char *
 machine_of(const struct exchange *exchange)
@@ -63,12 +64,14 @@ add_page(struct exchange *exchange)
 /* Stores the names and the form of the index that `match` uses, and requests the matching orders.
  */
 static enum MHD_Result
-begin_search(struct exchange *exchange, const json_t *forms)
+begin_search(struct exchange *exchange)
 {
+    const json_t *forms = json_object_get(exchange->kept, "forms");
     json_t *match = json_object_get(exchange->given, "match");
     json_t *names = json_copy(match);
     json_int_t form = 0;
-    renames_complete(json_object_get(forms, "@renames"), bytes_text(machine_of(exchange)), names);
+    renames_complete(json_object_get(exchange->kept, "renames"), bytes_text(machine_of(exchange)),
+                     names);
     for (void *at = json_object_iter(names); at != NULL; at = json_object_iter_next(names, at)) {
         form |= json_integer_value(json_object_get(forms, json_object_iter_key(at)));
     }
@@ -77,31 +80,6 @@ begin_search(struct exchange *exchange, const json_t *forms)
     json_decref(exchange->kept);
     exchange->kept = NULL;
     return request_page(exchange, NULL);
-}
-
-/* An index has the forms that any version declares, so this function reads the versions one by one,
- * from the latest to the first. It does so only for the first stream after each new version. */
-static enum MHD_Result
-add_version(struct exchange *exchange)
-{
-    struct machines *machines = exchange->gate->machines;
-    json_t *forms = json_object_get(exchange->kept, "forms");
-    if (exchange_succeeded(exchange)) {
-        size_t count = 0;
-        uint64_t version = qo_result_machines(exchange->result, &count)->version;
-        machines_add_forms(machines_open(machines, exchange->result), forms);
-        if (version > 1) {
-            struct qo_request request = {.method = QO_METHOD_MACHINE_GET,
-                                         .machine = machine_of(exchange),
-                                         .machine_version = version - 1};
-            return exchange_try(exchange, &request, add_version);
-        }
-    } else if (exchange->result == NULL || qo_result_code(exchange->result) != QO_CODE_NOT_FOUND) {
-        return exchange_failed(exchange);
-    }
-    machines_keep_forms(machines, json_string_value(json_object_get(exchange->kept, "latest")),
-                        forms);
-    return begin_search(exchange, forms);
 }
 
 /* Continues search_orders() when the cluster has returned the machine's definition. Converts the
@@ -113,14 +91,7 @@ convert_match(struct exchange *exchange)
     if (!machines_convert_values(exchange, &error)) {
         return exchange_reject(exchange, error.field, error.message);
     }
-    size_t count = 0;
-    const char *latest = qo_result_machines(exchange->result, &count)->checksum;
-    json_t *known = machines_find_forms(exchange->gate->machines, latest);
-    json_t *forms = known != NULL ? known : json_object();
-    exchange->kept = json_object();
-    json_set(exchange->kept, "latest", json_text(latest));
-    json_set(exchange->kept, "forms", forms);
-    return known != NULL ? begin_search(exchange, forms) : add_version(exchange);
+    return versions_summarize(exchange, begin_search);
 }
 
 enum MHD_Result

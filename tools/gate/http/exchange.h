@@ -91,9 +91,10 @@ struct exchange {
     struct watch *watch;         /* See watch/watch.h; or NULL. */
     struct websocket *websocket; /* See feed/websocket.h; or NULL. */
 
-    struct exchange *next; /* Links requests that wait for the same thing. */
-    exchange_fn searched;  /* Continues after search_orders(). */
-    json_t *kept;          /* Data for the function that continues the exchange. */
+    struct exchange *next;  /* Links requests that wait for the same thing. */
+    exchange_fn searched;   /* Continues after search_orders(). */
+    exchange_fn summarized; /* Continues after versions_summarize(). */
+    json_t *kept;           /* Data for the function that continues the exchange. */
 };
 
 /* Calls the cluster. If the call succeeds, continues with `answer`. Otherwise, responds with the

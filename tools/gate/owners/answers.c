@@ -3,6 +3,8 @@
 
 #include "gate.h"
 #include "http/named.h"
+#include "tools/json.h"
+#include "tools/old_names.h"
 #include "tools/print.h"
 #include "tools/results.h"
 #include "tools/text.h"
@@ -105,14 +107,42 @@ put_keys(struct buf *out, struct bytes value, const struct key *keys, const json
 
 /* `version` is 0 for a page of a list, which has no ETag. */
 static enum MHD_Result
-answer_keys(struct exchange *exchange, const struct key *keys, uint64_t version)
+answer_keys_of(struct exchange *exchange, struct bytes result, const struct key *keys,
+               uint64_t version)
 {
     struct buf packed = {0};
-    put_keys(&packed, bytes_of_result(exchange->result), keys, NULL);
+    put_keys(&packed, result, keys, NULL);
     enum MHD_Result queued =
         version == 0
             ? named_answer_page(exchange, buf_bytes(&packed))
             : exchange_versioned(exchange, MHD_HTTP_OK, buf_bytes(&packed), version, NULL, NULL);
+    buf_free(&packed);
+    return queued;
+}
+
+static enum MHD_Result
+answer_keys(struct exchange *exchange, const struct key *keys, uint64_t version)
+{
+    return answer_keys_of(exchange, bytes_of_result(exchange->result), keys, version);
+}
+
+/* The node has removed the values that the owner may not see, so they get no new name either. */
+static enum MHD_Result
+answer_with_new_names(struct exchange *exchange, const json_t *old_names)
+{
+    struct buf packed = {0};
+    json_t *page = json_of_messagepack(bytes_of_result(exchange->result));
+    json_t *orders = json_object_get(page, "orders");
+    for (size_t i = 0; i < json_array_size(orders); i++) {
+        json_t *order = json_array_get(orders, i);
+        old_names_add_newer(old_names, (uint64_t)json_integer_at(order, "machine_version"),
+                            json_object_get(order, "attributes"));
+    }
+    enum MHD_Result queued =
+        page != NULL && json_to_messagepack(page, &packed)
+            ? answer_keys_of(exchange, buf_bytes(&packed), orders_keys, 0)
+            : exchange_problem(exchange, MHD_HTTP_SERVICE_UNAVAILABLE, "unavailable", NULL, 0);
+    json_decref(page);
     buf_free(&packed);
     return queued;
 }
@@ -135,7 +165,9 @@ owner_answer_orders(struct exchange *exchange)
     if (qo_result_value(exchange->result, "complete", &complete) && !complete.boolean) {
         return exchange_problem(exchange, MHD_HTTP_SERVICE_UNAVAILABLE, "unavailable", NULL, 1);
     }
-    return answer_keys(exchange, orders_keys, 0);
+    const json_t *old_names = json_object_get(exchange->kept, "old_names");
+    return json_array_size(old_names) > 0 ? answer_with_new_names(exchange, old_names)
+                                          : answer_keys(exchange, orders_keys, 0);
 }
 
 enum MHD_Result

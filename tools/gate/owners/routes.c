@@ -12,12 +12,39 @@
 #include "resources.h"
 #include "tools/json.h"
 #include "traces/parent.h"
+#include "versions.h"
 
 static enum MHD_Result
 read_as_owner(struct exchange *exchange)
 {
     json_set(exchange->given, "owner", json_text(exchange->user->actor));
     return named_call(exchange);
+}
+
+static enum MHD_Result
+list_with_summary(struct exchange *exchange)
+{
+    if (json_object_get(exchange->kept, "old_names") == NULL) {
+        return exchange_problem(exchange, MHD_HTTP_SERVICE_UNAVAILABLE, "unavailable", NULL, 0);
+    }
+    return read_as_owner(exchange);
+}
+
+static enum MHD_Result
+summarize_for_list(struct exchange *exchange)
+{
+    return versions_summarize(exchange, list_with_summary);
+}
+
+static enum MHD_Result
+list_as_owner(struct exchange *exchange)
+{
+    const char *machine = json_string_value(json_object_get(exchange->given, "machine"));
+    if (machine == NULL || !json_is_true(json_object_get(exchange->given, "new_names"))) {
+        return read_as_owner(exchange);
+    }
+    struct qo_request request = {.method = QO_METHOD_MACHINE_GET, .machine = machine};
+    return exchange_call(exchange, &request, summarize_for_list);
 }
 
 static enum MHD_Result
@@ -44,6 +71,13 @@ follow_as_owner(struct exchange *exchange)
     return feed_follow(exchange);
 }
 
+static const struct wire_param list_params[] = {
+    {.name = "new_names",
+     .type = WIRE_TYPE_BOOLEAN,
+     .about = "Older orders also show their values under the new names of renamed attributes."},
+    {.name = NULL},
+};
+
 static const struct wire_param feed_params[] = {
     {.name = "machine",
      .type = WIRE_TYPE_NAME,
@@ -63,7 +97,8 @@ const struct route owner_routes[] = {
      .name = "listOrders",
      .calls = WIRE_ORDER_LIST,
      .opens = "machine state states descending limit cursor",
-     .begin = read_as_owner,
+     .own = list_params,
+     .begin = list_as_owner,
      .answer = owner_answer_orders,
      .type = "OwnOrders",
      .about = "List your orders, sorted by the time of their creation."},

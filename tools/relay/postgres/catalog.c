@@ -2,7 +2,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "machines.h"
 #include "postgres/copy.h"
 #include "tools/json.h"
 #include "tools/options.h"
@@ -45,6 +44,7 @@ add_version(struct copied_machine *summary, const struct machine *machine)
     char key[KEY_SIZE];
     struct bytes period;
     summary->version = machine_version(machine);
+    summary->has_view = false;
     for (uint16_t i = 0; i < machine_state_count(machine); i++) {
         if (machine_state_final(machine, i)) {
             format_state(key, machine_state_name(machine, i), summary->version);
@@ -55,7 +55,6 @@ add_version(struct copied_machine *summary, const struct machine *machine)
         (void)snprintf(key, sizeof key, "%.*s", BYTES_FORMAT(machine_attribute_name(machine, i)));
         if (json_object_get(summary->types, key) == NULL) {
             json_set(summary->types, key, json_integer(machine_attribute_type(machine, i)));
-            summary->has_view = false;
         }
     }
     renames_mark_personal(summary->personal, summary->renames, machine);
@@ -71,9 +70,9 @@ read_version(struct copy *copy, const struct qo_machine *listed, bool is_latest)
     if (summary != NULL && summary->version >= listed->version) {
         return true;
     }
-    struct machines machines = {.count = 0};
-    const struct machine *machine =
-        machines_get(&machines, copy->relay, listed->machine, listed->version);
+    struct machines first = {.count = 0};
+    const struct machine *machine = machines_get(summary != NULL ? &summary->versions : &first,
+                                                 copy->relay, listed->machine, listed->version);
     if (machine == NULL) {
         if (!relay_is_stopping(copy->relay)) {
             relay_log("cannot read version %" PRIu64 " of the machine '%s'; the relay may be older "
@@ -83,9 +82,11 @@ read_version(struct copy *copy, const struct qo_machine *listed, bool is_latest)
         }
         return false;
     }
-    summary = summary != NULL ? summary : add_machine(&copy->catalog, listed->machine);
+    if (summary == NULL) {
+        summary = add_machine(&copy->catalog, listed->machine);
+        summary->versions = first;
+    }
     add_version(summary, machine);
-    machines_clear(&machines);
     if (is_latest && summary->escapes_erasure && !copy->relay->without_personal) {
         relay_log("warning: the machine '%s' has personal attributes and `keep`, but no `forget`, "
                   "and erasure cannot reach the rows of an order that retention has removed; add "
@@ -118,6 +119,7 @@ void
 catalog_clear(struct catalog *catalog)
 {
     for (size_t i = 0; i < catalog->count; i++) {
+        machines_clear(&catalog->machines[i].versions);
         json_decref(catalog->machines[i].types);
         json_decref(catalog->machines[i].personal);
         json_decref(catalog->machines[i].renames);

@@ -13,6 +13,7 @@
 #include <jansson.h>
 
 #include "common/limits.h"
+#include "machines.h"
 #include "postgres/database.h"
 
 /* A transaction ends with the first step after this number of events, or with the feed. */
@@ -26,11 +27,12 @@
 struct copied_machine {
     char name[QO_NAME_MAX + 1];
     uint64_t version;           /* The latest. */
+    struct machines versions;   /* Oldest first. */
     json_t *types;              /* The first `enum machine_type` of each attribute, oldest first. */
     json_t *personal, *renames; /* See tools/renames.h. */
     json_t *finals;             /* Its keys are the final states, as STATE@VERSION. */
     bool escapes_erasure;       /* It has personal attributes and `keep`, but no `forget`. */
-    bool has_view;              /* Its view has all attributes. */
+    bool has_view;              /* Its view covers all versions. */
     bool is_view_reported;      /* The log has the reason why it does not. */
 };
 
@@ -128,7 +130,7 @@ bool orders_apply(struct copy *copy, const struct qo_event *events, size_t count
 bool leftovers_delete_lost(struct copy *copy);
 bool leftovers_report(struct copy *copy);
 
-/* views.c: creates or extends the views that are outdated. A view that cannot be changed now is
+/* views.c: creates or replaces the views that are outdated. A view that cannot be changed now is
  * tried again later. */
 bool views_update(struct copy *copy);
 

@@ -4,14 +4,21 @@
  * CREATE OR REPLACE VIEW keeps grants and dependent views, but can only add columns at the end. The
  * existing columns come from PostgreSQL and not from the definitions, because a restored cluster
  * may have lost versions.
+ *
+ * The column of a renamed attribute also reads its old names. PostgreSQL reformats expressions, so
+ * the view records these renames as a digest, in the alias of the table `orders`.
  */
+#include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/clock.h"
+#include "common/hash.h"
 #include "machine/types.h"
 #include "postgres/copy.h"
 #include "tools/json.h"
+#include "tools/old_names.h"
 #include "tools/text.h"
 
 static const char *const order_columns[] = {
@@ -32,12 +39,12 @@ static const struct column_type {
     [MACHINE_LIST] = {"jsonb", ""},
 };
 
-/* Also returns the options of the view, such as security_invoker, which replacing would reset, and
- * whether its condition is the relay's. $2 is the machine. */
+/* Also returns the options of the view, such as security_invoker, which replacing would reset,
+ * whether its condition is the relay's, and its alias. $2 is the machine. */
 static const char existing_columns[] =
     "SELECT attname, format_type(atttypid, NULL), array_to_string(reloptions, ','),"
     "  strpos(pg_get_viewdef(pg_class.oid), 'machine = ' || quote_literal($2::text) || '::text);') "
-    "> 0"
+    "> 0, substring(pg_get_viewdef(pg_class.oid) from 'orders (renames_[0-9a-f]+)')"
     " FROM pg_class JOIN pg_attribute ON attrelid = pg_class.oid"
     " WHERE pg_class.oid = to_regclass('@.' || quote_ident($1)) AND attnum > 0 ORDER BY attnum";
 
@@ -61,13 +68,48 @@ find_type(const char *name)
     return &types[type];
 }
 
+/* Names and the values of enums have no character that needs an escape in SQL or JSON. */
+static void
+append_old_value(struct buf *sql, const struct old_name *row)
+{
+    const char *old = NULL;
+    json_t *renamed = NULL;
+    if (json_object_size(row->values) == 0) {
+        text_format(sql, "attributes -> '%s'", row->old);
+        return;
+    }
+    text_format(sql, "CASE attributes ->> '%s'", row->old);
+    json_object_foreach(row->values, old, renamed)
+    {
+        text_format(sql, " WHEN '%s' THEN '\"%s\"'", old, json_string_value(renamed));
+    }
+    text_format(sql, " ELSE attributes -> '%s' END", row->old);
+}
+
+static void
+append_value(struct buf *sql, const char *attribute, const json_t *renames)
+{
+    bool has_cases = false;
+    for (size_t i = 0; i < json_array_size(renames); i++) {
+        const struct old_name row = old_names_row(renames, i);
+        if (strcmp(row.name, attribute) == 0) {
+            text_format(sql, "%sWHEN machine_version BETWEEN %u AND %u THEN ",
+                        has_cases ? " " : "CASE ", row.first, row.last);
+            append_old_value(sql, &row);
+            has_cases = true;
+        }
+    }
+    text_format(sql, has_cases ? " ELSE attributes -> '%s' END" : "attributes -> '%s'", attribute);
+}
+
 /* `attribute` is NULL if no version declares it any more. */
 static void
 append_column(struct buf *sql, const char *name, const struct column_type *type,
-              const char *attribute)
+              const char *attribute, const json_t *renames)
 {
-    text_format(sql, ", %s(attributes -> '%s') AS \"", type->function,
-                attribute != NULL ? attribute : "");
+    text_format(sql, ", %s(", type->function);
+    append_value(sql, attribute != NULL ? attribute : "", renames);
+    text_format(sql, ") AS \"");
     for (; *name != '\0'; name++) { /* A user may have renamed the column. */
         buf_append(sql, *name == '"' ? "\"\"" : name, *name == '"' ? 2 : 1);
     }
@@ -76,7 +118,8 @@ append_column(struct buf *sql, const char *name, const struct column_type *type,
 
 /* Appends the existing columns, then the new ones. Returns the number of all of them. */
 static int
-append_columns(struct buf *sql, const struct copied_machine *machine, const PGresult *existing)
+append_columns(struct buf *sql, const struct copied_machine *machine, const PGresult *existing,
+               const json_t *renames)
 {
     char column[IDENTIFIER_MAX + 1];
     const char *key = NULL;
@@ -93,7 +136,7 @@ append_columns(struct buf *sql, const struct copied_machine *machine, const PGre
     for (; count < PQntuples(existing); count++) {
         const char *name = PQgetvalue(existing, count, 0);
         append_column(sql, name, find_type(PQgetvalue(existing, count, 1)),
-                      json_string_value(json_object_get(missing, name)));
+                      json_string_value(json_object_get(missing, name)), renames);
         (void)json_object_del(missing, name);
     }
     json_object_foreach(missing, key, value)
@@ -107,11 +150,55 @@ append_columns(struct buf *sql, const struct copied_machine *machine, const PGre
                 machine->name, attribute);
             break;
         }
-        append_column(sql, key, &types[type < MACHINE_LIST ? type : MACHINE_LIST], attribute);
+        append_column(sql, key, &types[type < MACHINE_LIST ? type : MACHINE_LIST], attribute,
+                      renames);
         count++;
     }
     json_decref(missing);
     return count;
+}
+
+/* Returns a table of tools/old_names.h. A column keeps the values that are stored under its own
+ * name, so the table has no rows that only rename values. */
+static json_t *
+find_renames(const struct copied_machine *machine)
+{
+    json_t *renames = old_names_find((const struct machine *const *)machine->versions.items,
+                                     machine->versions.count, NULL);
+    for (size_t i = json_array_size(renames); i > 0; i--) {
+        const struct old_name row = old_names_row(renames, i - 1);
+        if (strcmp(row.name, row.old) == 0) {
+            (void)json_array_remove(renames, i - 1);
+        }
+    }
+    return renames;
+}
+
+/* The alias is empty without renames. */
+static void
+name_alias(json_t *renames, char out[IDENTIFIER_MAX + 1])
+{
+    char *text = json_print(renames, JSON_COMPACT | JSON_SORT_KEYS);
+    const struct sha256 digest = hash_sha256(bytes_text(text));
+    out[0] = '\0';
+    if (json_array_size(renames) > 0) {
+        (void)snprintf(out, IDENTIFIER_MAX + 1, "renames_%016" PRIx64, get_be64(digest.bytes));
+    }
+    free(text);
+}
+
+/* Appends the query of the view. Returns whether it differs from that of the existing view. */
+static bool
+append_query(struct buf *sql, const struct copied_machine *machine, const PGresult *existing)
+{
+    char alias[IDENTIFIER_MAX + 1];
+    json_t *renames = find_renames(machine);
+    name_alias(renames, alias);
+    text_format(sql, " AS SELECT ");
+    int columns = append_columns(sql, machine, existing, renames);
+    text_format(sql, " FROM @.orders %s WHERE machine = '%s'%c", alias, machine->name, '\0');
+    json_decref(renames);
+    return columns > PQntuples(existing) || strcmp(alias, PQgetvalue(existing, 0, 4)) != 0;
 }
 
 static bool
@@ -130,9 +217,7 @@ update_view(struct copy *copy, struct copied_machine *machine)
     if (PQntuples(existing) > 0 && !PQgetisnull(existing, 0, 2)) {
         text_format(&sql, " WITH (%s)", PQgetvalue(existing, 0, 2));
     }
-    text_format(&sql, " AS SELECT ");
-    bool has_changed = append_columns(&sql, machine, existing) > PQntuples(existing);
-    text_format(&sql, " FROM @.orders WHERE machine = '%s'%c", machine->name, '\0');
+    bool has_changed = append_query(&sql, machine, existing);
     bool is_foreign = PQntuples(existing) > 0 && PQgetvalue(existing, 0, 3)[0] != 't';
     if (is_foreign) {
         (void)snprintf(error, sizeof error, "another object has this name; rename it");

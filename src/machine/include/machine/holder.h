@@ -21,4 +21,8 @@ int32_t holder_find(const struct machine *latest, const struct machine *holder,
 bool holder_is_replaced(const struct machine *latest, const struct machine *version,
                         struct bytes name);
 
+/* Lists `states` under `migrate` of one version, which need not be linked. Returns the old name at
+ * `index` and sets `new_out`, or returns no data after the last one. */
+struct bytes holder_old_state(const struct machine *version, uint32_t index, struct bytes *new_out);
+
 #endif

@@ -9,14 +9,17 @@ import java.util.List;
 import java.util.Map;
 import machines.EnumsMachine;
 import machines.ParcelMachine;
+import machines.TillMachine;
 
 public final class ParcelTest {
   private static final long LARGE = (1L << 53) + 1;
 
   public static void main(String[] arguments) {
-    try (TestNode node = TestNode.start("parcel.yaml", "parcel@2.yaml", "enums.yaml")) {
+    try (TestNode node = TestNode.start("parcel.yaml", "parcel@2.yaml", "enums.yaml",
+        "till.yaml", "till@2.yaml", "till@3.yaml")) {
       thisVersion(node, node.client());
       laterVersion(node.client());
+      renames(node.client());
       batchesAndEnums(node.client());
     }
   }
@@ -63,6 +66,15 @@ public final class ParcelTest {
 
     client.create("b-3", "parcel", Map.of("recipient", "Ida", "cents", 1, "size", ParcelMachine.Size.X_LARGE), first);
     assert client.get("b-3").attributes().get("size").equals("x-large");
+  }
+
+  private static void renames(QuorderClient client) {
+    Map<String, Object> stored = Map.of("cents", 7L, "kg", 2L, "size", "S");
+    client.create("t-1", "till", stored, new WriteOptions().machineVersion(1));
+    client.send("t-1", "end");
+    var order = (TillMachine.Closed) TillMachine.getOrder(client, "t-1");
+    assert order.total() == 7 && order.grams().isEmpty() && order.size().get() == TillMachine.Size.SMALL : order;
+    assert order.raw().state().equals("DONE") && order.raw().attributes().equals(stored) : order;
   }
 
   private static void laterVersion(QuorderClient client) {

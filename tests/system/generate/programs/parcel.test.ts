@@ -3,8 +3,9 @@ import { VersionConflict } from 'quorder';
 import { startNode } from 'quorder/testing';
 import * as awkward from './machines/awkward.js';
 import * as parcel from './machines/parcel.js';
+import * as till from './machines/till.js';
 
-const node = await startNode('parcel.yaml', 'parcel@2.yaml', 'awkward.yaml');
+const node = await startNode('parcel.yaml', 'parcel@2.yaml', 'awkward.yaml', 'till.yaml', 'till@2.yaml', 'till@3.yaml');
 const { client } = node;
 
 async function later(id: string, name: string, value: string, event?: string) {
@@ -41,6 +42,13 @@ try {
     await later('enum', 'size', 'HUGE'), await later('type', 'weight', '2 kg')]) {
     assert.deepEqual([one.state, Object.keys(one.attributes).length], ['@unknown', 3]);
   }
+
+  const stored = { cents: 7, kg: 2, size: 'S' };
+  await client.create('t-1', 'till', stored, { machineVersion: 1 });
+  await client.send('t-1', 'end');
+  const ended = await till.getOrder(client, 't-1');
+  assert.deepEqual([ended.state, { ...ended.attributes }], ['CLOSED', { ...stored, total: 7, size: 'SMALL' }]);
+  assert.deepEqual([ended.raw.state, { ...ended.raw.attributes }], ['DONE', stored]);
 
   await awkward.create(client, 'a-1', { ['__proto__']: 'x', 'order-no': 'y' });
   const { attributes } = await awkward.getOrder(client, 'a-1');

@@ -7,7 +7,7 @@ from typing import Union
 import quorder
 from quorder.testing import Node
 
-from machines import awkward, parcel
+from machines import awkward, parcel, till
 
 
 def test_this_version(quorder_node: Node) -> None:
@@ -72,3 +72,12 @@ def test_a_later_version(quorder_node: Node) -> None:
     for one in (later("state", "colour", "red", "lose"), later("has", "colour", "red", "ship"),
                 later("enum", "size", "HUGE"), later("type", "weight", "2 kg")):
         assert isinstance(one, parcel.Unknown) and len(one.raw.attributes) == 3
+
+
+def test_an_ended_order_has_the_new_names(quorder_node: Node) -> None:
+    stored = {"cents": 7, "kg": 2, "size": "S"}
+    quorder_node.client.create("t-1", "till", stored, machine_version=1)
+    quorder_node.client.send("t-1", "end")
+    order = till.get_order(quorder_node.client, "t-1")
+    assert order.state == "CLOSED" and order.attributes == till.Attributes(total=7, grams=None, size="SMALL")
+    assert (order.raw.state, order.raw.attributes) == ("DONE", stored)

@@ -24,7 +24,8 @@ func TestParcel(t *testing.T) {
 			t.Errorf("unexpected: %+v", about)
 		}
 	}
-	ctx, node := context.Background(), quordertest.Start(t, "parcel.yaml", "parcel@2.yaml", "enums.yaml")
+	ctx, node := context.Background(), quordertest.Start(t, "parcel.yaml", "parcel@2.yaml", "enums.yaml",
+		"till.yaml", "till@2.yaml", "till@3.yaml")
 	parcels, first := machines.NewParcelClient(node.Client), quorder.WithMachineVersion(1)
 	due := time.UnixMicro(1800000000000001)
 	must(parcels.Create(ctx, "p-1", 1<<53+1, "Ida", machines.ParcelCreateOptional{
@@ -64,6 +65,12 @@ func TestParcel(t *testing.T) {
 		return nil
 	}, quorder.WithWait(0))
 	check(err == nil && must(enums.Get(ctx, "e-1")).State == machines.EnumsStateB, err)
+
+	must(node.Client.Create(ctx, "t-1", "till", quorder.Attributes{"cents": 7, "kg": 2, "size": "S"}, first))
+	must(node.Client.Send(ctx, "t-1", "end", nil))
+	till := must(machines.NewTillClient(node.Client).Get(ctx, "t-1"))
+	check(till.State == machines.TillStateClosed && till.Attributes.Total == 7 && till.Attributes.Grams == nil, till)
+	check(*till.Attributes.Size == machines.TillSizeSmall && till.Raw.State == "DONE" && len(till.Raw.Attributes) == 3, till)
 
 	later := func(id, name, value, event string) machines.Parcel {
 		must(node.Client.Create(ctx, id, "parcel", quorder.Attributes{"recipient": "Ida", "cents": 1, name: value}))

@@ -1,5 +1,5 @@
 /*
- * old_names: tells where the orders of earlier versions hold the values of renamed attributes.
+ * old_names: finds where the orders of earlier versions hold the values of renamed attributes.
  * Ended orders are never migrated, so reports and generated code translate them when they read.
  *
  * A *table* is a JSON array. Each row says that orders of the versions `first` to `last` hold the

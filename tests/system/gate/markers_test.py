@@ -14,7 +14,7 @@ from system.gate import market, traces_test, webhooks_test
 from system.gate.market import MARKER, NUMBER
 
 OTHER, BILL = f"{MARKER}-order", f"{MARKER}-bill"
-OPEN = {"GET /orders": {"machine", "state", "states", "descending", "limit", "cursor"},
+OPEN = {"GET /orders": {"machine", "state", "states", "descending", "limit", "cursor", "new_names"},
         "GET /orders/{id}": set(),
         "GET /orders/{id}/history": {"from_version", "limit", "descending"},
         "GET /feed": {"machine", "id", "from_seq", "epoch", "notices"},

@@ -109,12 +109,13 @@ group_versions(struct source *sources, uint32_t count, const struct machine **so
     return selected;
 }
 
+/* A cluster's first version of a machine can have any number, so a gap alone deserves no note. */
 static void
 report_missing_versions(const struct writer *writer)
 {
     for (const struct model *model = writer->models; model < writer->models + writer->models_count;
          model++) {
-        if (model->oldest_version > 1) {
+        if (model->oldest_version > 1 && model_has_renames(model)) {
             fprintf(stderr,
                     "Note: version %u of '%s' is missing or does not fit the next one, so the code "
                     "cannot follow renames in older orders. Name the files of all versions.\n",

@@ -228,7 +228,7 @@ schedule_decide(const struct migration_input *input, struct migration *migration
     struct schedule schedule = {
         .input = input, .after = {input->to, step->to, step->held}, .hazards = hazards};
     struct timeouts *news = &schedule.news;
-    bool is_unchanged[MACHINE_TIMEOUTS_MAX];
+    bool is_unchanged[MACHINE_TIMEOUTS_MAX] = {false};
     bool keeps_past = step->stays && input->level >= FEATURE_KEPT_PAST;
     if (step->stays) {
         list_old_timeouts(input, &schedule.olds);

@@ -36,8 +36,8 @@ class Past(bags.Test):
         self.bag(1, "pack")
         self.cluster.advance(2 * HOUR)
         self.assertIn("under another name", self.message(3, edit(REMINDED, "remind", "nag", "1h", "9h")))
-        self.assertIn("never takes the order out",
-                      self.message(3, edit(REMINDED, "remind: {from: PACKED", "remind: {to: DONE, from: PACKED")))
+        leaving = edit(REMINDED, "remind: {from: PACKED", "remind: {to: DONE, from: PACKED")
+        self.assertIn("never takes the order out", self.message(3, leaving))
 
     def test_forgotten_migrate(self):
         order = self.bag(1, "pack", customer="c", phone="1", code="k")
@@ -91,7 +91,8 @@ class Past(bags.Test):
             f"total is replaced, as in {first}: 7 -> 700",
             f'customer is added, as in {first}: nil -> "{first}"'])
         copied = self.plan(3, SIZED, "default: {customer: phone}", status=None)["machines"][0]["samples"]
-        self.assertEqual(copied, [{"attribute": "customer", "change": "added", "id": first, "hidden": "personal"}])
+        self.assertEqual(copied, [
+            {"attribute": "customer", "change": "added", "id": first, "hidden": "personal"}])
 
     def test_limit_of_samples(self):
         self.bag(1)

@@ -154,8 +154,8 @@ play(struct world *world, const char *id, const struct example *example)
         assert_hazard(outcome->hazards, example->hazard);
     }
     struct buf buf = {0};
-    struct order_record record;
-    struct attribute found;
+    struct order_record record = {0};
+    struct attribute found = {0};
     assert_true(world_record(world, id, &buf, &record));
     assert_true(attributes_find(record.attributes, bytes_text(example->attribute), &found));
     int64_t value = value_integer(found.value);
@@ -164,30 +164,56 @@ play(struct world *world, const char *id, const struct example *example)
 }
 
 static void
+play_examples(struct world *world, uint8_t level)
+{
+    const struct command raise = {.kind = COMMAND_LEVEL, .level = level};
+    assert_true(world_outcome(world, &raise)->changed);
+    for (size_t i = 0; i < sizeof examples / sizeof examples[0]; i++) {
+        char id[16];
+        (void)snprintf(id, sizeof id, "m%u-%zu", level, i);
+        int64_t value = play(world, id, &examples[i]);
+        if (value != (level == LEVEL_8 ? examples[i].at_level_8 : examples[i].at_level_9)) {
+            fail_msg("%s, level %u: %lld", examples[i].name, level, (long long)value);
+        }
+    }
+}
+
+static void
 later_versions_correct_earlier_ones(void **state)
 {
     struct world world;
     (void)state;
     world_open(&world, 0);
-    for (uint8_t level = LEVEL_8; level <= LEVEL_9; level++) {
-        const struct command raise = {.kind = COMMAND_LEVEL, .level = level};
-        assert_true(world_outcome(&world, &raise)->changed);
-        for (size_t i = 0; i < sizeof examples / sizeof examples[0]; i++) {
-            char id[16];
-            (void)snprintf(id, sizeof id, "m%u-%zu", level, i);
-            int64_t value = play(&world, id, &examples[i]);
-            if (value != (level == LEVEL_8 ? examples[i].at_level_8 : examples[i].at_level_9)) {
-                fail_msg("%s, level %u: %lld", examples[i].name, level, (long long)value);
-            }
-        }
-        world_reopen(&world);
-    }
+    play_examples(&world, LEVEL_8);
+    play_examples(&world, LEVEL_9);
+    world_reopen(&world); /* Links the versions again. */
     world_close(&world);
+}
+
+static void
+renamed_values_need_level_9(void **state)
+{
+    static const char source[] =
+        "machine: m\nversion: 2\ninitial: A\nattributes: {size: {type: enum, values: [SMALL]}}\n"
+        "states: {A: {}, B: {final: true}}\nevents: {end: {from: A, to: B}}\n"
+        "migrate: {values: {size: {S: SMALL}}}\n";
+    struct buf compiled = {0};
+    struct machine_error error;
+    (void)state;
+    assert_int_equal(machine_compile(bytes_text(source), &compiled, &error), QO_OK);
+    assert_int_equal(machine_level(buf_bytes(&compiled)), LEVEL_9);
+    for (size_t size = 0; size < compiled.size; size++) {
+        assert_null(machine_open(bytes_make(compiled.data, size)));
+    }
+    compiled.data[0]--; /* The format of level 8. */
+    assert_null(machine_open(buf_bytes(&compiled)));
+    buf_free(&compiled);
 }
 
 int
 main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(later_versions_correct_earlier_ones)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(later_versions_correct_earlier_ones),
+                                       cmocka_unit_test(renamed_values_need_level_9)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

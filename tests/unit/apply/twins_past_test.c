@@ -289,7 +289,7 @@ static bool
 holds_due(struct trial *trial)
 {
     struct buf buf = {0};
-    struct order_record record;
+    struct order_record record = {0};
     struct attribute due;
     assert_true(world_record(trial->world, trial->ids[MIGRATING], &buf, &record));
     bool has = attributes_find(record.attributes, bytes_text("due"), &due);

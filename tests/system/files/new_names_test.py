@@ -54,6 +54,6 @@ class NewNames(harness.Test):
         self.assertEqual(json.loads(self.export("-o", "jsonl"))["attributes"], STORED)
         self.assertEqual(json.loads(self.export("-o", "jsonl", "--new-names"))["attributes"], STORED | ADDED)
         [plain], [row] = (csv.DictReader(self.export(*more).splitlines()) for more in ([], ["--new-names"]))
-        self.assertEqual(row, plain | {"total": "7", "until": plain["due"], "cut": "SMALL", "buyer": "secret"})
+        self.assertEqual(row, plain | ADDED | {"total": "7", "until": plain["due"]})
         for form in "table", "jsonl":
             self.assertNotIn("secret", self.export("--new-names", "--without-personal", "-o", form))

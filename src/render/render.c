@@ -8,6 +8,7 @@
 #include "common/limits.h"
 #include "machine/machine.h"
 #include "sentence.h"
+#include "wire/reader.h"
 
 static struct bytes
 optional_state_name(const struct definition *definition, uint16_t state)
@@ -268,6 +269,21 @@ object_sentence(enum command_kind kind, const char *field)
             : "A principal with `machines` cannot have the right `operate` or `admin`.");
 }
 
+/* Returns the message, preceded by the order that has refused an effect, if there is one. If that
+ * is too long, returns BYTES_NONE for the standard message, which names the order too. */
+static struct bytes
+name_refusing_order(const struct wire_failure *failure, struct arena *arena)
+{
+    char text[QO_ERROR_MESSAGE_MAX + 1];
+    if (failure->order.data == NULL || failure->message.data == NULL) {
+        return failure->message;
+    }
+    int size =
+        snprintf(text, sizeof text, "Order `%.*s`: %.*s",
+                 BYTES_FORMAT(wire_cut_text(failure->order, 64)), BYTES_FORMAT(failure->message));
+    return (size_t)size < sizeof text ? arena_copy(arena, bytes_text(text)) : BYTES_NONE;
+}
+
 struct wire_failure
 render_failure(const struct command_result *result, int operation, struct arena *arena)
 {
@@ -333,6 +349,7 @@ render_failure(const struct command_result *result, int operation, struct arena 
             failure.message = limit_sentence(outcome->field);
         }
     }
+    failure.message = name_refusing_order(&failure, arena);
     return failure;
 }
 

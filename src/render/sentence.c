@@ -203,9 +203,6 @@ add_flaw(struct sentence *sentence, const struct outcome *outcome)
         [FLAW_DIVISION_BY_ZERO] = "divides by zero",
         [FLAW_LIST_SIZE] = "has a list that exceeds the 16384 bytes of an order",
     };
-    if (outcome->order.data != NULL) {
-        add(sentence, "Order `%.*s`: ", BYTES_FORMAT(wire_cut_text(outcome->order, 64)));
-    }
     add(sentence, "%s `%.*s` %s.",
         outcome->why == MACHINE_TYPE ? "The attribute" : "A calculation with",
         BYTES_FORMAT(outcome->attribute), predicates[outcome->flaw]);

@@ -132,6 +132,22 @@ shortens_long_lists(void **state)
 }
 
 static void
+names_the_order_that_has_refused_an_effect(void **state)
+{
+    struct outcome outcome = {.error = QO_INVALID_TRANSITION,
+                              .state = bytes_text("A"),
+                              .event = bytes_text("pay"),
+                              .order = bytes_text("p-1")};
+    (void)state;
+    assert_string_equal(render(outcome),
+                        "Order `p-1`: The state `A` accepts `event_number_0000000`, "
+                        "`event_number_0000001`, `event_number_0000002`, `event_number_0000003`, "
+                        "`event_number_0000004` and 25 more, but not `pay`.");
+    outcome.order = bytes_text("an-id-that-leaves-no-room-for-the-list-of-events");
+    assert_string_equal(render(outcome), "");
+}
+
+static void
 names_the_cause_of_a_rejected_object(void **state)
 {
     static const struct {
@@ -160,6 +176,7 @@ main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(names_what_an_attribute_may_be),
         cmocka_unit_test(shortens_long_lists),
+        cmocka_unit_test(names_the_order_that_has_refused_an_effect),
         cmocka_unit_test(names_the_cause_of_a_rejected_object),
     };
     return cmocka_run_group_tests_name("render/sentence", tests, open_machine, close_machine);

@@ -2,13 +2,13 @@ qo_module(machine
     SOURCES
         compile.c machine.c outline.c probe.c probe_clocks.c probe_ends.c
         checks/check.c checks/check_event.c checks/check_owners.c checks/check_timeout.c checks/fit.c
-        checks/held.c checks/influence.c
+        checks/held.c checks/influence.c checks/links.c
         checks/reach.c checks/warn.c checks/warn_others.c checks/warn_rules.c checks/warn_senders.c
         checks/warn_values.c
         decide/amend.c decide/counts.c decide/decide.c decide/decide_rules.c decide/effects.c
         decide/empty.c decide/evaluate.c decide/lists.c decide/match.c
         decide/names.c decide/owners.c decide/result.c decide/roles.c decide/uses.c
-        decide/value.c
+        decide/value.c versions/translate.c
         language/additions.c language/code.c language/decode.c language/decode_rule.c language/definition.c
         language/diagram.c language/encode.c language/findings.c language/finish.c
         language/formula.c language/quantity.c language/read.c language/read_attribute.c
@@ -17,6 +17,7 @@ qo_module(machine
             versions/aliases.c versions/assured.c versions/compare.c versions/holder.c versions/link.c versions/migrate.c
     HEADERS
         include/machine/diagram.h include/machine/machine.h include/machine/outline.h include/machine/owners.h
+        include/machine/links.h include/machine/translate.h
         include/machine/match.h include/machine/probe.h include/machine/rules.h include/machine/types.h
             include/machine/holder.h include/machine/lineage.h
     USES_IN_HEADERS common

@@ -87,9 +87,11 @@ compile_source(struct bytes source, const struct machine_others *others, struct 
     if (!valid) {
         recognise_diagram(source, findings);
     }
+    size_t start = compiled_out->size;
     valid = valid && encode_draft(&draft, compiled_out);
     if (valid && others != NULL) {
-        draft_check_others(&draft);
+        draft_check_others(&draft,
+                           bytes_make(compiled_out->data + start, compiled_out->size - start));
     }
     definition_free(&draft.definition);
     arena_free(&arena);

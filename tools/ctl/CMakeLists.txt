@@ -26,7 +26,7 @@ add_library(qo_ctl STATIC
     queue/consume.c queue/job.c queue/lease.c queue/outage.c queue/printed.c queue/signals.c
     queue/skipped.c queue/take.c
     versions/catalog.c versions/hazards.c versions/migrate.c versions/plan.c versions/put.c
-    versions/samples.c versions/upload.c versions/upload_hazards.c)
+    versions/effects.c versions/samples.c versions/upload.c versions/upload_hazards.c)
 set_source_files_properties(root.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE)
 target_include_directories(qo_ctl PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(qo_ctl

@@ -11,6 +11,7 @@
 #include "common/assert.h"
 #include "common/attributes.h"
 #include "cost.h"
+#include "machine/translate.h"
 #include "orders/orders.h"
 #include "resources/resources.h"
 #include "state.h"
@@ -155,15 +156,33 @@ reach_order(struct reach *reach, const struct changes *changes, struct bytes ord
     return true;
 }
 
+/* Returns the attributes of the effect, with the names of the version that receives them. If the
+ * order `exists`, its record is in `apply->record`. */
+static struct bytes
+received_attributes(struct apply *apply, const struct machine_effect *effect, bool exists)
+{
+    bool creates = effect->machine.data != NULL;
+    if (apply->applied.level < FEATURE_TRANSLATED_EFFECTS || creates == exists ||
+        attributes_count(effect->attributes) == 0) {
+        return effect->attributes;
+    }
+    const struct machine *own = exists ? order_definition(apply, &apply->record)->machine : NULL;
+    const struct definition *latest = registry_find(
+        apply->registry, REGISTRY_STATE, exists ? machine_name(own) : effect->machine, 0);
+    return latest == NULL ? effect->attributes
+                          : translate_attributes(latest->machine, exists ? own : latest->machine,
+                                                 effect->attributes, &apply->scratch, &apply->cost);
+}
+
 static struct operation
-effect_operation(const struct machine_effect *effect)
+effect_operation(struct apply *apply, const struct machine_effect *effect, bool exists)
 {
     bool creates = effect->machine.data != NULL;
     return (struct operation){.kind = creates ? OPERATION_CREATE : OPERATION_TRANSITION,
                               .id = effect->order,
                               .machine = effect->machine,
                               .event = creates ? BYTES_NONE : effect->event,
-                              .attributes = effect->attributes};
+                              .attributes = received_attributes(apply, effect, exists)};
 }
 
 /* Decides the next change. If the order `exists`, its record is in `apply->record`. Returns NULL if
@@ -210,7 +229,6 @@ run_effect(struct apply *apply, struct changes *changes, struct reach *reach,
             effect->item.data == NULL ? BYTES_NONE : arena_copy(apply->results, effect->item);
         return false;
     }
-    struct operation operation = effect_operation(effect);
     struct prepared_operation prepared = order_prepare(apply, effect->order);
     struct cause cause = {.trace = reach->root->trace,
                           .actor = reach->root->actor,
@@ -220,6 +238,7 @@ run_effect(struct apply *apply, struct changes *changes, struct reach *reach,
                           .cause_id = parent->id,
                           .cause_seq = parent->seq};
     bool exists = order_load(apply, effect->order, &prepared, &apply->record);
+    struct operation operation = effect_operation(apply, effect, exists);
     struct change *change =
         decide_next(apply, changes, &operation, &cause, &prepared, exists, outcome);
     if (change == NULL) {

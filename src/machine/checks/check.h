@@ -19,7 +19,7 @@
 /* Adds errors and warnings to the draft's findings. */
 void draft_check(struct draft *draft);
 
-/* Adds the warnings about other machines and live orders. Call it after draft_finish(). */
-void draft_check_others(struct draft *draft);
+/* Adds the warnings about other machines and live orders. `compiled` is the finished draft. */
+void draft_check_others(struct draft *draft, struct bytes compiled);
 
 #endif

@@ -2,10 +2,12 @@
 #include "fit.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "language/code.h"
 #include "language/findings.h"
-#include "machine/machine.h"
+#include "machine/lineage.h"
+#include "machine/translate.h"
 #include "opened.h"
 
 /* Sets the reason to: verb `name` rest. Returns false. */
@@ -18,29 +20,21 @@ set_misfit(struct misfit *misfit, const char *verb, struct bytes name, const cha
     return false;
 }
 
-static const struct definition_attribute *
-find_attribute(const struct definition *definition, struct bytes name)
+const struct definition_attribute *
+fit_find_target(const struct fit *fit, const struct definition_with *with)
 {
-    int32_t found = definition_find(definition->attributes, definition->attributes_count,
-                                    sizeof definition->attributes[0], name);
-    return found < 0 ? NULL : &definition->attributes[found];
+    int32_t found = fit->follows_renames ? translate_name(fit->latest, fit->receiver, with->name)
+                                         : machine_attribute_find(fit->receiver, with->name);
+    return found < 0 ? NULL : &fit->receiver->definition.attributes[found];
 }
 
-/* Returns the index of the effect's event in the receiver, or -1. */
-static int32_t
-find_event(const struct fit *fit)
-{
-    return definition_find(fit->receiver->events, fit->receiver->events_count,
-                           sizeof fit->receiver->events[0], fit->effect->name);
-}
-
-/* Returns the item of `with` for an attribute of the receiver, or NULL. */
+/* Returns the first item of `with` for an attribute of the receiver, or NULL. */
 static const struct definition_with *
-find_with(const struct fit *fit, struct bytes name)
+find_with(const struct fit *fit, const struct definition_attribute *target)
 {
     for (uint32_t i = 0; i < fit->effect->withs_count; i++) {
         const struct definition_with *with = &fit->sender->withs[fit->effect->withs + i];
-        if (bytes_equal(with->name, name)) {
+        if (lineage_is_same(fit->latest, LINEAGE_ATTRIBUTE, with->name, target->name)) {
             return with;
         }
     }
@@ -99,11 +93,26 @@ constant_fits(const struct definition *receiver, const struct definition_attribu
 }
 
 static bool
+explain_unknown_name(const struct fit *fit, struct bytes name, struct misfit *misfit)
+{
+    if (lineage_find(fit->latest, LINEAGE_ATTRIBUTE, fit->receiver, name) < 0) {
+        return set_misfit(misfit, "has no attribute", name, "", "remove it from `with`");
+    }
+    return fit->follows_renames ? set_misfit(misfit, "has another name for", name,
+                                             " across a `set` or `drop`", "use its name and unit")
+                                : set_misfit(misfit, "has another name for", name,
+                                             " below cluster level 9", "use its name");
+}
+
+static bool
 value_may_fit(const struct fit *fit, const struct definition_with *with, struct misfit *misfit)
 {
-    const struct definition_attribute *target = find_attribute(fit->receiver, with->name);
+    const struct definition_attribute *target = fit_find_target(fit, with);
     if (target == NULL) {
-        return set_misfit(misfit, "has no attribute", with->name, "", "remove it from `with`");
+        return explain_unknown_name(fit, with->name, misfit);
+    }
+    if (find_with(fit, target) != with) {
+        return set_misfit(misfit, "gets two values for", target->name, "", "send only one name");
     }
     if (!type_may_fit(code_type(fit->sender, with->value), target->type)) {
         return set_misfit(misfit, "declares", with->name, " with another type",
@@ -111,7 +120,7 @@ value_may_fit(const struct fit *fit, const struct definition_with *with, struct 
     }
     bool removes = code_is_nil(with->value) && !fit->effect->creates;
     if ((removes && (target->required || target->immutable)) ||
-        !constant_fits(fit->receiver, target, with->value)) {
+        !constant_fits(&fit->receiver->definition, target, with->value)) {
         return set_misfit(misfit, "does not allow the value for", with->name, "",
                           "send another value");
     }
@@ -124,8 +133,8 @@ value_may_fit(const struct fit *fit, const struct definition_with *with, struct 
 static bool
 rule_needs(const struct fit *fit, const struct definition_rule *rule, uint16_t attribute)
 {
-    if (fit->effect->creates && fit->receiver->attributes[attribute].required) {
-        struct attribute_set sets = definition_sets(fit->receiver, rule);
+    if (fit->effect->creates && machine_attribute_required(fit->receiver, attribute)) {
+        struct attribute_set sets = definition_sets(&fit->receiver->definition, rule);
         return set_contains(&rule->requires, attribute) || !set_contains(&sets, attribute);
     }
     return set_contains(&rule->requires, attribute);
@@ -135,9 +144,9 @@ static bool
 rule_may_fit(const struct fit *fit, const struct definition_rule *rule, struct misfit *misfit)
 {
     bool creates = fit->effect->creates;
-    for (uint16_t i = 0; i < fit->receiver->attributes_count; i++) {
-        const struct definition_attribute *attribute = &fit->receiver->attributes[i];
-        const struct definition_with *with = find_with(fit, attribute->name);
+    for (uint16_t i = 0; i < machine_attribute_count(fit->receiver); i++) {
+        const struct definition_attribute *attribute = &fit->receiver->definition.attributes[i];
+        const struct definition_with *with = find_with(fit, attribute);
         bool has_value = with != NULL && !code_is_nil(with->value);
         bool is_accepted = set_contains(&rule->requires, i) || set_contains(&rule->accepts, i) ||
                            (creates && (!rule->accepts_given || attribute->required || !has_value));
@@ -158,7 +167,7 @@ static const struct definition_rule *
 next_rule(const struct fit *fit, uint32_t *next, struct bytes *from_out)
 {
     static const struct definition_rule plain_creation;
-    const struct definition *receiver = fit->receiver;
+    const struct definition *receiver = &fit->receiver->definition;
     if (fit->effect->creates) {
         uint32_t i = (*next)++;
         *from_out = bytes_text(EVENT_RESERVED);
@@ -167,7 +176,7 @@ next_rule(const struct fit *fit, uint32_t *next, struct bytes *from_out)
         }
         return i < receiver->creations_count ? &receiver->rules[receiver->creations[i].rule] : NULL;
     }
-    int32_t event = find_event(fit);
+    int32_t event = machine_event_find(fit->receiver, fit->effect->name);
     while (*next < receiver->edges_count) {
         const struct definition_edge *edge = &receiver->edges[(*next)++];
         if (edge->event == event) {
@@ -181,7 +190,7 @@ next_rule(const struct fit *fit, uint32_t *next, struct bytes *from_out)
 bool
 fit_is_possible(const struct fit *fit, struct misfit *misfit_out)
 {
-    if (!fit->effect->creates && find_event(fit) < 0) {
+    if (!fit->effect->creates && machine_event_find(fit->receiver, fit->effect->name) < 0) {
         return set_misfit(misfit_out, "has no event", fit->effect->name, "", NULL);
     }
     for (uint32_t i = 0; i < fit->effect->withs_count; i++) {
@@ -199,7 +208,7 @@ fit_is_possible(const struct fit *fit, struct misfit *misfit_out)
     return rule != NULL;
 }
 
-/* -- Two versions of the receiver ------------------------------------------------------------ */
+/* -- Two versions of a machine --------------------------------------------------------------- */
 
 static bool
 is_tighter(const struct definition_bound *now, const struct definition_bound *old, bool is_max)
@@ -214,7 +223,7 @@ is_tighter(const struct definition_bound *now, const struct definition_bound *ol
            (is_max ? now->integer < old->integer : now->integer > old->integer);
 }
 
-/* Whether the receiver refuses some values of the attribute that its previous version allows. */
+/* Whether the attribute `now` of `receiver` refuses some values that `old` of `before` allows. */
 static bool
 has_fewer_values(const struct definition *receiver, const struct definition_attribute *now,
                  const struct definition *before, const struct definition_attribute *old)
@@ -251,22 +260,41 @@ some_rule_needs(const struct fit *fit, const struct definition_attribute *attrib
     const struct definition_rule *rule;
     struct bytes from;
     for (uint32_t next = 0; (rule = next_rule(fit, &next, &from)) != NULL;) {
-        if (rule_needs(fit, rule, (uint16_t)(attribute - fit->receiver->attributes))) {
+        if (rule_needs(fit, rule, (uint16_t)(attribute - fit->receiver->definition.attributes))) {
             return true;
         }
     }
     return false;
 }
 
+/* Returns the sender's attribute if the item of `with` sends it unchanged, or else NULL. */
+static const struct definition_attribute *
+find_source(const struct fit *fit, const struct definition_with *with)
+{
+    bool is_attribute = with->value.size == 2 && with->value.data[0] == EXPRESSION_ATTRIBUTE;
+    return is_attribute ? &fit->sender->attributes[with->value.data[1]] : NULL;
+}
+
+/* Whether the item of `with` may have a value that its target does not allow. */
+static bool
+may_exceed_target(const struct fit *fit, const struct definition_with *with)
+{
+    const struct definition_attribute *source = find_source(fit, with);
+    struct attribute_set reads = code_reads(fit->sender, with->value);
+    return source != NULL ? has_fewer_values(&fit->receiver->definition, fit_find_target(fit, with),
+                                             fit->sender, source)
+                          : !set_empty(&reads);
+}
+
 static bool
 keeps_value(const struct fit *fit, const struct fit *before, const struct definition_with *with,
             struct misfit *misfit)
 {
-    const struct definition_attribute *now = find_attribute(fit->receiver, with->name);
-    const struct definition_attribute *old = find_attribute(before->receiver, with->name);
+    const struct definition_attribute *now = fit_find_target(fit, with);
+    const struct definition_attribute *old = fit_find_target(before, with);
     QO_ASSERT(now != NULL && old != NULL);
-    struct attribute_set reads = code_reads(fit->sender, with->value);
-    if (!set_empty(&reads) && has_fewer_values(fit->receiver, now, before->receiver, old)) {
+    if (may_exceed_target(fit, with) &&
+        has_fewer_values(&fit->receiver->definition, now, &before->receiver->definition, old)) {
         return set_misfit(misfit, "allows fewer values for", with->name, "", NULL);
     }
     if (now->unique && !old->unique) {
@@ -282,42 +310,45 @@ keeps_value(const struct fit *fit, const struct fit *before, const struct defini
     return true;
 }
 
-/* Returns the index of the first edge that leaves the state, or a later state. */
-static uint32_t
-first_edge_from(const struct definition *definition, int32_t state)
+/* Whether a condition of the receiver equals one of its version `other`, apart from renames. */
+static bool
+is_same_condition(const struct fit *fit, struct bytes own, const struct machine *other,
+                  struct bytes theirs)
 {
-    uint32_t low = 0, high = definition->edges_count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (definition->edges[middle].from < state) {
-            low = middle + 1;
+    bool is_same = own.size == theirs.size;
+    for (size_t at = 0; is_same && at < own.size; at = expression_skip(own, at)) {
+        uint8_t operation = own.data[at];
+        if (operation < EXPRESSION_ATTRIBUTE || operation > EXPRESSION_MISSING) {
+            is_same = memcmp(own.data + at, theirs.data + at, expression_skip(own, at) - at) == 0;
         } else {
-            high = middle;
+            is_same = operation == theirs.data[at] &&
+                      lineage_is_same(fit->latest, LINEAGE_ATTRIBUTE,
+                                      machine_attribute_name(fit->receiver, own.data[at + 1]),
+                                      machine_attribute_name(other, theirs.data[at + 1]));
         }
     }
-    return low;
+    return is_same;
 }
 
-/* Whether the receiver still accepts the effect in the state `from` if the condition `when` holds.
- * A state that the receiver does not have refuses nothing. */
+/* Whether the receiver accepts the effect in the state `from` if the condition `when` holds. Both
+ * belong to the version `other`. A state that the receiver does not have refuses nothing. */
 static bool
-keeps_rule(const struct fit *fit, struct bytes from, struct bytes when)
+keeps_rule(const struct fit *fit, const struct machine *other, struct bytes from, struct bytes when)
 {
-    const struct definition *receiver = fit->receiver;
     const struct definition_rule *rule;
     struct bytes state;
     struct misfit unused;
     uint32_t next = 0;
     if (!fit->effect->creates) {
-        int32_t found = definition_find(receiver->states, receiver->states_count,
-                                        sizeof receiver->states[0], from);
+        int32_t found = lineage_find(fit->latest, LINEAGE_STATE, fit->receiver, from);
         if (found < 0) {
             return true;
         }
-        next = first_edge_from(receiver, found);
+        from = machine_state_name(fit->receiver, (uint16_t)found);
+        next = fit->receiver->first_edge[found];
     }
     while ((rule = next_rule(fit, &next, &state)) != NULL && bytes_equal(state, from)) {
-        if ((rule->when.size == 0 || bytes_equal(rule->when_text, when)) &&
+        if ((rule->when.size == 0 || is_same_condition(fit, rule->when, other, when)) &&
             rule_may_fit(fit, rule, &unused)) {
             return true;
         }
@@ -331,7 +362,8 @@ keeps_rules(const struct fit *fit, const struct fit *before, struct misfit *misf
     const struct definition_rule *rule;
     struct bytes from;
     for (uint32_t next = 0; (rule = next_rule(before, &next, &from)) != NULL;) {
-        if (rule_may_fit(before, rule, misfit) && !keeps_rule(fit, from, rule->when_text)) {
+        if (rule_may_fit(before, rule, misfit) &&
+            !keeps_rule(fit, before->receiver, from, rule->when)) {
             const char *verb = fit->effect->creates ? "has other conditions for"
                                                     : "does not always accept the event in";
             return set_misfit(misfit, verb, from, "", NULL);
@@ -341,9 +373,10 @@ keeps_rules(const struct fit *fit, const struct fit *before, struct misfit *misf
 }
 
 bool
-fit_is_narrower(const struct fit *fit, const struct definition *before, struct misfit *misfit_out)
+fit_is_narrower(const struct fit *fit, const struct machine *other, struct misfit *misfit_out)
 {
-    const struct fit old = {fit->sender, fit->effect, before};
+    struct fit old = *fit;
+    old.receiver = other;
     for (uint32_t i = 0; i < fit->effect->withs_count; i++) {
         if (!keeps_value(fit, &old, &fit->sender->withs[fit->effect->withs + i], misfit_out)) {
             return true;
@@ -351,6 +384,26 @@ fit_is_narrower(const struct fit *fit, const struct definition *before, struct m
     }
     return !keeps_rules(fit, &old, misfit_out);
 }
+
+bool
+fit_sends_more(const struct fit *fit, const struct machine *sender, const struct machine *old,
+               struct misfit *misfit_out)
+{
+    for (uint32_t i = 0; i < fit->effect->withs_count; i++) {
+        const struct definition_with *with = &fit->sender->withs[fit->effect->withs + i];
+        const struct definition_attribute *source = find_source(fit, with);
+        int32_t same =
+            source == NULL ? -1 : lineage_find(sender, LINEAGE_ATTRIBUTE, old, source->name);
+        if (same >= 0 && may_exceed_target(fit, with) &&
+            has_fewer_values(&old->definition, &old->definition.attributes[same], fit->sender,
+                             source)) {
+            return !set_misfit(misfit_out, "allows fewer values for", with->name, "", NULL);
+        }
+    }
+    return false;
+}
+
+/* -- The receiver's machine ------------------------------------------------------------------ */
 
 struct bytes
 fit_created_machine(const struct definition *sender, const struct definition_effect *effect)
@@ -377,23 +430,33 @@ fit_find_machine(const struct draft *draft, struct bytes name)
     return machine != NULL ? &machine->definition : NULL;
 }
 
+bool
+fit_next_guess(const struct definition *sender, const struct definition_effect *effect,
+               uint32_t *next, struct bytes *machine_out)
+{
+    static const char *const suffixes[] = {"", "_id", "_ids", "s"};
+    struct bytes attribute = sender->attributes[effect->attribute].name;
+    while (*next < sizeof suffixes / sizeof suffixes[0]) {
+        struct bytes suffix = bytes_text(suffixes[(*next)++]);
+        if (attribute.size <= suffix.size) {
+            continue;
+        }
+        *machine_out = bytes_make(attribute.data, attribute.size - suffix.size);
+        if (bytes_equal(bytes_make(attribute.data + machine_out->size, suffix.size), suffix)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 struct bytes
 fit_guess_machine(const struct draft *draft, const struct definition *sender,
                   const struct definition_effect *effect)
 {
-    static const char *const suffixes[] = {"", "_id", "_ids", "s"};
     struct bytes machine = fit_created_machine(sender, effect);
-    struct bytes attribute = sender->attributes[effect->attribute].name;
-    for (size_t i = 0; i < sizeof suffixes / sizeof suffixes[0] && machine.data == NULL; i++) {
-        struct bytes suffix = bytes_text(suffixes[i]);
-        if (attribute.size <= suffix.size) {
-            continue;
-        }
-        struct bytes stem = bytes_make(attribute.data, attribute.size - suffix.size);
-        if (bytes_equal(bytes_make(stem.data + stem.size, suffix.size), suffix) &&
-            fit_find_machine(draft, stem) != NULL) {
-            return stem;
-        }
+    struct bytes guess;
+    for (uint32_t n = 0; machine.data == NULL && fit_next_guess(sender, effect, &n, &guess);) {
+        machine = fit_find_machine(draft, guess) != NULL ? guess : machine;
     }
     return machine;
 }

@@ -12,7 +12,9 @@
 struct fit {
     const struct definition *sender;
     const struct definition_effect *effect; /* One of the sender's. */
-    const struct definition *receiver;
+    const struct machine *receiver;
+    const struct machine *latest; /* Of the receiver's machine (machine/lineage.h). */
+    bool follows_renames;         /* See machine/translate.h. */
 };
 
 struct misfit {
@@ -24,21 +26,34 @@ struct misfit {
  * the values of the two orders are. */
 bool fit_is_possible(const struct fit *fit, struct misfit *misfit_out);
 
-/* Returns true and fills `misfit_out` if the receiver may refuse the effect in cases in which its
- * previous version, `before`, accepts it. The effect must be possible with both versions. */
-bool fit_is_narrower(const struct fit *fit, const struct definition *before,
-                     struct misfit *misfit_out);
+/* Returns true and fills `misfit_out` if the receiver may refuse the effect in cases in which
+ * `other`, another version of it, accepts it. The effect must be possible with both versions. */
+bool fit_is_narrower(const struct fit *fit, const struct machine *other, struct misfit *misfit_out);
+
+/* Returns true and fills `misfit_out` if the effect sends an attribute that has more values than in
+ * `old`, and the receiver does not allow them all. `sender` is the machine of `fit->sender`, and
+ * `old` is an older version of it. The effect must be possible. */
+bool fit_sends_more(const struct fit *fit, const struct machine *sender, const struct machine *old,
+                    struct misfit *misfit_out);
+
+/* Returns the receiver's attribute that gets the value of an item of `with`, or NULL. */
+const struct definition_attribute *fit_find_target(const struct fit *fit,
+                                                   const struct definition_with *with);
 
 /* Returns the machine of the receiving order if the definition creates that order, with this effect
  * or with another one. Otherwise returns BYTES_NONE. */
 struct bytes fit_created_machine(const struct definition *sender,
                                  const struct definition_effect *effect);
 
+/* Iterates over the machines after which the attribute with the receiver's id may be named: an
+ * attribute such as `payment` or `payment_id` suggests `payment`. Set `*next` to 0 first. */
+bool fit_next_guess(const struct definition *sender, const struct definition_effect *effect,
+                    uint32_t *next, struct bytes *machine_out);
+
 /* These two functions also accept an unfinished draft. The first returns the draft's definition or
  * the latest stored one with this name, or NULL. */
 const struct definition *fit_find_machine(const struct draft *draft, struct bytes name);
-/* Like fit_created_machine(), but also assumes that an attribute such as `payment` or `payment_id`
- * refers to the machine `payment`, if that exists. */
+/* Like fit_created_machine(), but also returns the first existing machine of fit_next_guess(). */
 struct bytes fit_guess_machine(const struct draft *draft, const struct definition *sender,
                                const struct definition_effect *effect);
 

@@ -4,7 +4,7 @@
 
 #include "fit.h"
 #include "language/code.h"
-#include "machine/machine.h"
+#include "machine/lineage.h"
 #include "opened.h"
 
 /* An item of `set` or `with`. */
@@ -258,6 +258,25 @@ add_assignment(struct influence *influence, struct assignment **list, struct ass
     **list = assignment;
 }
 
+/* Returns the receiver's attribute that may get a value sent as `name`, under any of its names. If
+ * the receiver is the draft, no machine knows its own renames yet. */
+static int32_t
+find_receiving(const struct draft *draft, const struct definition *receiver, struct bytes name)
+{
+    const struct machine *stored =
+        draft->others != NULL ? draft->others->find(draft->others->context, receiver->name) : NULL;
+    struct bytes alias = name;
+    int32_t found = -1;
+    do {
+        found = find_attribute(receiver, alias);
+        if (found < 0 && receiver->migration != NULL) {
+            found = definition_map(&receiver->migration->attributes, alias);
+        }
+        alias = stored != NULL ? lineage_next_name(stored, LINEAGE_ATTRIBUTE, alias) : name;
+    } while (found < 0 && !bytes_equal(alias, name));
+    return found;
+}
+
 /* `sent` has the writer of the effect, and the caps of its entry. */
 static void
 link_receiver(struct influence *influence, struct assignment sent,
@@ -270,7 +289,7 @@ link_receiver(struct influence *influence, struct assignment sent,
     }
     influence->steps += effect->withs_count;
     for (uint32_t i = effect->withs; i < effect->withs + effect->withs_count; i++) {
-        int32_t target = find_attribute(receiver, sender->withs[i].name);
+        int32_t target = find_receiving(influence->draft, receiver, sender->withs[i].name);
         struct party *party = target >= 0 ? find_or_add_party(influence, receiver) : NULL;
         if (party != NULL) {
             struct assignment one = sent;

@@ -8,6 +8,7 @@
 #ifndef MACHINE_CHECKS_PARTS_H
 #define MACHINE_CHECKS_PARTS_H
 
+#include "fit.h"
 #include "language/draft.h"
 #include "reach.h"
 
@@ -41,20 +42,20 @@ void check_owners(struct draft *draft);
 /* Warns if the owners of the finished draft differ from those of its previous version. */
 void warn_of_changed_owners(struct draft *draft, const struct definition *before);
 
-/* Warns about `roles`, `actor` and the keywords for resources if they have no effect, or have one
+/* Warns about `actor` and the keywords for resources if they have no effect, or have one
  * only in some cases (warn_rules.c). */
 void warn_of_rules(struct draft *draft, const struct attribute_set *held);
 
 /* Warns about comparisons of emptied counts with nil, about copies of personal attributes that
  * are not personal, and about effects that send outdated values (warn_values.c). */
 void warn_of_values(struct draft *draft);
-/* Warns if the effect copies a personal attribute to an attribute of `other` that is not personal.
- * `item` is the effect in the source. */
-void warn_of_sent_values(struct draft *draft, const struct definition_effect *effect,
-                         const struct definition *other, const struct node *item);
+/* Warns if the effect copies a personal attribute to an attribute that is not personal. `item` is
+ * the effect in the source. */
+void warn_of_sent_values(struct draft *draft, const struct fit *fit, const struct node *item);
 
-/* Warns if the finished draft refuses effects of stored definitions (warn_senders.c). */
-void warn_of_senders(struct draft *draft);
+/* Warns if the finished draft refuses effects of stored definitions (warn_senders.c). `own` is
+ * the draft as a linked machine. */
+void warn_of_senders(struct draft *draft, const struct machine *own);
 
 /* Adds all warnings that need no other machine (warn.c). Changes `held`. */
 void warn_of_all(struct draft *draft, struct attribute_set *held, const struct reach *reach);

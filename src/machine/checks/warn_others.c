@@ -5,7 +5,7 @@
 
 #include "check.h"
 #include "fit.h"
-#include "machine/machine.h"
+#include "machine/lineage.h"
 #include "opened.h"
 #include "parts.h"
 
@@ -46,11 +46,13 @@ may_return(const struct definition *definition, const struct definition_effect *
 
 static void
 warn_of_effect(struct draft *draft, const struct definition_effect *effect,
-               const struct definition *other, const struct node *item)
+               const struct machine *receiver, const struct node *item)
 {
-    const struct fit fit = {&draft->definition, effect, other};
+    const struct definition *other = &receiver->definition;
+    const struct fit fit = {&draft->definition, effect, receiver, receiver,
+                            !draft->others->ignores_renames};
     struct misfit misfit;
-    warn_of_sent_values(draft, effect, other, item);
+    warn_of_sent_values(draft, &fit, item);
     if (!fit_is_possible(&fit, &misfit)) {
         (void)DRAFT_WARNING(draft, item, "machine `%s` %s%s: %s", QUOTE(other->name), misfit.reason,
                             misfit.remedy != NULL ? " and will refuse this" : "",
@@ -58,7 +60,8 @@ warn_of_effect(struct draft *draft, const struct definition_effect *effect,
     }
     int32_t event =
         definition_find(other->events, other->events_count, sizeof other->events[0], effect->name);
-    if (other != &draft->definition && may_return(&draft->definition, effect, other, event)) {
+    if (!bytes_equal(other->name, draft->definition.name) &&
+        may_return(&draft->definition, effect, other, event)) {
         (void)DRAFT_WARNING(draft, item,
                             "machine `%s` may send an event back to this order, which is refused: "
                             "let a client or a timeout send it",
@@ -68,7 +71,7 @@ warn_of_effect(struct draft *draft, const struct definition_effect *effect,
 
 /* Checks each effect against the machine that probably receives it. */
 static void
-warn_of_effects(struct draft *draft)
+warn_of_effects(struct draft *draft, const struct machine *own)
 {
     const struct definition *definition = &draft->definition;
     for (uint32_t i = 0; i < draft->rules_count; i++) {
@@ -81,9 +84,9 @@ warn_of_effects(struct draft *draft)
             name = name.data != NULL ? name : definition->attributes[effect->attribute].name;
             const struct machine *other = draft->others->find(draft->others->context, name);
             if (bytes_equal(name, definition->name)) {
-                warn_of_effect(draft, effect, definition, item);
+                warn_of_effect(draft, effect, own, item);
             } else if (other != NULL) {
-                warn_of_effect(draft, effect, &other->definition, item);
+                warn_of_effect(draft, effect, other, item);
             }
         }
     }
@@ -137,13 +140,33 @@ warn_of_live_orders(struct draft *draft)
     }
 }
 
+/* Opens the draft as a machine that knows the renames of its earlier versions. */
+static struct machine *
+open_linked(const struct draft *draft, struct bytes compiled)
+{
+    struct machine *own = machine_open(compiled);
+    const struct machine *before = draft->others->find(draft->others->context, machine_name(own));
+    struct machine_error unused; /* The upload reports it. */
+    while (before != NULL && machine_version(before) >= machine_version(own)) {
+        before = before->before;
+    }
+    if (before != NULL && machine_version(before) + 1 == machine_version(own) &&
+        !lineage_link(own, before, &unused)) {
+        machine_close(own);
+        own = machine_open(compiled);
+    }
+    return own;
+}
+
 void
-draft_check_others(struct draft *draft)
+draft_check_others(struct draft *draft, struct bytes compiled)
 {
     QO_PRE(draft->others != NULL);
-    warn_of_effects(draft);
+    struct machine *own = open_linked(draft, compiled);
+    warn_of_effects(draft, own);
     warn_of_live_orders(draft);
     if (draft->others->get != NULL) {
-        warn_of_senders(draft);
+        warn_of_senders(draft, own);
     }
+    machine_close(own);
 }

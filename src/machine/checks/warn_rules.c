@@ -1,25 +1,17 @@
-/* See parts.h: warnings about `roles`, `actor` and the keywords for resources. Thread: any. */
+/* See parts.h: warnings about `actor` and the keywords for resources. Thread: any. */
 #include "language/code.h"
 #include "machine/machine.h"
 #include "parts.h"
 
-/* Warns once about `roles` and once about `actor`: both protect an order only while access control
- * is on. */
+/* Warns once that a condition on `actor` protects an order only while access control is on. */
 static void
-warn_of_clients(struct draft *draft)
+warn_of_actor(struct draft *draft)
 {
-    bool roles = false, actor = false;
     for (uint32_t i = 0; i < draft->rules_count; i++) {
-        const struct pair *words = draft->entries[i].words;
-        if (!roles && words[ENTRY_ROLES].key != NULL) {
-            roles = true;
-            (void)DRAFT_WARNING(draft, words[ENTRY_ROLES].key,
-                                "`roles` are checked only while access control is on");
-        }
-        if (!actor && code_contains(&draft->definition, draft->rules[i].when, EXPRESSION_ACTOR)) {
-            actor = true;
-            (void)DRAFT_WARNING(draft, words[ENTRY_WHEN].value,
+        if (code_contains(&draft->definition, draft->rules[i].when, EXPRESSION_ACTOR)) {
+            (void)DRAFT_WARNING(draft, draft->entries[i].words[ENTRY_WHEN].value,
                                 "`actor` is verified only while access control is on");
+            return;
         }
     }
 }
@@ -89,7 +81,7 @@ void
 warn_of_rules(struct draft *draft, const struct attribute_set *held)
 {
     if (draft->others == NULL || !draft->others->has_access_control) {
-        warn_of_clients(draft);
+        warn_of_actor(draft);
     }
     warn_of_unused_kinds(draft);
     warn_of_absent_names(draft, held);

@@ -1,5 +1,6 @@
 /* See parts.h: warns if a new definition refuses effects of the stored definitions, the *senders*.
- * Thread: any. */
+ * This is the node's estimate for any client; quorderctl uses machine/links.h instead, which needs
+ * a scan of the live orders. Thread: any. */
 #include <inttypes.h>
 
 #include "fit.h"
@@ -21,16 +22,17 @@ find_aim(const struct draft *draft, const struct definition *sender,
     return bytes_equal(machine, draft->definition.name) ? AIM_HERE : AIM_ELSEWHERE;
 }
 
-/* Reports an effect that the previous version, `before`, accepts and the draft does not. `before`
- * may be NULL. An effect that has never fitted is reported only if it is known to come here from
- * the latest version of the sender. */
+/* Reports an effect that the previous version accepts and the draft does not. An effect that has
+ * never fitted is reported only if it is known to come here from the latest version of the sender.
+ */
 static void
-warn_of_sent_effect(struct draft *draft, const struct definition *before,
-                    const struct definition *sender, bool is_latest,
-                    const struct definition_effect *effect)
+warn_of_sent_effect(struct draft *draft, const struct machine *own, const struct definition *sender,
+                    bool is_latest, const struct definition_effect *effect)
 {
     enum aim aim = find_aim(draft, sender, effect);
-    const struct fit fit = {sender, effect, &draft->definition}, old = {sender, effect, before};
+    const struct machine *before = own->before;
+    const struct fit fit = {sender, effect, own, own, !draft->others->ignores_renames};
+    const struct fit old = {sender, effect, before, own, fit.follows_renames};
     struct misfit misfit;
     if (aim == AIM_ELSEWHERE) {
         return;
@@ -52,23 +54,9 @@ warn_of_sent_effect(struct draft *draft, const struct definition *before,
     }
 }
 
-/* Returns the version of the draft's machine that precedes it, or NULL. */
-static const struct definition *
-find_previous(const struct draft *draft)
-{
-    const struct machine *machine;
-    for (uint32_t i = 0; (machine = draft->others->get(draft->others->context, i)) != NULL; i++) {
-        if (bytes_equal(machine->definition.name, draft->definition.name) &&
-            machine->definition.version + 1 == draft->definition.version) {
-            return &machine->definition;
-        }
-    }
-    return NULL;
-}
-
 /* Checks the effects of the latest version of each machine, or of the older versions. */
 static void
-warn_of_versions(struct draft *draft, const struct definition *before, bool of_latest)
+warn_of_versions(struct draft *draft, const struct machine *own, bool of_latest)
 {
     const struct machine_others *others = draft->others;
     const struct machine *machine;
@@ -88,27 +76,26 @@ warn_of_versions(struct draft *draft, const struct definition *before, bool of_l
             continue;
         }
         for (uint32_t e = 0; e < sender->effects_count; e++) {
-            warn_of_sent_effect(draft, before, sender, is_latest, &sender->effects[e]);
+            warn_of_sent_effect(draft, own, sender, is_latest, &sender->effects[e]);
         }
     }
 }
 
 void
-warn_of_senders(struct draft *draft)
+warn_of_senders(struct draft *draft, const struct machine *own)
 {
     const struct machine *latest =
         draft->others->find(draft->others->context, draft->definition.name);
     if (latest != NULL && latest->definition.version > draft->definition.version) {
         return; /* Storing an older version again changes nothing. */
     }
-    /* The latest versions come first, because the number of warnings is limited. */
-    const struct definition *before = find_previous(draft);
-    if (before != NULL) {
-        warn_of_changed_owners(draft, before);
+    if (own->before != NULL) {
+        warn_of_changed_owners(draft, &own->before->definition);
     }
+    /* The latest versions come first, because the number of warnings is limited. */
     uint32_t first = draft->findings->warnings_count;
-    warn_of_versions(draft, before, true);
-    warn_of_versions(draft, before, false);
+    warn_of_versions(draft, own, true);
+    warn_of_versions(draft, own, false);
     for (uint32_t i = first; i < draft->findings->warnings_count; i++) {
         draft->findings->warnings[i].refuses_effect = true;
     }

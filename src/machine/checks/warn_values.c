@@ -1,5 +1,6 @@
 /* See parts.h: warnings about the values that expressions test and copy. Thread: any. */
 #include "language/code.h"
+#include "machine/machine.h"
 #include "parts.h"
 
 /* An event that subtracts all counts leaves an empty map, which is not nil. */
@@ -80,20 +81,18 @@ place_of_with(const struct node *effect, struct bytes name)
 }
 
 void
-warn_of_sent_values(struct draft *draft, const struct definition_effect *effect,
-                    const struct definition *other, const struct node *item)
+warn_of_sent_values(struct draft *draft, const struct fit *fit, const struct node *item)
 {
-    const struct definition *definition = &draft->definition;
-    for (uint32_t i = effect->withs; i < effect->withs + effect->withs_count; i++) {
-        const struct definition_with *with = &definition->withs[i];
-        struct bytes source = personal_source(definition, with->value);
-        int32_t target = definition_find(other->attributes, other->attributes_count,
-                                         sizeof other->attributes[0], with->name);
-        if (source.data != NULL && target >= 0 && !other->attributes[target].personal) {
+    for (uint32_t i = 0; i < fit->effect->withs_count; i++) {
+        const struct definition_with *with = &fit->sender->withs[fit->effect->withs + i];
+        const struct definition_attribute *target = fit_find_target(fit, with);
+        struct bytes source = personal_source(fit->sender, with->value);
+        if (source.data != NULL && target != NULL && !target->personal) {
             (void)DRAFT_WARNING(draft, place_of_with(item, with->name),
                                 "`%s` of machine `%s` gets the personal value of `%s`: declare it "
                                 "there with `personal: true`",
-                                QUOTE(with->name), QUOTE(other->name), QUOTE(source));
+                                QUOTE(target->name), QUOTE(machine_name(fit->receiver)),
+                                QUOTE(source));
         }
     }
 }

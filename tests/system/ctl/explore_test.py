@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import pty
+import re
 import select
 import tempfile
 import unittest
@@ -56,7 +57,8 @@ class Explore(unittest.TestCase):
                            text=True, cwd=self.directory, capture_output=True, timeout=harness.HANG,
                            check=False)
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
-        return json.loads(done.stdout)[0] if output == "json" else done.stdout, done.stderr
+        err = re.sub(r"(?m)^\S+ warning: .*\n", "", done.stderr)  # Many definitions are odd on purpose.
+        return json.loads(done.stdout)[0] if output == "json" else done.stdout, err
 
     def passes(self, lines, *sources):
         """Returns the number of situations, and whether the search was complete."""
@@ -573,8 +575,11 @@ class Explore(unittest.TestCase):
         with harness.Process([CTL, "machine", "test", *files], cwd=self.directory, stderr=terminal) as ctl:
             os.close(terminal)
             try:
-                self.assertTrue(select.select([reader], [], [], harness.HANG)[0])
-                self.assertRegex(os.read(reader, 100), rb"^\rexplore: \d+ situations found")
+                shown = b""
+                while b"found" not in shown:  # The compiler's warnings come first.
+                    self.assertTrue(select.select([reader], [], [], harness.HANG)[0])
+                    shown += os.read(reader, 100)
+                self.assertRegex(shown, rb"(?m)^\rexplore: \d+ situations found")
             finally:
                 ctl.kill()
 

@@ -28,6 +28,7 @@ target_link_options(apply_keep_indexes_test PRIVATE -Wl,--wrap=store_events_end
     -Wl,--wrap=store_view_get_order)
 qo_unit_test(apply/resources LINKS qo_store qo_machine qo_wire)
 qo_unit_finds(apply/resources HELD_IS_FREE apply/resources/claims.c)
+qo_unit_test(apply/linked_twins LINKS qo_store qo_machine)
 qo_unit_test(apply/member LINKS qo_store qo_machine)
 qo_unit_test(apply/remember LINKS qo_store qo_machine)
 qo_unit_test(apply/model LINKS qo_store qo_machine)

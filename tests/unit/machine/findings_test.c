@@ -220,8 +220,7 @@ warns_about_rules_without_effect(void **state)
         "warning 15:38 `id` is a keyword here: for the attribute write `id` in backquotes\n"
         "warning 15:42 event `go` is refused if an order in `A` already has another `once`, which "
         "is immutable\n"
-        "warning 15:62 this spends nothing: no state in `from` holds it\n"
-        "warning 16:26 `roles` are checked only while access control is on\n");
+        "warning 15:62 this spends nothing: no state in `from` holds it\n");
 }
 
 static void
@@ -578,7 +577,7 @@ warns_if_an_effect_sends_a_value_from_before_set(void **state)
     }
 }
 
-/* The shipped machines use `roles` and `actor`, which always cause warnings. */
+/* The shipped machines use `actor`, which always causes a warning. */
 static void
 shipped_machines_have_no_other_warnings(void **state)
 {

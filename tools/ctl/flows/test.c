@@ -20,13 +20,14 @@ struct file {
     const char *path;
     struct buf text;
     struct machine *machine;
+    struct machine_findings findings;
     struct played played;
 };
 
 struct test {
     struct file *files;
     /* Sorted by version, because flow_run_add_machine() requires ascending versions. */
-    const struct file **by_version;
+    struct file **by_version;
     uint32_t count;
     struct samples samples;
 };
@@ -37,15 +38,14 @@ struct test {
 static int
 compile_file_with_flows(struct file *file, const char *path, const char *encoding)
 {
-    struct machine_findings found;
     *file = (struct file){.path = path,
                           .played = {.failures = json_array(), .explorations = json_array()}};
     if (!definition_read(path, encoding, &file->text)) {
         return EXIT_ERROR;
     }
-    file->machine = definition_open(buf_bytes(&file->text), NULL, &found);
+    file->machine = definition_open(buf_bytes(&file->text), NULL, &file->findings);
     if (file->machine == NULL) {
-        definition_print_findings(path, &found);
+        definition_print_findings(path, &file->findings);
         return EXIT_REFUSED;
     }
     return EXIT_OK;
@@ -107,6 +107,63 @@ free_files(struct test *test)
     samples_free(&test->samples);
     mem_free(test->files);
     mem_free(test->by_version);
+}
+
+/* -- Warnings ---------------------------------------------------------------------------------- */
+
+static const struct machine *
+find_latest(void *context, struct bytes name)
+{
+    const struct test *test = context;
+    for (uint32_t i = test->count; i > 0; i--) {
+        if (bytes_equal(machine_name(test->by_version[i - 1]->machine), name)) {
+            return test->by_version[i - 1]->machine;
+        }
+    }
+    return NULL;
+}
+
+static uint64_t
+count_no_orders(void *context, struct bytes name)
+{
+    (void)context;
+    (void)name;
+    return 0;
+}
+
+/* Returns false if a version does not fit the one before, which its flows report. */
+static bool
+link_versions(const struct test *test)
+{
+    for (struct test earlier = {.by_version = test->by_version}; earlier.count < test->count;
+         earlier.count++) {
+        struct machine *machine = test->by_version[earlier.count]->machine;
+        const struct machine *before = find_latest(&earlier, machine_name(machine));
+        struct machine_error unused;
+        if (before != NULL && machine_version(before) + 1 == machine_version(machine) &&
+            !lineage_link(machine, before, &unused)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Only the latest versions are compared with each other: older ones may have no orders left. No
+ * change to a file removes a warning about access control, so it is left to `machine plan`. */
+static void
+print_warnings(struct test *test)
+{
+    struct test none = {.count = 0};
+    bool is_linked = link_versions(test);
+    for (struct file *file = test->files; file < test->files + test->count; file++) {
+        bool is_latest = find_latest(test, machine_name(file->machine)) == file->machine;
+        const struct machine_others others = {.find = find_latest,
+                                              .live = count_no_orders,
+                                              .context = is_linked && is_latest ? test : &none,
+                                              .has_access_control = true};
+        machine_close(definition_open(buf_bytes(&file->text), &others, &file->findings));
+        definition_print_findings(file->path, &file->findings);
+    }
 }
 
 /* -- Flows ------------------------------------------------------------------------------------- */
@@ -181,6 +238,9 @@ json_of_file(const struct file *file)
     json_set(row, "flows", json_natural(file->played.flows));
     json_set(row, "passed", json_natural(file->played.passed));
     json_set(row, "lines", json_natural(file->played.lines));
+    if (file->findings.warnings_count > 0) {
+        json_set(row, "warnings", definition_warnings(&file->findings));
+    }
     if (json_array_size(file->played.failures) > 0) {
         json_set(row, "failures", json_incref(file->played.failures));
     }
@@ -232,6 +292,9 @@ run_machine_test(struct ctl *ctl)
     /* Flows use a real store, whose routine log messages would clutter the output. */
     log_set_level(LOG_ERROR);
     int status = read_files(&test, ctl);
+    if (status == EXIT_OK) {
+        print_warnings(&test);
+    }
     for (uint32_t i = 0; i < test.count && status == EXIT_OK; i++) {
         status = run_file(&test, &test.files[i]);
     }

@@ -5,6 +5,9 @@
 #include "calls.h"
 #include "cli/failures.h"
 #include "common/level.h"
+#include "machine/lineage.h"
+#include "tools/results.h"
+#include "wire/writer.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -128,4 +131,37 @@ catalog_open_to_migrate(struct catalog *catalog, struct ctl *ctl)
         return EXIT_ERROR;
     }
     return EXIT_OK;
+}
+
+void
+catalog_select_live_states(struct qo_request *list, const struct machine *latest)
+{
+    struct buf names = {0};
+    size_t opened = wire_open_array(&names);
+    uint32_t count = 0;
+    for (const struct machine *version = lineage_before(latest); version != NULL;
+         version = lineage_before(version)) {
+        for (uint16_t i = 0; i < machine_state_count(version); i++) {
+            if (!machine_state_final(version, i) && ++count <= QO_FILTER_NAMES_MAX) {
+                wire_put_text(&names, machine_state_name(version, i));
+            }
+        }
+    }
+    if (count <= QO_FILTER_NAMES_MAX) {
+        wire_close_array(&names, opened, count);
+        (void)qo_request_set_raw(list, "states", names.data, names.size);
+    }
+    buf_free(&names);
+}
+
+bool
+catalog_follows_renames(struct catalog *catalog)
+{
+    if (catalog->level == 0) {
+        struct qo_result *status =
+            ctl_look_up(catalog->ctl, &(struct qo_request){.method = QO_METHOD_STATUS});
+        catalog->level = status != NULL ? integer_of_key(status, "level") : 0;
+        qo_result_free(status);
+    }
+    return catalog->level >= FEATURE_TRANSLATED_EFFECTS;
 }

@@ -16,6 +16,7 @@ struct catalog {
     struct registry *registry;
     uint32_t stored;           /* The definitions from this number on come from files. */
     struct qo_result *failure; /* The request on which catalog_open() has failed, or NULL. */
+    int64_t level;             /* The cluster's, or 0 until it is needed. */
 };
 
 /* Fetches all versions of the machine `only`, or of all machines if it is NULL. Returns false if
@@ -36,5 +37,12 @@ const struct machine *catalog_latest_stored(const struct catalog *catalog, struc
 /* Like catalog_open() for all machines, but prints a failure, and requires a cluster that can
  * migrate. Returns the exit status. */
 int catalog_open_to_migrate(struct catalog *catalog, struct ctl *ctl);
+
+/* Limits a request for order.list to the states in which an order of a version before `latest` is
+ * live, if a filter has room for them. */
+void catalog_select_live_states(struct qo_request *list, const struct machine *latest);
+
+/* Reports whether the cluster's effects follow renames. If that is unknown, returns false. */
+bool catalog_follows_renames(struct catalog *catalog);
 
 #endif

@@ -11,14 +11,13 @@
 #include "commands.h"
 #include "common/assert.h"
 #include "common/clock.h"
-#include "machine/lineage.h"
 #include "orders/filters.h"
 #include "tools/json.h"
 #include "tools/pending.h"
 #include "tools/results.h"
+#include "versions/effects.h"
 #include "versions/hazards.h"
 #include "versions/upload.h"
-#include "wire/writer.h"
 
 #include <inttypes.h>
 
@@ -123,29 +122,6 @@ migrate_page(struct migration_run *run, const struct qo_result *page)
     }
 }
 
-/* Limits the list to the states in which an order of an older version is live, if a filter has room
- * for them. */
-static void
-select_live_states(struct qo_request *list, const struct machine *latest)
-{
-    struct buf names = {0};
-    size_t opened = wire_open_array(&names);
-    uint32_t count = 0;
-    for (const struct machine *version = lineage_before(latest); version != NULL;
-         version = lineage_before(version)) {
-        for (uint16_t i = 0; i < machine_state_count(version); i++) {
-            if (!machine_state_final(version, i) && ++count <= QO_FILTER_NAMES_MAX) {
-                wire_put_text(&names, machine_state_name(version, i));
-            }
-        }
-    }
-    if (count <= QO_FILTER_NAMES_MAX) {
-        wire_close_array(&names, opened, count);
-        (void)qo_request_set_raw(list, "states", names.data, names.size);
-    }
-    buf_free(&names);
-}
-
 static void
 migrate_all(struct migration_run *run, const struct machine *latest)
 {
@@ -155,7 +131,7 @@ migrate_all(struct migration_run *run, const struct machine *latest)
         return;
     }
     run->oldest = run->version = machine_version(latest);
-    select_live_states(filters.request, latest);
+    catalog_select_live_states(filters.request, latest);
     for (bool more = true; more;) {
         struct qo_result *page = filters_fetch(&filters);
         run->status = filters.is_incomplete ? EXIT_ERROR : ctl_check_result(run->ctl, page);
@@ -213,10 +189,14 @@ run_machine_migrate(struct ctl *ctl)
     if (run.status == EXIT_OK && catalog_latest(catalog, bytes_text(name)) == NULL) {
         run.status = ctl_report_machine(ctl, name, 0);
     } else if (run.status == EXIT_OK) {
+        effects_warn_before_migration(&run.cluster, bytes_text(name));
         migrate_all(&run, catalog_latest(catalog, bytes_text(name)));
     }
     if (run.status == EXIT_OK) {
         print_migration(&run);
+        if (!ctl->dry_run) {
+            effects_warn_after_migration(&run.cluster, bytes_text(name));
+        }
         upload_warn_of_migration(&run.cluster, bytes_text(name), (uint32_t)run.oldest);
     } else if (run.migrated > 0 && !ctl->dry_run) {
         fprintf(stderr,

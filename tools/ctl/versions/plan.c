@@ -8,6 +8,7 @@
 #include "machines/definitions.h"
 #include "tools/json.h"
 #include "tools/results.h"
+#include "versions/effects.h"
 #include "versions/hazards.h"
 #include "versions/samples.h"
 #include "versions/upload.h"
@@ -16,6 +17,7 @@
 struct planning {
     struct ctl *ctl;
     struct upload upload;
+    struct effect_faults effects;
     uint32_t accepted, found;   /* Kinds of hazards. */
     json_t *machines, *hazards; /* For the output. */
 };
@@ -161,8 +163,9 @@ note_doubts(struct upload *upload, const struct machine_plan *plan)
 }
 
 static int
-plan_machine(struct planning *planning, const struct machine *file)
+plan_machine(struct planning *planning, struct upload_file *source)
 {
+    const struct machine *file = source->machine;
     struct bytes name = machine_name(file);
     struct machine_plan plan = {.from = catalog_latest_stored(&planning->upload.catalog, name),
                                 .to = catalog_latest(&planning->upload.catalog, name),
@@ -172,6 +175,10 @@ plan_machine(struct planning *planning, const struct machine *file)
     struct hazards hazards = {.arena = &plan.report.strings};
     int status = EXIT_OK;
     (void)snprintf(plan.name, sizeof plan.name, "%.*s", BYTES_FORMAT(name));
+    (void)fflush(stdout);
+    upload_find_warnings(&planning->upload, source);
+    definition_print_findings(source->path, &source->findings);
+    effects_add_hazards(&planning->effects, name, &hazards);
     upload_find_hazards(&planning->upload, file, &hazards);
     upload_predict_warnings(&planning->upload, file, &hazards);
     if (plan.from != NULL) {
@@ -193,6 +200,10 @@ plan_machine(struct planning *planning, const struct machine *file)
                        plan.from == NULL ? json_null() : json_natural(machine_version(plan.from)),
                        "version", json_natural(machine_version(plan.to)), "changes", plan.changes,
                        "orders", plan.versions, "samples", plan.samples));
+    if (source->findings.warnings_count > 0) {
+        json_set(json_array_get(planning->machines, json_array_size(planning->machines) - 1),
+                 "warnings", definition_warnings(&source->findings));
+    }
     hazard_report_free(&plan.report);
     return status;
 }
@@ -213,7 +224,11 @@ prepare_plan(struct planning *planning)
         return EXIT_REFUSED;
     }
     int status = catalog_open_to_migrate(&upload->catalog, planning->ctl);
-    return status == EXIT_OK ? upload_check(upload) : status;
+    status = status == EXIT_OK ? upload_check(upload) : status;
+    if (status == EXIT_OK) {
+        effects_check_upload(upload, &planning->effects);
+    }
+    return status;
 }
 
 static int
@@ -221,9 +236,13 @@ finish_plan(const struct planning *planning)
 {
     json_t *unchecked = planning->upload.unchecked;
     uint32_t open = planning->found & ~planning->accepted;
+    if (planning->ctl->format == FORMAT_TABLE) {
+        effects_print_sequence(stdout, &planning->effects, false);
+    }
     if (planning->ctl->format != FORMAT_TABLE) {
-        json_t *all = json_pack("{sOsOsO}", "machines", planning->machines, "hazards",
-                                planning->hazards, "unchecked", unchecked);
+        json_t *all =
+            json_pack("{sOsOsOso}", "machines", planning->machines, "hazards", planning->hazards,
+                      "unchecked", unchecked, "sequence", effects_sequence(&planning->effects));
         ctl_print_json(planning->ctl, all);
         json_decref(all);
     } else if (open != 0) {
@@ -239,9 +258,7 @@ finish_plan(const struct planning *planning)
         printf("No %shazards found. Nothing was changed.\n", planning->found != 0 ? "other " : "");
     }
     (void)fflush(stdout);
-    for (size_t i = 0; i < json_array_size(unchecked); i++) {
-        fprintf(stderr, "Not checked: %s.\n", json_string_value(json_array_get(unchecked, i)));
-    }
+    upload_print_unchecked(&planning->upload);
     return open != 0 ? EXIT_REFUSED : EXIT_OK;
 }
 
@@ -254,10 +271,11 @@ run_machine_plan(struct ctl *ctl)
                      : EXIT_USAGE;
     for (int i = 0; status == EXIT_OK && i < planning.upload.count; i++) {
         if (upload_is_last(&planning.upload, i)) {
-            status = plan_machine(&planning, planning.upload.files[i]->machine);
+            status = plan_machine(&planning, planning.upload.files[i]);
         }
     }
     status = status == EXIT_OK ? finish_plan(&planning) : status;
+    effects_free(&planning.effects);
     upload_free(&planning.upload);
     json_decref(planning.machines);
     json_decref(planning.hazards);

@@ -7,6 +7,7 @@
 #include "machines/definitions.h"
 #include "tools/json.h"
 #include "tools/results.h"
+#include "versions/effects.h"
 #include "versions/upload.h"
 
 #include <stdio.h>
@@ -56,6 +57,22 @@ drop_premature_warnings(struct machine_findings *findings, const struct upload_f
     findings->warnings_count = kept;
 }
 
+/* Removes the node's warnings that the definition refuses the effects of other machines. A node
+ * does not know which versions have live orders, nor which files follow. */
+static void
+drop_estimates(struct machine_findings *findings)
+{
+    static const char start[] = "this version ";
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < findings->warnings_count; i++) {
+        const char *why = findings->warnings[i].why;
+        if (strncmp(why, start, sizeof start - 1) != 0 || strstr(why, ", so it ") == NULL) {
+            findings->warnings[kept++] = findings->warnings[i];
+        }
+    }
+    findings->warnings_count = kept;
+}
+
 static void
 add_hazards(struct upload_file *file, const struct hazard *hazard)
 {
@@ -70,11 +87,11 @@ add_hazards(struct upload_file *file, const struct hazard *hazard)
     findings->more = findings->more || hazard != NULL;
 }
 
-/* Uploads the first of the `left` remaining definitions, and adds the result to `rows`. Returns the
- * exit status. */
+/* Uploads the first of the `left` remaining definitions, and adds the result to `rows`. `hazards`
+ * is NULL if quorderctl could not compare the files with the cluster. Returns the exit status. */
 static int
 upload_definition(struct ctl *ctl, struct upload_file *const *files, int left,
-                  const struct hazard *hazards, json_t *rows)
+                  const struct hazards *hazards, json_t *rows)
 {
     struct upload_file *file = files[0];
     struct machine_findings *findings = &file->findings;
@@ -92,7 +109,10 @@ upload_definition(struct ctl *ctl, struct upload_file *const *files, int left,
     for (int i = 1; i < left; i++) {
         drop_premature_warnings(findings, files[i]);
     }
-    add_hazards(file, failure == NULL ? hazards : NULL);
+    if (hazards != NULL && failure == NULL) {
+        drop_estimates(findings);
+        add_hazards(file, hazards->first);
+    }
     /* The node decides whether the definition is valid, because it may be a newer release than
      * quorderctl. But a node reports only one error. So if both find errors, quorderctl prints its
      * own list. */
@@ -166,23 +186,30 @@ run_machine_put(struct ctl *ctl)
 {
     struct upload upload;
     struct arena arena = {0};
+    struct effect_faults effects = {.first = NULL};
     json_t *rows = json_array();
     bool is_checked = false;
     int status = upload_read(&upload, ctl) ? check_files(ctl, &upload, &is_checked) : EXIT_ERROR;
+    if (status == EXIT_OK && is_checked) {
+        effects_check_upload(&upload, &effects);
+    }
     for (int i = 0; i < upload.count && status == EXIT_OK; i++) {
         struct hazards hazards = {.arena = &arena};
         if (is_checked && upload_is_last(&upload, i)) {
+            effects_add_hazards(&effects, machine_name(upload.files[i]->machine), &hazards);
             upload_find_hazards(&upload, upload.files[i]->machine, &hazards);
             upload_guess_hazards(&upload, upload.files[i]->machine, &hazards);
         }
-        status = upload_definition(ctl, &upload.files[i], upload.count - i, hazards.first, rows);
+        status = upload_definition(ctl, &upload.files[i], upload.count - i,
+                                   is_checked ? &hazards : NULL, rows);
     }
-    for (size_t i = 0; status == EXIT_OK && i < json_array_size(upload.unchecked); i++) {
-        fprintf(stderr, "Not checked: %s.\n",
-                json_string_value(json_array_get(upload.unchecked, i)));
+    if (status == EXIT_OK) {
+        effects_print_sequence(stderr, &effects, true);
+        upload_print_unchecked(&upload);
     }
     print_put(ctl, rows);
     json_decref(rows);
+    effects_free(&effects);
     arena_free(&arena);
     upload_free(&upload);
     return status;

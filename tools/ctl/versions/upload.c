@@ -5,6 +5,7 @@
 #include "cli/failures.h"
 #include "machine/lineage.h"
 #include "machines/definitions.h"
+#include "tools/results.h"
 
 #include <stdio.h>
 
@@ -87,4 +88,81 @@ upload_is_last(const struct upload *upload, int index)
         }
     }
     return true;
+}
+
+void
+upload_print_unchecked(const struct upload *upload)
+{
+    for (size_t i = 0; i < json_array_size(upload->unchecked); i++) {
+        fprintf(stderr, "Not checked: %s.\n",
+                json_string_value(json_array_get(upload->unchecked, i)));
+    }
+}
+
+bool
+upload_lists_name(const json_t *names, struct bytes name)
+{
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        if (bytes_equal(bytes_text(json_string_value(json_array_get(names, i))), name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* -- The compiler's warnings ------------------------------------------------------------------- */
+
+static const struct machine *
+find_latest(void *catalog, struct bytes name)
+{
+    return catalog_latest(catalog, name);
+}
+
+static const struct machine *
+get_version(void *context, uint32_t index)
+{
+    const struct catalog *catalog = context;
+    const struct definition *found = registry_get(catalog->registry, REGISTRY_STATE, index);
+    return found != NULL ? found->machine : NULL;
+}
+
+/* The plan has hazards for live orders, so it needs no warnings about them. */
+static uint64_t
+count_no_orders(void *context, struct bytes name)
+{
+    (void)context;
+    (void)name;
+    return 0;
+}
+
+static bool
+has_access_control(struct ctl *ctl)
+{
+    struct qo_result *hello = ctl_look_up(ctl, &(struct qo_request){.method = QO_METHOD_HELLO});
+    struct qo_value rights;
+    bool has =
+        hello != NULL && qo_result_value(hello, "may", &rights) && rights.type != QO_TYPE_NIL;
+    qo_result_free(hello);
+    return has;
+}
+
+void
+upload_find_warnings(struct upload *upload, struct upload_file *file)
+{
+    struct catalog *catalog = &upload->catalog;
+    struct machine_findings *findings = &file->findings;
+    const struct machine_others others = {.find = find_latest,
+                                          .get = get_version,
+                                          .live = count_no_orders,
+                                          .context = catalog,
+                                          .has_access_control = has_access_control(catalog->ctl),
+                                          .ignores_renames = !catalog_follows_renames(catalog)};
+    uint32_t kept = 0;
+    machine_close(definition_open(buf_bytes(&file->source), &others, findings));
+    for (uint32_t i = 0; i < findings->warnings_count; i++) {
+        if (!findings->warnings[i].refuses_effect) {
+            findings->warnings[kept++] = findings->warnings[i];
+        }
+    }
+    findings->warnings_count = kept;
 }

@@ -36,6 +36,15 @@ void upload_free(struct upload *upload);
  * reporting a file that the cluster would refuse. */
 int upload_check(struct upload *upload);
 
+/* Replaces the findings of the file by those of a compiler that knows the catalog. They omit the
+ * effects of other machines, which effects.h checks. Call it after upload_check(). */
+void upload_find_warnings(struct upload *upload, struct upload_file *file);
+
+void upload_print_unchecked(const struct upload *upload);
+
+/* Reports whether a JSON array of strings has the name. */
+bool upload_lists_name(const json_t *names, struct bytes name);
+
 /* Reports whether no later file belongs to the same machine. The following functions are for these
  * files, after upload_check(). */
 bool upload_is_last(const struct upload *upload, int index);
@@ -49,12 +58,12 @@ void upload_find_hazards(struct upload *upload, const struct machine *machine,
 void upload_guess_hazards(const struct upload *upload, const struct machine *machine,
                           struct hazards *hazards);
 
-/* Adds the hazards of which machine.put itself warns: `effect`, and removed roles of owners. */
+/* Adds the hazards of which machine.put itself warns: removed roles of owners. */
 void upload_predict_warnings(const struct upload *upload, const struct machine *machine,
                              struct hazards *hazards);
 
-/* Prints the hazards `consumer` and `effect` that remain from the uploads after a stored version.
- * They reach its orders only when these are migrated. Needs no files. */
+/* Prints the hazards `consumer` that remain from the uploads after a stored version. They
+ * reach its orders only when these are migrated. Needs no files. */
 void upload_warn_of_migration(struct upload *upload, struct bytes machine, uint32_t version);
 
 #endif

@@ -7,7 +7,6 @@
 #include "machine/lineage.h"
 #include "machine/outline.h"
 #include "machine/owners.h"
-#include "machines/definitions.h"
 #include "tools/json.h"
 #include "tools/results.h"
 #include "versions/upload.h"
@@ -36,17 +35,6 @@ fetch_consumers(struct upload *upload)
         qo_result_free(result);
     }
     qo_request_free(request);
-}
-
-static bool
-lists_name(const json_t *names, struct bytes name)
-{
-    for (size_t i = 0; i < json_array_size(names); i++) {
-        if (bytes_equal(bytes_text(json_string_value(json_array_get(names, i))), name)) {
-            return true;
-        }
-    }
-    return false;
 }
 
 static const struct consumer_filter {
@@ -101,7 +89,7 @@ check_filter(const struct consumer_filter *filter, json_t *consumer, const struc
                 hazards, HAZARD_CONSUMER,
                 "`match` of the consumer `%s` has a value that the enum `%.*s` no longer has", who,
                 BYTES_FORMAT(last));
-        } else if (!is_match && !lists_name(place.container, last)) {
+        } else if (!is_match && !upload_lists_name(place.container, last)) {
             hazards_add(hazards, HAZARD_CONSUMER,
                         "`%s` of the consumer `%s` names `%.*s`: add its new name `%.*s`",
                         filter->key, who, BYTES_FORMAT(name), BYTES_FORMAT(last));
@@ -119,7 +107,7 @@ check_consumers(struct upload *upload, const struct machine *from, const struct 
     for (size_t i = 0; i < json_array_size(upload->consumers); i++) {
         json_t *consumer = json_array_get(upload->consumers, i);
         const json_t *machines = json_object_get(consumer, "machines");
-        bool reads = !json_is_array(machines) || lists_name(machines, machine_name(to));
+        bool reads = !json_is_array(machines) || upload_lists_name(machines, machine_name(to));
         for (size_t k = 0; reads && k < sizeof consumer_filters / sizeof consumer_filters[0]; k++) {
             check_filter(&consumer_filters[k], consumer, from, to, hazards);
         }
@@ -187,87 +175,6 @@ upload_guess_hazards(const struct upload *upload, const struct machine *machine,
     }
 }
 
-/* -- Effects ----------------------------------------------------------------------------------- */
-
-/* The definitions after the upload, as the compiler sees them while it checks `own`. */
-struct neighbours {
-    const struct catalog *catalog;
-    const struct machine *own;
-};
-
-static const struct machine *
-find_neighbour(void *context, struct bytes name)
-{
-    const struct neighbours *neighbours = context;
-    return bytes_equal(name, machine_name(neighbours->own))
-               ? lineage_before(neighbours->own)
-               : catalog_latest(neighbours->catalog, name);
-}
-
-static const struct machine *
-get_neighbour(void *context, uint32_t index)
-{
-    const struct neighbours *neighbours = context;
-    const struct definition *found =
-        registry_get(neighbours->catalog->registry, REGISTRY_STATE, index);
-    return found != NULL ? found->machine : NULL;
-}
-
-/* Returns 1 if the machine has live orders, or if that is unknown. */
-static uint64_t
-has_live_orders(void *context, struct bytes name)
-{
-    const struct catalog *catalog = ((const struct neighbours *)context)->catalog;
-    char text[QO_NAME_MAX + 1];
-    (void)snprintf(text, sizeof text, "%.*s", BYTES_FORMAT(name));
-    struct qo_request *request = qo_request_new("order.count", QO_EFFECT_NONE);
-    (void)qo_request_set_text(request, "machine", text);
-    struct qo_result *result = ctl_ask(catalog->ctl, request);
-    bool has = qo_result_code(result) != QO_CODE_OK && qo_result_code(result) != QO_CODE_NOT_FOUND;
-    json_t *counts = json_of_key(result, "states");
-    for (const struct machine *version = catalog_latest_stored(catalog, name); version != NULL;
-         version = lineage_before(version)) {
-        for (uint16_t i = 0; i < machine_state_count(version); i++) {
-            struct bytes state = machine_state_name(version, i);
-            has = has || (!machine_state_final(version, i) &&
-                          json_object_getn(counts, (const char *)state.data, state.size) != NULL);
-        }
-    }
-    json_decref(counts);
-    qo_result_free(result);
-    qo_request_free(request);
-    return has;
-}
-
-static void
-check_effects(const struct upload *upload, const struct machine *from, const struct machine *to,
-              struct hazards *hazards)
-{
-    const struct catalog *catalog = &upload->catalog;
-    for (const struct machine *own = to; own != from; own = lineage_before(own)) {
-        struct neighbours neighbours = {catalog, own};
-        const struct machine_others others = {.find = find_neighbour,
-                                              .get = get_neighbour,
-                                              .live = has_live_orders,
-                                              .context = &neighbours};
-        struct machine_findings findings;
-        machine_close(definition_open(registry_find(catalog->registry, REGISTRY_STATE,
-                                                    machine_name(own), machine_version(own))
-                                          ->source,
-                                      &others, &findings));
-        for (uint32_t i = 0; i < findings.warnings_count; i++) {
-            if (findings.warnings[i].refuses_effect) {
-                hazards_add(hazards, HAZARD_EFFECT, "%s", findings.warnings[i].why);
-            }
-        }
-        if (findings.more) {
-            json_add(upload->unchecked,
-                     json_sprintf("some effects on `%.*s`, which has too many warnings",
-                                  BYTES_FORMAT(machine_name(own))));
-        }
-    }
-}
-
 void
 upload_predict_warnings(const struct upload *upload, const struct machine *machine,
                         struct hazards *hazards)
@@ -279,7 +186,6 @@ upload_predict_warnings(const struct upload *upload, const struct machine *machi
         add_roles_only_in(from, to, "is no longer an owner's, so it counts for all orders",
                           hazards);
     }
-    check_effects(upload, from, to, hazards);
 }
 
 void
@@ -291,7 +197,6 @@ upload_warn_of_migration(struct upload *upload, struct bytes machine, uint32_t v
     struct arena arena = {0};
     struct hazards hazards = {.arena = &arena};
     check_consumers(upload, from, to, &hazards);
-    check_effects(upload, from, to, &hazards);
     (void)fflush(stdout);
     for (const struct hazard *hazard = hazards.first; hazard != NULL; hazard = hazard->next) {
         fprintf(stderr, "Warning for migrated orders: %.*s.\n", BYTES_FORMAT(hazard->message));

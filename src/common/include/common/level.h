@@ -113,6 +113,8 @@
 #define FEATURE_MOVING_START LEVEL_9
 /* An `order.forget` that finds nothing to erase leaves no audit record. */
 #define FEATURE_SILENT_FORGET LEVEL_9
+/* An effect follows the renames of the attributes that it sends. */
+#define FEATURE_TRANSLATED_EFFECTS LEVEL_9
 #define FEATURE_PAUSE LEVEL_9 /* An operator can pause all timeouts of a running cluster. */
 /* `values` under `migrate`, and names of any earlier version under `states` and `attributes`. */
 #define FEATURE_LATE_RENAMES LEVEL_9

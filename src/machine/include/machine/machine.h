@@ -60,6 +60,7 @@ struct machine_others {
      * this function is NULL, the effects of other machines are not checked. */
     const struct machine *(*get)(void *context, uint32_t index);
     bool has_access_control; /* The cluster verifies roles and actors. */
+    bool ignores_renames;    /* The cluster's level is below FEATURE_TRANSLATED_EFFECTS. */
 };
 
 /* Like machine_compile(), but reports all errors and warnings. A definition with warnings only is

@@ -1,0 +1,36 @@
+/*
+ * links: finds the effects that orders may refuse because two machines, or their versions, do not
+ * fit together. It considers the latest version of each machine, and the older versions that have
+ * live orders. A migration only moves orders from the second kind to the first.
+ *
+ * Thread: any; pure, apart from the callbacks.
+ */
+#ifndef MACHINE_LINKS_H
+#define MACHINE_LINKS_H
+
+#include "machine/machine.h"
+
+struct link_fault {
+    const struct machine *sender, *receiver;
+    struct bytes event; /* `create` for a creation. */
+    const char *reason; /* About the receiver, such as "has no event `pay`". */
+    bool is_certain;    /* Otherwise it depends on the values, or on which order gets the effect. */
+};
+
+struct links {
+    const struct machine *const *latest; /* The latest version of each machine, linked. */
+    uint32_t count;
+    bool follows_renames; /* The cluster has FEATURE_TRANSLATED_EFFECTS. */
+    void *context;
+    /* Selects the pairs of versions that are checked. */
+    bool (*is_wanted)(void *context, const struct machine *sender, const struct machine *receiver);
+    /* Returns false for a version that is about to be uploaded. */
+    bool (*is_stored)(void *context, const struct machine *version);
+    /* May be slow. It is called only if a fault depends on the answer. */
+    bool (*has_live_orders)(void *context, const struct machine *version);
+    void (*report)(void *context, const struct link_fault *fault);
+};
+
+void links_check(const struct links *links);
+
+#endif

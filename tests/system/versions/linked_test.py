@@ -1,0 +1,93 @@
+"""
+Goal: plan, put and migrate report the effects that the versions in use refuse, and no others.
+Method: change a bag and its payment on a node with a manual clock, and compare the reports with what the
+effects then do. tests/unit/apply/linked_twins_test.c has random changes.
+"""
+
+from system.versions import bags
+from system.versions.bags import HOUR, counts, edit
+
+PAYMENT = """
+initial: HELD
+attributes: {cents: {type: integer}}
+states: {HELD: {}, DONE: {final: true}}
+events:
+  settle: {from: HELD, to: DONE, when: cents > 0, accepts: [cents]}
+"""
+CAPTURE = "  capture: {from: HELD, to: DONE, accepts: [cents]}\n"
+BAG = """
+initial: READY
+attributes: {total: {type: integer}, PAY: {type: string}, refund: {type: string}}
+states: {READY: {timeout: {after: 1h, event: lapse}}, DONE: {final: true}}
+events:
+  collect: {from: READY, to: DONE, roles: [clerk], then: [{order: PAY, event: settle, with: {cents: total}}]}
+  lapse: {from: READY, to: DONE, then: [{create: PAY, id: refund, with: {cents: total}, optional: true}]}
+"""
+
+
+class Linked(bags.Test):
+    def begin(self, name):
+        self.name, self.pay = name[:20], name[:20] + "_pay"
+        self.sender = BAG.replace("PAY", self.pay)
+        self.ctl("machine", "put", self.payment(1, PAYMENT), self.yaml(1, self.sender))
+        self.call("order.create", id=self.pay, machine=self.pay)
+        self.order = self.bag(1, total=5, **{self.pay: self.pay})
+
+    def payment(self, version, body, migrate=None):
+        return self.yaml(version, body, migrate, self.pay)
+
+    def test_new_event(self):
+        files = self.payment(2, PAYMENT + CAPTURE), self.yaml(2, edit(self.sender, "settle", "capture"))
+        fault = f"version 1 of `{self.pay}` has no event `capture`"
+        plan = self.json("machine", "plan", *files, status=4)
+        self.assertEqual((counts(plan), plan["sequence"]), ({"effect": 0}, [self.pay, self.name]))
+        self.assertIn(fault, self.ctl("machine", "put", *files).stderr)
+        self.ctl("machine", "plan", files[1], status=4)
+        self.assertEqual(self.ctl("machine", "migrate", self.pay, "--dry-run").stderr, "")
+        self.assertRegex(self.ctl("machine", "migrate", self.name).stderr,
+                         f"{fault}.*\nMigrate in this sequence: {self.pay}, {self.name}")
+        self.assertIn(f"Order `{self.pay}`: The order has version 1",
+                      self.ctl("order", "transition", self.order, "collect", status=4).stderr)
+        self.assertEqual(self.ctl("machine", "migrate", self.pay).stderr, "")
+
+        # The old versions have no orders left, although both machines have some.
+        last = self.payment(3, PAYMENT[:PAYMENT.index("  settle")] + CAPTURE)
+        self.assertEqual(self.ctl("machine", "plan", last, files[1]).stderr, "")
+        self.assertEqual(self.ctl("machine", "put", last, files[1]).stderr, "")
+        self.ctl("order", "transition", self.order, "collect")
+
+    def test_replaced_event(self):
+        files = [self.payment(2, edit(PAYMENT, "settle", "capture")),
+                 self.yaml(2, edit(self.sender, "settle", "capture"))]
+        self.assertIsNone(self.json("machine", "plan", *files, status=4)["sequence"])
+        self.assertIn("No sequence", self.ctl("machine", "put", *files).stderr)
+        self.call("order.create", id="old", machine=self.name, machine_version=1)
+        self.assertRegex(self.ctl("machine", "migrate", self.name, "--limit", 1).stderr,
+                         f"(?s)from version 2 of .*No sequence.*from version 1 of `{self.name}`")
+
+    def test_renames(self):
+        renamed, renames = edit(PAYMENT, "cents", "amount"), "attributes: {cents: amount}"
+        sender = self.yaml(2, edit(self.sender, "cents", "amount"))
+        converted = self.payment(2, renamed, renames + ", set: {amount: amount * 100}")
+        self.assertIn("across a `set` or `drop`", self.ctl("machine", "plan", converted, status=4).stdout)
+        files = self.payment(2, renamed, renames), sender
+        for command in "plan", "put":
+            self.assertEqual(self.ctl("machine", command, *files).stderr, "")
+        self.assertFalse(self.call("machine.put", source=files[0].read_text()).get("warnings"))
+        self.call("order.transition", id=self.bag(2, total=7, **{self.pay: self.pay}), event="collect")
+        self.assertEqual(self.get(self.pay)["attributes"], {"cents": 7})
+        self.cluster.advance(HOUR)
+        self.assertEqual(self.get(self.get(self.order)["attributes"]["refund"])["attributes"], {"amount": 5})
+
+    def test_personal_values_follow_a_rename(self):
+        self.ctl("machine", "put", self.payment(2, edit(PAYMENT, "cents", "due"), "attributes: {cents: due}"))
+        personal = edit(self.sender, "total: {", "total: {personal: true, ")
+        self.assertIn(f"`due` of machine `{self.pay}` gets the personal value", self.put(2, personal).stderr)
+
+    def test_warnings_of_the_compiler(self):
+        flow = f"#> b create {self.name} -> READY\n"
+        files = self.payment(1, PAYMENT), self.yaml(2, edit(self.sender, "settle", "void") + flow)
+        for command, status in ("test", 0), ("plan", 4):
+            self.assertRegex(self.ctl("machine", command, *files, status=status).stderr,
+                             r"\A.*@2.yaml:\d+:\d+: warning: machine .* has no event `void`.*\n\Z")
+            self.assertIn("warnings", str(self.json("machine", command, *files, status=status)).split("'"))

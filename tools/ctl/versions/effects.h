@@ -1,0 +1,40 @@
+/*
+ * effects: reports the effects that orders may refuse after an upload or a migration
+ * (machine/links.h), and the sequence of migrations that avoids this.
+ *
+ * Thread: main.
+ */
+#ifndef CTL_VERSIONS_EFFECTS_H
+#define CTL_VERSIONS_EFFECTS_H
+
+#include "common/arena.h"
+#include "versions/upload.h"
+
+#include <stdio.h>
+
+struct effect_faults {
+    struct arena arena;
+    struct effect_fault *first;
+};
+
+/* Finds the faults of the effects from and to the machines of the files, after upload_check(). */
+void effects_check_upload(struct upload *upload, struct effect_faults *faults_out);
+void effects_free(struct effect_faults *faults);
+
+/* Adds the hazards `effect` of one machine of the files. A fault belongs to the receiver if that
+ * has a file, and otherwise to the sender. */
+void effects_add_hazards(const struct effect_faults *faults, struct bytes machine,
+                         struct hazards *hazards);
+
+/* Returns the names of the machines whose sequence matters, in the sequence in which to migrate
+ * them. Returns JSON null if every sequence has a fault. */
+json_t *effects_sequence(const struct effect_faults *faults);
+/* Prints this sequence, if it matters. `is_uploaded` is false for a plan. */
+void effects_print_sequence(FILE *out, const struct effect_faults *faults, bool is_uploaded);
+
+/* These two print warnings for `machine migrate`, and need no files. The first is about the
+ * machine's latest version, and the second about the orders that still have older versions. */
+void effects_warn_before_migration(struct upload *cluster, struct bytes machine);
+void effects_warn_after_migration(struct upload *cluster, struct bytes machine);
+
+#endif

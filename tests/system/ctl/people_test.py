@@ -167,7 +167,7 @@ class People(harness.Test):
                  .replace("to: GONE", "to: GONE, then: [{create: tour, id: tour, with: {guide: id}}]"))
         self.assertEqual(put(tour(1, "note"), guide, tour(2, "guide")), "")
         self.assertRegex(put(guide, tour(3, "note")),
-                         r"^\S+put-1.yaml:2:10: warning: this version has no attribute `guide`.*\n$")
+                         r"^\S+put-1.yaml:2:10: warning: version 3 of `tour` has no attribute `guide`.*\n$")
 
     def test_errors_name_the_mistake(self):
         self.ctl("machine", "put", str(MACHINES / "order.yaml"), str(MACHINES / "payment.yaml"))

@@ -111,7 +111,7 @@ class Abbreviations(unittest.TestCase):
 
     def test_no_command_takes_an_abbreviation_for_its_own_option(self) -> None:
         meanings = released_abbreviations(CTL)
-        common = listed_options()
+        common = listed_options("all")
         self.assertIn("output", common)
         reference = (ROOT / "docs/reference/quorderctl.md").read_text()
         taken = set()

@@ -86,6 +86,7 @@ help_print_overview(FILE *out)
             "-a currency=EUR\n"
             "  quorderctl order transition o-1 pay -a payment_id=p-1\n"
             "  quorderctl feed tail --from-seq 1\n\n"
+            "To name a cluster, use -e HOST:PORT,... or QUORDER_ENDPOINTS.\n\n"
             "More help:\n"
             "  quorderctl order --help           the commands of a noun\n"
             "  quorderctl order create --help    the options and examples of a command\n"

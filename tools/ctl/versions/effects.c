@@ -11,7 +11,7 @@
 struct effect_fault {
     struct effect_fault *next;
     struct bytes machine, message;
-    /* The machine `earlier` must be migrated before `later`. No data if that does not help. */
+    bool needs_sequence; /* The fault is avoided if `earlier` is migrated before `later`. */
     struct bytes earlier, later;
     bool has_old_subject; /* An old version of a machine of the command is involved. */
 };
@@ -143,6 +143,7 @@ add_fault(void *context, const struct link_fault *found)
     } else if (bytes_equal(sender, receiver)) {
         text_format(&text, "migrate its live orders");
     } else {
+        fault->needs_sequence = true;
         fault->earlier = is_old_sender ? sender : receiver;
         fault->later = is_old_sender ? receiver : sender;
         text_format(&text, "migrate `%.*s` first", BYTES_FORMAT(fault->earlier));
@@ -205,17 +206,22 @@ effects_add_hazards(const struct effect_faults *faults, struct bytes machine,
 
 /* -- The sequence ------------------------------------------------------------------------------ */
 
-/* Reports whether the machine is not in `sequence` yet, but all that must precede it are. */
+/* Appends the machine to `sequence` if all that must precede it are there. Returns whether it is in
+ * the sequence afterwards. */
 static bool
-is_next(const struct effect_faults *faults, const json_t *sequence, struct bytes machine)
+place_machine(const struct effect_faults *faults, json_t *sequence, struct bytes machine)
 {
-    bool is_free = !upload_lists_name(sequence, machine);
-    for (const struct effect_fault *fault = faults->first; is_free && fault != NULL;
-         fault = fault->next) {
-        is_free =
-            !bytes_equal(fault->later, machine) || upload_lists_name(sequence, fault->earlier);
+    if (upload_lists_name(sequence, machine)) {
+        return true;
     }
-    return is_free;
+    for (const struct effect_fault *fault = faults->first; fault != NULL; fault = fault->next) {
+        if (fault->needs_sequence && bytes_equal(fault->later, machine) &&
+            !upload_lists_name(sequence, fault->earlier)) {
+            return false;
+        }
+    }
+    json_add(sequence, json_bytes(machine));
+    return true;
 }
 
 json_t *
@@ -224,17 +230,12 @@ effects_sequence(const struct effect_faults *faults)
     json_t *sequence = json_array();
     for (;;) {
         size_t size = json_array_size(sequence);
-        bool is_complete = true;
+        uint32_t open = 0;
         for (const struct effect_fault *fault = faults->first; fault != NULL; fault = fault->next) {
-            const struct bytes both[] = {fault->earlier, fault->later};
-            for (size_t i = 0; i < 2 && both[i].data != NULL; i++) {
-                if (is_next(faults, sequence, both[i])) {
-                    json_add(sequence, json_bytes(both[i]));
-                }
-                is_complete = is_complete && upload_lists_name(sequence, both[i]);
-            }
+            open += fault->needs_sequence && !(place_machine(faults, sequence, fault->earlier) &&
+                                               place_machine(faults, sequence, fault->later));
         }
-        if (is_complete) {
+        if (open == 0) {
             return sequence;
         }
         if (json_array_size(sequence) == size) {

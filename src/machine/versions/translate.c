@@ -2,6 +2,7 @@
 #include "machine/translate.h"
 
 #include "common/arena.h"
+#include "common/assert.h"
 #include "common/attributes.h"
 #include "decide/value.h"
 #include "machine/holder.h"
@@ -22,6 +23,7 @@ may_change_unit(const struct machine *latest, const struct machine *receiver, st
         }
     }
     for (const struct machine *version = newest; version != oldest; version = version->before) {
+        QO_ASSERT(version != NULL);
         if (holder_is_replaced(latest, version, name)) {
             return true;
         }

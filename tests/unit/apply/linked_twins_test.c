@@ -395,15 +395,38 @@ no_effect_is_refused_after_a_clean_plan(void **state)
 /* -- Fixed cases ------------------------------------------------------------------------------- */
 
 /* The payment has three versions, each given by the name of its amount and its step. */
+struct translation {
+    uint8_t level, names[3];
+    const char *steps[3];
+    uint32_t sent, receiver; /* A name and a version. */
+    bool arrives;
+};
+
+static void
+check_translation(const struct translation *one)
+{
+    struct world world = world_at(one->level);
+    struct shape before = {0, 0, 1, BOTH, 99, NULL};
+    for (uint32_t v = 0; v < 3; v++) {
+        const struct shape own = {v + 1, one->names[v], 1, BOTH, 99, one->steps[v]};
+        define(&world, PAYMENT, &own, &before);
+        before = own;
+        if (own.version == one->receiver) {
+            assert_applied(world_create(&world, "p", "payment", "", NULL));
+        }
+    }
+    define(&world, BAG, &(struct shape){1, one->sent, 1, BOTH, 99, NULL}, NULL);
+    assert_applied(world_create(&world, "b", "bag", "kind=CARD,payment=p,total=7", NULL));
+    enum qo_error error = world_send(&world, "b", "charge", "", NULL)->error;
+    assert_int_equal(error, one->arrives ? QO_OK : QO_INVALID_ATTRIBUTE);
+    assert_int_equal(last_arrival(&world).amount, one->arrives ? 7 : -1);
+    world_close(&world);
+}
+
 static void
 names_are_translated_only_if_the_unit_stays(void **state)
 {
-    static const struct {
-        uint8_t level, names[3];
-        const char *steps[3];
-        uint32_t sent, receiver; /* A name and a version. */
-        bool arrives;
-    } cases[] = {
+    static const struct translation cases[] = {
         {LEVEL_9, {0, 1, 2}, {NULL}, 0, 3, true},
         {LEVEL_9, {0, 1, 2}, {NULL}, 2, 1, true},
         {LEVEL_8, {0, 1, 2}, {NULL}, 0, 3, false},
@@ -417,22 +440,7 @@ names_are_translated_only_if_the_unit_stays(void **state)
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        struct world world = world_at(cases[i].level);
-        struct shape before = {0, 0, 1, BOTH, 99, NULL};
-        for (uint32_t v = 0; v < 3; v++) {
-            const struct shape own = {v + 1, cases[i].names[v], 1, BOTH, 99, cases[i].steps[v]};
-            define(&world, PAYMENT, &own, &before);
-            before = own;
-            if (own.version == cases[i].receiver) {
-                assert_applied(world_create(&world, "p", "payment", "", NULL));
-            }
-        }
-        define(&world, BAG, &(struct shape){1, cases[i].sent, 1, BOTH, 99, NULL}, NULL);
-        assert_applied(world_create(&world, "b", "bag", "kind=CARD,payment=p,total=7", NULL));
-        enum qo_error error = world_send(&world, "b", "charge", "", NULL)->error;
-        assert_int_equal(error, cases[i].arrives ? QO_OK : QO_INVALID_ATTRIBUTE);
-        assert_int_equal(last_arrival(&world).amount, cases[i].arrives ? 7 : -1);
-        world_close(&world);
+        check_translation(&cases[i]);
     }
 }
 

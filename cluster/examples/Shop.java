@@ -206,16 +206,16 @@ public final class Shop {
   }
 
   // These methods stand for calls to other services. A job can run twice, for example if its worker
-  // was killed, so each call has an idempotency key that names its step of the business. A refund
-  // and a notice make only one call, so their id is enough.
+  // was killed, so each call has an idempotency key that names its step of the business.
   private static Map<String, ?> pack(Job job) {
-    String key = job.order().id() + ".ship";
-    return Map.of("tracking_id", "t-" + key);
+    System.out.printf("buy a label (key %s.label)%n", job.order().id());
+    return Map.of("tracking_id", "t-" + job.order().id());
   }
 
+  /** The key names the payment, because the refund can have another id after a restore. */
   private static Map<String, ?> payBack(Job job) {
-    Order refund = job.order();
-    System.out.printf("pay back %s (key %s)%n", refund.attributes().get("payment_id"), refund.id());
+    Object paymentId = job.order().attributes().get("payment_id");
+    System.out.printf("pay back %s (key %s.refund)%n", paymentId, paymentId);
     return Map.of();
   }
 

@@ -70,12 +70,14 @@ async function respond(request) {
 }
 
 // These jobs stand for calls to other services. A job can run twice, for example if its worker was killed, so
-// each call has an idempotency key that names its step. A refund or a notice is one step, so its id suffices.
+// each call has an idempotency key that names its step of the business.
 function pack({ order: { id } }) {
   console.log(`buy a label (key ${id}.label)`);
   return { tracking_id: `t-${id}` };
 }
-const payBack = ({ order: { id, attributes } }) => console.log(`pay back ${attributes.payment_id} (key ${id})`);
+/** The key names the payment, because the refund can have another id after a restore. */
+const payBack = ({ order: { attributes: { payment_id } } }) =>
+  console.log(`pay back ${payment_id} (key ${payment_id}.refund)`);
 const write = ({ order: { id, attributes: { to, about, text } } }) =>
   console.log(`to ${to}: your order ${about} is ${text} (key ${id})`);
 

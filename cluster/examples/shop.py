@@ -88,15 +88,16 @@ class Handler(BaseHTTPRequestHandler):
 
 
 # These functions stand for calls to other services. A job can run twice, for example if its worker was
-# killed, so each call has an idempotency key that names its step of the business. A refund or a notice is
-# an order that makes only one call, so its id is the key.
+# killed, so each call has an idempotency key that names its step of the business.
 def pack(job):
-    key = f"{job.order.id}.ship"
-    return {"tracking_id": f"t-{key}"}
+    print(f"buy a label (key {job.order.id}.label)", flush=True)
+    return {"tracking_id": f"t-{job.order.id}"}
 
 
 def pay_back(job):
-    print(f"pay back {job.order.attributes['payment_id']} (key {job.order.id})", flush=True)
+    """The key names the payment, because the refund can have another id after a restore."""
+    payment_id = job.order.attributes["payment_id"]
+    print(f"pay back {payment_id} (key {payment_id}.refund)", flush=True)
 
 
 def write(job):

@@ -13,6 +13,7 @@ import http.client
 import itertools
 import json
 import os
+import re
 import sys
 import threading
 
@@ -157,7 +158,11 @@ class Shop:
         written = "".join(self.output(number).read_text() for number in range(len(self.backends)))
         for order in orders:
             self.assertIn(f"your order {order} is shipped", written)
-        self.assertIn("pay back p-again", written)
+        # All languages must use the same keys, because a job can run again in another backend.
+        self.assertEqual(set(re.findall(r"buy a label \(key (.*?)\)", written)),
+                         {f"{order}.label" for order in orders})
+        self.assertEqual(set(re.findall(r"pay back (\S+) \(key (.*?)\)", written)),
+                         {("p-again", "p-again.refund")})
 
 
 class Python(Shop, players.Python):

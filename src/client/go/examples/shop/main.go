@@ -130,15 +130,16 @@ func failure(err error) (status int, body map[string]any) {
 }
 
 // The jobs stand for calls to other services. A job can run twice, for example if its worker was
-// killed, so each call has an idempotency key that names its step. A refund or a notice is one step,
-// so its id suffices.
+// killed, so each call has an idempotency key that names its step of the business.
 func pack(_ context.Context, job *quorder.Job) (quorder.Attributes, error) {
 	fmt.Printf("buy a label (key %s.label)\n", job.Order.ID)
 	return quorder.Attributes{"tracking_id": "t-" + job.Order.ID}, nil
 }
 
+// payBack's key names the payment, because the refund can have another id after a restore.
 func payBack(_ context.Context, job *quorder.Job) (quorder.Attributes, error) {
-	fmt.Printf("pay back %s (key %s)\n", job.Order.Attributes["payment_id"], job.Order.ID)
+	paymentID := job.Order.Attributes["payment_id"]
+	fmt.Printf("pay back %s (key %s.refund)\n", paymentID, paymentID)
 	return nil, nil
 }
 

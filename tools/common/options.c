@@ -299,7 +299,8 @@ parse_duration_ms(const char *what, const char *text, uint64_t max_ms, uint64_t 
             }
         }
     }
-    fprintf(stderr, "%s must be a duration such as 500ms, 10s or 2m, at most %llu s, not '%s'.\n",
+    fprintf(stderr,
+            "%s must be a duration such as 500ms, 10s or 2m, from 1 ms to %llu s, not '%s'.\n",
             what, (unsigned long long)(max_ms / 1000), text);
     return false;
 }

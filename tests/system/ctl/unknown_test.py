@@ -5,7 +5,9 @@ Method: quorderctl reaches a node through a proxy that drops all requests with a
 """
 
 import contextlib
+import signal
 import socketserver
+import subprocess
 import threading
 
 import msgpack
@@ -34,22 +36,32 @@ class Proxy(socketserver.BaseRequestHandler):
                     if self.server.dropped not in repr((method, params)):
                         result = node.call(method, **params[0]) if params else node.call(method)
                         self.request.sendall(msgpack.packb([1, number, None, result]))
+                    else:
+                        self.server.has_dropped.set()
 
 
 class Unknown(harness.Test):
     nodes = 1
     machines = (PARCEL,)
 
-    def lose(self, dropped, *words, text=""):
-        """Runs quorderctl, which must exit with 6. Returns its standard error."""
+    def lose(self, dropped, *words, text="", interrupts=False):
+        """Runs quorderctl, which must exit with 6. Returns its standard error. With `interrupts`, it gets
+        SIGINT after the first dropped request."""
         with socketserver.ThreadingTCPServer(("127.0.0.1", 0), Proxy) as proxy:
-            proxy.cluster, proxy.dropped = self.cluster, dropped
+            proxy.cluster, proxy.dropped, proxy.has_dropped = self.cluster, dropped, threading.Event()
             threading.Thread(target=proxy.serve_forever, args=(0.05,), daemon=True).start()
-            done = harness.ctl(*words, "--timeout", "3s", "--node", f"127.0.0.1:{proxy.server_address[1]}",
-                               input=text, status=None)
-            proxy.shutdown()
-        self.assertEqual(done.returncode, 6, done.stdout + done.stderr)
-        return done.stderr
+            line = [CTL, *words, "--timeout", "3s", "--node", f"127.0.0.1:{proxy.server_address[1]}"]
+            ctl = harness.Process(line, text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                                  stderr=subprocess.PIPE)
+            try:
+                if interrupts and proxy.has_dropped.wait(harness.HANG):
+                    ctl.send_signal(signal.SIGINT)
+                out, err = ctl.communicate(text, timeout=harness.HANG)
+            finally:
+                ctl.kill()
+                proxy.shutdown()
+        self.assertEqual(ctl.returncode, 6, out + err)
+        return err
 
     def test_later_row_does_not_overtake_a_lost_one(self):
         self.cluster.call(1, "order.create", id="sent", machine="parcel")
@@ -60,8 +72,9 @@ class Unknown(harness.Test):
         self.cluster.call(1, "order.create", id="taken", machine="parcel")
         self.cluster.call(1, "order.transition", id="taken", event="pay")
         for dropped, words in (("order.take", ()), ("order.transition", ("--exec", "true", "--done", "pay"))):
+            # A worker repeats the event of its job until it is interrupted.
             err = self.lose(dropped, "order", "take", "parcel", "PAID", "finish", "--limit", "1", *words,
-                            "--wait", "1s")
+                            "--wait", "1s", interrupts=bool(words))
             self.assertIn("repeating the command takes other orders", err)
             self.assertNotIn("--request-id", err)
 

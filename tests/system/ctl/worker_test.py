@@ -152,6 +152,17 @@ class Worker(harness.Test):
         last = self.cluster.call(1, "order.history", id="raw-1")["events"][-1]
         self.assertEqual(last["reason"], "pay was refused: invalid_attribute")
 
+    def test_cleans_and_shortens_the_reason(self):
+        self.order("r-1", "reason")
+        for line, reason in ((r"\033[1moven\tbro\377ke\r\n", "[1moven\tbroke"),
+                             ("x" + "ü" * 200, "x" + "ü" * 117)):
+            self.cook.write_text(f"#!/bin/sh\nprintf '{line}'\nexit 1\n", encoding="utf-8")
+            harness.run([CTL, "-e", self.cluster.address(1), "order", "take", "meal", "PLACED", "cook",
+                         "--match", "guest=reason", "--exec", self.cook, "--failed", "forget", "-n", "1"],
+                        check=False, capture_output=True)
+            last = self.cluster.call(1, "order.history", id="r-1")["events"][-1]
+            self.assertEqual(last["reason"], f"ended with status 1: {reason}")
+
     def test_ignores_an_order_that_another_worker_has_taken(self):
         self.order("slow-2", "slow")
         worker = self.start("order", "take", "meal", "PLACED", "cook", "--match", "guest=slow",
@@ -228,6 +239,8 @@ class Worker(harness.Test):
     def test_ends_without_orders(self):
         self.assertEqual(self.ctl("order", "take", "meal", "PLACED", "cook", "--match",
                                   "guest=absent", "--exec", str(self.cook), "--wait", "300ms").output, "")
+        self.assertIn("from 1 ms",
+                      self.ctl("order", "take", "meal", "PLACED", "cook", "--wait", "0", status=2).output)
         self.ctl("order", "take", "meal", "PLACED", "cook", "--done", "serve", status=2)
         self.ctl("order", "take", "meal", "PLACED", "cook", "--heartbeat", "serve", status=2)
 
@@ -354,6 +367,7 @@ class Leases(harness.Test):
         self.send("edit", "-a", "note=new")
         self.end_program()
         self.expect(4, "take", "edit")
+        self.wait_for("The result of the program is ignored")
 
     def test_the_loss_is_noticed_at_the_deadline(self):
         self.create("late", "timeout: {after: 200ms, event: expire}")
@@ -368,9 +382,9 @@ class Leases(harness.Test):
                   status=1)
         self.assertEqual(self.events(), [])
 
-    def test_an_outage_and_sigterm_do_not_disturb_a_job(self):
+    def test_an_outage_sigterm_and_wait_do_not_disturb_a_job(self):
         self.create("patient")
-        self.start("--timeout", "2s")
+        self.start("--timeout", "2s", "--wait", "1ms")
         self.worker.terminate()
         self.cluster.kill(1)
         self.end_program()

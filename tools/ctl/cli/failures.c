@@ -106,6 +106,10 @@ find_advice(const struct ctl *ctl, const struct qo_failure *failure)
         return "An administrator can change this with quorderctl access put. A role under `owners` "
                "counts only if --actor owns the order.";
     }
+    if (failure->code == QO_CODE_VERSION_CONFLICT && ctl->exec != NULL) {
+        return "The result of the program is ignored. The job runs again if the order returns to "
+               "its queue, for example after its timeout.";
+    }
     if (is_out_of_disk(failure)) {
         return "Nothing was changed. Make room first: quorderctl cluster status names the members, "
                "quorderctl member list shows how much is free.";

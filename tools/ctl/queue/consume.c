@@ -26,6 +26,7 @@
 #include "program.h"
 #include "queue/job.h"
 #include "queue/outage.h"
+#include "queue/printed.h"
 #include "queue/signals.h"
 #include "tools/json.h"
 #include "tools/results.h"
@@ -45,27 +46,6 @@ enum {
 
 /* -- Events ---------------------------------------------------------------------------------- */
 
-/* Copies a line to `error_out`, the error message that consumer.done reports to the cluster. Omits
- * characters below 0x20 (except tabs) and invalid UTF-8, which such a message must not contain, and
- * truncates the line to QO_CONSUMER_ERROR_MAX bytes. */
-static void
-copy_line(struct bytes line, char error_out[QO_CONSUMER_ERROR_MAX + 1])
-{
-    size_t size = 0;
-    for (size_t begin = 0, at = 0; at < line.size; begin = at) {
-        bool hidden = false;
-        uint32_t character = text_next(line, &at, &hidden);
-        if (size + (at - begin) > QO_CONSUMER_ERROR_MAX) {
-            break;
-        }
-        if (character != UINT32_MAX && (character >= ' ' || character == '\t')) {
-            memcpy(error_out + size, line.data + begin, at - begin);
-            size += at - begin;
-        }
-    }
-    error_out[size] = '\0';
-}
-
 /* Copies the program's captured error output to standard error. Also copies its last line with
  * printable characters to `error_out`. Never empties `error_out`, because that means success. */
 static void
@@ -76,7 +56,7 @@ copy_messages(FILE *messages, char error_out[QO_CONSUMER_ERROR_MAX + 1])
     flockfile(stderr);
     while (fgets(line, sizeof line, messages) != NULL) {
         (void)fputs(line, stderr);
-        copy_line(bytes_text(line), printable);
+        printed_copy_line(bytes_text(line), printable, sizeof printable);
         if (printable[0] != '\0') {
             memcpy(error_out, printable, strlen(printable) + 1);
         }

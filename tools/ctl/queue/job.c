@@ -13,7 +13,6 @@
 #include "queue/printed.h"
 #include "tools/json.h"
 #include "tools/results.h"
-#include "tools/text.h"
 
 /* The program's result (printed.h) must be in the last RESULT_MAX bytes of its output. */
 enum { RESULT_MAX = QO_MESSAGE_MAX };
@@ -87,9 +86,7 @@ read_result(const struct ctl *ctl, const struct qo_order *order, FILE *output)
 
 /* -- Running --------------------------------------------------------------------------------- */
 
-/* Appends the last line of the program's output to `failure`. Because `failure` becomes the
- * `reason` of an event, the line is cut at the first character that is invalid there, such as a
- * control character. */
+/* Appends the last line of the program's output to `failure`, the `reason` of an event. */
 static void
 append_last_line(FILE *output, char failure[QO_REASON_MAX + 1])
 {
@@ -99,16 +96,10 @@ append_last_line(FILE *output, char failure[QO_REASON_MAX + 1])
     long start = ftell(output) - RESULT_MAX;
     (void)fseek(output, start > 0 ? start : 0, SEEK_SET);
     text.size = fread(buf_reserve(&text, RESULT_MAX), 1, RESULT_MAX, output);
-    struct bytes line = printed_last_line(buf_bytes(&text));
-    size_t at = 0, kept = 0;
-    bool hidden = false;
-    while (at < line.size && text_next(line, &at, &hidden) != UINT32_MAX && !hidden &&
-           used + 2 + at <= QO_REASON_MAX) {
-        kept = at;
-    }
-    if (kept > 0) {
-        (void)snprintf(failure + used, QO_REASON_MAX + 1 - used, ": %.*s", (int)kept,
-                       (const char *)line.data);
+    char line[QO_REASON_MAX + 1];
+    printed_copy_line(printed_last_line(buf_bytes(&text)), line, sizeof line - used - strlen(": "));
+    if (line[0] != '\0') {
+        (void)snprintf(failure + used, QO_REASON_MAX + 1 - used, ": %.*s", (int)strlen(line), line);
     }
     buf_free(&text);
 }

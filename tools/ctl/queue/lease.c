@@ -96,8 +96,7 @@ lease_begin(struct lease *lease, struct ctl *ctl, const struct qo_order *order, 
                             .job = job,
                             .epoch = find_epoch(ctl),
                             .version = order->version,
-                            .taken_us = taken_us,
-                            .outage_us = NEVER};
+                            .taken_us = taken_us};
     note_order(lease, order);
 }
 
@@ -120,15 +119,15 @@ call_until(struct lease *lease, struct qo_request *request, int64_t end_us)
     }
     if (lease->epoch < guide_epoch()) {
         lose_lease(lease, "the cluster was restored");
-    } else if (outage_is_cause(ctl, result) && lease->outage_us == NEVER) {
-        lease->outage_us = start_us;
+    } else if (outage_is_cause(ctl, result) && !lease->is_in_outage) {
+        lease->is_in_outage = true;
         outage_report_start(result);
     }
     return result;
 }
 
 /* Returns false if a call has a final result. Otherwise pauses, and returns whether to repeat the
- * call. --wait and signals end the repeats only after the program has ended. */
+ * call. Signals end the repeats only after the program has ended, and --wait never does. */
 static bool
 awaits_cluster(struct lease *lease, const struct qo_result *result, int64_t end_us)
 {
@@ -136,14 +135,13 @@ awaits_cluster(struct lease *lease, const struct qo_result *result, int64_t end_
         return false;
     }
     if (!outage_is_cause(lease->ctl, result)) {
-        if (lease->outage_us != NEVER) {
+        if (lease->is_in_outage) {
             outage_report_end();
         }
-        lease->outage_us = NEVER;
+        lease->is_in_outage = false;
         return false;
     }
-    if (job_wait(lease->job, 0) &&
-        (signals_are_urgent() || outage_outlasts_wait(lease->ctl, lease->outage_us))) {
+    if (job_wait(lease->job, 0) && signals_are_urgent()) {
         lose_lease(lease, "the worker no longer waits for the cluster");
         return false;
     }

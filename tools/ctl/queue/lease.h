@@ -26,7 +26,7 @@ struct lease {
     char seen_state[QO_NAME_MAX + 1];
     int64_t taken_us;
     int64_t expires_us; /* The present deadline of the order. */
-    int64_t outage_us;  /* The start of the present outage. */
+    bool is_in_outage;
     bool is_lost;
     bool is_blind;       /* The principal does not have the right `read`. */
     char request_id[33]; /* Of the event in progress. */

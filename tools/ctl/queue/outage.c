@@ -31,17 +31,11 @@ has_outage_ended(const struct ctl *ctl)
     return has_ended;
 }
 
-bool
-outage_outlasts_wait(const struct ctl *ctl, int64_t since_us)
-{
-    uint64_t waited_ms = (uint64_t)(clock_monotonic_us() - since_us) / 1000;
-    return (ctl->given & OWN(KEY_WAIT)) != 0 && waited_ms >= ctl->wait_ms;
-}
-
 static bool
 may_wait(const struct ctl *ctl, int64_t since_us)
 {
-    return !signals_arrived() && !outage_outlasts_wait(ctl, since_us);
+    uint64_t waited_ms = (uint64_t)(clock_monotonic_us() - since_us) / 1000;
+    return !signals_arrived() && ((ctl->given & OWN(KEY_WAIT)) == 0 || waited_ms < ctl->wait_ms);
 }
 
 void

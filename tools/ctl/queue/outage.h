@@ -20,8 +20,6 @@ bool outage_was_interrupted(const struct ctl *ctl, const struct qo_result *resul
 /* Reports whether a request has failed because of an outage. Once a take of `order take --exec` has
  * succeeded, this includes `unauthorized`, because an operator may be replacing the token. */
 bool outage_is_cause(const struct ctl *ctl, const struct qo_result *result);
-/* `since_us` is the start of the outage, from clock_monotonic_us(). */
-bool outage_outlasts_wait(const struct ctl *ctl, int64_t since_us);
 void outage_report_start(const struct qo_result *result);
 void outage_report_end(void);
 

@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "tools/text.h"
+
 /* Returns how many successive bytes, starting at `at`, are in `set`. */
 static size_t
 count_in_set(struct bytes text, size_t at, const char *set)
@@ -53,6 +55,24 @@ printed_last_line(struct bytes text)
     }
     start += count_in_set(text, start, " \t\r");
     return bytes_make(text.data + start, text.size - start);
+}
+
+void
+printed_copy_line(struct bytes line, char *out, size_t capacity)
+{
+    size_t size = 0;
+    for (size_t begin = 0, at = 0; at < line.size; begin = at) {
+        bool hidden = false;
+        uint32_t character = text_next(line, &at, &hidden);
+        if (size + (at - begin) >= capacity) {
+            break;
+        }
+        if (character != UINT32_MAX && (character >= ' ' || character == '\t')) {
+            memcpy(out + size, line.data + begin, at - begin);
+            size += at - begin;
+        }
+    }
+    out[size] = '\0';
 }
 
 void

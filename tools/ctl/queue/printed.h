@@ -1,5 +1,5 @@
 /*
- * printed: finds the result in the output of a program that `order take --exec` has run.
+ * printed: finds the result or the error message in the output of a worker's program.
  *
  * The result is the last JSON object in the output that does not share a line with other text. The
  * object may span several lines.
@@ -24,6 +24,10 @@ struct printed {
 
 /* Returns the last line that is not blank, without spaces around it; empty if there is none. */
 struct bytes printed_last_line(struct bytes text);
+/* Copies a line for the reason of an event or the error of a consumer. Omits characters below 0x20
+ * (except tabs) and invalid UTF-8, which the cluster rejects there, and cuts the line between two
+ * characters. `capacity` includes the terminating zero. */
+void printed_copy_line(struct bytes line, char *out, size_t capacity);
 void printed_read(struct bytes text, struct printed *out);
 
 #endif

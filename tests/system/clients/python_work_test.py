@@ -5,6 +5,7 @@ Method: run workers in this process, against one node.
 """
 
 import asyncio
+import concurrent.futures
 import signal
 import sys
 import threading
@@ -119,6 +120,28 @@ class PythonWorkers(harness.Test):
 
         self.work(self.q, cook)
         self.assertEqual(self.events(), ["cook", "remind", "remind", "edit", "give_back", "cook", "serve"])
+
+
+class Outage(harness.Test):
+    nodes = 1
+    machines = (FOOD.replace("NAME", "food").replace("TIMEOUT", LONG),)
+
+    def test_a_job_warns_once_while_it_repeats_its_event(self):
+        self.cluster.call(1, "order.create", id="f-1", machine="food", request_id="create")
+        with quorder.Client(self.cluster.addresses(), timeout=0.2) as q, self.assertLogs("quorder") as logs, \
+                concurrent.futures.ThreadPoolExecutor() as pool:
+            worker = pool.submit(q.work, "food", "PLACED", "cook", lambda _: self.cluster.kill(1),
+                                 done="serve", wait=0)
+            try:
+                harness.eventually(lambda: logs.output, what="the warning")
+                for _ in range(5):  # Meanwhile, the job fails again.
+                    self.assertRaises(quorder.Failed, q.get, "f-1")
+                self.cluster.start()
+                worker.result(harness.HANG)
+            finally:
+                q.close()
+        self.assertEqual(sum("order f-1: the job waits for the cluster" in line for line in logs.output), 1)
+        self.assertEqual(self.cluster.call(1, "order.get", id="f-1")["state"], "SERVED")
 
 
 class Fences(unittest.TestCase):

@@ -23,6 +23,26 @@ function reasonOf(error) {
   }
 }
 
+/** Returns the text of an exception, with its stack if it has one. @param {any} error */
+function traceOf(error) {
+  const text = textOf(error);
+  try {
+    return error.stack.includes(text) ? error.stack : `${text}\n${error.stack}`;
+  } catch {
+    return text;
+  }
+}
+
+/** Returns a copy of the attributes that a handler has returned. @param {unknown} result */
+function attributesOf(result) {
+  if (result === undefined || result === null) return undefined;
+  if (typeof result !== 'object' || Array.isArray(result)) {
+    const type = Array.isArray(result) ? 'an array' : `a ${typeof result}`;
+    throw new TypeError(`The handler returned ${type}; return an object with attributes, or nothing.`);
+  }
+  return copyParams({ attributes: result }).attributes;
+}
+
 /**
  * @param {unknown} handler
  * @param {object} given
@@ -245,13 +265,13 @@ class QueueWorker {
     try {
       const result = await this.#handler({ order, signal: lease.signal, send: lease.send });
       if (done === undefined || !lease.isHeld) return true;
-      const { attributes } = copyParams({ attributes: result ?? undefined });
+      const attributes = attributesOf(result);
       await lease.settle();
       if (lease.isHeld) await lease.send(done, attributes);
       return true;
     } catch (error) {
       if (!lease.signal.aborted || error !== lease.signal.reason) {
-        this.#link.warn(`the job of order ${id} has failed: ${textOf(error)}`);
+        this.#link.warn(`the job of order ${id} has failed: ${traceOf(error)}`);
       }
       await lease.settle();
       if (failed === undefined || !lease.isHeld) return false;

@@ -130,22 +130,27 @@ test("a job's send has the options of the client's", async (t) => {
 
 test('any exception, and a result that cannot be sent, fail the job', async (t) => {
   const thrown = [new Error('no\x07 gas'), 'a string', null, Object.create(null)];
-  const { work } = await kitchen(t, 'odd', thrown.length + 1);
+  const { log, work } = await kitchen(t, 'odd', thrown.length + 2);
   const stop = new AbortController();
   await work(
     ({ order }) => {
       const i = Number(order.id.split('-')[1]);
       if (i < thrown.length) throw thrown[i];
+      if (i === thrown.length) return /** @type {any} */ ('t-1');
       stop.abort(); // Also ends the pauses.
       return { tray: NaN };
     },
-    { failed: 'spoil', concurrency: 5, signal: stop.signal },
+    { failed: 'spoil', concurrency: 6, signal: stop.signal },
   );
-  const reasons = await Promise.all([0, 1, 2, 3, 4].map(async (i) => (await eventsOf(`odd-${i}`))[2].reason));
+  const reasons = await Promise.all(
+    [0, 1, 2, 3, 4, 5].map(async (i) => (await eventsOf(`odd-${i}`))[2].reason),
+  );
   assert.deepEqual(reasons, [
     'no gas', 'a string', 'null', 'a value that cannot be converted to a string',
+    'The handler returned a string; return an object with attributes, or nothing.',
     '`attributes.tray` must be a finite number.',
   ]);
+  assert.match(log.join('\n'), /odd-0 has failed: Error: no. gas\n +at .*work\.test\.js/);
 });
 
 test('invalid options are rejected before an order is taken', async (t) => {

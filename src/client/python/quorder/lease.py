@@ -51,6 +51,7 @@ class Lease:
         self.taken_at = order.updated_at  # The same moment by the cluster's clock.
         self.deadline = self.deadline_of(order)
         self.is_stale = False  # An event may have moved the deadline.
+        self.is_in_outage = False  # An outage was logged, and no request has had an answer since.
         self.sending = asyncio.Lock()  # Concurrent events would expect the same version.
         self.changes = Changes()
 
@@ -91,9 +92,14 @@ class Lease:
             while True:
                 timeout = until - clock.now() if until < FOREVER else None
                 try:
-                    return await self.call(method, params, fence=self.fence, timeout=timeout)
+                    result = await self.call(method, params, fence=self.fence, timeout=timeout)
+                    self.is_in_outage = False
+                    return result
                 except QuorderError as error:
-                    if not is_outage(error):
+                    if is_outage(error) and not self.is_in_outage:
+                        _log.warning("order %s: the job waits for the cluster: %s", self.order_id, error)
+                    self.is_in_outage = is_outage(error)
+                    if not self.is_in_outage:
                         raise
                     unknown = error if isinstance(error, UnknownOutcome) else unknown
                     if clock.now() + REPEAT_PAUSE >= until:

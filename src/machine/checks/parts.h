@@ -42,7 +42,7 @@ void check_owners(struct draft *draft);
 /* Warns if the owners of the finished draft differ from those of its previous version. */
 void warn_of_changed_owners(struct draft *draft, const struct definition *before);
 
-/* Warns about `actor` and the keywords for resources if they have no effect, or have one
+/* Warns about `roles`, `actor` and the keywords for resources if they have no effect, or have one
  * only in some cases (warn_rules.c). */
 void warn_of_rules(struct draft *draft, const struct attribute_set *held);
 

@@ -1,7 +1,19 @@
-/* See parts.h: warnings about `actor` and the keywords for resources. Thread: any. */
+/* See parts.h: warnings about `roles`, `actor` and the keywords for resources. Thread: any. */
 #include "language/code.h"
 #include "machine/machine.h"
 #include "parts.h"
+
+static void
+warn_of_roles(struct draft *draft)
+{
+    for (uint32_t i = 0; i < draft->rules_count; i++) {
+        if (draft->entries[i].words[ENTRY_ROLES].key != NULL) {
+            (void)DRAFT_WARNING(draft, draft->entries[i].words[ENTRY_ROLES].key, "%s",
+                                MACHINE_ROLES_WARNING);
+            return;
+        }
+    }
+}
 
 /* Warns once that a condition on `actor` protects an order only while access control is on. */
 static void
@@ -80,6 +92,9 @@ warn_of_empty_spends(struct draft *draft)
 void
 warn_of_rules(struct draft *draft, const struct attribute_set *held)
 {
+    if (draft->others != NULL && draft->others->warns_of_roles) {
+        warn_of_roles(draft);
+    }
     if (draft->others == NULL || !draft->others->has_access_control) {
         warn_of_actor(draft);
     }

@@ -151,6 +151,7 @@ compile_definition(struct reading *reading)
                                           .get = get_version,
                                           .context = reading->store,
                                           .has_access_control = store_access_on(reading->store),
+                                          .warns_of_roles = !store_access_on(reading->store),
                                           .ignores_renames = level < FEATURE_TRANSLATED_EFFECTS};
     struct bytes source = job->wire.source;
     struct machine_findings found;

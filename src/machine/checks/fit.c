@@ -403,6 +403,26 @@ fit_sends_more(const struct fit *fit, const struct machine *sender, const struct
     return false;
 }
 
+bool
+fit_sends_renamed(const struct fit *fit, const struct machine *sender, const struct machine *old,
+                  struct misfit *misfit_out)
+{
+    for (uint32_t i = 0; i < fit->effect->withs_count; i++) {
+        const struct definition_with *with = &fit->sender->withs[fit->effect->withs + i];
+        const struct definition_attribute *source = find_source(fit, with);
+        if (source == NULL || fit_find_target(fit, with)->type == MACHINE_ENUM) {
+            continue;
+        }
+        for (const struct machine *step = sender; step != old; step = lineage_before(step)) {
+            int32_t same = lineage_find(sender, LINEAGE_ATTRIBUTE, step, source->name);
+            if (same >= 0 && lineage_renames_values(step, (uint16_t)same)) {
+                return !set_misfit(misfit_out, "gets renamed values for", with->name, "", NULL);
+            }
+        }
+    }
+    return false;
+}
+
 /* -- The receiver's machine ------------------------------------------------------------------ */
 
 struct bytes

@@ -36,6 +36,12 @@ bool fit_is_narrower(const struct fit *fit, const struct machine *other, struct 
 bool fit_sends_more(const struct fit *fit, const struct machine *sender, const struct machine *old,
                     struct misfit *misfit_out);
 
+/* Like fit_sends_more(), for an enum whose values were renamed after `old`. It reports only a
+ * receiver's attribute that is not an enum, because such an attribute does not declare the values
+ * that the receiver's conditions expect. */
+bool fit_sends_renamed(const struct fit *fit, const struct machine *sender,
+                       const struct machine *old, struct misfit *misfit_out);
+
 /* Returns the receiver's attribute that gets the value of an item of `with`, or NULL. */
 const struct definition_attribute *fit_find_target(const struct fit *fit,
                                                    const struct definition_with *with);

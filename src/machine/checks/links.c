@@ -94,17 +94,29 @@ is_stricter(const struct link *link, const struct fit *fit, struct misfit *misfi
     return false;
 }
 
+/* Reports whether `differs` holds for a version that the sender replaces. */
 static bool
-sends_more(const struct link *link, const struct fit *fit, struct misfit *misfit)
+has_sender_changed(const struct link *link, const struct fit *fit, struct misfit *misfit,
+                   bool (*differs)(const struct fit *, const struct machine *,
+                                   const struct machine *, struct misfit *))
 {
     const struct machine *latest = link->latest_sender;
     for (const struct machine *old = latest->before; link->sender == latest && old != NULL;
          old = old->before) {
-        if (fit_sends_more(fit, latest, old, misfit) && is_replaced(link->links, latest, old)) {
+        if (differs(fit, latest, old, misfit) && is_replaced(link->links, latest, old)) {
             return true;
         }
     }
     return false;
+}
+
+static bool
+needs_upgrade(const struct fit *fit)
+{
+    struct fit upgraded = *fit;
+    struct misfit unused;
+    upgraded.follows_renames = true;
+    return !fit->follows_renames && fit_is_possible(&upgraded, &unused);
 }
 
 static void
@@ -114,9 +126,17 @@ check_pair(const struct link *link, const struct machine *receiver)
     const struct fit fit = fit_of(link, receiver);
     struct misfit misfit;
     bool is_possible = fit_is_possible(&fit, &misfit);
-    bool is_fault = is_possible
-                        ? is_stricter(link, &fit, &misfit) || sends_more(link, &fit, &misfit)
-                        : is_new_refusal(link, receiver);
+    bool is_fault = is_possible ? is_stricter(link, &fit, &misfit) ||
+                                      has_sender_changed(link, &fit, &misfit, fit_sends_more)
+                                : is_new_refusal(link, receiver);
+    const char *remedy = NULL;
+    if (!is_possible && needs_upgrade(&fit)) {
+        remedy = "run `quorderctl cluster upgrade` first";
+    } else if (is_possible && !is_fault &&
+               has_sender_changed(link, &fit, &misfit, fit_sends_renamed)) {
+        is_fault = true;
+        remedy = "check that the receiver handles the old and the new values";
+    }
     if (is_fault && is_in_use(links, link->latest_sender, link->sender) &&
         is_in_use(links, link->latest_receiver, receiver)) {
         const struct link_fault fault = {.sender = link->sender,
@@ -124,6 +144,7 @@ check_pair(const struct link *link, const struct machine *receiver)
                                          .event = link->effect->creates ? bytes_text(EVENT_RESERVED)
                                                                         : link->effect->name,
                                          .reason = misfit.reason,
+                                         .remedy = remedy,
                                          .is_certain = !is_possible && link->is_aimed};
         links->report(links->context, &fault);
     }

@@ -79,6 +79,23 @@ class Linked(bags.Test):
         self.cluster.advance(HOUR)
         self.assertEqual(self.get(self.get(self.order)["attributes"]["refund"])["attributes"], {"amount": 5})
 
+    def test_renamed_value_that_arrives_in_a_string(self):
+        payment = edit(edit(PAYMENT, "type: integer", "type: string"), "cents > 0", """'cents = "CC"'""")
+        sender = edit(self.sender, "type: integer", "type: enum, values: [CC, CASH]")
+        receiver, name = self.pay + "2", self.name + "2"
+        sender = edit(sender, self.pay, receiver)
+        self.ctl("machine", "put", self.yaml(1, payment, None, receiver), self.yaml(1, sender, None, name))
+        self.call("order.create", id=receiver, machine=receiver)
+        self.call("order.create", id=name, machine=name, attributes={"total": "CC", receiver: receiver})
+        self.ctl("machine", "plan", self.yaml(2, edit(sender, "CASH", "CASH, GIFT"), None, name))
+        renamed = self.yaml(2, edit(sender, "CC", "CARD"), "values: {total: {CC: CARD}}", name)
+        self.assertIn("gets renamed values for `cents`, so it may refuse the effect `settle`",
+                      self.ctl("machine", "plan", renamed, status=4).stdout)
+        self.ctl("machine", "put", renamed)
+        self.assertIn("version 2; stopped at --limit", self.ctl("machine", "migrate", name, "--limit", 1).stdout)
+        self.ctl("order", "transition", name, "collect", status=4)
+        self.ctl("machine", "plan", renamed)
+
     def test_personal_values_follow_a_rename(self):
         self.ctl("machine", "put", self.payment(2, edit(PAYMENT, "cents", "due"), "attributes: {cents: due}"))
         personal = edit(self.sender, "total: {", "total: {personal: true, ")

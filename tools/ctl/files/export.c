@@ -351,7 +351,8 @@ write_moved(struct export *export, struct filters *filters)
 static void
 report_counts(const struct export *export)
 {
-    fprintf(stderr, "%llu orders\n", (unsigned long long)export->written);
+    fprintf(stderr, "%llu order%s\n", (unsigned long long)export->written,
+            export->written == 1 ? "" : "s");
     if (export->moved > 0) {
         fprintf(stderr,
                 "%llu of them changed during the export; the output shows each one as it was when "

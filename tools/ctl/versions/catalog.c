@@ -155,7 +155,7 @@ catalog_select_live_states(struct qo_request *list, const struct machine *latest
 }
 
 bool
-catalog_follows_renames(struct catalog *catalog)
+catalog_has_level(struct catalog *catalog, int64_t level)
 {
     if (catalog->level == 0) {
         struct qo_result *status =
@@ -163,5 +163,5 @@ catalog_follows_renames(struct catalog *catalog)
         catalog->level = status != NULL ? integer_of_key(status, "level") : 0;
         qo_result_free(status);
     }
-    return catalog->level >= FEATURE_TRANSLATED_EFFECTS;
+    return catalog->level >= level;
 }

@@ -42,7 +42,7 @@ int catalog_open_to_migrate(struct catalog *catalog, struct ctl *ctl);
  * live, if a filter has room for them. */
 void catalog_select_live_states(struct qo_request *list, const struct machine *latest);
 
-/* Reports whether the cluster's effects follow renames. If that is unknown, returns false. */
-bool catalog_follows_renames(struct catalog *catalog);
+/* Reports whether the cluster has at least this level. If that is unknown, returns false. */
+bool catalog_has_level(struct catalog *catalog, int64_t level);
 
 #endif

@@ -3,6 +3,7 @@
 
 #include "calls.h"
 #include "cli/pages.h"
+#include "common/level.h"
 #include "machine/lineage.h"
 #include "machine/links.h"
 #include "tools/json.h"
@@ -138,7 +139,9 @@ add_fault(void *context, const struct link_fault *found)
                 machine_version(found->receiver), BYTES_FORMAT(receiver), found->reason,
                 found->is_certain ? "refuses" : "may refuse", BYTES_FORMAT(found->event),
                 machine_version(found->sender), BYTES_FORMAT(sender));
-    if (is_old_sender == is_old_receiver) {
+    if (found->remedy != NULL) {
+        text_format(&text, "%s", found->remedy);
+    } else if (is_old_sender == is_old_receiver) {
         text_format(&text, "%s", is_old_sender ? "migrate both" : "change one of them");
     } else if (bytes_equal(sender, receiver)) {
         text_format(&text, "migrate its live orders");
@@ -173,7 +176,8 @@ find_faults(struct upload *upload, struct bytes migrated, struct effect_faults *
         .upload = upload, .migrated = migrated, .faults = faults, .end = &faults->first};
     links_check(&(struct links){.latest = latest,
                                 .count = count,
-                                .follows_renames = catalog_follows_renames(&upload->catalog),
+                                .follows_renames =
+                                    catalog_has_level(&upload->catalog, FEATURE_TRANSLATED_EFFECTS),
                                 .context = &search,
                                 .is_wanted = is_wanted,
                                 .is_stored = is_stored,

@@ -162,9 +162,12 @@ print_migration(const struct migration_run *run)
         return;
     }
     hazards_print(stdout, &run->report, run->accepted);
-    printf("%" PRIu64 " order%s %smigrated to version %u, %" PRIu64 " left%s\n", run->migrated,
-           run->migrated == 1 ? "" : "s", ctl->dry_run ? "would be " : "", run->version, run->left,
-           wants_more(run) ? "" : "; stopped at --limit");
+    printf("%" PRIu64 " order%s %smigrated to version %u", run->migrated,
+           run->migrated == 1 ? "" : "s", ctl->dry_run ? "would be " : "", run->version);
+    if (wants_more(run) || run->left > 0) {
+        printf(", %" PRIu64 " left", run->left);
+    }
+    printf("%s\n", wants_more(run) ? "" : "; stopped at --limit, so more orders may remain");
     uint32_t acceptable = hazards_found(&run->report) & ~(1U << HAZARD_REFUSED);
     if ((acceptable & ~run->accepted) != 0) {
         struct buf names = {0};

@@ -4,6 +4,7 @@
 #include "cli/output.h"
 #include "cli/pages.h"
 #include "commands.h"
+#include "common/level.h"
 #include "machine/lineage.h"
 #include "machines/definitions.h"
 #include "tools/json.h"
@@ -148,6 +149,13 @@ note_doubts(struct upload *upload, const struct machine_plan *plan)
                               plan->name));
     } else if (plan->from != NULL && machine_version(oldest) < machine_version(plan->from)) {
         upload_warn_of_migration(upload, machine_name(oldest), machine_version(oldest));
+    }
+    if (oldest != plan->to && !catalog_has_level(&upload->catalog, FEATURE_KEPT_PAST)) {
+        json_add(upload->unchecked,
+                 json_sprintf("whether orders of `%s` would repeat a timeout that has fired, or "
+                              "miss a value that their state needs; "
+                              "run `quorderctl cluster upgrade` before you migrate",
+                              plan->name));
     }
     for (uint16_t i = 0; i < machine_attribute_count(plan->to); i++) {
         struct bytes name = machine_attribute_name(plan->to, i);

@@ -3,6 +3,7 @@
 
 #include "calls.h"
 #include "cli/failures.h"
+#include "common/level.h"
 #include "machine/lineage.h"
 #include "machines/definitions.h"
 #include "tools/results.h"
@@ -151,12 +152,13 @@ upload_find_warnings(struct upload *upload, struct upload_file *file)
 {
     struct catalog *catalog = &upload->catalog;
     struct machine_findings *findings = &file->findings;
-    const struct machine_others others = {.find = find_latest,
-                                          .get = get_version,
-                                          .live = count_no_orders,
-                                          .context = catalog,
-                                          .has_access_control = has_access_control(catalog->ctl),
-                                          .ignores_renames = !catalog_follows_renames(catalog)};
+    const struct machine_others others = {
+        .find = find_latest,
+        .get = get_version,
+        .live = count_no_orders,
+        .context = catalog,
+        .has_access_control = has_access_control(catalog->ctl),
+        .ignores_renames = !catalog_has_level(catalog, FEATURE_TRANSLATED_EFFECTS)};
     uint32_t kept = 0;
     machine_close(definition_open(buf_bytes(&file->source), &others, findings));
     for (uint32_t i = 0; i < findings->warnings_count; i++) {

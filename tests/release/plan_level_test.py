@@ -1,0 +1,41 @@
+"""
+Goal: below level 9, a plan names the checks that it cannot make, and recommends the upgrade.
+Method: plan a rename on a node of the last release, and again after the update and `cluster upgrade`.
+"""
+
+import json
+
+from harness import BUILD, eventually
+from release import updates
+from system.versions.linked_test import BAG, PAYMENT
+
+RELEASE = "ec3dee1d"
+
+pytestmark = updates.needs(RELEASE)
+
+
+class Plan(updates.Updates):
+    release = RELEASE
+    nodes = 1
+
+    def write(self, name, version, body):
+        file = self.cluster.directory / f"{name}@{version}.yaml"
+        file.write_text(f"machine: {name}\nversion: {version}\n{body}")
+        return file
+
+    def plan(self, file, status):
+        return json.loads(self.cluster.ctl("machine", "plan", file, "-o", "json", status=status).stdout)
+
+    def test_before_and_after_the_upgrade(self):
+        self.cluster.ctl("machine", "put", self.write("pay", 1, PAYMENT),
+                         self.write("bag", 1, BAG.replace("PAY", "pay")))
+        renamed = self.write("pay", 2,
+                             PAYMENT.replace("cents", "due") + "migrate: {attributes: {cents: due}}")
+        plan = self.plan(renamed, 4)
+        self.assertIn("cluster upgrade", str(plan["hazards"]))
+        self.assertEqual(plan["unchecked"], [])
+        self.cluster.at(1).call("order.create", id="p", machine="pay")
+        self.assertIn("cluster upgrade", self.plan(renamed, 4)["unchecked"][0])
+        self.restart_with(1, BUILD)
+        eventually(self.upgrade)
+        self.assertEqual(self.plan(renamed, 0)["unchecked"], [])

@@ -131,6 +131,33 @@ add_missing_values(struct order_side before, struct order_side after, struct haz
     }
 }
 
+/* Adds the immutable attributes that get their first value too early, so that the event which
+ * should bring the value is refused. */
+static void
+add_early_values(struct order_side before, struct order_side after, struct hazards *hazards)
+{
+    const struct machine *latest = lineage_newer(before.machine, after.machine);
+    for (uint16_t i = 0; i < machine_attribute_count(after.machine); i++) {
+        struct bytes name = machine_attribute_name(after.machine, i);
+        struct attribute held;
+        if (!machine_attribute_immutable(after.machine, i) ||
+            lineage_assures(after.machine, after.state, i) ||
+            !attributes_find(after.attributes, name, &held) ||
+            attributes_find(before.attributes, lineage_name_in(latest, before.attributes, name),
+                            &held)) {
+            continue;
+        }
+        int32_t writer = lineage_later_writer(after.machine, after.state, i);
+        if (writer >= 0) {
+            struct bytes event = machine_event_name(after.machine, (uint16_t)writer);
+            hazards_add(hazards, HAZARD_VALUES,
+                        "the immutable `%.*s` gets a value, so `%.*s` can no longer set it: give "
+                        "it no value under `migrate`, or remove `immutable`",
+                        BYTES_FORMAT(name), BYTES_FORMAT(event));
+        }
+    }
+}
+
 /* Adds the unique values that get another name. Reports whether any value does. */
 static bool
 add_renamed_values(const struct machine *to, const struct migrated_order *order,
@@ -166,6 +193,7 @@ check_values(const struct migration_input *input, const struct migrated_order *o
     bool is_changed = hazards_of_values(hazards, before, after);
     if (input->level >= FEATURE_KEPT_PAST) {
         add_missing_values(before, after, hazards);
+        add_early_values(before, after, hazards);
     }
     if (order->read_early.data != NULL) {
         hazards_add(hazards, HAZARD_VALUES,

@@ -2,6 +2,7 @@
 #include "versions/schedule.h"
 
 #include "common/level.h"
+#include "machine/lineage.h"
 
 struct timeout {
     struct machine_timeout declared;
@@ -130,6 +131,62 @@ find_own_start(const struct order_record *record, const struct timeout *old)
     return start > record->entered_at ? start : record->entered_at;
 }
 
+/* Lowers `*shortest` to the shortest period with which a version sends the event of `old` in the
+ * state, or in any state if `state` is -1. Reports whether it sends the event, but never with the
+ * period of `old`. A timeout with `at` has the period 0. */
+static bool
+has_other_period(const struct machine *version, int32_t state, const struct timeout *old,
+                 int64_t *shortest)
+{
+    int32_t event = machine_event_find(version, old->event);
+    bool sends = false, has_same = false;
+    for (uint16_t i = 0; event >= 0 && i < machine_state_count(version); i++) {
+        for (uint32_t k = 0; (state < 0 || i == state) && k < machine_timeouts_count(version, i);
+             k++) {
+            const struct machine_timeout one = machine_timeout(version, i, k);
+            if (one.event == event) {
+                sends = true;
+                has_same = has_same || (i == state && one.after_us == old->declared.after_us);
+                *shortest = one.after_us < *shortest ? one.after_us : *shortest;
+            }
+        }
+    }
+    return sends && !has_same;
+}
+
+/* Returns the least time between the last restart and the firing of an old timeout. It may have
+ * fired before an earlier migration, in a version with a shorter period. */
+static int64_t
+find_least_wait(const struct migration_input *input, const struct timeout *old)
+{
+    const struct machine *latest = lineage_newer(input->from, input->to);
+    struct bytes name = machine_state_name(input->from, input->record->state);
+    int64_t shortest = old->declared.after_us;
+    bool has_changed = false;
+    for (const struct machine *one = latest; one != NULL; one = lineage_before(one)) {
+        int32_t state = lineage_find(latest, LINEAGE_STATE, one, name);
+        has_changed = has_other_period(one, state, old, &shortest) || has_changed;
+    }
+    return has_changed ? shortest : old->declared.after_us;
+}
+
+/* Returns the latest possible time of the last restart, so that no timeout fires early. A restart
+ * starts fired timeouts again, so it has preceded the wait for each of them. */
+static int64_t
+find_latest_restart(const struct schedule *schedule)
+{
+    const struct order_record *record = schedule->input->record;
+    int64_t start = record->updated_at;
+    for (uint32_t i = 0; i < schedule->olds.count; i++) {
+        const struct timeout *old = &schedule->olds.of[i];
+        if (has_fired(old)) {
+            int64_t bound = record->updated_at - find_least_wait(schedule->input, old);
+            start = bound < start ? bound : start;
+        }
+    }
+    return start > record->entered_at ? start : record->entered_at;
+}
+
 /* Returns the time from which a timeout with `after` counts, given its partner, which may be NULL.
  */
 static int64_t
@@ -147,10 +204,10 @@ find_start(const struct schedule *schedule, const struct timeout *old)
     if (start != 0) {
         return start;
     }
-    /* Any event of this stay may have been a restart. The last one gives no early timeout. */
+    /* Any event of this stay may have been a restart. */
     bool may_have_restarted = machine_may_restart(schedule->after.machine, schedule->after.state) &&
                               record->version - record->neutral_events > record->entered_version;
-    return may_have_restarted ? record->updated_at : record->entered_at;
+    return may_have_restarted ? find_latest_restart(schedule) : record->entered_at;
 }
 
 static void

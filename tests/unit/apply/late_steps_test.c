@@ -190,6 +190,62 @@ later_versions_correct_earlier_ones(void **state)
     world_close(&world);
 }
 
+/* Migrates a new order in A, and returns its hazards. Version 1 has `price`, but no value for it.
+ */
+static const struct hazard *
+migrate_immutable(struct world *world, const char *id, const char *events, const char *migrate)
+{
+    char source[512];
+    (void)snprintf(source, sizeof source,
+                   "machine: %s\nversion: 2\ninitial: NEW\nmigrate: {%s}\n"
+                   "attributes: {price: {type: integer, immutable: true}}\n"
+                   "states: {NEW: {}, A: {}, C: {}, B: {final: true}}\nevents: {%s}\n",
+                   id, migrate, events);
+    assert_true(define(world, id, 1, (struct step){PRICE, ""}));
+    assert_int_equal(world_create(world, id, id, "", NULL)->error, QO_OK);
+    assert_int_equal(world_define(world, source)->error, QO_OK);
+    struct operation operation = {.kind = OPERATION_MIGRATE,
+                                  .id = bytes_text(id),
+                                  .machine = bytes_text(id),
+                                  .machine_version = 2};
+    const struct command command = command_of(&operation, 1, NULL);
+    const struct outcome *outcome = world_outcome(world, &command);
+    assert_true((outcome->error == QO_OK) == (outcome->hazards == NULL));
+    return outcome->hazards;
+}
+
+#define EVENTS(start, end)                                                                         \
+    "start: {from: NEW, to: A" start "}, go: {from: A, to: C}, end: {from: C, to: B" end "}"
+
+static void
+early_immutable_value_is_a_hazard(void **state)
+{
+    static const char blocked[] = "`price` gets a value, so `end` can no longer set it";
+    static const struct {
+        const char *events, *migrate, *hazard;
+    } cases[] = {
+        {EVENTS("", ", requires: [price]"), "default: {price: 0}", blocked},
+        {EVENTS("", ", accepts: [price]"), "set: {price: price * 10}", blocked},
+        {EVENTS("", ", set: {price: 5}"), "default: {price: 0}", blocked},
+        {EVENTS("", ", requires: [price]"), "", NULL},
+        {EVENTS(", accepts: [price]", ""), "default: {price: 0}", NULL},
+        {EVENTS(", requires: [price]", ", accepts: [price]"), "default: {price: 0}", NULL}};
+    struct world world;
+    (void)state;
+    world_open(&world, 0);
+    for (uint8_t level = LEVEL_8; level <= LEVEL_9; level++) {
+        const struct command raise = {.kind = COMMAND_LEVEL, .level = level};
+        assert_true(world_outcome(&world, &raise)->changed);
+        for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+            char id[32];
+            (void)snprintf(id, sizeof id, "m%u-%zu", level, i);
+            assert_hazard(migrate_immutable(&world, id, cases[i].events, cases[i].migrate),
+                          level == LEVEL_9 ? cases[i].hazard : NULL);
+        }
+    }
+    world_close(&world);
+}
+
 static void
 renamed_values_need_level_9(void **state)
 {
@@ -214,6 +270,7 @@ int
 main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(later_versions_correct_earlier_ones),
+                                       cmocka_unit_test(early_immutable_value_is_a_hazard),
                                        cmocka_unit_test(renamed_values_need_level_9)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -366,6 +366,66 @@ migration_keeps_the_past(void **state)
     assert_true(tally.clean > 10 && tally.hazardous > 10 && tally.moved_exactly > 10);
 }
 
+static void
+define_invoice(struct world *world, const char *name, uint32_t version, const char *timeouts)
+{
+    struct buf source = {0};
+    add(&source,
+        "machine: %s\nversion: %u\ninitial: OPEN\n"
+        "states: {OPEN: {timeouts: [%s]}, DONE: {final: true}}\nevents:\n"
+        "  end: {from: OPEN, to: DONE}\n  again: {from: OPEN, restart: true}\n"
+        "  charge: {from: OPEN}\n",
+        name, version, timeouts);
+    buf_put_u8(&source, 0);
+    assert_true(world_define(world, (const char *)source.data)->changed);
+    buf_free(&source);
+}
+
+/* Restarts an order, fires `charge` after 7 seconds, and migrates the order through two versions.
+ * Returns the time from the restart to the deadline. */
+static int64_t
+migrate_charged(struct world *world, const char *id, const char *second, const char *third)
+{
+    define_invoice(world, id, 1, "{after: 7s, event: charge}");
+    assert_int_equal(world_create(world, id, id, "", NULL)->error, QO_OK);
+    world->time += 5 * SECOND;
+    assert_int_equal(world_send(world, id, "again", "", NULL)->error, QO_OK);
+    const int64_t restart = world->time;
+    const struct order_record record = world_numbers(world, id);
+    const struct command timer = timer_of(id, record.entered_version, record.deadline);
+    world->time = record.deadline;
+    assert_int_equal(world_submit(world, &timer, 1).events_count, 1);
+    for (uint32_t version = 2; version <= 3; version++) {
+        define_invoice(world, id, version, version == 2 ? second : third);
+        struct operation operation = {.kind = OPERATION_MIGRATE,
+                                      .id = bytes_text(id),
+                                      .machine = bytes_text(id),
+                                      .machine_version = version};
+        const struct command command = command_of(&operation, 1, NULL);
+        assert_int_equal(world_outcome(world, &command)->error, QO_OK);
+    }
+    return world_numbers(world, id).deadline - restart;
+}
+
+static void
+fired_timeout_is_no_restart(void **state)
+{
+    const struct command raise = {.kind = COMMAND_LEVEL, .level = LEVEL_NEWEST};
+    struct world world;
+    (void)state;
+    world_open(&world, 0);
+    world.time = DAY;
+    assert_true(world_outcome(&world, &raise)->changed);
+    assert_int_equal(migrate_charged(&world, "same", "{after: 7s, event: charge}",
+                                     "{after: 7s, event: charge}, {after: 30s, event: end}"),
+                     30 * SECOND);
+    /* The order has not waited for the 21 seconds of its current version. */
+    assert_int_equal(migrate_charged(&world, "longer", "{after: 21s, event: charge}",
+                                     "{after: 21s, event: charge}, {after: 30s, event: end}"),
+                     30 * SECOND);
+    world_close(&world);
+}
+
 /* Level 8 has each of the faults, which shows that the comparisons can fail. The digest is from a
  * build with the migrations of release 0.4.0. */
 static void
@@ -387,6 +447,7 @@ int
 main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(migration_keeps_the_past),
+                                       cmocka_unit_test(fired_timeout_is_no_restart),
                                        cmocka_unit_test(level_8_keeps_its_results)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

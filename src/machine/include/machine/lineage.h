@@ -73,6 +73,9 @@ struct bytes lineage_renamed_value(const struct machine *machine, uint16_t attri
 
 /* Reports whether every way to the state sets the attribute. */
 bool lineage_assures(const struct machine *machine, uint16_t state, uint16_t attribute);
+/* Returns an event that requires, accepts or sets the attribute, and that an order in the state can
+ * get now or later. Returns -1 if there is no such event. */
+int32_t lineage_later_writer(const struct machine *machine, uint16_t state, uint16_t attribute);
 
 static inline const struct machine *
 lineage_newer(const struct machine *a, const struct machine *b)

@@ -15,6 +15,8 @@ const PAGE_MS = 200; // Each further page of a list delays the next list by this
 const PAGE_ORDERS_MAX = 1000;
 const DEFAULT_LIMIT = 100;
 const STOCK_NAMES_MAX = 256;
+const STOCK_QUERY_BYTES_MAX = 30_500; // The gateway has 32 KiB for a connection, and headers need the rest.
+const PARAMETER_BYTES = 64; // Each parameter of a query also takes this much of the 32 KiB.
 const CLOSE_UNAUTHORIZED = 4401;
 
 export class QuorderError extends Error {
@@ -27,6 +29,9 @@ export class QuorderError extends Error {
     Object.assign(this, details);
   }
 }
+
+/** @param {string} message */
+const badRequest = (message) => new QuorderError(message, { code: 'bad_request', outcome: 'refused' });
 
 // -- Time -------------------------------------------------------------------------------------------------
 
@@ -426,9 +431,7 @@ class List {
  * @param {(view: api.StockView) => unknown} callback
  */
 function watchStock(gateway, kind, names, callback) {
-  if (names.length > STOCK_NAMES_MAX) {
-    throw new QuorderError(`stock() can watch at most ${STOCK_NAMES_MAX} names`, { code: 'bad_request' });
-  }
+  if (names.length > STOCK_NAMES_MAX) throw badRequest(`stock() can watch at most ${STOCK_NAMES_MAX} names`);
   const stopped = new AbortController();
   /** @type {Map<string, number>} */
   const levels = new Map();
@@ -436,6 +439,9 @@ function watchStock(gateway, kind, names, callback) {
   const show = () => notify(callback, { levels: Object.fromEntries(levels), live: missing.size === 0 }, stopped.signal);
   // `watch` would split a name at a comma.
   const query = queryOf(names.some((name) => name.includes(',')) ? { watch_name: names } : { watch: names });
+  if (query.length + names.length * PARAMETER_BYTES > STOCK_QUERY_BYTES_MAX) {
+    throw badRequest('the names are too long for one request; divide them among several calls of stock()');
+  }
   /** @type {Stream} */
   const stream = {
     url: () => gateway.socketUrl(`/resources/${encodeURIComponent(kind)}?${query}`),
@@ -466,6 +472,7 @@ export function owner(url, getJwt) {
   return {
     orders(filter, callback) {
       const { machine } = filter;
+      if (!Array.isArray(filter.states ?? [])) throw badRequest('`states` must be an array');
       const feed = feeds.get(machine) ?? new Feed(gateway, machine);
       const list = new List({ gateway, pacer, feed }, filter, /** @type {any} */ (callback));
       feeds.set(machine, feed);
@@ -481,9 +488,13 @@ export function owner(url, getJwt) {
     },
     stock: (kind, names, callback) => watchStock(gateway, kind, [...new Set(names)], callback),
     async send(order, event, attributes, options) {
+      if (!order?.state) throw badRequest('send() needs an order with its `state`');
+      const key = options?.key ?? randomKey();
+      // fetch() reports an invalid header in the same way as a network failure.
+      if (!/^[ -~]+$/.test(key)) throw badRequest('`key` must consist of printable ASCII characters');
       const body = JSON.stringify({ attributes: attributes ?? undefined, expect_state: order.state });
       const path = `${pathOf(order.id)}/events/${encodeURIComponent(event)}`;
-      return command(gateway, { path, post: { key: options?.key ?? randomKey(), body } });
+      return command(gateway, { path, post: { key, body } });
     },
     get: async (id) => gateway.request({ path: pathOf(id) }),
     history: (id) => readHistory(gateway, id),

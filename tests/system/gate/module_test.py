@@ -230,6 +230,8 @@ class Module(market.MarketTest):
         receipt = self.browser.run("me.send(order, 'change', {tip: 1})")
         self.assertEqual((receipt["id"], receipt["version"], receipt["replayed"]), (order, 2, False))
         for call, code, attribute in (("{...order, state: 'DONE'}, 'change'", "version_conflict", None),
+                                      ("{id: order.id}, 'change'", "bad_request", None),
+                                      ("order, 'change', {}, {key: 'заказ-1'}", "bad_request", None),
                                       ("order, 'change', {tip: 'x'}", "invalid_attribute", "tip")):
             error = self.browser.run(f"settle(me.send({call}))")
             self.assertEqual((error["code"], error["outcome"], error.get("attribute")),
@@ -272,5 +274,11 @@ class Module(market.MarketTest):
         self.market.create("t-1", goods={"tea, green": 2})
         self.see("tea", levels={"tea, green": 1}, live=True)
         self.assertEqual(self.browser.run("views.shelf.length"), 2)
-        too_many = "settle((async () => stock('all', [...Array(257).keys()].map(String)))())"
-        self.assertEqual(self.browser.run(too_many)["code"], "bad_request")
+        self.browser.run("""var names = (count, size) =>
+            Array.from({length: count}, (_, n) => String(n).padStart(size, 'x'))""")
+        for count, size in ((256, 48), (153, 128)):  # The longest queries that the module accepts.
+            self.browser.run(f"stock('long{count}', names({count}, {size}))")
+            self.see(f"long{count}", live=True)
+        for call in ("stock('all', names(257, 3))", "stock('all', names(256, 49))",
+                     "list('all', {states: 'DONE'})"):
+            self.assertEqual(self.browser.run(f"settle((async () => {call})())")["code"], "bad_request")

@@ -10,6 +10,6 @@ RETRY_MS = [1000 * seconds for seconds in (1, 1, 2, 5, 10, 30, 60, 600, 3600)]
 
 async def install(q: AsyncClient) -> None:
     await q.put_consumer("partner", machines=["delivery"], events=["create", "correct_address"],
-                         include=["customer_id"], lease_ms=5000, retry_ms=RETRY_MS)
+                         include=["customer_id", "ordering_id", "repeats"], lease_ms=5000, retry_ms=RETRY_MS)
     await q.put_consumer("order-management", machines=["delivery"], enters=["DELIVERY_CONFIRMED", "GIVEN_UP"],
                          include=["ordering_id", "customer_id", "books"], lease_ms=5000, retry_ms=RETRY_MS)

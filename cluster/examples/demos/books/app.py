@@ -23,7 +23,7 @@ class Payment(BaseModel):
     purchase: str
     customer: str
     books: dict[str, PositiveInt]
-    address: str = Field(min_length=1, max_length=100)
+    address: str = Field(pattern=r"\S", max_length=100)
     format: Literal["print", "ebook"]
     cents: int
 
@@ -62,19 +62,22 @@ async def contact_partner(event: Event) -> None:
     assert event.order
     if event.order["state"] not in ("CREATED", "PICKED_UP"):
         return  # This delivery is over.
-    parcel = {"about": event.id, "to": event.order["attributes"]["customer_id"],
-              "text": event.attributes["address"]}
+    delivery = event.order["attributes"]
+    # The id of a replacement contains a version, so it can differ after a restore.
+    attempt = f"{delivery['ordering_id']}.{delivery.get('repeats', 0)}"
+    parcel = {"about": event.id, "to": delivery["customer_id"], "text": event.attributes["address"]}
     if event.event == "create":
         books = sum(event.attributes["books"].values())
-        await call("parcel", key=f"{event.id}.parcel", amount=books, **parcel)
+        await call("parcel", key=f"{attempt}.parcel", amount=books, **parcel)
     else:
-        await call("redirect", key=f"{event.id}.redirect.{event.attributes['corrections']}", **parcel)
+        await call("redirect", key=f"{attempt}.redirect.{event.attributes['corrections']}", **parcel)
 
 
 async def notify_order_management(event: Event) -> None:
     assert event.order
     delivery = event.order["attributes"]
-    await call("mail", key=f"{event.id}.result", about=delivery["ordering_id"], to=delivery["customer_id"],
+    purchase = delivery["ordering_id"]
+    await call("mail", key=f"{purchase}.result", about=purchase, to=delivery["customer_id"],
                text=RESULTS[event.to].format(", ".join(delivery["books"])))
 
 

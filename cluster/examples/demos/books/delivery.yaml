@@ -11,7 +11,7 @@
 #> d-1 correct_address {address: Mill Road 1} by eva as operator -> PENDING_BY_OPERATOR
 #> d-1 try_again by c-1 as customer !! forbidden
 #> d-1 try_again -> REPLACED
-#> d-1.next.6 pick_up {delivery_order_number: X-2} -> PICKED_UP {books: {Emma: 2, Ulysses: 1}, address: Mill Road 1}
+#> d-1.next.6 pick_up {delivery_order_number: X-2} -> PICKED_UP {books: {Emma: 2, Ulysses: 1}, address: Mill Road 1, repeats: 1}
 #> d-1.next.6 deliver -> DELIVERED
 #> d-1.next.6 confirm by c-2 as customer !! forbidden
 #> d-1.next.6 confirm by c-1 as customer -> DELIVERY_CONFIRMED
@@ -43,6 +43,7 @@ attributes:
   corrections:           {type: integer}    # numbers the new addresses, for their idempotency keys
   delivery_order_number: {type: string, indexed: true, unique: true}    # the partner's number
   failure_reason:        {type: enum, values: [WRONG_ADDRESS, CUSTOMER_ABSENT, DAMAGED, LOST, NOT_PICKED_UP]}
+  repeats:               {type: integer, immutable: true}    # earlier deliveries of the purchase
   previous:              {type: string, immutable: true}
   next:                  {type: string, immutable: true}
 owners:
@@ -57,7 +58,7 @@ states:
   REPLACED:            {final: true}
   GIVEN_UP:            {final: true}
 events:
-  create:   {accepts: [previous], roles: [payments]}
+  create:   {accepts: [previous, repeats], roles: [payments]}
   pick_up:  {from: CREATED, to: PICKED_UP, requires: [delivery_order_number], roles: [partner]}
   deliver:  {from: PICKED_UP, to: DELIVERED, roles: [partner]}
   confirm:  {from: DELIVERED, to: DELIVERY_CONFIRMED, roles: [customer]}
@@ -79,4 +80,5 @@ events:
     then:
       - create: delivery
         id: next
-        with: {ordering_id: ordering_id, customer_id: customer_id, books: books, address: address, cents: cents, previous: id}
+        with: {ordering_id: ordering_id, customer_id: customer_id, books: books, address: address, cents: cents,
+               previous: id, repeats: repeats + 1}

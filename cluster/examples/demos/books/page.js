@@ -36,7 +36,7 @@ function deliveryCard(delivery) {
     parcel && note(`Parcel ${parcel}`),
     reason && note(`Failed: ${words(reason)}`),
     ['CREATED', 'PICKED_UP'].includes(delivery.state) && operate('Correct the address'),
-    delivery.state === 'PENDING_BY_OPERATOR' && operate('Try again'),
+    delivery.state === 'PENDING_BY_OPERATOR' && actions(operate('Correct the address'), operate('Try again')),
     delivery.allowed.includes('confirm') && actions(button('Confirm', () => customer.send(delivery, 'confirm'))));
 }
 

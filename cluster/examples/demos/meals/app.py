@@ -23,7 +23,7 @@ class Meal(BaseModel):
     restaurant: str
     dish: str
     card: str
-    address: str = Field(min_length=1, max_length=100)
+    address: str = Field(pattern=r"\S", max_length=100)
 
 
 @api.post("/meals")

@@ -63,7 +63,8 @@ export function product(name, title, cents, ...children) {
 }
 
 export function field(label, value) {
-  return h('label', label, Object.assign(h('input'), { value, maxLength: 100, required: true }));
+  return h('label', label, Object.assign(h('input'),
+    { value, maxLength: 100, required: true, pattern: '.*\\S.*', title: 'Enter more than spaces.' }));
 }
 
 const stale = new Set();

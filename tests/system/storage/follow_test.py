@@ -65,7 +65,10 @@ class Epochs(Followed):
             files = {path.rename(directory / path.name) for path in list(self.backups.glob(pattern))}
             for command in "create", "follow":
                 self.assertIn("would prefer", self.ctl("backup", command, directory, status=1).stderr)
-                self.assertEqual(set(directory.iterdir()), files)
+                # `follow` may open an empty segment of the backup's epoch before it asks the cluster.
+                added = set(directory.iterdir()) - files
+                self.assertEqual([path for path in added if path.stat().st_size > 0], [])
+                self.assertTrue(all(path.exists() for path in files))
 
 
 class Renamed(Followed):

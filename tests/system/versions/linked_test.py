@@ -92,7 +92,8 @@ class Linked(bags.Test):
         self.assertIn("gets renamed values for `cents`, so it may refuse the effect `settle`",
                       self.ctl("machine", "plan", renamed, status=4).stdout)
         self.ctl("machine", "put", renamed)
-        self.assertIn("version 2; stopped at --limit", self.ctl("machine", "migrate", name, "--limit", 1).stdout)
+        self.assertIn("version 2; stopped at --limit",
+                      self.ctl("machine", "migrate", name, "--limit", 1).stdout)
         self.ctl("order", "transition", name, "collect", status=4)
         self.ctl("machine", "plan", renamed)
 

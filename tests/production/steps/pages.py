@@ -1,17 +1,21 @@
-"""Chromium opens the page for staff, and a customer's page with the manual's code."""
+"""Chromium opens the page for staff, and a customer's page with quorder/browser."""
 
 import contextlib
 import json
 
+import harness
 from harness.browser import Browser, Loading
 from production import journal
 from production.deployment import COMPANIES
 from production.journal import Rule
 
+MODULE = harness.ROOT / "src/client/node/browser.js"
 CUSTOMER = """
-const print = (order) => document.body.append(order.id, ' ');
-follow({gateway: '%s', machine: 'sale', getJwt: async () => '%s',
-        show: (orders) => orders.forEach(print), apply: (_, order) => print(order)});
+import(URL.createObjectURL(new Blob([%s], {type: 'text/javascript'}))).then(({owner}) => {
+  owner('https://%s', () => '%s').orders({machine: 'sale'}, ({orders}) => {
+    document.body.replaceChildren(...(orders ?? []).map((order) => `${order.id} `));
+  });
+});
 """
 NEWEST = r"(document.body?.innerText.match(/sale-\d{6}/g) ?? []).sort().pop() ?? ''"
 
@@ -47,8 +51,8 @@ def browse(world, rng):
             journal.fail(Rule.ROUTINE, f"a login has failed with status {status}")
         open_page(browser, COMPANIES)
         browser.told.clear()  # The page's requests before the login were refused.
-        browser.run(site.manual.block("../build/owners", "async function follow")
-                    + CUSTOMER % (site.proxy.ip, rng.choice(world.shop.customers).jwt()))
+        jwt = rng.choice(world.shop.customers).jwt()
+        browser.run(CUSTOMER % (json.dumps(MODULE.read_text()), site.proxy.ip, jwt))
         watch_sales(world, browser, "the customer's page")
         open_page(browser, f"{staff}/#sale")
         watch_sales(world, browser, "the page for staff")

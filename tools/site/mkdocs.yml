@@ -11,4 +11,4 @@ extra_css: [site.css]
 markdown_extensions: [attr_list]
 plugins:
   - search:
-      separator: '[\s\-\.,:;/()`"]+'
+      separator: '[\s\-\.,:;()`"]+'

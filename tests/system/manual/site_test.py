@@ -46,6 +46,8 @@ class Site(unittest.TestCase):
         self.browser.look_at(f"{self.url}/search.html?q=QuorderUnclean")
         self.wait_for("!!document.querySelector('article a[href*=\"operate/monitoring.html#\"]')")
         self.assertEqual(self.browser.complaints(), [])
+        self.browser.look_at(f"{self.url}/search.html?q=quorder/browser")
+        self.wait_for("!!document.querySelector('article a[href*=\"build/browser.html\"]')")
 
     def test_a_page_with_tables_fits_on_a_phone(self):
         self.browser.look_at(f"{self.url}/operate/updates.html", width=390)

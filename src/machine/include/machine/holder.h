@@ -2,6 +2,9 @@
  * holder: finds the attribute in which one version of a machine holds the values of another
  * version's attribute, with the same meaning. machine/lineage.h explains `latest`.
  *
+ * The results of log entries depend on holder_is_replaced() (machine/translate.h), so only a new
+ * cluster level may change its result.
+ *
  * Thread: any; pure.
  */
 #ifndef MACHINE_HOLDER_H

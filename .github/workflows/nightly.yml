@@ -1,0 +1,19 @@
+name: Nightly
+on:
+  schedule:
+    - cron: "17 1 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  search:
+    strategy:
+      fail-fast: false
+      matrix:
+        search: [soak, fuzz, jepsen]
+    uses: ./.github/workflows/debian.yml
+    with:
+      name: ${{ matrix.search }}
+      command: .ci/nightly ${{ matrix.search }}

@@ -9,6 +9,7 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = ROOT / os.environ.get("QUORDER_BUILD", "build/release")
+RELEASE = ROOT / os.environ.get("QUORDER_RELEASE", "build/dist")  # Written by cluster/release.
 WAIT_SECONDS = 120
 POLL_SECONDS = 0.1
 SKIPPED = 77

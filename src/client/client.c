@@ -100,6 +100,7 @@ run_client(void *context)
     thread_declare(THREAD_ANY, "quorder-client");
     cluster->now_us = clock_monotonic_us();
     while (begin_new_work(client)) {
+        cluster_try_members(cluster);
         learnt_adopt(cluster);
         for (uint32_t i = 0; i < QO_CLIENT_NODES_MAX; i++) {
             node_timers(&cluster->nodes[i]);

@@ -41,6 +41,7 @@ type cluster struct {
 	mu      sync.Mutex
 	changed chan struct{} // Closed and replaced when a waiting call may be able to continue.
 	nodes   []*node
+	members []string // From the last hello that named a leader.
 	leader  *node
 	id      clusterID
 	epoch   int64  // The highest one in any hello.
@@ -177,6 +178,9 @@ func (cl *cluster) greeted(n *node, c *conn, h hello) *Error {
 		cl.leader = nil
 	}
 	cl.learnLeader(h.Leader)
+	if n.knowsLeader && h.Members != nil { // A node without a leader may have missed changes of the members.
+		cl.members = h.Members
+	}
 	if slices.ContainsFunc(cl.nodes, func(n *node) bool { return n.configured && n.failures > 0 }) {
 		// An endpoint does not respond and may have left the cluster, so connect to all members.
 		for _, address := range h.Members {
@@ -252,6 +256,9 @@ func (cl *cluster) lose(n *node, why *Error) int {
 	if !cl.loggedOutage && !slices.ContainsFunc(cl.nodes, func(n *node) bool { return !n.unreachable }) {
 		cl.loggedOutage = true
 		cl.config.Logger.Warn("quorder: no node responds; calls wait until their deadline", "error", why.Message)
+		for _, address := range cl.members { // All nodes that the client has used may have left the cluster.
+			cl.find(address)
+		}
 	}
 	cl.notify()
 	return n.failures - 1

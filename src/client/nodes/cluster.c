@@ -77,6 +77,33 @@ cluster_find(struct cluster *cluster, struct bytes address, bool learned)
     return node;
 }
 
+void
+cluster_append_address(struct guide_addresses *list, struct bytes address)
+{
+    if (address.size > 0 && address.size <= QO_ADDRESS_MAX && list->count < QO_CLIENT_NODES_MAX) {
+        char *item = list->items[list->count++];
+        memcpy(item, address.data, address.size);
+        item[address.size] = '\0';
+    }
+}
+
+void
+cluster_add_nodes(struct cluster *cluster, const struct guide_addresses *list)
+{
+    for (uint32_t i = 0; i < list->count; i++) {
+        (void)cluster_find(cluster, bytes_text(list->items[i]), true);
+    }
+}
+
+void
+cluster_try_members(struct cluster *cluster)
+{
+    if (cluster->logged_outage && !cluster->has_tried_members) {
+        cluster_add_nodes(cluster, &cluster->members);
+    }
+    cluster->has_tried_members = cluster->logged_outage;
+}
+
 /* -- Where requests go ------------------------------------------------------------------------- */
 
 static struct node *
@@ -225,28 +252,38 @@ cluster_is_cut_off(const struct node *node)
            cluster->now_us - node->alone_since_us > (int64_t)QO_CLIENT_ALONE_MS * 1000;
 }
 
-/* If a configured endpoint does not respond, its node may have left the cluster. In that case, adds
- * the members' addresses in `list` to the nodes that the client knows. As long as all endpoints
- * respond, no other address is needed. */
-static void
-learn_members(struct cluster *cluster, struct bytes list)
+static bool
+has_failed_endpoint(const struct cluster *cluster)
 {
-    bool all_respond = true;
     for (uint32_t i = 0; i < QO_CLIENT_NODES_MAX; i++) {
         const struct node *node = &cluster->nodes[i];
-        all_respond =
-            all_respond && (node->address[0] == '\0' || node->learned || node->failures == 0);
+        if (node->address[0] != '\0' && !node->learned && node->failures > 0) {
+            return true;
+        }
     }
-    if (all_respond || list.data == NULL) {
+    return false;
+}
+
+/* If a configured endpoint does not respond, its node may have left the cluster. In that case, adds
+ * the members' addresses to the nodes that the client knows. As long as all endpoints respond, no
+ * other address is needed. */
+static void
+learn_members(struct cluster *cluster, const struct wire_hello *hello)
+{
+    if (hello->members_list.data == NULL) {
         return;
     }
-    struct wire_reader reader = wire_reader_of(list);
-    uint32_t count = wire_read_array(&reader);
-    for (uint32_t i = 0; i < count && !reader.failed; i++) {
-        struct bytes address = wire_read_text(&reader);
-        if (address.data != NULL) {
-            (void)cluster_find(cluster, address, true);
-        }
+    struct guide_addresses members = {.count = 0};
+    struct wire_reader reader = wire_reader_of(hello->members_list);
+    for (uint32_t left = wire_read_array(&reader); left > 0 && !reader.failed; left--) {
+        cluster_append_address(&members, wire_read_text(&reader));
+    }
+    /* A node without a leader may have missed changes of the members. */
+    if (hello->leader.data != NULL) {
+        cluster->members = members;
+    }
+    if (has_failed_endpoint(cluster)) {
+        cluster_add_nodes(cluster, &members);
     }
 }
 
@@ -289,7 +326,7 @@ cluster_greeted(struct node *node, const struct wire_hello *hello)
     }
     cluster_learn_leader(cluster, hello->leader);
     log_leaderless(cluster, hello->leader);
-    learn_members(cluster, hello->members_list);
+    learn_members(cluster, hello);
     if (hello->leader.data != NULL) {
         node->alone_since_us = 0;
     } else if (node->alone_since_us == 0 || node->state == NODE_GREETING) {

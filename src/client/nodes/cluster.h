@@ -23,6 +23,7 @@
 #include <stdint.h>
 #include <sys/socket.h>
 
+#include "client/guide.h"
 #include "common/bytes.h"
 #include "common/limits.h"
 #include "inbox.h"
@@ -158,6 +159,8 @@ struct cluster {
     uint32_t first_node; /* cluster_choose() looks for a ready node from this index on. It is
                             random, so that clients use different nodes. */
     int64_t adopt_at_us; /* The earliest time at which the guide's addresses are read again. */
+    struct guide_addresses members; /* From the last answer to hello that named a leader. */
+    bool has_tried_members;         /* See cluster_try_members(). */
     struct cluster_id id;
     uint64_t epoch;       /* The highest epoch in any answer to hello. */
     uint32_t calls_count; /* Calls in progress (call.c). */
@@ -178,6 +181,12 @@ uint64_t cluster_chance(struct cluster *cluster);
 /* Returns the node with that address, adding it if necessary. Returns NULL if the address is
  * invalid or the table is full. */
 struct node *cluster_find(struct cluster *cluster, struct bytes address, bool learned);
+/* Appends an address to a list, unless it is empty or too long, or the list is full. */
+void cluster_append_address(struct guide_addresses *list, struct bytes address);
+void cluster_add_nodes(struct cluster *cluster, const struct guide_addresses *list);
+/* Adds the last known members once in each outage, because all nodes that the client has used may
+ * have left the cluster. */
+void cluster_try_members(struct cluster *cluster);
 /* Returns the node to which a request should be sent now, or NULL if the request has to wait.
  * `address` is the only node that may get the request, or "" for any node. If `wants_leader` is
  * set, the leader is preferred. */

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "client/guide.h"
-#include "wire/reader.h"
 
 /* In a full table of nodes, addresses displace each other and lose their back-off. This interval
  * then limits the attempts to connect. */
@@ -20,26 +19,6 @@ static struct {
     struct guide_addresses members;   /* As advertised, so they may be unreachable. */
 } learnt = {.mutex = PTHREAD_MUTEX_INITIALIZER};
 
-static void
-append_address(struct guide_addresses *list, struct bytes address)
-{
-    if (address.size > 0 && address.size <= QO_ADDRESS_MAX && list->count < QO_CLIENT_NODES_MAX) {
-        char *item = list->items[list->count++];
-        memcpy(item, address.data, address.size);
-        item[address.size] = '\0';
-    }
-}
-
-static void
-record_members(struct bytes list)
-{
-    struct wire_reader reader = wire_reader_of(list);
-    learnt.members.count = 0;
-    for (uint32_t left = wire_read_array(&reader); left > 0 && !reader.failed; left--) {
-        append_address(&learnt.members, wire_read_text(&reader));
-    }
-}
-
 static bool
 is_useful_endpoint(const struct node *node)
 {
@@ -51,33 +30,22 @@ is_useful_endpoint(const struct node *node)
 }
 
 void
-learnt_publish(const struct cluster *cluster, const struct wire_hello *hello)
+learnt_publish(const struct cluster *cluster)
 {
     if (!cluster->is_guide) {
         return;
     }
     (void)pthread_mutex_lock(&learnt.mutex);
-    /* A node without a leader may have missed changes of the members. */
-    if (hello->leader.data != NULL && hello->members_list.data != NULL) {
-        record_members(hello->members_list);
-    }
+    learnt.members = cluster->members;
     learnt.endpoints.count = 0;
     for (uint32_t i = 0; i < QO_CLIENT_NODES_MAX; i++) {
         if (is_useful_endpoint(&cluster->nodes[i])) {
-            append_address(&learnt.endpoints, bytes_text(cluster->nodes[i].address));
+            cluster_append_address(&learnt.endpoints, bytes_text(cluster->nodes[i].address));
         }
     }
     (void)pthread_mutex_unlock(&learnt.mutex);
     learnt.epoch = cluster->epoch;
     learnt.exists = true;
-}
-
-static void
-add_nodes(struct cluster *cluster, const struct guide_addresses *list)
-{
-    for (uint32_t i = 0; i < list->count; i++) {
-        (void)cluster_find(cluster, bytes_text(list->items[i]), true);
-    }
 }
 
 void
@@ -88,9 +56,9 @@ learnt_adopt(struct cluster *cluster)
     }
     cluster->adopt_at_us = cluster->now_us + ADOPT_INTERVAL_US;
     (void)pthread_mutex_lock(&learnt.mutex);
-    add_nodes(cluster, &learnt.endpoints);
+    cluster_add_nodes(cluster, &learnt.endpoints);
     if (cluster->logged_outage) { /* All other addresses have failed. */
-        add_nodes(cluster, &learnt.members);
+        cluster_add_nodes(cluster, &learnt.members);
     }
     (void)pthread_mutex_unlock(&learnt.mutex);
 }

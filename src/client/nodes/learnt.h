@@ -9,7 +9,7 @@
 #include "nodes/cluster.h"
 
 /* If the client is the guide, records its addresses after an accepted answer to hello. */
-void learnt_publish(const struct cluster *cluster, const struct wire_hello *hello);
+void learnt_publish(const struct cluster *cluster);
 /* If the client has no connection, adds the guide's addresses to its nodes. */
 void learnt_adopt(struct cluster *cluster);
 /* Reports whether the client may send calls to a node: see guide_require_epoch(). */

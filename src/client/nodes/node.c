@@ -235,7 +235,7 @@ take_hello(void *context, struct node *node, const struct wire_answer *answer)
     }
     if (why == NULL) {
         lose_outdated(node->cluster);
-        learnt_publish(node->cluster, &hello);
+        learnt_publish(node->cluster);
     }
     return why;
 }

@@ -19,6 +19,8 @@ class Cluster {
   late = new LateCopies();
   /** @type {Map<string, Node>} */
   #nodes = new Map();
+  /** @type {string[]} From the last hello that named a leader. */
+  #members = [];
   /** @type {Set<Call>} */
   #calls = new Set();
   #bytes = 0; // The total size of the messages of #calls.
@@ -119,6 +121,8 @@ class Cluster {
     if (!hello.leader && this.leader === node) this.leader = null;
     this.#learnLeader(hello.leader);
     this.#watchLeader(hello.leader);
+    // A node without a leader may have missed changes of the members.
+    if (hello.leader) this.#members = hello.members ?? this.#members;
     // An endpoint that does not respond may have left the cluster, so connect to all current members.
     if ([...this.#nodes.values()].some((one) => !one.learned && one.failures > 0)) {
       for (const address of hello.members ?? []) this.find(address, true);
@@ -186,6 +190,8 @@ class Cluster {
     if (!isOutage || this.#hasOutage || this.isClosed) return;
     this.#hasOutage = true;
     this.options.log(`No node responds; calls wait until their time is over. The last error: ${why}`, 'warn');
+    // All nodes that the client has used may have left the cluster.
+    for (const address of this.#members) this.find(address, true);
   }
 
   /**

@@ -222,6 +222,7 @@ class Core:
         self.hello = Request("hello", {"protocol": 1, "client": name})
         # In random order, so that requests for any node are spread over all nodes.
         self.nodes = [Node(one, given=True) for one in random.sample(addresses, len(addresses))]
+        self.members: List[str] = []  # From the last hello that named a leader.
         self.leader: Optional[Node] = None
         self.cluster_id = ClusterId(cluster)
         self.epoch = 0  # The highest one seen in a hello.
@@ -595,6 +596,8 @@ class Core:
             self.leader = None
         self.learn_leader(hello["leader"])
         self.watch_leader(hello["leader"])
+        if node.knows_leader:  # A node without a leader may have missed changes of the members.
+            self.members = hello.get("members", self.members)
         if any(one.given and one.failures for one in self.nodes):
             # A configured endpoint does not respond and may have left the cluster, so connect to all members.
             for address in hello.get("members", ()):
@@ -649,6 +652,8 @@ class Core:
         if not self.has_outage and all(one.is_unreachable for one in self.nodes):
             self.has_outage = True
             _log.warning("No node responds; calls wait until their time is over. The last error: %s", error)
+            for address in self.members:  # All nodes that the client has used may have left the cluster.
+                self.find_node(address)
         for slot in slots.values():
             if slot.call:
                 if slot.end <= written:

@@ -55,6 +55,7 @@ final class Cluster {
   private final Settings settings;
   private final List<Node> nodes = new ArrayList<>();
   private final ClusterId id;
+  private List<String> members = List.of(); // From the last hello that named a leader.
   private Node leader;
 
   /** The highest epoch of any node. */
@@ -369,6 +370,10 @@ final class Cluster {
     leader = leader == node && named == null ? null : leader;
     learnLeader(named, now);
     logLeadership(named, now);
+    // A node without a leader may have missed changes of the members.
+    if (named != null && !hello.strings("members").isEmpty()) {
+      members = hello.strings("members");
+    }
     if (nodes.stream().anyMatch(one -> one.isConfigured && one.failures > 0)) {
       hello
           .strings("members")
@@ -421,6 +426,7 @@ final class Cluster {
           Level.WARNING,
           "No node responds; calls wait until their time is over. The last error: {0}",
           reason.message());
+      members.forEach(this::find); // All nodes that the client has used may have left the cluster.
     }
   }
 }

@@ -60,15 +60,16 @@ class Walker(threading.Thread):
 
     Each event has its own request id and the expected version, and is repeated until its outcome is
     known. So a rejection means that an acknowledged event was lost, or that one was applied twice.
+    The thread rests for `rest` seconds after each `window` events, if a test needs no full load.
     """
 
-    def __init__(self, cluster, name, orders, rng_seed, window=32):
+    def __init__(self, cluster, name, orders, rng_seed, window=32, rest=0.0):
         super().__init__(name=name)
         self.rng = random.Random(rng_seed)
         self.client = cluster.client(self.rng)
         # For each order, the list of its receipts. The receipt of version v is at index v - 1.
         self.steps = {f"{name}-{i}": [] for i in range(orders)}
-        self.window = window
+        self.window, self.rest = window, rest
         self.acknowledged = 0
         self.fault = None
         self.ending = threading.Event()
@@ -112,7 +113,7 @@ class Walker(threading.Thread):
 
     def run(self):
         try:
-            while not self.ending.is_set():
+            while not self.ending.wait(self.rest):
                 self.round()
         except BaseException as fault:  # pylint: disable=broad-except
             self.fault = fault

@@ -90,7 +90,7 @@ class Tls(harness.Test):
 
     def test_1_move_from_plain_to_required(self):
         cluster = self.cluster
-        walker = harness.Walker(cluster, "w", 20, self.rng.random(), window=4)
+        walker = harness.Walker(cluster, "w", 20, self.rng.random(), window=4, rest=0.02)
         walker.start()
         empty = cluster.directory / "empty"
         empty.touch(mode=0o600)

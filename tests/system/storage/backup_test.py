@@ -123,7 +123,7 @@ class WithBackups(harness.Test):
     def write(self, name, receipts, ends):
         """Creates orders and collects their receipts until `ends` is set."""
         with self.cluster.client() as client:
-            while not ends.is_set():
+            while not ends.wait(0.01):  # A full load would make each restore take much longer.
                 order = f"{name}-{len(receipts)}"
                 receipts.append(client.call("order.create", id=order, machine="toggle",
                                             request_id="first"))

@@ -146,7 +146,7 @@ class Flips(harness.Test):
 
     def start_walkers(self):
         old = getattr(self, "walkers", None)
-        self.walkers = [harness.Walker(self.cluster, f"flip-{i}", 40, self.rng.random(), 20)
+        self.walkers = [harness.Walker(self.cluster, f"flip-{i}", 40, self.rng.random(), 20, rest=0.1)
                         for i in range(4)]
         for i, walker in enumerate(self.walkers):
             if old:

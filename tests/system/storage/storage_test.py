@@ -33,7 +33,7 @@ class Storage(harness.Test):
     exit_statuses = (12,)  # A failure of the storage.
 
     def start_walkers(self):
-        self.walkers = [harness.Walker(self.cluster, f"storage-{i}", 40, self.rng.random(), 20)
+        self.walkers = [harness.Walker(self.cluster, f"storage-{i}", 40, self.rng.random(), 20, rest=0.2)
                         for i in range(4)]
         for walker in self.walkers:
             walker.daemon = True

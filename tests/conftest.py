@@ -19,7 +19,7 @@ failed = []  # The failed tests of this process, which runs one class.
 
 def pytest_addoption(parser):
     parser.addoption("--step", help="run only the tests of this step of tests/run or .ci/run")
-    parser.addoption("--sanitize-slow", action="store_true", help="ignore the marker slow_sanitized")
+    parser.addoption("--thorough", action="store_true", help="ignore the markers long and slow_sanitized")
     parser.addoption("--cpu-file", default=os.devnull, help="append the processor time of each class to it")
     parser.addoption("--match", default="", help="run only tests whose id contains this regular expression")
 
@@ -58,7 +58,7 @@ def pytest_itemcollected(item):
 def steps_of(item):
     if step := item.get_closest_marker("step"):
         return step.args
-    is_too_slow = has(item, "slow_sanitized") and not item.config.getoption("sanitize_slow")
+    is_too_slow = has(item, "slow_sanitized") and not item.config.getoption("thorough")
     is_sanitized = not has(item, "no_asan") and not is_too_slow
     modules = map(inspect.getmodule, item.cls.__mro__) if item.cls else [item.module]
     runs = {"system": True, "smoke": has(item, "smoke") and not has(item, "needs"),
@@ -67,13 +67,18 @@ def steps_of(item):
     return [name for name in runs if runs[name]]
 
 
+def is_in_step(item, step):
+    is_too_long = has(item, "long") and step != "system" and not item.config.getoption("thorough")
+    return step in steps_of(item) and not is_too_long
+
+
 def pytest_collection_modifyitems(config, items):
     step, pattern = config.getoption("step"), config.getoption("match")
     scripts = "".join((harness.ROOT / name).read_text() for name in ("tests/run", ".ci/run"))
     for name in {name for item in items for name in steps_of(item)} | {step or "system"}:
         if f"\nstep_{name}()" not in scripts:
             raise pytest.UsageError(f"neither tests/run nor .ci/run has the step '{name}'")
-    items[:] = [item for item in items if (not step or step in steps_of(item))
+    items[:] = [item for item in items if (not step or is_in_step(item, step))
                 and (pattern == item.nodeid or re.search(pattern, item.nodeid))]
     items.sort(key=lambda item: (has(forking.unit(item), "alone"), not has(forking.unit(item), "slow")))
 

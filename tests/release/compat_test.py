@@ -15,8 +15,15 @@ COMPAT = ROOT / "tests/compat"
 pytestmark = [pytest.mark.slow, pytest.mark.slow_sanitized]
 
 
+def data_sets():
+    """Only the first format and the last release are checked for each change."""
+    names = sorted(path.name for path in (COMPAT / "data").iterdir())
+    return [pytest.param(name, marks=() if name in ("0.1.0-5fa66b4", names[-1]) else pytest.mark.long)
+            for name in names]
+
+
 # The sets use the same fixed ports. This works because one worker runs all functions of a file.
-@pytest.mark.parametrize("name", sorted(path.name for path in (COMPAT / "data").iterdir()))
+@pytest.mark.parametrize("name", data_sets())
 def test_data(name):
     needs.passes(sys.executable, COMPAT / "check-data", ROOT, name)
 
@@ -29,9 +36,11 @@ def check_programs(part):
 class Levels(unittest.TestCase):
     @pytest.mark.needs("node")
     @pytest.mark.no_asan("links released programs, which have no sanitizer, with libquorder")
+    @pytest.mark.long
     def test_level5(self):
         check_programs("level5")
 
+    @pytest.mark.long
     def test_level6(self):
         check_programs("level6")
 

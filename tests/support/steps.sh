@@ -31,6 +31,8 @@ declare -A needs # For each step, the steps that must pass before it. It cannot 
 export QUORDER_POINTER=$logs/pointer
 # The tests build each client once for each value of QO_RUN.
 export QO_RUN=$$-$EPOCHSECONDS
+# Without cached bytecode, each of pytest's workers compiles all tests again.
+unset PYTHONDONTWRITEBYTECODE
 # Only root has these in its PATH.
 export PATH=$PATH:/usr/sbin:/sbin
 

@@ -9,6 +9,8 @@ without an answer.
 import signal
 import subprocess
 
+import pytest
+
 import harness
 from system.clients.steady import Steady
 
@@ -22,6 +24,7 @@ def ending(told):
     return "".join(line for line in told.splitlines(True) if not line.startswith("Waiting: "))
 
 
+@pytest.mark.long
 class Members(harness.Test):
     machines = (harness.TOGGLE,)
     exit_statuses = (harness.REMOVED,)

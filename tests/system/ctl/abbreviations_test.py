@@ -102,6 +102,7 @@ def listed_options(*command: str) -> set[str]:
 
 @pytest.mark.slow
 @pytest.mark.slow_sanitized
+@pytest.mark.long
 class Abbreviations(unittest.TestCase):
     def test_every_released_abbreviation_keeps_its_meaning(self) -> None:
         for program in RELEASED:

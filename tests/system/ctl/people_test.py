@@ -9,6 +9,8 @@ import os
 import re
 import shutil
 
+import pytest
+
 import harness
 from harness import BUILD, CTL
 
@@ -29,6 +31,7 @@ events: {create: {set: {booked_by: actor}}, end: {from: ASKED, to: OVER}}
 """
 
 
+@pytest.mark.slow_sanitized
 class People(harness.Test):
     machines = (DEFINITION, TRIP)
 

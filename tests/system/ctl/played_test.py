@@ -26,6 +26,7 @@ UNITS_US = {"ms": 10**3, "s": 10**6, "m": 60 * 10**6, "h": 3600 * 10**6, "d": 86
 
 
 @pytest.mark.slow_sanitized
+@pytest.mark.long
 class Played(harness.Test):
     """Runs one flow. flows() creates a subclass for each flow."""
     steps = ()

@@ -16,6 +16,7 @@ from system.demos.demo import DEMOS, Demo
 pytestmark = pytest.mark.slow_sanitized
 
 
+@pytest.mark.long
 class Agreement(unittest.TestCase):
     def check(self, name, sums):
         status, output = Demo(name).run("--check")
@@ -34,6 +35,7 @@ class Agreement(unittest.TestCase):
         self.check("books", "money 50600 = 50600, stock 39 = 39, messages 10 = 10")
 
 
+@pytest.mark.long
 class OldData(unittest.TestCase):
     def test_the_data_of_0_4_0_stays_untouched(self):
         def snapshot():
@@ -55,6 +57,7 @@ class OldData(unittest.TestCase):
         self.assertEqual(snapshot(), before)
 
 
+@pytest.mark.long
 class Mistakes(unittest.TestCase):
     def test_paying_twice_fails_the_check(self):
         mistake = "app.py", 'f"{event.id}.capture"', '__import__("uuid").uuid4().hex'

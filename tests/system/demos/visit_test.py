@@ -119,6 +119,7 @@ class Shop(Visit):
         self.take_pictures()
 
 
+@pytest.mark.long
 class Meals(Visit):
     def test_three_owners_an_outage_and_a_killed_leader(self):
         self.visit("meals", ("trip.yaml", "after: 20s", "after: 1h"),
@@ -170,6 +171,7 @@ class Meals(Visit):
         self.find("#restaurant article:nth-child(6)", "Ramen")
 
 
+@pytest.mark.long
 class Books(Visit):
     def test_an_operator_repeats_a_delivery_after_a_restart(self):
         self.visit("books")

@@ -9,6 +9,8 @@ import json
 import re
 import shlex
 
+import pytest
+
 import harness
 from harness import ROOT
 
@@ -34,6 +36,7 @@ def utc(text):
     return int(datetime.datetime.fromisoformat(text + "+00:00").timestamp()) * 1000000
 
 
+@pytest.mark.slow_sanitized
 class Exports(harness.Test):
     nodes = 1
     machines = (CART, (EXPORTS / "sale.yaml").read_text())

@@ -241,6 +241,7 @@ events:
 
 
 @pytest.mark.slow
+@pytest.mark.slow_sanitized
 class Orders(Files):
     machines = (SHOP,)
 

@@ -13,6 +13,8 @@ import random
 import re
 import tempfile
 
+import pytest
+
 import harness
 from harness import CTL
 
@@ -70,6 +72,7 @@ events: {pay: {from: DUE, to: PAID}}
 """
 
 
+@pytest.mark.slow_sanitized
 class Stock(harness.Test):
     nodes = 1
     machines = (SALE, STOCK)
@@ -369,6 +372,7 @@ class Retention(harness.Test):
         self.assertIs(json.loads(self.ctl(*words, "-o", "json").stdout)["complete"], False)
 
 
+@pytest.mark.slow_sanitized
 class DryRuns(harness.Test):
     nodes = 1
     machines = (TRIP, CARD, BILL)

@@ -16,6 +16,7 @@ LIBRARY_BYTES = 32 * 1024  # The buffer of each connection.
 
 
 @pytest.mark.no_asan("measures the C library's malloc")
+@pytest.mark.long
 class Heap(gate.GateTest):
     nodes = 1
 

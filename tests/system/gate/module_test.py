@@ -44,6 +44,7 @@ class Files(http.server.SimpleHTTPRequestHandler):
 
 
 @pytest.mark.needs("chromium")
+@pytest.mark.slow_sanitized
 class Module(market.MarketTest):
     @classmethod
     def setUpClass(cls):

@@ -69,6 +69,7 @@ class OpenApi(gate.GateTest):
     def test_is_valid(self):
         run("node", "validate.js", "openapi.json")
 
+    @pytest.mark.long
     def test_a_typed_client_moves_an_order(self):
         run("npx", "openapi-typescript", "openapi.json", "-o", "api.d.ts")
         run("npx", "tsc", "--strict", "--noUncheckedIndexedAccess", "--target", "es2022", "--module",

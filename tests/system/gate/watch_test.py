@@ -184,6 +184,7 @@ class Levels(WatchTest):
 
 
 @pytest.mark.slow
+@pytest.mark.long
 class Crowds(WatchTest):
     def tearDown(self):
         """Restarts the gateway, which would notice closed streams only at its next keep-alive message."""

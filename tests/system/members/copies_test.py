@@ -55,8 +55,8 @@ class Copies(harness.Test):
                 what="copy_refused in the log of a member")
 
     def start_walkers(self):
-        walkers = [harness.Walker(self.cluster, f"{self._testMethodName}-{i}", 20, self.rng.random(), rest=0.05)
-                   for i in range(2)]
+        walkers = [harness.Walker(self.cluster, f"{self._testMethodName}-{i}", 20, self.rng.random(),
+                                  rest=0.05) for i in range(2)]
         for walker in walkers:
             walker.daemon = True
             walker.start()

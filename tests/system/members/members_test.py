@@ -9,6 +9,8 @@ the entries that it needs. Start a member whose digest (state hash) was changed.
 import shutil
 import time
 
+import pytest
+
 import harness
 from harness import Gone, scale
 from system.members.short import LOG_BYTES, Short
@@ -196,6 +198,7 @@ class Away(Short):
         client.close()
 
 
+@pytest.mark.long
 class BoundedLog(Short):
     def test_the_log_is_bounded(self):
         client = self.cluster.client(self.rng)

@@ -86,6 +86,7 @@ class Prometheus:
         eventually(lambda: self.query(f"count_over_time({selector}[5m])"), what=selector)
 
 
+@pytest.mark.long
 class Alerts(harness.Test):
     machines = (harness.TOGGLE,)
     environment = f"LD_PRELOAD={harness.preloaded('failing_writes.so')}"

@@ -11,6 +11,8 @@ import secrets
 import shlex
 import sys
 
+import pytest
+
 import harness
 from harness import CTL
 
@@ -93,6 +95,7 @@ ping
 """
 
 
+@pytest.mark.slow_sanitized
 class Operator(harness.Test):
     nodes = 1
 

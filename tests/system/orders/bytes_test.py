@@ -139,6 +139,7 @@ class Bystander(threading.Thread):
 
 @pytest.mark.slow_sanitized
 @pytest.mark.slow
+@pytest.mark.long
 class Bytes(harness.Test):
     machines = (harness.TOGGLE, harness.PARCEL)
     flags = harness.CALM
@@ -699,6 +700,7 @@ class Bytes(harness.Test):
 
 
 @pytest.mark.slow_sanitized
+@pytest.mark.long
 class Definitions(harness.Test):
     flags = harness.CALM
 

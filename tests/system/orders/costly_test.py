@@ -41,6 +41,7 @@ def touches(order, first, count):
              "request_id": str(version)} for version in range(first, first + count)]
 
 
+@pytest.mark.long
 class Costly(harness.Test):
     flags = harness.CALM
     machines = (SALE,)

@@ -13,6 +13,8 @@ import time
 
 import msgpack
 
+import pytest
+
 import harness
 from harness import Gone, Refused, scale
 
@@ -518,6 +520,7 @@ class Majority(harness.Test):
         self.assertTrue(seen, "no request met the change of leader")
 
 
+@pytest.mark.long
 class Overload(harness.Test):
     """With this long election timeout, a leader without a majority keeps leading long enough for its
     queues to fill."""

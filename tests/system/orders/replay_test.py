@@ -74,6 +74,7 @@ class Watcher(threading.Thread):
 
 
 @pytest.mark.slow
+@pytest.mark.slow_sanitized
 class Replay(harness.Test):
     machines = (MACHINE,)
 

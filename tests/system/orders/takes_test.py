@@ -313,6 +313,7 @@ class Takes(harness.Test):
         self.finish("f-1")
 
 
+@pytest.mark.long
 class BusyNode(harness.Test):
     nodes = 1
     machines = (JOB, SHORT.replace("  key: ", "  note: {type: string}\n  key: "))

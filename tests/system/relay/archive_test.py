@@ -215,6 +215,7 @@ class TakenPort(Base):
 
 
 @pytest.mark.smoke
+@pytest.mark.long
 class Size(Base):
     def test_file_ends_at_64_mib(self):
         running = self.archive("large", seconds=3600)

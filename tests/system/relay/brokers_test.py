@@ -339,6 +339,7 @@ class Common:
 
 
 @pytest.mark.slow
+@pytest.mark.long
 class Kafka(Common, incoming.Kafka, relay.Test):
     make_broker = brokers.Kafka
     wrong_password = "Authentication failed"
@@ -384,6 +385,7 @@ class Kafka(Common, incoming.Kafka, relay.Test):
 
 
 @pytest.mark.slow
+@pytest.mark.long
 class RabbitMQ(Common, incoming.RabbitMQ, relay.Test):
     make_broker = brokers.RabbitMQ
     wrong_password = "ACCESS_REFUSED"

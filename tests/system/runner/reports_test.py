@@ -158,7 +158,7 @@ class Commands(InFolder):
 
     def test_each_command_adds_steps_and_a_release_has_all(self):
         tests, ci, release = map(self.steps, ("tests/run --all", ".ci/run", ".ci/run --release"))
-        self.assertEqual(set(tests) - set(ci), {"system"})
+        self.assertEqual(set(tests) - set(ci), {"unit", "system"})
         self.assertTrue({"asan", "no_asan"} < set(ci) < set(release))
         scripts = (self.folder / "tests/run").read_text() + (self.folder / ".ci/run").read_text()
         self.assertCountEqual({*release, *tests, *self.steps("tests/run")},

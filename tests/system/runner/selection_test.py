@@ -14,6 +14,8 @@ import pytest
 def test_usual(): pass
 @pytest.mark.slow_sanitized
 def test_slow(): pass
+@pytest.mark.long
+def test_long(): pass
 @pytest.mark.no_asan{}
 def test_marked(): pass
 """
@@ -33,7 +35,8 @@ class Selection(unittest.TestCase):
     def test_each_test_is_in_one_step(self):
         self.assertEqual(self.selected("asan"), ["usual"])
         self.assertEqual(self.selected("no_asan"), ["slow", "marked"])
-        self.assertEqual(self.selected("asan", "--sanitize-slow"), ["usual", "slow"])
+        self.assertEqual(self.selected("asan", "--thorough"), ["usual", "slow", "long"])
+        self.assertEqual(self.selected("system"), ["usual", "slow", "long", "marked"])
 
     def test_a_missing_reason_fails_the_collection(self):
         done = self.collect("")

@@ -56,6 +56,7 @@ class Start(harness.Test):
 
 
 @pytest.mark.no_asan("limits memory, which the sanitizer multiplies")
+@pytest.mark.long
 class SlowFollower(harness.Test):
     flags = ("--memory-bytes", str(BUDGET), *harness.CALM)
     machines = (PARCEL,)
@@ -75,6 +76,7 @@ class SlowFollower(harness.Test):
 
 
 @pytest.mark.no_asan("limits memory, which the sanitizer multiplies")
+@pytest.mark.long
 class Restore(harness.Test):
     nodes = 1
     flags = ("--log-bytes", str(512 << 20))

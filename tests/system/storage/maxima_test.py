@@ -142,6 +142,7 @@ class Volume(Rounds):
         self.check_members()
 
 
+@pytest.mark.long
 class Maxima(Rounds):
     def test_combined_maxima(self):
         mixes = [Shape(*mix) for mix in itertools.product(*((most, 1) for most in MAXIMA))]

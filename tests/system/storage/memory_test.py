@@ -24,6 +24,7 @@ SECONDS = scale(3, 8, 60)
 MORE_AT_MOST = 96 << 20
 
 
+@pytest.mark.long
 class Memory(harness.Test):
     flags = ("--log-bytes", "16777216", "--memtable-bytes", "4194304", "--cache-bytes", "16777216",
              "--block-cache-bytes", "16777216", *harness.CALM)

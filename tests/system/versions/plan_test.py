@@ -6,6 +6,8 @@ the migration, and with the differences between the orders before and after it.
 
 import collections
 
+import pytest
+
 from system.versions import bags
 from system.versions.bags import BAG, HOUR, RENAMED, RENAMES, counts, edit
 
@@ -207,6 +209,7 @@ CHANGES = (
 )
 
 
+@pytest.mark.slow_sanitized
 class Forecasts(bags.Test):
     def create_orders(self):
         self.bag("holder", code="taken", phone="5", total=0)

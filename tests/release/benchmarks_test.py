@@ -23,6 +23,7 @@ TINY = {
     "compare": "HEAD --pairs 2 --seconds 1 --load '-c 1 -n 1 --orders 100' --data {data}",
     "compare-shop": "--build {build} --rounds 1 --seconds 1",
     "consumers": "",
+    "distance": "--build {build} --rounds 1 --seconds 1 --distances 1",
     "explore": "100",
     "failover": "--times 2, --times 2 --silent, --times 2 --dropped",
     "fairness": "0.1",

@@ -87,7 +87,8 @@ class Postgres:
                  "-o", f"-p {port} -c cluster_name={name}")
         self.started.append(name)
 
-    def start(self):
+    def start(self, replication_port=None):
+        """The standbys connect to `replication_port`, if that is a proxy in front of the primary."""
         password = self.directory / "password"
         password.write_text(self.environment["PGPASSWORD"])
         password.chmod(0o644)  # Only its owner can enter the directory.
@@ -97,7 +98,8 @@ class Postgres:
             file.write(SETTINGS)
         self.start_server("primary", self.port)
         for number, name in enumerate(STANDBYS, 1):
-            self.run("pg_basebackup", "-D", name, "--write-recovery-conf", "--checkpoint=fast")
+            self.run("pg_basebackup", "-D", name, "--write-recovery-conf", "--checkpoint=fast",
+                     f"--port={replication_port or self.port}")
             self.start_server(name, self.port + number)
         until = time.monotonic() + START_S
         while self.query("SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'quorum'") != "2":
@@ -108,13 +110,20 @@ class Postgres:
     def version(self):
         return self.query("SHOW server_version")
 
-    def start_pgbench(self, clients, *options):
+    def fill_for_reads(self):
+        self.query("SELECT step('read-' || n, 0, n, 100, 400, 700) FROM generate_series(0, 999) AS n; "
+                   "VACUUM")
+
+    def start_pgbench(self, clients, *options, script_name="event.sql"):
         self.runs += 1
-        with open(HERE / "event.sql", "rb") as script:
+        environment = dict(self.environment)
+        if script_name == "sale.sql":  # The commit would be delayed while the article is locked.
+            environment["PGOPTIONS"] = "-c commit_delay=0"
+        with open(HERE / script_name, "rb") as script:
             return subprocess.Popen(
                 [self.programs / "pgbench", "--no-vacuum", "--protocol=prepared", f"--client={clients}",
                  *options, "--define=n=-1", f"--define=run={self.runs}", "--file=-"], stdin=script,
-                stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, env=self.environment)
+                stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, env=environment)
 
     def check_stock(self):
         if self.query("SET enable_seqscan = on; SELECT stock_is_correct()") != "t":
@@ -137,12 +146,13 @@ class Postgres:
         return {"rate": len(times) / seconds,
                 **{f"p{share}": times[int(len(times) * share / 100)] for share in (50, 99, 99.9)}}
 
-    def measure(self, seconds, clients):
+    def measure(self, seconds, clients, script_name="event.sql"):
         """Returns the events per second after the warm-up, and checks the stock."""
         wanted = WARMUP_S + seconds
         rates, output = [], ""
         # The time limit of pgbench includes connecting, so this function counts the seconds itself.
-        with self.start_pgbench(clients, f"--time={START_S + wanted}", "--progress=1") as pgbench:
+        with self.start_pgbench(clients, f"--time={START_S + wanted}", "--progress=1",
+                                script_name=script_name) as pgbench:
             try:
                 while len(rates) < wanted and (line := pgbench.stdout.readline()):
                     output += line

@@ -31,6 +31,15 @@ TYPES_TEST = """class TypesTest {
   }
 }
 """
+# CI's Java is too old to warn about Unsafe, so this program pretends to run on a newer one.
+ON_JAVA_25 = """class OnJava25 {
+  public static void main(String[] args) throws Exception {
+    System.setProperty("java.specification.version", "25");
+    First.main(args);
+    System.out.println(org.msgpack.core.buffer.MessageBuffer.allocate(1).getClass().getSimpleName());
+  }
+}
+"""
 POM = """<project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>example</groupId>
@@ -87,6 +96,7 @@ class Installation(harness.Test):
                                   plugins="".join(f"<plugin>{one}</plugin>" for one in plugins)),
             "machines/order.yaml": MACHINE.read_text(),
             "src/main/java/First.java": jvm.EXAMPLES[0].read_text(),
+            "src/main/java/OnJava25.java": ON_JAVA_25,
             **{path.name: path.read_text() for path in TYPES.glob("*.yaml")},
             "enums.yaml": ENUMS,
             "src/test/java/ParcelTest.java": (TYPES / "programs" / "ParcelTest.java").read_text(),
@@ -97,6 +107,7 @@ class Installation(harness.Test):
             (service / name).write_text(text)
         harness.output(
             [jvm.BUILD / "tools" / "ctl" / "quorderctl", "machine", "generate", "parcel.yaml", "enums.yaml",
+             "till.yaml", "till@2.yaml", "till@3.yaml",
              "--language", "java", "--out", "src/main/java/machines"], cwd=service)
         log = jvm.maven("test", "dependency:build-classpath", "-DincludeScope=runtime",
                         "-Dmdep.outputFile=libraries", project=service)
@@ -105,8 +116,11 @@ class Installation(harness.Test):
         libraries = (service / "libraries").read_text()
         self.assertEqual([pathlib.Path(jar).parts[-3] for jar in libraries.split(":")],
                          ["quorder", "msgpack-core"])
-        for _ in range(2):
-            printed = harness.output(
-                ["java", *jvm.FRUGAL, "-cp", f"{service}/target/classes:{libraries}", "First"], text=True,
-                env=dict(os.environ, QUORDER_ENDPOINTS=self.cluster.address(1)))
-            self.assertEqual(printed, block("text", "not yet"))
+        # MessageBufferU is the buffer that works without Unsafe.
+        for program, last_line in ("First", ""), ("OnJava25", "MessageBufferU\n"):
+            done = harness.run(
+                ["java", *jvm.FRUGAL, "-cp", f"{service}/target/classes:{libraries}", program], text=True,
+                env=dict(os.environ, QUORDER_ENDPOINTS=self.cluster.address(1)), capture_output=True,
+                check=True)
+            self.assertEqual(done.stdout, block("text", "not yet") + last_line)
+            self.assertNotIn("Unsafe", done.stderr)

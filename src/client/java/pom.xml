@@ -20,7 +20,7 @@
     <dependency>
       <groupId>org.msgpack</groupId>
       <artifactId>msgpack-core</artifactId>
-      <version>0.9.10</version>
+      <version>0.9.12</version>
     </dependency>
     <!-- Only QuorderExtension uses JUnit. With this scope, programs do not inherit the dependency. -->
     <dependency>

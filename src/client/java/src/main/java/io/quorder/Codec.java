@@ -13,6 +13,7 @@ import java.util.Date;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.msgpack.core.MessageBufferPacker;
 import org.msgpack.core.MessageFormat;
 import org.msgpack.core.MessagePack;
 import org.msgpack.core.MessagePackException;
@@ -27,12 +28,27 @@ final class Codec {
   /** A header can claim any size, so larger collections grow as their elements arrive. */
   private static final int MAX_PREALLOCATED = 1024;
 
+  /** From this release on, Java prints warnings if a library uses {@code sun.misc.Unsafe}. */
+  private static final int FIRST_JAVA_WITH_WARNINGS = 24;
+
+  // With this property, msgpack-core uses ByteBuffer instead of Unsafe. The library reads it once,
+  // for its first buffer, so only this class may create packers and unpackers.
+  static {
+    if (Integer.getInteger("java.specification.version", 0) >= FIRST_JAVA_WITH_WARNINGS) {
+      System.getProperties().putIfAbsent("msgpack.universal-buffer", "true");
+    }
+  }
+
   private static final MessagePack.UnpackerConfig UNPACKER =
       new MessagePack.UnpackerConfig()
           .withStringSizeLimit(Request.MAX_BYTES)
           .withStringDecoderBufferSize(256);
 
   private Codec() {}
+
+  static MessageBufferPacker packer() {
+    return new MessagePack.PackerConfig().withBufferSize(1024).newBufferPacker();
+  }
 
   static MessageUnpacker unpacker(byte[] bytes, int length) {
     return UNPACKER.newUnpacker(bytes, 0, length);

@@ -6,7 +6,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import org.msgpack.core.MessageBufferPacker;
-import org.msgpack.core.MessagePack;
 import org.msgpack.core.MessagePackException;
 import org.msgpack.core.MessageUnpacker;
 
@@ -26,8 +25,7 @@ final class Request {
   private static final int FRAME_BYTES = 7 + TIMEOUT_KEY.length + 5 + WAIT_KEY.length + 5;
 
   private static final ThreadLocal<MessageBufferPacker> PACKER =
-      ThreadLocal.withInitial(
-          () -> new MessagePack.PackerConfig().withBufferSize(1024).newBufferPacker());
+      ThreadLocal.withInitial(Codec::packer);
 
   /**
    * The method and the parameters. The header of the map also counts the times, which each copy

@@ -82,7 +82,7 @@ async function checkTypes(project) {
   await run(process.execPath, [join(modules, 'typescript/bin/tsc'), ...options, ...files, 'page.mts'], { cwd: project });
 }
 
-test('npm installs it from a folder and from a git address', async (t) => {
+test('npm installs it from a package file, a folder and a git address', async (t) => {
   const cluster = new TestCluster();
   t.after(() => cluster.end());
   await cluster.start();
@@ -97,7 +97,13 @@ test('npm installs it from a folder and from a git address', async (t) => {
   const page = await readFile(join(root, 'src/client/node/README.md'), 'utf8');
   const example = /```js\n(.*?)```/s.exec(page)?.[1] ?? '';
   const folder = join(copy, 'src/client/node');
-  const ways = { linked: [folder], git: [`git+file://${copy}`], copied: ['--install-links', '--ignore-scripts', folder] };
+  const packed = await run('npm', ['pack', '--silent', folder], { cwd: place });
+  const version = await run('npm', ['--version']);
+  const ways = {
+    packed: [join(place, packed.stdout.trim())],
+    // By default, npm 12 runs no `prepare` script in a linked folder, and fetches nothing from git.
+    ...(parseInt(version.stdout) < 12 && { linked: [folder], git: [`git+file://${copy}`] }),
+  };
   for (const [id, words] of Object.entries(ways)) {
     const project = join(place, id);
     await mkdir(project);
@@ -112,8 +118,8 @@ test('npm installs it from a folder and from a git address', async (t) => {
     await run(process.execPath, [...withoutEsm, '-e', 'require("quorder/testing")'], { cwd: project });
     await run(process.execPath, ['--input-type=module', '-e', 'import { owner } from "quorder/browser"'], { cwd: project });
   }
-  await checkTypes(join(place, 'copied'));
-  await checkCopiedExamples(join(place, 'copied'), cluster.addresses.join());
+  await checkTypes(join(place, 'packed'));
+  await checkCopiedExamples(join(place, 'packed'), cluster.addresses.join());
 });
 
 test('both package.json agree, and the lock file names no registry', async () => {

@@ -39,6 +39,7 @@ add_library(qo_simulation OBJECT
     clients.c commands.c events.c fatal.c ground.c main.c member.c member_install.c run.c server.c
     story.c stream.c
     checks/acks.c checks/elections.c checks/model.c checks/roles.c checks/truth.c
+    distance/distance.c
     faults/changes.c faults/cuts.c faults/network.c faults/scenes.c faults/weather.c faults/wrong.c
     media/disk.c media/media.c media/media_care.c media/media_files.c
     node/connections.c node/real_node.c
@@ -78,6 +79,13 @@ set_tests_properties(simulation/new_seeds PROPERTIES LABELS "simulation;long")
 qo_long_tests(1200 simulation/first_seeds simulation/new_seeds)
 simulation_test(failed_seeds "${CMAKE_CURRENT_SOURCE_DIR}/campaign" --report)
 simulation_test(replays "${CMAKE_CURRENT_SOURCE_DIR}/replays" $<TARGET_FILE:quorder_simulation>)
+
+# Adds distance/NAME.c, and a test that its case takes no more round trips than it may.
+function(simulation_round_trips name)
+    target_sources(qo_simulation PRIVATE distance/${name}.c)
+    simulation_test(round_trips_${name} quorder_simulation --round-trips ${name} --first 1 --seeds 3)
+endfunction()
+simulation_round_trips(reads)
 
 # Adds a test that the simulator finds a fault within `seeds` seeds if `rules` are turned off. A rule is
 # a safeguard of consensus against one fault (run.h). The comment after each call names the fault. A search

@@ -8,6 +8,7 @@
 #include "common/assert.h"
 #include "common/bytes.h"
 #include "common/level.h"
+#include "distance/distance.h"
 #include "events.h"
 #include "faults/wrong.h"
 #include "feed/feed.h"
@@ -331,7 +332,9 @@ answer_arrives(void *context)
 void
 clients_answer(unsigned id, const struct request *request, const struct answer *answer)
 {
-    if (request->client >= CLIENT_STREAM) {
+    if (request->client >= CLIENT_DISTANCE) {
+        distance_receive(request, answer);
+    } else if (request->client >= CLIENT_STREAM) {
         stream_answered(request, answer);
     } else if (!chance_permille(loss_permille)) {
         struct parcel *parcel = mem_alloc(sizeof *parcel);

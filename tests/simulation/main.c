@@ -19,6 +19,7 @@
 
 #include "common/clock.h"
 #include "common/log.h"
+#include "distance/cases.h"
 #include "run.h"
 #include "story.h"
 
@@ -42,6 +43,7 @@ struct campaign {
     const char *without; /* The argument of --without, or NULL if all rules (run.h) are on. */
     uint64_t members;    /* The number of members, or 0 if each seed determines it. */
     enum run_changes changes;
+    const char *round_trips; /* The argument of --round-trips, or NULL for runs with faults. */
     char directory[64];
     /* The results so far. */
     int64_t begun_us;
@@ -86,6 +88,10 @@ run_in_child(const struct campaign *campaign, uint64_t seed)
     }
     log_set_level(campaign->replay ? LOG_INFO : LOG_ERROR);
     (void)alarm(SEED_SECONDS_MAX);
+    if (campaign->round_trips != NULL) {
+        distance_run_case(campaign->round_trips, seed, &campaign->rules);
+        _exit(0);
+    }
     run_seed(seed, &(struct run_options){
                        .rules = &campaign->rules,
                        .members_count = (unsigned)campaign->members,
@@ -168,6 +174,9 @@ show_failure(const struct campaign *campaign, uint64_t seed)
                  campaign->without != NULL ? campaign->without : "");
     if (campaign->changes != RUN_CHANGES_DRAWN) {
         (void)printf(campaign->changes == RUN_CHANGES ? " --changes" : " --no-changes");
+    }
+    if (campaign->round_trips != NULL) {
+        (void)printf(" --round-trips %s", campaign->round_trips);
     }
     if (campaign->members != 0) {
         (void)printf(" --members %" PRIu64, campaign->members);
@@ -269,6 +278,7 @@ show_usage(void)
                   "  --first SEED     first seed; the next ones follow (from the clock)\n"
                   "  --replay SEED    run this seed and print its whole story\n"
                   "  --without RULE   turn off this rule of the shim, the log or read rounds\n"
+                  "  --round-trips C  inject no faults, and count the round trips of case C\n"
                   "  --expect-finding exit 0 at the first finding, and 1 without one\n",
                   program, program);
     return 2;
@@ -294,6 +304,8 @@ read_options(struct campaign *campaign, int count, char **words)
         if (strcmp(words[i], "--without") == 0 && value != NULL) {
             campaign->without = value;
             good = run_rules_without(value, &campaign->rules);
+        } else if (strcmp(words[i], "--round-trips") == 0 && value != NULL) {
+            campaign->round_trips = value;
         } else if (strcmp(words[i], "--seeds") == 0) {
             campaign->seeds = number;
             good = is_number;

@@ -161,6 +161,5 @@ events_settle(void *context)
         tick_parts(consensus);
     }
     transfer_settle(&consensus->transfer);
-    rounds_settle(&consensus->rounds);
     abstention_settle(consensus);
 }

@@ -461,10 +461,9 @@ engine_before_wait(struct engine *engine, bool others_wait)
 void
 engine_wait_begins(struct engine *engine)
 {
-    /* In a cluster with one member, consensus_resume() also provides the read points that
-     * linearizable reads are waiting for (reads.h). */
     consensus_resume(engine->consensus);
     executor_stay_awake(engine->executor);
+    /* For example, a sole voter has confirmed its own round at the end of the last turn. */
     if (reads_may_begin(engine)) {
         engine->options.worker.wake_loop(engine->options.worker.context);
     }

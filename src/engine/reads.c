@@ -22,53 +22,16 @@ engine_read(struct engine *engine, struct engine_read *read)
     continue_read(engine, read, QO_OK);
 #else
     engine_enter(engine, read->request, STAGE_MAJORITY);
-    list_append(&engine->reads.arrived, &read->link);
+    read->point = consensus_read_point(engine->consensus);
+    list_append(&engine->reads.unconfirmed, &read->link);
 #endif
-}
-
-static void
-end_round(struct round *round, enum qo_error error)
-{
-    struct list reads = {0};
-    list_move(&reads, &round->reads);
-    LIST_EACH (struct engine_read, read, &reads, link) {
-        continue_read(round->engine, read, error);
-    }
-}
-
-static void
-read_point_known(void *context, enum qo_error status, uint64_t index)
-{
-    struct round *round = context;
-    QO_ASSERT(round->is_asking && round->index == 0);
-    round->is_asking = false;
-    if (status == QO_OK) {
-        round->index = index;
-        LIST_EACH (struct engine_read, read, &round->reads, link) {
-            engine_enter(round->engine, read->request, STAGE_EXECUTION);
-        }
-    } else {
-        end_round(round, QO_UNAVAILABLE);
-    }
 }
 
 void
 reads_flush(struct engine *engine)
 {
-    struct reads *reads = &engine->reads;
-    struct round *round = reads->rounds;
-    while (round < reads->rounds + ROUNDS_MAX && (round->reads.count > 0 || round->is_asking)) {
-        round++;
-    }
-    if (reads->arrived.count == 0 || round == reads->rounds + ROUNDS_MAX) {
-        return;
-    }
-    *round = (struct round){.engine = engine, .is_asking = true};
-    list_move(&round->reads, &reads->arrived);
-    if (!engine->view.ready ||
-        consensus_read_point(engine->consensus, read_point_known, round) != QO_OK) {
-        round->is_asking = false;
-        end_round(round, QO_UNAVAILABLE);
+    if (engine->reads.unconfirmed.count > 0) {
+        consensus_begin_round(engine->consensus);
     }
 }
 
@@ -87,49 +50,66 @@ void
 reads_expire(struct engine *engine)
 {
     struct list unwanted = {0};
-    take_unwanted(engine, &engine->reads.arrived, &unwanted);
-    for (uint32_t i = 0; i < ROUNDS_MAX; i++) {
-        take_unwanted(engine, &engine->reads.rounds[i].reads, &unwanted);
-    }
+    take_unwanted(engine, &engine->reads.unconfirmed, &unwanted);
+    take_unwanted(engine, &engine->reads.confirmed, &unwanted);
     LIST_EACH (struct engine_read, read, &unwanted, link) {
         engine->client.dropped(engine->client.context, read);
     }
 }
 
-static bool
-may_begin(const struct engine *engine, const struct round *round)
+static struct engine_read *
+first_read(const struct list *reads)
 {
-    return round->reads.count > 0 && round->index != 0 &&
-           round->index <= engine_applied_index(engine);
+    return LIST_ITEM(reads->first, struct engine_read, link);
+}
+
+/* Returns the state of the oldest unconfirmed read, or READ_POINT_PENDING if there is none. */
+static enum read_point_state
+first_state(const struct engine *engine)
+{
+    const struct engine_read *read = first_read(&engine->reads.unconfirmed);
+    return read == NULL ? READ_POINT_PENDING
+                        : consensus_read_point_state(engine->consensus, &read->point);
+}
+
+static bool
+is_first_executed(const struct engine *engine)
+{
+    const struct engine_read *read = first_read(&engine->reads.confirmed);
+    return read != NULL && read->point.index <= engine_applied_index(engine);
 }
 
 bool
 reads_may_begin(const struct engine *engine)
 {
-    bool any = false;
-    for (uint32_t i = 0; i < ROUNDS_MAX; i++) {
-        any = any || may_begin(engine, &engine->reads.rounds[i]);
-    }
-    return any;
+    return first_state(engine) != READ_POINT_PENDING || is_first_executed(engine);
 }
 
 bool
 reads_wait(const struct engine *engine)
 {
-    bool any = false;
-    for (uint32_t i = 0; i < ROUNDS_MAX; i++) {
-        any = any || engine->reads.rounds[i].reads.count > 0;
-    }
-    return any;
+    return engine->reads.unconfirmed.count > 0 || engine->reads.confirmed.count > 0;
 }
 
 void
 reads_progress(struct engine *engine)
 {
     struct reads *reads = &engine->reads;
-    for (uint32_t i = 0; i < ROUNDS_MAX; i++) {
-        if (may_begin(engine, &reads->rounds[i])) {
-            end_round(&reads->rounds[i], QO_OK);
+    struct list lost = {0}; /* Failed after the loop, because the client may add reads. */
+    for (enum read_point_state state; (state = first_state(engine)) != READ_POINT_PENDING;) {
+        struct engine_read *read = first_read(&reads->unconfirmed);
+        list_remove(&reads->unconfirmed, &read->link);
+        if (state == READ_POINT_CONFIRMED) {
+            engine_enter(engine, read->request, STAGE_EXECUTION);
         }
+        list_append(state == READ_POINT_CONFIRMED ? &reads->confirmed : &lost, &read->link);
+    }
+    LIST_EACH (struct engine_read, read, &lost, link) {
+        continue_read(engine, read, QO_UNAVAILABLE);
+    }
+    while (is_first_executed(engine)) {
+        struct engine_read *read = first_read(&reads->confirmed);
+        list_remove(&reads->confirmed, &read->link);
+        continue_read(engine, read, QO_OK);
     }
 }

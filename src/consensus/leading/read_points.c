@@ -1,5 +1,6 @@
 /* A read point is the log index that a linearizable read must wait for (consensus/consensus.h).
- * rounds.c finds read points; this file connects rounds.c to libraft's state. Thread: the loop. */
+ * rounds.c confirms read points; this file connects rounds.c to libraft's state. Thread: the loop.
+ */
 #include "common/assert.h"
 #include "common/thread.h"
 #include "state.h"
@@ -17,7 +18,6 @@ fill_view(void *context, struct rounds_view *view_out)
     view_out->committed_index = consensus->committed_seen > raft->commit_index
                                     ? consensus->committed_seen
                                     : raft->commit_index;
-    view_out->delivered_index = consensus->delivered_index;
     view_out->members_count = raft->configuration.n;
     for (unsigned i = 0; i < raft->configuration.n; i++) {
         const struct raft_server *server = &raft->configuration.servers[i];
@@ -39,16 +39,23 @@ read_points_init(struct consensus *consensus)
     rounds_init(&consensus->rounds, &options);
 }
 
-enum qo_error
-consensus_read_point(struct consensus *consensus, consensus_read_cb callback, void *context)
+struct read_point
+consensus_read_point(struct consensus *consensus)
 {
-    QO_PRE(thread_is(THREAD_LOOP) && callback != NULL);
-    enum qo_error error = consensus_refusal(consensus);
-    if (error == QO_OK && !rounds_read(&consensus->rounds, callback, context)) {
-        error = QO_OVERLOADED;
-    }
-    if (error == QO_OK) {
-        rounds_begin(&consensus->rounds);
-    }
-    return error;
+    QO_PRE(thread_is(THREAD_LOOP));
+    return rounds_read(&consensus->rounds);
+}
+
+enum read_point_state
+consensus_read_point_state(const struct consensus *consensus, const struct read_point *point)
+{
+    return rounds_state(&consensus->rounds, point);
+}
+
+void
+consensus_begin_round(struct consensus *consensus)
+{
+    const struct host *host = consensus->environment.host;
+    QO_PRE(thread_is(THREAD_LOOP));
+    rounds_begin(&consensus->rounds, host->monotonic_us(host->context));
 }

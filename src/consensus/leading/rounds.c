@@ -1,5 +1,5 @@
 /* Confirms for linearizable reads that this node still leads (Raft's ReadIndex). rounds.h explains
- * the terms round, reader and view. Thread: the loop. */
+ * the terms round, note and view. Thread: the loop. */
 #include "rounds.h"
 
 #include <string.h>
@@ -14,7 +14,6 @@ read_view(const struct rounds *rounds)
     struct rounds_view view = {0};
     rounds->options.view(rounds->options.context, &view);
     QO_POST(view.members_count <= QO_MEMBERS_MAX);
-    QO_POST(view.delivered_index <= view.committed_index);
     return view;
 }
 
@@ -22,6 +21,12 @@ static bool
 is_rule_off(const struct rounds *rounds, enum rounds_without rule)
 {
     return (rounds->options.without & rule) != 0;
+}
+
+static bool
+leads(const struct rounds_view *view, uint64_t term)
+{
+    return view->ready && view->term == term;
 }
 
 /* -- Questions and answers --------------------------------------------------------------------- */
@@ -42,105 +47,92 @@ does_count(const struct rounds *rounds, const struct rounds_member *member)
     return member->votes || is_rule_off(rounds, ROUNDS_WITHOUT_VOTERS);
 }
 
-static bool
-has_confirmed(const struct rounds *rounds, uint32_t id)
+/* Returns the newest round that a member has answered, or 0. The leader answers its own at once. */
+static uint64_t
+answered_by(const struct rounds *rounds, const struct rounds_view *view, uint32_t id)
 {
-    bool found = false;
-    for (uint32_t i = 0; i < rounds->yes_count; i++) {
-        found = found || rounds->yes[i] == id;
-    }
-    return found;
-}
-
-/* Adds `from` to the members that have confirmed this round, and drops those that are not voters in
- * the newest configuration. So there are never more answers than members, however often the
- * configuration changes. */
-static void
-add_confirmation(struct rounds *rounds, const struct rounds_view *view, uint32_t from)
-{
-    uint32_t kept[QO_MEMBERS_MAX], kept_count = 0;
-    for (uint32_t i = 0; i < view->members_count; i++) {
-        const struct rounds_member *member = &view->members[i];
-        if (does_count(rounds, member) &&
-            (member->id == from || has_confirmed(rounds, member->id))) {
-            kept[kept_count] = member->id;
-            kept_count++;
+    for (uint32_t i = 0; i < QO_MEMBERS_MAX; i++) {
+        if (rounds->answers[i].id == id) {
+            return rounds->answers[i].round;
         }
     }
-    memcpy(rounds->yes, kept, kept_count * sizeof kept[0]);
-    rounds->yes_count = kept_count;
+    return id == view->self ? rounds->started : 0;
+}
+
+/* Also drops the answers of former members, so that there are never more answers than members. */
+static void
+add_answer(struct rounds *rounds, const struct rounds_view *view, uint32_t from, uint64_t round)
+{
+    struct rounds_answer kept[QO_MEMBERS_MAX] = {0};
+    for (uint32_t i = 0; i < view->members_count; i++) {
+        uint32_t id = view->members[i].id;
+        uint64_t before = answered_by(rounds, view, id);
+        if (id != view->self) {
+            kept[i] = (struct rounds_answer){id, id == from && round > before ? round : before};
+        }
+    }
+    memcpy(rounds->answers, kept, sizeof kept);
 }
 
 static bool
-still_leads(const struct rounds *rounds, const struct rounds_view *view)
-{
-    return view->ready && view->term == rounds->term;
-}
-
-/* The leader counts itself, but only if it still leads the round's term at this moment. */
-static void
-count_confirmations(struct rounds *rounds, const struct rounds_view *view)
+has_majority(const struct rounds *rounds, const struct rounds_view *view, uint64_t round)
 {
     uint32_t voters = 0, yes = 0;
-    if (!still_leads(rounds, view)) {
-        return; /* rounds_settle() ends the round. */
-    }
     for (uint32_t i = 0; i < view->members_count; i++) {
         const struct rounds_member *member = &view->members[i];
-        bool confirmed = member->id == view->self || has_confirmed(rounds, member->id);
         voters += member->votes ? 1 : 0;
-        yes += confirmed && does_count(rounds, member) ? 1 : 0;
+        yes += does_count(rounds, member) && answered_by(rounds, view, member->id) >= round ? 1 : 0;
     }
 #if defined(QO_MUTANT_READ_WITHOUT_ROUND)
     yes = voters;
 #endif
-    rounds->confirmed = yes > voters / 2 || is_rule_off(rounds, ROUNDS_WITHOUT_QUESTION);
+    return yes > voters / 2 || is_rule_off(rounds, ROUNDS_WITHOUT_QUESTION);
 }
 
+/* Advances `confirmed` to the newest round that a majority has reached. */
 static void
-ask_voters(const struct rounds *rounds, const struct rounds_view *view)
+count_answers(struct rounds *rounds, const struct rounds_view *view)
+{
+    QO_PRE(leads(view, rounds->term));
+    for (uint32_t i = 0; i < view->members_count; i++) {
+        uint64_t round = answered_by(rounds, view, view->members[i].id);
+        if (round > rounds->confirmed && has_majority(rounds, view, round)) {
+            rounds->confirmed = round;
+        }
+    }
+}
+
+/* Sends the newest question to the voters that have not answered it. Then counts the answers so
+ * far, which are a majority for a sole voter, and may be one after a change of the voters. */
+static void
+ask_voters(struct rounds *rounds, const struct rounds_view *view)
 {
     for (uint32_t i = 0; i < view->members_count; i++) {
         const struct rounds_member *member = &view->members[i];
-        if (member->id != view->self && does_count(rounds, member) &&
-            !has_confirmed(rounds, member->id)) {
-            send_note(rounds, member->id, ROUNDS_ASK, rounds->term, rounds->nonce);
+        if (does_count(rounds, member) && answered_by(rounds, view, member->id) < rounds->started) {
+            send_note(rounds, member->id, ROUNDS_ASK, rounds->term, rounds->started);
         }
     }
+    count_answers(rounds, view);
 }
 
-/* -- Readers ----------------------------------------------------------------------------------- */
+/* -- Pace -------------------------------------------------------------------------------------- */
 
-/* Callbacks must not add readers to this list. */
-static void
-call_readers_back(struct rounds_readers *readers, enum qo_error status, uint64_t index)
+static bool
+may_begin(const struct rounds *rounds, int64_t now_us)
 {
-    uint32_t count = readers->count;
-    for (uint32_t i = 0; i < count; i++) {
-        struct rounds_reader reader = readers->items[i];
-        reader.callback(reader.context, status, index);
-    }
-    QO_ASSERT(readers->count == count);
-    readers->count = 0;
+    uint64_t in_flight = rounds->started - rounds->confirmed;
+    return in_flight == 0 || (in_flight < QO_READ_ROUNDS_MAX && now_us >= rounds->overlap_from_us);
 }
 
+/* Takes a token from the bucket, unless it is empty. `overlap_from_us` is the time from which the
+ * bucket has a token, so it lies the further back, the fuller the bucket is. */
 static void
-end_round_if_done(struct rounds *rounds)
+take_token(struct rounds *rounds, int64_t now_us)
 {
-    const struct rounds_view view = read_view(rounds);
-    if (!rounds->in_progress) {
-        return;
-    }
-    if (rounds->confirmed) {
-        /* The read point stays correct if the leadership has ended since. */
-        if (view.delivered_index >= rounds->index) {
-            call_readers_back(&rounds->readers, QO_OK, rounds->index);
-            rounds->in_progress = false;
-        }
-    } else if (!still_leads(rounds, &view)) {
-        call_readers_back(&rounds->readers, QO_NOT_LEADER, 0);
-        rounds->in_progress = false;
-    }
+    const int64_t full_us = now_us - (ROUNDS_BURST - 1) * (int64_t)ROUNDS_GAP_US;
+    int64_t from_us = rounds->overlap_from_us > full_us ? rounds->overlap_from_us : full_us;
+    rounds->overlap_from_us = (from_us < now_us ? from_us : now_us) + ROUNDS_GAP_US;
 }
 
 /* -- Interface --------------------------------------------------------------------------------- */
@@ -152,45 +144,48 @@ rounds_init(struct rounds *rounds, const struct rounds_options *options)
     *rounds = (struct rounds){.options = *options};
 }
 
-bool
-rounds_read(struct rounds *rounds, consensus_read_cb callback, void *context)
+struct read_point
+rounds_read(struct rounds *rounds)
 {
-    QO_PRE(callback != NULL);
-    bool joins =
-        is_rule_off(rounds, ROUNDS_WITHOUT_NEXT) && rounds->in_progress && !rounds->confirmed;
-    struct rounds_readers *readers = joins ? &rounds->readers : &rounds->waiting;
-    QO_ASSERT(readers->count <= QO_READ_POINTS_MAX);
-    if (readers->count == QO_READ_POINTS_MAX) {
-        return false;
+    const struct rounds_view view = read_view(rounds);
+    if (!view.ready) {
+        return (struct read_point){0};
     }
-    readers->items[readers->count++] = (struct rounds_reader){callback, context};
-    return true;
+    if (rounds->term != view.term) { /* Abandons the rounds of the earlier term. */
+        rounds->term = view.term;
+        rounds->confirmed = rounds->started;
+    }
+    bool joins = is_rule_off(rounds, ROUNDS_WITHOUT_NEXT) && rounds->confirmed < rounds->started;
+    rounds->needed = joins ? rounds->started : rounds->started + 1;
+    struct read_point point = {view.committed_index, view.term, rounds->needed};
+#if defined(QO_MUTANT_READ_EARLIER_ROUND)
+    point.round = rounds->confirmed + 1; /* The oldest round in flight. */
+#endif
+    return point;
+}
+
+enum read_point_state
+rounds_state(const struct rounds *rounds, const struct read_point *point)
+{
+    if (point->round != 0 && point->term == rounds->term && point->round <= rounds->confirmed) {
+        return READ_POINT_CONFIRMED;
+    }
+    const struct rounds_view view = read_view(rounds);
+    return leads(&view, point->term) ? READ_POINT_PENDING : READ_POINT_LOST;
 }
 
 void
-rounds_begin(struct rounds *rounds)
+rounds_begin(struct rounds *rounds, int64_t now_us)
 {
-    if (rounds->in_progress || rounds->waiting.count == 0) {
+    if (rounds->needed == rounds->started || !may_begin(rounds, now_us)) {
         return;
     }
     const struct rounds_view view = read_view(rounds);
-    if (!view.ready) {
-        return; /* rounds_settle() calls the waiting readers back. */
+    if (leads(&view, rounds->term)) {
+        rounds->started++;
+        take_token(rounds, now_us);
+        ask_voters(rounds, &view);
     }
-    QO_ASSERT(rounds->readers.count == 0);
-    /* The order matters (rounds.h): first fix the readers of this round, then record the read
-     * point, and only then ask the voters. */
-    rounds->readers = rounds->waiting;
-    rounds->waiting.count = 0;
-    rounds->term = view.term;
-    rounds->index = view.committed_index;
-    rounds->started_count++;
-    rounds->nonce = rounds->started_count;
-    rounds->yes_count = 0;
-    rounds->confirmed = false;
-    rounds->in_progress = true;
-    ask_voters(rounds, &view);
-    count_confirmations(rounds, &view); /* A sole voter is a majority. */
 }
 
 void
@@ -210,38 +205,21 @@ rounds_receive(struct rounds *rounds, uint32_t from, uint8_t kind, struct bytes 
         if (!view.abstains && (view.term == term || is_rule_off(rounds, ROUNDS_WITHOUT_TERM))) {
             send_note(rounds, from, ROUNDS_YES, term, nonce);
         }
-    } else if (kind == ROUNDS_YES && rounds->in_progress && !rounds->confirmed &&
-               term == rounds->term &&
-               (nonce == rounds->nonce || is_rule_off(rounds, ROUNDS_WITHOUT_NONCE))) {
-        add_confirmation(rounds, &view, from);
-        count_confirmations(rounds, &view);
+    } else if (kind == ROUNDS_YES && term == rounds->term && leads(&view, term) &&
+               nonce <= rounds->started) {
+        add_answer(rounds, &view, from,
+                   is_rule_off(rounds, ROUNDS_WITHOUT_NONCE) ? rounds->started : nonce);
+        count_answers(rounds, &view);
     }
 }
 
 void
 rounds_tick(struct rounds *rounds)
 {
-    if (rounds->in_progress && !rounds->confirmed) {
+    if (rounds->confirmed < rounds->started) {
         const struct rounds_view view = read_view(rounds);
-        if (still_leads(rounds, &view)) {
+        if (leads(&view, rounds->term)) {
             ask_voters(rounds, &view);
-            /* If the configuration has changed, the answers so far may now be a majority. */
-            count_confirmations(rounds, &view);
         }
-    }
-}
-
-void
-rounds_settle(struct rounds *rounds)
-{
-    if (!rounds->in_progress && rounds->waiting.count == 0) {
-        return;
-    }
-    end_round_if_done(rounds);
-    if (read_view(rounds).ready) {
-        rounds_begin(rounds);
-    } else {
-        /* The callbacks cannot add readers, because a node that is not ready accepts none. */
-        call_readers_back(&rounds->waiting, QO_NOT_LEADER, 0);
     }
 }

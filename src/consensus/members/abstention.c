@@ -75,27 +75,6 @@ consensus_abstains(const struct consensus *consensus)
 
 /* -- At the leader ----------------------------------------------------------------------------- */
 
-/* Called when a majority has confirmed that this node leads (QO_OK), or when the leadership has
- * ended. After a confirmation, sends the index of the leader's last entry to the abstaining member
- * that asked for it. Because that member abstains, it is not part of the majority. */
-static void
-leadership_confirmed(void *context, enum qo_error status, uint64_t index)
-{
-    struct consensus *consensus = context;
-    struct abstention *abstention = &consensus->abstention;
-    const struct transport *transport = consensus->environment.transport;
-    uint8_t body[16];
-    QO_PRE(abstention->asker != 0);
-    (void)index;
-    if (status == QO_OK) {
-        put_le64(body, abstention->asked);
-        put_le64(body + 8, peek_last_index(&consensus->raft));
-        transport->note(transport->context, abstention->asker, ABSTENTION_END,
-                        bytes_make(body, sizeof body));
-    }
-    abstention->asker = 0;
-}
-
 static void
 begin_answer(struct consensus *consensus, uint32_t from, uint64_t question)
 {
@@ -105,11 +84,29 @@ begin_answer(struct consensus *consensus, uint32_t from, uint64_t question)
     }
     abstention->asker = from;
     abstention->asked = question;
-    if (!rounds_read(&consensus->rounds, leadership_confirmed, consensus)) {
-        abstention->asker = 0;
+    abstention->point = consensus_read_point(consensus);
+}
+
+/* Once a majority has confirmed that this node leads, sends the index of its last entry to the
+ * member that asked for it. Because that member abstains, it is not part of the majority. */
+static void
+continue_answer(struct consensus *consensus)
+{
+    struct abstention *abstention = &consensus->abstention;
+    const struct transport *transport = consensus->environment.transport;
+    uint8_t body[16];
+    enum read_point_state state = consensus_read_point_state(consensus, &abstention->point);
+    if (state == READ_POINT_PENDING) {
+        consensus_begin_round(consensus);
         return;
     }
-    rounds_begin(&consensus->rounds);
+    if (state == READ_POINT_CONFIRMED) {
+        put_le64(body, abstention->asked);
+        put_le64(body + 8, peek_last_index(&consensus->raft));
+        transport->note(transport->context, abstention->asker, ABSTENTION_END,
+                        bytes_make(body, sizeof body));
+    }
+    abstention->asker = 0;
 }
 
 /* -- At the member that abstains --------------------------------------------------------------- */
@@ -156,6 +153,9 @@ abstention_settle(struct consensus *consensus)
     const struct shim *shim = &consensus->shim;
     const struct abstention *abstention = &consensus->abstention;
     QO_PRE(!abstention->discards_log || shim->abstains);
+    if (abstention->asker != 0) {
+        continue_answer(consensus);
+    }
     if (!shim->abstains || abstention->discards_log) {
         return;
     }

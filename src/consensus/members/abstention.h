@@ -21,9 +21,8 @@
 #include <stdint.h>
 
 #include "common/bytes.h"
+#include "consensus/consensus.h"
 #include "notes.h"
-
-struct consensus;
 
 struct abstention {
     /* The log is about to be replaced, so the abstention must not end before the restart that
@@ -32,10 +31,11 @@ struct abstention {
     uint64_t question;  /* Random id of this member's question to the leader. */
     uint64_t end_index; /* The entry up to which the logs must be equal; 0 until it is known. */
     uint64_t next_ms;   /* When to ask the leader again. */
-    /* Used by the leader: the member whose question it is answering (0 if there is none), and the
-     * number of that question. */
+    /* Used by the leader: the member whose question it is answering (0 if there is none), the
+     * number of that question, and the read point that confirms the leadership. */
     uint32_t asker;
     uint64_t asked;
+    struct read_point point;
 };
 
 /* Returns whether the member of this directory abstains. */
@@ -48,7 +48,8 @@ bool abstention_erase(const char *directory);
 
 void abstention_receive(struct consensus *consensus, uint32_t from, uint8_t kind,
                         struct bytes body);
-/* Called after each event that events.c handles: asks the leader, or ends the abstention. */
+/* Called after each event that events.c handles: answers a member, asks the leader, or ends the
+ * abstention. */
 void abstention_settle(struct consensus *consensus);
 
 #endif

@@ -35,5 +35,7 @@ count_reads(struct members_options *members)
     read_orders(1, 0);
     trips_expect(&trips, "a single read", 100, 1.05);
     read_orders(1000, 1000);
-    trips_expect(&trips, "a read among 1,000 a second", 50, 3);
+    trips_expect(&trips, "a read among 1,000 a second", 99, 1.2);
+    read_orders(4000, 50);
+    trips_expect(&trips, "a read among 20,000 a second", 99, 1.2);
 }

@@ -228,11 +228,9 @@ serves_all_reads_without_a_log_entry(void **state)
     start_all(cluster);
     struct node *leader = wait_for_leader(cluster);
     before = status_of(leader);
-    assert_true(node_ask(leader, NODE_READ, QO_READ_POINTS_MAX, 0, ANSWER_MS, &answer));
+    assert_true(node_ask(leader, NODE_READ, 1, 0, ANSWER_MS, &answer));
     assert_int_equal(answer.status, QO_OK);
     assert_int_equal(answer.consensus.last_index, before.consensus.last_index);
-    assert_true(node_ask(leader, NODE_READ, QO_READ_POINTS_MAX + 2, 0, ANSWER_MS, &answer));
-    assert_int_equal(answer.status, QO_OVERLOADED);
 }
 
 static void

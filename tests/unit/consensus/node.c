@@ -43,6 +43,8 @@ struct process {
     enum qo_error worst;
     uint64_t proposed; /* Counts proposals, so that all entries are different. */
     struct node_command reading, changing;
+    struct read_point point; /* Of `reading`. */
+    uv_prepare_t turn;       /* Active while `reading` has no answer. */
     /* Protects `state`, which the loop changes and a pool thread writes to a checkpoint. */
     pthread_mutex_t mutex;
     struct durable state;
@@ -194,28 +196,25 @@ propose_more(struct process *process)
 }
 
 static void
-read_ended(void *context, enum qo_error status, uint64_t index)
+continue_read(uv_prepare_t *handle)
 {
-    struct process *process = context;
-    process->worst = status == QO_OK ? process->worst : status;
-    process->reading.count--;
-    if (process->reading.count == 0) {
-        send_answer(process, &process->reading, process->worst, index);
+    struct process *process = handle->data;
+    consensus_begin_round(process->consensus);
+    enum read_point_state state = consensus_read_point_state(process->consensus, &process->point);
+    bool is_delivered = consensus_delivered(process->consensus) >= process->point.index;
+    if (state == READ_POINT_LOST || (state == READ_POINT_CONFIRMED && is_delivered)) {
+        QO_ASSERT(uv_prepare_stop(handle) == 0);
+        send_answer(process, &process->reading, state == READ_POINT_LOST ? QO_NOT_LEADER : QO_OK,
+                    process->point.index);
     }
 }
 
 static void
-request_reads(struct process *process, const struct node_command *command)
+request_read(struct process *process, const struct node_command *command)
 {
-    uint32_t count = command->count;
     process->reading = *command;
-    process->worst = QO_OK;
-    for (uint32_t i = 0; i < count; i++) {
-        enum qo_error error = consensus_read_point(process->consensus, read_ended, process);
-        if (error != QO_OK) {
-            read_ended(process, error, 0);
-        }
-    }
+    process->point = consensus_read_point(process->consensus);
+    QO_ASSERT(uv_prepare_start(&process->turn, continue_read) == 0);
 }
 
 static void
@@ -274,7 +273,7 @@ handle_command(uv_poll_t *poll, int status, int events)
         }
         break;
     case NODE_READ:
-        request_reads(process, &command);
+        request_read(process, &command);
         break;
     case NODE_ROOM:
         process->room = command.count != 0;
@@ -372,7 +371,8 @@ run(const struct node *node, int socket)
     bool claims = node->claim_applied != 0;
     consensus_start(process.consensus, claims ? node->claim_applied : process.state.index,
                     claims ? node->claim_term : process.state.term);
-    process.poll.data = &process;
+    process.poll.data = process.turn.data = &process;
+    QO_ASSERT(uv_prepare_init(&loop, &process.turn) == 0);
     QO_ASSERT(uv_poll_init(&loop, &process.poll, socket) == 0);
     QO_ASSERT(uv_poll_start(&process.poll, UV_READABLE, handle_command) == 0);
     (void)uv_run(&loop, UV_RUN_DEFAULT);

@@ -16,8 +16,7 @@
 enum node_command_kind {
     NODE_STATUS,
     NODE_PROPOSE, /* Proposes `count` entries of `size` bytes, four at a time. */
-    /* Requests `count` read points at once. A read point is the index up to which a linearizable
-     * read must see the log. */
+    /* Requests a read point: the index up to which a linearizable read must see the log. */
     NODE_READ,
     NODE_ROOM,     /* Stops the delivery of entries if `count` is 0, or else resumes it. */
     NODE_ASSIGN,   /* Gives member `count` the role `size`. */

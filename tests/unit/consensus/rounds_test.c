@@ -35,9 +35,10 @@ struct member {
 struct reader {
     /* The last entry that was acknowledged when the reader arrived. */
     uint64_t acknowledged;
-    uint64_t index;
-    enum qo_error status;
-    bool asked, done;
+    uint32_t member;
+    struct read_point point;
+    enum read_point_state state;
+    bool done;
 };
 
 static struct {
@@ -49,6 +50,7 @@ static struct {
     uint32_t readers_count;
     uint64_t last_index; /* The last acknowledged entry. */
     uint64_t prng;
+    int64_t now_us;
     bool stale;
 } world;
 
@@ -82,6 +84,7 @@ static void
 world_begin(unsigned without)
 {
     memset(&world, 0, sizeof world);
+    world.now_us = 1000000;
     for (uint32_t id = 1; id <= MEMBERS; id++) {
         struct member *member = &world.members[id];
         const struct rounds_options options = {.transport = &member->transport,
@@ -103,38 +106,36 @@ set_leader(uint32_t id, uint64_t term, uint64_t index)
     struct rounds_view *view = &world.members[id].view;
     view->term = term;
     view->ready = true;
-    view->committed_index = view->delivered_index = index;
+    view->committed_index = index;
 }
 
+/* Does what a node does in each turn of its loop. */
 static void
-read_ended(void *context, enum qo_error status, uint64_t index)
+settle(uint32_t id)
 {
-    struct reader *reader = context;
-    assert_false(reader->done);
-    reader->done = true;
-    reader->status = status;
-    reader->index = index;
-    assert_true(status == QO_OK || (status == QO_NOT_LEADER && index == 0));
-    world.stale = world.stale || (status == QO_OK && index < reader->acknowledged);
+    struct rounds *rounds = &world.members[id].rounds;
+    rounds_begin(rounds, world.now_us);
+    for (uint32_t i = 0; i < world.readers_count; i++) {
+        struct reader *reader = &world.readers[i];
+        if (reader->member == id && !reader->done) {
+            reader->state = rounds_state(rounds, &reader->point);
+            reader->done = reader->state != READ_POINT_PENDING;
+            world.stale = world.stale || (reader->state == READ_POINT_CONFIRMED &&
+                                          reader->point.index < reader->acknowledged);
+        }
+    }
 }
 
 static struct reader *
 begin_read(uint32_t id)
 {
-    struct reader *reader = &world.readers[world.readers_count % READERS_MAX];
-    assert_true(!reader->asked || reader->done);
-    *reader = (struct reader){.acknowledged = world.last_index, .asked = true};
-    world.readers_count++;
-    assert_true(rounds_read(&world.members[id].rounds, read_ended, reader));
-    rounds_begin(&world.members[id].rounds);
-    assert_false(reader->done); /* The callback never runs inside the call. */
+    assert_true(world.readers_count < READERS_MAX);
+    struct reader *reader = &world.readers[world.readers_count++];
+    *reader = (struct reader){.acknowledged = world.last_index,
+                              .member = id,
+                              .point = rounds_read(&world.members[id].rounds)};
+    settle(id);
     return reader;
-}
-
-static void
-settle(uint32_t id)
-{
-    rounds_settle(&world.members[id].rounds);
 }
 
 static void
@@ -179,6 +180,16 @@ deliver_all(void)
     }
 }
 
+/* Delivers to member 1 an answer to one of its rounds in term 1. */
+static void
+answer(uint32_t from, uint64_t round)
+{
+    struct note yes = {.from = from, .to = 1, .kind = ROUNDS_YES};
+    put_le64(yes.body, 1);
+    put_le64(yes.body + 8, round);
+    deliver_note(&yes);
+}
+
 /* -- Fixed cases ------------------------------------------------------------------------------- */
 
 static void
@@ -194,26 +205,45 @@ a_majority_completes_a_round(void **state)
     assert_false(reader->done);
     deliver(1, 3);
     deliver(3, 1);
-    assert_true(reader->done && reader->status == QO_OK && reader->index == 70);
+    assert_true(reader->state == READ_POINT_CONFIRMED && reader->point.index == 70);
     deliver_all(); /* The late answer has no effect. */
 }
 
 static void
-a_late_reader_waits_for_the_next_round(void **state)
+a_late_reader_gets_its_own_round_at_once(void **state)
 {
     (void)state;
     world_begin(0);
     set_leader(1, 1, 70);
     struct reader *first = begin_read(1);
-    world.members[1].view.committed_index = world.members[1].view.delivered_index = 71;
-    struct reader *late = begin_read(1), *later = begin_read(1);
+    world.members[1].view.committed_index = 71;
+    struct reader *late = begin_read(1);
+    assert_int_equal(world.notes_count, 4);
     deliver(1, 2);
     deliver(2, 1);
-    assert_true(first->done && first->index == 70);
-    assert_false(late->done || later->done);
-    assert_int_equal(world.members[1].rounds.started_count, 2);
+    assert_true(first->done && first->point.index == 70);
+    assert_false(late->done);
     deliver_all();
-    assert_true(late->done && late->index == 71 && later->done && later->index == 71);
+    assert_true(late->state == READ_POINT_CONFIRMED && late->point.index == 71);
+}
+
+static void
+an_answer_counts_for_all_earlier_rounds(void **state)
+{
+    (void)state;
+    world_begin(0);
+    world.members[1].view.members[3].votes = world.members[1].view.members[4].votes = true;
+    set_leader(1, 1, 70);
+    struct reader *first = begin_read(1), *second = begin_read(1), *third = begin_read(1);
+    answer(2, 3);
+    answer(2, 1); /* A late answer does not replace a newer one. */
+    assert_false(first->done);
+    answer(3, 2);
+    assert_true(first->state == READ_POINT_CONFIRMED && second->state == READ_POINT_CONFIRMED);
+    answer(3, 4); /* This round has not begun. */
+    assert_false(third->done);
+    answer(4, 3);
+    assert_int_equal(third->state, READ_POINT_CONFIRMED);
 }
 
 static void
@@ -257,7 +287,7 @@ answers_to_all_copies_of_a_question_count(void **state)
     assert_false(reader->done);
     deliver(1, 4);
     deliver(4, 1);
-    assert_true(reader->done && reader->status == QO_OK);
+    assert_true(reader->state == READ_POINT_CONFIRMED);
     world.notes_count = 0;
     rounds_tick(&world.members[1].rounds);
     assert_int_equal(world.notes_count, 0);
@@ -301,13 +331,10 @@ answers_of_an_earlier_round_or_term_do_not_count(void **state)
      * does not count, even with the nonce (the number) of the new round. */
     world.members[1].view.ready = false;
     settle(1);
-    assert_true(second->done && second->status == QO_NOT_LEADER);
+    assert_true(second->state == READ_POINT_LOST);
     set_leader(1, 2, 70);
     struct reader *third = begin_read(1);
-    struct note forged = {.from = 2, .to = 1, .kind = ROUNDS_YES};
-    put_le64(forged.body, 1);
-    put_le64(forged.body + 8, world.members[1].rounds.nonce);
-    deliver_note(&forged);
+    answer(2, world.members[1].rounds.started);
     assert_false(third->done);
 }
 
@@ -350,7 +377,7 @@ the_newest_configuration_decides_which_answers_count(void **state)
     view->members[4].votes = false;
     rounds_tick(&world.members[1].rounds); /* Now two of three voters have confirmed. */
     settle(1);
-    assert_true(reader->done && reader->status == QO_OK);
+    assert_true(reader->state == READ_POINT_CONFIRMED);
 }
 
 static void
@@ -386,29 +413,40 @@ the_end_of_the_leadership_ends_all_reads(void **state)
         rounds_receive(&world.members[1].rounds, yes.from, yes.kind,
                        bytes_make(yes.body, sizeof yes.body));
         settle(1);
-        assert_true(reader->done && reader->status == QO_NOT_LEADER);
-        /* If member 1 leads again, the waiting reader gets a round of the new term. */
-        assert_int_equal(late->done, kind == 0);
+        assert_true(reader->state == READ_POINT_LOST && late->state == READ_POINT_LOST);
     }
 }
 
 static void
-readers_wait_until_all_entries_are_delivered(void **state)
+a_round_of_a_later_term_confirms_no_older_read_point(void **state)
 {
     (void)state;
     world_begin(0);
+    struct rounds *rounds = &world.members[1].rounds;
     set_leader(1, 1, 70);
-    world.members[1].view.delivered_index = 60;
+    const struct read_point old = rounds_read(rounds);
+    set_leader(1, 3, 80); /* The leader of term 2 has acknowledged entries. */
+    world.members[2].view.term = 3;
     struct reader *reader = begin_read(1);
     deliver_all();
-    assert_true(world.members[1].rounds.confirmed);
-    world.members[1].view.delivered_index = 69;
-    settle(1);
-    assert_false(reader->done);
-    world.members[1].view.ready = false; /* The read point is valid even without leadership. */
-    world.members[1].view.delivered_index = 70;
-    settle(1);
-    assert_true(reader->done && reader->status == QO_OK && reader->index == 70);
+    assert_int_equal(reader->state, READ_POINT_CONFIRMED);
+    assert_int_equal(rounds_state(rounds, &old), READ_POINT_LOST);
+}
+
+static void
+a_read_point_needs_a_ready_leader_only_until_it_is_confirmed(void **state)
+{
+    (void)state;
+    world_begin(0);
+    struct rounds *rounds = &world.members[1].rounds;
+    const struct read_point early = rounds_read(rounds);
+    assert_int_equal(rounds_state(rounds, &early), READ_POINT_LOST);
+    set_leader(1, 1, 70);
+    struct reader *reader = begin_read(1);
+    deliver_all();
+    assert_int_equal(rounds_state(rounds, &early), READ_POINT_LOST);
+    world.members[1].view.ready = false;
+    assert_int_equal(rounds_state(rounds, &reader->point), READ_POINT_CONFIRMED);
 }
 
 static void
@@ -421,7 +459,7 @@ a_cluster_of_one_is_a_majority(void **state)
     struct reader *reader = begin_read(1);
     assert_int_equal(world.sent_count, 0);
     settle(1);
-    assert_true(reader->done && reader->index == 70);
+    assert_true(reader->done && reader->point.index == 70);
 }
 
 static void
@@ -433,7 +471,7 @@ ignores_invalid_notes(void **state)
     struct reader *reader = begin_read(1);
     uint8_t body[ROUNDS_NOTE_BYTES + 1] = {0};
     put_le64(body, 1);
-    put_le64(body + 8, world.members[1].rounds.nonce);
+    put_le64(body + 8, world.members[1].rounds.started);
     world.notes_count = 0;
     for (size_t size = 0; size <= sizeof body; size++) {
         for (unsigned kind = 0; kind <= UINT8_MAX; kind++) {
@@ -447,21 +485,58 @@ ignores_invalid_notes(void **state)
     assert_int_equal(world.notes_count, 0);
 }
 
-static void
-rejects_readers_above_the_limit(void **state)
+/* Lets a read arrive at member 1 after `after_us`, and returns the number of rounds so far. */
+static uint64_t
+rounds_after_read(int64_t after_us)
 {
-    static struct reader reader;
+    struct rounds *rounds = &world.members[1].rounds;
+    world.now_us += after_us;
+    (void)rounds_read(rounds);
+    rounds_begin(rounds, world.now_us);
+    return rounds->started;
+}
+
+static void
+overlapping_rounds_are_paced_and_limited(void **state)
+{
     (void)state;
     world_begin(0);
     set_leader(1, 1, 70);
-    reader = (struct reader){.done = false};
-    struct rounds *rounds = &world.members[1].rounds;
-    for (uint32_t i = 0; i < QO_READ_POINTS_MAX; i++) {
-        assert_true(rounds_read(rounds, read_ended, &reader));
+    for (uint64_t count = 1; count <= ROUNDS_BURST; count++) {
+        assert_int_equal(rounds_after_read(0), count);
     }
-    assert_false(rounds_read(rounds, read_ended, &reader));
-    rounds_begin(rounds); /* All waiting readers join this round, which makes room for more. */
-    assert_true(rounds_read(rounds, read_ended, &reader));
+    for (uint64_t count = ROUNDS_BURST; count < QO_READ_ROUNDS_MAX; count++) {
+        assert_int_equal(rounds_after_read(ROUNDS_GAP_US - 1), count);
+        assert_int_equal(rounds_after_read(1), count + 1);
+    }
+    assert_int_equal(rounds_after_read(1000000), QO_READ_ROUNDS_MAX);
+    struct reader *waiting = begin_read(1);
+    answer(2, QO_READ_ROUNDS_MAX);
+    assert_false(waiting->done);
+    answer(2, QO_READ_ROUNDS_MAX + 1);
+    assert_int_equal(waiting->state, READ_POINT_CONFIRMED);
+}
+
+static void
+quick_rounds_neither_overlap_nor_wait(void **state)
+{
+    enum { TRIP_US = ROUNDS_GAP_US / 4 };
+    (void)state;
+    world_begin(0);
+    set_leader(1, 1, 70);
+    uint64_t round = 0;
+    for (unsigned i = 0; i < 2 * ROUNDS_BURST; i++) { /* Empties the bucket. */
+        round = rounds_after_read(TRIP_US);
+        answer(2, round);
+    }
+    assert_int_equal(rounds_after_read(0), ++round);
+    for (unsigned i = 0; i < 100; i++) {
+        assert_int_equal(rounds_after_read(TRIP_US), round);
+        answer(2, round++);
+        assert_int_equal(world.members[1].rounds.started, round);
+    }
+    /* These rounds have left no debt in the bucket. */
+    assert_int_equal(rounds_after_read(ROUNDS_GAP_US), round + 1);
 }
 
 /* -- Random exchanges -------------------------------------------------------------------------- */
@@ -500,7 +575,7 @@ acknowledge(void)
         struct rounds_view *view = &world.members[id].view;
         if (view->ready && view->term == term) {
             world.last_index++;
-            view->committed_index = view->delivered_index = world.last_index;
+            view->committed_index = world.last_index;
             settle(id);
         }
     }
@@ -525,6 +600,7 @@ step(void)
     uint32_t id = 1 + (uint32_t)seed_below(&world.prng, MEMBERS);
     uint64_t what = seed_below(&world.prng, 100);
     struct note note;
+    world.now_us += (int64_t)seed_below(&world.prng, ROUNDS_GAP_US / 4);
     if (what < 55 && world.notes_count > 0) {
         uint64_t how = seed_below(&world.prng, 10);
         uint32_t at = (uint32_t)seed_below(&world.prng, world.notes_count);
@@ -565,8 +641,8 @@ heal(void)
         }
         deliver_all();
     }
-    for (uint32_t i = 0; i < READERS_MAX; i++) {
-        assert_true(!world.readers[i].asked || world.readers[i].done);
+    for (uint32_t i = 0; i < world.readers_count; i++) {
+        assert_true(world.readers[i].done);
     }
 }
 
@@ -589,7 +665,7 @@ first_seed_with_a_stale_read(unsigned without, unsigned seeds, uint64_t *prng)
         } else {
             heal();
         }
-        rounds += world.members[1].rounds.started_count;
+        rounds += world.members[1].rounds.started;
     }
     assert_true(without != 0 || rounds > seeds);
     return found;
@@ -628,7 +704,8 @@ main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_majority_completes_a_round),
-        cmocka_unit_test(a_late_reader_waits_for_the_next_round),
+        cmocka_unit_test(a_late_reader_gets_its_own_round_at_once),
+        cmocka_unit_test(an_answer_counts_for_all_earlier_rounds),
         cmocka_unit_test(only_members_in_the_same_term_confirm),
         cmocka_unit_test(answers_to_all_copies_of_a_question_count),
         cmocka_unit_test(one_member_counts_once),
@@ -637,10 +714,12 @@ main(void)
         cmocka_unit_test(the_newest_configuration_decides_which_answers_count),
         cmocka_unit_test(a_leader_without_a_vote_does_not_count_itself),
         cmocka_unit_test(the_end_of_the_leadership_ends_all_reads),
-        cmocka_unit_test(readers_wait_until_all_entries_are_delivered),
+        cmocka_unit_test(a_round_of_a_later_term_confirms_no_older_read_point),
+        cmocka_unit_test(a_read_point_needs_a_ready_leader_only_until_it_is_confirmed),
         cmocka_unit_test(a_cluster_of_one_is_a_majority),
         cmocka_unit_test(ignores_invalid_notes),
-        cmocka_unit_test(rejects_readers_above_the_limit),
+        cmocka_unit_test(overlapping_rounds_are_paced_and_limited),
+        cmocka_unit_test(quick_rounds_neither_overlap_nor_wait),
         cmocka_unit_test(never_reads_stale_data),
         cmocka_unit_test(needs_each_rule),
     };

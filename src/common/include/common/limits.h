@@ -534,9 +534,9 @@ static_assert(QO_ENTRY_COMMANDS_MAX >= QO_ENTRY_OPERATIONS_MAX, "each operation 
 #define QO_CLUSTER_ID_MAX 63u /* Bytes. */
 /* Proposals in progress on a node. The engine starts at most QO_ENTRIES_IN_FLIGHT of them. */
 #define QO_PROPOSALS_MAX 64u
-/* Requests for a read point (Raft's ReadIndex, see consensus.h) that wait until a majority confirms
- * the leader. A node needs 5 at most. */
-#define QO_READ_POINTS_MAX 64u
+/* Rounds in flight that confirm a leader for linearizable reads. At the pace of rounds.h, they
+ * cover a round trip of a quarter of a second. */
+#define QO_READ_ROUNDS_MAX 256u
 #define QO_MANIFEST_BYTES_MAX QO_MIB(1ull)
 #define QO_START_BYTES_MAX QO_KIB(8u) /* Index, term, members and manifest of a snapshot. */
 #define QO_LOG_BYTES_MAX_DEFAULT QO_MIB(256ull)

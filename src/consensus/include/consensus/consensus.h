@@ -17,9 +17,9 @@
  * delivered here, and the client has executed all of it except for a few entries after the first
  * command. A leader that is not ready takes no proposals and no reads.
  *
- * Read point: a log index for linearizable reads (Raft's ReadIndex). A reader whose state has
- * executed everything up to it sees everything that was acknowledged before the read point was
- * requested.
+ * Read point: a log index for linearizable reads (Raft's ReadIndex). Once it is confirmed, a reader
+ * whose state has executed everything up to it sees everything that was acknowledged before the
+ * read point was requested.
  *
  * Configuration: a log entry with the list of members. This module creates such entries itself.
  *
@@ -311,18 +311,27 @@ uint8_t consensus_level_of(const struct consensus *consensus, uint32_t member);
 enum qo_error consensus_propose(struct consensus *consensus, struct bytes entry)
     __attribute__((warn_unused_result));
 
-/* Receives a read point. With QO_OK, `index` is the read point, and all entries up to it have been
- * delivered. With QO_NOT_LEADER, the leadership has ended and there is no read point. */
-typedef void (*consensus_read_cb)(void *context, enum qo_error status, uint64_t index);
+struct read_point {
+    uint64_t index; /* Valid once the read point is confirmed. May not be delivered yet. */
+    uint64_t term, round;
+};
 
-/*
- * Requests a read point. That takes one round of messages to the other members, and no log entry.
- * One round serves all requests that were made before it; later ones wait for the next round.
- * Returns the same errors as consensus_propose(), with two differences: the limit for QO_OVERLOADED
- * is QO_READ_POINTS_MAX requests, and a transfer of the leadership does not cause QO_UNAVAILABLE.
+enum read_point_state {
+    READ_POINT_PENDING,
+    READ_POINT_CONFIRMED, /* The index stays valid even if the leadership ends afterwards. */
+    READ_POINT_LOST,      /* This node was not ready, or its leadership has ended since. */
+};
+
+/* Returns the read point for a read that has arrived. To confirm it takes a round of messages to
+ * the other members that begins after this call, and no log entry. Read points leave the state
+ * READ_POINT_PENDING in the order of these calls. A transfer of the leadership does not delay them.
  */
-enum qo_error consensus_read_point(struct consensus *consensus, consensus_read_cb callback,
-                                   void *context) __attribute__((warn_unused_result));
+struct read_point consensus_read_point(struct consensus *consensus);
+enum read_point_state consensus_read_point_state(const struct consensus *consensus,
+                                                 const struct read_point *point);
+/* Begins one round for all read points that need one, if the pace of rounds allows it. While a read
+ * point is pending, call this in each turn of the loop. */
+void consensus_begin_round(struct consensus *consensus);
 
 /* Receives the outcome of a transfer of the leadership. If `why` is NULL, `leader_id` leads now.
  * Otherwise `why` is a clause about the target such as "it does not answer", and `leader_id` is the

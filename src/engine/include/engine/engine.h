@@ -46,7 +46,7 @@ enum engine_stage {
     STAGE_METHOD,    /* Work that only its method has, such as a backup. */
     STAGE_LEADER,    /* Forwarded. */
     STAGE_QUEUE,     /* A write that is not proposed yet. */
-    STAGE_MAJORITY,  /* A write that is not committed, or a read without a read point. */
+    STAGE_MAJORITY,  /* A write that is not committed, or a read that is not confirmed. */
     STAGE_EXECUTION, /* Of its own entry, or of those that a read must see. */
     STAGE_READER,
     STAGE_LONG_POLL, /* The client has asked for this wait, so the log never names it. */
@@ -81,6 +81,7 @@ uint32_t engine_queue_of(const struct engine_request *request);
 /* A read. The client embeds it in its own read struct. */
 struct engine_read {
     struct engine_request *request;
+    struct read_point point;
     struct list_link link;
 };
 

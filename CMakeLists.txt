@@ -77,7 +77,8 @@ endif()
 add_subdirectory(tools)
 set(shared docs=docs include/PROTOCOL.md=include/PROTOCOL.md)
 foreach(name definitions machines monitoring examples quorderd.service quorder-gate.service
-        quorderd.yaml quorder-relay@.service Containerfile container-node kubernetes.yaml nginx.conf)
+        quorderd.yaml quorder-relay@.service Containerfile container-node kubernetes.yaml
+        kubernetes-restart nginx.conf)
     list(APPEND shared cluster/${name}=${name})
 endforeach()
 install(CODE "include(\"${PROJECT_SOURCE_DIR}/cluster/packaging/pages.cmake\")

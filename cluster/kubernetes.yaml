@@ -6,6 +6,11 @@
 #   kubectl apply -f kubernetes.yaml
 #   kubectl rollout status statefulset/quorder
 #   kubectl delete configmap quorder-birth
+#   kubectl patch statefulset quorder -p 'spec: {updateStrategy: {type: OnDelete, rollingUpdate: null}}'
+#
+# The last command turns off rolling updates, which delete a pod even if another member is down. This
+# file does not set `updateStrategy`, because `rollout status` rejects OnDelete. docs/operate/kubernetes.md
+# has the steps for updates, scaling, backups and restores.
 #
 # The config map allows nodes to initialize empty volumes. Once it is deleted, a pod with an empty volume
 # can only join as a new member (docs/operate/runbooks/replace-a-lost-volume.md). Programs in the same
@@ -27,6 +32,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: quorder
+  labels: {app: quorder}
 spec:
   maxUnavailable: 1 # Two of three are a majority.
   selector:
@@ -36,9 +42,12 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: quorder
+  labels: {app: quorder}
 spec:
   serviceName: quorder
-  replicas: 3 # At first, as many as in QUORDER_MEMBERS. Pods that are added later join the cluster.
+  # At first, as many as in QUORDER_MEMBERS. Pods that are added later join the cluster. Change the number
+  # here, because `kubectl apply` undoes `kubectl scale`. Before you lower it, remove the pods' members.
+  replicas: 3
   podManagementPolicy: Parallel # The first node becomes ready only when a second one runs.
   selector:
     matchLabels: {app: quorder}
@@ -56,7 +65,7 @@ spec:
         fsGroup: 7401
         fsGroupChangePolicy: OnRootMismatch # Otherwise each start changes the modes of all files.
         seccompProfile: {type: RuntimeDefault}
-      affinity:
+      affinity: # Delete this to try the file on a single host.
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
@@ -138,10 +147,22 @@ spec:
   ports:
     - {name: http, port: 7480}
 ---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: quorder-gate
+  labels: {app: quorder-gate}
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow # A gateway that is not in the service must not block a drain.
+  selector:
+    matchLabels: {app: quorder-gate}
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: quorder-gate
+  labels: {app: quorder-gate}
 spec:
   replicas: 2
   selector:
@@ -184,12 +205,20 @@ spec:
           ports:
             - {name: http, containerPort: 7480}
             - {name: metrics, containerPort: 7481}
+          # A gateway enters the service once it has reached the cluster and has its keys. It then stays,
+          # because it serves local reads and the feed even without a majority. Kubernetes removes a
+          # stopping pod from the service whatever its probes report.
+          startupProbe:
+            httpGet: {path: /readyz, port: http}
+            periodSeconds: 5
+            timeoutSeconds: 5
+            failureThreshold: 720 # One hour.
           livenessProbe:
             httpGet: {path: /livez, port: http}
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
-            httpGet: {path: /readyz, port: http}
+            httpGet: {path: /livez, port: http}
             periodSeconds: 5
             timeoutSeconds: 5

@@ -3,7 +3,8 @@ Goal: cluster/kubernetes.yaml creates a working cluster under the Pod Security p
 a pod that has lost its volume returns only as a new member.
 Method: `Pods` runs the commands of the pod templates as processes, with loopback addresses for their DNS
 names and directories for their volumes. `ApiServer` sends the file to a real kube-apiserver. No kubelet
-runs. If kube-apiserver and etcd are not in PATH, micromamba installs them into the user's cache.
+runs. If kube-apiserver and etcd are not in PATH, micromamba installs
+them into the user's cache.
 """
 
 import copy
@@ -79,16 +80,24 @@ class Manifest(unittest.TestCase):
     def test_the_parts_match(self):
         version = re.search(r"project\(quorder VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[1]
         self.assertIn(f"--tag quorder:{version} ", (ROOT / "cluster/Containerfile").read_text())
-        self.assertIn(f"Kubernetes {KUBERNETES_VERSION} ", (ROOT / "docs/operate/install.md").read_text())
+        self.assertIn(f"Kubernetes {KUBERNETES_VERSION} ", (ROOT / "docs/operate/kubernetes.md").read_text())
         for workload in NODES, GATEWAYS:
             service, container = OBJECTS["Service", workload["metadata"]["name"]], container_of(workload)
             self.assertEqual(service["spec"]["selector"], workload["spec"]["template"]["metadata"]["labels"])
             self.assertEqual(service["spec"]["ports"][0]["port"], container["ports"][0]["containerPort"])
             self.assertEqual(container["image"], f"quorder:{version}")
             self.assertEqual(container["livenessProbe"]["httpGet"]["path"], "/livez")
-            self.assertEqual(container["readinessProbe"]["httpGet"]["path"], "/readyz")
+            budget = OBJECTS["PodDisruptionBudget", workload["metadata"]["name"]]["spec"]
+            self.assertEqual(budget["selector"], workload["spec"]["selector"])
+            self.assertEqual(budget["maxUnavailable"], 1)
             resources = container["resources"]
             self.assertEqual(resources["limits"], {"memory": resources["requests"]["memory"]})
+
+    def test_the_budget_counts_only_nodes_that_serve(self):
+        self.assertEqual(container_of(NODES)["readinessProbe"]["httpGet"]["path"], "/readyz")
+
+    def test_applying_the_file_keeps_the_update_strategy(self):
+        self.assertNotIn("updateStrategy", NODES["spec"])
 
     def test_the_first_members_can_find_each_other(self):
         self.assertTrue(OBJECTS["Service", NODES["spec"]["serviceName"]]["spec"]["publishNotReadyAddresses"])
@@ -161,12 +170,16 @@ class Pods(Processes):
         line = container.get("command", ["container-node"]) + container["args"]
         return self.start(pod, [self.translate(pod, word) for word in line], self.environment(pod, workload))
 
-    def wait_until_ready(self, process, workload=NODES):
+    def probe(self, process, kind, workload):
         container = container_of(workload)
-        probe = container["readinessProbe"]["httpGet"]
+        probe = container[kind]["httpGet"]
         (port,) = (one["containerPort"] for one in container["ports"] if one["name"] == probe["port"])
         connection = http.client.HTTPConnection("127.0.0.1", self.port(process.name, port), timeout=15)
-        self.wait_for(process, lambda: status_of(connection, probe["path"]) == 200)
+        return status_of(connection, probe["path"])
+
+    def wait_until_ready(self, process, workload=NODES):
+        self.wait_for(process, lambda: self.probe(process, "startupProbe", workload) == 200)
+        self.wait_for(process, lambda: self.probe(process, "readinessProbe", workload) == 200)
 
     def execute(self, pod, command):
         """Runs quorderctl like `kubectl exec`, and returns the finished process."""
@@ -185,12 +198,15 @@ class Pods(Processes):
                 case ["exec", pod, "--", *line]:
                     harness.eventually(lambda: self.execute(pod, " ".join(line)).returncode == 0,
                                        what=command)
+                    if "remove" in line:  # The kubelet keeps restarting the rejected pod, which now joins.
+                        pods["quorder-1"] = self.start_pod("quorder-1")
+                        self.wait_until_ready(pods["quorder-1"])
                 case ["delete", "configmap", name, _]:
                     del self.config_maps[name]
                 case ["delete", "pvc", claim, _]:
                     shutil.rmtree(self.directory / claim.removeprefix("data-"))
                 case ["delete", "pod", pod]:
-                    pods[pod] = self.start_pod(pod)
+                    self.check_rejected(pod)
                 case ["wait", "--for=condition=Ready", pod, _]:
                     self.wait_until_ready(pods[pod.removeprefix("pod/")])
                 case _:
@@ -203,8 +219,9 @@ class Pods(Processes):
         self.assertEqual(list((self.directory / pod).iterdir()), [])
 
     def test_a_lost_volume_is_replaced_by_a_new_member(self):
-        pods = {f"quorder-{n}": self.start_pod(f"quorder-{n}") for n in range(NODES["spec"]["replicas"])}
         gateway = self.start_pod("quorder-gate", GATEWAYS)
+        self.wait_for(gateway, lambda: self.probe(gateway, "startupProbe", GATEWAYS) == 503)
+        pods = {f"quorder-{n}": self.start_pod(f"quorder-{n}") for n in range(NODES["spec"]["replicas"])}
         for process in pods.values():
             self.wait_until_ready(process)
         self.ctl(f"machine put {ROOT / 'cluster/machines/payment.yaml'}")
@@ -225,6 +242,7 @@ class Pods(Processes):
         for name in "quorder-1", "quorder-2":
             pods[name].kill()
             pods[name].wait()
+        self.assertEqual(self.probe(gateway, "readinessProbe", GATEWAYS), 200)  # It stays in its service.
         self.set_secret("secret.old", (self.directory / "secret/secret").read_text())
         self.set_secret("secret", secrets.token_hex(32))
         self.wait_until_ready(self.start_pod("quorder-1"))

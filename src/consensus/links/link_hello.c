@@ -178,8 +178,8 @@ hello_explain(enum hello_refusal reason, const struct hello *own, const struct h
         break;
     case REFUSED_PLACE:
         WRITE_TEXT(
-            "member %u does not reach this process at the address of member %u: listen there, "
-            "use `quorderctl member move`, or check `quorderd init`. The address is %s",
+            "member %u does not reach this process at member %u's address: wait for DNS caches, "
+            "listen there, use `member move`, or check `quorderd init`. Address: %s",
             self, other, address);
         break;
     }

@@ -7,8 +7,8 @@ add_subdirectory(links)
 qo_module(consensus
     SOURCES
         accept.c consensus.c deliver.c events.c open.c post.c status.c
-        leading/failover.c leading/fitness.c leading/read_points.c leading/rounds.c
-        leading/transfer.c leading/yield.c
+        leading/failover.c leading/fitness.c leading/notices.c leading/read_points.c
+        leading/rounds.c leading/transfer.c leading/yield.c
         members/abstention.c members/address_book.c members/behind.c members/changes.c
         members/clocks.c members/digests.c members/levels.c members/news.c members/roster.c
         members/verdict.c members/without_log.c

@@ -83,6 +83,7 @@ member_gone(void *context, uint32_t member)
     struct consensus *consensus = context;
     QO_PRE(thread_is(THREAD_LOOP) && is_other_member(consensus, member));
     if (!consensus->without_log) {
+        yield_member_gone(consensus, member);
         failover_member_gone(&consensus->shim, member,
                              yield_has_backlog(consensus) || consensus->shim.stands_last);
     }
@@ -162,4 +163,5 @@ events_settle(void *context)
     }
     transfer_settle(&consensus->transfer);
     abstention_settle(consensus);
+    notices_settle(consensus);
 }

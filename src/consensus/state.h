@@ -125,6 +125,7 @@ struct consensus {
 
     struct proposal proposals[QO_PROPOSALS_MAX];
     struct proposal *free_proposals;
+    bool notice_planned; /* The host's alarm is set (leading/notices.c). */
     struct rounds rounds;
     struct abstention abstention;
     raft_time ticked_ms; /* The last tick that this module has handled. */
@@ -184,6 +185,12 @@ void deliver_entries(struct consensus *consensus);
 /* Notifies the client if this node has become ready to lead, or no longer is. */
 void deliver_leadership(struct consensus *consensus);
 
+/* -- leading/notices.c ------------------------------------------------------------------------- */
+
+/* Called after every event. If this node leads and a follower does not know of a commit, plans a
+ * heartbeat for it. Cancels that plan if entries have carried the commit index in the meantime. */
+void notices_settle(struct consensus *consensus);
+
 /* -- leading/read_points.c --------------------------------------------------------------------- */
 
 void read_points_init(struct consensus *consensus);
@@ -193,6 +200,8 @@ void read_points_init(struct consensus *consensus);
 /* Called on every tick. If this node leads although its disk is slow or nearly full, transfers the
  * leadership to a healthy member. */
 void yield_tick(struct consensus *consensus);
+/* Called when the process of member `id` has ended. This node stops deferring elections for it. */
+void yield_member_gone(struct consensus *consensus, uint32_t id);
 /* Reports whether this node has a large backlog of committed entries to execute. */
 bool yield_has_backlog(const struct consensus *consensus);
 

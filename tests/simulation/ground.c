@@ -21,6 +21,9 @@ struct ground {
     unsigned tick_ms;
     void (*ticked)(void *owner);
     void *tick_owner;
+    void (*rang)(void *owner); /* NULL if the alarm is not set. */
+    void *alarm_owner;
+    int64_t alarm_us; /* In simulated time. */
 };
 
 /* A job for the simulated thread pool. */
@@ -119,6 +122,39 @@ begin_ticks(void *context, unsigned every_ms, void (*each)(void *owner), void *o
     event_plan(chance_between(1, (int64_t)every_ms * 1000), ground->id, ticked, ground);
 }
 
+/* Events cannot be cancelled, so this one may belong to an earlier alarm. */
+static void
+check_alarm(void *context)
+{
+    struct ground *ground = context;
+    void (*rang)(void *owner) = ground->rang;
+    if (rang == NULL || events_now_us() < ground->alarm_us) {
+        member_skip_turn();
+        return;
+    }
+    ground->rang = NULL;
+    rang(ground->alarm_owner);
+}
+
+static void
+set_alarm(void *context, unsigned after_ms, void (*rang)(void *owner), void *owner)
+{
+    struct ground *ground = context;
+    int64_t after_us = member_true_us(ground->id, (int64_t)after_ms * 1000 -
+                                                      member_monotonic_us(ground->id) % 1000);
+    ground->rang = rang;
+    ground->alarm_owner = owner;
+    ground->alarm_us = events_now_us() + after_us;
+    event_plan(after_us, ground->id, check_alarm, ground);
+}
+
+static void
+cancel_alarm(void *context)
+{
+    struct ground *ground = context;
+    ground->rang = NULL;
+}
+
 static void
 work_done(void *context)
 {
@@ -166,6 +202,8 @@ ground_host(unsigned id)
         .monotonic_us = monotonic_us,
         .chance = chance_of,
         .tick = begin_ticks,
+        .set_alarm = set_alarm,
+        .cancel_alarm = cancel_alarm,
         .work = begin_work,
     };
     return &ground->host;

@@ -149,6 +149,16 @@ fitness_receive(struct fitness *fitness, uint32_t from, uint8_t kind, struct byt
 }
 
 void
+fitness_member_gone(struct fitness *fitness, uint32_t id)
+{
+    for (uint32_t i = 0; i < QO_MEMBERS_MAX; i++) {
+        if (fitness->members[i].id == id) {
+            fitness->members[i].gone = true;
+        }
+    }
+}
+
+void
 fitness_tick(struct fitness *fitness, uint64_t now_ms, const uint32_t *ids, uint32_t count)
 {
     const struct transport *transport = fitness->transport;
@@ -168,6 +178,20 @@ fitness_tick(struct fitness *fitness, uint64_t now_ms, const uint32_t *ids, uint
                             bytes_make(body, sizeof body));
         }
     }
+}
+
+bool
+fitness_is_gone(const struct fitness *fitness, uint32_t id)
+{
+    const struct fitness_member *member = find_note(fitness, id);
+    return member != NULL && member->gone;
+}
+
+uint64_t
+fitness_ms_since_note(const struct fitness *fitness, uint32_t id)
+{
+    const struct fitness_member *member = find_note(fitness, id);
+    return member != NULL ? fitness->now_ms - member->received_ms : UINT64_MAX;
 }
 
 uint8_t

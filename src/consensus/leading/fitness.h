@@ -41,6 +41,7 @@ struct fitness_member {
     uint8_t flags;
     uint32_t append_ms;
     uint64_t received_ms;
+    bool gone; /* Its process has ended since then. */
 };
 
 struct fitness {
@@ -73,12 +74,19 @@ void fitness_tick_is_late(struct fitness *fitness, uint64_t ms);
 /* Handles a note from a member. Ignores other kinds and sizes. */
 void fitness_receive(struct fitness *fitness, uint32_t from, uint8_t kind, struct bytes body);
 
+/* Records that the process of member `id` has ended. Its next note reverses this. */
+void fitness_member_gone(struct fitness *fitness, uint32_t id);
+
 /* Call this at each tick. Every QO_FITNESS_TELL_MS it evaluates this member, and sends the result
  * to the `count` members `ids`. */
 void fitness_tick(struct fitness *fitness, uint64_t now_ms, const uint32_t *ids, uint32_t count);
 
 /* Returns RANK_UNKNOWN for another member that has not reported recently. */
 enum fitness_rank fitness_rank(const struct fitness *fitness, uint32_t id);
+/* Returns whether the process of member `id` has ended since its last note. */
+bool fitness_is_gone(const struct fitness *fitness, uint32_t id);
+/* Returns the age of the last note of member `id`, or UINT64_MAX if there is none. */
+uint64_t fitness_ms_since_note(const struct fitness *fitness, uint32_t id);
 /* Returns the flags that member `id` has reported last, or 0. */
 uint8_t fitness_flags(const struct fitness *fitness, uint32_t id);
 

@@ -1,13 +1,28 @@
 /* A member should not lead if its disk is slow or nearly full, or if it has the setting
  * `leads_last` (fitness.h). If another voter has a better rank, such a member transfers its
  * leadership, and starts elections later than the others. It still starts them, because it may be
- * the only voter that can win. state.h declares the functions. Thread: the loop. */
+ * the only voter that can win, and it does not wait for a voter that has failed. state.h declares
+ * the functions. Thread: the loop. */
 #include "common/assert.h"
 #include "common/log.h"
 #include "common/thread.h"
 #include "raft/peek.h"
 #include "raft/shim_parts.h"
 #include "state.h"
+
+/* Returns whether member `id` may be running. At a common start, the election would begin before
+ * the first notes arrive. So a member without notes counts as running for as long as this node can
+ * defer its first election: two timeouts of libraft's timer, and the extra ones. */
+static bool
+may_be_running(const struct consensus *consensus, uint32_t id)
+{
+    const struct shim *shim = &consensus->shim;
+    uint64_t timeout_ms = consensus->raft.election_timeout;
+    uint64_t age_ms = fitness_ms_since_note(&consensus->fitness, id);
+    bool starts = shim->ticked_ms - shim->started_ms < (2 + QO_STANDS_LAST_TIMEOUTS) * timeout_ms;
+    return !fitness_is_gone(&consensus->fitness, id) &&
+           (starts || age_ms <= timeout_ms || age_ms <= 2ull * QO_FITNESS_TELL_MS);
+}
 
 static bool
 has_other_voter(const struct consensus *consensus, enum fitness_rank rank)
@@ -16,11 +31,20 @@ has_other_voter(const struct consensus *consensus, enum fitness_rank rank)
     for (unsigned i = 0; i < configuration->n; i++) {
         const struct raft_server *server = &configuration->servers[i];
         if (server->role == RAFT_VOTER && server->id != consensus->raft.id &&
-            fitness_rank(&consensus->fitness, (uint32_t)server->id) == rank) {
+            fitness_rank(&consensus->fitness, (uint32_t)server->id) == rank &&
+            may_be_running(consensus, (uint32_t)server->id)) {
             return true;
         }
     }
     return false;
+}
+
+static void
+update_stands_last(struct consensus *consensus)
+{
+    consensus->shim.stands_last =
+        consensus_should_yield(consensus) ||
+        (consensus->fitness.leads_last && has_other_voter(consensus, RANK_UNKNOWN));
 }
 
 bool
@@ -107,11 +131,8 @@ yield_tick(struct consensus *consensus)
     const struct fitness *fitness = &consensus->fitness;
     struct yield *yield = &consensus->yield;
     uint64_t now_ms = consensus->shim.ticked_ms;
-    bool should_yield = consensus_should_yield(consensus);
-    /* When members start together, the election would begin before the first notes arrive. */
-    consensus->shim.stands_last =
-        should_yield || (fitness->leads_last && has_other_voter(consensus, RANK_UNKNOWN));
-    if (!should_yield || !consensus_is_ready(consensus)) {
+    update_stands_last(consensus);
+    if (!consensus_should_yield(consensus) || !consensus_is_ready(consensus)) {
         yield->successor = 0;
     } else if (fitness_rank(fitness, fitness->self) == RANK_LEADS_LAST) {
         yield_to_successor(consensus, now_ms);
@@ -119,6 +140,13 @@ yield_tick(struct consensus *consensus)
                consensus_transfer(consensus, 0, ignore_outcome, NULL) == QO_OK) {
         yield->next_ms = now_ms + QO_YIELD_AGAIN_MS;
     }
+}
+
+void
+yield_member_gone(struct consensus *consensus, uint32_t id)
+{
+    fitness_member_gone(&consensus->fitness, id);
+    update_stands_last(consensus);
 }
 
 bool

@@ -15,6 +15,9 @@ struct host_uv {
     bool ticking;
     void (*ticked)(void *owner);
     void *owner;
+    uv_timer_t alarm;
+    void (*rang)(void *owner);
+    void *alarm_owner;
 };
 
 static uint64_t
@@ -80,6 +83,31 @@ start_ticks(void *context, unsigned every_ms, void (*ticked)(void *owner), void 
 }
 
 static void
+alarm_fired(uv_timer_t *timer)
+{
+    const struct host_uv *host = timer->data;
+    host->rang(host->alarm_owner);
+}
+
+static void
+set_alarm(void *context, unsigned after_ms, void (*rang)(void *owner), void *owner)
+{
+    struct host_uv *host = context;
+    host->rang = rang;
+    host->alarm_owner = owner;
+    int status = uv_timer_start(&host->alarm, alarm_fired, after_ms, 0);
+    QO_ASSERT(status == 0);
+}
+
+static void
+cancel_alarm(void *context)
+{
+    struct host_uv *host = context;
+    int status = uv_timer_stop(&host->alarm);
+    QO_ASSERT(status == 0);
+}
+
+static void
 run_work(uv_work_t *below)
 {
     struct host_work *work = below->data;
@@ -110,6 +138,9 @@ host_uv_open(uv_loop_t *loop)
 {
     struct host_uv *host = mem_zalloc(sizeof *host);
     host->loop = loop;
+    host->alarm.data = host;
+    int status = uv_timer_init(loop, &host->alarm);
+    QO_ASSERT(status == 0);
     host->table = (struct host){
         .context = host,
         .now_ms = loop_now_ms,
@@ -118,6 +149,8 @@ host_uv_open(uv_loop_t *loop)
         .monotonic_us = monotonic_us,
         .chance = random_between,
         .tick = start_ticks,
+        .set_alarm = set_alarm,
+        .cancel_alarm = cancel_alarm,
         .work = submit_work,
     };
     return &host->table;

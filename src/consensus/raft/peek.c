@@ -121,6 +121,14 @@ peek_probe_at(struct raft *raft, raft_id id, uint64_t next)
 }
 
 void
+peek_make_heartbeat_due(struct raft *raft, raft_id id)
+{
+    struct raft_progress *progress = progress_of(raft, id);
+    QO_PRE(progress != NULL);
+    progress->last_send = 0;
+}
+
+void
 peek_set_configuration(struct raft *raft, struct raft_configuration configuration)
 {
     QO_PRE(raft->configuration_uncommitted_index != 0);

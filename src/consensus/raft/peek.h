@@ -52,6 +52,9 @@ void peek_probe_from_end(struct raft *raft, raft_id id);
  * always safe, because the member checks that the entry before them matches its own log. */
 void peek_probe_at(struct raft *raft, raft_id id, uint64_t next);
 
+/* Makes the leader send a heartbeat to member `id` in its next tick. This is always safe. */
+void peek_make_heartbeat_due(struct raft *raft, raft_id id);
+
 /* Discards libraft's uncommitted configuration (list of members), and installs `configuration` as
  * the committed one. Takes ownership of its memory. */
 void peek_set_configuration(struct raft *raft, struct raft_configuration configuration);

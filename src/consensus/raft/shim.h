@@ -137,6 +137,9 @@ struct shim_peer {
     uint64_t mark_bytes;
     /* If the last message was shortened, the first entry that was cut off. Otherwise 0. */
     uint64_t trimmed_next;
+    /* The commit index in the last AppendEntries to the member, and the part of it that the member
+     * is certain to have stored when it uses that index (leading/notices.c). */
+    raft_index commit_sent, commit_usable;
     raft_time received_ms; /* When the member's last message arrived, or 0. */
     /* Rule own_entry_first: the term of an acknowledgement that is held back, or 0. */
     raft_term held_term;

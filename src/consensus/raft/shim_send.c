@@ -166,6 +166,19 @@ trim_to_window(struct shim *shim, struct shim_peer *peer, struct raft_append_ent
     return bytes;
 }
 
+/* A follower uses the commit index of a message with entries after it has stored them, and that of
+ * a heartbeat at once. */
+static void
+record_commit(const struct shim *shim, struct shim_peer *peer,
+              const struct raft_append_entries *message)
+{
+    const struct raft_progress *progress = peek_progress(shim_raft(shim), peer->id);
+    peer->commit_sent = peer->commit_usable = message->leader_commit;
+    if (message->n_entries == 0 && progress != NULL && progress->match_index < peer->commit_sent) {
+        peer->commit_usable = progress->match_index;
+    }
+}
+
 static void
 apply_rules(struct shim *shim, struct shim_send *send, struct raft_message *message)
 {
@@ -173,6 +186,7 @@ apply_rules(struct shim *shim, struct shim_send *send, struct raft_message *mess
     case RAFT_IO_APPEND_ENTRIES:
         if (send->peer != NULL) {
             send->bytes = trim_to_window(shim, send->peer, &message->append_entries);
+            record_commit(shim, send->peer, &message->append_entries);
         }
         break;
     case RAFT_IO_APPEND_ENTRIES_RESULT:

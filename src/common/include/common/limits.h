@@ -556,6 +556,9 @@ static_assert(QO_ENTRY_COMMANDS_MAX >= QO_ENTRY_OPERATIONS_MAX, "each operation 
 #define QO_APPEND_ENTRIES_MAX 4096u
 #define QO_PEER_WINDOW_BYTES_MAX QO_MIB(16ull)
 #define QO_PEER_MESSAGES_MAX 1024u /* Messages that wait to be sent to one member. */
+/* If no write follows a commit within this time, the leader sends an early heartbeat. The clock
+ * counts whole milliseconds, so this is the lowest value that waits for at least one. */
+#define QO_NOTICE_DELAY_MS 2u
 /* If an append or a snapshot takes longer, the disk counts as failed. Guessed: an fsync behind a
  * full device queue takes seconds. The time is counted in ticks, so the time in which a process is
  * suspended does not count. */

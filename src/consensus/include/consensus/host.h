@@ -36,6 +36,10 @@ struct host {
     /* Calls `ticked` every `every_ms`. Ticks that were missed during a long pause are not made up
      * for. Call tick() at most once. */
     void (*tick)(void *context, unsigned every_ms, void (*ticked)(void *owner), void *owner);
+    /* Calls `rang` once, when now_ms() has advanced by `after_ms`, unless cancel_alarm() is called
+     * first. A host has only one alarm, which belongs to the consensus module. */
+    void (*set_alarm)(void *context, unsigned after_ms, void (*rang)(void *owner), void *owner);
+    void (*cancel_alarm)(void *context);
     /* Runs the work on another thread. */
     void (*work)(void *context, struct host_work *work);
 };

@@ -646,7 +646,8 @@ strike_next(void *context)
         return;
     }
     unsigned fault = (unsigned)chance_below(FAULTS);
-    if (faults[fault].strike == mend_all_ways || (climate.kinds >> fault & 1) != 0) {
+    /* There are more faults than bits in the mask, so some share a bit. */
+    if (faults[fault].strike == mend_all_ways || (climate.kinds >> (fault % 32) & 1) != 0) {
         faults[fault].strike(faults[fault].at_leader ? some_leader() : someone());
     }
     event_plan(chance_between(1000, climate.gap_us), 0, strike_next, NULL);

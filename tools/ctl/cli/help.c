@@ -53,7 +53,8 @@ print_commands(FILE *out, const char *noun, bool with_noun)
             char words[64];
             (void)snprintf(words, sizeof words, "%s%s%s %s", with_noun ? noun : "",
                            with_noun && one->verb[0] != '\0' ? " " : "", one->verb, one->arguments);
-            fprintf(out, "  %-*s %s\n", with_noun ? 32 : 26, words, one->summary);
+            /* help2man recognises an entry of a list by two spaces before its description. */
+            fprintf(out, "  %-*s  %s\n", with_noun ? 31 : 25, words, one->summary);
         }
     }
 }

@@ -22,7 +22,9 @@ foreach(unit quorderd.service quorder-gate.service)
     install(FILES "${CMAKE_CURRENT_BINARY_DIR}/${unit}" DESTINATION lib/systemd/system
         COMPONENT service EXCLUDE_FROM_ALL)
 endforeach()
-install(FILES ../quorderd.yaml DESTINATION /etc/quorder COMPONENT service EXCLUDE_FROM_ALL)
+# postinst creates quorderd.yaml. If the package contained that file, an update would replace the operator's
+# settings, or stop at a question about them.
+install(DIRECTORY DESTINATION /etc/quorder COMPONENT service EXCLUDE_FROM_ALL)
 
 # quorderd contains libraft. A libraft that was installed from source has no such file.
 install(FILES "${LIBRAFT_NOTICE}" DESTINATION "${CMAKE_INSTALL_DOCDIR}" RENAME libraft.copyright OPTIONAL)
@@ -124,7 +126,7 @@ set(CPACK_DEBIAN_QUORDER_PACKAGE_SECTION database)
 set(CPACK_DEBIAN_QUORDER_PACKAGE_DEPENDS "adduser, ca-certificates")
 set(CPACK_DEBIAN_QUORDER_PACKAGE_RECOMMENDS "tzdata") # For `quorderctl order import --time-zone`.
 set(CPACK_DEBIAN_QUORDER_PACKAGE_CONTROL_EXTRA
-    "${CMAKE_CURRENT_SOURCE_DIR}/conffiles;${CMAKE_CURRENT_SOURCE_DIR}/postinst"
+    "${CMAKE_CURRENT_SOURCE_DIR}/preinst;${CMAKE_CURRENT_SOURCE_DIR}/postinst"
     "${CMAKE_CURRENT_SOURCE_DIR}/prerm;${CMAKE_CURRENT_SOURCE_DIR}/postrm")
 set(CPACK_DEBIAN_QUORDER_DESCRIPTION
 "node of a replicated store for the state of orders
@@ -137,7 +139,8 @@ set(CPACK_DEBIAN_RELAYS_PACKAGE_NAME quorder-relay)
 set(CPACK_DEBIAN_RELAYS_PACKAGE_SECTION database)
 set(CPACK_DEBIAN_RELAYS_PACKAGE_DEPENDS "adduser, ca-certificates")
 set(CPACK_DEBIAN_RELAYS_PACKAGE_CONTROL_EXTRA
-    "${CMAKE_CURRENT_SOURCE_DIR}/relay/postinst;${CMAKE_CURRENT_SOURCE_DIR}/relay/prerm")
+    "${CMAKE_CURRENT_SOURCE_DIR}/relay/postinst;${CMAKE_CURRENT_SOURCE_DIR}/relay/prerm"
+    "${CMAKE_CURRENT_SOURCE_DIR}/relay/postrm")
 set(CPACK_DEBIAN_RELAYS_DESCRIPTION
 "relay between Quorder and Kafka, RabbitMQ, PostgreSQL or files
 Copies the events of a Quorder cluster to a broker, into PostgreSQL or into

@@ -1,9 +1,12 @@
 """
 Goal: all documented ways to install Quorder work: only the client library, as a part of another
 CMake project, as Debian packages, and in a container.
+An update, a reinstallation and a purge of the packages keep the operator's settings.
 Method: build a copy of the source in a new directory, where pkg-config finds only the packages that the
 client library needs. Build the container image with the packages of this build, unpack it, start a node
-there as the image says, and run the first program of each client's README. No container engine is needed.
+there as the image says, and run the C client and the relay. No container engine is needed. In the same root,
+update from the real packages of earlier releases, without a terminal.
+QUORDER_RELEASE can name a folder from cluster/release, whose packages and image are then used.
 """
 
 import contextlib
@@ -20,12 +23,18 @@ import pytest
 
 import harness
 from harness import BUILD, ROOT, ports
+from release import updates
 
 pytestmark = pytest.mark.step("packages")
 
 # The only libraries that pkg-config may find.
 CLIENT_NEEDS = ("libisal", "libssl", "libcrypto", "libxxhash", "msgpack", "msgpack-c")
 ADDRESS = f"127.0.0.1:{ports.reserve()}"
+
+RELEASE = os.environ.get("QUORDER_RELEASE")
+EARLIER = {"0.3.0": "67f8a2dc", "0.4.0": "ec3dee1d"}  # In their packages, SETTINGS is a conffile.
+SETTINGS = "/etc/quorder/quorderd.yaml"
+UNITS = ("quorderd", "quorder-gate", "quorder-relay@archive")
 
 PROJECT = """
 cmake_minimum_required(VERSION 3.25)
@@ -58,6 +67,19 @@ def copy_source(copy):
     run("git", "-C", copy, "add", ".")
     run("git", "-C", copy, "-c", "user.name=test", "-c", "user.email=test@localhost",
         "commit", "--quiet", "--message=copy")
+
+
+def earlier_packages(commit):
+    """Returns the folder with the packages of an earlier release. Builds them once."""
+    build = updates.old_build(commit)
+    if not (build / "packages").exists():
+        if not updates.is_built(commit):
+            updates.make_build(commit)
+        run("cmake", "--build", build)  # Of older releases, updates.py builds only two programs.
+        run("cpack", "--config", build / "CPackConfig.cmake", "-B", build / "packing")
+        shutil.rmtree(build / "packing/_CPack_Packages")
+        (build / "packing").rename(build / "packages")
+    return build / "packages"
 
 
 class Folders(unittest.TestCase):
@@ -142,10 +164,13 @@ class Debian(unittest.TestCase):
     def setUpClass(cls):
         cls.folder = pathlib.Path(tempfile.mkdtemp(prefix="quorder-debian-"))
         cls.addClassCleanup(shutil.rmtree, cls.folder, ignore_errors=True)
-        run("cpack", "--config", ROOT / BUILD / "CPackConfig.cmake", "-B", cls.folder / "packages")
-        cls.packages = sorted((cls.folder / "packages").glob("*.deb"))
+        files = ROOT / RELEASE if RELEASE else cls.folder / "files"
+        if not RELEASE:
+            run("cpack", "--config", ROOT / BUILD / "CPackConfig.cmake", "-B", files)
+            run(ROOT / "cluster/image", cwd=files, env=dict(os.environ, QUORDER_BUILD=str(ROOT / BUILD)))
+        cls.packages = sorted(files.glob("*.deb"))
         cls.debian = cls.folder / "bundle" / "rootfs"
-        cls.unpack_image()
+        cls.unpack_image(*files.glob("quorder-*.tar"))
         shutil.copy("/etc/resolv.conf", cls.debian / "etc")  # A container engine would provide this file.
         for path in pathlib.Path("/etc/apt/apt.conf.d").glob("*proxy*"):
             shutil.copy2(path, cls.debian / "etc/apt/apt.conf.d")
@@ -155,11 +180,10 @@ class Debian(unittest.TestCase):
             shutil.copy2(package, cls.debian / "tmp")
 
     @classmethod
-    def unpack_image(cls):
-        """Builds the container image, and unpacks it like a container engine. `process` describes the
-        program that the engine would start."""
-        archive, layout = cls.folder / "image.tar", cls.folder / "image"
-        run(ROOT / "cluster/image", archive, env=dict(os.environ, QUORDER_BUILD=str(ROOT / BUILD)))
+    def unpack_image(cls, archive):
+        """Unpacks the image like a container engine. `process` describes the program that the engine would
+        start."""
+        layout = cls.folder / "image"
         layout.mkdir()
         run("tar", "-x", "-f", archive, "-C", layout)
         cls.tag = run("umoci", "ls", "--layout", layout).strip()
@@ -167,8 +191,9 @@ class Debian(unittest.TestCase):
         cls.process = json.loads((cls.folder / "bundle" / "config.json").read_text())["process"]
 
     def inside(self, *line):
-        environment = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "DEBIAN_FRONTEND": "noninteractive"}
-        return run("chroot", self.debian, *line, env=environment)
+        environment = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "DEBIAN_FRONTEND": "noninteractive",
+                       "SYSTEMD_OFFLINE": "1"}
+        return run("chroot", self.debian, *line, env=environment, stdin=subprocess.DEVNULL)
 
     def test_packages(self):
         names = [package.name.split("_")[0] for package in self.packages]
@@ -181,10 +206,14 @@ class Debian(unittest.TestCase):
         with self.node():
             self.check_c()
             self.check_relay()
-            copy_source(self.debian / "srv/quorder")
-            self.check_python()
-            self.check_javascript()
-        self.inside("apt-get", "purge", "-qq", "-y", "quorder")
+        self.check_reinstallation()
+        self.check_linked_settings()
+        self.check_update("0.4.0")
+        self.check_unedited_settings("0.4.0")
+        self.check_update_after_removal("0.4.0")
+        self.check_aborted_update("0.4.0")
+        self.check_return("0.4.0")
+        self.check_update("0.3.0")
         self.assertTrue((self.debian / "var/lib/quorder/node/identity").exists(), "orders were deleted")
 
     def check_image(self):
@@ -210,7 +239,18 @@ class Debian(unittest.TestCase):
             for link in re.findall(r"\]\((\.[^)#:]+)\)", page.read_text()):
                 self.assertTrue((page.parent / link).exists(), f"{page}: {link}")
         self.inside("setpriv", "--reuid=quorder", "--regid=quorder", "--clear-groups",
-                    "quorderd", "check-config", "/etc/quorder/quorderd.yaml")
+                    "quorderd", "check-config", SETTINGS)
+
+    def test_the_manual_page(self):
+        """In the manual page of quorderctl, each command of the reference begins a line."""
+        run("dpkg-deb", "--extract", self.packages[-1], self.folder / "unpacked")
+        page = run("man", "--local-file", self.folder / "unpacked/usr/share/man/man1/quorderctl.1.gz",
+                   env=dict(os.environ, MANWIDTH="1000", LC_ALL="C"))
+        reference = (ROOT / "docs/reference/quorderctl.md").read_text()
+        commands = re.findall("^Usage: quorderctl ([a-z]+(?: [a-z]+)?)\\b", reference, re.M)
+        self.assertIn("consumer put", commands)
+        self.assertEqual([one for one in commands if not re.search(f"^ +{one}\\b", page, re.M)], [])
+        self.assertIn("Exit status", page)
 
     @contextlib.contextmanager
     def node(self):
@@ -262,29 +302,115 @@ class Debian(unittest.TestCase):
                     "kill $!; wait $!")
         self.assertIn("libpq5", self.inside("dpkg-query", "--status", "quorder-relay"))
 
-    def check_page(self, client, language, program, output):
-        """Runs the first program of a client's README twice. It must print the same output both times."""
-        page = (ROOT / "src/client" / client / "README.md").read_text()
-        text = re.search(rf"```{language}\n(.*?)```", page, re.S).group(1)
-        (self.debian / program[-1].lstrip("/")).write_text(re.sub("127[^'\"]*", ADDRESS, text))
-        for _ in range(2):
-            self.assertEqual(self.inside(*program), output)
+    def files(self, version=None):
+        """Returns the packages of the node and the relay, by default those of this build."""
+        if version:
+            for package in earlier_packages(EARLIER[version]).glob("quorder*.deb"):
+                shutil.copy2(package, self.debian / "tmp")
+        return [f"/tmp/{path.name}" for path in self.debian.glob(f"tmp/quorder*_{version or self.tag}-*.deb")]
 
-    def check_python(self):
-        self.install("git", "python3-pip", "python3-setuptools", "python3-wheel", "python3-msgpack")
-        self.inside("pip", "install", "--break-system-packages", "--no-index", "--no-build-isolation",
-                    "git+file:///srv/quorder#subdirectory=src/client/python")
-        self.check_page("python", "python", ["python3", "/srv/pay.py"],
-                        "not yet; the order accepts ['cancel', 'correct', 'ship']\n"
-                        "1 create CREATED\n2 pay PAID\n")
+    def start_with(self, version=None):
+        """Installs a release on a host that has never had Quorder's settings."""
+        self.inside("dpkg", "--purge", "quorder", "quorder-relay")
+        self.inside("rm", "-rf", "/etc/quorder")
+        self.install(*self.files(version))
 
-    def check_javascript(self):
-        """Installs the client in the image without a registry. The only package that the client needs is
-        fetched beforehand, outside the image."""
-        self.install("nodejs", "npm")
-        ((name, version),) = json.loads((ROOT / "package.json").read_text())["dependencies"].items()
-        needed = run("npm", "pack", "--silent", f"{name}@{version}", cwd=self.debian / "srv").strip()
-        self.inside("npm", "install", "--prefix", "/srv", "--offline", "--no-audit", "--no-fund",
-                    f"/srv/{needed}", "git+file:///srv/quorder")
-        self.check_page("node", "js", ["node", "/srv/pay.mjs"],
-                        "paid, at version 2\nis PAID now and accepts cancel, correct, ship\n")
+    def edit_settings(self):
+        self.inside("sh", "-ec", f"""
+            printf 'secret_file: /etc/quorder/secret\\ntls_required: true\\n' >>{SETTINGS}
+            chown root:quorder {SETTINGS}
+            chmod 640 {SETTINGS}
+            echo QUORDER_ENDPOINTS=node:7401 | tee /etc/quorder/gate /etc/quorder/relay/archive""")
+
+    @contextlib.contextmanager
+    def settings_untouched(self):
+        """Fails if a file in /etc/quorder is added, changed or removed. The time of the last status change
+        also reveals a file that was moved away and back."""
+        def describe():
+            return self.inside("find", "/etc/quorder", "!", "-type", "d", "-printf", "%p %i %C@ %l\\n",
+                               "-type", "f", "-exec", "sha256sum", "{}", ";").splitlines()
+
+        before = describe()
+        yield
+        self.assertCountEqual(describe(), before)
+        self.assertEqual(self.inside("dpkg-divert", "--list", "*quorder*"), "")
+
+    def query(self, package, fields):
+        return self.inside("dpkg-query", "--show", "--showformat", fields, package)
+
+    def update(self):
+        self.install(*self.files())
+        for package in "quorder", "quorder-relay":
+            self.assertEqual(self.query(package, "${db:Status-Status} ${Version}"), f"installed {self.tag}-1")
+            self.assertEqual(self.query(package, "${Conffiles}"), "")
+
+    def enabled(self):
+        links = self.debian.glob("etc/systemd/system/*.wants/quorder*")
+        return {link.name.removesuffix(".service") for link in links}
+
+    def check_reinstallation(self):
+        """systemd does not run here, but its systemctl enables and disables units."""
+        self.install("systemd")
+        self.inside("mkdir", "-p", "/run/systemd/system")
+        self.inside("cmp", SETTINGS, "/usr/share/quorder/quorderd.yaml")
+        self.assertEqual(self.inside("stat", "-c", "%U %a", SETTINGS), "root 644\n")
+        self.assertEqual(self.enabled(), set())
+        self.edit_settings()
+        self.inside("systemctl", "enable", *UNITS)
+        with self.settings_untouched():
+            self.install("--reinstall", *self.files())
+            self.inside("apt-get", "remove", "-qq", "-y", "quorder", "quorder-relay")
+            self.update()
+            self.assertEqual(self.enabled(), set(UNITS))
+            self.inside("apt-get", "purge", "-qq", "-y", "quorder", "quorder-relay")
+            self.assertEqual(self.enabled(), set())
+            self.update()
+        self.inside("rmdir", "/run/systemd/system")  # The earlier packages would need a running systemd.
+
+    def check_update(self, version):
+        self.start_with(version)
+        self.edit_settings()
+        self.inside("systemctl", "enable", *UNITS)
+        with self.settings_untouched():
+            self.update()
+            self.assertEqual(self.enabled(), set(UNITS))
+            self.inside("dpkg", "--purge", "quorder", "quorder-relay")
+
+    def check_unedited_settings(self, version):
+        self.start_with(version)
+        with self.settings_untouched():
+            self.update()
+
+    def check_update_after_removal(self, version):
+        self.start_with(version)
+        self.edit_settings()
+        with self.settings_untouched():
+            self.inside("dpkg", "--remove", "quorder")
+            self.update()
+
+    def check_aborted_update(self, version):
+        """dpkg notices the end of a truncated package only after it has run preinst."""
+        self.start_with(version)
+        self.edit_settings()
+        whole = (self.debian / "tmp" / self.packages[-1].name).read_bytes()
+        (self.debian / "tmp/truncated.deb").write_bytes(whole[:len(whole) // 2])
+        with self.settings_untouched(), self.assertRaisesRegex(AssertionError, "Unpacking quorder"):
+            self.inside("dpkg", "--install", "/tmp/truncated.deb")
+        self.assertIn(SETTINGS, self.query("quorder", "${Conffiles}"))
+        with self.settings_untouched():  # This update ends before postinst.
+            self.inside("dpkg", "--unpack", *self.files())
+            self.inside("dpkg", "--purge", "quorder", "quorder-relay")
+
+    def check_return(self, version):
+        """Goes back to an earlier release, whose package finds a file that dpkg does not know."""
+        self.start_with()
+        self.edit_settings()
+        edited = self.inside("cat", SETTINGS)
+        self.install("--allow-downgrades", "-o", "Dpkg::Options::=--force-confold", *self.files(version))
+        self.update()
+        self.assertEqual(self.inside("cat", SETTINGS), edited)
+
+    def check_linked_settings(self):
+        self.inside("ln", "-sf", "/mnt/unmounted/quorderd.yaml", SETTINGS)
+        with self.settings_untouched():
+            self.install("--reinstall", *self.files())

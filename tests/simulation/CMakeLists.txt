@@ -85,6 +85,8 @@ function(simulation_round_trips name)
     target_sources(qo_simulation PRIVATE distance/${name}.c)
     simulation_test(round_trips_${name} quorder_simulation --round-trips ${name} --first 1 --seeds 3)
 endfunction()
+simulation_round_trips(failover)
+simulation_round_trips(notices)
 simulation_round_trips(reads)
 
 # Adds a test that the simulator finds a fault within `seeds` seeds if `rules` are turned off. A rule is

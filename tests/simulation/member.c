@@ -327,6 +327,7 @@ begin_life(void *context)
     struct consensus_options consensus_options = {
         .level = LEVEL_NEWEST,
         .log_bytes_max = options.hoarder == member->id ? 0 : options.log_bytes_max,
+        .leads_last = (options.leads_last >> member->id & 1) != 0,
     };
     struct consensus_environment environment = {.rules = &options.rules->shim,
                                                 .rounds_without = options.rules->rounds_without};

@@ -30,6 +30,7 @@ struct members_options {
     unsigned first_count, voters_count;
     uint64_t log_bytes_max; /* The size limit of the log, as in consensus_options. */
     unsigned hoarder;       /* The member whose log has no limit, or 0. */
+    uint32_t leads_last;    /* Bit n is set if member n has the setting `leads_last`. */
     /* The most entries that a server proposes before the first of them is executed. */
     uint32_t in_flight_max;
     uint32_t queue_max;     /* The most committed entries that may wait for execution. */

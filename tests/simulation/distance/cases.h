@@ -10,6 +10,8 @@
 
 /* clang-format off */
 #define DISTANCE_CASES(CASE) \
+    CASE(failover) \
+    CASE(notices) \
     CASE(reads) \
     /* The end of the list. */
 /* clang-format on */

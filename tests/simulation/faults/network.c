@@ -17,6 +17,7 @@
 struct way ways[MEMBERS_MAX + 1][MEMBERS_MAX + 1];
 static bool votes_lost;
 static bool links_renewed;
+static uint64_t heartbeats_count;
 /* After network_renew_links(), the time at which the last parcel of each way arrives. */
 static int64_t last_parcel_us[MEMBERS_MAX + 1][MEMBERS_MAX + 1];
 /* The callbacks of each member, or zeros until the member starts its transport. */
@@ -255,6 +256,8 @@ send_message(void *context, struct raft_io_send *request, const struct raft_mess
     elections_sent(from, message);
     acks_sent(from, message);
     check_size(from, message);
+    heartbeats_count +=
+        message->type == RAFT_IO_APPEND_ENTRIES && message->append_entries.n_entries == 0;
     if (message->type != RAFT_IO_REQUEST_VOTE || message->request_vote.pre_vote || !votes_lost) {
         post_letter(from, to, letter_make, message);
     }
@@ -265,6 +268,12 @@ send_message(void *context, struct raft_io_send *request, const struct raft_mess
     *sent = (struct sent){request, callback, broken ? RAFT_NOCONNECTION : 0};
     event_plan(chance_between(1, 200), from, send_finished, sent);
     return 0;
+}
+
+uint64_t
+network_heartbeats(void)
+{
+    return heartbeats_count;
 }
 
 void

@@ -26,6 +26,9 @@ extern struct way ways[MEMBERS_MAX + 1][MEMBERS_MAX + 1];
  * So the term rises although no leader is elected. */
 void network_lose_votes(bool lost);
 
+/* Returns how many AppendEntries messages without entries the members have sent. */
+uint64_t network_heartbeats(void);
+
 /* Breaks and replaces all links, which fails the forwarded requests whose parcels were lost. From
  * now on, parcels arrive in sequence as on a real link, and links no longer break at random. */
 void network_renew_links(void);

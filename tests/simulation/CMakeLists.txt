@@ -88,6 +88,7 @@ endfunction()
 simulation_round_trips(failover)
 simulation_round_trips(notices)
 simulation_round_trips(reads)
+simulation_round_trips(leases)
 
 # Adds a test that the simulator finds a fault within `seeds` seeds if `rules` are turned off. A rule is
 # a safeguard of consensus against one fault (run.h). The comment after each call names the fault. A search
@@ -163,13 +164,18 @@ simulation_finds_without(believe_refusals 2000 LONG) # a member that stays behin
 # files. Only the target `mutants` builds these executables.
 function(simulation_finds_mistake mistake seeds)
     string(TOLOWER "${mistake}" name)
-    list(TRANSFORM ARGN PREPEND "${src}/" OUTPUT_VARIABLE sources)
+    cmake_parse_arguments(PARSE_ARGV 2 arg "" CASE "")
+    set(case)
+    if(arg_CASE) # The mistake shows in this case of distance/, instead of the runs with faults.
+        set(case --round-trips ${arg_CASE})
+    endif()
+    list(TRANSFORM arg_UNPARSED_ARGUMENTS PREPEND "${src}/" OUTPUT_VARIABLE sources)
     add_executable(quorder_simulation_${name} EXCLUDE_FROM_ALL ${sources})
     target_link_libraries(quorder_simulation_${name} PRIVATE qo_simulation qo_wire qo_flags)
     target_compile_definitions(quorder_simulation_${name} PRIVATE QO_MUTANT_${mistake})
     add_dependencies(mutants quorder_simulation_${name})
-    simulation_test(finds_${name}
-        quorder_simulation_${name} --expect-finding --first 1 --seeds ${seeds} CONFIGURATIONS thorough)
+    simulation_test(finds_${name} quorder_simulation_${name}
+        ${case} --expect-finding --first 1 --seeds ${seeds} CONFIGURATIONS thorough)
     set_tests_properties(simulation/finds_${name} PROPERTIES LABELS "simulation;mutant;QO_MUTANT_${mistake}")
 endfunction()
 simulation_finds_mistake(ACK_BEFORE_SYNC 100 consensus/raft/shim_write.c)
@@ -191,6 +197,7 @@ simulation_finds_mistake(SWEEP_TRUSTS_OLD_BLOCK 20 store/lists/sweep.c)
 simulation_finds_mistake(DROPPED_BEFORE_DURABLE 1000 store/removal.c)
 simulation_finds_mistake(TAKERS_NOT_WOKEN 40 server/queues/takes.c)
 simulation_finds_mistake(LEASE_NEWS_MISSED 60 server/consumers/leases.c)
+simulation_finds_mistake(LEASE_FROM_OLD_STATE 1 server/consumers/leases.c CASE leases)
 simulation_finds_mistake(CREDIT_NOT_SPENT 20 server/feed/feeds.c)
 simulation_finds_mistake(PARKED_WITHOUT_CLIENT 20 server/requests/wait.c)
 

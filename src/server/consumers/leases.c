@@ -44,6 +44,12 @@ struct leasing {
     int64_t until_us; /* When the worker stops waiting. */
     bool choosing;    /* A reader thread is choosing events for this request. */
     bool reserves;    /* `shard` is in queue->reserved. */
+    /* The commit index, and `reigns` of the engine's view, when the request began to wait for its
+     * turn. */
+    uint64_t committed_index, reign;
+    /* A read round or a log entry has shown that this node still led after the request arrived, or
+     * after it last waited for events. */
+    bool is_confirmed;
     /* The commands that were proposed for this request begin with a lease of `shard`. If false,
      * they only update the consumer's state (consumers/choose.h). */
     bool leases;
@@ -240,6 +246,7 @@ wait_for_events(struct node *node, struct request *request)
         return true;
     }
     release_shard(leasing);
+    leasing->is_confirmed = false;
     leasing->queue->look_us = node_now_us(node) + (int64_t)QO_TICK_MS * 1000;
     wait_park(&leasing->queue->waiting, request, leasing->until_us);
     return true;
@@ -268,6 +275,51 @@ deny_worker(struct node *node, struct request *request, struct bytes needs)
     request_fail(node, request, &failure);
 }
 
+/* Handles a choice that writes nothing to the log. */
+static void
+answer_or_wait(struct node *node, struct request *request, const struct choice *choice)
+{
+    struct leasing *leasing = request->state;
+    if (choice->kind == CHOICE_NONE && wait_for_events(node, request)) {
+        return;
+    }
+    if (choice->kind == CHOICE_UNKNOWN) {
+        const struct wire_failure failure = {.error = QO_NOT_FOUND, .what = bytes_text("consumer")};
+        request_fail(node, request, &failure);
+    } else if (choice->kind == CHOICE_DENIED) {
+        deny_worker(node, request, bytes_text(choice->needs));
+    } else if (choice->kind == CHOICE_REPEAT) {
+        leasing->shard = choice->shard;
+        answer_lease(node, request, choice->lease, choice->until);
+    } else {
+        answer_nothing(node, request, choice->stopped);
+    }
+    request_release(node, request);
+}
+
+static void
+wait_for_turn(struct node *node, struct request *request)
+{
+    struct leasing *leasing = request->state;
+    struct consensus_status status;
+    consensus_status(node->consensus, &status);
+    leasing->committed_index = status.committed_index;
+#if defined(QO_MUTANT_LEASE_FROM_OLD_STATE)
+    leasing->committed_index = 0;
+#endif
+    leasing->reign = node->view->reigns;
+    wait_park(wait_queue_of(node, &turns, leasing->queue->waiting.key), request, WAIT_FOREVER);
+}
+
+static void
+round_has_ended(struct node *node, struct read_job *job)
+{
+    struct leasing *leasing = job->request->state;
+    leasing->is_confirmed = true;
+    wait_for_turn(node, job->request);
+    read_job_free(node, job);
+}
+
 static void
 events_were_chosen(struct node *node, struct read_job *job)
 {
@@ -280,31 +332,23 @@ events_were_chosen(struct node *node, struct read_job *job)
         read_job_drop(node, job);
         return;
     }
-    if (!engine_leads(node->engine, true)) {
-        request_refuse_for_now(node, request, QO_UNAVAILABLE);
-        read_job_free(node, job);
-        return;
-    }
     buf_clear(&leasing->events);
     buf_append(&leasing->events, job->out.data, job->out.size);
     leasing->events_count = choosing->events_count;
     leasing->concurrency = choice->options.concurrency;
-    if (choice->kind == CHOICE_COMMANDS) {
+    if (!engine_leads(node->engine, true)) {
+        request_refuse_for_now(node, request, QO_UNAVAILABLE);
+    } else if (leasing->reign != node->view->reigns) {
+        wait_for_turn(node, request); /* The snapshot may be older than another leader's entries. */
+    } else if (choice->kind == CHOICE_COMMANDS) {
         propose_lease(node, request, choice);
-    } else if (choice->kind != CHOICE_NONE || !wait_for_events(node, request)) {
-        if (choice->kind == CHOICE_UNKNOWN) {
-            const struct wire_failure failure = {.error = QO_NOT_FOUND,
-                                                 .what = bytes_text("consumer")};
-            request_fail(node, request, &failure);
-        } else if (choice->kind == CHOICE_DENIED) {
-            deny_worker(node, request, bytes_text(choice->needs));
-        } else if (choice->kind == CHOICE_REPEAT) {
-            leasing->shard = choice->shard;
-            answer_lease(node, request, choice->lease, choice->until);
-        } else {
-            answer_nothing(node, request, choice->stopped);
-        }
-        request_release(node, request);
+    } else if (leasing->is_confirmed) {
+        answer_or_wait(node, request, choice);
+    } else {
+        job->run = NULL;
+        job->done = round_has_ended;
+        engine_read(node->engine, &job->read);
+        return;
     }
     read_job_free(node, job);
 }
@@ -312,22 +356,15 @@ events_were_chosen(struct node *node, struct read_job *job)
 static void
 start_take(struct node *node, struct request *request, const struct wire_request *wire)
 {
-    const struct leasing *leasing = request->state;
     (void)wire;
-    wait_park(wait_queue_of(node, &turns, leasing->queue->waiting.key), request, WAIT_FOREVER);
+    wait_for_turn(node, request);
 }
 
-/* Starts to choose events for the first request that has arrived. */
 static void
-choose_next(struct node *node, struct wait_queue *arrived)
+start_choosing(struct node *node, struct request *request)
 {
-    struct request *request = wait_first(arrived);
-    struct leasing *leasing = request == NULL ? NULL : request->state;
-    if (leasing == NULL || leasing->queue->choosing) {
-        return;
-    }
+    struct leasing *leasing = request->state;
     struct lease_queue *queue = leasing->queue;
-    wait_unpark(request);
     struct read_job *job = read_job_new(node, request, 0);
     if (job == NULL) { /* The request was rejected. */
         return;
@@ -344,7 +381,23 @@ choose_next(struct node *node, struct wait_queue *arrived)
     job->run = choose_events;
     job->done = events_were_chosen;
     leasing->choosing = queue->choosing = true;
-    engine_read(node->engine, &job->read);
+    read_job_start(node, job);
+}
+
+/* Starts to choose events for the first request that has arrived, once its turn has come. */
+static void
+choose_next(struct node *node, struct wait_queue *arrived)
+{
+    struct request *request;
+    while ((request = wait_first(arrived)) != NULL) {
+        const struct leasing *leasing = request->state;
+        if (leasing->queue->choosing ||
+            engine_applied_index(node->engine) < leasing->committed_index) {
+            return;
+        }
+        wait_unpark(request);
+        start_choosing(node, request);
+    }
 }
 
 /* -- Results ----------------------------------------------------------------------------------- */
@@ -357,6 +410,7 @@ take_decided(struct node *node, struct request *request, const struct command_re
     QO_PRE(count > 0);
     struct leasing *leasing = request->state;
     release_shard(leasing);
+    leasing->is_confirmed = true;
     if (result->failed) {
         write_refused(node, request, result, RENDER_ALONE);
     } else if (leasing->leases && !result->consumer->again) {
@@ -366,7 +420,7 @@ take_decided(struct node *node, struct request *request, const struct command_re
         if (renewed == NULL) {
             request_fail_for_now(node, request, QO_OVERLOADED);
         } else {
-            start_take(node, renewed, NULL);
+            wait_for_turn(node, renewed);
         }
     }
 }

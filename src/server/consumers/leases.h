@@ -6,13 +6,19 @@
  * that leases these events. If the command is rejected because the shard has changed since the
  * snapshot, the reader thread chooses again.
  *
+ * A lease needs no read round (consensus_read_point()). Its snapshot includes all entries that were
+ * committed when the request arrived, and its command is proposed in the same term. If another
+ * leader had committed anything before that arrival, such as an erasure or a change of rights, the
+ * command could not be committed, and the worker would get no events. The log does not confirm an
+ * answer that writes nothing. So such a request waits for a round, and then chooses again.
+ *
  * A request that waits for events stays on the node to which the worker is connected. So this node
  * notices when the worker disconnects, and an election does not end the wait. The node looks for
  * events in its own store, and asks the leader for a lease only if it finds some. Per consumer, it
  * does this for one worker at a time. So idle workers cause no log entries and no requests.
  *
- * The leader serves the requests of a consumer one at a time, so that two workers do not get the
- * same shard.
+ * The leader chooses for one request of a consumer at a time, so that two workers do not get the
+ * same shard. A request does not keep its turn while it waits for a round or for the log.
  *
  * Thread: loop.
  */

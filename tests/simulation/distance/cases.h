@@ -13,6 +13,7 @@
     CASE(failover) \
     CASE(notices) \
     CASE(reads) \
+    CASE(leases) \
     /* The end of the list. */
 /* clang-format on */
 

@@ -34,6 +34,7 @@ struct worker {
     char lease[CONSUMER_LEASE_MAX]; /* Empty unless the worker has results to report. */
     uint64_t failed[TAKEN_MAX];     /* The seqs of the lease's events that have failed. */
     uint32_t failed_count;
+    uint64_t floor; /* The last committed entry when the worker sent its consumer.take. */
 };
 
 static struct worker workers[WORKERS];
@@ -156,6 +157,7 @@ work(struct user *user)
         report_results(worker);
         return;
     }
+    worker->floor = truth_head();
     struct buf *out = user_request(user, "consumer.take", 3);
     user_put_text(out, "name", consumer_names[worker->kind]);
     user_put_number(out, "limit", 1 + chance_below(TAKEN_MAX));
@@ -174,7 +176,8 @@ earlier_event(uint64_t seq, uint32_t order)
 }
 
 /* Checks that an event passes the filter `enters`, and that its `order` is a state that the order
- * had at the event or later. */
+ * had at the event or later. That state must not be older than the request, because an erasure
+ * could be missing from it. */
 static void
 check_selected(const struct worker *worker, struct wire_reader reader)
 {
@@ -192,6 +195,10 @@ check_selected(const struct worker *worker, struct wire_reader reader)
     struct wire_reader version = wire_reader_of(user_field(event.order, "version")),
                        state = wire_reader_of(user_field(event.order, "state"));
     uint64_t wanted = wire_read_natural(&version);
+    const struct model_version *oldest = model_order_at(expected->order, worker->floor);
+    EXPECT(oldest == NULL || wanted >= oldest->version,
+           "event %llu includes a state that is older than the request",
+           (unsigned long long)event.seq);
     for (uint64_t seq = event.seq + 1;
          later != NULL && (later->order != expected->order || later->version != wanted); seq++) {
         later = model_event_at(seq);

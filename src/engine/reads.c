@@ -57,32 +57,27 @@ reads_expire(struct engine *engine)
     }
 }
 
-static struct engine_read *
-first_read(const struct list *reads)
-{
-    return LIST_ITEM(reads->first, struct engine_read, link);
-}
-
-/* Returns the state of the oldest unconfirmed read, or READ_POINT_PENDING if there is none. */
 static enum read_point_state
-first_state(const struct engine *engine)
+state_of(const struct engine *engine, const struct engine_read *read)
 {
-    const struct engine_read *read = first_read(&engine->reads.unconfirmed);
-    return read == NULL ? READ_POINT_PENDING
-                        : consensus_read_point_state(engine->consensus, &read->point);
+    return consensus_read_point_state(engine->consensus, &read->point);
 }
 
 static bool
-is_first_executed(const struct engine *engine)
+is_executed(const struct engine *engine, const struct engine_read *read)
 {
-    const struct engine_read *read = first_read(&engine->reads.confirmed);
-    return read != NULL && read->point.index <= engine_applied_index(engine);
+    return read->point.index <= engine_applied_index(engine);
 }
 
 bool
 reads_may_begin(const struct engine *engine)
 {
-    return first_state(engine) != READ_POINT_PENDING || is_first_executed(engine);
+    const struct reads *reads = &engine->reads;
+    const struct engine_read *asking =
+        LIST_ITEM(reads->unconfirmed.first, struct engine_read, link);
+    const struct engine_read *next = LIST_ITEM(reads->confirmed.first, struct engine_read, link);
+    return (asking != NULL && state_of(engine, asking) != READ_POINT_PENDING) ||
+           (next != NULL && is_executed(engine, next));
 }
 
 bool
@@ -96,8 +91,11 @@ reads_progress(struct engine *engine)
 {
     struct reads *reads = &engine->reads;
     struct list lost = {0}; /* Failed after the loop, because the client may add reads. */
-    for (enum read_point_state state; (state = first_state(engine)) != READ_POINT_PENDING;) {
-        struct engine_read *read = first_read(&reads->unconfirmed);
+    LIST_EACH (struct engine_read, read, &reads->unconfirmed, link) {
+        enum read_point_state state = state_of(engine, read);
+        if (state == READ_POINT_PENDING) {
+            break;
+        }
         list_remove(&reads->unconfirmed, &read->link);
         if (state == READ_POINT_CONFIRMED) {
             engine_enter(engine, read->request, STAGE_EXECUTION);
@@ -107,8 +105,10 @@ reads_progress(struct engine *engine)
     LIST_EACH (struct engine_read, read, &lost, link) {
         continue_read(engine, read, QO_UNAVAILABLE);
     }
-    while (is_first_executed(engine)) {
-        struct engine_read *read = first_read(&reads->confirmed);
+    LIST_EACH (struct engine_read, read, &reads->confirmed, link) {
+        if (!is_executed(engine, read)) {
+            break;
+        }
         list_remove(&reads->confirmed, &read->link);
         continue_read(engine, read, QO_OK);
     }

@@ -24,6 +24,12 @@ consensus_time(const struct consensus *consensus, int64_t *time_us_out)
     return clocks_majority(&consensus->clocks, time_us_out);
 }
 
+uint32_t
+consensus_round_trip_ms(const struct consensus *consensus)
+{
+    return clocks_round_trip_ms(&consensus->clocks);
+}
+
 uint8_t
 consensus_level_of(const struct consensus *consensus, uint32_t member)
 {

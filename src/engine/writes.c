@@ -7,6 +7,7 @@
 #include "leader_clock.h"
 #include "parts.h"
 #include "pending.h"
+#include "window.h"
 
 /* The commands of one proposer (pending.h) in an entry. */
 struct slot {
@@ -21,6 +22,8 @@ struct batch {
     struct buf entry;
     bool has_cut_tag;
     uint32_t operations, bulk_operations; /* The second is a part of the first. */
+    int64_t proposed_us;
+    struct flight flight; /* The work in flight at `proposed_us`, including this entry. */
     /* Whether the outcome is open: this node stopped leading at `open_us`, and the next leader may
      * or may not commit the entry. */
     bool open;
@@ -40,6 +43,7 @@ struct writes {
     uint32_t in_flight_light;      /* Their other operations. */
     int64_t bulk_limited_until_us; /* Light writes have arrived recently. */
     bool bulk_goes_first;          /* Light writes have left no room in the last entry. */
+    struct window window;
     uint64_t counter;
     struct leader_clock clock;
     bool time_known; /* A majority of members have reported their clocks to this leader. */
@@ -240,9 +244,9 @@ bulk_must_wait(const struct writes *writes, const struct batch *batch,
                const struct pending_part *part, int64_t now_us)
 {
     uint32_t bulk = writes->in_flight_bulk + batch->bulk_operations;
-    return bulk > 0 && now_us < writes->bulk_limited_until_us &&
+    return now_us < writes->bulk_limited_until_us &&
            (batch->bulk_operations >= QO_BULK_ENTRY_OPERATIONS ||
-            bulk + part->operations > QO_BULK_IN_FLIGHT_OPERATIONS);
+            !window_admits_bulk(&writes->window, bulk, part->operations));
 }
 
 /* Moves waiting commands of one class into batch->entry. Returns false if the entry is full. */
@@ -287,6 +291,7 @@ collect_commands(struct engine *engine, struct batch *batch, struct entry_header
     struct writes *writes = engine->writes;
     int64_t now_us = engine->host->monotonic_us(engine->host->context);
     uint64_t light_served = writes->pending.light_served;
+    batch->proposed_us = now_us;
     header->level = engine->view.level;
     if (keeping_removal_due(engine)) {
         add_removal(engine, batch, header);
@@ -356,6 +361,7 @@ propose_entry(struct engine *engine)
     writes->in_flight_bytes += batch->entry.size;
     writes->in_flight_bulk += batch->bulk_operations;
     writes->in_flight_light += batch->operations - batch->bulk_operations;
+    batch->flight = (struct flight){writes->in_flight, writes->in_flight_bulk};
     batch->next = NULL;
     *writes->batches_end = batch;
     writes->batches_end = &batch->next;
@@ -399,19 +405,25 @@ is_worth_an_entry(const struct writes *writes)
            2 * writes->pending.operations >= writes->in_flight_light;
 }
 
+static uint32_t
+entries_allowed(const struct engine *engine)
+{
+    uint32_t entries = window_entries(&engine->writes->window);
+    uint32_t chosen = engine->options.entries_in_flight;
+    return engine->writes->expects_cut ? 1 : chosen > entries ? chosen : entries;
+}
+
 void
 writes_flush(struct engine *engine)
 {
     const struct writes *writes = engine->writes;
-    uint32_t in_flight_max = engine->options.entries_in_flight;
-    in_flight_max = in_flight_max == 0 ? QO_ENTRIES_IN_FLIGHT : in_flight_max;
-    in_flight_max = writes->expects_cut ? 1 : in_flight_max;
     if (!has_commands(engine) || !engine->view.ready ||
         consensus_is_transferring(engine->consensus) || !knows_time(engine)) {
         return;
     }
     /* The simulator raises the limit to test long pipelines, which waiting would interrupt. */
-    bool never_waits = in_flight_max > QO_ENTRIES_IN_FLIGHT;
+    bool never_waits = engine->options.entries_in_flight > QO_ENTRIES_IN_FLIGHT;
+    uint32_t in_flight_max = entries_allowed(engine);
     while (has_commands(engine) && engine->view.ready && writes->in_flight < in_flight_max &&
            (never_waits || is_worth_an_entry(writes))) {
         if (!propose_entry(engine)) {
@@ -597,8 +609,10 @@ writes_executed(struct engine *engine, const struct executed *executed)
         finish_slot(engine, slot, results, left < slot->part.commands ? left : slot->part.commands);
     }
     orders_decided(engine, results);
-    histogram_add(&engine->counts.answers, &histogram_us,
-                  engine->host->monotonic_us(engine->host->context) - executed->committed_us);
+    int64_t now_us = engine->host->monotonic_us(engine->host->context);
+    histogram_add(&engine->counts.answers, &histogram_us, now_us - executed->committed_us);
+    window_measure(&writes->window, batch->flight, now_us - batch->proposed_us,
+                   consensus_round_trip_ms(engine->consensus));
     recycle_batch(writes, batch);
 }
 
@@ -651,6 +665,7 @@ writes_leadership(struct engine *engine, bool ready)
         leader_clock_start(&engine->writes->clock, engine->view.time,
                            host->monotonic_us(host->context));
         engine->writes->time_known = false;
+        engine->writes->window = (struct window){0};
         return;
     }
     mark_batches_open(engine);

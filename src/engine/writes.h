@@ -8,13 +8,13 @@
  *             operations would then wait. A light write (pending.h) is exempt from this, and has
  *             QO_PENDING_LIGHT_BYTES more room, so that bulk work does not get it refused.
  * Entries     At the end of each turn of the event loop, all waiting commands are packed into one
- *             entry, or into several if they do not fit. While QO_ENTRIES_IN_FLIGHT entries are in
- *             flight, the commands continue to wait. They also wait if they are few compared with
+ *             entry, or into several if they do not fit. While the window (window.h) has no
+ *             room, the commands continue to wait. They also wait if they are few compared with
  *             those in flight (QO_GROUP_COMMIT_OPERATIONS_MIN). So higher load makes larger
  *             entries, and no request waits for a timer.
  * Fairness    An entry takes light writes first, then bulk work. If that leaves no room for bulk
  *             work, the next entry takes it first, so neither class starves. While there are light
- *             writes, one batch or QO_BULK_IN_FLIGHT_OPERATIONS bulk operations are in flight.
+ *             writes, the window also limits the bulk operations in flight.
  * Results     Entries are recognised by the name that this node gave them (node, incarnation,
  *             counter), and never by their log index, because another leader's entry may end up at
  *             that index. When this node stops leading, the outcome of its entries is open: the

@@ -98,6 +98,19 @@ send_answer(const struct clocks *clocks, uint32_t to, uint64_t question)
     transport->note(transport->context, to, CLOCKS_ANSWER, bytes_make(body, sizeof body));
 }
 
+static void
+learn_trip(struct clocks_member *member, uint16_t trip_ms)
+{
+    static_assert(QO_CLOCK_TRIP_MS_MAX <= UINT16_MAX, "a round trip fits");
+    member->trips_ms[member->trips_count++ % QO_CLOCK_TRIPS] = trip_ms;
+    member->shortest_trip_ms = trip_ms;
+    for (uint32_t i = 0; i < QO_CLOCK_TRIPS && i < member->trips_count; i++) {
+        if (member->trips_ms[i] < member->shortest_trip_ms) {
+            member->shortest_trip_ms = member->trips_ms[i];
+        }
+    }
+}
+
 /* Records the offset of a member's clock for clocks_majority(). Uses an answer even if a newer
  * question has been sent in the meantime, as happens over slow links. */
 static void
@@ -111,6 +124,7 @@ learn_offset(const struct clocks *clocks, struct clocks_member *member, int64_t 
          * node's monotonic clock plus `offset_us`. */
         member->offset_us = wall_us - now_us;
         member->answered_us = now_us;
+        learn_trip(member, (uint16_t)(trip_us / 1000));
     }
 }
 
@@ -230,6 +244,35 @@ clocks_majority(const struct clocks *clocks, int64_t *time_us_out)
     QO_ASSERT(known <= voters && voters / 2 < known);
     *time_us_out = latest[voters / 2];
     return true;
+}
+
+/* A member that has missed its last questions does not count. The time of the last question serves
+ * as the present, so that this needs no clock. */
+static bool
+has_distance(const struct clocks *clocks, const struct clocks_member *member)
+{
+    return member->id == clocks->self ||
+           (member->trips_count > 0 && clocks->asked_monotonic_us - member->answered_us <=
+                                           QO_CLOCK_TRIP_MS_MAX * INT64_C(1000));
+}
+
+uint32_t
+clocks_round_trip_ms(const struct clocks *clocks)
+{
+    uint32_t sorted[QO_MEMBERS_MAX];
+    uint32_t voters = 0, known = 0;
+    for (uint32_t i = 0; i < clocks->members_count; i++) {
+        const struct clocks_member *member = &clocks->members[i];
+        voters += member->votes ? 1 : 0;
+        if (member->votes && has_distance(clocks, member)) {
+            uint32_t at = known++;
+            for (; at > 0 && sorted[at - 1] > member->shortest_trip_ms; at--) {
+                sorted[at] = sorted[at - 1];
+            }
+            sorted[at] = member->shortest_trip_ms;
+        }
+    }
+    return known > voters / 2 ? sorted[voters / 2] : 0;
 }
 
 void

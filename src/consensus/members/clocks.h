@@ -1,7 +1,7 @@
 /*
  * clocks: compares the wall clocks of the members. The result is the latest time that a majority of
  * the clocks has reached. A leader bases the timestamps of its entries on it. Wrong clocks are
- * logged.
+ * logged. The same messages measure the distance between the members.
  *
  * How: every QO_CLOCK_ASK_MS (QO_CLOCK_SEEK_MS while it knows too few clocks) a member asks each
  * other member for its wall clock. It assumes that the other member read its clock halfway through
@@ -55,6 +55,9 @@ struct clocks_member {
      * ahead of it. */
     int64_t offset_us;
     int64_t answered_us; /* When that answer arrived, by the monotonic clock; 0 if never. */
+    uint16_t trips_ms[QO_CLOCK_TRIPS]; /* A ring of the latest round trips, rounded down. */
+    uint32_t trips_count;              /* All round trips so far. */
+    uint32_t shortest_trip_ms;         /* In the ring. */
 };
 
 struct clocks {
@@ -86,6 +89,10 @@ bool clocks_off(const struct clocks *clocks, uint32_t id, int64_t *off_ms_out);
 /* Sets `*time_us_out` to the latest time that the clocks of a majority of all voters have reached.
  * Returns false if too few clocks are known. */
 bool clocks_majority(const struct clocks *clocks, int64_t *time_us_out);
+
+/* Returns the round trip within which a majority of the voters can answer, including this member.
+ * Returns 0 if too few have answered recently. */
+uint32_t clocks_round_trip_ms(const struct clocks *clocks);
 
 /* Called on every tick. When the interval has passed, compares the clocks and asks the members
  * again. `now_ms` is monotonic. */

@@ -266,6 +266,43 @@ ignores_answers_if_its_own_clock_was_set(void **state)
     assert_non_null(strstr(world.logged, "1: clock_off member=1 off_ms=60000 clocks=3\n"));
 }
 
+static void
+the_distance_is_the_shortest_recent_round_trip(void **state)
+{
+    const struct clocks *clocks = &world.members[1].clocks;
+    (void)state;
+    begin(3, 3, (const int[MEMBERS]){0});
+    assert_int_equal(clocks_round_trip_ms(clocks), 0);
+    run_round(300);
+    run_round(40);
+    for (uint32_t i = 0; i < QO_CLOCK_TRIPS; i++) {
+        assert_int_equal(clocks_round_trip_ms(clocks), 40);
+        run_round(90);
+    }
+    assert_int_equal(clocks_round_trip_ms(clocks), 90);
+}
+
+static void
+the_distance_is_that_of_the_nearest_majority(void **state)
+{
+    const struct clocks *clocks = &world.members[1].clocks;
+    (void)state;
+    begin(4, 3, (const int[MEMBERS]){0});
+    world.members[2].cut_off = world.members[3].cut_off = true;
+    run_round(1); /* Only the member without a vote answers. */
+    assert_int_equal(clocks_round_trip_ms(clocks), 0);
+    world.members[2].cut_off = false;
+    run_round(2);
+    world.members[2].cut_off = true;
+    world.members[3].cut_off = false;
+    run_round(40);
+    assert_int_equal(clocks_round_trip_ms(clocks), 2);
+    for (uint32_t i = 0; i < QO_CLOCK_TRIP_MS_MAX / QO_CLOCK_ASK_MS; i++) {
+        run_round(40);
+    }
+    assert_int_equal(clocks_round_trip_ms(clocks), 40);
+}
+
 int
 main(void)
 {
@@ -274,6 +311,8 @@ main(void)
         cmocka_unit_test(repeats_the_report_and_logs_the_end),
         cmocka_unit_test(ignores_answers_to_earlier_questions),
         cmocka_unit_test(ignores_answers_if_its_own_clock_was_set),
+        cmocka_unit_test(the_distance_is_the_shortest_recent_round_trip),
+        cmocka_unit_test(the_distance_is_that_of_the_nearest_majority),
     };
     return cmocka_run_group_tests_name("consensus/clocks", tests, NULL, NULL);
 }

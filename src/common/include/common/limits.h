@@ -172,7 +172,10 @@
 #define QO_ENTRY_COMMANDS_MAX 1024u
 /* Operations in all commands of an entry. Members read all their orders in advance. */
 #define QO_ENTRY_OPERATIONS_MAX 1024u
+/* Entries in flight, without and with those that travel between the members (src/engine/window.h).
+ */
 #define QO_ENTRIES_IN_FLIGHT 4u
+#define QO_ENTRIES_IN_FLIGHT_MAX 32u
 /* With this many light operations in flight, a further entry needs half as many. */
 #define QO_GROUP_COMMIT_OPERATIONS_MIN 8u
 /* Queues in which the requests of connections wait for their turn (src/engine/pending.h). Derived:
@@ -183,11 +186,14 @@
 #define QO_LIGHT_OPERATIONS_MAX 16u
 #define QO_BULK_TURN_OPERATIONS 64u /* The share of a bulk connection in each round. */
 /* For QO_BULK_LIMITED_MS after a light write, no more bulk work is added to an entry that has
- * QO_BULK_ENTRY_OPERATIONS of it, or if more than QO_BULK_IN_FLIGHT_OPERATIONS would be in flight.
- * A larger batch goes alone. Measured: this many operations take about 10 ms. */
+ * QO_BULK_ENTRY_OPERATIONS of it, or if more than QO_BULK_QUEUED_OPERATIONS would queue at disks
+ * and the executor. A larger batch queues alone. Measured: this many operations take about 10 ms.
+ */
 #define QO_BULK_LIMITED_MS 10000u
 #define QO_BULK_ENTRY_OPERATIONS 384u
-#define QO_BULK_IN_FLIGHT_OPERATIONS 512u
+#define QO_BULK_QUEUED_OPERATIONS 512u
+/* The same, with those that travel between the members. Derived: enough for 150 ms of distance. */
+#define QO_BULK_IN_FLIGHT_OPERATIONS_MAX 8192u
 
 /* Bytes that were proposed but not executed yet, on the leader. At the limit, writes fail with the
  * error `overloaded`. Requests that create orders fail earlier, at QO_PENDING_CREATE_PERCENT of the
@@ -217,6 +223,12 @@
 #define QO_LIGHT_ENTRY_BYTES_MAX QO_KIB(12u)
 #define QO_LIGHT_ENTRY_COMMANDS_MAX 64u
 #define QO_LIGHT_ENTRIES_MAX 4u
+/* Operations of such an entry that create an order, or whose machine has rules, resources or unique
+ * values. Each takes several times as long, and while it runs, the loop serves no other request. */
+#define QO_LIGHT_ENTRY_COMPLEX_MAX 8u
+/* The cost (src/apply/cost.h) at which the loop leaves the rest of an entry to the state thread.
+ * Derived: QO_LIGHT_ENTRY_COMMANDS_MAX transitions of small orders fit. */
+#define QO_LIGHT_ENTRY_COST_MAX QO_KIB(192u)
 /* The minimum of the setting `memory_bytes`. Derived: it has room for the smallest size of each
  * part (src/server/process/budget.c). */
 #define QO_MEMORY_BYTES_MIN QO_MIB(256ull)
@@ -532,7 +544,7 @@ static_assert(QO_ENTRY_COMMANDS_MAX >= QO_ENTRY_OPERATIONS_MAX, "each operation 
 
 /* -- consensus: the log and the links ---------------------------------------------------------- */
 #define QO_CLUSTER_ID_MAX 63u /* Bytes. */
-/* Proposals in progress on a node. The engine starts at most QO_ENTRIES_IN_FLIGHT of them. */
+/* Proposals in progress on a node. The engine starts at most QO_ENTRIES_IN_FLIGHT_MAX of them. */
 #define QO_PROPOSALS_MAX 64u
 /* Rounds in flight that confirm a leader for linearizable reads. At the pace of rounds.h, they
  * cover a round trip of a quarter of a second. */
@@ -698,6 +710,8 @@ static_assert(QO_ENTRY_COMMANDS_MAX >= QO_ENTRY_OPERATIONS_MAX, "each operation 
 /* Computing the cluster's time needs less accuracy than comparing clocks, so it uses answers with a
  * round trip of up to this time. */
 #define QO_CLOCK_TRIP_MS_MAX 4000u
+/* The distance to a member is the shortest of this many round trips, since some wait in queues. */
+#define QO_CLOCK_TRIPS 16u
 #define QO_CLOCK_OFF_MS_MAX 2000u  /* A larger difference is logged. */
 #define QO_CLOCK_REPORT_ROUNDS 60u /* A wrong clock is logged again after a minute. */
 

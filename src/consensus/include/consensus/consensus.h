@@ -288,6 +288,9 @@ void consensus_start(struct consensus *consensus, uint64_t applied_index, uint64
 /* Sets `*time_us_out` to the latest time that the clocks of a majority of all voters have reached,
  * in microseconds since the Unix epoch. Returns false if too few clocks are known. */
 bool consensus_time(const struct consensus *consensus, int64_t *time_us_out);
+/* Returns the round trip within which this member reaches a majority of the voters, without the
+ * time in queues and at disks. Returns 0 if it is unknown. */
+uint32_t consensus_round_trip_ms(const struct consensus *consensus);
 
 /* Each member's build supports the levels up to some number (common/level.h). Returns the lowest of
  * these numbers, and sets `*member_out` to a member that has it. */

@@ -157,8 +157,8 @@ struct engine_options {
     struct engine_client client;
     struct engine_worker worker;
     uint64_t cache_bytes; /* 0: default */
-    /* The maximum number of entries that are proposed but not yet executed. 0 selects
-     * QO_ENTRIES_IN_FLIGHT. */
+    /* Allows this many entries that are proposed but not yet executed, if the window (window.h)
+     * allows fewer. */
     uint32_t entries_in_flight;
     /* The maximum number of committed entries in the queue of the state thread. 0 selects
      * QO_APPLY_QUEUE_ENTRIES_MAX. */

@@ -12,6 +12,7 @@
 #include "common/thread.h"
 #include "consumers/hooks.h"
 #include "cost.h"
+#include "light.h"
 #include "orders/orders.h"
 #include "resources/resources.h"
 #include "retention/retention.h"
@@ -32,6 +33,7 @@ apply_open(struct store *store, const struct apply_options *options)
     apply->last_seq = options == NULL || options->last_seq == 0 ? UINT64_MAX : options->last_seq;
     apply->cache = cache_open(cache_bytes == 0 ? CACHE_BYTES_DEFAULT : cache_bytes);
     apply->applied = *store_applied(store);
+    apply->light_limit = UINT64_MAX;
     apply->fronts = mem_zalloc(QUEUE_FRONTS * sizeof apply->fronts[0]);
     apply->kind_capacities = mem_zalloc(QO_CLUSTER_KINDS_MAX * sizeof apply->kind_capacities[0]);
     apply->refusals = store_last_refusal(store);
@@ -140,6 +142,10 @@ prefetch_one(struct apply *apply, struct bytes id, struct prepared_operation *op
         return;
     }
     apply->counters.cache_misses++;
+    if (light_is_active(apply)) {
+        operation->absent = true; /* apply_light() has checked it. */
+        return;
+    }
     missing->keys[missing->count] = (struct store_order_key){id, operation->shard};
     missing->operations[missing->count++] = operation;
 }
@@ -280,7 +286,7 @@ command_execute(struct apply *apply, uint32_t number, const struct prepared_comm
     assert_set_command(number + 1);
     command_decide(apply, number, prepared, result);
     assert_set_command(0);
-    if (command->caller != NULL && is_audited(command, result)) {
+    if (command->caller != NULL && !apply->yields && is_audited(command, result)) {
         audit_keep(apply, number, command, result);
     }
 }
@@ -333,71 +339,132 @@ apply_cut_tag(const struct apply *apply)
     return apply->applied.level >= FEATURE_COST ? (uint16_t)(apply->cuts % UINT16_MAX + 1) : 0;
 }
 
-/* Executes the commands of an entry, up to a cut. */
-static void
-commands_execute(struct apply *apply, struct prepared_command *prepared,
-                 struct apply_results *results)
+/* Executes a command on the loop. Returns false, and leaves no trace of it, if it yields. */
+static bool
+command_try(struct apply *apply, uint32_t number, struct command_result *result)
+{
+    const struct apply_counters counters = apply->counters;
+    uint64_t spent = apply->cost.spent;
+    command_execute(apply, number, &apply->prepared[number], result);
+    if (!apply->yields) {
+        return true;
+    }
+    apply->yields = false;
+    apply->counters = counters;
+    apply->cost.spent = spent;
+    return false;
+}
+
+/* Executes the remaining commands of the entry, up to a cut. Returns false if one yields. */
+static bool
+commands_execute(struct apply *apply, struct apply_results *results)
 {
     const struct entry_header *header = &results->header;
-    prefetch(apply, prepared, header->count);
-    results->commands = arena_alloc(apply->results, header->count * sizeof results->commands[0]);
-    for (uint32_t i = 0; i < header->count && !has_last_event(apply); i++) {
+    for (uint32_t i = results->commands_count; i < header->count && !has_last_event(apply); i++) {
         if (cost_exceeds(apply, apply->cost_before, QO_ENTRY_COST_MAX) && header->cut_tag != 0) {
             store_put_cuts(apply->store, ++apply->cuts);
             trail_add(apply, i, 0, TRAIL_CUT, apply->cuts);
             break;
         }
-        expect_next_orders(apply, prepared, i, header->count);
-        command_execute(apply, i, &prepared[i], &results->commands[i]);
+        expect_next_orders(apply, apply->prepared, i, header->count);
+        if (!light_is_active(apply)) {
+            command_execute(apply, i, &apply->prepared[i], &results->commands[i]);
+        } else if (!command_try(apply, i, &results->commands[i])) {
+            return false;
+        }
         results->commands_count++;
     }
     if (apply->removes && !has_last_event(apply)) {
-        keep_remove(apply, prepared, results->commands_count);
+        keep_remove(apply, apply->prepared, results->commands_count);
+    }
+    return true;
+}
+
+static void
+entry_end_execution(struct apply *apply, struct apply_results *results)
+{
+    trail_end(apply);
+    results->effects = apply->effects;
+    results->lost_effects = apply->lost_effects;
+    if (apply->members_changed) {
+        struct store_members *members = arena_alloc(apply->results, sizeof *members);
+        *members = apply->members;
+        results->members = members;
+    }
+    move_applied(apply, results->index, apply->entry_term);
+    results->events_count = apply->next_seq - apply->first_seq;
+    apply->counters.entries++;
+    apply->counters.commands += results->commands_count;
+    apply->counters.cost = apply->cost.spent;
+    apply->prepared = NULL;
+    if (apply->cost.spent - apply->cost_before > UINT64_C(2) * QO_ENTRY_COST_MAX) {
+        free_entry_memory(apply); /* The store needs as much again for its write. */
     }
 }
 
-void
-apply_execute(struct apply *apply, uint64_t index, uint64_t term, struct bytes entry,
+/* Returns false if a command yields. */
+static bool
+entry_execute(struct apply *apply, uint64_t index, uint64_t term, struct bytes entry,
               struct arena *arena, struct apply_results *results_out)
 {
-    QO_PRE(thread_is(THREAD_STATE) && is_store_current(apply));
+    QO_PRE(thread_is(THREAD_STATE) && is_store_current(apply) && apply->prepared == NULL);
     *results_out = (struct apply_results){.index = index};
     if (index <= apply->applied.index) {
         struct cursor commands;
         results_out->skipped = true;
         (void)entry_open(entry, &results_out->header, &commands);
-        return;
+        return true;
     }
     QO_PRE(term >= apply->applied.term);
     assert_set_log_index(index);
     entry_begin_execution(apply, arena);
     struct entry_header *header = &results_out->header;
-    struct prepared_command *prepared = entry_read(apply, index, entry, header);
+    apply->prepared = entry_read(apply, index, entry, header);
     if (header->time > apply->applied.time) {
         apply->applied.time = header->time;
     }
     apply->applied.entry_index = index;
     apply->entry_term = term;
     trail_begin(apply, index);
+    bool is_complete = true;
     if (header->cut_tag == 0 || header->cut_tag == apply_cut_tag(apply)) {
-        commands_execute(apply, prepared, results_out);
+        prefetch(apply, apply->prepared, header->count);
+        results_out->commands = arena_alloc(arena, header->count * sizeof results_out->commands[0]);
+        is_complete = commands_execute(apply, results_out);
     }
-    trail_end(apply);
-    results_out->effects = apply->effects;
-    results_out->lost_effects = apply->lost_effects;
-    if (apply->members_changed) {
-        struct store_members *members = arena_alloc(arena, sizeof *members);
-        *members = apply->members;
-        results_out->members = members;
+    if (is_complete) {
+        entry_end_execution(apply, results_out);
     }
-    move_applied(apply, index, term);
-    results_out->events_count = apply->next_seq - apply->first_seq;
-    apply->counters.entries++;
-    apply->counters.commands += results_out->commands_count;
-    apply->counters.cost = apply->cost.spent;
-    if (apply->cost.spent - apply->cost_before > UINT64_C(2) * QO_ENTRY_COST_MAX) {
-        free_entry_memory(apply); /* The store needs as much again for its write. */
-    }
+    assert_set_log_index(0);
+    return is_complete;
+}
+
+void
+apply_execute(struct apply *apply, uint64_t index, uint64_t term, struct bytes entry,
+              struct arena *arena, struct apply_results *results_out)
+{
+    bool is_complete = entry_execute(apply, index, term, entry, arena, results_out);
+    QO_POST(is_complete);
+}
+
+bool
+apply_try(struct apply *apply, uint64_t index, uint64_t term, struct bytes entry,
+          struct arena *arena, struct apply_results *results_out)
+{
+    apply->light_limit = apply->cost.spent + QO_LIGHT_ENTRY_COST_MAX;
+    bool is_complete = entry_execute(apply, index, term, entry, arena, results_out);
+    apply->light_limit = UINT64_MAX;
+    return is_complete;
+}
+
+void
+apply_resume(struct apply *apply, struct apply_results *results)
+{
+    QO_PRE(thread_is(THREAD_STATE) && apply->prepared != NULL);
+    assert_set_log_index(results->index);
+    bool is_complete = commands_execute(apply, results);
+    QO_ASSERT(is_complete);
+    entry_end_execution(apply, results);
     assert_set_log_index(0);
 }
 

@@ -44,8 +44,9 @@ cost_exceeds(const struct apply *apply, uint64_t since, uint64_t limit)
 static inline void
 cost_begin_group(struct apply *apply)
 {
-    apply->cost.limit =
+    uint64_t limit =
         apply->applied.level >= FEATURE_COST ? apply->cost.spent + QO_GROUP_COST_MAX : UINT64_MAX;
+    apply->cost.limit = limit < apply->light_limit ? limit : apply->light_limit;
     apply->releases_freely = apply->applied.level >= FEATURE_COST;
 }
 

@@ -1,37 +1,47 @@
-/* Reports whether an entry can be executed without waiting for a disk. Thread: state. */
+/* Reports whether the event loop should try to execute an entry (light.h). Thread: state. */
 #include "common/assert.h"
 #include "common/level.h"
 #include "common/thread.h"
-#include "request_ids/request_ids.h"
+#include "orders/orders.h"
 #include "state.h"
 
-/* Returns whether executing the command reads nothing from the store. The check uses the state
- * before the entry. So if the entry has several operations on one order, the later ones may read
- * the store although this function returned true. */
+/* Returns false if the order must be read from the store. Counts a complex operation (see
+ * QO_LIGHT_ENTRY_COMPLEX_MAX) in `*complex_count`. */
 static bool
-is_command_light(struct apply *apply, const struct command *command)
+is_order_known(struct apply *apply, struct bytes id, uint32_t *complex_count)
 {
     struct bytes encoded;
-    uint16_t uniques;
-    /* Dry runs fill no memtable, so their time must be measured (server/process/flusher.h). */
-    if (command->kind != COMMAND_GROUP || command->operations_count != 1 || command->dry_run) {
-        return false;
+    const struct prepared_operation prepared = order_prepare(apply, id);
+    if (!cache_get(apply->cache, id, prepared.hash, &encoded)) {
+        return ++*complex_count <= QO_LIGHT_ENTRY_COMPLEX_MAX &&
+               store_lacks_order(apply->store, id, prepared.shard);
     }
-    const struct operation *operation = &command->operations[0];
-    if (operation->kind == OPERATION_AMEND || operation->kind == OPERATION_MIGRATE ||
-        !cache_get(apply->cache, operation->id, hash_xxh64(operation->id), &encoded) ||
-        !order_record_decode(encoded, &apply->record)) {
-        return false;
-    }
-    const struct order_record *record = &apply->record;
     const struct definition *definition =
-        registry_get(apply->registry, REGISTRY_STATE, record->definition);
+        order_record_decode(encoded, &apply->record)
+            ? registry_get(apply->registry, REGISTRY_STATE, apply->record.definition)
+            : NULL;
     if (definition == NULL) {
         return false; /* apply_execute() reports the error. */
     }
-    (void)machine_uniques(definition->machine, &uniques);
-    return uniques == 0 && !machine_has_rules(definition->machine) &&
-           request_id_in_memory(apply, operation->id, record, command->request_id);
+    *complex_count += definition->claims || machine_has_rules(definition->machine);
+    return true;
+}
+
+static bool
+is_command_light(struct apply *apply, const struct command *command, uint32_t *complex_count)
+{
+    /* Dry runs fill no memtable, so their time must be measured (server/process/flusher.h). */
+    if (command->kind != COMMAND_GROUP || command->dry_run) {
+        return false;
+    }
+    for (uint32_t i = 0; i < command->operations_count; i++) {
+        const struct operation *operation = &command->operations[i];
+        if (operation->kind == OPERATION_AMEND || operation->kind == OPERATION_MIGRATE ||
+            !is_order_known(apply, operation->id, complex_count)) {
+            return false;
+        }
+    }
+    return *complex_count <= QO_LIGHT_ENTRY_COMPLEX_MAX;
 }
 
 bool
@@ -39,7 +49,8 @@ apply_light(struct apply *apply, struct bytes entry)
 {
     struct entry_header header;
     struct cursor cursor;
-    QO_PRE(thread_is(THREAD_STATE));
+    uint32_t operations = 0, complex_count = 0;
+    QO_PRE(thread_is(THREAD_STATE) && apply->prepared == NULL);
     arena_reset(&apply->scratch);
     if (entry.size > QO_LIGHT_ENTRY_BYTES_MAX || !entry_open(entry, &header, &cursor) ||
         header.level > LEVEL_NEWEST || header.count == 0 ||
@@ -48,7 +59,12 @@ apply_light(struct apply *apply, struct bytes entry)
     }
     for (uint32_t i = 0; i < header.count; i++) {
         struct command command;
-        if (!entry_next(&cursor, &apply->scratch, &command) || !is_command_light(apply, &command)) {
+        if (!entry_next(&cursor, &apply->scratch, &command)) {
+            return false;
+        }
+        operations += command.operations_count;
+        if (operations > QO_LIGHT_ENTRY_COMMANDS_MAX ||
+            !is_command_light(apply, &command, &complex_count)) {
             return false;
         }
     }

@@ -206,7 +206,11 @@ struct apply {
     struct machine_budget cost;
 
     /* For the entry that is being executed. */
+    struct prepared_command *prepared; /* Its commands. NULL between two entries. */
     uint64_t cost_before;
+    /* The cost above which the loop yields (light.h). UINT64_MAX on the state thread. */
+    uint64_t light_limit;
+    bool yields; /* The current command has yielded, and has written nothing. */
     struct arena scratch;
     struct arena *results;
     const struct applied_effect *effects; /* See struct apply_results. */

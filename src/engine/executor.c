@@ -12,6 +12,7 @@ struct item {
     uint64_t index, term;
     struct buf entry; /* Empty for one of Raft's own entries. */
     int64_t committed_us;
+    bool is_begun; /* The loop has tried the entry, and the state thread must execute the rest. */
     /* Valid after the execution. */
     struct apply_results results; /* In `arena`. */
     struct arena arena;
@@ -45,15 +46,8 @@ struct executor {
 /* -- The state thread ------------------------------------------------------------------------- */
 
 static void
-execute_item(struct executor *executor, struct item *item)
+describe_execution(struct executor *executor, struct item *item)
 {
-    if (item->entry.size == 0) {
-        apply_advance(executor->apply, item->index, item->term);
-        return;
-    }
-    arena_reset(&item->arena);
-    apply_execute(executor->apply, item->index, item->term, buf_bytes(&item->entry), &item->arena,
-                  &item->results);
     const struct applied_point *applied = apply_applied(executor->apply);
     item->executed = (struct executed){
         .index = item->index,
@@ -69,6 +63,23 @@ execute_item(struct executor *executor, struct item *item)
         .counters = apply_counters(executor->apply),
         .committed_us = item->committed_us,
     };
+}
+
+static void
+execute_item(struct executor *executor, struct item *item)
+{
+    if (item->entry.size == 0) {
+        apply_advance(executor->apply, item->index, item->term);
+        return;
+    }
+    if (item->is_begun) {
+        apply_resume(executor->apply, &item->results);
+    } else {
+        arena_reset(&item->arena);
+        apply_execute(executor->apply, item->index, item->term, buf_bytes(&item->entry),
+                      &item->arena, &item->results);
+    }
+    describe_execution(executor, item);
 }
 
 /* If many entries wait, loads their orders into the cache in bulk. */
@@ -93,12 +104,13 @@ fill_cache(struct executor *executor)
 void
 executor_execute(struct executor *executor)
 {
-    if (executor->read_ahead == 0) {
+    const struct item *next = ring_peek(&executor->to_state, 0);
+    QO_ASSERT(next != NULL);
+    if (executor->read_ahead == 0 && !next->is_begun) {
         fill_cache(executor);
     }
     executor->read_ahead -= executor->read_ahead > 0 ? 1 : 0;
     struct item *item = ring_pop(&executor->to_state);
-    QO_ASSERT(item != NULL);
     execute_item(executor, item);
     apply_commit(executor->apply);
     bool pushed = ring_push(&executor->to_loop, item);
@@ -247,8 +259,8 @@ new_item(struct executor *executor)
     return item;
 }
 
-/* Executes the entry on the loop if that is allowed, and returns whether it did. The state thread
- * must be idle. It is idle if every item that is still in the rings was executed by the loop
+/* Executes the entry on the loop if that is allowed, and returns whether it finished. The state
+ * thread must be idle. It is idle if every item that is still in the rings was executed by the loop
  * itself. The loop has then popped the state thread's last item from `to_loop`, which makes all
  * memory writes of that thread visible to the loop. */
 static bool
@@ -262,7 +274,13 @@ execute_here(struct executor *executor, struct item *item)
     enum thread_role role = thread_act(THREAD_STATE);
     bool light = apply_light(executor->apply, buf_bytes(&item->entry));
     if (light) {
-        execute_item(executor, item);
+        arena_reset(&item->arena);
+        light = apply_try(executor->apply, item->index, item->term, buf_bytes(&item->entry),
+                          &item->arena, &item->results);
+        item->is_begun = !light;
+    }
+    if (light) {
+        describe_execution(executor, item);
     }
     (void)thread_act(role);
     executor->uncommitted = light;
@@ -293,6 +311,7 @@ executor_push(struct executor *executor, uint64_t index, uint64_t term, struct b
     item->index = index;
     item->term = term;
     item->committed_us = committed_us;
+    item->is_begun = false;
     buf_append(&item->entry, entry.data, entry.size);
     executor_commit(executor);
     bool here = execute_here(executor, item);

@@ -7,7 +7,8 @@
  *
  * For a single entry, much of the time goes into waking the state thread and then waking the loop
  * again (decision 0014). So if the state thread is idle and a request is waiting, the loop executes
- * the entry itself, provided that the entry cannot block (apply_light()). The loop executes up to
+ * the entry itself, provided that the entry is small (apply_light()). If a command turns out to
+ * need the disk or much work, the state thread continues from there. The loop executes up to
  * QO_LIGHT_ENTRIES_MAX entries in a row, and answers their requests before it writes the results of
  * the last entry to the store. That is safe: the log has the entry, and a restarted node executes
  * it again. If no request waits, the loop lets several entries accumulate, and wakes the state

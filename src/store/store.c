@@ -595,6 +595,20 @@ store_get_unique(struct store *store, uint16_t machine, uint16_t attribute, stru
     return row_get(store->rocks, NULL, FAMILY_INDEX, &key, id_out);
 }
 
+bool
+store_lacks_order(struct store *store, struct bytes id, uint32_t shard)
+{
+    struct key key = key_order(shard, id);
+    return rocks_lacks(store->rocks, FAMILY_ORDERS, &key);
+}
+
+bool
+store_lacks_unique(struct store *store, uint16_t machine, uint16_t attribute, struct bytes value)
+{
+    struct key key = key_unique(machine, attribute, value);
+    return rocks_lacks(store->rocks, FAMILY_INDEX, &key);
+}
+
 uint32_t
 store_get_spilled(struct store *store, struct bytes id, uint32_t shard, uint64_t fingerprint,
                   uint64_t *versions_out, uint32_t max)

@@ -10,6 +10,7 @@
 #include "common/assert.h"
 #include "common/level.h"
 #include "cost.h"
+#include "light.h"
 
 /* Whether the request id of a group is new, repeats the same command, or belongs to another
  * command. */
@@ -94,6 +95,11 @@ group_find_request_id(struct apply *apply, struct group *group, uint32_t *index_
         struct request_use hit;
         bool exists = order_load(apply, operation->id, prepared, &apply->record);
         group->exists = exists;
+        if (exists && light_is_active(apply) &&
+            !request_id_in_memory(apply, operation->id, &apply->record, group->fingerprint)) {
+            light_needs_disk(apply);
+            return VERDICT_NEW;
+        }
         if (!exists || !request_id_find(apply, operation->id, prepared->shard, &apply->record,
                                         command->request_id, group->fingerprint, &hit,
                                         &group->collisions[i])) {
@@ -129,10 +135,32 @@ refuse_reused_request_id(struct apply *apply, uint64_t seq, struct outcome *outc
     outcome->seq = seq;
 }
 
+/* Drops the decision if the loop must leave the group to the state thread (light.h). Must precede
+ * every write of a decision. */
+static bool
+group_yields(struct apply *apply, const struct group *group)
+{
+    if (!light_is_active(apply)) {
+        return false;
+    }
+    apply->yields = light_is_exceeded(apply);
+    for (const struct change *change = group->changes.first; change != NULL;
+         change = change->next) {
+        apply->yields = apply->yields || change->spill != NULL; /* Its write reads a page. */
+    }
+    if (apply->yields) {
+        events_drop(apply);
+    }
+    return apply->yields;
+}
+
 static void
 group_refused(struct apply *apply, const struct group *group, uint32_t index,
               struct command_result *result)
 {
+    if (group_yields(apply, group)) {
+        return;
+    }
     events_drop(apply);
     result->failed = true;
     result->index = index;
@@ -262,6 +290,9 @@ group_decide_all(struct apply *apply, struct group *group, struct command_result
             return;
         }
     }
+    if (group_yields(apply, group)) {
+        return;
+    }
     result->outcomes_count = count;
     if (group->command->dry_run) {
         group_tried(apply, group);
@@ -305,7 +336,7 @@ group_run(struct apply *apply, uint32_t number, const struct prepared_command *p
     } else {
         group_decide_all(apply, &group, result);
     }
-    if (apply->principal != NULL) {
+    if (apply->principal != NULL && !apply->yields) {
         result_conceal(apply->principal, result);
     }
     return true;

@@ -4,6 +4,7 @@
 #include "state.h"
 
 #include "common/assert.h"
+#include "light.h"
 
 static void
 decode_order(struct bytes id, struct bytes encoded, struct order_record *record_out)
@@ -22,6 +23,12 @@ order_load(struct apply *apply, struct bytes id, const struct prepared_operation
         !cache_get(apply->cache, id, prepared->hash, &encoded)) {
         if (prepared->absent) {
             return false; /* If this entry had created the order, it would be in the cache. */
+        }
+        if (light_is_active(apply)) {
+            if (!store_lacks_order(apply->store, id, prepared->shard)) {
+                light_needs_disk(apply);
+            }
+            return false;
         }
         buf_clear(&apply->fetched);
         if (!store_get_order(apply->store, id, prepared->shard, &apply->fetched)) {

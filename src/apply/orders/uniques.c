@@ -6,6 +6,7 @@
  * when it is changed or removed, or when the order reaches a final state. */
 #include "common/assert.h"
 #include "common/attributes.h"
+#include "light.h"
 #include "machine/lineage.h"
 #include "orders/orders.h"
 #include "resources/resources.h"
@@ -33,6 +34,12 @@ unique_holder(struct apply *apply, uint16_t machine, const struct unique_write *
         return holder_out->data != NULL;
     }
 #endif
+    if (light_is_active(apply)) {
+        if (!store_lacks_unique(apply->store, machine, unique->attribute, unique->value)) {
+            light_needs_disk(apply);
+        }
+        return false;
+    }
     buf_clear(&apply->fetched);
     if (!store_get_unique(apply->store, machine, unique->attribute, unique->value,
                           &apply->fetched)) {

@@ -265,15 +265,8 @@ request_id_find(struct apply *apply, struct bytes id, uint32_t shard,
 
 bool
 request_id_in_memory(struct apply *apply, struct bytes id, const struct order_record *record,
-                     struct bytes request_id)
+                     uint32_t fingerprint)
 {
-    if (record->version % QO_FINGERPRINTS_MAX == 0 && record->fingerprints_set != 0) {
-        return false; /* The next version moves the fingerprints to a page. */
-    }
-    if (request_id.data == NULL) {
-        return true;
-    }
-    uint32_t fingerprint = request_fingerprint(request_id);
     uint64_t spilled = spilled_to(record->version);
     if (spilled > PAGES_VERSIONS || slots_with(apply, record, fingerprint).count > 0) {
         return false;

@@ -30,11 +30,10 @@ bool request_id_find(struct apply *apply, struct bytes id, uint32_t shard,
                      const struct order_record *record, struct bytes request_id,
                      uint32_t fingerprint, struct request_use *use_out,
                      struct versions *collisions_out);
-/* Reports whether the record and the cache are enough to execute the order's next command, without
- * reading the store. This is the case if no version has the fingerprint of the command's request
- * id, and no fingerprints have to move to a page. `request_id` may be BYTES_NONE. */
+/* Reports whether the record and the cache prove that no version of the order has the fingerprint.
+ * request_id_find() then does not read the store. */
 bool request_id_in_memory(struct apply *apply, struct bytes id, const struct order_record *record,
-                          struct bytes request_id);
+                          uint32_t fingerprint);
 /* Writes the fingerprints that no longer fit into the order's record to pages and rows, where
  * request_id_find() can find them. */
 void request_id_spill(struct apply *apply, const struct change *change);

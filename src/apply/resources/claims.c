@@ -9,6 +9,7 @@
 #include "common/attributes.h"
 #include "common/level.h"
 #include "cost.h"
+#include "light.h"
 #include "orders/orders.h"
 #include "resources/resource_history.h"
 #include "resources/resources.h"
@@ -246,6 +247,9 @@ claim_settle(struct apply *apply, const struct machine_step *step, const struct 
     charge_claim(apply, claim, &record);
     if (kind.counts && apply->applied.level >= FEATURE_STOCK_HISTORY) {
         resource_load_history(apply, key, &record);
+    }
+    if (light_is_exceeded(apply)) { /* The group yields, so the refusal is never used. */
+        return refuse_claim(apply, claim, &record, outcome);
     }
     const struct history_link before = resource_history_link(&record);
     int64_t more = claim->after - claim->before, capacity = record.capacity;

@@ -4,6 +4,7 @@
 
 #include "common/assert.h"
 #include "common/level.h"
+#include "light.h"
 #include "resources/resource_history.h"
 #include "resources/resources.h"
 #include "state.h"
@@ -23,6 +24,17 @@ resource_key(struct apply *apply, uint16_t kind, struct bytes name)
     return bytes_make(key, 2 + name.size);
 }
 
+/* Returns false if the loop must not read the row (light.h). */
+static bool
+may_read_row(struct apply *apply, uint16_t kind, struct bytes name)
+{
+    if (light_is_active(apply) && !store_knows_resource(apply->store, kind, name)) {
+        light_needs_disk(apply);
+        return false;
+    }
+    return true;
+}
+
 struct resource_kind
 resource_kind(struct apply *apply, uint16_t number)
 {
@@ -31,6 +43,9 @@ resource_kind(struct apply *apply, uint16_t number)
                                      apply->applied.level >= FEATURE_OWN_CAPACITY};
     int64_t *known = &apply->kind_capacities[number];
     if (*known == 0) {
+        if (!may_read_row(apply, number, BYTES_NONE)) {
+            return kind;
+        }
         struct buf row = {0};
         bool found = store_get_resource(apply->store, number, BYTES_NONE, &row);
         if (!resource_kind_decode(found ? buf_bytes(&row) : BYTES_NONE, &kind)) {
@@ -49,9 +64,11 @@ load_row(struct apply *apply, struct bytes key)
 {
     struct bytes encoded;
     if (!overlay_get(&apply->group_resources, key, &encoded)) {
+        uint16_t kind = get_le16(key.data);
+        struct bytes name = bytes_make(key.data + 2, key.size - 2);
         buf_clear(&apply->resource);
-        bool found = store_get_resource(apply->store, get_le16(key.data),
-                                        bytes_make(key.data + 2, key.size - 2), &apply->resource);
+        bool found = may_read_row(apply, kind, name) &&
+                     store_get_resource(apply->store, kind, name, &apply->resource);
         encoded = found ? arena_copy(&apply->scratch, buf_bytes(&apply->resource)) : BYTES_NONE;
     }
     return encoded;

@@ -93,8 +93,13 @@ store_delete_indexes(struct store *store, const struct definition *definition, s
 bool
 late_due(const struct store *store)
 {
+    /* The number of events in the next commit is not known. An entry on the loop has fewer than
+     * EVENTS_AHEAD, and rows of QUICK_BYTES take about as long as such an entry. */
+    enum { EVENTS_AHEAD = 128, QUICK_BYTES = 32 * 1024 };
     size_t bytes = batch_bytes(&store->late);
-    return bytes >= LATE_BYTES - LATE_BYTES / 8 ||
+    bool may_write = store->late_commits + 1 >= LATE_COMMITS_MAX ||
+                     census_due(store, store->applied.seq + EVENTS_AHEAD);
+    return bytes >= LATE_BYTES - LATE_BYTES / 8 || (bytes > QUICK_BYTES && may_write) ||
            (bytes > 0 && (store->applied.seq + 1) % CENSUS_EVERY == 0);
 }
 

@@ -205,6 +205,22 @@ store_get_resource(struct store *store, uint16_t kind, struct bytes name, struct
     return found;
 }
 
+bool
+store_knows_resource(struct store *store, uint16_t kind, struct bytes name)
+{
+    struct resource_table *table = &store->journal.table;
+    const struct key key = key_resource(kind, name);
+    const struct bytes bytes = bytes_make(key.bytes, key.size);
+    if (resource_table_find(table, bytes) != NULL) {
+        return true;
+    }
+    if (!rocks_lacks(store->rocks, FAMILY_INDEX, &key)) {
+        return false;
+    }
+    (void)resource_table_put(table, bytes, BYTES_NONE, store->applied.index);
+    return true;
+}
+
 /* Encodes the changes since the last commit as a row of the journal, and clears their list. */
 static void
 take_changes(struct resource_table *table, struct buf *row)

@@ -324,6 +324,14 @@ rocks_get_durable(struct rocks *rocks, enum family family, const struct key *key
     return found;
 }
 
+bool
+rocks_lacks(struct rocks *rocks, enum family family, const struct key *key)
+{
+    return rocksdb_key_may_exist_cf(rocks->db, rocks->newest, rocks->families[family],
+                                    (const char *)key->bytes, key->size, NULL, NULL, NULL, 0,
+                                    NULL) == 0;
+}
+
 void
 rocks_get_orders(struct rocks *rocks, const struct key *keys, uint32_t count, struct arena *arena,
                  struct bytes *values_out)

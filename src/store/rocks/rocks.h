@@ -8,6 +8,7 @@
  *   open, close       rocks_open()       rocks_close()
  *   write             rocks_write()      rocks_write_waits()
  *   read a row        rocks_get()        rocks_get_orders()      rocks_get_durable()
+ *   ask only memory   rocks_lacks()
  *   read a past state rocks_snapshot()   rocks_snapshot_end()
  *   iterate           rocks_walk()       rocks_seek(), rocks_seek_back(), rocks_next(), rocks_row()
  *   make durable      rocks_checkpoint()
@@ -92,6 +93,9 @@ bool rocks_get(struct rocks *rocks, const struct rocks_snapshot *snapshot, enum 
  * crash. */
 bool rocks_get_durable(struct rocks *rocks, enum family family, const struct key *key,
                        struct buf *out);
+/* Returns true if the memtables, filters and cached blocks prove that the key does not exist now.
+ * Never reads the disk, so it may also return false for a missing key. */
+bool rocks_lacks(struct rocks *rocks, enum family family, const struct key *key);
 /* Reads many keys of `orders` in one call. The values are allocated in `arena`. The value of a
  * missing key is BYTES_NONE. The blocks that it reads are not added to the block cache, because
  * the state thread has its own cache of orders, unless the filters are in the block cache too. */

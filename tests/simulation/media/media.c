@@ -650,6 +650,15 @@ rocks_get_durable(struct rocks *rocks, enum family family, const struct key *key
     return value.data != NULL;
 }
 
+/* Some keys pass the filters although they are missing. */
+bool
+rocks_lacks(struct rocks *rocks, enum family family, const struct key *key)
+{
+    enum { FALSE_POSITIVE_EVERY = 8 };
+    return get_value(rocks, rocks->as_of, family, key).data == NULL &&
+           (key->size + rocks->media->written) % FALSE_POSITIVE_EVERY != 0;
+}
+
 void
 rocks_get_orders(struct rocks *rocks, const struct key *keys, uint32_t count, struct arena *arena,
                  struct bytes *values_out)

@@ -25,6 +25,7 @@
 #define rocks_get media_rocks_get
 #define rocks_get_durable media_rocks_get_durable
 #define rocks_get_orders media_rocks_get_orders
+#define rocks_lacks media_rocks_lacks
 #define rocks_next media_rocks_next
 #define rocks_open media_rocks_open
 #define rocks_previous media_rocks_previous

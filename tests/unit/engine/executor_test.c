@@ -75,14 +75,20 @@ entry_executed(void *context, const struct executed *executed)
 }
 
 static void
-push_group(struct scene *scene, struct operation *operations, uint32_t count)
+push_command(struct scene *scene, const struct command *command)
 {
-    struct command command = command_of(operations, count, NULL);
     scene->world.index++;
-    world_encode(&scene->world, &scene->world.entry, &command, 1);
+    world_encode(&scene->world, &scene->world.entry, command, 1);
     scene->pushed++;
     executor_push(scene->executor, scene->world.index, scene->world.term,
                   buf_bytes(&scene->world.entry), 0);
+}
+
+static void
+push_group(struct scene *scene, struct operation *operations, uint32_t count)
+{
+    const struct command command = command_of(operations, count, NULL);
+    push_command(scene, &command);
 }
 
 static void
@@ -92,13 +98,18 @@ push(struct scene *scene, struct operation operation)
 }
 
 /* Pushes an entry that the loop must leave to the thread. The loop executes only *light* entries,
- * which never block. A creation is not light, because it looks for the id in the store. */
+ * which never block. This one has too many creations. */
 static void
 push_heavy(struct scene *scene)
 {
-    char id[16];
-    (void)snprintf(id, sizeof id, "o%u", (unsigned)scene->pushed);
-    push(scene, create_of(id, "loop", BYTES_NONE));
+    enum { COUNT = QO_LIGHT_ENTRY_COMPLEX_MAX + 1 };
+    char ids[COUNT][24];
+    struct operation operations[COUNT];
+    for (uint32_t i = 0; i < COUNT; i++) {
+        (void)snprintf(ids[i], sizeof ids[i], "o%u-%u", (unsigned)scene->pushed, (unsigned)i);
+        operations[i] = create_of(ids[i], "loop", BYTES_NONE);
+    }
+    push_group(scene, operations, COUNT);
 }
 
 static void
@@ -318,6 +329,31 @@ the_thread_executes_heavy_entries_and_those_behind_them(void **state)
     assert_int_equal(scene->taken, scene->pushed);
 }
 
+/* The entry that follows a full record of request ids needs a page from the store. Behind it, a
+ * backlog asks for reading ahead, which must wait until the entry has ended. */
+static void
+the_thread_finishes_an_entry_that_the_loop_has_begun(void **state)
+{
+    struct scene *scene = *state;
+    char id[16];
+    executor_wake_for_entries(scene->executor, true);
+    for (uint32_t version = 2; scene->thread_wakes == 0; version++) {
+        assert_in_range(version, 2, QO_FINGERPRINTS_MAX + 1);
+        executor_take_back(scene->executor);
+        struct operation operation = transition_of("a", version % 2 ? "back" : "go", BYTES_NONE);
+        (void)snprintf(id, sizeof id, "r%u", (unsigned)version);
+        const struct command command = command_of(&operation, 1, id);
+        push_command(scene, &command);
+    }
+    for (uint32_t order = 0; order < STORED_ORDERS; order++) {
+        push(scene, transition_of(stored_id(order, id), "go", BYTES_NONE));
+    }
+    run_thread(scene);
+    executor_take_back(scene->executor);
+    assert_int_equal(scene->taken, scene->pushed);
+    assert_int_equal(world_numbers(&scene->world, "a").version, QO_FINGERPRINTS_MAX + 1);
+}
+
 /* -- Without waiting requests ------------------------------------------------------------------ */
 
 static void
@@ -522,6 +558,8 @@ main(void)
         cmocka_unit_test_setup_teardown(the_loop_commits_an_entry_before_the_next_one, start, stop),
         cmocka_unit_test_setup_teardown(the_thread_executes_heavy_entries_and_those_behind_them,
                                         start, stop),
+        cmocka_unit_test_setup_teardown(the_thread_finishes_an_entry_that_the_loop_has_begun, start,
+                                        stop),
         cmocka_unit_test_setup_teardown(the_thread_is_woken_for_a_group, start, stop),
         cmocka_unit_test_setup_teardown(the_thread_is_woken_earlier_by_a_tick_or_a_request, start,
                                         stop),

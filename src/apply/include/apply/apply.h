@@ -217,11 +217,21 @@ void apply_execute(struct apply *apply, uint64_t index, uint64_t term, struct by
  * on storage errors. */
 void apply_commit(struct apply *apply);
 
-/* Reports whether the next entry can be executed and written to the store quickly, without waiting
- * for a disk. This requires that the entry has few commands with one operation each, that their
- * orders are in the cache, that nothing else has to be read, and that the store does not delay
- * writes. Used only to choose the thread that executes the entry. Thread: state. */
+/*
+ * These let the event loop execute an entry, without waiting for a disk and with bounded work. The
+ * results and the stored bytes are the same as with apply_execute(). Thread: state.
+ *
+ * apply_light() reports whether the next entry is worth a try: it has few operations, each of their
+ * orders is cached or known to be absent, and the store does not delay writes. Only then may the
+ * caller use apply_try() instead of apply_execute(). apply_try() returns false at the first command
+ * that needs the disk or exceeds QO_LIGHT_ENTRY_COST_MAX. The next call must then be
+ * apply_resume(), which executes the rest. Until it returns, `entry`, `arena` and the results must
+ * stay unchanged.
+ */
 bool apply_light(struct apply *apply, struct bytes entry);
+bool apply_try(struct apply *apply, uint64_t index, uint64_t term, struct bytes entry,
+               struct arena *arena, struct apply_results *results_out);
+void apply_resume(struct apply *apply, struct apply_results *results);
 
 /* Reads all orders into the cache with one scan, if there have been many cache misses and all
  * orders are likely to fit. Reading the orders one by one would take 20 times as long. Call it

@@ -103,6 +103,8 @@ void resource_history_encode(const struct resource_history *history, struct buf 
 void store_put_resource(struct store *store, uint16_t kind, struct bytes name, struct bytes record);
 void store_delete_resource(struct store *store, uint16_t kind, struct bytes name);
 bool store_get_resource(struct store *store, uint16_t kind, struct bytes name, struct buf *out);
+/* Reports whether store_get_resource() needs no disk until the next commit. */
+bool store_knows_resource(struct store *store, uint16_t kind, struct bytes name);
 
 /* Thread: the one that began the view. */
 bool store_view_get_resource(struct store_view *view, uint16_t kind, struct bytes name,

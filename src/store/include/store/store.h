@@ -158,6 +158,10 @@ struct store_counters store_counters(const struct store *store);
 
 /* -- Reading the newest committed state: the state thread ---------------------------------- */
 
+/* These return true if the row certainly does not exist. They never read the disk. */
+bool store_lacks_order(struct store *store, struct bytes id, uint32_t shard);
+bool store_lacks_unique(struct store *store, uint16_t machine, uint16_t attribute,
+                        struct bytes value);
 /* These append the value to `out`. They return false if it does not exist. */
 bool store_get_order(struct store *store, struct bytes id, uint32_t shard, struct buf *out);
 bool store_get_event(struct store *store, uint64_t seq, struct buf *out);

@@ -55,7 +55,7 @@ target_link_libraries(qo_simulation PUBLIC
     qo_store qo_machine qo_test_support qo_common
     PkgConfig::RAFT PRIVATE qo_flags)
 target_link_options(qo_simulation PUBLIC -Wl,--wrap=apply_execute,--wrap=apply_advance,--wrap=node_now_us
-    -Wl,--wrap=group_execute,--wrap=timer_execute)
+    -Wl,--wrap=apply_try,--wrap=apply_resume,--wrap=group_execute,--wrap=timer_execute)
 set_source_files_properties(faults/cuts.c PROPERTIES INCLUDE_DIRECTORIES "${src}/apply")
 
 add_executable(quorder_simulation)
@@ -87,6 +87,7 @@ function(simulation_round_trips name)
 endfunction()
 simulation_round_trips(failover)
 simulation_round_trips(notices)
+simulation_round_trips(bulk)
 simulation_round_trips(reads)
 simulation_round_trips(leases)
 
@@ -98,8 +99,8 @@ simulation_round_trips(leases)
 #   stale reads       An old leader receives a read after the new leader has committed a write. The old
 #                     leader counts a late answer from before the election, or the answers of members
 #                     that do not vote and know only the old leader.
-#   pace_completions  A stream of writes with sixty pending entries. Quorder's server has at most four
-#                     (QO_ENTRIES_IN_FLIGHT).
+#   pace_completions  A stream of writes with sixty pending entries. Quorder's server has at most 32
+#                     (QO_ENTRIES_IN_FLIGHT_MAX).
 #   probe_from_end    Found only together with believe_refusals, which has the same effect one round
 #                     trip later.
 #   skip_committed    A leader with a complete log, and a deposed leader with a short log and a

@@ -461,6 +461,12 @@ check_committed(struct member *member)
     }
 }
 
+void
+member_check_committed(unsigned id)
+{
+    check_committed(&members[id]);
+}
+
 /* Notices when a member that abstained because of a damaged log (member.h) votes again. From then
  * on, the simulator may damage its disk again. */
 static void

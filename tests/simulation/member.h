@@ -68,6 +68,8 @@ void member_run(unsigned id, event_fn run, void *context);
 /* Declares that the current event simulates another thread than the event loop, so member_run()
  * does not end an iteration after it. */
 void member_skip_turn(void);
+/* Passes the member's newly committed entries to checks/truth.h now, and not after its event. */
+void member_check_committed(unsigned id);
 /* Crashes the member at this point, with the probability set by member_set_deaths(). Call it inside
  * member_run(). */
 void member_may_die(unsigned id);

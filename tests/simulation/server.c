@@ -128,6 +128,13 @@ wake_loop(void *context)
     }
 }
 
+static void
+check_execution(struct apply *apply, const struct apply_results *results, uint64_t cost_before)
+{
+    truth_executed(member_running(), results, apply_applied(apply));
+    truth_charged(member_running(), results->index, apply_counters(apply).cost - cost_before);
+}
+
 /* The linker redirects the engine's calls of apply_execute() to __wrap_apply_execute(). So every
  * execution on every member is checked, even if its result is never sent. */
 void __real_apply_execute(struct apply *apply, uint64_t index, uint64_t term, struct bytes entry,
@@ -146,8 +153,39 @@ __wrap_apply_execute(struct apply *apply, uint64_t index, uint64_t term, struct 
     uint64_t cost_before = apply_counters(apply).cost;
     cuts_prepare(entry);
     __real_apply_execute(apply, index, term, entry, arena, results_out);
-    truth_executed(member_running(), results_out, apply_applied(apply));
-    truth_charged(member_running(), index, apply_counters(apply).cost - cost_before);
+    check_execution(apply, results_out, cost_before);
+}
+
+/* The same checks for the loop's path. The entry stays valid until it is resumed. */
+static struct bytes tried_entries[MEMBERS_MAX + 1];
+__typeof__(apply_try) __real_apply_try, __wrap_apply_try;
+bool
+__wrap_apply_try(struct apply *apply, uint64_t index, uint64_t term, struct bytes entry,
+                 struct arena *arena, struct apply_results *results_out)
+{
+    member_check_committed(member_running());
+    if (member_running() == wrong_member()) { /* apply_light() has not seen the altered entry. */
+        __wrap_apply_execute(apply, index, term, entry, arena, results_out);
+        return true;
+    }
+    uint64_t cost_before = apply_counters(apply).cost;
+    tried_entries[member_running()] = entry;
+    cuts_prepare(entry);
+    bool is_complete = __real_apply_try(apply, index, term, entry, arena, results_out);
+    if (is_complete) {
+        check_execution(apply, results_out, cost_before);
+    }
+    return is_complete;
+}
+
+__typeof__(apply_resume) __real_apply_resume, __wrap_apply_resume;
+void
+__wrap_apply_resume(struct apply *apply, struct apply_results *results)
+{
+    uint64_t cost_before = apply_counters(apply).cost; /* It changes at the end of an entry. */
+    cuts_prepare(tried_entries[member_running()]);
+    __real_apply_resume(apply, results);
+    check_execution(apply, results, cost_before);
 }
 
 void __real_apply_advance(struct apply *apply, uint64_t index, uint64_t term);
@@ -369,6 +407,7 @@ begin_request(struct server *server, const struct request *request)
     asked->server = server;
     asked->request = *request;
     asked->core.write = request->kind != REQUEST_READ;
+    asked->core.connection = request->connection;
     asked->read.request = &asked->core;
     engine_begin(server->engine, &asked->core);
     return asked;

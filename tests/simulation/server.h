@@ -45,6 +45,7 @@ enum request_kind {
 struct request {
     enum request_kind kind;
     uint32_t client, attempt;
+    uint32_t connection; /* The writes of each connection wait in a queue of their own. */
     uint32_t number; /* The number in the request id. Not used by REQUEST_READ. */
     uint32_t count;
     struct wish wishes[MODEL_GROUP_MAX]; /* REQUEST_READ uses only the order of the first one. */

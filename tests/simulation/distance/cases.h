@@ -12,6 +12,7 @@
 #define DISTANCE_CASES(CASE) \
     CASE(failover) \
     CASE(notices) \
+    CASE(bulk) \
     CASE(reads) \
     CASE(leases) \
     /* The end of the list. */

@@ -93,8 +93,7 @@ world_encode(struct world *world, struct buf *entry, const struct command *comma
     entry_end(entry, &header);
 }
 
-/* Executes an entry with these commands at the next index and at the world's time. Every second
- * entry takes the event loop's path if it can, so that all tests cover both paths. */
+/* Executes an entry with these commands at the next index and at the world's time. */
 static inline struct apply_results
 world_submit(struct world *world, const struct command *commands, uint32_t count)
 {
@@ -102,13 +101,8 @@ world_submit(struct world *world, const struct command *commands, uint32_t count
     world->index++;
     world_encode(world, &world->entry, commands, count);
     arena_reset(&world->arena);
-    struct bytes entry = buf_bytes(&world->entry);
-    if (world->index % 2 == 0 || !apply_light(world->apply, entry)) {
-        apply_execute(world->apply, world->index, world->term, entry, &world->arena, &results);
-    } else if (!apply_try(world->apply, world->index, world->term, entry, &world->arena,
-                          &results)) {
-        apply_resume(world->apply, &results);
-    }
+    apply_execute(world->apply, world->index, world->term, buf_bytes(&world->entry), &world->arena,
+                  &results);
     apply_commit(world->apply);
     assert_false(results.skipped);
     assert_int_equal(results.commands_count, count);

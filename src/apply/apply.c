@@ -344,8 +344,9 @@ static bool
 command_try(struct apply *apply, uint32_t number, struct command_result *result)
 {
     const struct apply_counters counters = apply->counters;
-    uint64_t spent = apply->cost.spent;
+    uint64_t spent = apply->cost.spent, limit = apply->light_limit;
     command_execute(apply, number, &apply->prepared[number], result);
+    apply->light_limit = limit; /* See light_end(). */
     if (!apply->yields) {
         return true;
     }

@@ -46,7 +46,8 @@ cost_begin_group(struct apply *apply)
 {
     uint64_t limit =
         apply->applied.level >= FEATURE_COST ? apply->cost.spent + QO_GROUP_COST_MAX : UINT64_MAX;
-    apply->cost.limit = limit < apply->light_limit ? limit : apply->light_limit;
+    apply->limit_lowered = limit > apply->light_limit ? limit - apply->light_limit : 0;
+    apply->cost.limit = limit - apply->limit_lowered;
     apply->releases_freely = apply->applied.level >= FEATURE_COST;
 }
 

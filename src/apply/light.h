@@ -33,4 +33,14 @@ light_needs_disk(struct apply *apply)
     apply->cost.spent = apply->light_limit + 1;
 }
 
+/* Lifts the limits for the rest of the command. A decided command can no longer yield, so a read
+ * must then return the real row, even if that takes the disk. */
+static inline void
+light_end(struct apply *apply)
+{
+    apply->light_limit = UINT64_MAX;
+    apply->cost.limit += apply->limit_lowered;
+    apply->limit_lowered = 0;
+}
+
 #endif

@@ -210,7 +210,8 @@ struct apply {
     uint64_t cost_before;
     /* The cost above which the loop yields (light.h). UINT64_MAX on the state thread. */
     uint64_t light_limit;
-    bool yields; /* The current command has yielded, and has written nothing. */
+    uint64_t limit_lowered; /* By how much `light_limit` has lowered `cost.limit`. */
+    bool yields;            /* The current command has yielded, and has written nothing. */
     struct arena scratch;
     struct arena *results;
     const struct applied_effect *effects; /* See struct apply_results. */

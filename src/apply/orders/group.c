@@ -150,6 +150,8 @@ group_yields(struct apply *apply, const struct group *group)
     }
     if (apply->yields) {
         events_drop(apply);
+    } else {
+        light_end(apply);
     }
     return apply->yields;
 }
@@ -235,6 +237,7 @@ group_decide(struct apply *apply, struct group *group, uint32_t index)
 static void
 group_repeated(struct apply *apply, const struct group *group, struct command_result *result)
 {
+    QO_PRE(!light_is_active(apply)); /* The loop yields if a fingerprint matches. */
     result->outcomes_count = group->command->operations_count;
     for (uint32_t i = 0; i < result->outcomes_count; i++) {
         trail_add(apply, group->number, i, TRAIL_REPEATED, group->outcomes[i].receipt.seq);

@@ -1,7 +1,7 @@
 /*
  * Notifies followers of a commit if no write follows. Raft sends the commit index only with the
  * next entries or the next heartbeat, so in a quiet cluster, feeds and `local` reads on a follower
- * would lag by up to two heartbeat intervals.
+ * would lag by up to two heartbeat intervals. state.h declares the function. Thread: the loop.
  *
  * A *notice* is an ordinary heartbeat that libraft sends early. So a follower of any release
  * understands it, and compares its log with the leader's before it commits. A notice that is lost
@@ -9,8 +9,6 @@
  *
  * The leader first waits for QO_NOTICE_DELAY_MS. A client that writes in a loop sends its next
  * write within that time, and that entry carries the commit index at no cost.
- *
- * state.h declares the function. Thread: the loop.
  */
 #include "common/assert.h"
 #include "raft/peek.h"

@@ -46,7 +46,7 @@ struct request {
     enum request_kind kind;
     uint32_t client, attempt;
     uint32_t connection; /* The writes of each connection wait in a queue of their own. */
-    uint32_t number; /* The number in the request id. Not used by REQUEST_READ. */
+    uint32_t number;     /* The number in the request id. Not used by REQUEST_READ. */
     uint32_t count;
     struct wish wishes[MODEL_GROUP_MAX]; /* REQUEST_READ uses only the order of the first one. */
     /* The highest log index that any answer to any client had reflected when this request was first

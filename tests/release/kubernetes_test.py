@@ -3,7 +3,7 @@ Goal: cluster/kubernetes.yaml creates a working cluster under the Pod Security p
 a pod that has lost its volume returns only as a new member.
 Method: `Pods` runs the commands of the pod templates as processes, with loopback addresses for their DNS
 names and directories for their volumes. `ApiServer` sends the file to a real kube-apiserver. No kubelet
-runs. If kube-apiserver and etcd are not in PATH, micromamba installs
+runs: tests/release/kubernetes has one. If kube-apiserver and etcd are not in PATH, micromamba installs
 them into the user's cache.
 """
 
@@ -81,6 +81,7 @@ class Manifest(unittest.TestCase):
         version = re.search(r"project\(quorder VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[1]
         self.assertIn(f"--tag quorder:{version} ", (ROOT / "cluster/Containerfile").read_text())
         self.assertIn(f"Kubernetes {KUBERNETES_VERSION} ", (ROOT / "docs/operate/kubernetes.md").read_text())
+        self.assertIn(f"_version={KUBERNETES_VERSION}\n", (ROOT / "tests/release/kubernetes").read_text())
         for workload in NODES, GATEWAYS:
             service, container = OBJECTS["Service", workload["metadata"]["name"]], container_of(workload)
             self.assertEqual(service["spec"]["selector"], workload["spec"]["template"]["metadata"]["labels"])

@@ -41,7 +41,7 @@ type cluster struct {
 	mu      sync.Mutex
 	changed chan struct{} // Closed and replaced when a waiting call may be able to continue.
 	nodes   []*node
-	members []string // From the last hello that named a leader.
+	members []string // From the last hello that named a leader, until they are tried.
 	leader  *node
 	id      clusterID
 	epoch   int64  // The highest one in any hello.
@@ -253,12 +253,16 @@ func (cl *cluster) lose(n *node, why *Error) int {
 	if cl.leader == n {
 		cl.leader = nil
 	}
-	if !cl.loggedOutage && !slices.ContainsFunc(cl.nodes, func(n *node) bool { return !n.unreachable }) {
-		cl.loggedOutage = true
-		cl.config.Logger.Warn("quorder: no node responds; calls wait until their deadline", "error", why.Message)
-		for _, address := range cl.members { // All nodes that the client has used may have left the cluster.
+	mayRespond := func(n *node) bool { return !n.unreachable }
+	if !slices.ContainsFunc(cl.nodes, mayRespond) { // They may all have left the cluster.
+		for _, address := range cl.members {
 			cl.find(address)
 		}
+		cl.members = nil
+	}
+	if !cl.loggedOutage && !slices.ContainsFunc(cl.nodes, mayRespond) {
+		cl.loggedOutage = true
+		cl.config.Logger.Warn("quorder: no node responds; calls wait until their deadline", "error", why.Message)
 	}
 	cl.notify()
 	return n.failures - 1

@@ -19,7 +19,7 @@ class Cluster {
   late = new LateCopies();
   /** @type {Map<string, Node>} */
   #nodes = new Map();
-  /** @type {string[]} From the last hello that named a leader. */
+  /** @type {string[]} From the last hello that named a leader, until they are tried. */
   #members = [];
   /** @type {Set<Call>} */
   #calls = new Set();
@@ -186,12 +186,13 @@ class Cluster {
     if (this.leader === node) this.leader = null;
     // The first request may be waiting for this node. The caller has yet to notify the node's own calls.
     if (node.isUnreachable) void Promise.resolve().then(() => this.dispatch());
-    const isOutage = [...this.#nodes.values()].every((one) => one.isUnreachable);
-    if (!isOutage || this.#hasOutage || this.isClosed) return;
+    const isOutage = () => [...this.#nodes.values()].every((one) => one.isUnreachable);
+    if (!isOutage() || this.#hasOutage || this.isClosed) return;
+    // All nodes that the client has used may have left the cluster.
+    for (const address of this.#members.splice(0)) this.find(address, true);
+    if (!isOutage()) return;
     this.#hasOutage = true;
     this.options.log(`No node responds; calls wait until their time is over. The last error: ${why}`, 'warn');
-    // All nodes that the client has used may have left the cluster.
-    for (const address of this.#members) this.find(address, true);
   }
 
   /**

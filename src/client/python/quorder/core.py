@@ -222,7 +222,7 @@ class Core:
         self.hello = Request("hello", {"protocol": 1, "client": name})
         # In random order, so that requests for any node are spread over all nodes.
         self.nodes = [Node(one, given=True) for one in random.sample(addresses, len(addresses))]
-        self.members: List[str] = []  # From the last hello that named a leader.
+        self.members: List[str] = []  # From the last hello that named a leader, until they are tried.
         self.leader: Optional[Node] = None
         self.cluster_id = ClusterId(cluster)
         self.epoch = 0  # The highest one seen in a hello.
@@ -649,11 +649,12 @@ class Core:
         node.connect_at = self.now + judge.backoff(node.failures, RECONNECT_LEAST, RECONNECT_MOST,
                                                    random.random())
         node.failures += 1
+        if all(one.is_unreachable for one in self.nodes):  # They may all have left the cluster.
+            while self.members:
+                self.find_node(self.members.pop())
         if not self.has_outage and all(one.is_unreachable for one in self.nodes):
             self.has_outage = True
             _log.warning("No node responds; calls wait until their time is over. The last error: %s", error)
-            for address in self.members:  # All nodes that the client has used may have left the cluster.
-                self.find_node(address)
         for slot in slots.values():
             if slot.call:
                 if slot.end <= written:

@@ -420,13 +420,16 @@ final class Cluster {
         calls.lost(copy.call, copy.end <= written, reason, now);
       }
     }
+    if (nodes.stream().allMatch(one -> one.isUnreachable)) {
+      members.forEach(this::find); // All nodes that the client has used may have left the cluster.
+      members = List.of();
+    }
     if (!loggedOutage && nodes.stream().allMatch(one -> one.isUnreachable)) {
       loggedOutage = true;
       LOG.log(
           Level.WARNING,
           "No node responds; calls wait until their time is over. The last error: {0}",
           reason.message());
-      members.forEach(this::find); // All nodes that the client has used may have left the cluster.
     }
   }
 }

@@ -96,11 +96,13 @@ class Named(OneNode):
 
     def test_by_the_next_start(self):
         index, _ = self.end_with("fatal-kill", -signal.SIGKILL)
-        self.start(program=FAULTY)
-        self.assertIn(f"entry_interrupted node=1 log_index={index} command=2 ",
-                      self.await_end(-signal.SIGKILL))
+        for _ in range(2):  # The event loop records its position only for entries from before its start.
+            self.start(program=FAULTY)
+            log = self.await_end(-signal.SIGKILL)
+        self.assertIn(f"entry_interrupted node=1 log_index={index} command=2 ", log)
         self.drop("fatal-kill", index)
-        self.assertEqual(self.cluster.log(1).read_text().count(f" log_index={index} "), 1)
+        self.assertEqual(self.cluster.log(1).read_text().count(f" log_index={index} "),
+                         log.count(f" log_index={index} "))
 
     def test_a_bug_in_the_decoder_does_not_stop_the_recovery(self):
         index, _ = self.end_with("fatal-decoder", -signal.SIGKILL)

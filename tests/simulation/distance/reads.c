@@ -2,6 +2,7 @@
  * only one. */
 #include "distance/cases.h"
 #include "distance/distance.h"
+#include "story.h"
 
 static struct trips trips;
 static int64_t asked_us[TRIPS_MAX];
@@ -10,6 +11,8 @@ static void
 read_answered(void *since_us, const struct answer *answer)
 {
     (void)answer;
+    EXPECT(events_now_us() - *(int64_t *)since_us >= ROUND_TRIP_US,
+           "a read took less than a round trip, so its round began before it arrived");
     trips_add(&trips, *(int64_t *)since_us);
 }
 

@@ -10,6 +10,7 @@ source_dir=$1
 build_dir=$2
 cc=$3
 cflags=$4
+eval "set -- $cflags" # CMake keeps the flags in the syntax of the shell.
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -35,13 +36,13 @@ expect_usage() {
 
 # 1. pkg-config in strict C99, shared and static.
 for example in move_order follow_feed; do
-    # shellcheck disable=SC2046,SC2086
-    "$cc" $cflags -std=c99 -D_POSIX_C_SOURCE=200809L -Wall -Wextra -Wpedantic -Werror \
+    # shellcheck disable=SC2046
+    "$cc" "$@" -std=c99 -D_POSIX_C_SOURCE=200809L -Wall -Wextra -Wpedantic -Werror \
         "$examples/$example.c" $(pkg-config --cflags --libs quorder) -pthread \
         -o "$work/$example-shared"
     expect_usage "$work/$example-shared"
-    # shellcheck disable=SC2046,SC2086
-    "$cc" $cflags -std=c99 -D_POSIX_C_SOURCE=200809L "$examples/$example.c" \
+    # shellcheck disable=SC2046
+    "$cc" "$@" -std=c99 -D_POSIX_C_SOURCE=200809L "$examples/$example.c" \
         $(pkg-config --cflags quorder) "$libdir/libquorder.a" \
         $(pkg-config --libs-only-l --static quorder | sed 's/-lquorder//') -o "$work/$example-static"
     expect_usage "$work/$example-static"

@@ -84,6 +84,8 @@ fill_member_status(const struct consensus *consensus, const struct raft_server *
     }
 }
 
+/* A standby starts no election, so libraft lets it name its last leader forever. Readers would then
+ * stay with a standby that is cut off. */
 static bool
 is_abandoned_standby(const struct raft *raft)
 {
@@ -102,11 +104,10 @@ fill_leader(const struct consensus *consensus, struct consensus_status *out)
         /* A leader that is removing itself is only in the committed configuration. */
         server = configuration_find(&consensus->shim.committed, leader);
     }
-    if (server != NULL) {
+    if (server != NULL && !is_abandoned_standby(raft)) {
         out->leader_id = (uint32_t)leader;
         (void)snprintf(out->leader_address, sizeof out->leader_address, "%s", server->address);
         roster_update_address(&consensus->roster, out->leader_id, out->leader_address);
-        out->leader_is_lost = is_abandoned_standby(raft);
     }
 }
 

@@ -63,7 +63,7 @@ health_find_fault(const struct consensus_status *status, uint32_t node_id, uint6
     if (status->needs_rebuild) {
         return "this node is being rebuilt: it needs entries that the leader's log no longer has";
     }
-    if (status->leader_id == 0 || status->leader_is_lost) {
+    if (status->leader_id == 0) {
         return "this node knows no leader";
     }
     if (!caught_up || known_committed(status) > applied_index + QO_FAILOVER_BEHIND_ENTRIES) {

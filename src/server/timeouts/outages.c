@@ -150,7 +150,7 @@ static void
 trust_older_leader(struct node *node, const struct consensus_status *status, int64_t now_us)
 {
     uint8_t level = consensus_level_of(node->consensus, status->leader_id);
-    if (status->leader_id != 0 && !status->leader_is_lost && level > LEVEL_1 && level < LEVEL_9) {
+    if (status->leader_id != 0 && level > LEVEL_1 && level < LEVEL_9) {
         grace_merge(&node->outages->grace,
                     &(struct grace){.term = status->term, .writable_us = now_us});
     }

@@ -161,6 +161,20 @@ class Silent(Region):
         self.assertIn("NEVER START", output)
 
 
+class AbandonedStandby(Region):
+    def test_it_names_no_leader(self):
+        """This makes clients move their feeds to another member."""
+        def has_leader():
+            return self.cluster.call(4, "hello")["leader"] is not None
+
+        self.join(4, through=1)
+        harness.eventually(has_leader)
+        self.cluster.suspend([1, 2, 3])
+        harness.eventually(lambda: not has_leader())
+        self.cluster.resume([1, 2, 3])
+        harness.eventually(has_leader)
+
+
 class Copies(Region):
     def test_a_copy_does_not_stop_its_original(self):
         backup = self.cluster.directory / "backup.tar"

@@ -582,9 +582,6 @@ struct consensus_status {
     uint64_t term;
     uint32_t leader_id; /* 0 if unknown. */
     char leader_address[QO_ADDRESS_MAX + 1];
-    /* This node is a standby, and has had no heartbeat for two election timeouts. It still names
-     * its last leader, because it starts no election. */
-    bool leader_is_lost;
     uint64_t last_index;      /* The last entry of the log in memory. */
     uint64_t stored_index;    /* The last entry on this node's disk. */
     uint64_t committed_index; /* As far as this node knows. Never goes back. */

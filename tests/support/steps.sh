@@ -23,7 +23,7 @@ no_tests=5 # The exit status of pytest if it has selected nothing.
 report_lines=40
 # The lines that a step shows: of ctest, pytest and cluster/packages, and every hundredth of ninja.
 progress='^ *[0-9]+\/[0-9]+ Test +#|^\[gw[0-9]+\] \[|^Installing [0-9]+ packages|^\[[0-9]+00\/[0-9]+\]'
-background= # Steps that use the processor only while later steps leave it idle. No step can need them.
+background= # Steps that use the processor only while later steps leave it idle, or wait for them.
 declare -A needs # For each step, the steps that must pass before it. It cannot need a later step.
 
 # cluster/local records the cluster that it started last in the file $QUORDER_POINTER. The tests use
@@ -222,6 +222,7 @@ has_failed() { # step
 # that need it are skipped.
 run_steps() { # all steps in their order as one argument, wanted steps
     local all name other wanted=("${@:2}") chosen=() cancelled=() i
+    local -A pids # Of the steps in the background.
     read -ra all <<<"$1"
     trap 'echo "$script: interrupted" >&2; stop_abandoned_clusters; exit 130' INT
     for ((i = ${#all[@]} - 1; i >= 0; i--)); do
@@ -231,6 +232,7 @@ run_steps() { # all steps in their order as one argument, wanted steps
     done
     for name in "${chosen[@]}"; do
         for other in ${needs[$name]:-}; do
+            [[ -z ${pids[$other]:-} ]] || wait "${pids[$other]}"
             if has_failed "$other" || contains "$other" "${cancelled[@]}"; then
                 cancelled+=("$name")
                 rm -f "$logs/$name.report"
@@ -241,6 +243,7 @@ run_steps() { # all steps in their order as one argument, wanted steps
         use_ccache # On a new host, an earlier step installs it.
         if ((${#only[@]} == 0)) && contains "$name" "$background"; then
             idle_step "$name" &
+            pids[$name]=$!
         else
             step "$name"
         fi

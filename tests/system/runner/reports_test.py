@@ -161,9 +161,9 @@ class Commands(InFolder):
         self.assertEqual(set(tests) - set(ci), {"unit", "system"})
         self.assertTrue({"asan", "no_asan"} < set(ci) < set(release))
         scripts = (self.folder / "tests/run").read_text() + (self.folder / ".ci/run").read_text()
-        self.assertCountEqual({*release, *tests, *self.steps("tests/run")},
+        self.assertCountEqual({*release, *tests, "counts", *self.steps("tests/run")},
                               re.findall(r"^step_(\w+)\(\)", scripts, re.M))
-        self.assertCountEqual(self.steps(".ci/run --full"), release)
+        self.assertCountEqual(self.steps(".ci/run --full"), [*release, "counts"])
         self.assertEqual(self.steps("tests/run --thorough"), tests + ["build_mutants", "mutants"])
         self.assertEqual(self.steps("tests/run --release", status=2), [])
 
@@ -179,6 +179,10 @@ class Commands(InFolder):
 
     def test_a_step_in_the_background_can_fail_the_run(self):
         self.assertCountEqual(self.steps(".ci/run", status=1, broken="lint"), self.steps(".ci/run"))
+
+    def test_a_step_can_need_one_in_the_background(self):
+        omitted = set(self.steps(".ci/run")) - set(self.steps(".ci/run", status=1, broken="build_asan"))
+        self.assertEqual(omitted, {"brokers", "asan"})
 
     def test_a_failure_skips_only_the_steps_that_need_the_step(self):
         self.assertEqual(self.steps(".ci/run --only mutants tsan", status=1, broken="build"),

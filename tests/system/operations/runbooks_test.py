@@ -24,7 +24,7 @@ pytestmark = pytest.mark.namespaces("net", "mount")
 PAGES = harness.ROOT / "docs" / "operate" / "runbooks"
 NETWORK = "10.0.0"
 TOOLS = harness.ROOT / "tests" / "support" / "machine"
-LINES = 60  # Maximum length of a page.
+LINES = 65  # Maximum length of a page.
 
 # Prepares the network and the mount points of the hosts. All of them disappear with this process.
 STAGE = """

@@ -139,6 +139,9 @@ def rename(world, _):
     source = adapt((business.HERE / "sale.yaml").read_text(),
                    {"version: 1": f"version: {version}", "cents_1": new})
     site.office.write("sale.yaml", f"{source}migrate: {{attributes: {{{old}: {new}}}}}\n")
+    first = len(shop.sales)
+    journal.wait_until(lambda: any(one.is_placed and one.outcome == "EXPIRED" for one in shop.sales[first:]),
+                       "a sale that stays live until the migration")
     site.operate("quorderctl machine plan sale.yaml; quorderctl machine put sale.yaml")
     shop.version = version
     world.let_sales_pass(16)

@@ -39,7 +39,8 @@ add_library(qo_gate STATIC
     feed/source.c feed/outlet.c feed/pulse.c feed/stream.c feed/streams.c feed/websocket.c feed/window.c
     http/allowance.c http/outgoing.c http/proxies.c
     http/etags.c http/exchange.c http/headers.c http/named.c http/openapi.c http/origins.c http/params.c http/problems.c http/rates.c
-    http/channel.c http/heap.c http/https.c http/listener.c http/loop.c http/read_json.c http/route.c http/server.c
+    http/channel.c http/connections.c http/heap.c http/https.c http/listener.c http/loop.c
+    http/read_json.c http/route.c http/server.c
     http/tunnel.c http/url.c
     oidc/actor.c oidc/base64url.c oidc/claims.c oidc/fetch.c oidc/flow.c oidc/key_file.c oidc/keys.c oidc/oidc.c
     oidc/provider.c oidc/settings.c oidc/user.c

@@ -42,6 +42,8 @@
 /* The time that the gateway has during shutdown to finish the requests in progress. Service
  * managers kill a process after 30 seconds or more. */
 #define GATE_DRAIN_MS 20000
+/* The first part of this time, in which idle connections stay open. */
+#define GATE_DRAIN_IDLE_MS 1000
 /* After GATE_DRAIN_MS, the gateway ends the remaining calls, and has this time to send their
  * responses. */
 #define GATE_DRAIN_LAST_MS 1000

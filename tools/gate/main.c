@@ -17,6 +17,7 @@
 #include "feed/streams.h"
 #include "gate.h"
 #include "health.h"
+#include "http/connections.h"
 #include "http/heap.h"
 #include "http/https.h"
 #include "http/openapi.h"
@@ -490,15 +491,32 @@ serve_until_stop(struct gate *gate, const sigset_t *signals, uint32_t delay_s)
     return wait_for_signal(gate, signals, until_us) == 0 ? GATE_DRAIN_MS : 0;
 }
 
+static const struct timespec drain_step = {.tv_nsec = 10000000};
+
 /* Waits until all HTTP requests are answered, `within_ms` has passed, or a signal arrives. */
 static void
 finish_requests(struct gate *gate, const sigset_t *signals, int64_t within_ms)
 {
-    const struct timespec step = {.tv_nsec = 10000000};
     int64_t until_us = clock_monotonic_us() + within_ms * 1000;
     while (atomic_load(&gate->requests) > 0 && clock_monotonic_us() < until_us &&
-           sigtimedwait(signals, NULL, &step) <= 0) {
+           sigtimedwait(signals, NULL, &drain_step) <= 0) {
     }
+}
+
+/* A write fails if its connection closes while a proxy sends it. So a busy proxy first gets time to
+ * use its idle connections once more; each response then closes one. */
+static void
+drain_connections(struct gate *gate, const sigset_t *signals, int64_t within_ms)
+{
+    int64_t began_us = clock_monotonic_us(), waited_ms = 0;
+    while (heap_connections() > 0 && waited_ms < GATE_DRAIN_IDLE_MS && waited_ms < within_ms) {
+        if (sigtimedwait(signals, NULL, &drain_step) > 0) {
+            return;
+        }
+        waited_ms = (clock_monotonic_us() - began_us) / 1000;
+    }
+    connections_close_idle();
+    finish_requests(gate, signals, within_ms - waited_ms);
 }
 
 /* Gives the HTTP requests in progress time to finish. Then ends the remaining calls to the cluster,
@@ -513,7 +531,7 @@ stop_gate(struct gate *gate, const sigset_t *signals, int64_t drain_ms)
     cluster_end(gate->cluster);
     streams_end(gate->streams);
     watches_end(gate->watches);
-    finish_requests(gate, signals, drain_ms);
+    drain_connections(gate, signals, drain_ms);
     oidc_end(gate->oidc);
     pthread_rwlock_wrlock(&gate->open_lock);
     gate->open = false;

@@ -47,11 +47,13 @@ class Customer:
         """Returns whether the order was cancelled."""
         # nginx repeats only reads. So the app repeats an event that has reached a gateway without keys.
         while True:
+            is_last_release = self.site.is_last_release  # Its gateways fail some writes while they stop.
             answer = self.server.ask(self.jwt(), f"/orders/{order}/events/cancel", {}, order,
-                                     allowed=(200, 404, 409, 503))
-            if answer.status != 503:
+                                     allowed=(200, 404, 409, 502, 503))
+            if answer.status < 500:
                 return answer.status == 200
-            if answer.headers["Retry-After"] != NO_KEYS_RETRY or not journal.has_fault():
+            has_no_keys = answer.headers["Retry-After"] == NO_KEYS_RETRY and journal.has_fault()
+            if not (has_no_keys or is_last_release):
                 raise web.BadStatus(f"{order}: {answer}")
             harness.pause(0.1)
 

@@ -263,7 +263,10 @@ class Http(gate.GateTest):
 
     def test_a_gateway_that_stops_finishes_its_requests(self):
         other = gate.Gate(self.cluster, port=11)
-        connections = [other.connect() for _ in range(20)]
+        idle, *connections = [other.connect() for _ in range(21)]
+        for connection in idle, *connections[:10]:
+            connection.request("GET", "/livez")
+            connection.getresponse().read()
         self.cluster.suspend([1])
         try:
             for n, connection in enumerate(connections):
@@ -280,6 +283,7 @@ class Http(gate.GateTest):
                 return False
 
             eventually(is_closed, what="the end of the listener")
+            self.assertEqual(idle.sock.recv(1), b"")  # A proxy must not send its next request there.
             self.assertIsNone(other.process.poll())
         finally:
             self.cluster.resume([1])

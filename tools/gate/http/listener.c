@@ -203,6 +203,7 @@ static void
 free_listener(void *context)
 {
     struct listener *listener = context;
+    accept_clients(listener, WATCHER_READABLE); /* Closing resets the connections in the queue. */
     watcher_free(listener->watcher);
     (void)close(listener->fd);
     mem_free(listener);

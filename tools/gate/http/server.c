@@ -20,9 +20,9 @@
 #include "callers.h"
 #include "common/assert.h"
 #include "common/clock.h"
+#include "connections.h"
 #include "feed/websocket.h"
 #include "headers.h"
-#include "heap.h"
 #include "https.h"
 #include "listener.h"
 #include "login.h"
@@ -263,6 +263,7 @@ handle_request(void *context, struct MHD_Connection *connection, const char *pat
         exchange->is_head = strcmp(method, "HEAD") == 0;
         exchange->method = method;
         exchange_count(exchange, true);
+        connections_set_idle(connection, false);
         *exchange_out = exchange;
         /* If a response is queued during this first call, libmicrohttpd closes the connection
          * afterwards. That is useful for a rejected request with a body, which then need not be
@@ -295,7 +296,6 @@ end_request(void *context, struct MHD_Connection *connection, void **exchange_ou
 {
     struct exchange *exchange = *exchange_out;
     (void)context;
-    (void)connection;
     (void)why;
     if (exchange == NULL) {
         return; /* The head was not complete. */
@@ -304,6 +304,7 @@ end_request(void *context, struct MHD_Connection *connection, void **exchange_ou
         atomic_fetch_sub(&exchange->gate->bodies_bytes, exchange->body.size);
     }
     if (!websocket_take_over(exchange->websocket)) {
+        connections_set_idle(connection, true);
         exchange_free(exchange);
     }
     *exchange_out = NULL;
@@ -322,13 +323,15 @@ leave_encoded(void *context, struct MHD_Connection *connection, char *text)
 }
 
 static void
-count_connection(void *context, struct MHD_Connection *connection, void **state,
+track_connection(void *context, struct MHD_Connection *connection, void **state,
                  enum MHD_ConnectionNotificationCode code)
 {
     (void)context;
-    (void)connection;
-    (void)state;
-    heap_count_connection(code == MHD_CONNECTION_NOTIFY_STARTED ? 1 : -1);
+    if (code == MHD_CONNECTION_NOTIFY_STARTED) {
+        *state = connections_add(connection);
+    } else {
+        connections_remove(*state);
+    }
 }
 
 /* Returns false if a resource of the process is exhausted. */
@@ -348,7 +351,7 @@ add_loop(int listener, struct gate *gate)
         MHD_OPTION_CONNECTION_MEMORY_LIMIT, buffer_bytes, MHD_OPTION_CONNECTION_TIMEOUT,
         GATE_SILENCE_S, MHD_OPTION_UNESCAPE_CALLBACK, leave_encoded, NULL,
         MHD_OPTION_NOTIFY_COMPLETED, end_request, NULL, MHD_OPTION_NOTIFY_CONNECTION,
-        count_connection, NULL, MHD_OPTION_SIGPIPE_HANDLED_BY_APP, 1, MHD_OPTION_END);
+        track_connection, NULL, MHD_OPTION_SIGPIPE_HANDLED_BY_APP, 1, MHD_OPTION_END);
     struct loop *loop = daemon != NULL ? loop_start(daemon) : NULL;
     if (loop == NULL) {
         close(fd);

@@ -32,6 +32,9 @@ health_answer_live(struct exchange *exchange)
 static const char *
 find_own_obstacle(const struct gate *gate)
 {
+    if (!atomic_load(&gate->has_listened)) {
+        return "this gateway is starting";
+    }
     if (atomic_load(&gate->leaving)) {
         return "this gateway is stopping";
     }

@@ -2,6 +2,7 @@
 
 import contextlib
 import secrets
+import socket
 import ssl
 
 import harness
@@ -31,6 +32,11 @@ def restart_nodes(world, rng):
         restart_node(site, host)
 
 
+def is_listening(host):
+    with socket.socket() as probe:
+        return probe.connect_ex((host.ip, 7480)) == 0
+
+
 def restart_gateways(world, rng):
     """Restart the gateways in turn, each once the one before is ready."""
     for gateway in rng.sample(world.site.gateways, len(world.site.gateways)):
@@ -38,6 +44,8 @@ def restart_gateways(world, rng):
         with world.shop.desk if gateway is world.site.staff_gateway else contextlib.nullcontext():
             gateway.restart()
             journal.wait_until(lambda: is_ready(f"{gateway.host.ip}:7481"), gateway)
+            if world.site.is_last_release:  # Its /readyz can succeed before it listens.
+                journal.wait_until(lambda: is_listening(gateway.host), gateway)
 
 
 def new_tokens(world, _):

@@ -4,10 +4,13 @@ and an old one reports its end while it still serves.
 Method: ask both addresses of a gateway while its provider is away, and after signals.
 """
 
+import contextlib
+import os
 import signal
 import unittest
+from unittest import mock
 
-from harness import eventually
+from harness import eventually, gate
 from harness.websocket import WebSocket
 from system.gate import issuer
 
@@ -43,6 +46,20 @@ class Readiness(unittest.TestCase):
         self.assertEqual(server.ask("GET", "/orders/o", Authorization=f"Bearer {unknown}").status, 401)
         self.assertIn("cannot fetch", server.log.read_text())
         self.wait_for(server, 200, "ok")
+
+    def test_a_gateway_is_not_ready_before_it_listens(self):
+        def is_up(server):
+            with contextlib.suppress(OSError):
+                return server.ask_monitor("/livez")
+            return False
+
+        pipe = self.company.cluster.directory / "certificate"  # Reading it blocks the start.
+        os.mkfifo(pipe)
+        with mock.patch.object(gate.Gate, "is_up", is_up):
+            server = self.company.gate(self.issuer.url, "--cert-file", pipe, "--key-file", pipe)
+        self.addCleanup(server.kill)
+        answer = server.ask_monitor("/readyz")
+        self.assertEqual((answer.status, answer.text), (503, "this gateway is starting\n"))
 
     def test_other_gateways_need_no_keys(self):
         self.issuer.is_down = True

@@ -372,6 +372,7 @@ server_start(struct gate *gate, uint32_t threads)
     if (listener < 0) {
         return false;
     }
+    atomic_store(&gate->has_listened, true);
     /* Every request allocates blocks above 1 KiB, and malloc empties its fast bins for each of
      * them. So these bins cost more than they save. */
     (void)mallopt(M_MXFAST, 0);

@@ -81,7 +81,7 @@ class Install(unittest.TestCase):
         (typed / "parcel_test.go").write_text(program.replace("service/machines", "shop/machines"))
         self.assertIn("--- PASS: TestParcel", self.shell(
             typed, f"'{harness.BUILD}/tools/ctl/quorderctl' machine generate parcel.yaml enums.yaml "
-            "--language go --out ../machines; go test -vet=off -v"))
+            "till*.yaml --language go --out ../machines; go test -vet=off -v"))
 
     def test_from_a_checkout(self):
         folder = self.project("first", block("sh", "=/path/to/quorder"))

@@ -1,5 +1,6 @@
 """Runs the shipped deployment with everything on, through routine work and faults. Needs root, and the build
-in QUORDER_BUILD (default: build/verified). tests/production/README.md has the rules."""
+in QUORDER_BUILD (default: build/verified). Installs missing packages. tests/production/README.md has the
+rules."""
 
 import argparse
 import itertools
@@ -8,6 +9,7 @@ import os
 import pathlib
 import random
 import shutil
+import signal
 import sys
 import tempfile
 import textwrap
@@ -27,16 +29,26 @@ def step_list(text):
     return text.split(",")
 
 
+def not_negative(kind):
+    def number(text):
+        if (value := kind(text)) < 0:
+            raise argparse.ArgumentTypeError("must not be negative")
+        return value
+    return number
+
+
 def read_options():
     steps = "".join(f"  {name:18}{step.__doc__.splitlines()[0]}\n" for name, step in schedule.STEPS.items())
     parser = argparse.ArgumentParser("tests/soak", description=__doc__, epilog=f"steps:\n{steps}",
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--seed", type=int, default=os.environ.get("QO_SEED", random.randrange(10**6)),
-                        help="chooses the steps; an odd one begins with the last release (default: random)")
+                        help="chooses the steps, and begins with the last release if it is odd; --steps "
+                        "overrides both (default: QO_SEED, or random)")
     length = parser.add_mutually_exclusive_group()
-    length.add_argument("--minutes", type=float, default=10,
+    length.add_argument("--minutes", type=not_negative(float), default=10,
                         help="begin no step after this time (default: 10)")
-    length.add_argument("--count", type=int, help="run this many steps, however long they take")
+    length.add_argument("--count", type=not_negative(int),
+                        help="run this many steps, however long they take; 0 only starts and checks")
     length.add_argument("--steps", type=step_list, metavar="A,B+C", help="run A, and then B and C together")
     parser.add_argument("--programs", type=pathlib.Path, metavar="PREFIX",
                         help="test this installation instead of the build")
@@ -45,7 +57,7 @@ def read_options():
     if options.programs and not (options.programs / "bin/quorder-relay").exists():
         parser.error(f"{options.programs}/bin lacks Quorder's programs")
     if not options.programs and not harness.SERVER.exists():
-        parser.error(f"{harness.SERVER} is missing; run `tests/run --only build`")
+        parser.error(f"{harness.SERVER} is missing; check QUORDER_BUILD, or run `tests/run --only build`")
     return options
 
 
@@ -67,6 +79,7 @@ def create_world(options, directory):
             journal.note(f"building the last release, {updates.LAST}")
             updates.make_build(updates.LAST)
         first = install(updates.old_build(updates.LAST), directory / "old")
+    journal.note("starting the deployment")
     network = Network(directory)
     os.environ["TMPDIR"] = tempfile.tempdir = "/run"  # It disappears with the namespace.
     os.environ["ASAN_OPTIONS"] += ":quarantine_size_mb=16"  # A larger one would look like growth.
@@ -113,8 +126,23 @@ def run(options, directory, begun):
                          f"{len(world.shop.sales)} sales")
 
 
-def print_failure(options, directory, begun):
+def write_timeline(directory):
     (directory / "timeline.log").write_text("\n".join(journal.timeline) + "\n")
+
+
+def end_at_interrupt(directory):
+    """Ctrl-C also ends parts of the deployment, which must not look like a finding."""
+    def end(*_):
+        journal.has_ended.set()
+        write_timeline(directory)
+        os.write(2, f"\nThe soak test was interrupted. Logs and timeline: {directory}\n".encode())
+        os._exit(130)
+
+    signal.signal(signal.SIGINT, end)
+
+
+def print_failure(options, directory, begun):
+    write_timeline(directory)
     for (rule, subject), detail in journal.findings.items():
         print(f"\nRule {rule.value}: {subject}\n{textwrap.indent(detail, '    ')}".rstrip())
     programs = f" --programs {options.programs}" if options.programs else ""
@@ -130,6 +158,7 @@ def main():
     directory = harness.ROOT / "run" / f"soak-{options.seed}-{os.environ['SOAK_RUN']}"
     directory.mkdir(parents=True)
     logging.basicConfig(filename=directory / "client.log", format="%(asctime)s %(message)s")
+    end_at_interrupt(directory)
     journal.note(f"seed {options.seed}; logs in {directory}")
     with journal.reporting("the test"):
         run(options, directory, begun)

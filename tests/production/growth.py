@@ -72,7 +72,8 @@ class Growth:
             for (name, measure), series in list(self.series.items()):
                 print(f"{measure} of {name}:", *map(round, series), file=log)
         long_series = {key: series for key, series in list(self.series.items()) if len(series) >= SAMPLES_MIN}
-        journal.note(f"{len(long_series)} series of measurements are long enough to show growth")
+        journal.note(f"checking {len(long_series)} series of measurements for growth" if long_series
+                     else "growth is not checked, because the run was too short")
         for (name, measure), series in long_series.items():
             if values := has_grown(measure, series):
                 journal.report(Rule.LEVEL, f"the {measure} of {name} grow", "from %.0f to %.0f" % values)

@@ -69,7 +69,8 @@ struct gate {
     /* The number of requests whose responses are not complete. During shutdown, the gateway waits
      * for these requests. Event streams and calls with `wait_ms` are not counted. */
     _Atomic uint32_t requests;
-    _Atomic bool has_listened; /* The address of the metrics opens before that of the requests. */
+    /* Set once the port for requests is open. The port for metrics answers /readyz earlier. */
+    _Atomic bool has_listened;
     /* Set by the signal to stop: /readyz fails, and every response closes its connection. */
     _Atomic bool leaving;
     _Atomic bool stopping; /* Set after --stop-delay: streams and the listener end. */

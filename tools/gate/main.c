@@ -503,8 +503,8 @@ finish_requests(struct gate *gate, const sigset_t *signals, int64_t within_ms)
     }
 }
 
-/* A write fails if its connection closes while a proxy sends it. So a busy proxy first gets time to
- * use its idle connections once more; each response then closes one. */
+/* Closing an idle connection can lose a write that a proxy has just sent on it. So this function
+ * first waits a little: a busy proxy uses its connections again, and each response closes one. */
 static void
 drain_connections(struct gate *gate, const sigset_t *signals, int64_t within_ms)
 {

@@ -580,7 +580,8 @@ struct consensus_status {
     enum consensus_state state;
     bool ready;
     uint64_t term;
-    uint32_t leader_id; /* 0 if unknown. */
+    /* 0 if unknown, also on a standby that has had no heartbeat for two election timeouts. */
+    uint32_t leader_id;
     char leader_address[QO_ADDRESS_MAX + 1];
     uint64_t last_index;      /* The last entry of the log in memory. */
     uint64_t stored_index;    /* The last entry on this node's disk. */

@@ -37,11 +37,10 @@ add_library(qo_gate STATIC
     resources.c routes.c session.c versions.c waiting.c
     feed/addresses.c feed/filters.c feed/follow.c feed/index.c feed/match.c feed/removal.c feed/search.c
     feed/source.c feed/outlet.c feed/pulse.c feed/stream.c feed/streams.c feed/websocket.c feed/window.c
-    http/allowance.c http/outgoing.c http/proxies.c
-    http/etags.c http/exchange.c http/headers.c http/named.c http/openapi.c http/origins.c http/params.c http/problems.c http/rates.c
-    http/channel.c http/connections.c http/heap.c http/https.c http/listener.c http/loop.c
-    http/read_json.c http/route.c http/server.c
-    http/tunnel.c http/url.c
+    http/allowance.c http/etags.c http/exchange.c http/headers.c http/named.c http/openapi.c http/origins.c
+    http/outgoing.c http/params.c http/problems.c http/proxies.c http/rates.c http/read_json.c http/route.c
+    http/server.c http/url.c
+    net/channel.c net/connections.c net/heap.c net/https.c net/listener.c net/loop.c net/tunnel.c
     oidc/actor.c oidc/base64url.c oidc/claims.c oidc/fetch.c oidc/flow.c oidc/key_file.c oidc/keys.c oidc/oidc.c
     oidc/provider.c oidc/settings.c oidc/user.c
     owners/admit.c owners/answers.c owners/errors.c owners/routes.c owners/settings.c
@@ -50,7 +49,7 @@ add_library(qo_gate STATIC
     watch/shelf.c watch/watch.c
     webhooks/calls.c webhooks/lease.c webhooks/post.c webhooks/subscriber.c
     webhooks/targets.c webhooks/webhooks.c)
-set_source_files_properties(http/listener.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE) # For accept4().
+set_source_files_properties(net/listener.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE) # For accept4().
 target_include_directories(qo_gate
     PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}" PRIVATE "${CMAKE_CURRENT_BINARY_DIR}")
 target_compile_definitions(qo_gate PUBLIC QO_TOOLS_VERSION="${PROJECT_VERSION}")

@@ -2,7 +2,7 @@
  * gate: the state that all requests of the HTTP gateway share.
  *
  * Threads: main waits for signals and runs the periodic tasks. Up to GATE_THREADS_MAX
- * loops (http/loop.h) serve connections. The gateway calls the cluster through several
+ * loops (net/loop.h) serve connections. The gateway calls the cluster through several
  * libquorder clients, each with its own thread. There is one client for ordinary calls, one for
  * each token in use, one for the feed, one for webhooks, and up to GATE_WAITING_CLIENTS_MAX for
  * long polling (waiting.h). One more thread polls the status of members, one calls the identity

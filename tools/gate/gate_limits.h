@@ -21,7 +21,7 @@
 #define GATE_LOGIN_CONNECTION_BYTES QO_KIB(80u)
 /* The socket send buffer, which fills if a client is slow. The kernel's default is several MiB. */
 #define GATE_UNSENT_BYTES QO_KIB(128u)
-/* The send buffer of each end of a tunnel's socket pair (http/tunnel.h). */
+/* The send buffer of each end of a tunnel's socket pair (net/tunnel.h). */
 #define GATE_TUNNEL_BYTES QO_KIB(32u)
 /* A connection is closed after this time without a byte in either direction. Proxies keep an idle
  * connection for a minute. The gateway waits longer, because otherwise a proxy might send a request
@@ -49,7 +49,7 @@
 #define GATE_DRAIN_LAST_MS 1000
 /* Free memory that the process keeps instead of returning it to the kernel. */
 #define GATE_HEAP_KEPT_BYTES (64 * 1024 * 1024)
-#define GATE_TRIM_CONNECTIONS 100 /* Fewer closed connections return no memory (http/heap.h). */
+#define GATE_TRIM_CONNECTIONS 100 /* Fewer closed connections return no memory (net/heap.h). */
 /* Threads that serve connections. They mostly copy data; the number is an estimate. */
 #define GATE_THREADS_MAX 4u
 /* File descriptors that connections leave free for the nodes, --metrics-listen and files. */

@@ -9,9 +9,9 @@
 #include <wslay/wslay.h>
 
 #include "gate.h"
-#include "http/heap.h"
-#include "http/listener.h"
-#include "http/tunnel.h"
+#include "net/heap.h"
+#include "net/listener.h"
+#include "net/tunnel.h"
 #include "outlet.h"
 #include "tools/base64.h"
 #include "tools/text.h"

@@ -6,7 +6,7 @@
  * second case, the connection is suspended until the result arrives, and the function in
  * `exchange->then` continues the exchange. So no thread ever blocks on a node or a client.
  *
- * Thread: the loop of its connection (loop.h). Results arrive on a thread of
+ * Thread: the loop of its connection (net/loop.h). Results arrive on a thread of
  * libquorder.
  * Memory: an exchange owns its fields, and is freed after the last byte of the response.
  */
@@ -20,7 +20,7 @@
 #include "common/bytes.h"
 #include "etags.h"
 #include "gate_limits.h"
-#include "loop.h"
+#include "net/loop.h"
 #include "quorder.h"
 
 struct caller;

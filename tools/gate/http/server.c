@@ -1,5 +1,5 @@
 /*
- * See server.h. Thread: requests are handled on the loops (loop.h).
+ * See server.h. Thread: requests are handled on the loops (net/loop.h).
  *
  * A request is validated in two stages before the cluster is called. When the request line and the
  * headers (the head) have arrived, read_head() checks the origin, route, length, path and query,
@@ -20,13 +20,13 @@
 #include "callers.h"
 #include "common/assert.h"
 #include "common/clock.h"
-#include "connections.h"
 #include "feed/websocket.h"
 #include "headers.h"
-#include "https.h"
-#include "listener.h"
 #include "login.h"
 #include "named.h"
+#include "net/connections.h"
+#include "net/https.h"
+#include "net/listener.h"
 #include "oidc/actor.h"
 #include "oidc/oidc.h"
 #include "origins.h"

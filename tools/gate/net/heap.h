@@ -4,8 +4,8 @@
  *
  * Thread: any, except where noted.
  */
-#ifndef GATE_HTTP_HEAP_H
-#define GATE_HTTP_HEAP_H
+#ifndef GATE_NET_HEAP_H
+#define GATE_NET_HEAP_H
 
 /* `change` is 1 for a new connection or WebSocket, and -1 for a closed one. */
 void heap_count_connection(int change);

@@ -7,8 +7,8 @@
  *
  * Thread: see each function.
  */
-#ifndef GATE_HTTP_LISTENER_H
-#define GATE_HTTP_LISTENER_H
+#ifndef GATE_NET_LISTENER_H
+#define GATE_NET_LISTENER_H
 
 #include "gate.h"
 #include "loop.h"

@@ -8,8 +8,8 @@
  *
  * Thread: main, except where noted.
  */
-#ifndef GATE_HTTP_HTTPS_H
-#define GATE_HTTP_HTTPS_H
+#ifndef GATE_NET_HTTPS_H
+#define GATE_NET_HTTPS_H
 
 #include <gnutls/gnutls.h>
 #include <stdbool.h>

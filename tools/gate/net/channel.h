@@ -4,8 +4,8 @@
  *
  * Thread: the loop of the connection.
  */
-#ifndef GATE_HTTP_CHANNEL_H
-#define GATE_HTTP_CHANNEL_H
+#ifndef GATE_NET_CHANNEL_H
+#define GATE_NET_CHANNEL_H
 
 #include <gnutls/gnutls.h>
 #include <sys/types.h>

@@ -7,8 +7,8 @@
  *
  * Thread: see each section.
  */
-#ifndef GATE_HTTP_LOOP_H
-#define GATE_HTTP_LOOP_H
+#ifndef GATE_NET_LOOP_H
+#define GATE_NET_LOOP_H
 
 #include <microhttpd.h>
 #include <stdbool.h>

@@ -4,8 +4,8 @@
  *
  * Thread: the one that may call libmicrohttpd for the connection, except where noted.
  */
-#ifndef GATE_HTTP_CONNECTIONS_H
-#define GATE_HTTP_CONNECTIONS_H
+#ifndef GATE_NET_CONNECTIONS_H
+#define GATE_NET_CONNECTIONS_H
 
 #include <microhttpd.h>
 #include <stdbool.h>

@@ -8,8 +8,8 @@
  *
  * Thread: the loop of the connection.
  */
-#ifndef GATE_HTTP_TUNNEL_H
-#define GATE_HTTP_TUNNEL_H
+#ifndef GATE_NET_TUNNEL_H
+#define GATE_NET_TUNNEL_H
 
 #include "channel.h"
 

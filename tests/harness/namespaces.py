@@ -136,6 +136,19 @@ class NamespaceCluster(harness.Cluster):
     def reconnect(self, n):
         run("bridge", "link", "set", "dev", f"node-{n}", "state", "3")
 
+    @contextlib.contextmanager
+    def cut_off(self, n):
+        """Drops the packets from node n to the other nodes meanwhile. The test still reaches it."""
+        def send_to(place_of):
+            with in_network_of(self.pid(n)):
+                for other in self.others(n):
+                    run("ip", "neighbour", "replace", f"{NETWORK}.{other}",
+                        "lladdr", hardware(place_of(other)), "dev", "eth0")
+
+        send_to(lambda _: 0)
+        yield
+        send_to(lambda other: other)
+
     def plug(self, numbers, bridge):
         """Connects the interfaces of some nodes to a bridge. Skips nodes that have ended, because they
         have no interface."""

@@ -181,13 +181,14 @@ func (cl *cluster) greeted(n *node, c *conn, h hello) *Error {
 	if n.knowsLeader && h.Members != nil { // A node without a leader may have missed changes of the members.
 		cl.members = h.Members
 	}
-	if slices.ContainsFunc(cl.nodes, func(n *node) bool { return n.configured && n.failures > 0 }) {
-		// An endpoint does not respond and may have left the cluster, so connect to all members.
+	cl.logProgress(n, h.Leader)
+	isFailedEndpoint := func(n *node) bool { return n.configured && n.failures > 0 }
+	if cl.loggedLeaderless || slices.ContainsFunc(cl.nodes, isFailedEndpoint) {
+		// The known nodes may be cut off, or an endpoint may have left the cluster. Try all members.
 		for _, address := range h.Members {
 			cl.find(address)
 		}
 	}
-	cl.logProgress(n, h.Leader)
 	cl.notify()
 	return nil
 }

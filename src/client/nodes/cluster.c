@@ -264,9 +264,9 @@ has_failed_endpoint(const struct cluster *cluster)
     return false;
 }
 
-/* If a configured endpoint does not respond, its node may have left the cluster. In that case, adds
- * the members' addresses to the nodes that the client knows. As long as all endpoints respond, no
- * other address is needed. */
+/* Adds the members' addresses to the nodes that the client knows, if these are not enough. Nodes
+ * that have long been without a leader may be cut off, and an endpoint that does not respond may
+ * have left the cluster. */
 static void
 learn_members(struct cluster *cluster, const struct wire_hello *hello)
 {
@@ -282,7 +282,7 @@ learn_members(struct cluster *cluster, const struct wire_hello *hello)
     if (hello->leader.data != NULL) {
         cluster->members = members;
     }
-    if (has_failed_endpoint(cluster)) {
+    if (cluster->logged_leaderless || has_failed_endpoint(cluster)) {
         cluster_add_nodes(cluster, &members);
     }
 }

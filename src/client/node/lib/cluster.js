@@ -123,8 +123,8 @@ class Cluster {
     this.#watchLeader(hello.leader);
     // A node without a leader may have missed changes of the members.
     if (hello.leader) this.#members = hello.members ?? this.#members;
-    // An endpoint that does not respond may have left the cluster, so connect to all current members.
-    if ([...this.#nodes.values()].some((one) => !one.learned && one.failures > 0)) {
+    // The known nodes may be cut off, or an endpoint may have left the cluster. Try all members.
+    if (this.#lacksLeader || [...this.#nodes.values()].some((one) => !one.learned && one.failures > 0)) {
       for (const address of hello.members ?? []) this.find(address, true);
     }
     return undefined;

@@ -598,8 +598,8 @@ class Core:
         self.watch_leader(hello["leader"])
         if node.knows_leader:  # A node without a leader may have missed changes of the members.
             self.members = hello.get("members", self.members)
-        if any(one.given and one.failures for one in self.nodes):
-            # A configured endpoint does not respond and may have left the cluster, so connect to all members.
+        if self.lacks_leader or any(one.given and one.failures for one in self.nodes):
+            # The known nodes may be cut off, or an endpoint may have left the cluster. Try all members.
             for address in hello.get("members", ()):
                 self.find_node(address)
 

@@ -374,10 +374,9 @@ final class Cluster {
     if (named != null && !hello.strings("members").isEmpty()) {
       members = hello.strings("members");
     }
-    if (nodes.stream().anyMatch(one -> one.isConfigured && one.failures > 0)) {
-      hello
-          .strings("members")
-          .forEach(this::find); // The failing endpoint may have left the cluster.
+    // The known nodes may be cut off, or an endpoint may have left the cluster. Try all members.
+    if (loggedNoLeader || nodes.stream().anyMatch(one -> one.isConfigured && one.failures > 0)) {
+      hello.strings("members").forEach(this::find);
     }
   }
 

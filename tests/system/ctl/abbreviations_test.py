@@ -101,9 +101,9 @@ def listed_options(*command: str) -> set[str]:
 
 
 @pytest.mark.slow
-@pytest.mark.slow_sanitized
+@pytest.mark.no_asan("starts the programs over a thousand times")
 @pytest.mark.long
-class Abbreviations(unittest.TestCase):
+class Released(unittest.TestCase):
     def test_every_released_abbreviation_keeps_its_meaning(self) -> None:
         for program in RELEASED:
             for typed, name in released_abbreviations(program).items():
@@ -122,6 +122,8 @@ class Abbreviations(unittest.TestCase):
         # This command has had the option since its first release.
         self.assertEqual(taken, {("machine generate", "out")})
 
+
+class Rules(unittest.TestCase):
     def test_the_exact_option_of_a_command_wins(self) -> None:
         self.assertEqual(meaning(CTL, "machine", "generate", "--out"), "out")
         self.assertEqual(meaning(CTL, "machine", "list", "--out"), "output")

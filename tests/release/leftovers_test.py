@@ -111,7 +111,8 @@ class Consumers(updates.Updates):
             self.cluster.caught_up()
             self.assertEqual(client.call("consumer.list")["consumers"], [dict(
                 before, enters=None, skip_imported=False, match=None, include=None, concurrency=1,
-                headers=None, workers=None, paused_until=None, lost=0, waiting=[], resources=None)])
+                headers=None, workers=None, paused_until=None, lost=0, waiting=[], resources=None,
+                from_seq=1)])
             self.assertEqual(client.call("consumer.take", name="old")["events"][0]["event"], "@import")
             client.call("consumer.put", name="old", enters=["DONE"])
             self.assertEqual(client.call("consumer.list")["consumers"][0]["secret_version"], 4)

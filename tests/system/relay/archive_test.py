@@ -255,7 +255,7 @@ class Gaps(Base):
         self.assertEqual([event["seq"] for event in read_archive(self.path)], [third])
         self.restore()
         running.fails("the cluster was restored")
-        self.archive("new").fails("the cluster was restored")
+        self.archive("new").fails("run `quorderctl keep release new`")
         shutil.rmtree(archive_files(self.path)[0].parent)
         self.archive("new").fails("the cluster was restored")
 

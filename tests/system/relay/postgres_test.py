@@ -944,9 +944,12 @@ class Restoring(Base):
         self.cluster.start()
         self.client.close()
 
+    def delete_lost_events(self):
+        self.sql(re.search("^DELETE FROM shop.events.*?;", MANUAL, re.M | re.S)[0].replace("shop.", "@."))
+
 
 class EmptyCluster(Restoring):
-    def test_start_over_keeps_all_orders(self):
+    def test_start_over_keeps_all_orders_and_events(self):
         self.back_up()
         self.sale("y-1")
         running = self.copy()
@@ -954,6 +957,10 @@ class EmptyCluster(Restoring):
         running.stop()
         self.restore()
         self.copy("--start-over").says("keeping 1 orders")
+        self.sale("y-2")
+        self.caught_up()
+        self.delete_lost_events()
+        self.assertEqual(self.sql("SELECT string_agg(DISTINCT id, ' ') FROM @.events"), "y-1 y-2")
 
 
 class Restore(Restoring):
@@ -984,7 +991,7 @@ class Restore(Restoring):
         self.call("order.forget", id="o-1", reason="request")
         self.caught_up()
         self.assertNotIn("secret", server.dump(self.name))
-        self.sql(re.search("^DELETE FROM shop.events.*?;", MANUAL, re.M | re.S)[0].replace("shop.", "@."))
+        self.delete_lost_events()
         self.check_equal()
 
         self.back_up()

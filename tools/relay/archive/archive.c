@@ -35,8 +35,10 @@ static void
 report_restore(struct archive *archive, uint64_t epoch)
 {
     relay_log("the cluster was restored, or is another one: its epoch is %llu, but the archive in "
-              "%s has epoch %llu; start a new archive, with another name and directory",
-              (unsigned long long)epoch, archive->files.path, (unsigned long long)archive->epoch);
+              "%s has epoch %llu; start a new archive, with another name and directory, and "
+              "run `quorderctl keep release %s`, or the old hold stops retention",
+              (unsigned long long)epoch, archive->files.path, (unsigned long long)archive->epoch,
+              archive->relay->name);
     archive->status = EXIT_ERROR;
 }
 

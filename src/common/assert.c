@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "common/log.h"
+#include "log_private.h"
 
 static _Thread_local struct log_position position;
 static _Thread_local volatile struct log_position *position_mirror;
@@ -45,6 +46,7 @@ assert_mirror_position(volatile struct log_position *mirror)
 void
 assert_failed(const char *kind, const char *cond, const char *file, int line)
 {
+    log_mute_other_threads();
     log_line(LOG_ERROR, "assert_failed",
              "kind=%s condition=\"%s\" at=%s:%d log_index=%llu command=%u", kind, cond, file, line,
              position.index, position.command);
@@ -73,6 +75,7 @@ qo_fatal(enum fatal_reason reason, const char *format, ...)
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
     log_quote_string(text, quoted, sizeof quoted);
+    log_mute_other_threads();
     log_line(LOG_ERROR, "fatal", "reason=\"%s\" status=%d log_index=%llu command=%u why=%s",
              fatal_reason_text(reason), (int)reason, position.index, position.command, quoted);
     _exit((int)reason);

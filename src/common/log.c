@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "common/clock.h"
+#include "log_private.h"
 
 enum { LINE_MAX_BYTES = 2048 };
 
@@ -23,6 +24,8 @@ static uint32_t node;
 static bool has_priorities;
 static pthread_mutex_t writing = PTHREAD_MUTEX_INITIALIZER;
 static _Atomic uint32_t dropped; /* Lines that were dropped since the last written one. */
+static _Atomic bool is_muted;
+static _Thread_local bool has_muted; /* This thread still writes. */
 
 void
 log_set_level(enum log_level level)
@@ -55,6 +58,13 @@ log_set_node(uint32_t node_id)
     node = node_id;
 }
 
+void
+log_mute_other_threads(void)
+{
+    has_muted = true;
+    atomic_store(&is_muted, true);
+}
+
 /* Writes a line. Returns false instead if the write would block: a pipe whose reader hangs must not
  * stop the node. Errors are ignored, because there is no place to report them. */
 static bool
@@ -63,7 +73,7 @@ write_bytes(const char *line, size_t size)
     struct pollfd log = {.fd = STDERR_FILENO, .events = POLLOUT};
     pthread_mutex_lock(&writing); /* No other thread may fill the pipe before write(). */
     bool has_room = poll(&log, 1, 0) == 1 && (log.revents & POLLOUT) != 0;
-    if (has_room) {
+    if (has_room && (has_muted || !atomic_load(&is_muted))) {
         ssize_t written = write(STDERR_FILENO, line, size);
         (void)written;
     }

@@ -1,16 +1,20 @@
 /*
  * Goal: logging never waits for the reader of the log, and a user's string cannot look like another
- * part of the line.
+ * part of the line. The reason for an exit is the last line.
  * Method: standard error is a pipe that is not read until it is full; a table of strings.
  */
 #include "support/test.h"
 
+#include <pthread.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/assert.h"
 #include "common/log.h"
 
 enum { LINES = 10000, OVERDUE_S = 60 };
@@ -113,6 +117,45 @@ adds_priorities_for_the_journal_only(void **state)
     close(before);
 }
 
+static void *
+log_late_line(void *unused)
+{
+    log_line(LOG_WARN, "late", "%s", "");
+    return unused;
+}
+
+/* Lets another thread log between the reason for an exit and the exit. */
+static void
+delay_abort(int number)
+{
+    pthread_t thread;
+    (void)number;
+    _exit(pthread_create(&thread, NULL, log_late_line, NULL) != 0 ||
+          pthread_join(thread, NULL) != 0);
+}
+
+static void
+ends_with_the_reason_for_an_exit(void **state)
+{
+    char text[512] = "";
+    int ends[2], status = -1;
+    (void)state;
+    assert_int_equal(pipe(ends), 0);
+    pid_t child = fork();
+    if (child == 0) {
+        (void)dup2(ends[1], STDERR_FILENO);
+        (void)sigaction(SIGABRT, &(struct sigaction){.sa_handler = delay_abort}, NULL);
+        assert_failed("assert", "false", "log_test.c", 1);
+    }
+    assert_int_equal(waitpid(child, &status, 0), child);
+    assert_int_equal(status, 0);
+    assert_true(read(ends[0], text, sizeof text - 1) > 0);
+    assert_non_null(strstr(text, " assert_failed "));
+    assert_null(strstr(text, " late "));
+    close(ends[0]);
+    close(ends[1]);
+}
+
 int
 main(void)
 {
@@ -120,6 +163,7 @@ main(void)
         cmocka_unit_test(does_not_wait_for_a_reader_that_hangs),
         cmocka_unit_test(quotes_a_string_as_one_value),
         cmocka_unit_test(adds_priorities_for_the_journal_only),
+        cmocka_unit_test(ends_with_the_reason_for_an_exit),
     };
     return cmocka_run_group_tests_name("common/log", tests, NULL, NULL);
 }

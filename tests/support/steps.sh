@@ -17,6 +17,7 @@ jobs=$(nproc)
 mode=default # default, quick, all, thorough, release or full
 only=()      # The steps of --only.
 pattern=     # The argument of --test.
+long_units=  # A pattern for the tests of ctest that no step runs.
 script=      # tests/run or .ci/run
 closing_note= # Printed before the totals.
 no_tests=5 # The exit status of pytest if it has selected nothing.
@@ -115,7 +116,7 @@ configure() { # preset, further options
 # Prints a pattern for the tests of a build that ctest's options select, and that match --test.
 select_tests() { # preset, options of ctest
     ctest --test-dir "build/$1" -C thorough -N "${@:2}" | sed -n 's/^ *Test *#[0-9]*: //p' |
-        grep -Ex -e "${pattern:-.*}" | paste -sd '|'
+        grep -Ex -e "${pattern:-.*}" | grep -vEx -e "$long_units" | paste -sd '|'
 }
 
 # Runs tests of ctest.

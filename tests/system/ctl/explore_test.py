@@ -163,6 +163,7 @@ class Explore(unittest.TestCase):
         self.assertEqual(self.found["never_accepted"],
                          [{"machine": "m", "event": "go", "from": ["A"], "when": "n = 1"}])
 
+    @pytest.mark.long
     def test_values(self):
         """Each case has an attribute, a condition, a rule, and the value that breaks the rule."""
         cases = (("{type: enum, values: [P, Q]}", "true", "x != P", "Q"),

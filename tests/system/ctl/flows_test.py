@@ -89,6 +89,7 @@ class Flows(unittest.TestCase):
         self.assertEqual(done.returncode, status, f"{words}: {done.stdout}{done.stderr}")
         return done.stdout, done.stderr
 
+    @pytest.mark.long
     def test_machines_in_cluster(self):
         machines = sorted(str(path) for path in (harness.ROOT / "cluster/machines").glob("*.yaml"))
         out, err = self.play(0, "-o", "json", *machines)
@@ -101,6 +102,7 @@ class Flows(unittest.TestCase):
             if "@" not in path:
                 self.play(0, path)
 
+    @pytest.mark.long
     def test_systems_in_cluster(self):
         """Each folder has all definitions that its machines refer to."""
         folders = [path for path in (harness.ROOT / "cluster/machines").iterdir() if path.is_dir()]

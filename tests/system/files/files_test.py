@@ -119,6 +119,7 @@ class Batches(Files):
         self.batch(0, json.dumps(create) + "\n" + self.set("new", due="2026-12-24 18:00"))
         self.assertEqual(self.attributes("new"), {"ref": "new", "due": DUE})
 
+    @pytest.mark.long
     def test_all_encodings_and_line_ends(self):
         self.create("form")
         lines = self.set("form", note="Müller") + self.set("form", count=2)

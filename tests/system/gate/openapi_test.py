@@ -66,6 +66,7 @@ class OpenApi(gate.GateTest):
         cls.document = cls.gate.ask("GET", "/openapi.json").json
         (PLACE / "openapi.json").write_text(json.dumps(cls.document))
 
+    @pytest.mark.long
     def test_is_valid(self):
         run("node", "validate.js", "openapi.json")
 

@@ -67,6 +67,7 @@ INTERCEPT = """{
 
 @pytest.mark.slow
 @pytest.mark.slow_sanitized
+@pytest.mark.long
 class Refund(page.PageTest):
     @classmethod
     def setUpClass(cls):

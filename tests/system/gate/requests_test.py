@@ -331,6 +331,7 @@ class Requests:
                 for value in values:
                     self.send(self.vary_caller(request.but(headers={name: value})))
 
+    @pytest.mark.long
     def test_the_deepest_value(self):
         # Answers wrap an attribute in further lists and maps, and must still have its value.
         deepest = {"extra": odd.nest(16, "bottom")}

@@ -75,6 +75,7 @@ class Watcher(threading.Thread):
 
 @pytest.mark.slow
 @pytest.mark.slow_sanitized
+@pytest.mark.long
 class Replay(harness.Test):
     machines = (MACHINE,)
 

@@ -590,6 +590,7 @@ class Follows(WithBackups):
         follower.kill()
         follower.wait()
 
+    @pytest.mark.long
     def test_members_restored_while_the_directory_grows(self):
         self.follow()
         harness.eventually(lambda: list(self.directory.glob("*.tar")), what="the first backup file")
@@ -631,6 +632,7 @@ class Follows(WithBackups):
             harness.eventually(lambda: client.call("keep.status")["holds"], what="the hold")
             self.assertTrue(list(self.directory.glob("*.tar")))
 
+    @pytest.mark.long
     def test_new_epoch_without_a_state_is_reported(self):
         with self.cluster.client() as client:
             last = client.call("order.create", id="of-the-old-epoch", machine="toggle")
@@ -688,6 +690,7 @@ class Follows(WithBackups):
         newer = re.search(r"newer entries, up to (@\d+)", output)
         self.assertGreater(self.restored_seq("--until", newer[1]), first)
 
+    @pytest.mark.long
     def test_log_with_many_segments(self):
         follower = self.follow()
         harness.eventually(lambda: list(self.directory.glob("*.tar")), what="the first backup file")

@@ -19,6 +19,8 @@ Parts marked with (copies) are stored twice, so one flip is harmless:
 
 import collections
 
+import pytest
+
 import harness
 from harness import Gone, scale
 
@@ -75,6 +77,7 @@ class Flip:
         return f"{self.path.name} byte {self.at} bit {self.bit:#x}"
 
 
+@pytest.mark.long
 class Flips(harness.Test):
     machines = (harness.TOGGLE,)
     flags = ("--log-bytes", "4194304", "--memtable-bytes", "1048576")

@@ -168,6 +168,7 @@ class SmallDisks(Storage):
         return not self.cluster.ended(n)
 
 
+@pytest.mark.long
 class RoomForCompaction(SmallDisks):
     nodes = 1
 

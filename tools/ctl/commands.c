@@ -297,7 +297,7 @@ const struct command commands[] = {
      "  quorderctl resource put count.csv --kind stock --book counted --id count-2027\n\n"
      "A file is a table (CSV) or JSON with `name`, `capacity` and optionally `kind` and\n"
      "`expect_capacity`. `resource list -o json` prints such a file. Without `expect_capacity`,\n"
-     "sending a file again undoes the changes of its capacities since then.\n\n"
+     "an old file overwrites newer capacities, so shipped goods are on sale again.\n\n"
      "With --book, `capacity` is the quantity that was counted, received or lost. The file "
      "becomes\n"
      "the orders ID-1, ID-2 and so on, with up to 256 articles each. Their machine has the name "

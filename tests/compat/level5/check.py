@@ -3,6 +3,7 @@ the data. check-data calls check_all()."""
 
 import collections
 import json
+import pathlib
 
 import kit
 from kit import Failed, Refused
@@ -298,14 +299,23 @@ class Store:
                 step(part)
         self.check_clean()
 
+    def check_status(self):
+        """Compares the level and the digest. An overdue cleaning starts with the node, and adds log entries
+        within a second. If it was faster than this call, the stored digest is no longer available."""
+        found = self.ask({"level": self.expected["level"]}, "cluster.status")["digest"]
+        stored = self.expected["digest"]
+        has_cleaned = any(" store_cleaned " in pathlib.Path(f"{data}.log").read_text(errors="replace")
+                          for data in self.nodes.directories())
+        if not (has_cleaned and found["index"] > stored["index"]):
+            self.compare("the digest", found, stored)
+
     def check(self):
         """Compares the recorded answers, then continues the work. The stopped cluster is upgraded in
         between."""
         self.nodes.start(*self.build.without_grace)
         with self.callers:
             if not self.is_restored:
-                self.ask({"level": self.expected["level"], "digest": self.expected["digest"]},
-                         "cluster.status")
+                self.check_status()
             for address in self.nodes.addresses:
                 self.check_answers(address)
             if self.kind == "stopped":

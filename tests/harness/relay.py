@@ -118,10 +118,15 @@ class Relay:
         self.process.expect_exit(status)
         assert self.process.wait(HANG) == status and text in self.log(), self.log()
 
-    def stop(self):
+    def stop(self, may_be_unfinished=False):
+        """Without its broker, a relay cannot finish the work that it has begun, and exits with status 1."""
         eventually(lambda: self.path.stat().st_size > self.size_at_start, what="the relay handles signals")
+        if may_be_unfinished:
+            self.process.expect_exit(1)
         self.process.send_signal(signal.SIGTERM)
-        assert self.process.wait(HANG) == 0, self.log()
+        status = self.process.wait(HANG)
+        is_unfinished = status == 1 and "stopped with unfinished work" in self.log().splitlines()[-1]
+        assert status == 0 or (may_be_unfinished and is_unfinished), self.log()
 
     def kill(self):
         self.running.discard(self)

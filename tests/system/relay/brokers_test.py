@@ -299,7 +299,7 @@ class Common:
             self.broker.kill()
             self.create("k-outage")
             for running in relays[:2]:
-                running.stop()
+                running.stop(may_be_unfinished=True)
                 running.start()
             self.broker.start()
 

@@ -208,22 +208,27 @@ public final class Shop {
   // These methods stand for calls to other services. A job can run twice, for example if its worker
   // was killed, so each call has an idempotency key that names its step of the business.
   private static Map<String, ?> pack(Job job) {
-    System.out.printf("buy a label (key %s.label)%n", job.order().id());
+    print("buy a label (key %s.label)", job.order().id());
     return Map.of("tracking_id", "t-" + job.order().id());
   }
 
   /** The key names the payment, because the refund can have another id after a restore. */
   private static Map<String, ?> payBack(Job job) {
     Object paymentId = job.order().attributes().get("payment_id");
-    System.out.printf("pay back %s (key %s.refund)%n", paymentId, paymentId);
+    print("pay back %s (key %s.refund)", paymentId, paymentId);
     return Map.of();
   }
 
   private static Map<String, ?> write(Job job) {
     Map<String, Object> notice = job.order().attributes();
-    System.out.printf(
-        "to %s: your order %s is %s (key %s)%n",
+    print(
+        "to %s: your order %s is %s (key %s)",
         notice.get("to"), notice.get("about"), notice.get("text"), job.order().id());
     return Map.of();
+  }
+
+  /** Writes a line at once. printf writes it in pieces, so a crash could leave half a line. */
+  private static void print(String format, Object... values) {
+    System.out.println(format.formatted(values));
   }
 }

@@ -12,15 +12,16 @@
 #define COMMON_LEVEL_H
 
 #define LEVEL_1 1u
-#define LEVEL_4 4u /* No cluster has level 2 or 3. */
-#define LEVEL_5 5u /* The release of commit 2556c6c0. */
-#define LEVEL_6 6u /* Release 0.2.0, commit 8028be82. */
-#define LEVEL_7 7u /* Release 0.3.0, commit 67f8a2dc. */
-#define LEVEL_8 8u /* Release 0.4.0, commit ec3dee1d. */
-#define LEVEL_9 9u /* Release 0.5.0. */
+#define LEVEL_4 4u   /* No cluster has level 2 or 3. */
+#define LEVEL_5 5u   /* The release of commit 2556c6c0. */
+#define LEVEL_6 6u   /* Release 0.2.0, commit 8028be82. */
+#define LEVEL_7 7u   /* Release 0.3.0, commit 67f8a2dc. */
+#define LEVEL_8 8u   /* Release 0.4.0, commit ec3dee1d. */
+#define LEVEL_9 9u   /* Release 0.5.0, commit c886e4b0. */
+#define LEVEL_10 10u /* Release 0.6.0. */
 
 /* The highest level that this build supports, which is the level of a new cluster. */
-#define LEVEL_NEWEST LEVEL_9
+#define LEVEL_NEWEST LEVEL_10
 
 /* -- Features: the first level of each. Their comments become the list in PROTOCOL.md. --------- */
 
@@ -121,5 +122,8 @@
 /* A migration keeps the start of a changed timeout, and does not repeat one that has fired. The
  * latest `default` wins, and a missing value is a hazard. */
 #define FEATURE_KEPT_PAST LEVEL_9
+
+/* A new cluster records its lineage, by which a backup tells it from a restored one. */
+#define FEATURE_LINEAGE LEVEL_10
 
 #endif

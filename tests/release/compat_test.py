@@ -50,6 +50,10 @@ class Levels(unittest.TestCase):
     def test_level8(self):
         check_programs("level8")
 
+    @pytest.mark.needs("node")
+    def test_level9(self):
+        check_programs("level9")
+
 
 class Programs(unittest.TestCase):
     @pytest.mark.needs("node")

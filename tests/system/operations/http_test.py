@@ -59,6 +59,14 @@ class Http(harness.Test):
             self.assertEqual(self.ask(n, "/livez"), (200, "ok\n"))
             eventually(lambda n=n: self.ask(n, "/readyz?verbose") == (200, "ok\n"), what="readiness")
 
+    def test_each_health_path_in_the_manual_exists(self):
+        pages = [harness.ROOT / "README.md", *harness.ROOT.glob("docs/**/*.md"), *CLUSTER.glob("*.yaml")]
+        health_path = re.compile(r"[`\s\d](/(?:health|live|read[iy])\w*)")
+        paths = {path: page for page in pages for path in health_path.findall(page.read_text())}
+        self.assertLessEqual({"/livez", "/readyz"}, set(paths))
+        for path, page in paths.items():
+            self.assertNotEqual(self.ask(1, path)[0], 404, f"{page} names {path}")
+
     def test_other_paths_name_the_gateway(self):
         status, text = self.ask(1, "/orders")
         self.assertEqual((status, text.count("\n")), (404, 2))

@@ -32,7 +32,8 @@ CLIENT_NEEDS = ("libisal", "libssl", "libcrypto", "libxxhash", "msgpack", "msgpa
 ADDRESS = f"127.0.0.1:{ports.reserve()}"
 
 RELEASE = os.environ.get("QUORDER_RELEASE")
-EARLIER = {"0.3.0": "67f8a2dc", "0.4.0": "ec3dee1d"}  # In their packages, SETTINGS is a conffile.
+# Up to 0.4.0, SETTINGS is a conffile of the package.
+EARLIER = {"0.3.0": "67f8a2dc", "0.4.0": "ec3dee1d", "0.5.0": "c886e4b0"}
 SETTINGS = "/etc/quorder/quorderd.yaml"
 UNITS = ("quorderd", "quorder-gate", "quorder-relay@archive")
 
@@ -208,6 +209,8 @@ class Debian(unittest.TestCase):
             self.check_relay()
         self.check_reinstallation()
         self.check_linked_settings()
+        self.check_update("0.5.0")
+        self.check_return("0.5.0")
         self.check_update("0.4.0")
         self.check_unedited_settings("0.4.0")
         self.check_update_after_removal("0.4.0")
@@ -225,6 +228,7 @@ class Debian(unittest.TestCase):
         self.assertEqual(self.process["args"], ["container-node"])
         self.assertEqual(self.process["user"], {"uid": 7401, "gid": 7401})
         self.assertFalse((self.debian / "etc/hostname").exists(), "the name of the build host")
+        self.assertIn("rclone v", self.inside("rclone", "version"))  # For kubernetes-backup.yaml.
 
     def check_service(self):
         self.assertEqual(self.inside("stat", "-c", "%U %a", "/var/lib/quorder"), "quorder 700\n")
@@ -402,7 +406,7 @@ class Debian(unittest.TestCase):
             self.inside("dpkg", "--purge", "quorder", "quorder-relay")
 
     def check_return(self, version):
-        """Goes back to an earlier release, whose package finds a file that dpkg does not know."""
+        """Goes back to an earlier release. Up to 0.4.0, its package finds an unknown conffile."""
         self.start_with()
         self.edit_settings()
         edited = self.inside("cat", SETTINGS)

@@ -1,6 +1,6 @@
 """
-Goal: a backup of the last release can be restored with paused timeouts, and resumed without an upgrade.
-Method: this build restores three members and resumes them. One of them then returns to the last release.
+Goal: a backup of 0.4.0 can be restored with paused timeouts, and resumed without an upgrade.
+Method: this build restores three members and resumes them. One of them then returns to 0.4.0.
 """
 
 import shutil
@@ -8,7 +8,9 @@ import shutil
 import harness
 from release import updates
 
-pytestmark = updates.needs(updates.LAST)
+RELEASE = "ec3dee1d"  # The last release without `timeouts.pause`.
+
+pytestmark = updates.needs(RELEASE)
 
 SHORT = """
 machine: short
@@ -20,7 +22,7 @@ events: {cancel: {from: NEW, to: CANCELLED}}
 
 
 class PausedRestore(updates.Updates):
-    release = updates.LAST
+    release = RELEASE
     machines = (SHORT,)
 
     def state(self):

@@ -1,7 +1,7 @@
 """
 Goal: consumers from the oldest event and repeated erasures keep their old results until level 9, and
 `keep clean` works with members of both releases.
-Method: this build leads members of the last release, and the test compares their digests.
+Method: this build leads members of 0.4.0, and the test compares their digests.
 """
 
 import json
@@ -12,7 +12,7 @@ from system.orders.repeated_erasure_test import NOTE, Audited
 
 
 class Routine(Audited, updates.Updates):
-    release = updates.LAST
+    release = "ec3dee1d"
     flags = CALM
     machines = (NOTE, NOTE.replace("machine: note", "machine: brief\nkeep: 1s"))
 
@@ -43,4 +43,4 @@ class Routine(Audited, updates.Updates):
         self.assertEqual(self.run_routine("new"), (None, True, 1))
 
 
-pytestmark = updates.needs(updates.LAST)
+pytestmark = updates.needs(Routine.release)

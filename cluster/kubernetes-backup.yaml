@@ -44,7 +44,7 @@ spec:
           workingDir: /var/lib/quorder
           # A directory holds one cluster, so a new cluster id gets a new directory.
           args: [quorderctl, backup, follow, "backup-$(QUORDER_CLUSTER)", --keep, 14d,
-                 --copy, 'rclone copy --immutable "$1" vault:quorder']
+                 --copy, 'rclone copy --immutable --size-only "$1" vault:quorder']
           env:
             - {name: QUORDER_CLUSTER, value: orders}
             - name: QUORDER_ENDPOINTS

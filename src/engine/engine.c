@@ -401,6 +401,8 @@ entry_executed(void *context, const struct executed *executed)
     set_epoch(engine, executed->epoch);
     view->level = executed->level;
     view->timeouts_paused = executed->is_paused;
+    view->closure = executed->closure;
+    view->lineage = executed->lineage;
     view->digest = executed->digest;
     engine->counts.cache_hits = executed->counters.cache_hits;
     engine->counts.cache_misses = executed->counters.cache_misses;
@@ -528,6 +530,8 @@ engine_open(struct engine *engine, struct consensus *consensus, struct store *st
         .time = point->time,
         .level = point->level == 0 ? LEVEL_1 : point->level,
         .timeouts_paused = store_pause(store) != 0,
+        .closure = store_closure(store),
+        .lineage = store_lineage(store),
         .digest = point->digest,
     };
     set_epoch(engine, point->entry_index == 0 ? (uint32_t)engine->identity->epoch : point->epoch);

@@ -56,6 +56,8 @@ describe_execution(struct executor *executor, struct item *item)
         .epoch = applied->epoch,
         .level = applied->level,
         .is_paused = apply_is_paused(executor->apply),
+        .closure = store_closure(executor->options.store),
+        .lineage = store_lineage(executor->options.store),
         .cut_tag = apply_cut_tag(executor->apply),
         .results = &item->results,
         .digest = applied->digest,

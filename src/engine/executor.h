@@ -29,6 +29,7 @@
 
 #include "apply/apply.h"
 #include "engine/engine.h"
+#include "store/closure.h"
 
 struct executor;
 
@@ -38,7 +39,9 @@ struct executed {
     int64_t time;
     uint32_t epoch;
     uint8_t level;
-    bool is_paused;   /* See apply_is_paused(). */
+    bool is_paused; /* See apply_is_paused(). */
+    struct closure closure;
+    uint32_t lineage; /* See store_lineage(). */
     uint16_t cut_tag; /* See apply_cut_tag(). */
     const struct apply_results *results;
     /* Running hashes with which members compare their states. `digest` covers the outcomes of all

@@ -20,6 +20,7 @@ struct forgets {
     /* For each enum store_forget_kind: the id of the last order that a scan has examined. If it is
      * empty, the next scan starts with the first order. */
     struct buf last[STORE_FORGOTTEN + 1];
+    bool is_paused;       /* Scheduled erasure was paused when the scan began. */
     bool examines_all;    /* The scan ignores QO_FORGET_LOOK_MAX. */
     int64_t time;         /* The log's time when the scan began. */
     uint32_t definitions; /* How many definitions have been checked for `forget`. */
@@ -223,7 +224,7 @@ run_scan(struct host_work *work)
     forgets->count = 0;
     scan_rows(forgets, view, STORE_WAITING,
               forgets->examines_all ? UINT32_MAX : QO_FORGET_LOOK_MAX);
-    if (has_periods(forgets, store_registry(engine->store))) {
+    if (!forgets->is_paused && has_periods(forgets, store_registry(engine->store))) {
         scan_periods(forgets, view);
     }
     if (forgets->level >= FEATURE_FULL_ERASURE && store_view_keep(view)->machines_count > 0) {
@@ -277,6 +278,7 @@ forgets_tick(struct engine *engine)
     }
     forgets->busy = true;
     forgets->level = engine->view.level;
+    forgets->is_paused = engine->view.closure.pauses_retention;
     forgets->time = writes_time(engine);
     forgets->next_us = now_us + (int64_t)QO_FORGET_SCAN_MS * 1000;
     forgets->work = (struct host_work){.run = run_scan, .done = scan_done, .owner = engine};

@@ -32,7 +32,8 @@ struct keeping {
 
     /* `busy` is true during a search, and until the removals (commands that delete old data) that
      * it has found are executed. The fields from `leads` to `spread` are valid during this time.
-     * `leads` is true if this node was the leader when the search began. */
+     * `leads` is true if this node was the leader when the search began, and retention was not
+     * paused. */
     bool busy, leads;
     uint32_t level; /* The cluster's level when the search began. */
     struct host_work work;
@@ -263,7 +264,7 @@ search(struct engine *engine)
 {
     struct keeping *keeping = engine->keeping;
     keeping->busy = true;
-    keeping->leads = engine->view.ready;
+    keeping->leads = engine->view.ready && !engine->view.closure.pauses_retention;
     keeping->level = engine->view.level;
     keeping->work = (struct host_work){.run = search_store, .done = search_done, .owner = engine};
     engine->host->work(engine->host->context, &keeping->work);

@@ -37,7 +37,8 @@ static const char help_text[] =
     "      settings.\n"
     "  quorderd --data DIR [--config FILE] [--SETTING VALUE ...]\n"
     "      Run a node whose directory was created by init, join or restore.\n"
-    "  quorderd recover --data DIR [--cluster ID] [--until @ENTRY] [--look] [--drill] [--paused]\n"
+    "  quorderd recover --data DIR [--cluster ID] [--until @ENTRY] [--look] [--drill]\n"
+    "          [--closed] [--paused]\n"
     "      Turn a stopped member into a cluster of one, after the loss of the majority, or if an\n"
     "      entry stops every node. Data that only the other members had is gone, and they stop\n"
     "      when they reach this one. --cluster gives the cluster a new id, so that clients can\n"
@@ -45,18 +46,22 @@ static const char help_text[] =
     "      If the members still have a leader, the recovery is a drill, which stops none of them.\n"
     "      --drill makes it one without asking them, and needs a new --cluster. --look only shows\n"
     "      their answer, where the log ends, and the commands that --until would drop.\n"
-    "      With --paused, no timeout fires until `quorderctl timeouts resume`.\n"
+    "      --closed and --paused are as for restore.\n"
     "  quorderd rebuild --data DIR\n"
     "      Let a member replace its damaged store (exit status 13): at the next start it fetches\n"
     "      the state of another member.\n"
     "  quorderd restore --from PATH --data DIR --id N --member N=HOST:PORT ... [--cluster ID]\n"
-    "          [--until TIME|SEQ|@ENTRY] [--drop-tokens] [--paused] [--memory-bytes BYTES]\n"
-    "      Create a member of a new cluster from a backup (quorderctl backup). Run it once for\n"
-    "      each member, on its host, with the same --member list. --until restores the state\n"
+    "          [--until TIME|SEQ|@ENTRY] [--closed] [--paused] [--skip-report] [--drop-tokens]\n"
+    "          [--memory-bytes BYTES]\n"
+    "      Create a member of a new cluster from a backup. With --closed, restore one member and\n"
+    "      let the others join: no client is served until `quorderctl cluster open DIR/lost.json`\n"
+    "      has reapplied later erasures, holds and revocations. --skip-report saves the time for\n"
+    "      finding them. Without --closed, restore each member alike. --until restores the state\n"
     "      after the events up to a time or an event, and needs a directory that was written by\n"
     "      `backup follow`. Events of one step, like those of an atomic batch, stay together.\n"
     "      --drop-tokens removes the tokens of all principals, which may include revoked ones.\n"
-    "      With --paused, no timeout fires until `quorderctl timeouts resume`.\n"
+    "      --paused, which --closed implies, suspends timeouts, retention and scheduled erasure\n"
+    "      until `quorderctl timeouts resume`.\n"
     "  quorderd check-config FILE\n"
     "      Check a configuration file.\n"
     "\n"
@@ -96,6 +101,7 @@ static const struct option options[] = {
     {"no-start", no_argument, NULL, 'n'},      {"look", no_argument, NULL, 'l'},
     {"until", required_argument, NULL, 'u'},   {"drop-tokens", no_argument, NULL, 'k'},
     {"drill", no_argument, NULL, 'D'},         {"paused", no_argument, NULL, 'p'},
+    {"closed", no_argument, NULL, 'x'},        {"skip-report", no_argument, NULL, 'R'},
 };
 
 /* Counts through `options`, and then the settings. After them, the name is NULL. */
@@ -291,11 +297,41 @@ set_switch(struct arguments *arguments, int chosen)
     case 'D':
         arguments->drill = true;
         break;
+    case 'x':
+        arguments->closed = true;
+        break;
+    case 'R':
+        arguments->skip_report = true;
+        break;
     case 'p':
         arguments->paused = true;
         break;
     default:
         exit(EXIT_USAGE); /* getopt has printed the error. */
+    }
+}
+
+static void
+check_subcommand(const struct arguments *arguments, const char *name)
+{
+    if (arguments->drill && strcmp(name, "recover") != 0) {
+        arguments_reject("--drill is for `quorderd recover`", NULL);
+    }
+    if (arguments->paused && strcmp(name, "recover") != 0 && strcmp(name, "restore") != 0) {
+        arguments_reject("--paused is for `quorderd recover` and `quorderd restore`; pause a "
+                         "running cluster with `quorderctl timeouts pause`",
+                         NULL);
+    }
+    if (arguments->closed && strcmp(name, "recover") != 0 && strcmp(name, "restore") != 0) {
+        arguments_reject("--closed is for `quorderd recover` and `quorderd restore`", NULL);
+    }
+    if (arguments->closed && arguments->identity.members_count > 1) {
+        arguments_reject("--closed restores one member: name only this one with --member, and add "
+                         "the others with `quorderd join`",
+                         NULL);
+    }
+    if (arguments->skip_report && strcmp(name, "restore") != 0) {
+        arguments_reject("--skip-report is for `quorderd restore`", NULL);
     }
 }
 
@@ -357,14 +393,6 @@ arguments_parse(struct arguments *arguments, int count, char **values)
     if (optind < count) {
         arguments_reject("unexpected argument", values[optind]);
     }
-    if (arguments->drill && strcmp(values[0], "recover") != 0) {
-        arguments_reject("--drill is for `quorderd recover`", NULL);
-    }
-    if (arguments->paused && strcmp(values[0], "recover") != 0 &&
-        strcmp(values[0], "restore") != 0) {
-        arguments_reject("--paused is for `quorderd recover` and `quorderd restore`; pause a "
-                         "running cluster with `quorderctl timeouts pause`",
-                         NULL);
-    }
+    check_subcommand(arguments, values[0]);
     check_dev_flags(arguments);
 }

@@ -22,12 +22,12 @@ struct arguments {
     const char *listen_any_port; /* --listen, if its port is 0. It is not in `config` then. */
     bool has_id, has_shards, has_cluster, has_until, has_memory_bytes;
     /* The next fields are options of the subcommands that their comments name. */
-    const char *from;           /* join, restore */
-    bool standby, no_start;     /* join */
-    bool look, drill;           /* recover */
-    struct restore_until until; /* recover, restore */
-    bool paused;                /* recover, restore */
-    bool drop_tokens;           /* restore */
+    const char *from;              /* join, restore */
+    bool standby, no_start;        /* join */
+    bool look, drill;              /* recover */
+    struct restore_until until;    /* recover, restore */
+    bool paused, closed;           /* recover, restore */
+    bool drop_tokens, skip_report; /* restore */
     /* The name of the last flag that gave a setting (config.h) other than --data and
      * --memory-bytes, or NULL. Commands that accept no settings use it in their error message. */
     const char *setting;

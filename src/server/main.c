@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "arguments.h"
+#include "backup/replayer.h"
 #include "backup/restore.h"
 #include "common/assert.h"
 #include "common/entropy.h"
@@ -193,7 +194,8 @@ run_recover(int count, char **values)
         .until = arguments.until.index,
         .look = arguments.look,
         .drill = arguments.drill,
-        .paused = arguments.paused,
+        .paused = arguments.paused || arguments.closed,
+        .closed = arguments.closed,
     };
     log_set_level(LOG_WARN);
     if (!recover_member(&options, why)) {
@@ -245,11 +247,16 @@ run_restore(int count, char **values)
     restore.memory_bytes = arguments.config.node.memory_bytes;
     restore.drop_tokens = arguments.drop_tokens;
     restore.paused = arguments.paused;
+    restore.closed = arguments.closed;
     restore.identity.shards = arguments.has_shards ? arguments.identity.shards : 0;
     check_parent(directory);
     log_set_level(LOG_WARN);
     memory_share_arenas();
-    if (!restore_member(&restore, why)) {
+    bool replays = !arguments.skip_report && (arguments.closed || arguments.has_until);
+    restore.replayer = replays ? replayer_open() : NULL;
+    bool is_restored = restore_member(&restore, why);
+    replayer_close(restore.replayer);
+    if (!is_restored) {
         exit_with_reason(FATAL_DIRECTORY, why);
     }
     return 0;

@@ -1,6 +1,6 @@
 qo_module(store
     SOURCES
-        audit.c batch.c checkpoint.c consumer.c consumer_rows.c fetchers.c forget.c keep.c keys.c members.c order_record.c principals.c record.c refusals.c registry.c removal.c
+        audit.c batch.c checkpoint.c closure.c consumer.c consumer_rows.c fetchers.c forget.c keep.c keys.c members.c order_record.c principals.c record.c refusals.c registry.c removal.c
         repair.c rows.c
         store.c view.c
         lists/census.c lists/deadlines.c lists/index.c lists/late.c lists/left.c lists/list.c lists/runs.c
@@ -9,7 +9,7 @@ qo_module(store
         rocks/buckets.c rocks/clean.c rocks/directories.c rocks/files.c rocks/obsolete.c rocks/rocks.c rocks/rocks_options.c
         rocks/limiter.c rocks/rocks_sizes.c rocks/room.c
         read_cache.c
-    HEADERS include/store/clean.h include/store/consumer.h include/store/files.h include/store/forget.h include/store/index.h include/store/keep.h include/store/members.h include/store/movement.h include/store/principals.h include/store/record.h include/store/registry.h include/store/resource.h include/store/room.h include/store/sieve.h include/store/store.h
+    HEADERS include/store/clean.h include/store/closure.h include/store/consumer.h include/store/files.h include/store/forget.h include/store/index.h include/store/keep.h include/store/members.h include/store/movement.h include/store/principals.h include/store/record.h include/store/registry.h include/store/resource.h include/store/room.h include/store/sieve.h include/store/store.h
     USES_IN_HEADERS common
     USES machine
     LINKS PkgConfig::ROCKSDB Threads::Threads)

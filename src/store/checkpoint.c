@@ -27,7 +27,6 @@
 #define STOPPED "stopped.tmp"
 #define UPGRADED "upgraded.tmp"
 #define EARLY "early.tmp"
-#define COPY "copy"
 
 void
 checkpoint_path(char path[CHECKPOINT_PATH_MAX], const char *directory, const char *name)
@@ -227,7 +226,7 @@ store_open_copy(struct store *store, const char *cluster_id)
                                     .memtable_bytes = store->options.memtable_bytes,
                                     .filter_bytes = store->options.filter_bytes};
     (void)snprintf(options.cluster_id, sizeof options.cluster_id, "%s", cluster_id);
-    checkpoint_path(directory, store->directory, COPY);
+    checkpoint_path(directory, store->directory, STORE_COPY);
     checkpoint_path(database, directory, STORE_DATABASE);
     directory_make(directory);
     rocks_checkpoint(store->rocks, database);

@@ -142,6 +142,8 @@ enum meta_key {
     META_LAST_IMPORTED = 'T', /* The seq of the last imported order. */
     META_REMOVED = 'U',       /* The time of the oldest removal whose data may still be in files. */
     META_PAUSE = 'W',         /* See store_put_pause(). */
+    META_CLOSURE = 'Y',       /* See closure.c. */
+    META_LINEAGE = 'Z',       /* See store_lineage(). */
 };
 struct key key_meta(enum meta_key kind);
 

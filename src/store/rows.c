@@ -84,6 +84,9 @@ row_get_applied(struct rocks *rocks, const struct rocks_snapshot *snapshot, uint
         applied->epoch = cursor_le32(&cursor);
         struct bytes digest = cursor_bytes(&cursor, sizeof applied->digest);
         struct bytes digests = cursor_bytes(&cursor, shards * sizeof applied->shards[0]);
+        if (cursor.end - cursor.at >= 2 && cursor.at[1] == APPLIED_IS_CLOSED) {
+            (void)cursor_bytes(&cursor, 2);
+        }
         applied->level = cursor_done(&cursor) ? LEVEL_1 : cursor_u8(&cursor);
         if (applied->level > LEVEL_NEWEST) {
             qo_fatal(FATAL_LEVEL,

@@ -24,7 +24,8 @@ bool row_get_durable(struct rocks *rocks, enum family family, const struct key *
 uint64_t row_get_number(struct rocks *rocks, const struct rocks_snapshot *snapshot,
                         const struct key *key);
 
-enum { APPLIED_HAS_JOURNAL = 'J', APPLIED_CHECKS_LEVEL = 'L' }; /* See put_applied() in store.c. */
+/* See store_put_applied() in store.c. */
+enum { APPLIED_HAS_JOURNAL = 'J', APPLIED_CHECKS_LEVEL = 'L', APPLIED_IS_CLOSED = 'C' };
 
 /* Reads the applied point, up to which the store has executed the log. It is all zeros in a new
  * store. Ends the process (FATAL_LEVEL) if the store has a level above LEVEL_NEWEST. */

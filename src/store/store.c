@@ -135,6 +135,7 @@ store_open(const struct store_options *options)
     store->registry = registry_open();
     registry_load(store);
     principals_open(store);
+    closure_load(store);
     removal_open(store);
     repair_open(store);
     sweep_open(store);
@@ -157,14 +158,6 @@ store_adopt(struct store *store, const char *cluster_id)
     const struct store_members nobody = {0};
     store_put_members(store, &nobody);
     put_identity(store, cluster_id);
-}
-
-void
-store_start_paused(struct store *store, uint64_t term)
-{
-    QO_PRE(term > 0);
-    store_put_pause(store, term);
-    rocks_write(store->rocks, &store->batch);
 }
 
 void
@@ -398,9 +391,10 @@ store_pause(struct store *store)
  * shard. If the level is above 1, level:u8 follows. From level 8 on, APPLIED_CHECKS_LEVEL follows,
  * which stops the releases that do not compare the level with their own. If the store has a journal
  * of resources, the byte APPLIED_HAS_JOURNAL follows, so that releases that would ignore the
- * journal do not start. */
-static void
-put_applied(struct store *store, const struct applied_point *applied)
+ * journal do not start. A closed store has LEVEL_10 and APPLIED_IS_CLOSED before its real level,
+ * which stops the releases that would serve its clients. */
+void
+store_put_applied(struct store *store, const struct applied_point *applied)
 {
     struct key key = key_meta(META_APPLIED);
     struct buf *value = &store->scratch;
@@ -414,6 +408,10 @@ put_applied(struct store *store, const struct applied_point *applied)
     buf_put_le32(value, applied->epoch);
     buf_append(value, &applied->digest, sizeof applied->digest);
     buf_append(value, applied->shards, store->shards * sizeof applied->shards[0]);
+    if (store->closure.term != 0) {
+        buf_put_u8(value, LEVEL_10);
+        buf_put_u8(value, APPLIED_IS_CLOSED);
+    }
     if (applied->level > LEVEL_1) {
         buf_put_u8(value, applied->level);
     }
@@ -535,7 +533,7 @@ store_commit(struct store *store, const struct applied_point *applied)
     deadlines_commit(store, applied);
     late_commit(store, applied->seq);
     resource_journal_commit(store, applied);
-    put_applied(store, applied);
+    store_put_applied(store, applied);
     store->keep_put = false;
     if (store->definitions_put) {
         /* New definitions become visible to other threads before the write, so that a reader that
@@ -560,7 +558,9 @@ store_commit(struct store *store, const struct applied_point *applied)
                       applied->level >= FEATURE_GUARDED_STORE && store->applied.entry_index != 0;
     copy_applied(&store->applied, applied, store->shards);
     sweep_committed(store);
-    if (is_upgrade) {
+    /* After an opening, an older release and `quorderd recover` must find the store open. */
+    if (is_upgrade || store->opens) {
+        store->opens = false;
         checkpoint_flush_upgrade(store);
     }
 }

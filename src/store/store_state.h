@@ -26,6 +26,7 @@
 #include "repair.h"
 #include "resources/journal.h"
 #include "rocks/rocks.h"
+#include "store/closure.h"
 #include "store/keep.h"
 #include "store/store.h"
 
@@ -37,6 +38,9 @@ struct store {
     struct registry *registry;
 
     /* Used by the state thread only. */
+    struct closure closure;
+    bool opens; /* The open batch ends the closure. */
+    uint32_t lineage;
     struct fetchers *fetchers;
     struct batch batch;    /* The open batch. */
     struct batch late;     /* Index rows that are written later: lists/late.h. */
@@ -151,5 +155,8 @@ bool list_next_row(struct store_list *list, struct list_key *row_out, struct byt
  * removed. */
 bool list_row_alive(struct store_view *view, const struct list_key *row, struct bytes id,
                     struct buf *bytes);
+
+void closure_load(struct store *store);
+void store_put_applied(struct store *store, const struct applied_point *applied);
 
 #endif

@@ -542,7 +542,7 @@ wire_put_backup_point(struct buf *buf, uint64_t index, uint64_t seq, uint32_t ep
 void
 wire_put_backup(struct buf *buf, const struct wire_backup *backup)
 {
-    wire_put_map(buf, 9);
+    wire_put_map(buf, 10);
     put_natural(buf, "index", backup->index);
     put_natural(buf, "term", backup->term);
     put_natural(buf, "seq", backup->seq);
@@ -552,6 +552,7 @@ wire_put_backup(struct buf *buf, const struct wire_backup *backup)
     put_text(buf, "digest", backup->digest);
     put_natural(buf, "files", backup->files);
     put_natural(buf, "bytes", backup->bytes);
+    put_natural(buf, "lineage", backup->lineage);
 }
 
 void
@@ -567,8 +568,9 @@ wire_put_piece_head(struct buf *buf, const struct wire_piece *piece)
 void
 wire_put_log(struct buf *buf, const struct wire_log *log)
 {
-    wire_put_map(buf, 3);
+    wire_put_map(buf, 4);
     put_natural(buf, "index", log->index);
     put_natural(buf, "epoch", log->epoch);
     put_binary(buf, "bytes", log->bytes);
+    put_natural(buf, "lineage", log->lineage);
 }

@@ -41,7 +41,7 @@ static const struct field invalid_machine[] = {
 static const struct field position_lost[] = {NATURAL(epoch), NATURAL(first_seq), NATURAL(high_seq)};
 static const struct field not_leader[] = {TEXT(leader)};
 static const struct field unavailable[] = {
-    OPTIONAL("retry_after_ms", FIELD_NATURAL_32, retry_after_ms, has_retry_after_ms)};
+    OPTIONAL("retry_after_ms", FIELD_NATURAL_32, retry_after_ms, has_retry_after_ms), REASON};
 static const struct field overloaded[] = {F("retry_after_ms", FIELD_NATURAL_32, retry_after_ms),
                                           REASON};
 /* The keys that identify the part of a command that failed: an effect, or an operation of a batch.

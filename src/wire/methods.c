@@ -349,6 +349,11 @@
     KEY("cluster_id", TEXT(1, QO_NAME_MAX), REQUEST(cluster_id), "The id of the cluster.")
 #define PROOF                                                                                      \
     KEY("proof", TEXT(1, QO_NAME_MAX), REQUEST(proof), "Proves that the member knows the secret.")
+#define MEMBER_LEVEL                                                                               \
+    KEY("level", TYPE(NATURAL), REQUEST_HAS(member_level),                                         \
+        "The member's highest level. Required by a closed cluster; from release 0.6.0 on.")
+#define CLOSURE                                                                                    \
+    KEY("closure", TEXT(1, QO_NAME_MAX), REQUEST(name), "Fail unless the last closure has this id.")
 #define TO                                                                                         \
     KEY("to", TYPE(NATURAL), REQUEST_HAS(to),                                                      \
         "The next leader; default: the member that is least behind.")

@@ -150,6 +150,7 @@ static const struct field uptime_fields[] = {
     FIELD_OR_NONE(wire_status, "older_tools", FIELD_OBJECT, older_tools),
     FIELD_IF(wire_status, "timeouts_paused", FIELD_BOOLEAN, timeouts_paused, timeouts_paused,
              FIELD_OMITTED),
+    FIELD_OR_NONE(wire_status, "closed", FIELD_TEXT, closed),
 };
 static const struct field digest_fields[] = {
     F("index", NATURAL, digest_index),

@@ -20,6 +20,8 @@ add_library(qo_ctl STATIC
     generate/folder.c generate/generate.c generate/go.c generate/java.c generate/model.c
     generate/names.c generate/python.c generate/typescript.c generate/writer.c
     machines/cache.c machines/check.c machines/definitions.c machines/kept.c machines/machines.c
+    open/access.c open/consumers.c open/erasures.c open/open.c open/opening.c open/print.c open/report.c
+    open/retention.c
     orders/amend.c orders/amendment.c orders/amendments.c orders/batch.c orders/feed.c orders/filters.c
     orders/forget.c orders/lists.c orders/notes.c orders/orders.c orders/preview.c orders/refusals.c
     orders/resources.c

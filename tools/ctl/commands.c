@@ -428,6 +428,15 @@ const struct command commands[] = {
      "The busiest connection of the last seconds comes first. Its numbers are totals\n"
      "since it was opened. Each member reports up to 100 connections.\n",
      run_cluster_connections},
+    {"cluster", "open", "[FILE]", 0, 1,
+     OWN(KEY_DRY_RUN) | OWN(KEY_ACCEPT_LOSS) | OWN(KEY_START_CONSUMERS) | OWN(KEY_EXCEPT) |
+         OWN(KEY_RECREATED) | OWN(KEY_WITHOUT_REPORT) | OWN(KEY_FORCE),
+     "Open a restored or recovered cluster to its clients.",
+     "  quorderctl --secret-file FILE cluster open node/lost.json --dry-run\n"
+     "  quorderctl --secret-file FILE cluster open node/lost.json --accept-loss\n\n"
+     "First reapplies the holds, revocations and erasures that the restore has undone.\n"
+     "It is safe to rerun.\n",
+     run_cluster_open},
     {"cluster", "upgrade", "", 0, 0, 0,
      "Enable the features of a new release. This cannot be undone.",
      "  quorderctl cluster upgrade\n\n"
@@ -440,7 +449,8 @@ const struct command commands[] = {
      run_timeouts_pause},
     {"timeouts", "resume", "", 0, 0, 0, "End the pause of all timeouts.",
      "  quorderctl timeouts resume\n\n"
-     "Overdue timeouts fire at once, so first let delayed events such as payments arrive.\n",
+     "Overdue timeouts fire at once, so first let delayed events such as payments arrive.\n"
+     "After a restore or a recovery, retention and scheduled erasure resume too.\n",
      run_timeouts_resume},
     {"leader", "transfer", "[ID]", 0, 1, 0, "Transfer leadership to another member.",
      "  quorderctl leader transfer 2\n"

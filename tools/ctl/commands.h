@@ -91,6 +91,7 @@ int run_feed_tail(struct ctl *ctl);
 int run_keep_clean(struct ctl *ctl);
 int run_cluster_status(struct ctl *ctl);
 int run_cluster_connections(struct ctl *ctl);
+int run_cluster_open(struct ctl *ctl);
 int run_cluster_upgrade(struct ctl *ctl);
 int run_timeouts_pause(struct ctl *ctl);
 int run_timeouts_resume(struct ctl *ctl);

@@ -123,6 +123,11 @@ enum ctl_key {
     KEY_SPELLING,
     KEY_WAITING,
     KEY_ACCEPT,
+    KEY_ACCEPT_LOSS,
+    KEY_START_CONSUMERS,
+    KEY_EXCEPT,
+    KEY_RECREATED,
+    KEY_WITHOUT_REPORT,
     KEYS_END,
 };
 #define OWN(key) ((option_set)1 << ((key)-KEY_OWN))
@@ -174,6 +179,8 @@ struct ctl {
     const char *with;                 /* For `member replace`. */
     const char *accepts[FILTERS_MAX]; /* Kinds of hazards, separated by commas. */
     uint32_t accepts_count;
+    const char *excepts[FILTERS_MAX]; /* For `cluster open`. */
+    uint32_t excepts_count;
     const char *keep, *hold;  /* For `backup follow`. */
     uint64_t expect_capacity; /* For `resource put`. */
     const char *kind, *book;  /* For `resource put`. */

@@ -9,6 +9,7 @@
 
 #include "common/assert.h"
 #include "common/level.h"
+#include "store/closure.h"
 
 /* Returns the number of the new epoch: the time of the log entry in seconds, which is the same on
  * all members. If that is not above the last epoch, returns the last epoch plus 1. */
@@ -21,6 +22,18 @@ next_epoch(const struct apply *apply)
     int64_t seconds = apply->applied.time / 1000000;
     uint32_t least = apply->applied.epoch + 1;
     return seconds > least && seconds <= UINT32_MAX ? (uint32_t)seconds : least;
+}
+
+static bool
+open_cluster(struct apply *apply)
+{
+    struct closure closure = store_closure(apply->store);
+    bool opens = closure.term != 0 && apply->entry_term >= closure.term;
+    if (opens) {
+        closure.term = 0;
+        store_put_closure(apply->store, closure);
+    }
+    return opens;
 }
 
 void
@@ -45,8 +58,15 @@ level_execute(struct apply *apply, uint32_t number, const struct command *comman
     if (command->ends_epoch == EPOCH_RESUMES) {
         outcome->changed = pause_end(apply);
     }
+    if (command->ends_epoch == EPOCH_OPENS) {
+        outcome->changed = open_cluster(apply);
+    }
     if (command->ends_epoch == applied->epoch || command->ends_epoch == EPOCH_ANY) {
         applied->epoch = next_epoch(apply);
+        /* Only a new cluster sets its level and starts an epoch with one command. */
+        if (outcome->changed && applied->level >= FEATURE_LINEAGE) {
+            store_put_lineage(apply->store, applied->epoch);
+        }
         /* The cluster was restored or recovered, so it may be a copy of a cluster that is still
          * running. Its consumers are stopped, because otherwise both clusters would send the same
          * messages. */

@@ -3,12 +3,16 @@
  * begin a pause without a log entry. Thread: state. */
 #include "cluster/cluster.h"
 #include "state.h"
+#include "store/closure.h"
 
 static void
 set_pause(struct apply *apply, uint64_t term)
 {
+    struct closure closure = store_closure(apply->store);
     apply->pause = term;
     store_put_pause(apply->store, term);
+    closure.pauses_retention = false;
+    store_put_closure(apply->store, closure);
 }
 
 static bool

@@ -51,6 +51,7 @@ var methods = map[string]methodRules{
 	"cluster.status":      {kindLocal, repeatNone},
 	"cluster.connections": {kindLocal, repeatNone},
 	"cluster.upgrade":     {kindWrite, repeatNone},
+	"cluster.open":        {kindWrite, repeatIdempotent},
 	"timeouts.pause":      {kindWrite, repeatNone},
 	"timeouts.resume":     {kindWrite, repeatNone},
 	"member.change":       {kindWrite, repeatNone},

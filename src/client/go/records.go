@@ -458,6 +458,8 @@ type Status struct {
 	OlderTools []OlderTool `json:"older_tools,omitempty"`
 	// True while all timeouts are paused; otherwise missing.
 	TimeoutsPaused bool `json:"timeouts_paused,omitempty"`
+	// While the cluster is closed after a restore or a recovery: the id of the closure.
+	Closed string `json:"closed,omitempty"`
 }
 
 // OlderTool is a gateway or relay. Those with the same release and host are listed once.

@@ -68,6 +68,7 @@ answer_begin(struct backups *backups)
         .seq = point->seq,
         .at = point->time,
         .epoch = point->epoch,
+        .lineage = node->view->lineage,
         .level = point->level,
         .files = outgoing->files_count,
     };
@@ -273,8 +274,10 @@ read_log(struct node *node, struct request *request, const struct wire_request *
         node->backups->log_goal = last;
         node->metrics->log_backups++;
     }
-    const struct wire_log log = {
-        .index = last, .epoch = node->view->epoch, .bytes = buf_bytes(bytes)};
+    const struct wire_log log = {.index = last,
+                                 .epoch = node->view->epoch,
+                                 .lineage = node->view->lineage,
+                                 .bytes = buf_bytes(bytes)};
     struct buf *out = request_result_begin(node, request);
     wire_put_log(out, &log);
     request_finish(node, request);

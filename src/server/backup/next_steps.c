@@ -4,33 +4,55 @@
 #include <stdio.h>
 
 #include "common/assert.h"
+#include "lost/summary.h"
+#include "store/closure.h"
 #include "store/consumer.h"
 #include "store/principals.h"
 
 void
 next_steps_read(struct store *store, struct next_steps *steps_out)
 {
-    static const char command[] = "  quorderctl consumer start ";
     const struct consumer_key prefix = consumer_key_kind(CONSUMER_MAIN);
     struct consumer_rows *rows = store_consumer_rows_begin(store, NULL, &prefix, NULL);
     struct bytes name, row;
     *steps_out = (struct next_steps){.needs_secret = store_access_on(store),
-                                     .is_paused = store_pause(store) != 0};
+                                     .is_paused = store_pause(store) != 0,
+                                     .is_closed = store_closure(store).term != 0,
+                                     .consumers = json_object()};
     while (store_consumer_rows_next(rows, &name, &row)) {
         struct consumer_record record;
         bool is_decoded = consumer_record_decode(row, &record);
         QO_ASSERT(is_decoded);
         if (record.stopped.data == NULL) {
-            buf_append(&steps_out->consumers, command, sizeof command - 1);
-            buf_append(&steps_out->consumers, name.data, name.size);
-            buf_put_u8(&steps_out->consumers, '\n');
+            json_object_setn_new(steps_out->consumers, (const char *)name.data, name.size,
+                                 json_true());
         }
     }
     store_consumer_rows_end(rows);
 }
 
+/* Omits the consumers that were removed, stopped or changed later. */
+static void
+print_consumers(json_t *running, const json_t *changes)
+{
+    json_t *names = json_copy(running);
+    for (size_t i = 0; i < json_array_size(changes); i++) {
+        json_object_del(names,
+                        json_string_value(json_object_get(json_array_get(changes, i), "name")));
+    }
+    if (json_object_size(names) > 0) {
+        (void)printf("All consumers and webhooks are stopped, so that a copy of a cluster sends "
+                     "nothing twice. Once the old cluster is off, run\n");
+    }
+    for (void *at = json_object_iter(names); at != NULL; at = json_object_iter_next(names, at)) {
+        (void)printf("  quorderctl consumer start %s\n", json_object_iter_key(at));
+    }
+    json_decref(names);
+}
+
 void
-next_steps_print(const struct next_steps *steps, const char *directory, uint32_t members)
+next_steps_print(const struct next_steps *steps, const json_t *report, const char *directory,
+                 uint32_t members)
 {
     if (members > 1) {
         (void)printf("Restore the other members from the same backup and with the same options, "
@@ -47,22 +69,24 @@ next_steps_print(const struct next_steps *steps, const char *directory, uint32_t
                      "  quorderctl --secret-file FILE access token NAME\n");
     }
     (void)printf("\nThe cluster has a new epoch: readers of the feed get `position_lost`.\n"
-                 "Orders that were forgotten after the restored event have their personal data "
-                 "again.\nMessages that `quorder-relay in` applied after it must be replayed or "
-                 "sent again.\n");
+                 "Messages that `quorder-relay in` applied after the restored event must be "
+                 "replayed or sent again.\n");
+    if (steps->is_closed) {
+        summary_print_opening(directory);
+        return;
+    }
+    (void)printf("Orders that were forgotten after the restored event have their personal data "
+                 "again.\n");
     if (steps->is_paused) {
-        (void)printf("All timeouts are paused. Once the delayed events have arrived, run\n"
+        (void)printf("All timeouts are paused, and so is retention. Once the delayed events have "
+                     "arrived, run\n"
                      "  quorderctl timeouts resume\n");
     }
-    if (steps->consumers.size > 0) {
-        (void)printf("All consumers and webhooks are stopped, so that a copy of a cluster sends "
-                     "nothing twice. Once the old cluster is off, run\n%.*s",
-                     BYTES_FORMAT(steps->consumers));
-    }
+    print_consumers(steps->consumers, json_object_get(report, "consumers"));
 }
 
 void
 next_steps_free(struct next_steps *steps)
 {
-    buf_free(&steps->consumers);
+    json_decref(steps->consumers);
 }

@@ -11,9 +11,14 @@
 #include "common/assert.h"
 #include "common/level.h"
 #include "common/moment.h"
+#include "extract.h"
+#include "lost/report.h"
+#include "lost/summary.h"
 #include "next_steps.h"
 #include "process/budget.h"
 #include "process/memory.h"
+#include "replayer.h"
+#include "store/closure.h"
 #include "store/files.h"
 #include "store/index.h"
 #include "store/principals.h"
@@ -34,13 +39,13 @@ struct restore {
      * are executed on top of it. `manifest` describes the snapshot. */
     char archive[SERIES_PATH_MAX];
     struct manifest manifest;
-    char store[QO_PATH_MAX + 16];       /* The new store. */
-    char database[QO_PATH_MAX + 32];    /* The directory with the store's database files. */
-    char name[STORE_FILE_NAME_MAX + 1]; /* The file that is being written. */
-    uint64_t offset;
-    struct applied_point point; /* The restored state. */
-    uint64_t confirmed_seq;     /* See execute_log(). */
+    char store[QO_PATH_MAX + 16];    /* The new store. */
+    char database[QO_PATH_MAX + 32]; /* The directory with the store's database files. */
+    struct applied_point point;      /* The restored state. */
+    uint64_t confirmed_seq;          /* See execute_log(). */
     struct next_steps next_steps;
+    uint64_t closure; /* Its id, or 0 without --closed. */
+    json_t *report;   /* May be NULL without --closed. */
     char *why;
 };
 
@@ -52,55 +57,33 @@ fail_restore(struct restore *restore, const char *reason)
     return false;
 }
 
-/* -- Files of the archive ---------------------------------------------------------------------- */
+/* -- The report -------------------------------------------------------------------------------- */
 
-static bool
-begin_file(void *context, const char *name)
+static void
+make_report(struct restore *restore)
 {
-    struct restore *restore = context;
-    const size_t prefix = sizeof ARCHIVE_STORE - 1;
-    errno = EBADMSG;
-    if (strncmp(name, ARCHIVE_STORE, prefix) != 0 || strchr(name + prefix, '/') != NULL ||
-        name[prefix] == '.' || strlen(name + prefix) > STORE_FILE_NAME_MAX) {
-        return false;
+    struct replayer *replayer = restore->options->replayer;
+    restore->report = replayer != NULL ? replayer_run(replayer) : NULL;
+    if (restore->report == NULL && (replayer != NULL || restore->options->closed)) {
+        restore->report = report_new();
+        report_add_unread(restore->report, restore->point.time, 0,
+                          replayer != NULL ? "the replay of the rest of the backup failed"
+                                           : "the rest of the backup was skipped");
     }
-    (void)snprintf(restore->name, sizeof restore->name, "%s", name + prefix);
-    restore->offset = 0;
-    return files_write(restore->database, restore->name, 0, BYTES_NONE);
 }
 
 static bool
-put_bytes(void *context, struct bytes bytes)
+save_report(struct restore *restore)
 {
-    struct restore *restore = context;
-    QO_PRE(restore->name[0] != '\0');
-    bool written = files_write(restore->database, restore->name, restore->offset, bytes);
-    restore->offset += bytes.size;
-    return written;
-}
-
-static bool
-end_file(void *context)
-{
-    const struct restore *restore = context;
-    QO_PRE(restore->name[0] != '\0');
-    return files_finish(restore->database, restore->name);
-}
-
-static bool
-write_files(struct restore *restore)
-{
-    const struct archive_sink sink = {
-        .context = restore, .begin = begin_file, .put = put_bytes, .end = end_file};
-    struct manifest again;
-    if (!files_make_directory(restore->database)) {
-        return fail_restore(restore, strerror(errno));
+    const char *directory = restore->options->directory;
+    if (restore->closure == 0 || report_save(restore->report, directory, restore->closure)) {
+        return true;
     }
-    if (!archive_read(restore->archive, ARCHIVE_READ, &sink, &again, restore->why)) {
-        return false;
-    }
-    manifest_free(&again);
-    return true;
+    (void)snprintf(restore->why, RESTORE_WHY_MAX,
+                   "cannot write %.400s/" REPORT_FILE
+                   ": %s; delete the directory and restore again",
+                   directory, strerror(errno));
+    return false;
 }
 
 /* -- The state --------------------------------------------------------------------------------- */
@@ -142,7 +125,14 @@ restore_state(struct restore *restore)
     /* Searches that the original cluster answered completely must not miss orders now. */
     while (right && store_fill_indexes(store, QO_INDEX_EVENTS_MAX)) {
     }
-    if (restore->options->paused) {
+    if (right && restore->options->replayer != NULL) {
+        replayer_prepare(restore->options->replayer, store, &options, budget.cache_bytes / 2,
+                         restore->series.directory, restore->until.seq > 0 ? restore->archive : "");
+    }
+    if (restore->options->closed) {
+        restore->closure = report_new_closure();
+        store_start_closed(store, 1, restore->closure);
+    } else if (restore->options->paused) {
         store_start_paused(store, 1); /* Any later entry may end the pause. */
     }
     next_steps_read(store, &restore->next_steps);
@@ -164,7 +154,8 @@ static uint64_t
 origin_of(const struct restore *restore)
 {
     uint8_t bytes[16 + sizeof restore->point.digest + 1];
-    put_le64(bytes, consensus_origin(&restore->identity));
+    /* The closure keeps the members of an earlier attempt away. */
+    put_le64(bytes, consensus_origin(&restore->identity) ^ restore->closure);
     put_le64(bytes + 8, restore->point.index);
     memcpy(bytes + 16, &restore->point.digest, sizeof restore->point.digest);
     /* Without these options, the origin is the one that earlier releases compute. */
@@ -376,11 +367,16 @@ restore_into(struct restore *restore)
     int size =
         snprintf(restore->database, sizeof restore->database, "%s/" STORE_DATABASE, restore->store);
     QO_ASSERT(size > 0 && (size_t)size < sizeof restore->database);
-    bool restored = write_files(restore) && restore_state(restore) && create_node(restore);
+    bool restored = extract_archive(restore->archive, restore->database, restore->why) &&
+                    restore_state(restore);
+    if (restored) {
+        make_report(restore);
+        restored = create_node(restore);
+    }
     if (!restored) {
         consensus_cancel_restore(directory);
     }
-    return restored;
+    return restored && save_report(restore);
 }
 
 bool
@@ -397,8 +393,11 @@ restore_member(const struct restore_options *options, char *why_out)
         print_later_events(&restore);
         print_later_epoch(&restore);
         record_end(&restore);
-        next_steps_print(&restore.next_steps, options->directory, options->identity.members_count);
+        summary_print(restore.report, options->closed);
+        next_steps_print(&restore.next_steps, restore.report, options->directory,
+                         options->identity.members_count);
     }
+    json_decref(restore.report);
     next_steps_free(&restore.next_steps);
     series_close(&restore.series);
     return restored;

@@ -10,10 +10,12 @@
 struct restore_options {
     const char *from; /* An archive (backup/archive.h), or a directory (backup/series.h). */
     struct restore_until until;
-    bool drop_tokens;      /* Removes the tokens of all principals. */
-    bool paused;           /* Pauses all timeouts. */
-    uint64_t memory_bytes; /* As the setting of a node; 0 selects its default. */
-    const char *directory; /* The new node directory. */
+    bool drop_tokens;          /* Removes the tokens of all principals. */
+    bool paused;               /* Pauses all timeouts. */
+    bool closed;               /* See store/closure.h. */
+    struct replayer *replayer; /* Finds the later changes; may be NULL. */
+    uint64_t memory_bytes;     /* As the setting of a node; 0 selects its default. */
+    const char *directory;     /* The new node directory. */
     /* The identity of the new member, as consensus_init_directory() expects it. If its `cluster_id`
      * is empty, the backup's cluster id is used. Its `shards`, the number of parts of the feed,
      * must be 0 or the same as in the backup. */

@@ -11,8 +11,11 @@
 #include "consensus/recovery.h"
 #include "dropped.h"
 #include "inquiry.h"
+#include "lost/report.h"
+#include "lost/summary.h"
 #include "process/address.h"
 #include "process/crash.h"
+#include "store/closure.h"
 #include "store/files.h"
 #include "store/store.h"
 
@@ -34,8 +37,32 @@ read_stored_index(const struct recovery *recovery)
     return point.index;
 }
 
+/* A cluster that is still closed keeps its report, whose restrictions are not applied yet. */
 static void
-change_store(const struct recovery *recovery, const char *cluster_id, bool pauses)
+close_cluster(const struct recovery *recovery, struct store *store, bool drops)
+{
+    const struct closure closure = store_closure(store);
+    uint64_t id = closure.term != 0 ? closure.id : report_new_closure();
+    json_t *report = closure.term != 0 ? report_load(recovery->directory) : report_new();
+    if (report == NULL) {
+        report = report_new();
+        report_add_unread(report, 0, 0,
+                          "the cluster was already closed, and another member has that report");
+    }
+    if (drops) {
+        report_add_unread(report, 0, 0, "the recovery has dropped log entries");
+    }
+    if (!report_save(report, recovery->directory, id)) {
+        qo_fatal(FATAL_STORAGE, "cannot write %s/" REPORT_FILE ": %s; repeat the recovery",
+                 recovery->directory, strerror(errno));
+    }
+    json_decref(report);
+    store_start_closed(store, recovery->last_term + 1, id);
+}
+
+static void
+change_store(const struct recovery *recovery, const char *cluster_id,
+             const struct recover_options *recover)
 {
     char path[PATH_BYTES];
     struct store_options options = {
@@ -43,7 +70,10 @@ change_store(const struct recovery *recovery, const char *cluster_id, bool pause
     (void)snprintf(path, sizeof path, "%s/store", recovery->directory);
     (void)snprintf(options.cluster_id, sizeof options.cluster_id, "%s", cluster_id);
     struct store *store = store_open(&options);
-    if (pauses) {
+    if (recover->closed) {
+        close_cluster(recovery, store,
+                      recover->until != 0 && recover->until < recovery->last_index);
+    } else if (recover->paused) {
         store_start_paused(store, recovery->last_term + 1);
     }
     store_flush(store); /* Unlike store_close(), this reports a full disk. */
@@ -267,7 +297,7 @@ print_next_steps(const struct recovery *recovery, const char *cluster_id, bool p
 
 static bool
 change_directory(const struct recovery *recovery, uint64_t kept, const char *cluster_id,
-                 bool pauses, char *why_out)
+                 const struct recover_options *options, char *why_out)
 {
     if (!dropped_save(recovery, kept)) {
         (void)snprintf(why_out, CONSENSUS_TEXT_MAX,
@@ -279,9 +309,9 @@ change_directory(const struct recovery *recovery, uint64_t kept, const char *clu
         return false;
     }
     /* An interrupted recovery may have given the store any id. */
-    if (pauses || recovery->was_interrupted ||
+    if (options->paused || recovery->was_interrupted ||
         strcmp(cluster_id, recovery->identity.cluster_id) != 0) {
-        change_store(recovery, cluster_id, pauses);
+        change_store(recovery, cluster_id, options);
     }
     if (kept < recovery->last_index) {
         crash_forget(recovery->directory);
@@ -314,10 +344,13 @@ recover_opened(struct recovery *recovery, const struct recover_options *options,
         print_advice(recovery, was_drill);
         return true;
     }
-    if (!change_directory(recovery, kept, cluster_id, options->paused, why_out)) {
+    if (!change_directory(recovery, kept, cluster_id, options, why_out)) {
         return false;
     }
     print_next_steps(recovery, cluster_id, options->paused);
+    if (options->closed) {
+        summary_print_opening(recovery->directory);
+    }
     return true;
 }
 

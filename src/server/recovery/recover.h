@@ -18,6 +18,7 @@ struct recover_options {
     bool look;              /* Only check and print. */
     bool drill;             /* Make it a drill without asking the members. */
     bool paused;            /* Pause all timeouts. */
+    bool closed;            /* Also close the cluster (store/closure.h). */
 };
 
 /* Prints the result and the next steps. On failure, returns false and writes the reason to

@@ -5,6 +5,7 @@
 #include "common/level.h"
 #include "common/limits.h"
 #include "requests/audit.h"
+#include "requests/closed.h"
 #include "requests/guard.h"
 #include "requests/handler.h"
 #include "requests/read_job.h"
@@ -59,7 +60,7 @@ classify_write(const struct wire_request *wire)
         [WIRE_KEEP_HOLD] = true,     [WIRE_KEEP_RELEASE] = true,   [WIRE_ACCESS_PUT] = true,
         [WIRE_ACCESS_REMOVE] = true, [WIRE_ACCESS_SET] = true,     [WIRE_MEMBER_CHANGE] = true,
         [WIRE_MEMBER_JOIN] = true,   [WIRE_TIMEOUTS_PAUSE] = true, [WIRE_TIMEOUTS_RESUME] = true,
-        [WIRE_MACHINE_PUT] = true,
+        [WIRE_MACHINE_PUT] = true,   [WIRE_CLUSTER_OPEN] = true,
     };
     return is_remedy[wire->method] ? ADMISSION_REMEDY
            : creates_orders(wire)  ? ADMISSION_CREATE
@@ -164,6 +165,9 @@ static void
 route(struct node *node, struct request *request, const struct wire_request *wire)
 {
     begin_request(node, request, wire);
+    if (!closed_admits(node, request)) {
+        return;
+    }
     if (wire_method_recorded(wire->method)) {
         records_note_target(request, wire);
     }
@@ -195,14 +199,17 @@ dispatch_refuse(struct node *node, const struct arrival *arrival, uint32_t msgid
 }
 
 /* Just after an upgrade, the leader may have access control while this node has not. If the request
- * is for that leader to decide, it must still learn that the client knows the cluster's secret. */
+ * is for that leader to decide, it must still learn that the client knows the cluster's secret.
+ * A closed cluster must learn this at every level. */
 static struct identity *
 identity_of_arrival(struct node *node, const struct arrival *arrival)
 {
     const struct offered_token *token = arrival->unchecked_token;
     bool is_root =
-        arrival->is_above_level && token != NULL && token->is_root &&
-        consensus_level_of(node->consensus, node_leader_id(node)) >= FEATURE_ACCESS_CONTROL;
+        token != NULL && token->is_root &&
+        (node_is_closed(node) ||
+         (arrival->is_above_level &&
+          consensus_level_of(node->consensus, node_leader_id(node)) >= FEATURE_ACCESS_CONTROL));
     return is_root ? identity_new_root() : identity_share(arrival->identity);
 }
 

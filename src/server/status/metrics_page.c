@@ -457,6 +457,8 @@ sample_certificate_expiry(const struct metrics_sources *r)
       sample_clients(r, CLIENT_SECONDS))                                                           \
     X("client_answer_bytes_total", "counter", "Total size of the answers to these requests.",      \
       sample_clients(r, CLIENT_ANSWER_BYTES))                                                      \
+    X("cluster_closed", "gauge", "1 while the cluster is closed after a restore or a recovery.",   \
+      sample_integer(r, n->view->closure.term != 0))                                               \
     X("timeouts_paused", "gauge", "1 while an operator has paused all timeouts.",                  \
       sample_integer(r, n->view->timeouts_paused))                                                 \
     X("disk_free_bytes", "gauge", "Free space on the disk with the data directory.",               \

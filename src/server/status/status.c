@@ -4,6 +4,7 @@
 #include "common/limits.h"
 #include "members/members.h"
 #include "members/reports.h"
+#include "requests/closed.h"
 #include "requests/handler.h"
 #include "requests/readers.h"
 #include "requests/reading.h"
@@ -135,7 +136,8 @@ answer_status(struct node *node, struct read_job *job)
     struct consensus_status status;
     QO_PRE(sizes != NULL);
     struct wire_member members[QO_MEMBERS_MAX];
-    char digest[2 * sizeof node->view->digest.bytes + 1];
+    char digest[2 * sizeof node->view->digest.bytes + 1], closure[CLOSURE_TEXT_SIZE];
+    closure_to_text(node->view->closure.id, closure);
     add_size(sizes, "disk_free", node->disk_free);
     add_size(sizes, "disk_reserve", node->disk_reserve);
     consensus_status(node->consensus, &status);
@@ -165,6 +167,7 @@ answer_status(struct node *node, struct read_job *job)
         .change = changes ? buf_bytes(&change) : BYTES_NONE,
         .older_tools = connections_older_tools(node, job->request, &tools),
         .timeouts_paused = node->view->timeouts_paused,
+        .closed = node_is_closed(node) ? bytes_text(closure) : BYTES_NONE,
     };
     struct buf *out = request_result_begin(node, job->request);
     wire_put_status(out, &answer);

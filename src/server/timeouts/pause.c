@@ -1,5 +1,6 @@
 /* Handles timeouts.pause and timeouts.resume. Thread: loop. */
 #include "common/level.h"
+#include "requests/closed.h"
 #include "requests/handler.h"
 #include "requests/writes.h"
 
@@ -15,6 +16,12 @@ write_resume(struct node *node, struct request *request, const struct wire_reque
 {
     const struct engine_view *view = node->view;
     (void)wire;
+    if (node_is_closed(node)) {
+        request_refuse_field(node, request, "method",
+                             "The cluster is closed, and may lack legal holds and delayed events. "
+                             "Run `quorderctl cluster open` first.");
+        return;
+    }
     /* The first release cannot execute COMMAND_LEVEL. No paused cluster has such a member. */
     if (view->level == LEVEL_1 && !view->timeouts_paused) {
         struct outcome unchanged = {0};

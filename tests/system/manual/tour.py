@@ -225,6 +225,7 @@ class Tour:
         self.show("cluster.connections", limit=1)
         self.show("timeouts.pause")
         self.show("timeouts.resume")
+        self.show("cluster.open")
         self.show("cluster.upgrade")
         self.show("leader.transfer", to=1)
         address = self.cluster.address(2)  # The member never starts, so its promotion stays pending.

@@ -124,6 +124,7 @@ static const struct binding bindings[KEYS_END] = {
     [KEY_MAY] = STRING(may),
     [KEY_ROLE] = LIST(roles, FILTERS_MAX),
     [KEY_ACCEPT] = LIST(accepts, FILTERS_MAX),
+    [KEY_EXCEPT] = LIST(excepts, FILTERS_MAX),
     [KEY_SPELLING] = LIST(spellings, QO_FORGET_SPELLINGS_MAX),
 };
 

@@ -96,6 +96,9 @@ find_advice(const struct ctl *ctl, const struct qo_failure *failure)
                      "to a name in them."
                    : ctl_unreachable_advice(ctl);
     }
+    if (failure->code == QO_CODE_UNAVAILABLE && failure->reason != NULL) {
+        return NULL; /* The cluster is closed, and the message has the remedy. */
+    }
     if (failure->code == QO_CODE_UNAUTHORIZED && ctl->root != NULL) {
         return root_advice(ctl->root);
     }

@@ -161,6 +161,14 @@ const struct option_spec option_specs[] = {
      "of the orders that a loose index finds, erase only those with\nthis spelling; repeatable"},
     {KEY_WAITING, 0, "waiting", NULL, "also list live orders whose erasure waits for their end"},
     {KEY_ACCEPT, 0, "accept", "KIND,...", "exit with 0 despite hazards of these kinds"},
+    {KEY_ACCEPT_LOSS, 0, "accept-loss", NULL,
+     "open although events are lost, or could not be read"},
+    {KEY_START_CONSUMERS, 0, "start-consumers", NULL,
+     "start the consumers that were running and have not changed"},
+    {KEY_EXCEPT, 0, "except", "KIND,...",
+     "omit these restrictions: holds, access, erasures, live, consumers,\nretention, personal"},
+    {KEY_RECREATED, 0, "recreated", NULL, "also erase lost orders that were sent again"},
+    {KEY_WITHOUT_REPORT, 0, "without-report", NULL, "open without reapplying any restriction"},
 };
 const uint32_t option_specs_count = sizeof option_specs / sizeof option_specs[0];
 static_assert(sizeof option_specs / sizeof option_specs[0] == KEYS_END - 1, "one row for each key");
@@ -204,6 +212,7 @@ static const struct {
      "write nothing; exit with 1 if files are missing or outdated"},
     {run_keep_hold, KEY_MACHINE, "keep only the data of this machine"},
     {run_backup_create, KEY_FORCE, "replace an existing file"},
+    {run_cluster_open, KEY_FORCE, "reapply the restrictions although the cluster is already open"},
     {run_order_refusals, KEY_ID, "only this order"},
     {run_order_refusals, KEY_MACHINE, "only this machine"},
     {run_access_put, KEY_MACHINE, "only orders of this machine; repeatable"},

@@ -94,6 +94,12 @@ describe_health(struct ctl *ctl, json_t *answers, struct status *status)
         status->is_healthy = false;
     }
     add_differences(answers, status);
+    if (json_object_get(status->newest, "closed") != NULL) {
+        text_format(&status->health,
+                    "; but the cluster is closed to clients, until `cluster open`");
+        status->has_warning = true;
+        return;
+    }
     status->has_warning = is_shown && leader != NULL && put_restored_consumers(ctl, &names) > 0;
     if (status->has_warning) {
         text_format(

@@ -111,6 +111,8 @@ enum command_kind {
 /* As `ends_epoch`, ends the pause of a cluster that was restored or recovered below LEVEL_9. For
  * earlier releases, it is an epoch that the cluster is not in, so they compute the same digest. */
 #define EPOCH_RESUMES (UINT32_MAX - 1)
+/* Likewise, opens a closed cluster (store/closure.h) of any level. */
+#define EPOCH_OPENS (UINT32_MAX - 2)
 
 enum member_change {
     MEMBER_GIVEN = 1, /* An id was given to a joining member. */

@@ -60,6 +60,7 @@ const METHODS = new Map([
   ['cluster.status', ['local', 'none']],
   ['cluster.connections', ['local', 'none']],
   ['cluster.upgrade', ['write', 'none']],
+  ['cluster.open', ['write', 'idempotent']],
   ['timeouts.pause', ['write', 'none']],
   ['timeouts.resume', ['write', 'none']],
   ['member.change', ['write', 'none']],

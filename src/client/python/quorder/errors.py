@@ -206,10 +206,11 @@ class NotLeader(Failed):
 
 
 class Unavailable(Failed):
-    """The cluster has no leader or no majority. Nothing was proposed."""
+    """The cluster has no leader or no majority, or is closed. Nothing was proposed."""
 
     number, code = 301, "unavailable"
     # details.get("retry_after_ms"): How long to wait before a retry.
+    # details.get("reason"): `closed` after a restore or a recovery, until `quorderctl cluster open`.
 
 
 class Timeout(Failed):

@@ -183,7 +183,8 @@ class Status(Record):
     # `operate`. Keys: name, version, address.
     older_tools: Optional[List[Dict[str, Any]]]
     timeouts_paused: Optional[bool]  # True while all timeouts are paused; otherwise missing.
-    may_lack = frozenset({"change", "older_tools", "timeouts_paused"})
+    closed: Optional[str]  # While the cluster is closed after a restore or a recovery: the id of the closure.
+    may_lack = frozenset({"change", "older_tools", "timeouts_paused", "closed"})
 
 
 class Consumer(Record):

@@ -31,6 +31,7 @@
 #include "common/list.h"
 #include "consensus/consensus.h"
 #include "engine/tally.h"
+#include "store/closure.h"
 
 struct engine;
 struct store;
@@ -192,6 +193,8 @@ struct engine_view {
     uint32_t epoch;       /* 0 in a new, restored or recovered cluster, until its first entry. */
     uint8_t level;        /* The cluster's level (common/level.h). */
     bool timeouts_paused; /* An operator has paused all timeouts. */
+    struct closure closure;
+    uint32_t lineage; /* See store_lineage(). */
     struct digest digest;
 };
 /* The result is updated in place and valid until the process ends. This also applies to

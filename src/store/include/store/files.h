@@ -38,6 +38,7 @@ void store_checkpoint_for(struct store *store, enum store_receiver receiver,
 /* Opens a second store with the committed state of the first one, in a directory below it. The two
  * share their old files, so the copy is fast and needs little space. A store has at most one copy.
  * store_remove_copy() closes the copy and removes its files. */
+#define STORE_COPY "copy"
 struct store *store_open_copy(struct store *store, const char *cluster_id);
 void store_remove_copy(struct store *copy);
 

@@ -7,7 +7,7 @@
  * how far the log was executed). Orders are divided into a fixed number of shards by the hash of
  * their id. RocksDB keeps no write-ahead log, since the Raft log has all entries. After a crash,
  * entries that were not flushed are executed again from the log. All families are flushed together.
- * Only checkpoints, upgrades, store_flush*() and store_close() force a flush.
+ * Only checkpoints, upgrades, openings, store_flush*() and store_close() force a flush.
  *
  * The state thread writes one batch for each log entry, with all its results and the new applied
  * point. This batch is called the open batch until store_commit() writes it. In this module,
@@ -73,8 +73,6 @@ struct applied_point {
  * point, so it must not be called while an entry is being executed. The change is durable after
  * store_close(). */
 void store_adopt(struct store *store, const char *cluster_id);
-/* Like store_put_pause(), but for a stopped node: writes at once, as store_adopt() does. */
-void store_start_paused(struct store *store, uint64_t term);
 
 /* Opens the store or creates it, and loads the registry. Ends the node on failure. */
 struct store *store_open(const struct store_options *options);

@@ -185,13 +185,15 @@ enum wire_repeat {
     X(WIRE_CLUSTER_CONNECTIONS, "cluster.connections", LOCAL, NONE, 7, OPERATE, SILENT,            \
       PARAMS({LIMIT}))                                                                             \
     X(WIRE_CLUSTER_UPGRADE, "cluster.upgrade", WRITE, NONE, 1, OPERATE, RECORDED, NO_PARAMS)       \
+    X(WIRE_CLUSTER_OPEN, "cluster.open", WRITE, IDEMPOTENT, 1, OPERATE, RECORDED,                  \
+      PARAMS({CLOSURE}, {MIGRATE_DRY_RUN}))                                                        \
     X(WIRE_TIMEOUTS_PAUSE, "timeouts.pause", WRITE, NONE, 9, OPERATE, RECORDED, NO_PARAMS)         \
     X(WIRE_TIMEOUTS_RESUME, "timeouts.resume", WRITE, NONE, 1, OPERATE, RECORDED, NO_PARAMS)       \
     X(WIRE_MEMBER_CHANGE, "member.change", WRITE, NONE, 1, OPERATE, RECORDED,                      \
       PARAMS({ACTION, REQUIRED}, {MEMBER_ID, REQUIRED}, {MEMBER_ADDRESS}, {FORCE},                 \
              {CLIENT, FROM_LEVEL(5)}))                                                             \
     X(WIRE_MEMBER_JOIN, "member.join", WRITE, NONE, 1, NONE, RECORDED,                             \
-      PARAMS({MEMBER_ADDRESS, REQUIRED}, {CLUSTER_ID}, {PROOF}))                                   \
+      PARAMS({MEMBER_ADDRESS, REQUIRED}, {CLUSTER_ID}, {PROOF}, {MEMBER_LEVEL}))                   \
     X(WIRE_LEADER_TRANSFER, "leader.transfer", WRITE, NONE, 1, OPERATE, RECORDED, PARAMS({TO}))    \
     X(WIRE_ACCESS_PUT, "access.put", WRITE, NONE, 5, ADMIN, RECORDED,                              \
       PARAMS({PRINCIPAL, REQUIRED}, {MAY}, {ROLES}, {COVERED_MACHINES}, {TOKENS}))                 \

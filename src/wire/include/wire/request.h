@@ -230,6 +230,8 @@ struct wire_request {
     bool force;              /* member.change */
     struct bytes proof;      /* member.join */
     struct bytes cluster_id; /* member.join */
+    uint64_t member_level;   /* member.join; in the message: `level`. */
+    bool has_member_level;
 };
 
 /* The answer to an invalid message. */

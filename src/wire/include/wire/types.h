@@ -190,6 +190,8 @@ struct wire_resource_change {
 /* The `reason` of a bad_request, unknown_method or invalid_machine if the cluster level is too low.
  */
 #define WIRE_REASON_LEVEL "level"
+/* The `reason` of `unavailable` in a closed cluster. */
+#define WIRE_REASON_CLOSED "closed"
 
 /*
  * An error: `[number, message, details]`. The comments below name the errors that use each field.
@@ -232,8 +234,8 @@ struct wire_failure {
     struct bytes leader;                 /* not_leader: host:port or BYTES_NONE. */
     bool has_retry_after_ms;             /* unavailable. overloaded always has the key. */
     uint32_t retry_after_ms;             /* unavailable, overloaded */
-    /* Used by `overloaded`, and by errors that are caused by the cluster level (WIRE_REASON_LEVEL).
-     * If BYTES_NONE, the key is omitted. */
+    /* Used by `overloaded`, `unavailable`, and by errors that are caused by the cluster level
+     * (WIRE_REASON_LEVEL). If BYTES_NONE, the key is omitted. */
     struct bytes reason;
     /* The order that rejected an effect. An effect is an event that one order's transition sends to
      * another order. If BYTES_NONE, the key is omitted. */
@@ -288,7 +290,7 @@ struct wire_backup {
     uint64_t index, term; /* The index and term of the last log entry in the state. */
     uint64_t seq;
     int64_t at; /* The time of that entry. */
-    uint64_t epoch;
+    uint64_t epoch, lineage;
     uint32_t level;
     struct bytes digest; /* Hex. */
     uint64_t files, bytes;
@@ -304,7 +306,7 @@ struct wire_piece {
 /* backup.log */
 struct wire_log {
     uint64_t index; /* The index of the last entry that the node has. */
-    uint64_t epoch;
+    uint64_t epoch, lineage;
     struct bytes bytes;
 };
 
@@ -378,6 +380,7 @@ struct wire_status {
     struct bytes change;      /* The pending member.change as an encoded map, or BYTES_NONE. */
     struct bytes older_tools; /* An encoded list, or BYTES_NONE. */
     bool timeouts_paused;
+    struct bytes closed; /* The id of the closure, or BYTES_NONE. */
 };
 
 /* Elements of the lists of keep.status. */

@@ -76,6 +76,7 @@ record Method(Kind kind, Repeat repeat) {
     add("cluster.status", Kind.LOCAL, Repeat.NONE);
     add("cluster.connections", Kind.LOCAL, Repeat.NONE);
     add("cluster.upgrade", Kind.WRITE, Repeat.NONE);
+    add("cluster.open", Kind.WRITE, Repeat.IDEMPOTENT);
     add("timeouts.pause", Kind.WRITE, Repeat.NONE);
     add("timeouts.resume", Kind.WRITE, Repeat.NONE);
     add("member.change", Kind.WRITE, Repeat.NONE);

@@ -95,6 +95,15 @@ public record Status(
   }
 
   /**
+   * While the cluster is closed after a restore or a recovery: the id of the closure. If it is
+   * missing: null.
+   */
+  public String closed() {
+    Fields from = new Fields(fields);
+    return from.string("closed");
+  }
+
+  /**
    * A hash of the results of the log.
    *
    * @param index The last log entry that the node has executed.

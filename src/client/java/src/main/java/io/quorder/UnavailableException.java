@@ -4,7 +4,7 @@ package io.quorder;
 
 import java.time.Duration;
 
-/** The cluster has no leader or no majority. Nothing was proposed. */
+/** The cluster has no leader or no majority, or is closed. Nothing was proposed. */
 public final class UnavailableException extends FailedException {
   private static final long serialVersionUID = 1L;
 
@@ -15,5 +15,13 @@ public final class UnavailableException extends FailedException {
   /** How long to wait before a retry. */
   public Duration retryAfter() {
     return fields().duration("retry_after_ms");
+  }
+
+  /**
+   * {@code closed} after a restore or a recovery, until {@code quorderctl cluster open}. If it is
+   * missing: null.
+   */
+  public String reason() {
+    return fields().string("reason");
   }
 }

@@ -1,0 +1,67 @@
+/* See extract.h. Thread: main. */
+#include "extract.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "backup/archive.h"
+#include "common/assert.h"
+#include "store/files.h"
+
+struct extraction {
+    const char *database;
+    char name[STORE_FILE_NAME_MAX + 1]; /* The file that is being written. */
+    uint64_t offset;
+};
+
+static bool
+begin_file(void *context, const char *name)
+{
+    struct extraction *extraction = context;
+    const size_t prefix = sizeof ARCHIVE_STORE - 1;
+    errno = EBADMSG;
+    if (strncmp(name, ARCHIVE_STORE, prefix) != 0 || strchr(name + prefix, '/') != NULL ||
+        name[prefix] == '.' || strlen(name + prefix) > STORE_FILE_NAME_MAX) {
+        return false;
+    }
+    (void)snprintf(extraction->name, sizeof extraction->name, "%s", name + prefix);
+    extraction->offset = 0;
+    return files_write(extraction->database, extraction->name, 0, BYTES_NONE);
+}
+
+static bool
+put_bytes(void *context, struct bytes bytes)
+{
+    struct extraction *extraction = context;
+    QO_PRE(extraction->name[0] != '\0');
+    bool written = files_write(extraction->database, extraction->name, extraction->offset, bytes);
+    extraction->offset += bytes.size;
+    return written;
+}
+
+static bool
+end_file(void *context)
+{
+    const struct extraction *extraction = context;
+    QO_PRE(extraction->name[0] != '\0');
+    return files_finish(extraction->database, extraction->name);
+}
+
+bool
+extract_archive(const char *archive, const char *database, char *why_out)
+{
+    struct extraction extraction = {.database = database};
+    const struct archive_sink sink = {
+        .context = &extraction, .begin = begin_file, .put = put_bytes, .end = end_file};
+    struct manifest manifest;
+    if (!files_make_directory(database)) {
+        (void)snprintf(why_out, ARCHIVE_WHY_MAX, "%s", strerror(errno));
+        return false;
+    }
+    if (!archive_read(archive, ARCHIVE_READ, &sink, &manifest, why_out)) {
+        return false;
+    }
+    manifest_free(&manifest);
+    return true;
+}

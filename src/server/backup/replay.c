@@ -1,0 +1,241 @@
+/* See replay.h. Thread: main. */
+#include "replay.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "extract.h"
+#include "files/trees.h"
+#include "lost/losses.h"
+#include "lost/policy.h"
+#include "lost/report.h"
+#include "store/closure.h"
+#include "store/files.h"
+
+enum {
+    ENTRY_S_MAX = 120,       /* An entry that never finishes may be the reason for the restore. */
+    LOST_ITEMS_MAX = 500000, /* For each list of the report. */
+    PATH_BYTES = QO_PATH_MAX + 64,
+};
+
+struct replay {
+    struct replay_job *job;
+    struct series series;
+    json_t *report;
+    struct losses losses;
+    struct store *restored;
+    json_t *restored_policy;
+    /* The current epoch's last known policy, and the one with which it will be compared. */
+    json_t *policy, *baseline;
+    /* Everything up to this entry was read, or is reported as unread. */
+    uint64_t epoch, index;
+    int64_t time;
+    char why[ARCHIVE_WHY_MAX]; /* Why the log does not continue there; "" if it just ends. */
+    struct store *store;
+    struct apply *apply;
+    struct arena arena;
+};
+
+/* Returns false if an earlier attempt has crashed at this step. */
+static bool
+begin_step(struct replay *replay, struct replay_step step)
+{
+    struct replay_job *job = replay->job;
+    for (uint32_t i = 0; i < job->attempt; i++) {
+        const struct replay_step *fatal = &job->steps[i];
+        if (fatal->epoch == step.epoch && fatal->index == step.index &&
+            fatal->is_full_backup == step.is_full_backup) {
+            (void)snprintf(replay->why, sizeof replay->why,
+                           "the replay failed at %slog entry %" PRIu64,
+                           step.is_full_backup ? "the full backup of " : "", step.index);
+            return false;
+        }
+    }
+    job->steps[job->attempt] = step;
+    return true;
+}
+
+/* -- The log ----------------------------------------------------------------------------------- */
+
+static bool
+replay_entry(void *context, const struct journal_entry *entry)
+{
+    struct replay *replay = context;
+    struct apply_results results;
+    if (!begin_step(replay, (struct replay_step){.epoch = replay->epoch, .index = entry->index})) {
+        return false;
+    }
+    bool is_lost = entry->index >= replay->index; /* The last restored one may be lost in part. */
+    if (entry->bytes.data != NULL) {
+        (void)alarm(ENTRY_S_MAX);
+        arena_reset(&replay->arena);
+        apply_execute(replay->apply, entry->index, entry->term, entry->bytes, &replay->arena,
+                      &results);
+        apply_commit(replay->apply);
+        if (is_lost) {
+            losses_note_entry(&replay->losses, replay->store, entry->bytes, &results,
+                              &replay->arena);
+        }
+    }
+    replay->index = is_lost ? entry->index : replay->index;
+    return true;
+}
+
+/* Executes the log after `store` as far as possible, and closes the store. */
+static void
+replay_log(struct replay *replay, struct store *store)
+{
+    const struct applied_point *point = store_applied(store);
+    const struct applied_point *restored = store_applied(replay->restored);
+    replay->store = store;
+    replay->apply =
+        apply_open(store, &(struct apply_options){.cache_bytes = replay->job->cache_bytes});
+    replay->why[0] = '\0';
+    (void)series_walk(&replay->series, replay->epoch, point->index + 1, replay_entry, replay,
+                      replay->why);
+    (void)alarm(0);
+    apply_close(replay->apply);
+    if (point->epoch != restored->epoch || point->index >= restored->index) {
+        replay->time = point->time;
+        json_decref(replay->policy);
+        replay->policy = policy_read(store);
+    }
+    store_remove_copy(store);
+}
+
+/* -- Full backups ------------------------------------------------------------------------------ */
+
+static struct store *
+open_scratch_store(const struct replay_job *job, const char *directory)
+{
+    struct store_options options = job->options;
+    options.directory = directory;
+    return store_open(&options);
+}
+
+/* Frees the directory for the store on which the log is executed, and writes its path. */
+static void
+clear_copy(const struct replay_job *job, char path_out[PATH_BYTES])
+{
+    (void)snprintf(path_out, PATH_BYTES, "%s/" STORE_COPY, job->scratch);
+    (void)tree_remove(path_out);
+}
+
+/* Returns NULL if the backup is damaged. */
+static struct store *
+load_full_backup(struct replay *replay, const char *archive)
+{
+    char directory[PATH_BYTES], database[PATH_BYTES + sizeof STORE_DATABASE];
+    clear_copy(replay->job, directory);
+    (void)snprintf(database, sizeof database, "%s/" STORE_DATABASE, directory);
+    return extract_archive(archive, database, replay->why)
+               ? open_scratch_store(replay->job, directory)
+               : NULL;
+}
+
+static void
+continue_restored(struct replay *replay)
+{
+    char path[PATH_BYTES];
+    const struct replay_job *job = replay->job;
+    clear_copy(job, path);
+    struct store *store = job->start[0] != '\0'
+                              ? load_full_backup(replay, job->start)
+                              : store_open_copy(replay->restored, job->options.cluster_id);
+    if (store != NULL) {
+        replay_log(replay, store);
+    }
+}
+
+static void
+end_epoch(struct replay *replay)
+{
+    policy_compare(replay->baseline, replay->policy, replay->report);
+    json_decref(replay->baseline);
+}
+
+static void
+continue_from(struct replay *replay, const struct series_state *state)
+{
+    char archive[SERIES_PATH_MAX];
+    const struct manifest *manifest = &state->manifest;
+    bool is_new_epoch = manifest->epoch != replay->epoch;
+    series_path(&replay->series, state->name, archive);
+    struct store *store =
+        begin_step(replay, (struct replay_step){manifest->epoch, manifest->index, true})
+            ? load_full_backup(replay, archive)
+            : NULL;
+    if (store == NULL) {
+        return;
+    }
+    report_add_unread(replay->report, replay->time, manifest->at,
+                      replay->why[0] != '\0' ? replay->why
+                      : is_new_epoch         ? "the cluster was restored or recovered"
+                                             : "the backup has no log of this interval");
+    bool continues = losses_note_store(&replay->losses, store);
+    if (is_new_epoch) {
+        end_epoch(replay);
+        /* If this epoch went further back than the present restore, its missing principals and
+         * consumers were not removed: it never had them. */
+        replay->baseline = continues ? json_incref(replay->restored_policy) : policy_read(store);
+    }
+    replay->epoch = manifest->epoch;
+    replay->index = manifest->index;
+    replay_log(replay, store);
+}
+
+static void
+replay_series(struct replay *replay)
+{
+    const struct series *series = &replay->series;
+    continue_restored(replay);
+    for (uint32_t i = 0; i < series->states_count; i++) {
+        const struct manifest *manifest = &series->states[i].manifest;
+        if (manifest->epoch > replay->epoch ||
+            (manifest->epoch == replay->epoch && manifest->index > replay->index)) {
+            continue_from(replay, &series->states[i]);
+        }
+    }
+    if (replay->why[0] == '\0' && series_next_epoch(series, replay->epoch) != 0) {
+        (void)snprintf(replay->why, sizeof replay->why, "a later epoch has no full backup");
+    }
+    if (replay->why[0] == '\0' && series->time > replay->time) {
+        replay->time = series->time;
+    }
+}
+
+json_t *
+replay_run(struct replay_job *job)
+{
+    struct replay replay = {
+        .job = job, .report = report_new(), .restored = open_scratch_store(job, job->scratch)};
+    const struct applied_point *point = store_applied(replay.restored);
+    replay.epoch = point->epoch;
+    replay.index = point->index;
+    replay.time = point->time;
+    replay.restored_policy = policy_read(replay.restored);
+    replay.baseline = json_incref(replay.restored_policy);
+    replay.policy = json_incref(replay.restored_policy);
+    losses_begin(&replay.losses, replay.restored, LOST_ITEMS_MAX);
+    if (store_closure(replay.restored).term != 0) {
+        report_add_unread(replay.report, 0, replay.time,
+                          "the backup is of a closed cluster, whose report was not applied");
+    }
+    if (job->backup[0] != '\0' && series_open(job->backup, &replay.series, replay.why)) {
+        replay_series(&replay);
+        series_close(&replay.series);
+    }
+    if (replay.why[0] != '\0') {
+        report_add_unread(replay.report, replay.time, 0, replay.why);
+    }
+    end_epoch(&replay);
+    policy_report_idle(replay.restored_policy, replay.report);
+    losses_finish(&replay.losses, replay.report);
+    json_object_set_new(replay.report, "known_until", report_time(replay.time));
+    json_decref(replay.policy);
+    json_decref(replay.restored_policy);
+    arena_free(&replay.arena);
+    store_close(replay.restored);
+    return replay.report;
+}

@@ -1,0 +1,285 @@
+/* See losses.h. Thread: main. */
+#include "losses.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "common/assert.h"
+#include "report.h"
+#include "store/forget.h"
+
+void
+losses_begin(struct losses *losses, struct store *restored, uint32_t items_max)
+{
+    *losses = (struct losses){.restored = store_view_begin(restored),
+                              .items_max = items_max,
+                              .orders = json_object(),
+                              .taken = json_object(),
+                              .erasures = json_object(),
+                              .capacities = json_object(),
+                              .epoch = store_applied(restored)->epoch,
+                              .seq = store_applied(restored)->seq};
+}
+
+static json_t *
+find_item(const json_t *set, struct bytes key)
+{
+    return json_object_getn(set, (const char *)key.data, key.size);
+}
+
+/* Takes `value`. */
+static void
+put_item(struct losses *losses, json_t *set, struct bytes key, json_t *value)
+{
+    if (json_object_size(set) < losses->items_max || find_item(set, key) != NULL) {
+        int status = json_object_setn_new(set, (const char *)key.data, key.size, value);
+        QO_POST(status == 0);
+        return;
+    }
+    json_decref(value);
+    if (set == losses->erasures || losses->overflow == NULL) {
+        losses->overflow = set == losses->erasures     ? "erasures"
+                           : set == losses->capacities ? "capacities"
+                                                       : "orders";
+    }
+}
+
+/* -- Erasures ---------------------------------------------------------------------------------- */
+
+static const struct machine *
+machine_in(const struct store_view *view, uint16_t definition)
+{
+    const struct registry *registry = store_registry(store_view_store(view));
+    return registry_get(registry, REGISTRY_PUBLISHED, definition)->machine;
+}
+
+static bool
+read_order(struct losses *losses, struct store_view *view, struct bytes id,
+           struct order_record *record_out)
+{
+    buf_clear(&losses->record);
+    return store_view_get_order(view, id, &losses->record) &&
+           order_record_decode(buf_bytes(&losses->record), record_out);
+}
+
+struct erasure {
+    struct bytes id;
+    const struct machine *machine;
+    const struct order_record *order; /* NULL if retention has removed it. */
+    struct bytes state;               /* Its final state. BYTES_NONE while the erasure waits. */
+};
+
+static void
+note_erasure(struct losses *losses, const struct erasure *erasure)
+{
+    char key[QO_ID_MAX + 32];
+    struct order_record old;
+    struct bytes machine = machine_name(erasure->machine);
+    bool exists = read_order(losses, losses->restored, erasure->id, &old);
+    const struct machine *old_machine =
+        exists ? machine_in(losses->restored, old.definition) : NULL;
+    bool is_same = exists && bytes_equal(machine_name(old_machine), machine) &&
+                   (erasure->order != NULL ? erasure->order->created_at == old.created_at
+                                           : !json_is_true(find_item(losses->orders, erasure->id)));
+    (void)snprintf(key, sizeof key, "%d %.*s", is_same, BYTES_FORMAT(erasure->id));
+    if (erasure->state.data == NULL && find_item(losses->erasures, bytes_text(key)) != NULL) {
+        return;
+    }
+    bool is_revived = is_same && !machine_state_final(old_machine, old.state);
+    put_item(losses, losses->erasures, bytes_text(key),
+             json_pack("{s:o, s:o, s:b, s:o, s:o}", "id", report_text(erasure->id), "machine",
+                       report_text(machine), "restored", is_same, "created_at",
+                       exists ? json_integer(old.created_at) : json_null(), "ended_in",
+                       report_text(is_revived ? erasure->state : BYTES_NONE)));
+}
+
+/* Notes a request that has left no event: it waits, or follows a scheduled erasure. */
+static void
+note_request(struct losses *losses, struct store_view *view, struct bytes id)
+{
+    struct order_record order, old;
+    struct store_forgotten forgotten;
+    if (!read_order(losses, view, id, &order)) {
+        return;
+    }
+    bool is_repeat =
+        read_order(losses, losses->restored, id, &old) && old.created_at == order.created_at &&
+        store_view_get_forgotten(losses->restored, id, &forgotten) && forgotten.seq == old.seq;
+    const struct machine *machine = machine_in(view, order.definition);
+    bool has_ended = machine_state_final(machine, order.state);
+    if (!is_repeat) {
+        note_erasure(losses, &(struct erasure){id, machine, &order,
+                                               has_ended ? machine_state_name(machine, order.state)
+                                                         : BYTES_NONE});
+    }
+}
+
+/* Reports whether `forget` or `keep` in the definition has caused an erasure (apply/retention/). */
+static bool
+is_scheduled(struct bytes actor, struct bytes reason)
+{
+    return reason.size == 0 ? bytes_equal(actor, bytes_text("timer"))
+                            : actor.size == 0 && bytes_equal(reason, bytes_text("retention"));
+}
+
+static void
+note_waiting(struct losses *losses, struct store_view *view)
+{
+    struct store_forgets *rows = store_forgets_begin(view, STORE_WAITING, BYTES_NONE);
+    struct store_waiting waiting;
+    struct bytes id;
+    while (store_forgets_next(rows, &id)) {
+        buf_clear(&losses->record);
+        if (store_get_waiting(store_view_store(view), id, &losses->record, &waiting) &&
+            !is_scheduled(waiting.actor, waiting.reason)) {
+            note_request(losses, view, id);
+        }
+    }
+    store_forgets_end(rows);
+}
+
+/* -- Events ------------------------------------------------------------------------------------ */
+
+static void
+note_event(struct losses *losses, struct store_view *view, const struct event_record *event)
+{
+    struct order_record order;
+    losses->events++;
+    losses->epoch = event->epoch;
+    losses->seq = event->seq;
+    if (event->version == 1 || find_item(losses->orders, event->id) == NULL) {
+        put_item(losses, losses->orders, event->id, json_boolean(event->version == 1));
+    }
+    if (event->event == RECORD_FORGET && is_scheduled(event->actor, event->reason)) {
+        losses->scheduled_erasures++;
+    } else if (event->event == RECORD_FORGET) {
+        const struct machine *machine = machine_in(view, event->definition);
+        bool exists = read_order(losses, view, event->id, &order) &&
+                      order.created_at <= event->at && order.version >= event->version;
+        note_erasure(losses, &(struct erasure){event->id, machine, exists ? &order : NULL,
+                                               machine_state_name(machine, event->to)});
+    }
+}
+
+/* Notes the new events from `from` on. Returns false if one has the seq of a restored event. */
+static bool
+note_events(struct losses *losses, struct store_view *view, uint64_t from)
+{
+    const struct applied_point *restored = store_view_applied(losses->restored);
+    struct store_events *events = store_events_begin(view, from, true);
+    struct event_record event;
+    struct bytes encoded;
+    uint64_t seq;
+    bool continues = true;
+    while (store_events_next(events, &seq, &encoded)) {
+        bool is_decoded = event_record_decode(seq, encoded, &event);
+        QO_ASSERT(is_decoded);
+        continues = continues && (seq > restored->seq || event.epoch <= restored->epoch);
+        if (event.epoch > losses->epoch || (event.epoch == losses->epoch && seq > losses->seq)) {
+            note_event(losses, view, &event);
+        }
+    }
+    store_events_end(events);
+    return continues;
+}
+
+bool
+losses_note_store(struct losses *losses, struct store *store)
+{
+    struct store_view *view = store_view_begin(store);
+    const struct applied_point *point = store_applied(store);
+    bool continues = note_events(losses, view, point->epoch == losses->epoch ? losses->seq + 1 : 1);
+    note_waiting(losses, view);
+    store_view_end(view);
+    return continues && point->seq >= store_view_applied(losses->restored)->seq;
+}
+
+/* -- Commands ---------------------------------------------------------------------------------- */
+
+static void
+note_capacity(struct losses *losses, const struct command *command)
+{
+    struct bytes name = command->resource_name.size > 0 ? command->resource_name : bytes_text("*");
+    json_t *key =
+        json_sprintf("%.*s/%.*s", BYTES_FORMAT(command->resource_kind), BYTES_FORMAT(name));
+    put_item(losses, losses->capacities, bytes_text(json_string_value(key)),
+             json_pack("[s, s, O, o]", "resource", "put", key,
+                       json_sprintf("%" PRId64, command->capacity)));
+    json_decref(key);
+}
+
+static void
+note_take(struct losses *losses, const struct command_result *result)
+{
+    const struct applied_point *restored = store_view_applied(losses->restored);
+    for (uint32_t i = 0; i < result->outcomes_count; i++) {
+        const struct receipt *receipt = &result->outcomes[i].receipt;
+        if (receipt->epoch != restored->epoch || receipt->seq > restored->seq) {
+            put_item(losses, losses->taken, receipt->id, json_true());
+        }
+    }
+}
+
+void
+losses_note_entry(struct losses *losses, struct store *store, struct bytes entry,
+                  const struct apply_results *results, struct arena *arena)
+{
+    struct entry_header header;
+    struct cursor commands;
+    struct command command;
+    struct store_view *view = store_view_begin(store);
+    if (results->events_count > 0) {
+        (void)note_events(losses, view, store_applied(store)->seq - results->events_count + 1);
+    }
+    bool is_decoded = entry_open(entry, &header, &commands);
+    for (uint32_t i = 0; i < results->commands_count; i++) {
+        const struct command_result *result = &results->commands[i];
+        is_decoded = is_decoded && entry_next(&commands, arena, &command);
+        QO_ASSERT(is_decoded); /* The entry was executed. */
+        if (result->failed) {
+            continue;
+        }
+        if (command.kind == COMMAND_TAKE) {
+            note_take(losses, result);
+        } else if (command.kind == COMMAND_RESOURCE && result->outcomes->changed) {
+            note_capacity(losses, &command);
+        } else if (command.kind == COMMAND_FORGET && command.forget->reason.data != NULL) {
+            note_request(losses, view, command.forget->id);
+        }
+    }
+    store_view_end(view);
+}
+
+/* -- The report -------------------------------------------------------------------------------- */
+
+/* Appends the values of a set to a list, or its keys if the values are only flags. */
+static void
+move_set(json_t *set, json_t *list)
+{
+    for (void *at = json_object_iter(set); at != NULL; at = json_object_iter_next(set, at)) {
+        json_t *value = json_object_iter_value(at);
+        json_array_append_new(list, json_is_boolean(value) ? json_string(json_object_iter_key(at))
+                                                           : json_incref(value));
+    }
+    json_decref(set);
+}
+
+void
+losses_finish(struct losses *losses, json_t *report)
+{
+    char why[128];
+    if (losses->overflow != NULL) {
+        (void)snprintf(why, sizeof why, "the report lists only the first %" PRIu32 " %s",
+                       losses->items_max, losses->overflow);
+        report_add_unread(report, store_view_applied(losses->restored)->time, 0, why);
+    }
+    json_object_set_new(report, "events", json_integer((json_int_t)losses->events));
+    json_object_set_new(report, "scheduled_erasures",
+                        json_integer((json_int_t)losses->scheduled_erasures));
+    move_set(losses->orders, json_object_get(report, "orders"));
+    move_set(losses->taken, json_object_get(report, "taken"));
+    move_set(losses->erasures, json_object_get(report, "erasures"));
+    move_set(losses->capacities, json_object_get(report, "commands"));
+    store_view_end(losses->restored);
+    buf_free(&losses->record);
+}

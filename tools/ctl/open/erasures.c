@@ -1,0 +1,146 @@
+/* Plans the erasures of an opening. Thread: main. */
+#include <string.h>
+
+#include "common/level.h"
+#include "open/opening.h"
+#include "tools/json.h"
+
+#define ERASURE_REASON "erased before the restore"
+
+static void
+plan_erasure(struct opening *opening, const char *id)
+{
+    opening_add_step(opening, json_sprintf("erase the personal data of %s", id), "order.forget",
+                     json_pack("{s:s, s:s}", "id", id, "reason", ERASURE_REASON));
+}
+
+static json_t *
+find_order(struct opening *opening, const char *id)
+{
+    return opening_find(opening, "order.get", json_pack("{s:s}", "id", id));
+}
+
+/* Prefers a dry run, because a closed cluster without a secret does not serve order.get. */
+static bool
+is_live(struct opening *opening, const char *id)
+{
+    json_t *answer = opening->level < FEATURE_FULL_ERASURE
+                         ? find_order(opening, id)
+                         : opening_find(opening, "order.forget",
+                                        json_pack("{s:s, s:s, s:b}", "id", id, "reason",
+                                                  ERASURE_REASON, "dry_run", true));
+    bool lives = json_is_false(json_object_get(answer, "final")) ||
+                 json_integer_value(json_object_get(answer, "waiting")) > 0;
+    json_decref(answer);
+    return lives;
+}
+
+/* The erasure of a live order waits for its end, so the cluster would serve erased values. */
+static void
+check_ended(struct opening *opening, const json_t *item)
+{
+    const char *id = opening_text(item, "id"), *state = opening_text(item, "ended_in");
+    if (state[0] == '\0' || !is_live(opening, id)) {
+        return;
+    }
+    if (opening->excepts[RESTRICTION_LIVE]) {
+        json_add(opening->notes, json_sprintf("Order %s keeps its erased data until it ends.", id));
+        return;
+    }
+    json_t *command = opening_command(opening, json_pack("[s, s, s, s, s, s, s, s]", "order",
+                                                         "amend", "--state", state, "--reason",
+                                                         "ended before the restore", "--", id));
+    json_add(opening->obstacles,
+             json_sprintf("Order %s was erased, but is live again. With `--except live`, it keeps "
+                          "its data until it ends. Otherwise send its lost events, or run: %s",
+                          id, json_string_value(command)));
+    json_decref(command);
+}
+
+/* Returns an object that tells for each id of `items` whether it is forgotten, or waits for it. */
+static json_t *
+list_forgotten(struct opening *opening, const json_t *items)
+{
+    json_t *ids = json_object(), *cursor = NULL;
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        json_set(ids, opening_text(json_array_get(items, i), "id"), json_false());
+    }
+    do {
+        json_t *page = opening_call(opening, "order.forgotten", QO_EFFECT_NONE,
+                                    json_pack("{s:b, s:i, s:o*}", "waiting", true, "limit",
+                                              (int)QO_LIMIT_MAX, "cursor", cursor));
+        const json_t *orders = json_object_get(page, "orders");
+        for (size_t i = 0; i < json_array_size(orders); i++) {
+            const char *id = json_string_value(json_array_get(orders, i));
+            if (json_object_get(ids, id) != NULL) {
+                json_set(ids, id, json_true());
+            }
+        }
+        cursor = json_incref(json_object_get(page, "cursor"));
+        json_decref(page);
+    } while (json_is_string(cursor));
+    return ids;
+}
+
+/* Returns whether the erased order exists: the restored one, or a lost one that was sent again. */
+static bool
+erased_order_exists(struct opening *opening, const json_t *item)
+{
+    json_t *order = find_order(opening, opening_text(item, "id"));
+    bool is_restored =
+        json_equal(json_object_get(order, "created_at"), json_object_get(item, "created_at"));
+    bool exists = order != NULL &&
+                  strcmp(opening_text(order, "machine"), opening_text(item, "machine")) == 0 &&
+                  is_restored == json_is_true(json_object_get(item, "restored"));
+    json_decref(order);
+    return exists;
+}
+
+static void
+plan_restored(struct opening *opening, const json_t *item, const json_t *forgotten)
+{
+    const char *id = opening_text(item, "id");
+    if (opening->is_closed) { /* Retention is paused, so the id still belongs to this order. */
+        check_ended(opening, item);
+        plan_erasure(opening, id);
+        return;
+    }
+    /* Lost events that were sent again may have given new values to a forgotten order. */
+    bool is_wanted = json_is_true(json_object_get(forgotten, id))
+                         ? opening_has_option(opening, KEY_RECREATED)
+                         : opening->reapplies;
+    if (is_wanted && erased_order_exists(opening, item)) {
+        plan_erasure(opening, id);
+    }
+}
+
+void
+opening_plan_erasures(struct opening *opening)
+{
+    const json_t *items = json_object_get(opening->report, "erasures");
+    /* Only the secret can create orders in a closed cluster. */
+    bool has_recreated = opening_has_option(opening, KEY_RECREATED) &&
+                         (!opening->is_closed || opening->ctl->secret_file != NULL);
+    size_t missing = 0;
+    if (opening->excepts[RESTRICTION_ERASURES] || json_array_size(items) == 0) {
+        return;
+    }
+    json_t *forgotten = opening->is_closed ? NULL : list_forgotten(opening, items);
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        const json_t *item = json_array_get(items, i);
+        if (json_is_true(json_object_get(item, "restored"))) {
+            plan_restored(opening, item, forgotten);
+        } else if (has_recreated && erased_order_exists(opening, item)) {
+            plan_erasure(opening, opening_text(item, "id"));
+        } else {
+            missing++;
+        }
+    }
+    if (missing > 0) {
+        json_add(opening->notes,
+                 json_sprintf("Erasure was requested for %zu lost order%s. If you send lost orders "
+                              "again, rerun this command with --recreated afterwards.",
+                              missing, missing == 1 ? "" : "s"));
+    }
+    json_decref(forgotten);
+}

@@ -1,0 +1,163 @@
+/* Prints the plan and the result of an opening. Thread: main. */
+#include <stdio.h>
+#include <string.h>
+
+#include "cli/output.h"
+#include "open/opening.h"
+#include "tools/json.h"
+#include "tools/text.h"
+
+enum { LINES_MAX = 100, ORDERS_MAX = 20 }; /* For each list. JSON has everything. */
+
+static void
+print_line(FILE *out, const char *text)
+{
+    struct buf shown = {0};
+    text_show(&shown, bytes_text(text));
+    fprintf(out, "  %.*s\n", BYTES_FORMAT(shown));
+    buf_free(&shown);
+}
+
+/* The items are strings, or objects with a `text`. */
+static void
+print_list(FILE *out, const char *title, const json_t *items, size_t max)
+{
+    size_t count = json_array_size(items);
+    if (count > 0) {
+        fprintf(out, "\n%s\n", title);
+    }
+    for (size_t i = 0; i < count && i < max; i++) {
+        const json_t *item = json_array_get(items, i);
+        print_line(out,
+                   json_is_string(item) ? json_string_value(item) : opening_text(item, "text"));
+    }
+    if (count > max) {
+        fprintf(out, "  and %zu more, which `--dry-run -o json` lists\n", count - max);
+    }
+}
+
+static void
+add_definitions(const struct opening *opening, json_t *lines)
+{
+    const json_t *definitions = json_object_get(opening->report, "definitions");
+    for (size_t i = 0; i < json_array_size(definitions); i++) {
+        const char *slash = strrchr(opening->path, '/');
+        struct buf path = {0};
+        buf_append(&path, opening->path, slash != NULL ? (size_t)(slash + 1 - opening->path) : 0);
+        text_format(&path, "%s", opening_text(json_array_get(definitions, i), "file"));
+        json_add(lines, opening_command(opening, json_pack("[s, s, o]", "machine", "put",
+                                                           json_bytes(buf_bytes(&path)))));
+        buf_free(&path);
+    }
+}
+
+static void
+add_commands(const struct opening *opening, bool wants_upgrade, json_t *lines)
+{
+    const json_t *commands = json_object_get(opening->report, "commands");
+    for (size_t i = 0; i < json_array_size(commands); i++) {
+        json_t *words = json_array_get(commands, i);
+        const char *noun = json_string_value(json_array_get(words, 0));
+        if (noun != NULL && (strcmp(noun, "cluster") == 0) == wants_upgrade) {
+            json_add(lines, opening_command(opening, json_incref(words)));
+        }
+    }
+}
+
+/* Definitions may need the upgrade, and the other commands may need the definitions. */
+static json_t *
+list_commands(const struct opening *opening)
+{
+    json_t *lines = json_array();
+    add_commands(opening, true, lines);
+    add_definitions(opening, lines);
+    add_commands(opening, false, lines);
+    return lines;
+}
+
+static void
+print_losses(const json_t *report)
+{
+    const json_t *unread = json_object_get(report, "unread");
+    const char *end = opening_text(report, "known_until");
+    json_t *intervals = json_array();
+    if (end[0] != '\0') {
+        printf("The backup ends at %s. Later writes, erasures and revocations are unknown.\n"
+               "Lost events before that: %lld.\n",
+               end, json_integer_at(report, "events"));
+    } else {
+        printf("Lost writes, erasures and revocations are unknown.\n");
+    }
+    for (size_t i = 0; i < json_array_size(unread); i++) {
+        const json_t *item = json_array_get(unread, i);
+        const char *from = opening_text(item, "from"), *to = opening_text(item, "to");
+        json_add(intervals, json_sprintf("%s%s%s%s%s", opening_text(item, "why"),
+                                         from[0] != '\0' ? ", from " : "", from,
+                                         to[0] != '\0' ? ", until " : "", to));
+    }
+    print_list(stdout, "Intervals that could not be read:", intervals, LINES_MAX);
+    print_list(stdout, "Orders with lost events:", json_object_get(report, "orders"), ORDERS_MAX);
+    print_list(stdout,
+               "Orders with a lost take. Their jobs may run twice, so keep workers and relays off "
+               "until you have reconciled them:",
+               json_object_get(report, "taken"), LINES_MAX);
+    json_decref(intervals);
+}
+
+void
+opening_print_plan(const struct opening *opening)
+{
+    if (opening->ctl->format != FORMAT_TABLE) {
+        return;
+    }
+    printf("The cluster is %s, and has %lld voter%s.\n",
+           opening->is_closed ? "closed" : "already open", opening->voters,
+           opening->voters == 1 ? "" : "s");
+    print_losses(opening->report);
+    json_t *commands = list_commands(opening);
+    print_list(stdout,
+               "Later changes that are not repeated, because one may be the mistake:", commands,
+               LINES_MAX);
+    print_list(stdout, "Plan:", opening->steps, LINES_MAX);
+    print_list(stdout, "Left to you:", opening->notes, LINES_MAX);
+    json_decref(commands);
+    (void)fflush(stdout);
+}
+
+static void
+print_json(const struct opening *opening, bool is_applied)
+{
+    static const char *const copied[] = {"known_until", "events", "unread", "orders", "taken"};
+    json_t *result =
+        json_pack("{s:b, s:b, s:I, s:O, s:O, s:O, s:o}", "applied", is_applied, "closed",
+                  opening->is_closed && !is_applied, "voters", opening->voters, "steps",
+                  opening->steps, "obstacles", opening->obstacles, "notes", opening->notes,
+                  "commands", list_commands(opening));
+    for (size_t i = 0; i < sizeof copied / sizeof copied[0]; i++) {
+        json_t *value = json_object_get(opening->report, copied[i]);
+        json_set(result, copied[i], value != NULL ? json_incref(value) : json_null());
+    }
+    ctl_print_json(opening->ctl, result);
+    json_decref(result);
+}
+
+void
+opening_print_result(const struct opening *opening, bool is_applied)
+{
+    if (opening->ctl->format != FORMAT_TABLE) {
+        print_json(opening, is_applied);
+    } else if (opening->ctl->dry_run) {
+        print_list(stdout, "A real run would refuse:", opening->obstacles, LINES_MAX);
+        printf("\nThis was a dry run; nothing has changed.\n");
+    } else if (is_applied && opening->is_closed) {
+        printf("\nThe cluster is open. Timeouts, retention and scheduled erasure stay paused until "
+               "`quorderctl timeouts resume`.\n");
+    } else if (is_applied) {
+        printf("\n%s.\n",
+               json_array_size(opening->steps) > 0 ? "The plan is applied" : "Nothing has changed");
+    }
+    if (!opening->ctl->dry_run) {
+        print_list(stderr, "quorderctl: nothing has changed, because:", opening->obstacles,
+                   LINES_MAX);
+    }
+}

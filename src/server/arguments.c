@@ -34,7 +34,7 @@ static const char help_text[] =
     "      Add a member to a running cluster, and run it. --from is the address of any member,\n"
     "      --listen the address where clients and members reach the new one. With --standby it\n"
     "      gets no vote. With --no-start it is only added; start it like any node. Accepts\n"
-    "      settings.\n"
+    "      settings. --replace is as for restore, and needs --no-start.\n"
     "  quorderd --data DIR [--config FILE] [--SETTING VALUE ...]\n"
     "      Run a node whose directory was created by init, join or restore.\n"
     "  quorderd recover --data DIR [--cluster ID] [--until @ENTRY] [--look] [--drill]\n"
@@ -52,13 +52,14 @@ static const char help_text[] =
     "      the state of another member.\n"
     "  quorderd restore --from PATH --data DIR --id N --member N=HOST:PORT ... [--cluster ID]\n"
     "          [--until TIME|SEQ|@ENTRY] [--closed] [--paused] [--skip-report] [--drop-tokens]\n"
-    "          [--memory-bytes BYTES]\n"
+    "          [--replace] [--memory-bytes BYTES]\n"
     "      Create a member of a new cluster from a backup. With --closed, restore one member and\n"
     "      let the others join: no client is served until `quorderctl cluster open DIR/lost.json`\n"
     "      has reapplied later erasures, holds and revocations. --skip-report saves the time for\n"
     "      finding them. Without --closed, restore each member alike. --until restores the state\n"
     "      after the events up to a time or an event, and needs a directory that was written by\n"
     "      `backup follow`. Events of one step, like those of an atomic batch, stay together.\n"
+    "      --replace first renames the directory of a stopped node from DIR to DIR.old-N.\n"
     "      --drop-tokens removes the tokens of all principals, which may include revoked ones.\n"
     "      --paused, which --closed implies, suspends timeouts, retention and scheduled erasure\n"
     "      until `quorderctl timeouts resume`.\n"
@@ -102,6 +103,7 @@ static const struct option options[] = {
     {"until", required_argument, NULL, 'u'},   {"drop-tokens", no_argument, NULL, 'k'},
     {"drill", no_argument, NULL, 'D'},         {"paused", no_argument, NULL, 'p'},
     {"closed", no_argument, NULL, 'x'},        {"skip-report", no_argument, NULL, 'R'},
+    {"replace", no_argument, NULL, 'r'},
 };
 
 /* Counts through `options`, and then the settings. After them, the name is NULL. */
@@ -300,6 +302,9 @@ set_switch(struct arguments *arguments, int chosen)
     case 'x':
         arguments->closed = true;
         break;
+    case 'r':
+        arguments->replace = true;
+        break;
     case 'R':
         arguments->skip_report = true;
         break;
@@ -328,6 +333,12 @@ check_subcommand(const struct arguments *arguments, const char *name)
     if (arguments->closed && arguments->identity.members_count > 1) {
         arguments_reject("--closed restores one member: name only this one with --member, and add "
                          "the others with `quorderd join`",
+                         NULL);
+    }
+    /* Without --no-start, `join` restarts itself, and would replace its own directory. */
+    if (arguments->replace && strcmp(name, "restore") != 0 &&
+        !(strcmp(name, "join") == 0 && arguments->no_start)) {
+        arguments_reject("--replace is for `quorderd restore` and `quorderd join --no-start`",
                          NULL);
     }
     if (arguments->skip_report && strcmp(name, "restore") != 0) {

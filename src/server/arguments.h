@@ -23,6 +23,7 @@ struct arguments {
     bool has_id, has_shards, has_cluster, has_until, has_memory_bytes;
     /* The next fields are options of the subcommands that their comments name. */
     const char *from;              /* join, restore */
+    bool replace;                  /* join, restore */
     bool standby, no_start;        /* join */
     bool look, drill;              /* recover */
     struct restore_until until;    /* recover, restore */

@@ -26,6 +26,7 @@
 #include "process/restart.h"
 #include "process/temporary.h"
 #include "recovery/recover.h"
+#include "recovery/replace.h"
 
 /* Prints the reason as a plain message instead of a log line, because no node runs yet. */
 static _Noreturn void
@@ -143,7 +144,7 @@ prepare_join(struct arguments *arguments)
             "--id, --member and --shards are for `quorderd init`; join gets them from the cluster",
             NULL);
     }
-    if (consensus_read_identity(node->directory, &identity)) {
+    if (!arguments->replace && consensus_read_identity(node->directory, &identity)) {
         check_joined_directory(arguments, &identity);
         return;
     }
@@ -156,7 +157,12 @@ prepare_join(struct arguments *arguments)
         .secret = node->secret,
         .standby = arguments->standby,
     };
+    struct replacement replacement = {0};
+    if (arguments->replace && !replace_begin(&replacement, node->directory, why)) {
+        exit_with_reason(FATAL_DIRECTORY, why);
+    }
     if (!join_cluster(&join, why)) {
+        replace_cancel(&replacement);
         exit_with_reason(FATAL_DIRECTORY, why);
     }
 }
@@ -252,11 +258,16 @@ run_restore(int count, char **values)
     check_parent(directory);
     log_set_level(LOG_WARN);
     memory_share_arenas();
+    struct replacement replacement = {0};
+    if (arguments.replace && !replace_begin(&replacement, directory, why)) {
+        exit_with_reason(FATAL_DIRECTORY, why);
+    }
     bool replays = !arguments.skip_report && (arguments.closed || arguments.has_until);
     restore.replayer = replays ? replayer_open() : NULL;
     bool is_restored = restore_member(&restore, why);
     replayer_close(restore.replayer);
     if (!is_restored) {
+        replace_cancel(&replacement);
         exit_with_reason(FATAL_DIRECTORY, why);
     }
     return 0;

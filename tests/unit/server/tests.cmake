@@ -13,6 +13,7 @@ qo_unit_test(server/config LINKS ${node})
 qo_unit_test(server/encrypted LINKS ${node})
 qo_unit_test(server/execute LINKS qo_backup ${node})
 qo_unit_test(server/health LINKS ${node})
+qo_unit_test(server/losses LINKS PkgConfig::JANSSON ${node})
 qo_unit_test(server/own_address LINKS ${node})
 target_include_directories(server_own_address_test PRIVATE "${PROJECT_SOURCE_DIR}/src/consensus"
     "${PROJECT_SOURCE_DIR}/src/consensus/links/include")

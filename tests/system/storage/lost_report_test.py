@@ -1,0 +1,264 @@
+"""
+Goal: `cluster open` reapplies each restriction that follows the restored moment, and grants nothing.
+Method: changes a node while it is backed up, restores an earlier moment, and compares the opened cluster.
+"""
+
+import functools
+import struct
+
+import harness
+from system.storage.closed import PARCEL, Restoring, digest
+
+SECOND = PARCEL.replace("version: 1", "version: 2")
+
+
+class Access(Restoring):
+    def principals(self):
+        return {one["name"]: (one["may"], one["roles"], one["machines"], one["tokens"])
+                for one in self.call("access.list")["principals"]}
+
+    def test_revocations_apply_and_grants_are_printed(self):
+        for name in "agency", "gone", "leaked", "limited":
+            self.call("access.put", name=name, may=["read", "write"], roles=["a", "b"], tokens=[digest(name)])
+        self.call("access.put", name="moved", may=["read"], machines=["parcel"], tokens=[digest("moved")])
+        self.follow()
+        until, before = self.moment(), self.principals()
+        self.call("access.put", name="agency", may=["read", "amend"], roles=["b", "c"])
+        self.call("access.remove", name="gone")
+        self.call("access.put", name="leaked", tokens=[digest("rotated")])
+        self.call("access.put", name="limited", machines=["parcel"])
+        self.call("access.put", name="moved", machines=["letter"])
+        self.call("access.put", name="new", may=["admin"])
+        self.call("access.set", enabled=True)
+        # This rejected command is in the log too.
+        self.refused(100, self.call, "access.put", name="limited", may=["admin"], tokens=[])
+        after = self.principals()
+        self.finish_backup()
+
+        self.assertIn("principal gone was removed", self.restore("--closed", "--until", until))
+        commands = self.plan()["commands"]
+        self.assertEqual(self.principals(), before)
+        self.assertIn("leaked is left without a token", self.open().stdout)
+        self.assertEqual(self.principals(), {
+            "agency": (["read"], ["b"], [], [digest("agency")]),
+            "leaked": (["read", "write"], ["a", "b"], [], []),
+            "limited": after["limited"],
+            "moved": ([], [], ["parcel"], [digest("moved")])})
+        with self.assertRaisesRegex(harness.Refused, "unauthorized"):
+            self.connect("leaked")
+        for command in commands:
+            self.run_printed(command)
+        self.assertIn("Nothing has changed", self.open().stdout)
+        self.assertEqual({name: one[:3] for name, one in self.principals().items()},
+                         {name: one[:3] for name, one in after.items()})
+
+
+class Consumers(Restoring):
+    has_secret = False
+
+    def running(self):
+        return {one["name"] for one in self.call("consumer.list")["consumers"] if one["stopped"] is None}
+
+    def test_only_unchanged_ones_start(self):
+        url = f"http://{self.cluster.address(5)}/"
+        put = functools.partial(self.call, "consumer.put", url=url, include=["address", "phone"])
+        for name in "same", "tuned", "removed", "stopped", "moved", "rotated", "narrowed", "idle":
+            put(name=name)
+        self.call("consumer.stop", name="idle")
+        self.follow()
+        until = self.moment()
+        put(name="tuned", lease_ms=5000)
+        self.call("consumer.remove", name="removed")
+        self.call("consumer.stop", name="stopped")
+        put(name="moved", url=url + "?a=1&b=$HOME")
+        self.root("consumer", "put", "rotated", "--new-secret")
+        put(name="narrowed", include=["phone"])
+        self.call("consumer.put", name="new", machines=["parcel"], enters=["SENT"])
+        self.call("resource.put", kind="van", name="Ann's van", capacity=3)
+        after = {one["name"]: one for one in self.call("consumer.list")["consumers"]}
+        self.finish_backup()
+
+        output = self.restore("--paused", "--until", until)
+        self.assertIn("consumer removed was removed", output)
+        self.assertEqual([line.split()[-1] for line in output.splitlines() if "consumer start" in line],
+                         ["same", "tuned"])
+        self.restore("--closed", "--until", until)
+        self.open()
+        self.assertEqual(self.running(), set())
+        self.assertIn("`consumer start`: same, tuned;", self.root("cluster", "status").stdout)
+        self.open("--start-consumers")
+        self.assertEqual(self.running(), {"same", "tuned"})
+        for command in self.plan()["commands"]:
+            self.run_printed(command)
+        self.assertEqual(self.running(), {"same", "tuned", "new"})
+        for one in self.call("consumer.list")["consumers"]:
+            for key in "url", "include", "lease_ms", "retry_ms", "secret_version", "enters":
+                self.assertEqual(one[key], after[one["name"]][key], key)
+        self.assertEqual(self.call("resource.list", kind="van")["resources"][0]["capacity"], 3)
+
+
+class Erasures(Restoring):
+    def test_ended_waiting_revived_and_recreated_orders(self):
+        self.follow()
+        self.create("taken")
+        self.create("waiting")
+        self.create("revived")
+        self.create("ended", "send")
+        until = self.moment()
+        self.call("order.take", machine="parcel", state="NEW", event="pack")
+        self.call("order.transition", id="revived", event="send")
+        self.create("lost", "send")
+        for order in "ended", "waiting", "revived", "lost":
+            self.forget(order)
+        self.finish_backup()
+
+        self.restore("--closed", "--until", until)
+        self.assertNotIn("Hill Road", self.report.read_text())
+        plan = self.plan("--accept-loss")
+        self.assertEqual((plan["events"], plan["orders"], plan["taken"]),
+                         (7, ["taken", "revived", "lost", "ended"], ["taken"]))
+        self.assertEqual(self.plan("--accept-loss", "--except=live")["obstacles"], [])
+        self.assertIn("revived was erased, but is live", self.open("--accept-loss", status=1).stderr)
+        self.run_printed(*plan["obstacles"])
+        self.assertIn("--accept-loss", self.open(status=1).stderr)
+        self.assertTrue(self.has_address("ended"))
+        self.open("--accept-loss")
+        self.assertFalse(self.has_address("ended") or self.has_address("revived"))
+        self.call("order.transition", id="waiting", event="send")
+        harness.eventually(lambda: not self.has_address("waiting"), what="the pending erasure")
+        self.create("lost", "send")
+        self.assertIn("Nothing has changed", self.open().stdout)
+        self.open("--recreated")
+        self.assertFalse(self.has_address("lost"))
+
+        self.restore("--closed", "--until", until)
+        self.open("--accept-loss", "--except", "holds,erasures")
+        self.open("--start-consumers", "--recreated")
+        self.assertIn("--force", self.open(status=1).stderr)
+        self.assertTrue(self.has_address("ended"))
+        self.open("--force")
+        self.assertFalse(self.has_address("ended"))
+
+
+class RemovedOrders(Restoring):
+    has_secret = False
+    machines = (PARCEL + "keep: 10s",)
+
+    def test_an_erasure_belongs_to_its_order_and_outlives_it(self):
+        self.follow()
+        self.create("removed", "send")
+        until = self.create("reused", "send")
+        self.forget("removed")
+        harness.eventually(lambda: not self.call("order.list", machine="parcel")["orders"], what="retention")
+        self.create("reused", "send")
+        self.forget("reused")
+        self.finish_backup()
+        self.restore("--closed", "--until", until)
+        self.open("--accept-loss")
+        self.open("--recreated")
+        self.assertEqual((self.has_address("removed"), self.has_address("reused")), (False, True))
+
+
+class HoldsAndDefinitions(Restoring):
+    has_secret = False
+    machines = (PARCEL + "keep: 1d", PARCEL.replace("parcel", "letter"))
+
+    def test_nothing_becomes_removable(self):
+        self.follow()
+        self.create("p", "send")
+        self.call("keep.hold", name="archive", seq=1)
+        self.call("keep.hold", name="audit", machine="letter", seq=1)
+        until = self.moment()
+        self.call("keep.hold", name="archive", seq=2)
+        self.call("keep.hold", name="audit", machine="parcel", seq=1)
+        self.call("keep.hold", name="lawsuit", machine="parcel", seq=2)
+        self.call("machine.put", source=SECOND + "keep: 9d")
+        marked = SECOND.replace("phone: {type: string", "phone: {type: string, personal: true")
+        self.call("machine.put", source=marked.replace("parcel", "letter"))
+        self.finish_backup()
+
+        self.restore("--closed", "--until", until)
+        self.assertIn("marks `phone` as personal", self.open(status=1).stderr)
+        self.run_printed(self.plan()["commands"][1])
+        self.open()
+        self.assertEqual(self.holds(), {"archive": (None, 1), "audit": (None, 0), "lawsuit": ("parcel", 0),
+                                        "restored-parcel": ("parcel", 0)})
+
+        self.restore("--closed", "--until", until)
+        for number in range(14):
+            self.call("keep.hold", name=f"other-{number}", seq=2)
+        self.assertIn("limit of 16 holds", self.open("--except=personal", status=1).stderr)
+        self.call("keep.release", name="other-0")
+        self.open("--except=personal")
+        self.assertEqual(self.holds()["restored"], (None, 0))
+        self.assertIn("Nothing has changed", self.open("--except=personal").stdout)
+
+
+def spoil_entry(directory, word):
+    """Changes the log entry that contains `word`, so that executing it ends the process."""
+    for path in directory.glob("*.log"):
+        data, at = bytearray(path.read_bytes()), 0
+        while at < len(data):
+            end = at + 24 + struct.unpack_from("<I", data, at + 16)[0]
+            if word in data[at:end]:
+                data[data.index(word, at)] ^= 1
+                crc = 0xFFFFFFFF
+                for byte in data[at:at + 20] + data[at + 24:end]:
+                    crc ^= byte
+                    for _ in range(8):
+                        crc = crc >> 1 ^ 0x82F63B78 * (crc & 1)
+                struct.pack_into("<I", data, at + 20, crc ^ 0xFFFFFFFF)
+            at = end
+        path.write_bytes(data)
+
+
+class Gaps(Restoring):
+    has_secret = False
+
+    def test_the_replay_survives_a_fatal_entry(self):
+        self.follow()
+        self.create("before", "send")
+        self.create("behind", "send")
+        operations = [{"op": "create", "id": f"o-{n}", "machine": "parcel"} for n in range(3)]
+        self.call("order.batch", atomic=False, operations=operations)
+        self.forget("before")
+        self.create("fatal")
+        self.forget("behind")
+        self.forget("o-0")
+        self.finish_backup()
+        later = self.cluster.directory / "later.tar"
+        self.root("backup", "create", later)
+        spoil_entry(self.backup, b"fatal")
+
+        self.assertIn("the replay failed", self.restore("--closed", "--until", 5))
+        self.assertEqual(self.read_report()["orders"], ["o-1", "o-2", "before"])
+        later.rename(self.backup / later.name)
+        self.restore("--closed", "--until", 5)
+        report = self.read_report()
+        self.assertEqual([one["id"] for one in report["erasures"]], ["before", "behind", "o-0"])
+        self.assertEqual((report["events"], len(report["unread"])), (5, 1))
+        self.restore("--closed", "--until", 5, "--skip-report")
+        self.assertIn("skipped", self.open(status=1).stdout)
+
+
+class Epochs(Restoring):
+    def test_restrictions_of_all_later_epochs_add_up(self):
+        self.follow()
+        first = self.create("early", "send")
+        self.create("late", "send")
+        self.call("access.put", name="innocent", may=["read"])
+        until = self.call("order.create", id="last", machine="parcel")["at"]
+        self.call("keep.hold", name="first")
+        self.forget("late")
+        self.finish_backup()
+        self.restore("--paused", "--until", first)
+        self.forget("early")
+        self.follow()
+        self.call("keep.hold", name="second")
+        self.finish_backup()
+
+        self.restore("--closed", "--until", until)
+        self.assertIn("restored or recovered", self.open("--accept-loss").stdout)
+        self.assertEqual(list(self.holds()), ["first", "second"])
+        self.assertFalse(self.has_address("early") or self.has_address("late"))
+        self.assertEqual([one["name"] for one in self.call("access.list")["principals"]], ["innocent"])

@@ -1,6 +1,7 @@
 qo_module(common
     SOURCES abbreviation.c arena.c assert.c attributes.c bytes.c clock.c dial.c directory.c entropy.c
-        error.c hash.c histogram.c host_port.c log.c moment.c nearest.c right.c ring.c source.c thread.c
+        error.c hash.c histogram.c host_port.c log.c moment.c nearest.c progress.c right.c ring.c source.c
+        thread.c times.c
     HEADERS
         include/common/abbreviation.h
         include/common/arena.h include/common/assert.h include/common/attributes.h
@@ -8,7 +9,7 @@ qo_module(common
         include/common/directory.h include/common/entropy.h include/common/error.h
         include/common/hash.h include/common/histogram.h include/common/host_port.h
         include/common/level.h include/common/limits.h include/common/list.h
-        include/common/log.h include/common/moment.h
+        include/common/log.h include/common/moment.h include/common/progress.h
         include/common/nearest.h include/common/probing.h include/common/right.h include/common/ring.h
-        include/common/source.h include/common/thread.h include/common/utf8.h
+        include/common/source.h include/common/thread.h include/common/times.h include/common/utf8.h
     LINKS PkgConfig::ISAL PkgConfig::CRYPTO PkgConfig::XXHASH m)

@@ -266,6 +266,14 @@ groups:
           summary: "The TLS certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           description: "Clients will reject it then. The date is the earliest in the chain, so it may be that of an authority. Replace the files; nodes and gateways need no restart."
 
+      - alert: QuorderClusterClosed
+        expr: max by (job) (quorder_cluster_closed) == 1
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "The cluster is closed after a restore or a recovery"
+          description: "It serves no application. Finish the runbook with `quorderctl cluster open`."
+
       - alert: QuorderTimeoutsPaused
         expr: max by (job) (quorder_timeouts_paused) == 1
         for: 15m
@@ -400,8 +408,23 @@ groups:
         for: 1m
         labels: {severity: ticket}
         annotations:
-          summary: "`backup follow` has not caught up with the log for more than 5 minutes"
+          summary: "`backup follow` has been behind or unrestorable for more than 5 minutes"
           description: "A restore would lose the writes since then. Check that it runs, and read its messages: its disk may be full, or its token revoked."
+
+      # `backup follow --copy` copies hourly, and in each minute with writes. The rule applies if it has run in
+      # the last two days, even if no copy has ever succeeded. A node's restart can hide one hourly copy.
+      - alert: QuorderBackupCopyStalled
+        expr: >-
+          sum by (job) (increase(quorder_backup_copy_reports_total[2d])) > 0
+          and (sum by (job) (increase(quorder_backups_total{kind="copy"}[2h])) == 0
+            or (sum by (job) (increase(quorder_backups_total{kind="copy"}[15m])) == 0
+              and max by (job) (increase(quorder_events_total[15m])) > 0))
+          and on (job) quorder_leader == 1
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Off-site copies of the backup have stopped, or have never succeeded"
+          description: "The loss of the site would lose all writes since the last copy. Read the messages of `backup follow`, and check the bucket and its credentials."
 
       # The first term expects a backup each day, once the cluster has had events for that long. Delete it if
       # you make backups in another way. The second term finds full backups that keep starting and failing,

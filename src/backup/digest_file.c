@@ -3,12 +3,12 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "common/assert.h"
+#include "names.h"
 
 enum { CHECKED_SIZE = 16 + sizeof(struct digest), RECORD_SIZE = CHECKED_SIZE + 4 };
 
@@ -16,8 +16,9 @@ static void
 digest_file_path(const char *directory, const char *cluster_id, uint64_t epoch, uint64_t first,
                  char out[SERIES_PATH_MAX])
 {
-    int size = snprintf(out, SERIES_PATH_MAX, "%s/%s.%" PRIu64 ".%016" PRIu64 ".digests", directory,
-                        cluster_id, epoch, first);
+    char name[SERIES_NAME_MAX + 1];
+    name_write(cluster_id, epoch, first, ".digests", name);
+    int size = snprintf(out, SERIES_PATH_MAX, "%s/%s", directory, name);
     QO_POST(size > 0 && (size_t)size < SERIES_PATH_MAX);
 }
 
@@ -80,12 +81,4 @@ digest_file_read(const struct series *series, uint64_t epoch, uint64_t index, st
         }
         (void)fclose(file);
     }
-}
-
-void
-digest_file_remove(const struct series *series, const struct series_segment *segment)
-{
-    char path[SERIES_PATH_MAX];
-    digest_file_path(series->directory, segment->cluster_id, segment->epoch, segment->first, path);
-    (void)unlink(path);
 }

@@ -11,7 +11,7 @@
 #include "common/assert.h"
 #include "common/moment.h"
 
-enum { LINE_MAX = 512, VERSION = 1 };
+enum { LINE_MAX = 512, VERSION = 2 };
 static const char first_line[] = "quorder-backup";
 
 /* -- Writing ----------------------------------------------------------------------------------- */
@@ -54,7 +54,8 @@ manifest_write(const struct manifest *manifest, struct buf *out)
     const struct manifest_file *files = manifest_files(manifest, &files_count);
     QO_PRE(manifest->members_count <= QO_MEMBERS_MAX && manifest->shards <= QO_SHARDS_MAX);
     moment_to_text(manifest->at, time);
-    put_line(out, "%s %d", first_line, VERSION);
+    /* Releases before 0.6.0 read only version 1. They cannot run a cluster with a lineage. */
+    put_line(out, "%s %d", first_line, manifest->lineage != 0 ? VERSION : 1);
     put_line(out, "cluster %s", manifest->cluster_id);
     put_line(out, "shards %" PRIu32, manifest->shards);
     put_line(out, "index %" PRIu64, manifest->index);
@@ -62,6 +63,9 @@ manifest_write(const struct manifest *manifest, struct buf *out)
     put_line(out, "seq %" PRIu64, manifest->seq);
     put_line(out, "time %s", time);
     put_line(out, "epoch %" PRIu32, manifest->epoch);
+    if (manifest->lineage != 0) {
+        put_line(out, "lineage %" PRIu32, manifest->lineage);
+    }
     put_line(out, "level %" PRIu32, manifest->level);
     put_line(out, "digest %s", hex_of(&manifest->digest, sizeof manifest->digest).text);
     for (uint32_t i = 0; i < manifest->members_count; i++) {
@@ -185,6 +189,9 @@ read_facts(struct lines *lines, struct manifest *manifest)
     require_line(lines, "time");
     lines->failed = lines->failed || !moment_read(lines->at, &manifest->at);
     manifest->epoch = (uint32_t)read_number_line(lines, "epoch", UINT32_MAX);
+    if (next_line(lines, "lineage")) {
+        manifest->lineage = (uint32_t)read_manifest_number(lines, UINT32_MAX);
+    }
     manifest->level = (uint32_t)read_number_line(lines, "level", UINT32_MAX);
     require_line(lines, "digest");
     read_hex(lines, manifest->digest.bytes, sizeof manifest->digest.bytes);
@@ -218,7 +225,7 @@ manifest_read(struct bytes text, struct manifest *manifest, const char **why_out
     *why_out = "it is damaged";
     uint64_t version = read_number_line(&lines, first_line, UINT64_MAX);
     if (!lines.failed && version > VERSION) {
-        *why_out = "it was written by a later version of Quorder: use that version";
+        *why_out = MANIFEST_TOO_NEW;
         return false;
     }
     read_facts(&lines, manifest);

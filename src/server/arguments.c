@@ -204,8 +204,8 @@ set_until(struct arguments *arguments, const char *text)
 {
     arguments->has_until = true;
     if (!restore_until_read(text, &arguments->until)) {
-        arguments_reject("--until must be an event's number, a time like 2026-01-31T18:00:00Z, or "
-                         "@ and the number of a log entry",
+        arguments_reject("--until must be an event's number, a time like 2026-01-31T18:00:00Z or "
+                         "'1h ago', or @ and the number of a log entry",
                          text);
     }
 }

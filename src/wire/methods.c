@@ -379,6 +379,12 @@
 #define BACKUP_INDEX                                                                               \
     KEY("index", TYPE(NATURAL), REQUEST(index), "A log entry that the state must include.")
 #define LOG_INDEX KEY("index", TYPE(NATURAL), REQUEST(index), "The first log entry to return.")
+#define RESTORABLE_EPOCH                                                                           \
+    KEY("restorable_epoch", TYPE(NATURAL), REQUEST_HAS(epoch),                                     \
+        "For metrics: the epoch whose end the backup can restore, or 0.")
+#define COPIED                                                                                     \
+    KEY("copied", TYPE(BOOLEAN), REQUEST_HAS(copied),                                              \
+        "For metrics: whether an off-site copy has succeeded since the last request.")
 #define FILE_NUMBER KEY("file", TYPE(NATURAL), REQUEST(file), "The number of the file, from 1.")
 #define OFFSET KEY("offset", TYPE(NATURAL), REQUEST(offset), "The number of bytes to skip.")
 

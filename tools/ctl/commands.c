@@ -468,17 +468,22 @@ const struct command commands[] = {
      "even\n"
      "if the cluster has lost its majority.\n",
      run_backup_create},
-    {"backup", "follow", "DIR", 1, 1, OWN(KEY_KEEP) | OWN(KEY_HOLD),
+    {"backup", "follow", "DIR", 1, 1, OWN(KEY_KEEP) | OWN(KEY_HOLD) | OWN(KEY_COPY),
      "Keep a backup that is only seconds behind the cluster, until interrupted.",
      "  quorderctl backup follow /backups\n"
      "  quorderctl backup follow /backups --keep 7d\n"
+     "  quorderctl backup follow /backups --keep 14d \\\n"
+     "      --copy 'rclone copy --immutable --size-only \"$1\" vault:quorder'\n"
      "  quorderctl backup follow /backups --hold backup   keeps data until it is backed up\n\n"
      "Repeat the command to continue after an interruption. `quorderd restore --from /backups\n"
      "--until TIME` restores any moment in the backup.\n",
      run_backup_follow},
     {"backup", "verify", "PATH", 1, 1, 0,
      "Verify a backup, or all backups in a directory, without a server.",
-     "  quorderctl backup verify orders.tar\n", run_backup_verify},
+     "  quorderctl backup verify orders.tar\n"
+     "  quorderctl backup verify /backups\n\n"
+     "Also prints the restorable ranges, the gaps between them, and the last log entry.\n",
+     run_backup_verify},
     {"cert", "ca", "DIR", 1, 1, 0, "Create an authority for certificates, without a server.",
      "  quorderctl cert ca certs\n\n"
      "Clients and tools need DIR/ca.pem (--ca-file). Anyone with DIR/ca.key can pretend to be a\n"

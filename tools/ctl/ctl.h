@@ -97,6 +97,7 @@ enum ctl_key {
     KEY_EVENTS,
     KEY_SKIP_IMPORTED,
     KEY_HOLD,
+    KEY_COPY,
     KEY_EVENT,
     KEY_RETRY,
     KEY_LEASE,
@@ -181,9 +182,9 @@ struct ctl {
     uint32_t accepts_count;
     const char *excepts[FILTERS_MAX]; /* For `cluster open`. */
     uint32_t excepts_count;
-    const char *keep, *hold;  /* For `backup follow`. */
-    uint64_t expect_capacity; /* For `resource put`. */
-    const char *kind, *book;  /* For `resource put`. */
+    const char *keep, *hold, *copy; /* For `backup follow`. */
+    uint64_t expect_capacity;       /* For `resource put`. */
+    const char *kind, *book;        /* For `resource put`. */
     /* Options of `order take`. */
     uint64_t wait_ms;
     const char *exec, *done, *failed; /* The program, and the events for success and failure. */

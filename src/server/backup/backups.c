@@ -270,7 +270,10 @@ read_log(struct node *node, struct request *request, const struct wire_request *
         return;
     }
     uint64_t last = wire->index > 0 ? consensus_delivered(node->consensus) : node->view->index;
-    if (wire->index > node->backups->log_goal) {
+    bool is_restorable = !wire->has_epoch || wire->epoch == node->view->epoch;
+    node->metrics->copy_reports += wire->has_copied;
+    node->metrics->copies += wire->copied && is_restorable;
+    if (is_restorable && wire->index > node->backups->log_goal) {
         node->backups->log_goal = last;
         node->metrics->log_backups++;
     }

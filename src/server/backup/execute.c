@@ -12,6 +12,8 @@
 #include "common/arena.h"
 #include "common/assert.h"
 #include "common/moment.h"
+#include "common/progress.h"
+#include "common/times.h"
 #include "store/files.h"
 
 /* In --until, a number below this one is the seq of an event. Any other number is a time in
@@ -21,11 +23,12 @@
 bool
 restore_until_read(const char *text, struct restore_until *until)
 {
-    char *end;
+    char *end, ignored[TIME_WHY_SIZE];
     *until = (struct restore_until){0};
-    if (moment_read(text, &until->time)) {
-        return true;
+    if (moment_read(text, &until->time) || time_read(bytes_text(text), &until->time, ignored)) {
+        return until->time > 0; /* 0 would restore everything. */
     }
+    until->time = 0;
     errno = 0;
     bool is_index = text[0] == '@';
     text += is_index ? 1 : 0;
@@ -61,6 +64,9 @@ struct execution {
     const struct digest_record *digests;
     size_t digests_count;
     uint64_t confirmed_seq; /* The events up to this one are known to be the cluster's. */
+    int64_t time;           /* The latest time of the snapshot and of the entries that were read. */
+    int64_t first_time;
+    struct progress progress; /* Measured in the cluster's time. */
     bool has_looked_ahead;
     enum fault fault;
 };
@@ -79,6 +85,16 @@ has_event(const struct execution *execution)
     return execution->until.seq > 0 && last_seq(execution) >= execution->until.seq;
 }
 
+/* Reports whether the log has reached the requested entry or time. Later damage is then irrelevant.
+ */
+static bool
+has_moment(const struct execution *execution)
+{
+    const struct restore_until *until = &execution->until;
+    return (until->index > 0 && execution->index >= until->index) ||
+           (until->time > 0 && execution->time >= until->time);
+}
+
 /* Executes the entries up to `until`. Returns false if the log is incomplete before that. */
 static bool
 execute_entries(struct execution *execution, char *why_out)
@@ -88,7 +104,8 @@ execute_entries(struct execution *execution, char *why_out)
     execution->apply = apply_open(execution->store, &options);
     bool is_complete = has_event(execution) ||
                        series_walk(execution->series, execution->epoch, execution->index + 1,
-                                   execute_entry, execution, why_out);
+                                   execute_entry, execution, why_out) ||
+                       has_moment(execution);
     apply_close(execution->apply);
     arena_free(&execution->results);
     return is_complete;
@@ -177,6 +194,8 @@ execute_entry(void *context, const struct journal_entry *entry)
         execution->fault = FAULT_DAMAGED;
         return false;
     }
+    execution->time = header.time > execution->time ? header.time : execution->time;
+    progress_set(&execution->progress, (uint64_t)(execution->time - execution->first_time));
     if (until->time > 0 && header.time > until->time) {
         return false;
     }
@@ -213,7 +232,8 @@ check_reached(const struct execution *execution, char *why_out)
 {
     char time[MOMENT_TEXT_SIZE];
     const struct applied_point *point = store_applied(execution->store);
-    int64_t last = execution->series->time > point->time ? execution->series->time : point->time;
+    int64_t last =
+        execution->series->time > execution->time ? execution->series->time : execution->time;
     moment_to_text(last, time);
     if (point->seq < execution->until.seq) {
         (void)snprintf(why_out, ARCHIVE_WHY_MAX,
@@ -247,6 +267,23 @@ append_last_event(const struct execution *execution, char *why_out)
     }
 }
 
+/* Estimates the time at which the restore ends. */
+static int64_t
+estimate_end(const struct execution *execution)
+{
+    const struct series *series = execution->series;
+    int64_t end = execution->until.time;
+    for (uint32_t i = series->segments_count; i > 0 && end == 0; i--) {
+        const struct series_segment *segment = &series->segments[i - 1];
+        end = segment->epoch == execution->epoch ? segment->contents.time : 0;
+    }
+    for (uint32_t i = 0; i < series->states_count; i++) {
+        const struct manifest *later = &series->states[i].manifest;
+        end = later->at > execution->time && later->at < end ? later->at : end;
+    }
+    return end > execution->time ? end : execution->time;
+}
+
 bool
 execute_log(struct store *store, const struct series *series, struct restore_until until,
             uint64_t cache_bytes, uint64_t *confirmed_seq_out, char *why_out)
@@ -264,13 +301,18 @@ execute_log(struct store *store, const struct series *series, struct restore_unt
         .digests = (const struct digest_record *)(const void *)digests.data,
         .digests_count = digests.size / sizeof(struct digest_record),
         .confirmed_seq = point->seq,
+        .time = point->time,
+        .first_time = point->time,
     };
+    progress_begin(&execution.progress, "Executing the log",
+                   (uint64_t)(estimate_end(&execution) - point->time));
     bool right = execute_entries(&execution, why_out);
+    progress_end(&execution.progress);
     if (right && last_seq(&execution) > execution.confirmed_seq && can_look_ahead(&execution)) {
         look_ahead(&execution);
     }
     right = right && check_fault(&execution, why_out);
-    if (right && until.seq == 0 && until.index == 0) {
+    if (right && until.seq == 0 && until.index == 0 && !has_moment(&execution)) {
         /* An event or an entry is a position in this epoch. A time, or the end, may be later. */
         right = series_check_epoch(series, execution.epoch, until.time, why_out);
     }

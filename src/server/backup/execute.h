@@ -23,8 +23,8 @@ struct restore_until {
 };
 
 /* Reads the value of --until: `123` is an event, `@123` is the index of a log entry. A time is
- * written as a date (common/moment.h) or as microseconds since 1970. A number counts as a time if
- * it is at least 10^14, and as an event otherwise. Returns false if the text is invalid. */
+ * written as in quorderctl (common/times.h), or as microseconds since 1970. A number counts as a
+ * time if it is at least 10^14, and as an event otherwise. Returns false if the text is invalid. */
 bool restore_until_read(const char *text, struct restore_until *until_out);
 
 /* Executes the entries of the backup directory (backup/series.h) that follow the state of `store`.

@@ -4,15 +4,19 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "backup/archive.h"
 #include "common/assert.h"
+#include "common/progress.h"
 #include "store/files.h"
 
 struct extraction {
     const char *database;
     char name[STORE_FILE_NAME_MAX + 1]; /* The file that is being written. */
     uint64_t offset;
+    uint64_t extracted; /* Bytes of all files. */
+    struct progress progress;
 };
 
 static bool
@@ -37,6 +41,8 @@ put_bytes(void *context, struct bytes bytes)
     QO_PRE(extraction->name[0] != '\0');
     bool written = files_write(extraction->database, extraction->name, extraction->offset, bytes);
     extraction->offset += bytes.size;
+    extraction->extracted += bytes.size;
+    progress_set(&extraction->progress, extraction->extracted);
     return written;
 }
 
@@ -55,13 +61,17 @@ extract_archive(const char *archive, const char *database, char *why_out)
     const struct archive_sink sink = {
         .context = &extraction, .begin = begin_file, .put = put_bytes, .end = end_file};
     struct manifest manifest;
+    struct stat found;
     if (!files_make_directory(database)) {
         (void)snprintf(why_out, ARCHIVE_WHY_MAX, "%s", strerror(errno));
         return false;
     }
-    if (!archive_read(archive, ARCHIVE_READ, &sink, &manifest, why_out)) {
-        return false;
+    progress_begin(&extraction.progress, "Extracting the full backup",
+                   stat(archive, &found) == 0 ? (uint64_t)found.st_size : 0);
+    bool is_read = archive_read(archive, ARCHIVE_READ, &sink, &manifest, why_out);
+    progress_end(&extraction.progress);
+    if (is_read) {
+        manifest_free(&manifest);
     }
-    manifest_free(&manifest);
-    return true;
+    return is_read;
 }

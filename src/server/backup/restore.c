@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "backup/archive.h"
+#include "backup/sealed.h"
 #include "common/assert.h"
 #include "common/level.h"
 #include "common/moment.h"
@@ -18,6 +19,7 @@
 #include "process/budget.h"
 #include "process/memory.h"
 #include "replayer.h"
+#include "selection.h"
 #include "store/closure.h"
 #include "store/files.h"
 #include "store/index.h"
@@ -35,6 +37,7 @@ struct restore {
     bool continues;
     struct consensus_identity identity; /* The identity of the new member. */
     struct series series;               /* Zeros if the backup is a single archive. */
+    struct selection selection;         /* Only `until` is set if the backup is a single archive. */
     /* The path of the archive with the snapshot from which the restore starts. Later log entries
      * are executed on top of it. `manifest` describes the snapshot. */
     char archive[SERIES_PATH_MAX];
@@ -118,10 +121,11 @@ restore_state(struct restore *restore)
     const struct applied_point *point = store_applied(store);
     bool right = point->index == manifest->index && point->seq == manifest->seq &&
                  memcmp(&point->digest, &manifest->digest, sizeof point->digest) == 0;
-    right = right ? execute_log(store, &restore->series, restore->until, budget.cache_bytes / 2,
-                                &restore->confirmed_seq, restore->why)
+    right = right ? execute_log(store, &restore->series, restore->selection.until,
+                                budget.cache_bytes / 2, &restore->confirmed_seq, restore->why)
                   : fail_restore(restore, "the state in the backup does not match its manifest");
     restore->point = *point;
+    right = right && selection_check(&restore->selection, point, restore->why);
     /* Searches that the original cluster answered completely must not miss orders now. */
     while (right && store_fill_indexes(store, QO_INDEX_EVENTS_MAX)) {
     }
@@ -204,32 +208,15 @@ complete_identity(struct restore *restore)
 /* -- The backup -------------------------------------------------------------------------------- */
 
 static bool
-is_too_late(const struct manifest *manifest, struct restore_until until)
-{
-    return (until.seq > 0 && manifest->seq > until.seq) ||
-           (until.index > 0 && manifest->index > until.index) ||
-           (until.time > 0 && manifest->at > until.time);
-}
-
-/* Returns the directory's newest snapshot that is not later than `until`, or NULL. */
-static const struct series_state *
-choose_state(const struct series *series, struct restore_until until)
-{
-    const struct series_state *chosen = NULL;
-    for (uint32_t i = 0; i < series->states_count; i++) {
-        chosen = is_too_late(&series->states[i].manifest, until) ? chosen : &series->states[i];
-    }
-    return chosen;
-}
-
-static bool
 open_backup(struct restore *restore)
 {
+    char directory[QO_PATH_MAX + 1];
     struct stat found;
     const struct restore_options *options = restore->options;
     (void)snprintf(restore->archive, sizeof restore->archive, "%s", options->from);
     if (stat(options->from, &found) == 0 && S_ISDIR(found.st_mode)) {
-        if (!series_open(options->from, &restore->series, restore->why)) {
+        if (!sealed_locate(options->from, directory, restore->why) ||
+            !series_open(directory, &restore->series, restore->why)) {
             return false;
         }
         restore->is_directory = true;
@@ -237,15 +224,23 @@ open_backup(struct restore *restore)
             restore->until.index = together_read(options->from, &options->identity);
             restore->continues = restore->until.index > 0;
         }
-        const struct series_state *state = choose_state(&restore->series, restore->until);
-        if (state == NULL) {
-            return fail_restore(restore,
-                                restore->series.states_count == 0
-                                    ? "there is no backup in that directory"
-                                    : "all backups in that directory are later than --until");
-        }
-        series_path(&restore->series, state->name, restore->archive);
     }
+    restore->selection = (struct selection){
+        .series = &restore->series, .wanted = restore->until, .until = restore->until};
+    return true;
+}
+
+static bool
+open_archive(struct restore *restore)
+{
+    if (restore->is_directory) {
+        if (!selection_choose(&restore->selection, restore->why)) {
+            return false;
+        }
+        series_path(&restore->series, restore->series.states[restore->selection.state].name,
+                    restore->archive);
+    }
+    manifest_free(&restore->manifest);
     if (!archive_read(restore->archive, ARCHIVE_SKIM, NULL, &restore->manifest, restore->why)) {
         return false;
     }
@@ -256,7 +251,7 @@ open_backup(struct restore *restore)
                        restore->manifest.level, LEVEL_NEWEST);
         return false;
     }
-    return !is_too_late(&restore->manifest, restore->until) ||
+    return !selection_is_too_late(&restore->manifest, restore->until) ||
            fail_restore(restore, "the backup is later than --until: use an earlier one");
 }
 
@@ -379,6 +374,38 @@ restore_into(struct restore *restore)
     return restored && save_report(restore);
 }
 
+static bool
+try_full_backups(struct restore *restore)
+{
+    while (open_archive(restore) && complete_identity(restore)) {
+        restore->point = (struct applied_point){0};
+        if (restore_into(restore)) {
+            return true;
+        }
+        bool has_begun = restore->store[0] != '\0'; /* The node directory was usable. */
+        if (!restore->is_directory || !has_begun ||
+            !selection_retry(&restore->selection, &restore->point)) {
+            return false;
+        }
+        next_steps_free(&restore->next_steps);
+    }
+    return false;
+}
+
+static void
+print_instant(const struct restore_options *options)
+{
+    char time[MOMENT_TEXT_SIZE];
+    if (options->until.time == 0) {
+        return;
+    }
+    moment_to_text(options->until.time, time);
+    (void)printf("Restoring the state of %s.%s\n", time,
+                 options->identity.members_count > 1 ? " Give every member exactly this --until."
+                                                     : "");
+    (void)fflush(stdout);
+}
+
 bool
 restore_member(const struct restore_options *options, char *why_out)
 {
@@ -386,10 +413,14 @@ restore_member(const struct restore_options *options, char *why_out)
         .options = options, .until = options->until, .identity = options->identity, .why = why_out};
     static_assert(RESTORE_WHY_MAX >= CONSENSUS_TEXT_MAX && RESTORE_WHY_MAX >= ARCHIVE_WHY_MAX,
                   "every reason fits");
-    bool restored = open_backup(&restore) && complete_identity(&restore) && restore_into(&restore);
+    print_instant(options);
+    bool restored = open_backup(&restore) && try_full_backups(&restore);
     manifest_free(&restore.manifest);
     if (restored) {
         print_summary(&restore);
+        if (restore.is_directory) {
+            selection_print(&restore.selection);
+        }
         print_later_events(&restore);
         print_later_epoch(&restore);
         record_end(&restore);

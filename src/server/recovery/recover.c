@@ -232,8 +232,11 @@ print_advice(const struct recovery *recovery, bool was_drill)
                      "read.\nTo undo a mistaken recovery, see "
                      "docs/operate/runbooks/no-majority.md first.\n");
     } else if (!recovery->is_drill) {
-        (void)printf("Recover the member whose log ends with the highest term, and among equal "
-                     "terms with the highest entry.\n");
+        (void)printf(
+            "Recover the member whose log ends with the highest term, and among equal "
+            "terms with the highest entry.\n"
+            "First compare it with the last entry that `quorderctl backup verify DIR` prints.\n"
+            "If the backup is ahead, restore it with `quorderd restore --cluster NEW` instead.\n");
     }
 }
 

@@ -22,8 +22,8 @@ enum {
 struct metrics {
     uint64_t answers[WIRE_METHODS_COUNT][METRICS_ERRORS];
     struct histogram durations[WIRE_METHODS_COUNT];
-    uint64_t full_backups, log_backups; /* See backup/backups.h. */
-    int64_t started_at_us;              /* Wall-clock time. */
+    uint64_t full_backups, log_backups, copies, copy_reports; /* See backup/backups.h. */
+    int64_t started_at_us;                                    /* Wall-clock time. */
 };
 
 struct metrics *metrics_open(void);

@@ -279,6 +279,7 @@ sample_backups(const struct metrics_sources *r)
     const struct metrics *metrics = r->node->metrics;
     buf_format(r->out, "quorder_%s{kind=\"full\"} %" PRIu64 "\n", r->name, metrics->full_backups);
     buf_format(r->out, "quorder_%s{kind=\"log\"} %" PRIu64 "\n", r->name, metrics->log_backups);
+    buf_format(r->out, "quorder_%s{kind=\"copy\"} %" PRIu64 "\n", r->name, metrics->copies);
 }
 
 static uint32_t
@@ -436,9 +437,12 @@ sample_certificate_expiry(const struct metrics_sources *r)
       "Connections that this node has refused or closed because of the client's certificate.",     \
       sample_integer(r, n->rejected_certificates))                                                 \
     X("backups_total", "counter",                                                                  \
-      "Backups that this node has sent, by kind: `full` for a whole state, and `log` each time "   \
-      "that `backup follow` has caught up.",                                                       \
+      "Backups by kind: `full` for a full backup that this node has sent, `log` each time that "   \
+      "a restorable `backup follow` has caught up, and `copy` for each of its off-site copies.",   \
       sample_backups(r))                                                                           \
+    X("backup_copy_reports_total", "counter",                                                      \
+      "Requests from a `backup follow` with `--copy`. If it rises, copies are expected.",          \
+      sample_integer(r, n->metrics->copy_reports))                                                 \
     X("connections", "gauge", "Client connections.", sample_integer(r, sessions_count(n)))         \
     X("connection_buffer_bytes", "gauge",                                                          \
       "Unread answers and incomplete requests of all connections.",                                \

@@ -73,3 +73,43 @@ tests:
         exp_samples:
           - {labels: '{machine="before"}', value: 1}
           - {labels: '{machine="after"}', value: 1}
+
+  - name: off-site copies that work, stop, never succeed, and are not configured
+    interval: 5m
+    input_series:
+      - {series: 'quorder_leader{job="busy"}', values: '1x48'}
+      - {series: 'quorder_events_total{job="busy"}', values: '0+9x48'}
+      - {series: 'quorder_backup_copy_reports_total{job="busy"}', values: '0+9x48'}
+      - {series: 'quorder_backups_total{job="busy", kind="copy"}', values: '0+5x48'}
+      - {series: 'quorder_leader{job="idle"}', values: '1x48'}
+      - {series: 'quorder_events_total{job="idle"}', values: '9x48'}
+      - {series: 'quorder_backup_copy_reports_total{job="idle"}', values: '0+9x48'}
+      - {series: 'quorder_backups_total{job="idle", kind="copy"}', values: '0 1x11 2x11 3x11 4x11'}
+      - {series: 'quorder_leader{job="stops"}', values: '1x48'}
+      - {series: 'quorder_events_total{job="stops"}', values: '0+9x48'}
+      - {series: 'quorder_backup_copy_reports_total{job="stops"}', values: '0+9x48'}
+      - {series: 'quorder_backups_total{job="stops", kind="copy"}', values: '0+5x2 10x45'}
+      - {series: 'quorder_leader{job="stops-idle"}', values: '1x48'}
+      - {series: 'quorder_events_total{job="stops-idle"}', values: '9x48'}
+      - {series: 'quorder_backup_copy_reports_total{job="stops-idle"}', values: '0+9x48'}
+      - {series: 'quorder_backups_total{job="stops-idle", kind="copy"}', values: '0 1x47'}
+      - {series: 'quorder_leader{job="never"}', values: '1x48'}
+      - {series: 'quorder_events_total{job="never"}', values: '9x48'}
+      - {series: 'quorder_backup_copy_reports_total{job="never"}', values: '0+9x48'}
+      - {series: 'quorder_backups_total{job="never", kind="copy"}', values: '0x48'}
+      - {series: 'quorder_leader{job="unused"}', values: '1x48'}
+      - {series: 'quorder_events_total{job="unused"}', values: '0+9x48'}
+      - {series: 'quorder_backup_copy_reports_total{job="unused"}', values: '0x48'}
+      - {series: 'quorder_backups_total{job="unused", kind="copy"}', values: '0x48'}
+    promql_expr_test:
+      - expr: 'group by (job) (count_over_time(ALERTS{alertname="QuorderBackupCopyStalled", alertstate="firing"}[1h]))'
+        eval_time: 1h
+        exp_samples:
+          - {labels: '{job="never"}', value: 1}
+          - {labels: '{job="stops"}', value: 1}
+      - expr: 'group by (job) (count_over_time(ALERTS{alertname="QuorderBackupCopyStalled", alertstate="firing"}[4h]))'
+        eval_time: 4h
+        exp_samples:
+          - {labels: '{job="never"}', value: 1}
+          - {labels: '{job="stops"}', value: 1}
+          - {labels: '{job="stops-idle"}', value: 1}

@@ -528,3 +528,15 @@ tests:
         exp_samples:
           - {labels: '{job="quorder"}', value: 1}
       - {expr: 'count(ALERTS{alertname="QuorderTimeoutsPaused"})', eval_time: 22m}
+
+  - name: a cluster is closed for ten minutes, during which a member joins
+    interval: 1m
+    input_series:
+      - {series: 'quorder_cluster_closed{job="quorder", instance="a"}', values: '1x10 0x3'}
+      - {series: 'quorder_cluster_closed{job="quorder", instance="b"}', values: '_x3 0 1x6 0x3'}
+    promql_expr_test:
+      - expr: 'count by (job) (ALERTS{alertname="QuorderClusterClosed", alertstate="firing"})'
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{job="quorder"}', value: 1}
+      - {expr: 'count(ALERTS{alertname="QuorderClusterClosed"})', eval_time: 12m}

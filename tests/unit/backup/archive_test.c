@@ -210,7 +210,7 @@ a_later_format_version_is_reported(void **state)
     struct manifest manifest;
     const char *why;
     (void)state;
-    assert_false(manifest_read(bytes_text("quorder-backup 2\nanything\n"), &manifest, &why));
+    assert_false(manifest_read(bytes_text("quorder-backup 3\nanything\n"), &manifest, &why));
     assert_non_null(strstr(why, "later version"));
     assert_false(manifest_read(bytes_text(""), &manifest, &why));
     assert_non_null(strstr(why, "damaged"));

@@ -1,4 +1,6 @@
 qo_unit_test(backup/archive)
+qo_unit_test(backup/copy LINKS qo_ctl)
+qo_unit_test(backup/scrub)
 
 # The test writes segments while the directory is listed.
 qo_unit_test(backup/series)

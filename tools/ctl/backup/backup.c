@@ -2,6 +2,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,7 +14,8 @@
 
 #include "backup/fetch.h"
 #include "backup/keep.h"
-#include "backup/series.h"
+#include "backup/report.h"
+#include "backup/sealed.h"
 #include "cli/failures.h"
 #include "cli/output.h"
 #include "cluster/members.h"
@@ -170,6 +172,9 @@ warn_of_other_cluster(const char *directory, const char *cluster_id)
         fprintf(stderr, "quorderctl: warning: %s.\n", why);
         return;
     }
+    for (uint32_t i = 0; i < series.damaged_count; i++) {
+        fprintf(stderr, "quorderctl: warning: %s.\n", series.damaged[i].why);
+    }
     if (series.cluster_id[0] != '\0' && strcmp(series.cluster_id, cluster_id) != 0) {
         fprintf(stderr,
                 "quorderctl: warning: %s also has backups of cluster %s, so `verify` and `restore` "
@@ -181,12 +186,11 @@ warn_of_other_cluster(const char *directory, const char *cluster_id)
 
 /* Gives the complete file its final name. Makes its content and its name durable. */
 static bool
-finish_target(struct target *target, const struct manifest *manifest)
+finish_target(struct target *target, const struct backup_fetch *fetch)
 {
-    char why[ARCHIVE_WHY_MAX];
-    if (is_directory(target->path) &&
-        !series_accepts(target->path, manifest->cluster_id, manifest->epoch, why)) {
-        fprintf(stderr, "quorderctl: %s.\n", why);
+    const struct manifest *manifest = &fetch->manifest;
+    if (!backup_fetch_is_accepted(
+            fetch)) { /* The directory may have changed during the transfer. */
         return false;
     }
     if (is_directory(target->path)) {
@@ -242,9 +246,33 @@ make_missing_directory(const struct ctl *ctl, const char *path)
     return true;
 }
 
+/* Returns the directory that must accept a backup at `path`, or NULL. A named .tar file is only
+ * checked among the files of `backup follow`: other directories may collect unrelated backups. */
+static const char *
+find_guarded_directory(const char *path, char buffer[PATH_SIZE])
+{
+    int error;
+    bool is_followed = false;
+    if (is_directory(path)) {
+        return path;
+    }
+    (void)snprintf(buffer, PATH_SIZE, "%s", path);
+    const char *parent = dirname(buffer);
+    DIR *listing = fnmatch("*.tar", path, 0) == 0 ? opendir(parent) : NULL;
+    if (listing == NULL) {
+        return NULL;
+    }
+    for (const char *name; !is_followed && (name = directory_next(listing, &error)) != NULL;) {
+        is_followed = fnmatch("*.followed", name, 0) == 0;
+    }
+    (void)closedir(listing);
+    return is_followed ? parent : NULL;
+}
+
 static int
 create_file(struct ctl *ctl, const char *path)
 {
+    char parent[PATH_SIZE];
     struct target target;
     struct backup_fetch fetch;
     if (!make_missing_directory(ctl, path) || !open_target(&target, path)) {
@@ -255,12 +283,13 @@ create_file(struct ctl *ctl, const char *path)
         (void)close(target.fd);
         return EXIT_ERROR;
     }
-    int status = backup_fetch_to_file(&fetch, ctl, target.fd);
-    if (status == EXIT_OK && !finish_target(&target, &fetch.manifest)) {
+    int status = backup_fetch_to_file(&fetch, ctl, target.fd, find_guarded_directory(path, parent));
+    if (status == EXIT_OK && !finish_target(&target, &fetch)) {
         status = EXIT_ERROR;
     }
     (void)close(target.fd);
     if (status == EXIT_OK) {
+        backup_fetch_end(&fetch);
         json_t *object = make_row(target.path, &fetch.manifest, fetch.size);
         if (ctl->format == FORMAT_TABLE) {
             print_row(stdout, object);
@@ -293,6 +322,7 @@ run_backup_create(struct ctl *ctl)
     }
     status = backup_fetch(&fetch, ctl, STDOUT_FILENO);
     if (status == EXIT_OK) {
+        backup_fetch_end(&fetch);
         json_t *object = make_row(path, &fetch.manifest, fetch.size);
         print_row(stderr, object);
         json_decref(object);
@@ -306,7 +336,7 @@ run_backup_create(struct ctl *ctl)
 /* Verifies one backup file and adds a row for it to `rows`. If the file is damaged, prints which
  * part of it is damaged and returns false. */
 static bool
-verify_archive(const char *path, json_t *rows)
+verify_archive(const char *path, json_t *rows, bool is_alone)
 {
     struct manifest manifest;
     struct stat found;
@@ -316,7 +346,12 @@ verify_archive(const char *path, json_t *rows)
         return false;
     }
     uint64_t size = stat(path, &found) == 0 ? (uint64_t)found.st_size : 0;
-    json_add(rows, make_row(path, &manifest, size));
+    json_t *row = make_row(path, &manifest, size);
+    if (is_alone) {
+        struct series_state state = {.manifest = manifest};
+        backup_report_add(row, &(struct series){.states = &state, .states_count = 1});
+    }
+    json_add(rows, row);
     manifest_free(&manifest);
     return true;
 }
@@ -328,18 +363,37 @@ is_archive(const struct dirent *entry)
     return size > 4 && strcmp(entry->d_name + size - 4, ".tar") == 0 ? 1 : 0;
 }
 
+/* Drops the damaged states. Those with a row have already been read. */
+static void
+drop_damaged_states(struct series *series, const json_t *rows)
+{
+    for (uint32_t at = series->states_count; at-- > 0;) {
+        char path[SERIES_PATH_MAX];
+        bool has_row = false;
+        series_path(series, series->states[at].name, path);
+        for (size_t i = 0; i < json_array_size(rows) && !has_row; i++) {
+            has_row = strcmp(json_string_value(json_object_get(json_array_get(rows, i), "file")),
+                             path) == 0;
+        }
+        if (!has_row) {
+            (void)series_check_state(series, at);
+        }
+    }
+}
+
 /* Verifies the log in the directory, if there is one. `backup follow` has written this log, which
  * contains the Raft entries that follow the snapshots in the .tar files. */
 static bool
-verify_log(const char *directory, json_t *rows)
+verify_log(const char *directory, json_t *rows, bool has_damaged_archive)
 {
     struct series series;
     char why[ARCHIVE_WHY_MAX], path[SERIES_PATH_MAX];
     bool opened = series_open(directory, &series, why);
+    drop_damaged_states(&series, rows);
     bool is_valid = opened && series_verify(&series, why);
     if (!is_valid) {
         fprintf(stderr, "quorderctl: %s.\n", why);
-    } else if (series.segments_count > 0) {
+    } else if (series.segments_count > 0 && !has_damaged_archive) {
         json_t *row = json_object();
         series_path(&series, "*.log", path);
         json_set(row, "file", json_text(path));
@@ -349,16 +403,22 @@ verify_log(const char *directory, json_t *rows)
         json_set(row, "size", json_integer((json_int_t)series_log_size(&series)));
         json_add(rows, row);
     }
-    if (opened) {
-        series_close(&series);
+    if (opened && json_array_size(rows) > 0) {
+        backup_report_add(json_array_get(rows, json_array_size(rows) - 1), &series);
     }
+    series_close(&series);
     return is_valid;
 }
 
 static bool
-verify_directory(const char *directory, json_t *rows)
+verify_directory(const char *given, json_t *rows)
 {
+    char directory[PATH_SIZE], why[ARCHIVE_WHY_MAX];
     struct dirent **entries;
+    if (!sealed_locate(given, directory, why)) {
+        fprintf(stderr, "quorderctl: %s\n", why);
+        return false;
+    }
     int count = scandir(directory, &entries, is_archive, alphasort);
     bool is_valid = count > 0;
     if (count < 0) {
@@ -377,11 +437,11 @@ verify_directory(const char *directory, json_t *rows)
         /* `backup follow` may have removed the file since the directory was read. */
         bool is_removed = lstat(path, &found) != 0 && errno == ENOENT;
         is_valid = size > 0 && (size_t)size < sizeof path &&
-                   (is_removed || verify_archive(path, rows)) && is_valid;
+                   (is_removed || verify_archive(path, rows, false)) && is_valid;
         free(entries[i]); /* Not mem_free(), because scandir() has allocated it. */
     }
     free(entries);
-    return is_valid && verify_log(directory, rows);
+    return verify_log(directory, rows, !is_valid) && is_valid;
 }
 
 int
@@ -389,7 +449,8 @@ run_backup_verify(struct ctl *ctl)
 {
     const char *path = ctl->arguments[0];
     json_t *rows = json_array();
-    bool is_valid = is_directory(path) ? verify_directory(path, rows) : verify_archive(path, rows);
+    bool is_valid =
+        is_directory(path) ? verify_directory(path, rows) : verify_archive(path, rows, true);
     if (ctl->format != FORMAT_TABLE) {
         ctl_print_rows(ctl, rows, columns, sizeof columns / sizeof columns[0]);
     } else {
@@ -398,6 +459,7 @@ run_backup_verify(struct ctl *ctl)
         json_array_foreach(rows, index, row)
         {
             print_row(stdout, row);
+            backup_report_print(row);
             if (index + 1 < json_array_size(rows)) {
                 puts("");
             } else if (is_valid) {

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "backup/archive.h"
+#include "backup/lineage.h"
 #include "calls.h"
 #include "cli/failures.h"
 #include "common/clock.h"
@@ -346,6 +347,9 @@ begin_fetch(struct backup_fetch *fetch, int64_t index, uint32_t *files_out)
     manifest->seq = (uint64_t)integer_of_key(result, "seq");
     manifest->at = integer_of_key(result, "at");
     manifest->epoch = (uint32_t)integer_of_key(result, "epoch");
+    manifest->lineage = (uint32_t)integer_of_key(result, "lineage");
+    progress_begin(&fetch->progress, "Fetching the backup",
+                   (uint64_t)integer_of_key(result, "bytes"));
     manifest->level = (uint32_t)integer_of_key(result, "level");
     *files_out = (uint32_t)integer_of_key(result, "files");
     bool is_valid = manifest_set_digest(manifest, digest.text);
@@ -405,6 +409,7 @@ fetch_file(struct backup_fetch *fetch, struct archive *archive, uint32_t number)
             (void)take_ahead(&ahead, UINT64_MAX);
             return EXIT_ERROR;
         }
+        progress_set(&fetch->progress, archive->size);
         if (ahead.step == 0) {
             ahead.step = ahead.offset = offset;
         }
@@ -420,8 +425,10 @@ fetch_files(struct backup_fetch *fetch, int fd, uint32_t files_count)
     int status = EXIT_OK;
     archive_begin(&archive, fd, &fetch->manifest);
     for (uint32_t i = 1; i <= files_count && status == EXIT_OK; i++) {
+        fetch->is_last_file = i == files_count;
         status = fetch_file(fetch, &archive, i);
     }
+    progress_end(&fetch->progress);
     if (status == EXIT_OK && !archive_end(&archive)) {
         fprintf(stderr, "quorderctl: cannot write the backup: %s.\n", strerror(errno));
         status = EXIT_ERROR;
@@ -433,10 +440,21 @@ fetch_files(struct backup_fetch *fetch, int fd, uint32_t files_count)
     return status;
 }
 
-/* Lets the node delete the checkpoint that it has sent. Without this request, the node would delete
- * it only after a minute. */
-static void
-end_fetch(struct backup_fetch *fetch)
+bool
+backup_fetch_is_accepted(const struct backup_fetch *fetch)
+{
+    char why[ARCHIVE_WHY_MAX];
+    const struct manifest *manifest = &fetch->manifest;
+    if (fetch->directory == NULL || lineage_accepts(fetch->directory, manifest->cluster_id,
+                                                    manifest->epoch, manifest->lineage, why)) {
+        return true;
+    }
+    fprintf(stderr, "quorderctl: %s.\n", why);
+    return false;
+}
+
+void
+backup_fetch_end(struct backup_fetch *fetch)
 {
     struct qo_request *request = make_backup_request(fetch, "backup.end");
     request->deadline_ms = PROBE_TIMEOUT_MS;
@@ -453,14 +471,16 @@ fetch_once(struct backup_fetch *fetch, int fd)
     char connected[ENDPOINT_SIZE];
     entropy_fill(&random_number, sizeof random_number);
     fetch->number = (int64_t)random_number + 1;
-    fetch->must_repeat = false;
+    fetch->must_repeat = fetch->is_last_file = false;
     int status = read_point(fetch, &index, connected);
     status = status == EXIT_OK ? read_cluster(fetch, connected) : status;
     status = status == EXIT_OK ? begin_fetch(fetch, index, &files_count) : status;
     if (status == EXIT_OK) {
-        status = fetch_files(fetch, fd, files_count);
-        if (!fetch->must_repeat && status != EXIT_UNREACHABLE) {
-            end_fetch(fetch);
+        status = backup_fetch_is_accepted(fetch) ? fetch_files(fetch, fd, files_count) : EXIT_ERROR;
+        /* After the last file, the node would count the failed backup as a success. */
+        if (status != EXIT_OK && status != EXIT_UNREACHABLE && !fetch->must_repeat &&
+            !fetch->is_last_file) {
+            backup_fetch_end(fetch);
         }
     }
     return status;
@@ -474,9 +494,10 @@ backup_fetch(struct backup_fetch *fetch, struct ctl *ctl, int fd)
 }
 
 int
-backup_fetch_to_file(struct backup_fetch *fetch, struct ctl *ctl, int fd)
+backup_fetch_to_file(struct backup_fetch *fetch, struct ctl *ctl, int fd, const char *directory)
 {
-    *fetch = (struct backup_fetch){.ctl = ctl, .attempts_left = ATTEMPTS - 1};
+    *fetch =
+        (struct backup_fetch){.ctl = ctl, .directory = directory, .attempts_left = ATTEMPTS - 1};
     int status = fetch_once(fetch, fd);
     while (fetch->must_repeat) {
         fetch->attempts_left--;

@@ -8,6 +8,7 @@
 #define CTL_BACKUP_FETCH_H
 
 #include "backup/manifest.h"
+#include "common/progress.h"
 #include "ctl.h"
 
 struct backup_fetch {
@@ -15,7 +16,10 @@ struct backup_fetch {
     char node[ENDPOINT_SIZE]; /* The node that sends the state. */
     int64_t number;           /* The number by which that node identifies the backup. */
     uint32_t attempts_left;   /* Retries that remain in case the node stops responding. */
+    bool is_last_file;        /* The last file of the state has been requested. */
     bool must_repeat;         /* The node has stopped responding: start the next attempt. */
+    const char *directory;    /* The directory that must accept the cluster, or NULL. */
+    struct progress progress;
     struct manifest manifest;
     uint64_t size; /* Of the archive, in bytes. */
 };
@@ -27,7 +31,14 @@ struct backup_fetch {
  * For backup_fetch_to_file(), `fd` must be an empty file. If the node stops responding, this
  * function empties the file and fetches the state again. */
 int backup_fetch(struct backup_fetch *fetch, struct ctl *ctl, int fd);
-int backup_fetch_to_file(struct backup_fetch *fetch, struct ctl *ctl, int fd);
+int backup_fetch_to_file(struct backup_fetch *fetch, struct ctl *ctl, int fd,
+                         const char *directory);
+/* Returns whether `directory` accepts the fetched cluster (backup/lineage.h). If not, prints why.
+ */
+bool backup_fetch_is_accepted(const struct backup_fetch *fetch);
+/* Lets the node count the backup as a success, and delete its checkpoint. Call it once the backup
+ * is stored. Without this call, the node deletes the checkpoint after a minute. */
+void backup_fetch_end(struct backup_fetch *fetch);
 void backup_fetch_free(struct backup_fetch *fetch);
 
 #endif

@@ -6,8 +6,8 @@
  *
  * The command retries after failures such as a full disk or a cluster without a leader. If the
  * cluster has deleted the next entry of the log, or was itself restored from a backup, the command
- * continues with a new state. If the user has no right to create backups, or the directory has a
- * higher epoch than the cluster, the command ends.
+ * continues with a new state. If the user has no right to create backups, or the directory
+ * rejects the cluster (backup/lineage.h), the command ends.
  *
  * Thread: main.
  */
@@ -21,9 +21,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "backup/copy.h"
 #include "backup/digest_file.h"
 #include "backup/keep.h"
-#include "backup/series.h"
+#include "backup/lineage.h"
+#include "backup/sealed.h"
 #include "calls.h"
 #include "cli/failures.h"
 #include "commands.h"
@@ -36,8 +38,6 @@ enum {
     /* Interval of syncs. A crash can lose the entries of a slightly longer period than this. */
     MARK_US = 500000,
     PAUSE_MS = 200,
-    /* How often to check whether a new state should be written or old files can be deleted. */
-    UPDATE_US = 10000000,
     DEADLINE_MS = 5000,
 };
 
@@ -48,7 +48,13 @@ struct follow {
     int status;             /* Set to an error when retrying cannot help; ends the command. */
     struct segment segment; /* The last file of the log, to which new entries are appended. */
     uint64_t epoch;         /* The cluster's, once the directory has accepted it. */
+    uint64_t lineage;       /* The same; SEALED_LINEAGE_UNKNOWN before that. */
     struct keep keep;
+    struct copy copy;
+    bool wants_copy;    /* Copy as soon as the backup has caught up, before the minute ends. */
+    bool has_copied;    /* A copy has succeeded, and no node has counted it yet. */
+    bool is_old_node;   /* The node runs a release before 0.6.0. */
+    bool has_caught_up; /* The last step has reached the end of the log. */
     struct buf partial; /* The beginning of an entry whose rest has not arrived yet. */
     /* All writes that the cluster acknowledged before the time `point_us` are in log entries up to
      * the index `point`. Both are 0 if unknown. */
@@ -63,8 +69,8 @@ struct follow {
     /* Everything acknowledged before `complete_us` is in the backup. Everything acknowledged before
      * `durable_us` is also durable there. Both are wall-clock times, like `point_us`. */
     int64_t complete_us, durable_us;
-    /* When mark_segment() last synced, and when keep_update() was last called. Monotonic. */
-    int64_t marked_us, updated_us;
+    /* When mark_segment() last synced. Monotonic. */
+    int64_t marked_us;
     bool is_reported;      /* The current failure has been reported. */
     bool is_hold_reported; /* The current failure to move the hold has been reported. */
 };
@@ -98,6 +104,17 @@ report_failed_request(struct follow *follow, const struct qo_result *result)
 
 /* -- The log ----------------------------------------------------------------------------------- */
 
+/* Adds the parameters from which the node computes its metrics. */
+static void
+describe_backup(const struct follow *follow, struct qo_request *request)
+{
+    uint64_t epoch = follow->keep.is_restorable ? follow->segment.epoch : 0;
+    (void)qo_request_set_integer(request, "restorable_epoch", (int64_t)epoch);
+    if (copy_is_enabled(follow->ctl->copy)) {
+        (void)qo_request_set_boolean(request, "copied", follow->has_copied);
+    }
+}
+
 /* Requests the entries that follow those in the current segment, the last file of the log. Sets
  * `*is_deleted_out` if the cluster has deleted the first of them. */
 static struct qo_result *
@@ -110,16 +127,24 @@ request_log(struct follow *follow, bool *is_deleted_out)
         (void)qo_request_set_integer(request, "index", (int64_t)follow->segment.next);
         (void)qo_request_set_integer(request, "offset", (int64_t)follow->partial.size);
     }
+    if (!follow->is_old_node) {
+        describe_backup(follow, request);
+    }
     struct qo_result *result = qo_call(follow->ctl->client, request);
     qo_request_free(request);
     *is_deleted_out = qo_result_code(result) == QO_CODE_NOT_FOUND;
     if (qo_result_outcome(result) != QO_OUTCOME_OK) {
-        if (!*is_deleted_out) {
+        if (qo_result_code(result) == QO_CODE_BAD_REQUEST && !follow->is_old_node) {
+            follow->is_old_node = true; /* It rejects the parameters of describe_backup(). */
+        } else if (!*is_deleted_out) {
             report_failed_request(follow, result);
         }
         qo_result_free(result);
         return NULL;
     }
+    struct qo_value lineage;
+    follow->has_copied = follow->has_copied && follow->is_old_node;
+    follow->is_old_node = !qo_result_value(result, "lineage", &lineage);
     return result;
 }
 
@@ -215,26 +240,29 @@ check_cluster(struct follow *follow)
 
 /* Returns whether the directory accepts the cluster's epoch. */
 static bool
-enter_epoch(struct follow *follow, uint64_t epoch)
+enter_epoch(struct follow *follow, uint64_t epoch, uint64_t lineage)
 {
     char why[ARCHIVE_WHY_MAX];
-    if (epoch == follow->epoch) {
+    if (epoch == follow->epoch && lineage == follow->lineage) {
         return true;
     }
-    if (!series_accepts(follow->directory, follow->cluster_id, epoch, why)) {
+    if (!check_cluster(follow)) {
+        return false;
+    }
+    if (!lineage_accepts(follow->directory, follow->cluster_id, epoch, lineage, why)) {
         fprintf(stderr, "quorderctl: %s.\n", why);
         follow->status = EXIT_ERROR;
         follow->is_reported = true;
         return false;
     }
     follow->epoch = epoch;
+    follow->lineage = lineage;
     follow->point_seq = follow->held_seq = 0; /* A new epoch uses seqs again. */
     return true;
 }
 
 /* Ends the current segment and starts a new one at entry `first`. The new segment does not continue
- * the old one, so a restore can use it only after a new state has been written. Setting
- * `updated_us` to 0 makes run_backup_follow() start that state at once. */
+ * the old one, so a restore can use it only after a new state has been written. */
 static bool
 start_segment(struct follow *follow, uint64_t epoch, uint64_t first)
 {
@@ -243,9 +271,7 @@ start_segment(struct follow *follow, uint64_t epoch, uint64_t first)
         return false;
     }
     segment_place(&follow->segment, follow->directory, follow->cluster_id, epoch, first);
-    follow->keep.is_restorable = false;
-    follow->keep.state_index = 0;
-    follow->updated_us = 0;
+    keep_restart(&follow->keep);
     follow->point = 0;
     follow->point_us = 0;
     follow->digest.index = 0;
@@ -287,7 +313,7 @@ end_segment_if_due(struct follow *follow)
     struct segment *segment = &follow->segment;
     uint64_t state_index = follow->keep.state_index;
     if (segment->first <= state_index && state_index < segment->next) {
-        follow->updated_us = 0;
+        follow->keep.next_scrub_us = 0;
         return segment_end(segment);
     }
     return segment->size < SEGMENT_BYTES || segment_end(segment);
@@ -329,12 +355,32 @@ mark_segment(struct follow *follow)
     return true;
 }
 
+/* If another program has deleted or truncated the growing segment, fetches its entries again. */
+static void
+check_growing_segment(struct follow *follow)
+{
+    struct stat found;
+    struct segment *segment = &follow->segment;
+    if (segment->fd < 0 || fstat(segment->fd, &found) != 0 ||
+        (found.st_nlink > 0 && (uint64_t)found.st_size >= segment->size)) {
+        return;
+    }
+    report_follow_failure(follow, follow->directory,
+                          "the newest log file was deleted or truncated");
+    (void)close(segment->fd);
+    segment_place(segment, follow->directory, follow->cluster_id, segment->epoch, segment->first);
+    buf_clear(&follow->partial);
+    follow->complete_us = follow->durable_us = 0;
+}
+
 /* Fetches and writes a part of the log. Returns whether there is more. */
 static bool
 follow_step(struct follow *follow)
 {
     bool is_deleted;
     struct segment *segment = &follow->segment;
+    follow->has_caught_up = false;
+    check_growing_segment(follow);
     if (segment->next > 0 && segment->fd < 0 && !segment_begin(segment)) {
         report_follow_failure(follow, follow->directory, strerror(errno));
         return false;
@@ -343,6 +389,7 @@ follow_step(struct follow *follow)
     if (is_deleted && segment->fd >= 0) {
         buf_clear(&follow->partial);
         if (segment_end(segment)) {
+            keep_restart(&follow->keep);
             segment->next = 0; /* The next request only asks where the log ends now. */
         }
     }
@@ -355,9 +402,10 @@ follow_step(struct follow *follow)
     struct bytes bytes = wire_read_text(&reader);
     uint64_t epoch = (uint64_t)integer_of_key(result, "epoch");
     uint64_t index = (uint64_t)integer_of_key(result, "index");
+    uint64_t lineage = (uint64_t)integer_of_key(result, "lineage");
     bool is_new = segment->next == 0 || segment->epoch != epoch;
     bool is_written =
-        enter_epoch(follow, epoch) &&
+        enter_epoch(follow, epoch, lineage) &&
         (is_new ? start_segment(follow, epoch, index + 1) : write_entries(follow, bytes));
     bool has_all = segment->next > index;
     qo_result_free(result);
@@ -369,7 +417,30 @@ follow_step(struct follow *follow)
         return false;
     }
     follow->is_reported = false;
+    follow->has_caught_up = has_all;
     return is_new || !has_all;
+}
+
+/* Also runs while the cluster is unreachable, so that its last writes get off-site. */
+static void
+update_copy(struct follow *follow)
+{
+    struct segment *segment = &follow->segment;
+    int64_t now_us = clock_monotonic_us();
+    if (!copy_is_enabled(follow->ctl->copy)) {
+        return;
+    }
+    bool is_early = follow->wants_copy && follow->keep.is_restorable && follow->has_caught_up;
+    if (is_early || now_us >= follow->copy.next_round_us) {
+        bool is_sealed = segment->fd < 0 || segment->size == 0 || segment_end(segment);
+        if (!is_sealed) {
+            buf_clear(&follow->partial);
+            report_follow_failure(follow, follow->directory, strerror(errno));
+        }
+        follow->wants_copy = follow->wants_copy && !is_early;
+        copy_round(&follow->copy, follow->lineage, is_sealed && follow->keep.is_restorable, now_us);
+    }
+    follow->has_copied = copy_poll(&follow->copy, now_us) || follow->has_copied;
 }
 
 /* -- The command ------------------------------------------------------------------------------- */
@@ -400,12 +471,26 @@ resume_log(struct follow *follow)
     }
     (void)snprintf(follow->cluster_id, sizeof follow->cluster_id, "%s", series.cluster_id);
     bool is_resumed = segment_resume(&follow->segment, &series);
+    if (!is_resumed && errno == EBADMSG && follow->segment.fd >= 0) {
+        /* A new segment continues after the last intact entry. */
+        fprintf(stderr,
+                "quorderctl: the log in %s is damaged from entry %" PRIu64
+                " on; fetching it again.\n",
+                follow->directory, follow->segment.next);
+        (void)close(follow->segment.fd);
+        segment_place(&follow->segment, follow->directory, follow->cluster_id,
+                      follow->segment.epoch, follow->segment.next);
+        is_resumed = true;
+    }
     if (!is_resumed) {
         fprintf(
             stderr,
             "quorderctl: cannot resume the log in %s: %s. Find the damaged file with `quorderctl "
             "backup verify`, and move the directory away to start a new backup.\n",
             follow->directory, strerror(errno));
+    }
+    if (series.epoch == follow->segment.epoch && series.index < follow->segment.next) {
+        follow->complete_us = follow->durable_us = series.time;
     }
     series_close(&series);
     return is_resumed;
@@ -414,28 +499,37 @@ resume_log(struct follow *follow)
 int
 run_backup_follow(struct ctl *ctl)
 {
-    struct follow follow = {.ctl = ctl, .directory = ctl->arguments[0], .segment = {.fd = -1}};
+    struct follow follow = {.ctl = ctl,
+                            .directory = ctl->arguments[0],
+                            .segment = {.fd = -1},
+                            .lineage = SEALED_LINEAGE_UNKNOWN,
+                            .wants_copy = true};
     if (!keep_open(&follow.keep, ctl)) {
         return EXIT_USAGE;
     }
     if (!open_directory(follow.directory) || !resume_log(&follow) || !ctl_open_client(ctl)) {
         return EXIT_ERROR;
     }
+    copy_open(&follow.copy, ctl->copy, follow.directory, clock_monotonic_us());
     while (!check_cluster(&follow) && follow.status == EXIT_OK) {
+        update_copy(&follow);
         (void)poll(NULL, 0, PAUSE_MS);
     }
     while (follow.status == EXIT_OK) {
         bool more = follow_step(&follow);
-        int64_t now_us = clock_monotonic_us();
-        bool has_new_state = keep_has_new_state(&follow.keep);
-        if (follow.status == EXIT_OK && follow.segment.next > 0 &&
-            (has_new_state || follow.updated_us == 0 || now_us - follow.updated_us > UPDATE_US)) {
-            follow.updated_us = now_us;
-            keep_update(&follow.keep, &follow.segment);
+        if (follow.status != EXIT_OK) {
+            break;
         }
+        if (follow.segment.next > 0 && follow.segment.epoch == follow.epoch &&
+            keep_update(&follow.keep, &follow.segment)) {
+            follow.wants_copy = true;
+        }
+        update_copy(&follow);
         if (!more) {
             (void)poll(NULL, 0, PAUSE_MS);
         }
     }
+    keep_close(&follow.keep);
+    buf_free(&follow.partial);
     return follow.status;
 }

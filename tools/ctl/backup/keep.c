@@ -10,9 +10,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "backup/digest_file.h"
+#include "backup/copy.h"
 #include "children.h"
-#include "common/assert.h"
 #include "common/clock.h"
 
 /* A continuous backup consists of *states*, which are snapshots of the cluster's data, and the log
@@ -29,6 +28,11 @@
 enum { STATES_DEFAULT = 2, STATES_MAX = 10000, RETRY_US = 10000000, UNFINISHED_S = 3600 };
 /* If the cluster's clock is far behind, as in tests, each new state is already a day old. */
 enum { DAILY_PAUSE_US = 5000000 };
+enum { SCRUB_US = 10000000 };
+/* How long an ended epoch stays if --keep is a number. */
+#define ENDED_EPOCH_US (14 * DAY_US)
+/* A disk that damages every file must not fill up with replacements. */
+#define REPLACEMENT_PAUSE_US (DAY_US / 24)
 
 extern char **environ;
 
@@ -36,62 +40,36 @@ bool
 keep_open(struct keep *keep, struct ctl *ctl)
 {
     uint64_t ms = 0;
-    *keep = (struct keep){.ctl = ctl, .count = ctl->keep == NULL ? STATES_DEFAULT : 0};
+    *keep = (struct keep){.ctl = ctl,
+                          .scrub = {.directory = ctl->arguments[0],
+                                    .count = ctl->keep == NULL ? STATES_DEFAULT : 0,
+                                    .period_us = ENDED_EPOCH_US}};
     if (ctl->keep == NULL) {
         return true;
     }
     if (strspn(ctl->keep, "0123456789") == strlen(ctl->keep)) {
-        return parse_natural("--keep", ctl->keep, 1, STATES_MAX, &keep->count);
+        return parse_natural("--keep", ctl->keep, 1, STATES_MAX, &keep->scrub.count);
     }
     bool is_valid = parse_duration_ms("--keep", ctl->keep, STATES_MAX * UINT64_C(86400000), &ms);
-    keep->span_us = (int64_t)ms * 1000;
+    keep->scrub.period_us = (int64_t)ms * 1000;
     return is_valid;
 }
 
 /* -- Creating states ------------------------------------------------------------------------- */
 
-static int64_t
-file_size(const struct series *series, const char *name)
-{
-    char path[SERIES_PATH_MAX];
-    struct stat found;
-    series_path(series, name, path);
-    return stat(path, &found) == 0 ? (int64_t)found.st_size : 0;
-}
-
-/* Returns whether the log continues from this state without a gap. */
 static bool
-is_continued(const struct series *series, const struct series_state *state,
-             const struct segment *segment)
+is_due(const struct keep *keep, const struct segment *segment)
 {
-    uint64_t next = segment->first;
-    for (uint32_t i = series->segments_count; i > 0; i--) {
-        const struct series_segment *before = &series->segments[i - 1];
-        bool is_adjacent = before->epoch == segment->epoch && before->last + 1 == next;
-        next = is_adjacent && before->last != 0 ? before->first : next;
-    }
-    return state->manifest.epoch == segment->epoch && state->manifest.index + 1 >= next;
-}
-
-static bool
-is_due(const struct keep *keep, const struct series *series, const struct segment *segment)
-{
-    const struct series_state *newest =
-        series->states_count == 0 ? NULL : &series->states[series->states_count - 1];
-    int64_t log_bytes = 0;
-    if (newest == NULL || !is_continued(series, newest, segment)) {
-        return true;
-    }
-    for (uint32_t i = 0; i < series->segments_count; i++) {
-        const struct series_segment *one = &series->segments[i];
-        bool is_newer = one->epoch == segment->epoch && one->first > newest->manifest.index;
-        log_bytes += is_newer ? file_size(series, one->name) : 0;
-    }
-    int64_t state_bytes = file_size(series, newest->name);
-    bool is_outdated = segment->next - 1 > newest->manifest.index &&
-                       clock_wall_us() - newest->manifest.at > DAY_US;
-    return log_bytes > (state_bytes > LOG_BYTES_MAX ? state_bytes : LOG_BYTES_MAX) ||
-           (is_outdated && clock_monotonic_us() >= keep->next_daily_us);
+    const struct scrub_result *result = &keep->scrub.result;
+    int64_t now_us = clock_wall_us();
+    bool is_long = result->log_bytes > LOG_BYTES_MAX && result->log_bytes > result->state_bytes;
+    bool is_old = segment->next - 1 > result->state_index && now_us - result->state_time > DAY_US;
+    /* A bucket expires files by age, so it needs new ones even from an idle cluster. */
+    bool may_expire =
+        copy_is_enabled(keep->ctl->copy) && now_us - result->state_written_us > DAY_US;
+    return !result->is_restorable || is_long ||
+           (result->has_damaged && clock_monotonic_us() >= keep->next_replacement_us) ||
+           ((is_old || may_expire) && clock_monotonic_us() >= keep->next_daily_us);
 }
 
 /* Starts this program again, as `quorderctl backup create DIR`. */
@@ -133,8 +111,8 @@ start_creator(struct keep *keep, const char *directory)
     }
 }
 
-bool
-keep_has_new_state(struct keep *keep)
+static bool
+reap_creator(struct keep *keep)
 {
     int status;
     if (keep->creator == 0 || waitpid(keep->creator, &status, WNOHANG) != keep->creator) {
@@ -148,32 +126,6 @@ keep_has_new_state(struct keep *keep)
 }
 
 /* -- Removing files -------------------------------------------------------------------------- */
-
-static void
-remove_file(const struct series *series, const char *name)
-{
-    char path[SERIES_PATH_MAX];
-    series_path(series, name, path);
-    if (unlink(path) != 0 && errno != ENOENT) {
-        fprintf(stderr, "quorderctl: cannot remove %s: %s.\n", path, strerror(errno));
-    }
-}
-
-/* Returns how many of the oldest states are no longer needed. */
-static uint32_t
-count_obsolete(const struct keep *keep, const struct series *series)
-{
-    uint32_t count = 0;
-    if (keep->count > 0) {
-        return series->states_count > keep->count ? series->states_count - (uint32_t)keep->count
-                                                  : 0;
-    }
-    int64_t until = clock_wall_us() - keep->span_us;
-    while (count + 1 < series->states_count && series->states[count + 1].manifest.at <= until) {
-        count++; /* The next state is at least `span_us` old, so this one is not needed. */
-    }
-    return count;
-}
 
 /* Skips files that have changed recently, because another process may be writing them. */
 void
@@ -194,48 +146,92 @@ keep_remove_unfinished(const char *directory)
     }
 }
 
-static void
-remove_obsolete(const struct keep *keep, const struct series *series)
+/* Thread: its own. */
+static void *
+run_scrub(void *context)
 {
-    uint32_t obsolete = count_obsolete(keep, series);
-    QO_ASSERT(obsolete == 0 || obsolete < series->states_count); /* The newest state stays. */
-    keep_remove_unfinished(series->directory);
-    for (uint32_t i = 0; i < obsolete; i++) {
-        remove_file(series, series->states[i].name);
-    }
-    if (series->states_count == 0) {
-        return;
-    }
-    const struct manifest *oldest = &series->states[obsolete].manifest;
-    for (uint32_t i = 0; i < series->segments_count; i++) {
-        const struct series_segment *segment = &series->segments[i];
-        if (segment->last != 0 &&
-            (segment->epoch < oldest->epoch ||
-             (segment->epoch == oldest->epoch && segment->last <= oldest->index))) {
-            digest_file_remove(series, segment);
-            remove_file(series, segment->name);
-        }
+    struct keep *keep = context;
+    keep_remove_unfinished(keep->scrub.directory);
+    scrub_run(&keep->scrub);
+    atomic_store(&keep->has_result, true);
+    return NULL;
+}
+
+static void
+start_scrub(struct keep *keep, const struct segment *segment)
+{
+    keep->scrub.epoch = segment->epoch;
+    keep->scrub.first = segment->first;
+    keep->scrub.now_us = clock_wall_us();
+    keep->scrub.has_replacement = keep->has_created;
+    keep->has_created = keep->is_outdated = false;
+    keep->next_scrub_us = clock_monotonic_us() + SCRUB_US;
+    atomic_store(&keep->has_result, false);
+    int error = pthread_create(&keep->thread, NULL, run_scrub, keep);
+    keep->is_scrubbing = error == 0;
+    if (error != 0) {
+        fprintf(stderr, "quorderctl: cannot check the backup: %s.\n", strerror(error));
+        keep->is_restorable = false;
     }
 }
 
-void
-keep_update(struct keep *keep, const struct segment *segment)
+static bool
+finish_scrub(struct keep *keep, const struct segment *segment)
 {
-    QO_PRE(keep->count > 0 || keep->span_us > 0);
-    struct series series;
-    char why[ARCHIVE_WHY_MAX];
-    if (!series_open(segment->directory, &series, why)) {
-        fprintf(stderr, "quorderctl: %s.\n", why);
-        return;
+    const struct scrub_result *result = &keep->scrub.result;
+    (void)pthread_join(keep->thread, NULL);
+    keep->is_scrubbing = false;
+    if (result->why[0] != '\0' && strcmp(result->why, keep->reported) != 0) {
+        fprintf(stderr, "quorderctl: %s.\n", result->why);
     }
-    keep->is_restorable = series.states_count > 0 &&
-                          is_continued(&series, &series.states[series.states_count - 1], segment);
-    keep->state_index =
-        keep->is_restorable ? series.states[series.states_count - 1].manifest.index : 0;
-    if (keep->creator == 0 && clock_monotonic_us() >= keep->next_us &&
-        is_due(keep, &series, segment)) {
+    memcpy(keep->reported, result->why, sizeof keep->reported);
+    if (keep->is_outdated) {
+        return false;
+    }
+    keep->is_restorable = result->is_restorable;
+    keep->state_index = result->is_restorable ? result->state_index : 0;
+    if (keep->scrub.has_replacement && !result->is_restorable) {
+        keep->next_us = clock_monotonic_us() + RETRY_US;
+    }
+    if (result->is_listed && keep->creator == 0 && !keep->has_created &&
+        clock_monotonic_us() >= keep->next_us && is_due(keep, segment)) {
         start_creator(keep, segment->directory);
     }
-    remove_obsolete(keep, &series);
-    series_close(&series);
+    return keep->scrub.has_replacement && result->is_restorable;
+}
+
+bool
+keep_update(struct keep *keep, const struct segment *segment)
+{
+    bool has_new_state =
+        keep->is_scrubbing && atomic_load(&keep->has_result) && finish_scrub(keep, segment);
+    keep->has_created = reap_creator(keep) || keep->has_created;
+    if (keep->is_scrubbing) {
+        return has_new_state;
+    }
+    if (keep->has_created && keep->scrub.result.has_damaged) {
+        keep->next_replacement_us = clock_monotonic_us() + REPLACEMENT_PAUSE_US;
+    }
+    if (keep->has_created || clock_monotonic_us() >= keep->next_scrub_us) {
+        start_scrub(keep, segment);
+    }
+    return has_new_state;
+}
+
+void
+keep_restart(struct keep *keep)
+{
+    keep->is_restorable = false;
+    keep->is_outdated = true;
+    keep->state_index = 0;
+    keep->next_scrub_us = keep->next_us = 0;
+}
+
+void
+keep_close(struct keep *keep)
+{
+    if (keep->is_scrubbing) {
+        (void)pthread_join(keep->thread, NULL);
+    }
+    scrub_free(&keep->scrub);
 }

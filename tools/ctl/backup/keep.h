@@ -4,26 +4,37 @@
  *
  * Here a *state* is a full backup: one archive with the state of the whole cluster. The log entries
  * after it are in files called segments (backup/series.h). A separate process creates the states,
- * so that `backup follow` can continue to write the log.
+ * so that `backup follow` can continue to write the log. For the same reason, a thread checks and
+ * prunes the files (backup/scrub.h).
  *
  * Thread: main.
  */
 #ifndef CTL_BACKUP_KEEP_H
 #define CTL_BACKUP_KEEP_H
 
+#include <pthread.h>
+#include <stdatomic.h>
 #include <sys/types.h>
 
-#include "backup/series.h"
+#include "backup/scrub.h"
 #include "ctl.h"
 
 struct keep {
     struct ctl *ctl;
-    uint64_t count;        /* The number of states to keep, or 0 to use `span_us`. */
-    int64_t span_us;       /* Any moment up to this long ago must be restorable. */
+    struct scrub scrub; /* Belongs to `thread` while `is_scrubbing`. */
+    pthread_t thread;
+    atomic_bool has_result;
+    bool is_scrubbing;
+    bool is_outdated;               /* The log has had a gap since the scrub began. */
+    int64_t next_scrub_us;          /* Monotonic clock; 0 requests a scrub at once. */
+    bool has_created;               /* A state has been completed since the last scrub began. */
+    char reported[ARCHIVE_WHY_MAX]; /* The problem that was printed last. */
+
     pid_t creator;         /* The process that creates a state, or 0. */
     int64_t next_us;       /* After a failure, the earliest time to try again (monotonic clock). */
     int64_t next_daily_us; /* The same for a state that is only due by age. */
-    /* At the last keep_update(), the log continued the newest state without a gap. */
+    int64_t next_replacement_us; /* The same for a state that replaces a damaged one. */
+    /* At the last scrub, the log continued the newest state without a gap. */
     bool is_restorable;
     uint64_t state_index; /* The last entry in that state if `is_restorable`, else 0. */
 };
@@ -32,10 +43,12 @@ struct keep {
 bool keep_open(struct keep *keep, struct ctl *ctl);
 
 /* Starts to create a state if one is due, and removes files that are no longer needed. `segment` is
- * the newest segment, to which entries are being appended. */
-void keep_update(struct keep *keep, const struct segment *segment);
-/* Returns whether a state has been completed since the last call. */
-bool keep_has_new_state(struct keep *keep);
+ * the newest segment, to which entries are being appended. Never blocks. Returns true once for each
+ * new state that has passed its check. */
+bool keep_update(struct keep *keep, const struct segment *segment);
+/* Called after a gap in the log, or at the start of an epoch. */
+void keep_restart(struct keep *keep);
+void keep_close(struct keep *keep);
 
 /* Removes the unfinished files of backups that were interrupted. */
 void keep_remove_unfinished(const char *directory);

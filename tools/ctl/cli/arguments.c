@@ -121,6 +121,7 @@ static const struct binding bindings[KEYS_END] = {
     [KEY_PACKAGE] = STRING(package),
     [KEY_TO_VERSION] = NATURAL(to_version, 1, UINT32_MAX),
     [KEY_HOLD] = STRING(hold),
+    [KEY_COPY] = STRING(copy),
     [KEY_MAY] = STRING(may),
     [KEY_ROLE] = LIST(roles, FILTERS_MAX),
     [KEY_ACCEPT] = LIST(accepts, FILTERS_MAX),

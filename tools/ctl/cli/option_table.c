@@ -123,6 +123,9 @@ const struct option_spec option_specs[] = {
      "other orders are created"},
     {KEY_SKIP_IMPORTED, 0, "skip-imported", NULL, "omit the events of imported orders"},
     {KEY_HOLD, 0, "hold", "NAME", "move this hold to the last event in the backup"},
+    {KEY_COPY, 0, "copy", "COMMAND",
+     "shell command that copies the directory $1 off-site; runs in each\nminute with writes, and "
+     "at least hourly"},
     {KEY_EVENT, 0, "event", "NAME", "only events with this name; repeatable"},
     {KEY_RETRY, 0, "retry", "DURATION,...",
      "delays before each retry, such as 1s,10s,1h (default:\n1s,10s,1m,10m,1h)"},

@@ -31,7 +31,4 @@ bool digest_file_append(const struct segment *segment, const struct digest_recor
  * digest_record with ascending indexes. */
 void digest_file_read(const struct series *series, uint64_t epoch, uint64_t index, struct buf *out);
 
-/* Removes the file of a segment, if it has one. */
-void digest_file_remove(const struct series *series, const struct series_segment *segment);
-
 #endif

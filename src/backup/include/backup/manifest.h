@@ -1,7 +1,7 @@
 /*
  * manifest: describes a backup, in lines of readable text.
  *
- *   quorder-backup 1                        the format's version
+ *   quorder-backup 1                        the format's version: 2 with `lineage`, else 1
  *   cluster orders-eu
  *   shards 16
  *   index 71823                             the index of the last log entry in the backup
@@ -9,6 +9,7 @@
  *   seq 70012                               the seq of the last event
  *   time 2026-01-31T18:00:00.123456Z        the time of the last log entry
  *   epoch 1769875200
+ *   lineage 1769875200                      omitted if it is 0 (lineage.h)
  *   level 4
  *   digest 00112233445566778899aabbccddeeff
  *   member 1 10.0.0.1:7401                  for each member
@@ -28,6 +29,7 @@
 #include "common/limits.h"
 
 enum { MANIFEST_NAME_MAX = 99 };
+#define MANIFEST_TOO_NEW "it was written by a later version of Quorder: use that version"
 
 struct manifest_file {
     char name[MANIFEST_NAME_MAX + 1];
@@ -46,7 +48,7 @@ struct manifest {
     uint64_t index, term, seq;
     /* The line `time`, in microseconds since the Unix epoch. */
     int64_t at;
-    uint32_t epoch;
+    uint32_t epoch, lineage;
     uint32_t level;
     struct digest digest;
     struct manifest_member members[QO_MEMBERS_MAX];

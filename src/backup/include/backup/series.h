@@ -8,6 +8,8 @@
  *   CLUSTER.EPOCH.FIRST.digests        the cluster's digests after some entries (digest_file.h)
  *   CLUSTER.followed                   the mark, which names the last durable entry:
  *                                      `EPOCH INDEX TIME CHECKSUM`
+ *   *.tar.damaged                      a damaged full backup that has been replaced (scrub.h)
+ *   sealed/                            links to the files that no longer change (sealed.h)
  *
  * A restore starts from a saved state, and executes the entries after it to reach a later moment.
  * Entries up to the mark are durable: if one is missing or incomplete, the backup is damaged. After
@@ -29,12 +31,30 @@ struct series_state {
     struct manifest manifest;
 };
 
+/* A full backup that cannot be used. */
+struct series_damaged {
+    char name[SERIES_NAME_MAX + 1];
+    char why[ARCHIVE_WHY_MAX];
+    uint64_t epoch, index; /* Zeros if the manifest is unreadable. */
+    /* The time of creation and the last event, according to the name. Zeros for a custom name. */
+    uint64_t created_s, seq;
+};
+
+/* The intact entries at the start of a segment. */
+struct series_contents {
+    uint64_t next; /* The index after them. Taken from the file's name unless `is_read`. */
+    uint64_t term; /* The term of the last entry. */
+    int64_t time;  /* The latest time of an entry, or 0 if all are Raft's own. */
+    bool is_read;
+};
+
 struct series_segment {
     char name[SERIES_NAME_MAX + 1];
     char cluster_id[QO_CLUSTER_ID_MAX + 1];
     uint64_t epoch, first;
     uint64_t last; /* 0 if the segment is still growing. */
-    /* A growing segment is opened by series_open(), because it may be renamed before it is read.
+    struct series_contents contents;
+    /* The growing segment is opened by series_open(), because it may be renamed before it is read.
      * For other segments, `fd` is -1. */
     int fd;
 };
@@ -45,19 +65,28 @@ struct series {
     /* Sorted by epoch and index. */
     struct series_state *states;
     struct series_segment *segments;
-    uint32_t states_count, segments_count;
+    struct series_damaged *damaged; /* Unsorted. These files are not in `states`. */
+    uint32_t states_count, segments_count, damaged_count;
     /* The contents of the mark, or zeros if there is no mark. */
     uint64_t epoch, index;
     int64_t time;
 };
 
 /* Finds all states and segments (files of entries). They must belong to one cluster. On success the
- * caller closes the series. */
+ * caller closes the series. Omits a growing segment that has a sealed twin: a copy that never
+ * deletes has the file under both names. */
 bool series_open(const char *directory, struct series *series_out, char *why_out);
 void series_close(struct series *series);
 /* series_path() writes the path DIRECTORY/NAME to `out`. */
 #define SERIES_PATH_MAX (QO_PATH_MAX + SERIES_NAME_MAX + 2u)
 void series_path(const struct series *series, const char *name, char out[SERIES_PATH_MAX]);
+
+/* Moves `states[at]` to `damaged`. */
+void series_drop_state(struct series *series, uint32_t at, const char *why);
+/* Reads every byte of `states[at]`. If it is damaged, drops it and returns false. */
+bool series_check_state(struct series *series, uint32_t at);
+/* Reads `segments[at]`, and sets its `contents`. Returns false if it is damaged. */
+bool series_check_segment(struct series *series, uint32_t at, char *why_out);
 
 /* The callback of series_walk(). It returns false to end the walk. */
 typedef bool (*series_fn)(void *context, const struct journal_entry *entry);
@@ -70,14 +99,11 @@ bool series_walk(const struct series *series, uint64_t epoch, uint64_t index, se
 bool series_check_epoch(const struct series *series, uint64_t epoch, int64_t time, char *why_out);
 /* Returns the first epoch after `epoch` of which the directory has a state or a segment, or 0. */
 uint64_t series_next_epoch(const struct series *series, uint64_t epoch);
-/* Returns whether a backup of this cluster and epoch may be added to the directory. A restore would
- * prefer any file of a higher epoch to it. Ignores other clusters, and unreadable files. */
-bool series_accepts(const char *directory, const char *cluster_id, uint64_t epoch, char *why_out);
 /* Returns the size of all segments in bytes. */
 uint64_t series_log_size(const struct series *series);
 /* Reads all entries, and checks that none is missing after the last state, and that no later epoch
  * has begun. */
-bool series_verify(const struct series *series, char *why_out);
+bool series_verify(struct series *series, char *why_out);
 
 /* -- Writing ----------------------------------------------------------------------------------- */
 

@@ -207,8 +207,9 @@ struct wire_request {
     uint64_t backup; /* backup.begin, read, end: the number that the client has chosen. */
     /* backup.begin: an entry that the backup must include. backup.log: the first entry to read. */
     uint64_t index;
-    uint64_t file;   /* backup.read */
-    uint64_t offset; /* backup.read, backup.log */
+    uint64_t file;           /* backup.read */
+    uint64_t offset;         /* backup.read, backup.log */
+    bool has_copied, copied; /* backup.log */
 
     struct wire_names may, roles, tokens; /* access.put; also `name` and `machines`. */
     bool enabled;                         /* access.set */

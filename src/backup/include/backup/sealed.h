@@ -1,0 +1,30 @@
+/*
+ * sealed: the source of off-site copies. DIRECTORY/sealed/CLUSTER.lineage-N has hard links to the
+ * files that no longer change: full backups, sealed segments and their digests. Each cluster id and
+ * lineage has its own subdirectory, so that unrelated clusters never mix in one bucket.
+ *
+ * Thread: any; blocks on the disk. `why_out` has ARCHIVE_WHY_MAX bytes.
+ */
+#ifndef BACKUP_SEALED_H
+#define BACKUP_SEALED_H
+
+#include "backup/series.h"
+
+#define SEALED_DIRECTORY "sealed"
+/* The cluster is unreachable. sealed_link() then only continues an existing subdirectory. */
+#define SEALED_LINEAGE_UNKNOWN UINT64_MAX
+
+bool sealed_is_subdirectory(const char *name);
+
+/* Creates the missing links, and counts them in `added_out`, also after a failure. */
+bool sealed_link(const struct series *series, uint64_t lineage, uint32_t *added_out, char *why_out);
+/* Removes the link to a file, if there is one. On failure, returns false and sets errno. */
+bool sealed_unlink(const struct series *series, const char *name);
+/* Removes links that are older than `horizon_us` and whose originals are gone. */
+void sealed_expire(const struct series *series, int64_t horizon_us);
+
+/* Writes the directory with the backup to `out`: `directory` itself, or its only subdirectory if it
+ * is a copy of sealed/. If it has several, returns false and lists them. */
+bool sealed_locate(const char *directory, char out[QO_PATH_MAX + 1], char *why_out);
+
+#endif

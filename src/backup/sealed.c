@@ -1,0 +1,235 @@
+/* See backup/sealed.h. Thread: any. */
+#include "backup/sealed.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/directory.h"
+#include "common/moment.h"
+#include "names.h"
+
+#define INFIX ".lineage-"
+enum { LINK_PATH_MAX = SERIES_PATH_MAX + 2 * (SERIES_NAME_MAX + 1) };
+
+bool
+sealed_is_subdirectory(const char *name)
+{
+    const char *infix = strstr(name, INFIX);
+    const char *number = infix != NULL ? infix + strlen(INFIX) : "";
+    return number[0] != '\0' && number[strspn(number, "0123456789")] == '\0';
+}
+
+/* -- Linking ----------------------------------------------------------------------------------- */
+
+struct linking {
+    const struct series *series;
+    int fd; /* The subdirectory. */
+    uint32_t added;
+    int error;
+};
+
+static void
+link_file(struct linking *linking, const char *name)
+{
+    char path[SERIES_PATH_MAX];
+    series_path(linking->series, name, path);
+    if (linkat(AT_FDCWD, path, linking->fd, name, AT_SYMLINK_FOLLOW) == 0) {
+        linking->added++;
+    } else if (errno != EEXIST && errno != ENOENT) { /* Pruning runs concurrently. */
+        linking->error = errno;
+    }
+}
+
+static void
+link_files(struct linking *linking)
+{
+    const struct series *series = linking->series;
+    uint64_t epoch = 0;
+    for (uint32_t i = 0; i < series->states_count; i++) {
+        link_file(linking, series->states[i].name);
+        epoch = series->states[i].manifest.epoch;
+    }
+    /* The log of a new epoch waits for its full backup. Alone, it would only fail a restore. */
+    for (uint32_t i = 0; i < series->segments_count && series->segments[i].epoch <= epoch; i++) {
+        const struct series_segment *segment = &series->segments[i];
+        char digests[SERIES_NAME_MAX + 1];
+        if (segment->last != 0) {
+            name_write(segment->cluster_id, segment->epoch, segment->first, ".digests", digests);
+            link_file(linking, segment->name);
+            link_file(linking, digests);
+        }
+    }
+}
+
+static bool
+ensure_directory(const char *path)
+{
+    return mkdir(path, 0700) == 0 || errno == EEXIST;
+}
+
+bool
+sealed_link(const struct series *series, uint64_t lineage, uint32_t *added_out, char *why_out)
+{
+    char parent[SERIES_PATH_MAX], path[LINK_PATH_MAX];
+    struct linking linking = {.series = series, .fd = -1};
+    bool is_known = lineage != SEALED_LINEAGE_UNKNOWN;
+    *added_out = 0;
+    if (series->states_count == 0) {
+        return true;
+    }
+    series_path(series, SEALED_DIRECTORY, parent);
+    (void)snprintf(path, sizeof path, "%s/%s" INFIX "%" PRIu64, parent, series->cluster_id,
+                   is_known ? lineage : series->states[series->states_count - 1].manifest.lineage);
+    if (!is_known || (ensure_directory(parent) && ensure_directory(path))) {
+        linking.fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    }
+    if (linking.fd < 0) {
+        linking.error = errno;
+    } else {
+        link_files(&linking);
+        (void)close(linking.fd);
+    }
+    if (linking.error != 0) {
+        (void)snprintf(why_out, ARCHIVE_WHY_MAX, "cannot create hard links in %.400s: %s", path,
+                       strerror(linking.error));
+    }
+    *added_out = linking.added;
+    return linking.error == 0;
+}
+
+/* -- Pruning ----------------------------------------------------------------------------------- */
+
+/* Returns the next subdirectory. At the end, closes `listing` and returns NULL. `listing` may be
+ * NULL. */
+static const char *
+next_subdirectory(DIR *listing)
+{
+    int error;
+    if (listing == NULL) {
+        return NULL;
+    }
+    for (const char *name; (name = directory_next(listing, &error)) != NULL;) {
+        if (sealed_is_subdirectory(name)) {
+            return name;
+        }
+    }
+    (void)closedir(listing);
+    return NULL;
+}
+
+bool
+sealed_unlink(const struct series *series, const char *name)
+{
+    char parent[SERIES_PATH_MAX], path[LINK_PATH_MAX];
+    int error = 0;
+    series_path(series, SEALED_DIRECTORY, parent);
+    DIR *listing = opendir(parent);
+    for (const char *subdirectory; (subdirectory = next_subdirectory(listing)) != NULL;) {
+        (void)snprintf(path, sizeof path, "%s/%s/%s", parent, subdirectory, name);
+        error = unlink(path) != 0 && errno != ENOENT ? errno : error;
+    }
+    errno = error;
+    return error == 0;
+}
+
+static void
+expire_links(const struct series *series, const char *subdirectory, int64_t horizon_us)
+{
+    int error;
+    DIR *listing = opendir(subdirectory);
+    if (listing == NULL) {
+        return;
+    }
+    for (const char *name; (name = directory_next(listing, &error)) != NULL;) {
+        char original[SERIES_PATH_MAX];
+        struct stat found;
+        series_path(series, name, original);
+        if (access(original, F_OK) != 0 && errno == ENOENT &&
+            fstatat(dirfd(listing), name, &found, 0) == 0 &&
+            found.st_mtime < horizon_us / 1000000) {
+            (void)unlinkat(dirfd(listing), name, 0);
+        }
+    }
+    (void)closedir(listing);
+}
+
+void
+sealed_expire(const struct series *series, int64_t horizon_us)
+{
+    char parent[SERIES_PATH_MAX], path[LINK_PATH_MAX];
+    series_path(series, SEALED_DIRECTORY, parent);
+    DIR *listing = opendir(parent);
+    for (const char *subdirectory; (subdirectory = next_subdirectory(listing)) != NULL;) {
+        (void)snprintf(path, sizeof path, "%s/%s", parent, subdirectory);
+        expire_links(series, path, horizon_us);
+    }
+}
+
+/* -- Downloads --------------------------------------------------------------------------------- */
+
+/* An unreadable directory may have backup files, so it counts too. */
+static bool
+has_backup_files(const char *directory)
+{
+    int error = 0;
+    bool found = false;
+    struct series_segment segment;
+    DIR *listing = opendir(directory);
+    if (listing == NULL) {
+        return true;
+    }
+    for (const char *name; !found && (name = directory_next(listing, &error)) != NULL;) {
+        found = name_is_archive(name) || name_read_segment(name, &segment);
+    }
+    (void)closedir(listing);
+    return found || error != 0;
+}
+
+static void
+describe_subdirectory(const char *path, const char *name, struct buf *out)
+{
+    char ignored[ARCHIVE_WHY_MAX], time[MOMENT_TEXT_SIZE];
+    struct series series;
+    buf_format(out, "\n  %s", name);
+    if (!series_open(path, &series, ignored)) {
+        return;
+    }
+    if (series.states_count > 0) {
+        const struct manifest *newest = &series.states[series.states_count - 1].manifest;
+        moment_to_text(newest->at, time);
+        buf_format(out, " (last full backup: event %" PRIu64 " of %s)", newest->seq, time);
+    }
+    series_close(&series);
+}
+
+bool
+sealed_locate(const char *directory, char out[QO_PATH_MAX + 1], char *why_out)
+{
+    struct buf list = {0};
+    uint32_t count = 0;
+    (void)snprintf(out, QO_PATH_MAX + 1, "%s", directory);
+    DIR *listing = has_backup_files(directory) ? NULL : opendir(directory);
+    for (const char *name; (name = next_subdirectory(listing)) != NULL;) {
+        char path[QO_PATH_MAX + 1];
+        int size = snprintf(path, sizeof path, "%s/%s", directory, name);
+        if (size > 0 && (size_t)size < sizeof path && has_backup_files(path)) {
+            describe_subdirectory(path, name, &list);
+            memcpy(out, path, (size_t)size + 1);
+            count++;
+        }
+    }
+    if (count > 1) {
+        (void)snprintf(
+            why_out, ARCHIVE_WHY_MAX,
+            "%.200s has the backups of %" PRIu32
+            " clusters. Check each subdirectory with `quorderctl backup verify`, and name one:%.*s",
+            directory, count, BYTES_FORMAT(list));
+    }
+    buf_free(&list);
+    return count <= 1;
+}

@@ -2,9 +2,13 @@
 #include "replay.h"
 
 #include <inttypes.h>
+#include <libgen.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
+#include "backup/ranges.h"
+#include "common/progress.h"
 #include "extract.h"
 #include "files/trees.h"
 #include "lost/losses.h"
@@ -22,10 +26,10 @@ enum {
 struct replay {
     struct replay_job *job;
     struct series series;
+    struct ranges ranges;
     json_t *report;
     struct losses losses;
     struct store *restored;
-    json_t *restored_policy;
     /* The current epoch's last known policy, and the one with which it will be compared. */
     json_t *policy, *baseline;
     /* Everything up to this entry was read, or is reported as unread. */
@@ -35,6 +39,8 @@ struct replay {
     struct store *store;
     struct apply *apply;
     struct arena arena;
+    struct progress progress;
+    uint64_t executed; /* For `progress`. */
 };
 
 /* Returns false if an earlier attempt has crashed at this step. */
@@ -78,8 +84,22 @@ replay_entry(void *context, const struct journal_entry *entry)
                               &replay->arena);
         }
     }
+    progress_set(&replay->progress, ++replay->executed);
     replay->index = is_lost ? entry->index : replay->index;
     return true;
+}
+
+static void
+begin_progress(struct replay *replay, uint64_t index)
+{
+    replay->executed = 0;
+    for (uint32_t i = 0; i < replay->ranges.count; i++) {
+        const struct range *range = &replay->ranges.items[i];
+        if (range->epoch == replay->epoch && range->first <= index && index < range->last) {
+            progress_begin(&replay->progress, "Looking for later restrictions",
+                           range->last - index);
+        }
+    }
 }
 
 /* Executes the log after `store` as far as possible, and closes the store. */
@@ -92,9 +112,11 @@ replay_log(struct replay *replay, struct store *store)
     replay->apply =
         apply_open(store, &(struct apply_options){.cache_bytes = replay->job->cache_bytes});
     replay->why[0] = '\0';
+    begin_progress(replay, point->index);
     (void)series_walk(&replay->series, replay->epoch, point->index + 1, replay_entry, replay,
                       replay->why);
     (void)alarm(0);
+    progress_end(&replay->progress);
     apply_close(replay->apply);
     if (point->epoch != restored->epoch || point->index >= restored->index) {
         replay->time = point->time;
@@ -173,27 +195,66 @@ continue_from(struct replay *replay, const struct series_state *state)
                       replay->why[0] != '\0' ? replay->why
                       : is_new_epoch         ? "the cluster was restored or recovered"
                                              : "the backup has no log of this interval");
-    bool continues = losses_note_store(&replay->losses, store);
+    losses_note_store(&replay->losses, store);
     if (is_new_epoch) {
         end_epoch(replay);
-        /* If this epoch went further back than the present restore, its missing principals and
-         * consumers were not removed: it never had them. */
-        replay->baseline = continues ? json_incref(replay->restored_policy) : policy_read(store);
+        replay->baseline = policy_baseline(replay->restored, store);
     }
     replay->epoch = manifest->epoch;
     replay->index = manifest->index;
     replay_log(replay, store);
 }
 
+static bool
+is_ahead(const struct replay *replay, uint64_t epoch, uint64_t index)
+{
+    return epoch > replay->epoch || (epoch == replay->epoch && index > replay->index);
+}
+
+static void
+check_damaged(struct replay *replay)
+{
+    for (uint32_t i = 0; i < replay->series.damaged_count; i++) {
+        const struct series_damaged *damaged = &replay->series.damaged[i];
+        bool is_covered =
+            damaged->epoch != 0
+                ? !is_ahead(replay, damaged->epoch, damaged->index)
+                : damaged->created_s != 0 && (int64_t)damaged->created_s < replay->time / 1000000;
+        if (!is_covered) {
+            report_add_unread(replay->report, replay->time, 0, damaged->why);
+        }
+    }
+}
+
+/* Only names the newer files next to a single full backup, because they may be unrelated. */
+static void
+check_neighbours(struct replay *replay)
+{
+    char path[SERIES_PATH_MAX], ignored[ARCHIVE_WHY_MAX];
+    memcpy(path, replay->job->start, sizeof path);
+    if (path[0] == '\0' || !series_open(dirname(path), &replay->series, ignored)) {
+        return;
+    }
+    ranges_find(&replay->series, &replay->ranges);
+    for (uint32_t i = 0; i < replay->ranges.count; i++) {
+        if (is_ahead(replay, replay->ranges.items[i].epoch, replay->ranges.items[i].last)) {
+            (void)snprintf(replay->why, sizeof replay->why,
+                           "the backup's directory has newer files; to read them, restore from "
+                           "the directory with `--until @%" PRIu64 "`",
+                           replay->index);
+        }
+    }
+}
+
 static void
 replay_series(struct replay *replay)
 {
     const struct series *series = &replay->series;
+    ranges_find(&replay->series, &replay->ranges);
     continue_restored(replay);
     for (uint32_t i = 0; i < series->states_count; i++) {
         const struct manifest *manifest = &series->states[i].manifest;
-        if (manifest->epoch > replay->epoch ||
-            (manifest->epoch == replay->epoch && manifest->index > replay->index)) {
+        if (is_ahead(replay, manifest->epoch, manifest->index)) {
             continue_from(replay, &series->states[i]);
         }
     }
@@ -203,6 +264,7 @@ replay_series(struct replay *replay)
     if (replay->why[0] == '\0' && series->time > replay->time) {
         replay->time = series->time;
     }
+    check_damaged(replay);
 }
 
 json_t *
@@ -214,27 +276,30 @@ replay_run(struct replay_job *job)
     replay.epoch = point->epoch;
     replay.index = point->index;
     replay.time = point->time;
-    replay.restored_policy = policy_read(replay.restored);
-    replay.baseline = json_incref(replay.restored_policy);
-    replay.policy = json_incref(replay.restored_policy);
+    json_t *restored_policy = policy_read(replay.restored);
+    replay.baseline = json_incref(restored_policy);
+    replay.policy = json_incref(restored_policy);
     losses_begin(&replay.losses, replay.restored, LOST_ITEMS_MAX);
     if (store_closure(replay.restored).term != 0) {
         report_add_unread(replay.report, 0, replay.time,
                           "the backup is of a closed cluster, whose report was not applied");
     }
-    if (job->backup[0] != '\0' && series_open(job->backup, &replay.series, replay.why)) {
+    if (job->backup[0] == '\0') {
+        check_neighbours(&replay);
+    } else if (series_open(job->backup, &replay.series, replay.why)) {
         replay_series(&replay);
-        series_close(&replay.series);
     }
+    ranges_free(&replay.ranges);
+    series_close(&replay.series);
     if (replay.why[0] != '\0') {
         report_add_unread(replay.report, replay.time, 0, replay.why);
     }
     end_epoch(&replay);
-    policy_report_idle(replay.restored_policy, replay.report);
+    policy_report_idle(restored_policy, replay.report);
     losses_finish(&replay.losses, replay.report);
     json_object_set_new(replay.report, "known_until", report_time(replay.time));
     json_decref(replay.policy);
-    json_decref(replay.restored_policy);
+    json_decref(restored_policy);
     arena_free(&replay.arena);
     store_close(replay.restored);
     return replay.report;

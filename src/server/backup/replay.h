@@ -27,8 +27,9 @@ struct replay_step {
 /* Shared between processes. */
 struct replay_job {
     char backup[QO_PATH_MAX + 1]; /* The directory, or "" for a single full backup. */
-    /* If the restore may have ended within a log entry, the full backup from which it began. The
-     * restored store cannot execute the rest of that entry. Otherwise "". */
+    /* If the restore may have ended within a log entry, the full backup from which it began,
+     * because the restored store cannot execute the rest of that entry. Or the single full backup;
+     * otherwise "". */
     char start[SERIES_PATH_MAX];
     char scratch[QO_PATH_MAX + 32]; /* A store directory with a copy of the restored state. */
     struct store_options options;   /* Except `directory`. */

@@ -4,7 +4,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "apply/forget_due.h"
 #include "common/assert.h"
+#include "common/clock.h"
 #include "report.h"
 #include "store/forget.h"
 
@@ -67,7 +69,36 @@ struct erasure {
     const struct machine *machine;
     const struct order_record *order; /* NULL if retention has removed it. */
     struct bytes state;               /* Its final state. BYTES_NONE while the erasure waits. */
+    int64_t scheduled_at;             /* The time of a scheduled erasure; 0 for a request. */
 };
+
+/* Reports whether the restored cluster would erase the order by its own rules, once it resumes.
+ * Other scheduled erasures followed from a later change, which may be the mistake. */
+static bool
+is_due(const struct losses *losses, const struct order_record *old, int64_t erased_at)
+{
+    const struct registry *registry = store_registry(store_view_store(losses->restored));
+    const struct definition *definition =
+        registry_get(registry, REGISTRY_PUBLISHED, old->definition);
+    uint16_t machine = definition->machine_number;
+    int64_t now = erased_at < clock_wall_us() ? erased_at : clock_wall_us();
+    int64_t period = period_at(registry, REGISTRY_PUBLISHED, machine, now, machine_forget).us;
+    return machine_state_final(definition->machine, old->state) && period != 0 &&
+           old->updated_at + period <= now &&
+           old->seq < forget_limit(store_view_keep(losses->restored), machine);
+}
+
+/* An amendment releases stock that the lost events may have spent. */
+static bool
+can_amend(const struct machine *machine, struct bytes state)
+{
+    int32_t number = machine_state_find(machine, state);
+    bool has_stock = false;
+    for (uint16_t i = 0; i < machine_kind_count(machine); i++) {
+        has_stock = has_stock || machine_kind_counts(machine, i);
+    }
+    return !has_stock && number >= 0 && machine_state_final(machine, (uint16_t)number);
+}
 
 static void
 note_erasure(struct losses *losses, const struct erasure *erasure)
@@ -81,16 +112,27 @@ note_erasure(struct losses *losses, const struct erasure *erasure)
     bool is_same = exists && bytes_equal(machine_name(old_machine), machine) &&
                    (erasure->order != NULL ? erasure->order->created_at == old.created_at
                                            : !json_is_true(find_item(losses->orders, erasure->id)));
+    bool is_scheduled = erasure->scheduled_at != 0, has_ended = erasure->state.data != NULL;
     (void)snprintf(key, sizeof key, "%d %.*s", is_same, BYTES_FORMAT(erasure->id));
-    if (erasure->state.data == NULL && find_item(losses->erasures, bytes_text(key)) != NULL) {
+    const json_t *known = find_item(losses->erasures, bytes_text(key));
+    if (json_is_false(json_object_get(known, "scheduled")) && (is_scheduled || !has_ended)) {
         return;
     }
-    bool is_revived = is_same && !machine_state_final(old_machine, old.state);
-    put_item(losses, losses->erasures, bytes_text(key),
-             json_pack("{s:o, s:o, s:b, s:o, s:o}", "id", report_text(erasure->id), "machine",
-                       report_text(machine), "restored", is_same, "created_at",
-                       exists ? json_integer(old.created_at) : json_null(), "ended_in",
-                       report_text(is_revived ? erasure->state : BYTES_NONE)));
+    /* Half of the list is reserved for requests. */
+    if (is_scheduled && (!is_same || !is_due(losses, &old, erasure->scheduled_at) ||
+                         json_object_size(losses->erasures) >= losses->items_max / 2)) {
+        losses->scheduled_erasures += is_same;
+        return;
+    }
+    bool is_revived = is_same && has_ended && !machine_state_final(old_machine, old.state);
+    put_item(
+        losses, losses->erasures, bytes_text(key),
+        json_pack("{s:o, s:o, s:b, s:b, s:o, s:b, s:o}", "id", report_text(erasure->id), "machine",
+                  report_text(machine), "scheduled", is_scheduled, "restored", is_same,
+                  "created_at", exists ? json_integer(old.created_at) : json_null(), "live_again",
+                  is_revived, "amend_to",
+                  report_text(is_revived && can_amend(old_machine, erasure->state) ? erasure->state
+                                                                                   : BYTES_NONE)));
 }
 
 /* Notes a request that has left no event: it waits, or follows a scheduled erasure. */
@@ -108,18 +150,29 @@ note_request(struct losses *losses, struct store_view *view, struct bytes id)
     const struct machine *machine = machine_in(view, order.definition);
     bool has_ended = machine_state_final(machine, order.state);
     if (!is_repeat) {
-        note_erasure(losses, &(struct erasure){id, machine, &order,
-                                               has_ended ? machine_state_name(machine, order.state)
-                                                         : BYTES_NONE});
+        struct bytes state = has_ended ? machine_state_name(machine, order.state) : BYTES_NONE;
+        note_erasure(losses, &(struct erasure){
+                                 .id = id, .machine = machine, .order = &order, .state = state});
     }
 }
 
-/* Reports whether `forget` or `keep` in the definition has caused an erasure (apply/retention/). */
+/* Reports whether the period `forget` has caused an erasure. Only requests have a reason. */
 static bool
-is_scheduled(struct bytes actor, struct bytes reason)
+is_by_period(struct bytes actor, struct bytes reason)
 {
-    return reason.size == 0 ? bytes_equal(actor, bytes_text("timer"))
-                            : actor.size == 0 && bytes_equal(reason, bytes_text("retention"));
+    return reason.size == 0 && bytes_equal(actor, bytes_text("timer"));
+}
+
+/* Retention erases an amended order before it removes it (apply/retention/keep.c). */
+static bool
+is_by_retention(const struct store_view *view, const struct event_record *event)
+{
+    const struct registry *registry = store_registry(store_view_store(view));
+    uint16_t machine =
+        registry_get(registry, REGISTRY_PUBLISHED, event->definition)->machine_number;
+    int64_t period = keep_period(registry, REGISTRY_PUBLISHED, machine, event->at);
+    return event->actor.size == 0 && bytes_equal(event->reason, bytes_text("retention")) &&
+           period != 0 && event->entered_at + period <= event->at;
 }
 
 static void
@@ -131,7 +184,7 @@ note_waiting(struct losses *losses, struct store_view *view)
     while (store_forgets_next(rows, &id)) {
         buf_clear(&losses->record);
         if (store_get_waiting(store_view_store(view), id, &losses->record, &waiting) &&
-            !is_scheduled(waiting.actor, waiting.reason)) {
+            !is_by_period(waiting.actor, waiting.reason)) {
             note_request(losses, view, id);
         }
     }
@@ -150,48 +203,44 @@ note_event(struct losses *losses, struct store_view *view, const struct event_re
     if (event->version == 1 || find_item(losses->orders, event->id) == NULL) {
         put_item(losses, losses->orders, event->id, json_boolean(event->version == 1));
     }
-    if (event->event == RECORD_FORGET && is_scheduled(event->actor, event->reason)) {
-        losses->scheduled_erasures++;
-    } else if (event->event == RECORD_FORGET) {
+    if (event->event == RECORD_FORGET) {
+        bool is_scheduled =
+            is_by_period(event->actor, event->reason) || is_by_retention(view, event);
         const struct machine *machine = machine_in(view, event->definition);
         bool exists = read_order(losses, view, event->id, &order) &&
                       order.created_at <= event->at && order.version >= event->version;
         note_erasure(losses, &(struct erasure){event->id, machine, exists ? &order : NULL,
-                                               machine_state_name(machine, event->to)});
+                                               machine_state_name(machine, event->to),
+                                               is_scheduled ? event->at : 0});
     }
 }
 
-/* Notes the new events from `from` on. Returns false if one has the seq of a restored event. */
-static bool
+/* Notes the new events from `from` on. */
+static void
 note_events(struct losses *losses, struct store_view *view, uint64_t from)
 {
-    const struct applied_point *restored = store_view_applied(losses->restored);
     struct store_events *events = store_events_begin(view, from, true);
     struct event_record event;
     struct bytes encoded;
     uint64_t seq;
-    bool continues = true;
     while (store_events_next(events, &seq, &encoded)) {
         bool is_decoded = event_record_decode(seq, encoded, &event);
         QO_ASSERT(is_decoded);
-        continues = continues && (seq > restored->seq || event.epoch <= restored->epoch);
         if (event.epoch > losses->epoch || (event.epoch == losses->epoch && seq > losses->seq)) {
             note_event(losses, view, &event);
         }
     }
     store_events_end(events);
-    return continues;
 }
 
-bool
+void
 losses_note_store(struct losses *losses, struct store *store)
 {
     struct store_view *view = store_view_begin(store);
     const struct applied_point *point = store_applied(store);
-    bool continues = note_events(losses, view, point->epoch == losses->epoch ? losses->seq + 1 : 1);
+    note_events(losses, view, point->epoch == losses->epoch ? losses->seq + 1 : 1);
     note_waiting(losses, view);
     store_view_end(view);
-    return continues && point->seq >= store_view_applied(losses->restored)->seq;
 }
 
 /* -- Commands ---------------------------------------------------------------------------------- */
@@ -229,7 +278,7 @@ losses_note_entry(struct losses *losses, struct store *store, struct bytes entry
     struct command command;
     struct store_view *view = store_view_begin(store);
     if (results->events_count > 0) {
-        (void)note_events(losses, view, store_applied(store)->seq - results->events_count + 1);
+        note_events(losses, view, store_applied(store)->seq - results->events_count + 1);
     }
     bool is_decoded = entry_open(entry, &header, &commands);
     for (uint32_t i = 0; i < results->commands_count; i++) {

@@ -17,7 +17,8 @@ struct losses {
     json_t *orders;     /* By id: whether its creation is lost. */
     json_t *taken, *erasures, *capacities;
     const char *overflow; /* Names the most important set that is full, or NULL. */
-    uint64_t events, scheduled_erasures;
+    uint64_t events;
+    uint64_t scheduled_erasures; /* Of restored orders, and not in `erasures`. */
     /* The last event that is restored or noted. */
     uint32_t epoch;
     uint64_t seq;
@@ -30,9 +31,8 @@ void losses_begin(struct losses *losses, struct store *restored, uint32_t items_
 /* Notes a log entry that `store` has just committed. */
 void losses_note_entry(struct losses *losses, struct store *store, struct bytes entry,
                        const struct apply_results *results, struct arena *arena);
-/* Notes the contents of a full backup that follows a gap. Returns false if its history branched
- * off before the restored state. */
-bool losses_note_store(struct losses *losses, struct store *store);
+/* Notes the contents of a full backup that follows a gap. */
+void losses_note_store(struct losses *losses, struct store *store);
 
 /* Moves everything into a report (report.h), and frees the sets. */
 void losses_finish(struct losses *losses, json_t *report);

@@ -19,6 +19,11 @@
 #include "store/store.h"
 
 json_t *policy_read(struct store *store);
+/* Returns the policy with which to compare that of a later epoch. If that epoch went further back
+ * than the present restore, it has not removed the principals that it never had. So the result is
+ * the restored policy, except for the objects that, by the audit logs, only `restored` has changed
+ * since the histories branched. */
+json_t *policy_baseline(struct store *restored, struct store *later);
 
 /* Adds the differences to a report (report.h): restrictions as data, and all others as commands. */
 void policy_compare(const json_t *before, const json_t *after, json_t *report);

@@ -143,6 +143,21 @@ report_load(const char *directory)
     return json_load_file(path, 0, NULL);
 }
 
+json_t *
+report_continue(const char *directory)
+{
+    json_t *report = report_new(), *applied = report_load(directory);
+    const json_t *erasures = json_object_get(applied, "erasures");
+    for (size_t i = 0; i < json_array_size(erasures); i++) {
+        json_t *erasure = json_array_get(erasures, i);
+        if (json_is_false(json_object_get(erasure, "restored"))) {
+            json_array_append(json_object_get(report, "erasures"), erasure);
+        }
+    }
+    json_decref(applied);
+    return report;
+}
+
 bool
 report_exists(const char *directory)
 {

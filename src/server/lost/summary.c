@@ -52,7 +52,8 @@ print_restrictions(const json_t *report)
     }
     if (erasures > 0) {
         begin_restriction(&count);
-        (void)printf("erasure was requested for %zu order%s\n", erasures, erasures == 1 ? "" : "s");
+        (void)printf("personal data was erased in %zu order%s\n", erasures,
+                     erasures == 1 ? "" : "s");
     }
     return count;
 }

@@ -58,6 +58,8 @@ class WithoutSecret(Restoring):
         self.create("p", "send")
         until = self.moment()
         self.forget("p")
+        self.create("lost", "send")
+        self.forget("lost")
         self.finish_backup()
         self.restore("--closed", "--until", until)
         self.recover()
@@ -71,7 +73,7 @@ class WithoutSecret(Restoring):
         outdated = self.report.read_bytes()
         self.root("timeouts", "resume")
         self.recover()
-        self.assertEqual(self.read_report()["erasures"], [])
+        self.assertEqual([one["id"] for one in self.read_report()["erasures"]], ["lost"])
         self.assertTrue(self.call("cluster.status")["timeouts_paused"])
         for text, message in ((b"\xef\xbb\xbf" + outdated, "another restore"), (outdated[:-9], "complete"),
                               (self.report.read_bytes().replace(b"erasures", b"x"), "erasures")):

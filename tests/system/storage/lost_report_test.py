@@ -159,6 +159,47 @@ class RemovedOrders(Restoring):
         self.assertEqual((self.has_address("removed"), self.has_address("reused")), (False, True))
 
 
+class ScheduledErasures(Restoring):
+    has_secret = False
+    machines = (PARCEL + "forget: 10s", PARCEL.replace("parcel", "letter") + "forget: 10s")
+
+    def test_they_recur_unless_a_later_change_caused_them(self):
+        self.follow()
+        self.call("keep.hold", name="released", machine="letter")
+        self.create("held", "send", machine="letter")
+        self.create("live")
+        until = self.create("due", "send")
+        self.call("keep.release", name="released")
+        self.call("order.transition", id="live", event="send")
+        orders = "due", "held", "live"
+        harness.eventually(lambda: not any(map(self.has_address, orders)), what="the erasures")
+        self.finish_backup()
+        self.restore("--closed", "--until", until)
+        self.assertEqual(self.plan("--except=scheduled")["steps"], [])
+        self.assertIn("omits 2 scheduled erasures", self.open("--accept-loss").stdout)
+        self.assertEqual(list(filter(self.has_address, orders)), ["held", "live"])
+
+
+class FullBackupsOnly(Restoring):
+    has_secret = False
+    machines = (PARCEL.replace("van: {type: string}", "van: {type: counts}"),)
+
+    def test_later_full_backups_replace_the_log(self):
+        until = self.create("p")
+        self.root("backup", "create", f"{self.backup}/")
+        (older,) = self.backup.glob("*.tar")
+        self.call("order.transition", id="p", event="send")
+        self.call("order.forget", id="p", reason="retention")
+        self.root("backup", "create", self.backup)
+        self.restore("--closed", "--until", until)
+        (obstacle,) = self.plan("--accept-loss")["obstacles"]
+        self.assertIn("live again", obstacle)
+        self.assertNotIn("order amend", obstacle)  # It would release stock.
+        self.backup = older
+        self.assertIn("newer files", self.restore("--closed"))
+        self.open(status=1)
+
+
 class HoldsAndDefinitions(Restoring):
     has_secret = False
     machines = (PARCEL + "keep: 1d", PARCEL.replace("parcel", "letter"))
@@ -244,6 +285,7 @@ class Gaps(Restoring):
 class Epochs(Restoring):
     def test_restrictions_of_all_later_epochs_add_up(self):
         self.follow()
+        self.call("access.put", name="leaked", may=["read"])
         first = self.create("early", "send")
         self.create("late", "send")
         self.call("access.put", name="innocent", may=["read"])
@@ -253,6 +295,7 @@ class Epochs(Restoring):
         self.finish_backup()
         self.restore("--paused", "--until", first)
         self.forget("early")
+        self.call("access.remove", name="leaked")
         self.follow()
         self.call("keep.hold", name="second")
         self.finish_backup()

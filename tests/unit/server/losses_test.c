@@ -24,7 +24,7 @@ reports_a_full_list(void **state)
         losses_begin(&losses, world.store, items_max);
         (void)world_create(&world, "first", "note", "", NULL);
         (void)world_create(&world, "second", "note", "", NULL);
-        assert_true(losses_note_store(&losses, world.store));
+        losses_note_store(&losses, world.store);
         losses_finish(&losses, report);
         assert_int_equal(json_integer_value(json_object_get(report, "events")), 2);
         assert_int_equal(json_array_size(json_object_get(report, "orders")), items_max);

@@ -169,7 +169,8 @@ const struct option_spec option_specs[] = {
     {KEY_START_CONSUMERS, 0, "start-consumers", NULL,
      "start the consumers that were running and have not changed"},
     {KEY_EXCEPT, 0, "except", "KIND,...",
-     "omit these restrictions: holds, access, erasures, live, consumers,\nretention, personal"},
+     "omit these restrictions: holds, access, erasures, scheduled, live,\nconsumers, retention, "
+     "personal"},
     {KEY_RECREATED, 0, "recreated", NULL, "also erase lost orders that were sent again"},
     {KEY_WITHOUT_REPORT, 0, "without-report", NULL, "open without reapplying any restriction"},
 };

@@ -1,17 +1,19 @@
 /* Plans the erasures of an opening. Thread: main. */
+#include <stdio.h>
 #include <string.h>
 
 #include "common/level.h"
+#include "common/moment.h"
 #include "open/opening.h"
 #include "tools/json.h"
 
 #define ERASURE_REASON "erased before the restore"
 
 static void
-plan_erasure(struct opening *opening, const char *id)
+plan_erasure(struct opening *opening, const char *id, const char *detail)
 {
-    opening_add_step(opening, json_sprintf("erase the personal data of %s", id), "order.forget",
-                     json_pack("{s:s, s:s}", "id", id, "reason", ERASURE_REASON));
+    opening_add_step(opening, json_sprintf("erase the personal data of %s%s", id, detail),
+                     "order.forget", json_pack("{s:s, s:s}", "id", id, "reason", ERASURE_REASON));
 }
 
 static json_t *
@@ -39,8 +41,8 @@ is_live(struct opening *opening, const char *id)
 static void
 check_ended(struct opening *opening, const json_t *item)
 {
-    const char *id = opening_text(item, "id"), *state = opening_text(item, "ended_in");
-    if (state[0] == '\0' || !is_live(opening, id)) {
+    const char *id = opening_text(item, "id"), *state = opening_text(item, "amend_to");
+    if (!json_is_true(json_object_get(item, "live_again")) || !is_live(opening, id)) {
         return;
     }
     if (opening->excepts[RESTRICTION_LIVE]) {
@@ -51,9 +53,15 @@ check_ended(struct opening *opening, const json_t *item)
                                                          "amend", "--state", state, "--reason",
                                                          "ended before the restore", "--", id));
     json_add(opening->obstacles,
-             json_sprintf("Order %s was erased, but is live again. With `--except live`, it keeps "
-                          "its data until it ends. Otherwise send its lost events, or run: %s",
-                          id, json_string_value(command)));
+             json_sprintf(
+                 "Order %s was erased, but is live again. With `--except live`, it keeps its data "
+                 "until it ends.%s%s%s",
+                 id,
+                 opening->ctl->secret_file != NULL
+                     ? " With --secret-file, you can send its lost events now."
+                     : "",
+                 state[0] != '\0' ? " To end it without the effects of its lost events, run: " : "",
+                 state[0] != '\0' ? json_string_value(command) : ""));
     json_decref(command);
 }
 
@@ -82,16 +90,23 @@ list_forgotten(struct opening *opening, const json_t *items)
     return ids;
 }
 
-/* Returns whether the erased order exists: the restored one, or a lost one that was sent again. */
+/* Plans the erasure if its order exists: the restored one, or a lost one that was sent again. */
 static bool
-erased_order_exists(struct opening *opening, const json_t *item)
+plan_if_present(struct opening *opening, const json_t *item)
 {
+    char time[MOMENT_TEXT_SIZE], detail[MOMENT_TEXT_SIZE + 64];
     json_t *order = find_order(opening, opening_text(item, "id"));
     bool is_restored =
         json_equal(json_object_get(order, "created_at"), json_object_get(item, "created_at"));
     bool exists = order != NULL &&
                   strcmp(opening_text(order, "machine"), opening_text(item, "machine")) == 0 &&
                   is_restored == json_is_true(json_object_get(item, "restored"));
+    if (exists) {
+        moment_to_text(json_integer_at(order, "created_at"), time);
+        (void)snprintf(detail, sizeof detail, " (created at %s)%s", time,
+                       json_is_true(json_object_get(order, "final")) ? "" : " once it has ended");
+        plan_erasure(opening, opening_text(item, "id"), detail);
+    }
     json_decref(order);
     return exists;
 }
@@ -100,17 +115,21 @@ static void
 plan_restored(struct opening *opening, const json_t *item, const json_t *forgotten)
 {
     const char *id = opening_text(item, "id");
+    if (json_is_true(json_object_get(item, "scheduled")) &&
+        !opening_applies(opening, RESTRICTION_SCHEDULED)) {
+        return;
+    }
     if (opening->is_closed) { /* Retention is paused, so the id still belongs to this order. */
         check_ended(opening, item);
-        plan_erasure(opening, id);
+        plan_erasure(opening, id, "");
         return;
     }
     /* Lost events that were sent again may have given new values to a forgotten order. */
     bool is_wanted = json_is_true(json_object_get(forgotten, id))
                          ? opening_has_option(opening, KEY_RECREATED)
                          : opening->reapplies;
-    if (is_wanted && erased_order_exists(opening, item)) {
-        plan_erasure(opening, id);
+    if (is_wanted) {
+        (void)plan_if_present(opening, item);
     }
 }
 
@@ -130,17 +149,17 @@ opening_plan_erasures(struct opening *opening)
         const json_t *item = json_array_get(items, i);
         if (json_is_true(json_object_get(item, "restored"))) {
             plan_restored(opening, item, forgotten);
-        } else if (has_recreated && erased_order_exists(opening, item)) {
-            plan_erasure(opening, opening_text(item, "id"));
-        } else {
+        } else if (!has_recreated || !plan_if_present(opening, item)) {
             missing++;
         }
     }
     if (missing > 0) {
-        json_add(opening->notes,
-                 json_sprintf("Erasure was requested for %zu lost order%s. If you send lost orders "
-                              "again, rerun this command with --recreated afterwards.",
-                              missing, missing == 1 ? "" : "s"));
+        json_add(
+            opening->notes,
+            json_sprintf("Erasure was requested for %zu lost order%s. After you have sent lost "
+                         "orders again, rerun this command with --recreated. It goes by id, so if "
+                         "other customers get these ids, remove them from the report first.",
+                         missing, missing == 1 ? "" : "s"));
     }
     json_decref(forgotten);
 }

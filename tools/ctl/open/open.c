@@ -4,6 +4,7 @@
 
 #include "commands.h"
 #include "common/level.h"
+#include "common/progress.h"
 #include "open/opening.h"
 #include "tools/json.h"
 
@@ -13,6 +14,7 @@ static const struct {
     [RESTRICTION_HOLDS] = {"holds", "holds"},
     [RESTRICTION_ACCESS] = {"access", "principals"},
     [RESTRICTION_ERASURES] = {"erasures", "erasures"},
+    [RESTRICTION_SCHEDULED] = {"scheduled", ""},
     [RESTRICTION_LIVE] = {"live", ""},
     [RESTRICTION_CONSUMERS] = {"consumers", "consumers"},
     [RESTRICTION_RETENTION] = {"retention", "periods"},
@@ -29,7 +31,8 @@ read_exception(struct opening *opening, struct bytes name)
         }
     }
     fprintf(stderr,
-            "quorderctl: --except must be holds, access, erasures, live, consumers, retention or "
+            "quorderctl: --except must be holds, access, erasures, scheduled, live, consumers, "
+            "retention or "
             "personal, not '%.*s'.\n",
             BYTES_FORMAT(name));
     return false;
@@ -120,14 +123,15 @@ check_losses(struct opening *opening)
         (json_integer_at(report, "events") > 0 ||
          json_array_size(json_object_get(report, "unread")) > 0)) {
         json_add(opening->obstacles,
-                 json_string("Events are lost, or an interval could not be read. If you have "
+                 json_string("Events are lost, or some changes are unknown. If you have "
                              "restored the right moment, add --accept-loss."));
     }
     if (scheduled > 0) {
         json_add(opening->notes,
-                 json_sprintf("The lost events include %lld scheduled erasure%s. Orders that are "
-                              "due have their data until `timeouts resume`.",
-                              scheduled, scheduled == 1 ? "" : "s"));
+                 json_sprintf(
+                     "The plan omits %lld scheduled erasure%s, which may have followed from a lost "
+                     "change. That data is served until its period ends, after `timeouts resume`.",
+                     scheduled, scheduled == 1 ? "" : "s"));
     }
 }
 
@@ -165,7 +169,10 @@ make_plan(struct opening *opening)
 static void
 apply_plan(struct opening *opening)
 {
+    struct progress progress;
+    progress_begin(&progress, "Applying the plan", json_array_size(opening->steps));
     for (size_t i = 0; i < json_array_size(opening->steps); i++) {
+        progress_set(&progress, i);
         const json_t *step = json_array_get(opening->steps, i);
         json_decref(opening_call(opening, opening_text(step, "method"), QO_EFFECT_WRITE,
                                  json_incref(json_object_get(step, "params"))));
@@ -176,6 +183,7 @@ apply_plan(struct opening *opening)
             return;
         }
     }
+    progress_end(&progress);
     json_decref(request_opening(opening, false));
 }
 

@@ -95,7 +95,7 @@ print_losses(const json_t *report)
                                          from[0] != '\0' ? ", from " : "", from,
                                          to[0] != '\0' ? ", until " : "", to));
     }
-    print_list(stdout, "Intervals that could not be read:", intervals, LINES_MAX);
+    print_list(stdout, "Intervals with unknown changes:", intervals, LINES_MAX);
     print_list(stdout, "Orders with lost events:", json_object_get(report, "orders"), ORDERS_MAX);
     print_list(stdout,
                "Orders with a lost take. Their jobs may run twice, so keep workers and relays off "

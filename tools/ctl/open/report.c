@@ -22,7 +22,7 @@ static const char shape_text[] =
     " \"personal\": [{\"machine\": \"\", \"attributes\": [\"\"]}],"
     " \"definitions\": [{\"machine\": \"\", \"version\": 0, \"file\": \"\"}],"
     " \"erasures\": [{\"id\": \"\", \"machine\": \"\", \"restored\": true, \"created_at\": null,"
-    "                 \"ended_in\": null}],"
+    "                 \"scheduled\": true, \"live_again\": true, \"amend_to\": null}],"
     " \"commands\": [[\"\"]], \"taken\": [\"\"], \"orders\": [\"\"]}";
 
 static bool

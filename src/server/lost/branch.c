@@ -1,0 +1,84 @@
+/* Finds the baseline for the policy of a later epoch. See policy.h. Thread: main. */
+#include <string.h>
+
+#include "apply/audit.h"
+#include "policy.h"
+
+/* Returns the key of the policy that a method changes, or NULL. */
+static const char *
+section_of(struct bytes method)
+{
+    static const char *const sections[][2] = {
+        {"access.put", "principals"},   {"access.remove", "principals"},
+        {"keep.hold", "holds"},         {"keep.release", "holds"},
+        {"consumer.put", "consumers"},  {"consumer.remove", "consumers"},
+        {"consumer.stop", "consumers"}, {"consumer.start", "consumers"},
+        {"machine.put", "machines"},
+    };
+    for (size_t i = 0; i < sizeof sections / sizeof sections[0]; i++) {
+        if (bytes_equal(method, bytes_text(sections[i][0]))) {
+            return sections[i][1];
+        }
+    }
+    return NULL;
+}
+
+/* Gives the target of an audit record its value in `policy`. */
+static void
+copy_target(const struct audit *audit, const json_t *policy, json_t *baseline)
+{
+    const char *section = section_of(audit->method), *name = (const char *)audit->target.data;
+    if (bytes_equal(audit->method, bytes_text("access.set"))) {
+        json_object_set(baseline, "access_on", json_object_get(policy, "access_on"));
+    }
+    if (section == NULL || name == NULL) {
+        return;
+    }
+    const char *version =
+        strcmp(section, "machines") == 0 ? memchr(name, '@', audit->target.size) : NULL;
+    size_t size = version != NULL ? (size_t)(version - name) : audit->target.size;
+    json_t *value = json_object_getn(json_object_get(policy, section), name, size);
+    if (value != NULL) {
+        json_object_setn(json_object_get(baseline, section), name, size, value);
+    } else {
+        json_object_deln(json_object_get(baseline, section), name, size);
+    }
+}
+
+/* Copies the targets of the audit records that `own` has and `other` never had. */
+static void
+copy_unshared(struct store_view *own, struct store_view *other, const json_t *policy,
+              json_t *baseline)
+{
+    struct audit_reader records, others;
+    audit_reader_open(&records, own, 0, false);
+    audit_reader_open(&others, other, 0, false);
+    const struct audit *twin = audit_reader_next(&others);
+    for (const struct audit *audit; (audit = audit_reader_next(&records)) != NULL;) {
+        while (twin != NULL && twin->number < audit->number) {
+            twin = audit_reader_next(&others);
+        }
+        /* If the number is higher, newer records have displaced this one. */
+        if (twin == NULL || (twin->number == audit->number && twin->at != audit->at)) {
+            copy_target(audit, policy, baseline);
+        }
+    }
+    audit_reader_close(&others);
+    audit_reader_close(&records);
+}
+
+json_t *
+policy_baseline(struct store *restored, struct store *later)
+{
+    struct store_view *restored_view = store_view_begin(restored);
+    struct store_view *later_view = store_view_begin(later);
+    json_t *restored_policy = policy_read(restored), *later_policy = policy_read(later);
+    json_t *baseline = json_deep_copy(restored_policy);
+    copy_unshared(restored_view, later_view, later_policy, baseline);
+    copy_unshared(later_view, restored_view, restored_policy, baseline);
+    json_decref(later_policy);
+    json_decref(restored_policy);
+    store_view_end(later_view);
+    store_view_end(restored_view);
+    return baseline;
+}

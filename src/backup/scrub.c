@@ -15,7 +15,7 @@
 
 #define SECOND_US INT64_C(1000000)
 #define EXPIRY_INTERVAL_US (3600 * SECOND_US)
-#define VERDICT_LIFETIME_US (24 * 3600 * SECOND_US)
+#define VERDICT_LIFETIME_US (86400 * SECOND_US)
 #define DAMAGED_SUFFIX ".damaged"
 
 /* The result of reading a file. */

@@ -58,9 +58,14 @@ link_files(struct linking *linking)
     for (uint32_t i = 0; i < series->segments_count && series->segments[i].epoch <= epoch; i++) {
         const struct series_segment *segment = &series->segments[i];
         char digests[SERIES_NAME_MAX + 1];
-        if (segment->last != 0) {
+        if (segment->last == 0) {
+            continue;
+        }
+        link_file(linking, segment->name);
+        /* A new backup host can begin at the same entry as the last segment of the old host. Its
+         * first digests would then replace a file in the bucket. */
+        if (i > 0 && segment[-1].last + 1 == segment->first) {
             name_write(segment->cluster_id, segment->epoch, segment->first, ".digests", digests);
-            link_file(linking, segment->name);
             link_file(linking, digests);
         }
     }

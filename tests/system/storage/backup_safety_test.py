@@ -143,6 +143,19 @@ class Damage(BackupTest):
             self.await_mark()
         self.assertEqual(self.restored_seq(self.backups), last)
 
+    def test_a_truncated_growing_segment_is_continued(self):
+        with self.follow():
+            self.await_backup()
+            self.await_mark()
+            last = self.write(3)
+            self.await_mark()
+        growing = max(self.backups.glob("*.log"))
+        os.truncate(growing, growing.stat().st_size - 1)
+        with self.follow():
+            self.await_backup()
+        self.ctl("backup", "verify", self.backups)
+        self.assertEqual(self.restored_seq(self.backups), last)
+
 
 class Progress(BackupTest):
     flags = ("--transfer-bytes-per-s", str(4 << 20))  # A backup then takes seconds.

@@ -83,13 +83,15 @@ class BackupTest(harness.Test):
         self.assertEqual(done.returncode, 0, done.stderr)
         return int(re.search(r"up to event (\d+) of", done.stdout)[1])
 
-    def swap_node(self, data):
+    def swap_node(self, data, is_closed=False):
         """Runs the node with another directory. Returns the new path of its previous one."""
         self.cluster.kill(1)
         previous = self.cluster.data(1).rename(self.place / f"node-{now()}")
         data.rename(self.cluster.data(1))
         self.cluster.run_joined(1)
-        self.cluster.leader()
+        harness.eventually(lambda: self.cluster.answers(1), what="the node")
+        if not is_closed:
+            self.cluster.leader()
         return previous
 
     def await_next_epoch(self):

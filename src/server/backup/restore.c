@@ -24,6 +24,7 @@
 #include "store/files.h"
 #include "store/index.h"
 #include "store/principals.h"
+#include "store/record.h"
 #include "store/store.h"
 #include "together.h"
 
@@ -46,6 +47,8 @@ struct restore {
     char database[QO_PATH_MAX + 32]; /* The directory with the store's database files. */
     struct applied_point point;      /* The restored state. */
     uint64_t confirmed_seq;          /* See execute_log(). */
+    bool is_probe;                   /* The restore only finds `writer`, and leaves no files. */
+    uint64_t writer;                 /* The epoch that wrote the event or entry of --until. */
     struct next_steps next_steps;
     uint64_t closure; /* Its id, or 0 without --closed. */
     json_t *report;   /* May be NULL without --closed. */
@@ -102,6 +105,18 @@ check_store(struct restore *restore)
            fail_restore(restore, "the disk is full: free some space and restore again");
 }
 
+/* An epoch inherits the events before its start, so the event may be from an earlier one. */
+static uint64_t
+find_writer(struct store *store, uint64_t seq)
+{
+    struct buf encoded = {0};
+    struct event_record event;
+    bool is_found = seq > 0 && store_get_event(store, seq, &encoded) &&
+                    event_record_decode(seq, buf_bytes(&encoded), &event);
+    buf_free(&encoded);
+    return is_found ? event.epoch : store_applied(store)->epoch;
+}
+
 /* Opens the extracted files as a store, checks that the store matches the manifest, and executes
  * the later log entries of the backup. */
 static bool
@@ -125,13 +140,19 @@ restore_state(struct restore *restore)
                                 budget.cache_bytes / 2, &restore->confirmed_seq, restore->why)
                   : fail_restore(restore, "the state in the backup does not match its manifest");
     restore->point = *point;
+    if (restore->is_probe) {
+        restore->writer = right ? find_writer(store, restore->until.seq) : point->epoch;
+        store_close(store);
+        return right;
+    }
     right = right && selection_check(&restore->selection, point, restore->why);
     /* Searches that the original cluster answered completely must not miss orders now. */
     while (right && store_fill_indexes(store, QO_INDEX_EVENTS_MAX)) {
     }
     if (right && restore->options->replayer != NULL) {
         replayer_prepare(restore->options->replayer, store, &options, budget.cache_bytes / 2,
-                         restore->series.directory, restore->until.seq > 0 ? restore->archive : "");
+                         restore->series.directory,
+                         restore->until.seq > 0 || !restore->is_directory ? restore->archive : "");
     }
     if (restore->options->closed) {
         restore->closure = report_new_closure();
@@ -273,12 +294,18 @@ print_summary(const struct restore *restore)
 }
 
 /* After a restore or a recovery, a cluster uses seqs and indexes again for other events and
- * entries. Prints which history --until has selected, if the directory also has a later one. */
+ * entries. Prints which history --until has selected, if the directory also has another one. */
 static void
 print_later_epoch(const struct restore *restore)
 {
     char time[MOMENT_TEXT_SIZE];
     uint64_t later = series_next_epoch(&restore->series, restore->point.epoch);
+    if (!restore->options->closed && !restore->continues &&
+        selection_may_be_ambiguous(&restore->selection)) {
+        (void)printf("--until has selected epoch %" PRIu32
+                     ". An earlier epoch can have the same number: select it with a time.\n",
+                     restore->point.epoch);
+    }
     if (later == 0 || restore->until.time > 0) {
         return;
     }
@@ -364,6 +391,10 @@ restore_into(struct restore *restore)
     QO_ASSERT(size > 0 && (size_t)size < sizeof restore->database);
     bool restored = extract_archive(restore->archive, restore->database, restore->why) &&
                     restore_state(restore);
+    if (restore->is_probe) {
+        consensus_cancel_restore(directory);
+        return restored;
+    }
     if (restored) {
         make_report(restore);
         restored = create_node(restore);
@@ -374,9 +405,55 @@ restore_into(struct restore *restore)
     return restored && save_report(restore);
 }
 
+/* The report of --closed covers only the history after the restored state. So a number must select
+ * the epoch that wrote it, and is rejected if several did. Only executing the log shows which
+ * events an epoch has. */
+static bool
+select_writer(struct restore *restore)
+{
+    struct selection *selection = &restore->selection;
+    uint64_t writer = 0, below_epoch = 0;
+    int64_t writer_time = 0;
+    restore->is_probe = true;
+    while (open_archive(restore)) {
+        restore->point = (struct applied_point){0};
+        bool is_reached = restore_into(restore);
+        if (restore->point.index == 0) {
+            if (!selection_retry(selection, &restore->point)) {
+                return false;
+            }
+            continue;
+        }
+        selection->below_epoch = selection->range.epoch;
+        if (!is_reached && selection_is_past_epoch(selection, &restore->point)) {
+            continue;
+        }
+        if (writer != 0 && writer != restore->writer) {
+            char earlier[MOMENT_TEXT_SIZE], later[MOMENT_TEXT_SIZE];
+            moment_to_text(restore->point.time, earlier);
+            moment_to_text(writer_time, later);
+            (void)snprintf(restore->why, RESTORE_WHY_MAX,
+                           "--until is ambiguous, because the cluster has reused numbers after a "
+                           "restore or a recovery. Give a time instead, such as %s or %s",
+                           earlier, later);
+            return false;
+        }
+        writer = restore->writer;
+        writer_time = restore->point.time;
+        below_epoch = selection->range.epoch + 1;
+    }
+    restore->is_probe = false;
+    selection->below_epoch = below_epoch;
+    return true;
+}
+
 static bool
 try_full_backups(struct restore *restore)
 {
+    if (restore->options->closed && selection_may_be_ambiguous(&restore->selection) &&
+        !select_writer(restore)) {
+        return false;
+    }
     while (open_archive(restore) && complete_identity(restore)) {
         restore->point = (struct applied_point){0};
         if (restore_into(restore)) {

@@ -136,19 +136,35 @@ selection_check(const struct selection *selection, const struct applied_point *p
 }
 
 bool
-selection_retry(struct selection *selection, const struct applied_point *point)
+selection_is_past_epoch(const struct selection *selection, const struct applied_point *point)
 {
     const struct range *range = &selection->range;
+    /* If entries are missing, the number may belong to this epoch after all. */
+    return !range->is_cut && point->time >= range->last_time &&
+           (selection->wanted.seq > point->seq || selection->wanted.index > range->last);
+}
+
+bool
+selection_may_be_ambiguous(const struct selection *selection)
+{
+    struct selection other = *selection;
+    if ((other.wanted.seq == 0 && other.wanted.index == 0) || !find_start(&other)) {
+        return false;
+    }
+    other.below_epoch = other.series->states[other.state].manifest.epoch;
+    return find_start(&other);
+}
+
+bool
+selection_retry(struct selection *selection, const struct applied_point *point)
+{
     if (point->index == 0) {
         return !series_check_state(selection->series, selection->state);
     }
-    /* If entries are missing, the number may belong to this epoch after all. */
-    bool has_ended = !range->is_cut && point->time >= range->last_time;
-    if (!has_ended ||
-        (selection->wanted.seq <= point->seq && selection->wanted.index <= range->last)) {
+    if (!selection_is_past_epoch(selection, point)) {
         return false;
     }
-    selection->below_epoch = range->epoch;
+    selection->below_epoch = selection->range.epoch;
     return find_start(selection);
 }
 

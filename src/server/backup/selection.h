@@ -33,6 +33,10 @@ bool selection_check(const struct selection *selection, const struct applied_poi
 /* Called after a failure at `point`, which is zeroed if the full backup could not be extracted.
  * Returns whether to choose again. Each retry excludes a full backup or an epoch. */
 bool selection_retry(struct selection *selection, const struct applied_point *point);
+/* Reports whether the epoch has ended at `point`, before the requested event or entry. */
+bool selection_is_past_epoch(const struct selection *selection, const struct applied_point *point);
+/* Reports whether several epochs have a full backup before the requested event or entry. */
+bool selection_may_be_ambiguous(const struct selection *selection);
 /* Prints the skipped files, and a requested interval that the backup does not cover. */
 void selection_print(const struct selection *selection);
 

@@ -43,7 +43,8 @@ close_cluster(const struct recovery *recovery, struct store *store, bool drops)
 {
     const struct closure closure = store_closure(store);
     uint64_t id = closure.term != 0 ? closure.id : report_new_closure();
-    json_t *report = closure.term != 0 ? report_load(recovery->directory) : report_new();
+    json_t *report =
+        closure.term != 0 ? report_load(recovery->directory) : report_continue(recovery->directory);
     if (report == NULL) {
         report = report_new();
         report_add_unread(report, 0, 0,
@@ -269,15 +270,21 @@ print_start(const struct recovery *recovery)
 }
 
 static void
-print_next_steps(const struct recovery *recovery, const char *cluster_id, bool paused)
+print_next_steps(const struct recovery *recovery, const char *cluster_id,
+                 const struct recover_options *options)
 {
     (void)printf(
         "\nThis member is now a cluster of one with a new epoch. Data that only other members had "
         "is\n"
-        "gone. Readers of the feed get `position_lost` and must read it from the start.\n"
-        "All consumers and webhooks are stopped until you run: quorderctl consumer start "
-        "NAME\n%s\n",
-        paused ? "All timeouts are paused until you run: quorderctl timeouts resume\n" : "");
+        "gone. Readers of the feed get `position_lost` and must read it from the start.\n");
+    if (!options->closed) { /* Otherwise `cluster open` prints these steps. */
+        (void)printf("All consumers and webhooks are stopped until you run: quorderctl consumer "
+                     "start NAME\n%s",
+                     options->paused
+                         ? "All timeouts are paused until you run: quorderctl timeouts resume\n"
+                         : "");
+    }
+    (void)printf("\n");
     print_copies(recovery);
     if (recovery->was_removed) {
         (void)printf("Its cluster has continued without it, so %s is an outdated copy. Use it only "
@@ -350,7 +357,7 @@ recover_opened(struct recovery *recovery, const struct recover_options *options,
     if (!change_directory(recovery, kept, cluster_id, options, why_out)) {
         return false;
     }
-    print_next_steps(recovery, cluster_id, options->paused);
+    print_next_steps(recovery, cluster_id, options);
     if (options->closed) {
         summary_print_opening(recovery->directory);
     }

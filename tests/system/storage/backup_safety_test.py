@@ -4,6 +4,7 @@ Goal: wrong clusters, repeated restores, plain copies and damaged files do not d
 Method: `backup follow` runs while its only node is replaced, or while the test changes its files.
 """
 
+import json
 import os
 import pty
 import re
@@ -88,6 +89,47 @@ class Ranges(BackupTest):
         self.assertIn("later than --until", done.stderr)
         self.assertIn("2025-12-24T00:00:00", self.restore(self.backups, "--until", "24 Dec 2025").stdout)
         self.assertIn("--until must be", self.restore(self.backups, "--until", "1970-01-01").stderr)
+
+
+class Attempts(BackupTest):
+    def lost_events(self, until):
+        self.assertEqual(self.restored_seq(self.backups, "--closed", "--until", until), until)
+        return json.loads((self.place / "restored/lost.json").read_text())["events"]
+
+    def test_a_number_selects_the_epoch_that_wrote_it(self):
+        with self.follow():
+            self.await_backup()
+            last = self.write(6)
+            self.await_mark()
+            self.start_restored(self.backups, "--until", last - 4)
+            self.await_backup()
+            self.assertEqual([self.lost_events(last - 4), self.lost_events(last - 3)], [4, 3])
+            newest = self.write(5)
+            self.await_mark()
+        self.assertEqual(self.lost_events(newest), 0)
+        done = self.restore(self.backups, "--closed", "--until", last)
+        for time in re.search(r"ambiguous.* such as (\S+) or (\S+)", done.stderr).groups():
+            self.assertEqual(self.restored_seq(self.backups, "--closed", "--until", time), last)
+        self.assertIn(f"has selected epoch {self.ranges()[-1]['epoch']}",
+                      self.restore(self.backups, "--until", last).stdout)
+
+    def test_a_time_between_nightly_backups_names_the_earlier_one(self):
+        first = self.write()
+        self.ctl("backup", "create", self.backups)
+        (earlier,), between = self.backups.iterdir(), now()
+        self.write()
+        self.ctl("backup", "create", self.backups)
+        until = re.search(r"gap from (\S+) to", self.restore(self.backups, "--until", between).stderr)[1]
+        self.assertEqual(self.restored_seq(self.backups, "--until", until), first)
+        self.assertIn("has newer files", self.restore(earlier, "--closed").stdout)
+
+    def test_the_backup_of_a_closed_cluster_needs_an_empty_directory(self):
+        self.ctl("backup", "create", self.backups)
+        self.restored_seq(self.backups, "--closed")
+        self.addCleanup(self.swap_node, self.swap_node(self.place / "restored", is_closed=True))
+        self.assertIn("is closed", self.ctl("backup", "create", self.backups, status=1).stderr)
+        self.assertEqual(len(list(self.backups.iterdir())), 1)
+        self.ctl("backup", "create", self.bucket)
 
 
 class Damage(BackupTest):

@@ -9,6 +9,7 @@
 
 #include "backup/archive.h"
 #include "backup/lineage.h"
+#include "backup/series.h"
 #include "calls.h"
 #include "cli/failures.h"
 #include "common/clock.h"
@@ -225,6 +226,8 @@ read_cluster(struct backup_fetch *fetch, const char *connected)
         member->id = (uint32_t)answer->members[i].id;
         (void)snprintf(member->address, sizeof member->address, "%s", answer->members[i].address);
     }
+    struct qo_value closure;
+    fetch->is_closed = qo_result_value(result, "closed", &closure);
     choose_node(fetch, answer, qo_result_node(result));
     qo_result_free(result);
     return EXIT_OK;
@@ -440,11 +443,29 @@ fetch_files(struct backup_fetch *fetch, int fd, uint32_t files_count)
     return status;
 }
 
+static bool
+may_have_backups(const char *directory)
+{
+    char ignored[ARCHIVE_WHY_MAX];
+    struct series series;
+    bool found = !series_open(directory, &series, ignored) || series.cluster_id[0] != '\0';
+    series_close(&series);
+    return found;
+}
+
 bool
 backup_fetch_is_accepted(const struct backup_fetch *fetch)
 {
     char why[ARCHIVE_WHY_MAX];
     const struct manifest *manifest = &fetch->manifest;
+    /* The operator may still abandon this attempt, so it must not become the end of the backup. */
+    if (fetch->directory != NULL && fetch->is_closed && may_have_backups(fetch->directory)) {
+        fprintf(stderr,
+                "quorderctl: the cluster is closed, and a restore would prefer its backup to those "
+                "in %s: run `quorderctl cluster open` first, or use another directory.\n",
+                fetch->directory);
+        return false;
+    }
     if (fetch->directory == NULL || lineage_accepts(fetch->directory, manifest->cluster_id,
                                                     manifest->epoch, manifest->lineage, why)) {
         return true;

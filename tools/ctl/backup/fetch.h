@@ -19,6 +19,7 @@ struct backup_fetch {
     bool is_last_file;        /* The last file of the state has been requested. */
     bool must_repeat;         /* The node has stopped responding: start the next attempt. */
     const char *directory;    /* The directory that must accept the cluster, or NULL. */
+    bool is_closed;           /* The cluster has not been opened since its restore or recovery. */
     struct progress progress;
     struct manifest manifest;
     uint64_t size; /* Of the archive, in bytes. */

@@ -12,7 +12,7 @@ set(CPACK_COMPONENTS_ALL Unspecified service library development)
 set(CPACK_COMPONENT_UNSPECIFIED_GROUP quorder)
 set(CPACK_COMPONENT_SERVICE_GROUP quorder)
 
-foreach(unit quorderd.service quorder-gate.service)
+foreach(unit quorderd.service quorder-gate.service quorder-backup-follow.service)
     file(READ ../${unit} service)
     if(unit STREQUAL quorderd.service) # Removes the setup steps at the top: the package does them.
         string(REGEX REPLACE "^(#[^\n]*\n)+" "" service "${service}")
@@ -125,6 +125,7 @@ set(CPACK_DEBIAN_QUORDER_PACKAGE_SECTION database)
 # quorder-gate verifies the receivers of webhooks with ca-certificates.
 set(CPACK_DEBIAN_QUORDER_PACKAGE_DEPENDS "adduser, ca-certificates")
 set(CPACK_DEBIAN_QUORDER_PACKAGE_RECOMMENDS "tzdata") # For `quorderctl order import --time-zone`.
+set(CPACK_DEBIAN_QUORDER_PACKAGE_SUGGESTS "rclone, rsync") # They copy backups.
 set(CPACK_DEBIAN_QUORDER_PACKAGE_CONTROL_EXTRA
     "${CMAKE_CURRENT_SOURCE_DIR}/preinst;${CMAKE_CURRENT_SOURCE_DIR}/postinst"
     "${CMAKE_CURRENT_SOURCE_DIR}/prerm;${CMAKE_CURRENT_SOURCE_DIR}/postrm")

@@ -35,7 +35,7 @@ RELEASE = os.environ.get("QUORDER_RELEASE")
 # Up to 0.4.0, SETTINGS is a conffile of the package.
 EARLIER = {"0.3.0": "67f8a2dc", "0.4.0": "ec3dee1d", "0.5.0": "c886e4b0"}
 SETTINGS = "/etc/quorder/quorderd.yaml"
-UNITS = ("quorderd", "quorder-gate", "quorder-relay@archive")
+UNITS = ("quorderd", "quorder-gate", "quorder-backup-follow", "quorder-relay@archive")
 
 PROJECT = """
 cmake_minimum_required(VERSION 3.25)
@@ -232,7 +232,7 @@ class Debian(unittest.TestCase):
 
     def check_service(self):
         self.assertEqual(self.inside("stat", "-c", "%U %a", "/var/lib/quorder"), "quorder 700\n")
-        for unit in "quorderd", "quorder-gate":
+        for unit in "quorderd", "quorder-gate", "quorder-backup-follow":
             self.inside("test", "-e", f"/usr/lib/systemd/system/{unit}.service")
         for page in "man8/quorderd.8", "man1/quorderctl.1", "man8/quorder-gate.8":
             self.inside("test", "-e", f"/usr/share/man/{page}.gz")

@@ -105,14 +105,14 @@ class Service(harness.Test):
         self.assertEqual((done.returncode, done.stderr), (0, ""))
 
     @unittest.skipUnless(shutil.which("systemd-analyze"), "needs systemd-analyze")
-    def test_systemd_accepts_the_unit_of_the_gateway(self):
-        unit = self.place / "quorder-gate.service"
-        program = harness.BUILD / "tools" / "gate" / "quorder-gate"
-        unit.write_text((UNIT.parent / unit.name).read_text().replace("/usr/local/bin/quorder-gate",
-                                                                      str(program)))
-        done = harness.run(["systemd-analyze", "verify", "--man=no", unit], capture_output=True,
-                           text=True, timeout=harness.HANG, check=False)
-        self.assertEqual((done.returncode, done.stderr), (0, ""))
+    def test_systemd_accepts_the_units_of_the_gateway_and_the_backup(self):
+        for name, folder in ("quorder-gate", "gate"), ("quorder-backup-follow", "ctl"):
+            unit = self.place / f"{name}.service"
+            unit.write_text((UNIT.parent / unit.name).read_text().replace(
+                "/usr/local/bin", str(harness.BUILD / "tools" / folder)))
+            done = harness.run(["systemd-analyze", "verify", "--man=no", unit], capture_output=True,
+                               text=True, timeout=harness.HANG, check=False)
+            self.assertEqual((done.returncode, done.stderr), (0, ""))
 
     def test_only_the_owner_can_read_files(self):
         node = self.run_node()

@@ -15,6 +15,8 @@ FIRE_SECONDS = 75  # Nearly 20 minutes of the shipped rules.
 # These report a past period, so they can outlast their step, and are no evidence for the next one.
 RETROSPECTIVE = {"QuorderLeaderChanges", "QuorderSlow", "QuorderDiskSlow", "QuorderTimersLate",
                  "QuorderOverdue", "QuorderUnclean"}
+# The shortened period of this alert does not exceed the real minute between two copies.
+UNWATCHED = {"QuorderBackupCopyStalled"}
 
 
 class Alerts:
@@ -60,7 +62,7 @@ class Alerts:
 
     def active(self, *states):
         return {one["labels"]["alertname"]: one["labels"] for one in self.ask("alerts")["alerts"]
-                if one["state"] in states}
+                if one["state"] in states and one["labels"]["alertname"] not in UNWATCHED}
 
     def start_watching(self):
         journal.wait_until(lambda: self.sees_all() and not self.active("pending", "firing"), "Prometheus")

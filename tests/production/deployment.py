@@ -10,10 +10,10 @@ import urllib.request
 import quorder
 
 from harness import pki, relay
+from harness.units import read_assignments
 from production import journal
 from production.hosts import OUTSIDE
 from production.manual import ENDPOINTS, MEMBERS, Manual, adapt
-from production.services import read_assignments
 from system.gate import issuer
 from system.relay import postgres
 
@@ -83,6 +83,10 @@ class Deployment:
     @property
     def is_last_release(self):
         return self.installed != self.prefix
+
+    @property
+    def backup_directory(self):
+        return self.vault.path(f"/var/lib/quorder-backup/{self.cluster}")
 
     def endpoints(self):
         return ",".join(map(address, self.voters))
@@ -155,7 +159,7 @@ class Deployment:
         path = service.host.path(service.unit["EnvironmentFile"].lstrip("-"))
         merged = (read_assignments(path.read_text()) if path.exists() else {}) | self.variables() | variables
         service.host.write(path.relative_to(service.host.path("/etc/quorder")),
-                           "".join(f"{name}={value}\n" for name, value in merged.items()))
+                           "".join(f"{name}='{value}'\n" for name, value in merged.items()))
 
     def start_client(self, host, name, unit_text, principal=None, **variables):
         service = host.add_service(name, unit_text)
@@ -247,8 +251,15 @@ class Deployment:
         return service
 
     def start_backup(self):
-        line = self.manual.line("backups", "backup follow", {"14d": f"{BACKUP_DAYS}d --hold backup"})
-        return self.start_client(self.vault, "backup", unit(line, "always", "backup"), "backup")
+        """The last release has no --copy, so its unit omits that option."""
+        text = adapt(self.manual.file("quorder-backup-follow.service"),
+                     {"--copy ${BACKUP_COPY}": ""} if self.is_last_release else {})
+        if not self.vault.path("/etc/quorder/rclone.conf").exists():
+            self.vault.write("rclone.conf", "[bucket]\ntype = alias\nremote = /srv/quorder\n")
+            self.vault.run(self.manual.line("first-cluster", "create vault crypt", {"$ ": ""}))
+        copy = read_assignments(self.manual.block("first-cluster", "# backup.sh"))["BACKUP_COPY"]
+        return self.start_client(self.vault, "quorder-backup-follow", text, "backup", BACKUP_COPY=copy,
+                                 BACKUP_KEEP=f"{BACKUP_DAYS}d", BACKUP_ARGUMENTS="--hold backup")
 
     def start_relay(self):
         relay.PROGRAM = self.prefix / "bin/quorder-relay"

@@ -50,7 +50,7 @@ class Growth:
                 with contextlib.suppress(OSError):
                     self.sample_process(f"{service} (pid {process.pid})", process.pid)
         if self.site.clock.day >= books.KEEP_DAYS:
-            for directory in self.site.vault.path("/srv/quorder"), *(host.disk for host in self.site.members):
+            for directory in self.site.backup_directory, *(host.disk for host in self.site.members):
                 with contextlib.suppress(OSError):
                     sizes = [path.stat().st_size for path in directory.rglob("*")]
                     self.series[directory, "files"].append(len(sizes))
@@ -94,7 +94,7 @@ class Growth:
     def find_remains(self):
         site = self.site
         for name, days, directories in (("a member", DAYS_IN_MEMBERS, [host.disk for host in site.members]),
-                                        ("the backup", DAYS_IN_BACKUP, [site.vault.path("/srv/quorder")])):
+                                        ("the backup", DAYS_IN_BACKUP, [site.backup_directory])):
             due = [address for address, day in self.erased.items() if site.clock.day - day >= days]
             if files := files_with(due[::len(due) // VALUES_SEARCHED + 1], *directories):
                 yield f"{name} has an address that was erased {days} or more days ago", files

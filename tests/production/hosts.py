@@ -19,7 +19,7 @@ from production.services import Service
 OUTSIDE = "10.0.0.254"  # The test itself, with the customers and the other companies.
 DISK_BYTES = 1 << 30
 MOUNTS = {"/etc/quorder": "settings", "/var/lib/quorder": "data", "/srv/quorder": "backups",
-          "/usr/local/bin": "programs", "/var/log/nginx": "."}
+          "/var/lib/quorder-backup": "follow", "/usr/local/bin": "programs", "/var/log/nginx": "."}
 
 STAGE = f"""
 ip link set lo up

@@ -22,6 +22,7 @@ class Rule(enum.Enum):
     ALERTS = "4, alerts are true"
     LEVEL = "5, nothing accumulates"
     SURPRISE = "6, no surprise"
+    RESTRICTIONS = "7, restrictions survive"
     EFFECT = "of the test, each step has an effect"
 
 

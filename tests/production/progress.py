@@ -9,7 +9,7 @@ from production.journal import Rule
 
 def newest_in_backup(site):
     with contextlib.suppress(FileNotFoundError, ValueError):  # The backup replaces its files.
-        segment = max(site.vault.path("/srv/quorder").glob("*.log"), key=lambda path: path.stat().st_mtime)
+        segment = max(site.backup_directory.glob("*.log"), key=lambda path: path.stat().st_mtime)
         return max(re.findall(rb"sale-\d{6}", segment.read_bytes())).decode()
     return ""
 
@@ -46,4 +46,4 @@ def require(site, shop, but=()):
 
 
 def is_in_backup(site, text):
-    return bool(growth.files_with([text], site.vault.path("/srv/quorder")))
+    return bool(growth.files_with([text], site.backup_directory))

@@ -40,10 +40,13 @@ def begins_with_last_release(seed):
 
 def choose(seed):
     rng = random.Random(seed)
+    steps = shuffled(rng, known.OPEN)
     if begins_with_last_release(seed):
         yield from itertools.islice(shuffled(rng, known.LAST_RELEASE | known.OPEN), rng.randint(1, 2))
         yield "update"
-    steps = shuffled(rng, known.OPEN)
+        # CI runs ten steps. These must be among them, however the lists of steps and faults change.
+        steps = itertools.chain(["browse", *itertools.islice(steps, STEPS_PER_DAY - 1), "restore", "recover"],
+                                steps)
     while True:
         yield from itertools.islice(steps, STEPS_PER_DAY)
         yield "night"

@@ -9,6 +9,7 @@ import subprocess
 import threading
 
 import harness
+from harness import units
 from harness.processes import CRASHES, REPORT_CHARACTERS
 from production import journal
 from production.journal import Rule
@@ -16,14 +17,10 @@ from production.journal import Rule
 ERROR = re.compile(r"^\S+ error .*", re.M)  # After the time.
 
 
-def read_assignments(text):
-    return dict(re.findall(r"^(\w+)=(.*)", text, re.M))
-
-
 class Service:
     def __init__(self, host, name, unit):
         self.host, self.name = host, name
-        self.unit = read_assignments(unit.replace("%i", name.partition("@")[2]))
+        self.unit = units.read_assignments(unit.replace("%i", name.partition("@")[2]))
         self.is_quorder = "quorder" in os.path.basename(self.unit["ExecStart"].split()[0])
         self.log = host.directory / f"{name}.log"
         self.log.touch()
@@ -37,17 +34,14 @@ class Service:
         return f"{self.name} on {self.host.ip}"
 
     def variables(self):
-        variables = read_assignments(self.unit.get("Environment", ""))
-        if file := self.unit.get("EnvironmentFile"):
-            variables |= read_assignments(self.host.path(file.lstrip("-")).read_text())
-        return variables
+        return units.read_variables(self.unit, self.host.path)
 
     def start(self):
         with self.lock, open(self.log, "ab") as log:
             if self.process:
                 return
             variables = self.variables()
-            line = re.sub(r"\$(\w+)", lambda name: variables[name[1]], self.unit["ExecStart"]).split()
+            line = units.command_line(self.unit, variables)
             files = min(int(self.unit.get("LimitNOFILE", 1024)),
                         resource.getrlimit(resource.RLIMIT_NOFILE)[1])
             if self.is_quorder:

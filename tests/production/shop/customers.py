@@ -47,13 +47,12 @@ class Customer:
         """Returns whether the order was cancelled."""
         # nginx repeats only reads. So the app repeats an event that has reached a gateway without keys.
         while True:
-            is_last_release = self.site.is_last_release  # Its gateways fail some writes while they stop.
             answer = self.server.ask(self.jwt(), f"/orders/{order}/events/cancel", {}, order,
                                      allowed=(200, 404, 409, 502, 503))
             if answer.status < 500:
                 return answer.status == 200
             has_no_keys = answer.headers["Retry-After"] == NO_KEYS_RETRY and journal.has_fault()
-            if not (has_no_keys or is_last_release):
+            if not has_no_keys:
                 raise web.BadStatus(f"{order}: {answer}")
             harness.pause(0.1)
 
@@ -105,8 +104,7 @@ class Customer:
             self.position = f"&epoch={epoch}&from_seq={int(seq) + 1}"
 
     def follow(self):
-        has_websocket = self.prefers_websocket and not self.site.is_last_release  # See known.py.
-        read = self.read_websocket if has_websocket else self.read_server_sent_events
+        read = self.read_websocket if self.prefers_websocket else self.read_server_sent_events
         since, day = journal.now(), self.site.clock.day
         try:
             for message in read(f"/feed?machine=sale&access_token={self.jwt()}{self.position}"):

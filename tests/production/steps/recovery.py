@@ -1,62 +1,68 @@
 """Restores and recoveries: their rehearsals, which are routine, and the real ones, which lose writes."""
 
 import contextlib
-import secrets
+import datetime
+import re
 import shutil
 from concurrent import futures
 
 import quorder
 
 from production import books, journal, progress
-from production.deployment import address, node
+from production.deployment import address, is_ready, node
 from production.journal import Rule
-from production.manual import MEMBERS, adapt
-from production.shop.business import CONSUMERS
+from production.manual import adapt
+from production.restrictions import Restrictions
 from production.steps import routine
 
 RESTORE, RECOVER = "runbooks/back-up-and-restore", "runbooks/no-majority"
 
 
+def verify_backup(site, check=True):
+    return site.vault.run(site.manual.block(RECOVER, "backup verify", {"orders-eu": site.cluster}),
+                          check=check)
+
+
 def wait_for_backup(world):
-    """Waits until the backup has all writes of the closed shop."""
-    books.audit(world.site, world.shop)
+    """Waits until the backup has all writes so far."""
     marker = world.shop.mark().id
     journal.wait_until(lambda: progress.is_in_backup(world.site, marker), "the last write in the backup")
-    journal.wait_until(lambda: world.site.vault.run("quorderctl backup verify /srv/quorder", check=False),
-                       "an intact backup")
+    journal.wait_until(lambda: verify_backup(world.site, check=False), "an intact backup")
 
 
 def test_restore(world, _):
     """Restore the backup into a cluster of one, and compare it with the books."""
-    site, host = world.site, world.site.vault
-    restore, start, wait, check, _, remove = site.manual.block(
-        RESTORE, "--cluster rehearsal", {"10.0.0.4": host.ip}).splitlines()
-    secret = host.write("rehearsal.secret", secrets.token_hex(32))
-    line = adapt(start, {"2>/dev/null &": f"--secret-file {secret}"})
+    site, host, place = world.site, world.site.vault, "/var/lib/quorder/rehearsal"
+    # The bucket lags behind the books by up to a minute, so this step restores the local backup.
+    enter, _, restore, secret, start, wait, count = site.manual.block("drills", "--cluster rehearsal", {
+        "127.0.0.1": host.ip, "--from backup": f"--from /var/lib/quorder-backup/{site.cluster}",
+        "count order": "count sale"}).splitlines()
+    line = adapt(start, {" node": f" {place}/node", " secret 2>log &": f" {place}/secret"})
     rehearsal = host.add_service("rehearsal", f"ExecStart={line}\nRestart=always\nRestartSec=1")
     with world.shop.closed():
+        books.audit(site, world.shop)
         wait_for_backup(world)
-        host.run(restore)
+        host.run("\n".join([enter, restore, secret]))
         rehearsal.start()
-        host.run(f"{wait}\n{check}", {"QUORDER_TOKEN": site.token("admin")})
+        as_root = count.partition(" order count")[0]
+        host.run("\n".join([f"cd {place}", wait, count,
+                            f"{as_root} cluster open node/lost.json --accept-loss",
+                            f"{as_root} timeouts resume"]))
         with quorder.Client(f"{host.ip}:7499", token=site.token("admin")) as q:
             books.audit_copy(site, world.shop, q, "the restored backup")
     rehearsal.stop()
-    host.run(remove)
-
-
-def run_recover(site, host, cluster):
-    site.operate(site.manual.block(RECOVER, "--look"), host)
-    site.operate(site.manual.block(RECOVER, "orders-eu-2", {"orders-eu-2": cluster, "10.0.0.1": host.ip}),
-                 host)
+    host.run(site.manual.line("drills", "rm -r"))
 
 
 def drill(world, _):
     """Rehearse `recover` on the standby, and let it join again."""
     site, (standby,) = world.site, world.site.standbys
     member_id = site.member_id(standby)
-    run_recover(site, standby, "drill")
-    site.operate(f"quorderctl -e {address(standby)} --cluster drill cluster status --check")
+    node(standby).stop()
+    standby.run(re.search(r"`(runuser .*? --drill .*?)`", site.manual.file("docs/operate/drills.md"))[1])
+    node(standby).start()
+    journal.wait_until(lambda: is_ready(address(standby)), "the drill")
+    site.operate(f"quorderctl -e {address(standby)} --cluster rehearsal cluster status --check")
     world.require_progress()
     routine.remove_member(site, standby, member_id)
     node(standby).expected.clear()
@@ -75,27 +81,43 @@ def start_copy_over(site):
     site.relay.restart()
 
 
+def join_and_open(site):
+    """Follows the runbook once the first voter runs as a closed cluster."""
+    first, *others = site.members
+    for host in others:
+        role = " --standby" if host in site.standbys else ""
+        host.run(site.manual.block(RESTORE, "quorderd join", {
+            "10.0.0.1": first.ip, "10.0.0.2": host.ip, "--no-start": f"--no-start{role}"}))
+    for host in others:  # Each member must meet the probes while the cluster is closed.
+        journal.wait_until(lambda: is_ready(address(host)), f"the new member {host.ip}")
+    for words in "--dry-run", "--accept-loss", "timeouts resume":
+        first.run(site.manual.block(RESTORE, words, {"10.0.0.1": first.ip}))
+    for host in site.members:
+        host.run(site.manual.block(RESTORE, "node.old-"))
+
+
 @contextlib.contextmanager
-def losing_writes(world):
-    """Yields the last event that must survive. Afterwards, follows "After a restore" in backups.md."""
+def losing_writes(world, new_hosts=()):
+    """Yields the receipt of the last event that must survive. A revocation and an erasure follow that event.
+    Afterwards, opens the cluster, and follows "After a restore" in backups.md."""
     site, shop = world.site, world.shop
     with shop.closed():
-        wait_for_backup(world)
+        books.audit(site, shop)
+        restrictions = Restrictions(site, shop)
         first_sale, first_delivery = len(shop.sales), len(shop.deliveries)
-        seq = shop.mark().seq
-    site.operate(site.manual.block(routine.FORGET, "order forgotten"))
+        last = shop.mark()
+        restrictions.impose()
+        wait_for_backup(world)
     journal.begin_fault()
     site.relay.expected.add(1)
-    yield seq
-    doubtful = shop.sales[first_sale:]
-    for sale in doubtful:
-        sale.may_lose_writes = True
-    shop.losses += 1
-    site.operate(site.manual.block(routine.FORGET, "--reason restored"))
-    for name in CONSUMERS:
-        site.operate(f"quorderctl consumer start {name}")
-    site.operate(site.manual.block(RESTORE, "timeouts resume"))
-    start_copy_over(site)
+    with restrictions.probing(new_hosts):
+        yield last
+        doubtful = shop.sales[first_sale:]
+        for sale in doubtful:
+            sale.may_lose_writes = True
+        shop.losses += 1
+        join_and_open(site)
+        start_copy_over(site)
     for delivery in list(shop.deliveries)[first_delivery:]:
         shop.book(delivery)
     placed = {sale.id for sale in doubtful if sale.is_placed}
@@ -103,52 +125,55 @@ def losing_writes(world):
         journal.expect_effect(placed - books.read_orders(q).keys(), "the loss of an acknowledged sale")
 
 
+def last_position(output):
+    entry, term = re.search(r"entry (\d+) of term (\d+)", output).groups()
+    return int(term), int(entry)
+
+
 def recover(world, rng):
-    """Lose all members but one that lags behind, recover it, and add new members."""
+    """Lose the backup service and all members but one that lags behind, recover it, and add new members."""
     site, leader = world.site, world.site.leader()
     survivor = rng.choice([host for host in site.members if host is not leader])
     lost = [host for host in site.members if host is not survivor]
-    with losing_writes(world):
+    new_hosts, old_backup = [site.add_node_host() for _ in lost], site.backup_directory
+    with losing_writes(world, new_hosts):
+        site.backup.power_off()  # Otherwise the backup would be ahead, and the runbook would restore it.
+        world.let_sales_pass(8)
         with site.network.cut([survivor], lost):
-            world.require_progress()
+            world.require_progress(but=["backup"])
             for host in lost:
                 node(host).power_off()
         world.alerts.require_one("the majority is lost")
         for host in lost:
             site.retire(host)
-        site.voters, site.standbys, site.cluster = [survivor], [], f"orders-eu-{world.shop.losses + 2}"
         with futures.ThreadPoolExecutor(len(site.clients)) as pool:  # Each waits for its last calls.
             list(pool.map(lambda service: service.stop(), site.clients))
-        run_recover(site, survivor, site.cluster)
-        site.vault.run("rm -r /srv/quorder/*")
+        journal.expect_effect(last_position(survivor.run(site.manual.block(RECOVER, "--look")))
+                              >= last_position(verify_backup(site)), "that the backup is not ahead")
+        site.voters, site.standbys = [survivor, *new_hosts[:-1]], new_hosts[-1:]
+        site.cluster = f"orders-eu-{world.shop.losses + 2}"
+        survivor.run(site.manual.block(RECOVER, "--closed",
+                                       {"orders-eu-2": site.cluster, "10.0.0.1": survivor.ip}))
         for service in site.clients:
             site.configure(service)
-            if "consumer run" not in service.unit["ExecStart"]:
+            if service not in world.shop.workers:
                 service.start()
         world.shop.restart_backend()
     for worker in world.shop.workers:
         worker.start()
-    routine.add_voter(site)
-    routine.add_voter(site)
-    site.standbys.append(site.join(site.add_node_host(), "--standby"))
-    for service in site.clients:
-        site.configure(service)
+    shutil.rmtree(old_backup)
 
 
 def restore(world, _):
-    """Return all members to an earlier moment, while the other programs keep running."""
-    site, (standby,) = world.site, world.site.standbys
-    with losing_writes(world) as seq:
+    """Return the cluster to an earlier moment, while the other programs keep running."""
+    site, first = world.site, world.site.voters[0]
+    with losing_writes(world) as last:
         world.require_progress()
         for host in site.members:
-            node(host).stop()
-        for host in site.voters:
-            shutil.copytree(site.vault.path("/srv/quorder"), host.disk / "backup")
-        for number, host in enumerate(site.voters, 1):
-            site.operate(site.manual.block(RESTORE, "node.lost", {
-                "backup.tar": "backup", "--id 1": f"--until {seq} --id {number}",
-                MEMBERS: site.member_options()}), host)
-            host.run("rm -r /var/lib/quorder/{backup,node.lost}")
-        site.status()
-    standby.run("rm -r /var/lib/quorder/node")
-    site.join(standby, "--standby")
+            host.run(site.manual.block(RESTORE, "systemctl stop"))
+        first.run(site.manual.block(RESTORE, "rsync", {
+            "--chown quorder:quorder": "",
+            "root@10.0.0.4:/var/lib/quorder-backup/orders-eu": f"'{site.backup_directory}'"}))
+        moment = datetime.datetime.fromtimestamp(last.at / 1e6, datetime.UTC)
+        first.run(site.manual.block(RESTORE, "quorderd restore", {
+            "2026-01-31T18:00:00Z": f"{moment:%Y-%m-%dT%H:%M:%S.%fZ}", "10.0.0.1": first.ip}))

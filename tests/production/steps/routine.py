@@ -2,7 +2,6 @@
 
 import contextlib
 import secrets
-import socket
 import ssl
 
 import harness
@@ -32,11 +31,6 @@ def restart_nodes(world, rng):
         restart_node(site, host)
 
 
-def is_listening(host):
-    with socket.socket() as probe:
-        return probe.connect_ex((host.ip, 7480)) == 0
-
-
 def restart_gateways(world, rng):
     """Restart the gateways in turn, each once the one before is ready."""
     for gateway in rng.sample(world.site.gateways, len(world.site.gateways)):
@@ -44,8 +38,6 @@ def restart_gateways(world, rng):
         with world.shop.desk if gateway is world.site.staff_gateway else contextlib.nullcontext():
             gateway.restart()
             journal.wait_until(lambda: is_ready(f"{gateway.host.ip}:7481"), gateway)
-            if world.site.is_last_release:  # Its /readyz can succeed before it listens.
-                journal.wait_until(lambda: is_listening(gateway.host), gateway)
 
 
 def new_tokens(world, _):
@@ -194,9 +186,12 @@ def update(world, rng):
         restart_node(site, host)
         world.let_sales_pass(8)
     restart_gateways(world, rng)
-    for service in site.relay, site.backup, *world.shop.workers:
+    for service in site.relay, *world.shop.workers:
         service.restart()
     site.installed = site.prefix
+    site.backup.stop()
+    site.clients.remove(site.backup)
+    site.backup = site.start_backup()
     site.operate(site.manual.block("updates", "cluster upgrade"))
     journal.wait_until(lambda: site.status().level > level, "a higher level", Rule.EFFECT)
 

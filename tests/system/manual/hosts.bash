@@ -3,6 +3,8 @@
 # shellcheck shell=bash
 
 export HOSTS=${PWD%/*}/hosts UNITS=$PWD/cluster
+# A directory replaces the S3 bucket.
+export RCLONE_CONFIG_BUCKET_TYPE=alias RCLONE_CONFIG_BUCKET_REMOTE=${PWD%/*}/bucket
 
 # Moves the paths in standard input into the folder of the host.
 relocate() {
@@ -12,7 +14,7 @@ relocate() {
 select_host() {
     export HOST=$HOSTS/${1#root@}
     [[ -d $HOST ]] && return
-    mkdir -p "$HOST"/{etc/quorder,var/lib/quorder,users}
+    mkdir -p "$HOST"/{etc/quorder,var/lib/quorder{,-backup},users}
     touch "$HOST/users/quorder"
     relocate <"$UNITS/quorderd.yaml" >"$HOST/etc/quorder/quorderd.yaml"
 }
@@ -60,14 +62,7 @@ check_readable() {
 
 # Runs ExecStart of a shipped unit, with only the variables of its EnvironmentFile.
 start_unit() {
-    local unit file variables=()
-    unit=$(relocate <"$UNITS/$1.service")
-    file=$(sed -n 's/^EnvironmentFile=-//p' <<<"$unit")
-    [[ -z $file ]] || mapfile -t variables <"$file"
-    (
-        unset "${!QUORDER_@}"
-        exec env "${variables[@]}" sh -c "$(sed -n 's#^ExecStart=/usr/local/bin/#exec #p' <<<"$unit")"
-    ) </dev/null >>"$HOST/$1.log" 2>&1 &
+    relocate <"$UNITS/$1.service" | "$UNITS/../tests/harness/units.py" >>"$HOST/$1.log" 2>&1 &
     echo $! >"$HOST/$1.pid"
 }
 
@@ -82,6 +77,8 @@ systemctl() {
             check_readable quorder "$HOST/etc/quorder/quorderd.yaml" && start_node ;;
         "enable --now quorder-gate")
             check_readable quorder-gate "$HOST/etc/quorder/gate" && start_unit quorder-gate ;;
+        "enable --now quorder-backup-follow")
+            check_readable quorder "$HOST/etc/quorder/backup-follow" && start_unit quorder-backup-follow ;;
         "stop quorderd") kill "$(<"$HOST/quorderd.pid")" && flock "$HOST/running" true ;;
         *) echo "systemctl $*: not supported by this test" >&2; return 1 ;;
     esac

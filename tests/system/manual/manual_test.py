@@ -18,6 +18,7 @@ def pages():
     for path in sorted(path for pattern in PAGES for path in ROOT.glob(pattern)):
         text = path.read_text()
         needs = ["node"] if re.search(r"^ *\$ (.*\$\()?node ", text, re.M) else []
+        needs += ["rclone"] if "\n$ rclone " in text else []
         if "\n$ quorder-relay " not in text:  # The tests of the relay run the other pages.
             yield pytest.param(path, id=str(path.relative_to(ROOT)), marks=pytest.mark.needs(*needs))
 

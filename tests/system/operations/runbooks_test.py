@@ -5,58 +5,20 @@ namespace. Create the situation of each page, and run all its commands on the ho
 names.
 """
 
-import os
 import re
 import secrets
 import shlex
 import shutil
-import signal
 import subprocess
-import textwrap
-import unittest
 
 import pytest
 
 import harness
+from system.operations.hosts import NETWORK, PAGES, Hosts, blocks_of
 
 pytestmark = pytest.mark.namespaces("net", "mount")
 
-PAGES = harness.ROOT / "docs" / "operate" / "runbooks"
-NETWORK = "10.0.0"
-TOOLS = harness.ROOT / "tests" / "support" / "machine"
 LINES = 65  # Maximum length of a page.
-
-# Prepares the network and the mount points of the hosts. All of them disappear with this process.
-STAGE = """
-set -e
-mount --make-rprivate /
-ip link set lo up
-for n in 1 2 3 4; do ip address add 10.0.0.$n/24 dev lo; done
-mount -t tmpfs hosts /var/lib
-mkdir -p /var/lib/quorder /var/lib/etc
-cp -a /etc/. /var/lib/etc 2>/dev/null || true
-mount --bind /var/lib/etc /etc
-mkdir -p /etc/quorder
-mount -t tmpfs hosts /srv
-mkdir /srv/quorder
-"""
-
-# Runs commands with the directories of one host.
-ON_HOST = """
-set -e
-mount --bind "$MACHINE/data" /var/lib/quorder
-mount --bind "$MACHINE/settings" /etc/quorder
-mount --bind "$MACHINE/disk" /srv/quorder
-exec bash -e -c "$1"
-"""
-
-
-# systemd searches for the programs of a unit in fixed directories.
-VERIFY_UNITS = """
-mount -t tmpfs programs /usr/local/bin
-ln -s "$(type -p quorderctl)" /usr/local/bin/
-systemd-analyze verify /etc/systemd/system/quorder-backup.{service,timer}
-"""
 
 # The first state is final, so every order has ended as soon as it is created.
 CUSTOMERS = """
@@ -77,36 +39,19 @@ events: {cancel: {from: NEW, to: CANCELLED}}
 """
 
 
-def setUpModule():
-    harness.run(["bash", "-c", STAGE], check=True)
-
-
 def steps_of(page):
-    """Returns (host, commands) of each block of a page. The host is None if the commands
-    can run anywhere."""
-    steps = []
-    for before, block in re.findall(r"(.*?)^ *```\n(.*?)^ *```$", page, re.S | re.M):
-        places = re.findall(rf"On {re.escape(NETWORK)}\.(\d)", before)
-        steps.append((int(places[-1]) if places else None, textwrap.dedent(block)))
-    return steps
+    """Returns the first host, or None, and the commands of each block."""
+    return [(places[0] if places else None, commands) for places, commands in blocks_of(page)]
 
 
 @pytest.mark.slow
 @pytest.mark.slow_sanitized
-class Runbooks(unittest.TestCase):
-    directory = None
-
+class Runbooks(Hosts):
     def setUp(self):
-        name = self.id().rsplit(".", 1)[1]
-        self.directory = harness.directory(name)
-        builds = [str(harness.BUILD / place) for place in ("src/server", "tools/ctl")]
-        if name == "test_fatal_entry":
-            builds.insert(0, str(harness.BUILD / "tests/support/fatal"))
-        self.environment = dict(os.environ, PATH=":".join([str(TOOLS), *builds, os.environ["PATH"]]))
         self.secret = secrets.token_hex(32)
-        for n in 1, 2, 3, 4:
-            self.create_host(n)
-        self.addCleanup(self.lose_all)
+        super().setUp()
+        if self.id().endswith("test_fatal_entry"):
+            self.environment["PATH"] = f"{harness.BUILD}/tests/support/fatal:{self.environment['PATH']}"
         ((_, self.export),) = steps_of((PAGES / "README.md").read_text())
         members = " ".join(f"--member {n}={NETWORK}.{n}:7401" for n in (1, 2, 3))
         for n in 1, 2, 3:
@@ -114,12 +59,8 @@ class Runbooks(unittest.TestCase):
                            f"--cluster orders-eu {members}; systemctl enable --now quorderd")
         harness.eventually(self.is_healthy, what="a healthy cluster")
 
-    def host(self, n):
-        return self.directory / f"host-{n}"
-
     def create_host(self, n):
-        for name in "data", "settings", "disk":
-            (self.host(n) / name).mkdir(parents=True)
+        super().create_host(n)
         settings = self.host(n) / "settings"
         text = (harness.ROOT / "cluster" / "quorderd.yaml").read_text()
         (settings / "quorderd.yaml").write_text(
@@ -131,39 +72,8 @@ class Runbooks(unittest.TestCase):
         path = self.host(n) / "pid"
         return int(path.read_text()) if path.exists() else None
 
-    def lose_all(self):
-        for n in 1, 2, 3, 4:
-            self.lose(n)
-        for log in self.directory.glob("host-*/log"):  # The pages start these nodes, not the harness.
-            self.assertNotRegex(log.read_text(errors="replace"), harness.FAULTS)
-
-    def lose(self, n):
-        """Kills the node of a host and deletes its directory."""
-        if self.pid(n) is not None:
-            try:
-                os.kill(self.pid(n), signal.SIGKILL)
-            except ProcessLookupError:
-                pass
-        shutil.rmtree(self.host(n) / "data" / "node", ignore_errors=True)
-
-    def call(self, line, **variables):
-        done = harness.run(line, env=dict(self.environment, **variables), text=True,
-                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=harness.HANG,
-                           check=False)
-        return done.returncode, done.stdout
-
-    def run_on(self, n, commands):
-        status, output = self.call(["unshare", "--mount", "bash", "-c", ON_HOST, "host", commands],
-                                   MACHINE=str(self.host(n)))
-        self.assertEqual(status, 0, f"on host {n}:\n{commands}\n{output}{self.logs()}")
-        return output
-
     def anywhere(self, commands):
         return self.call(["bash", "-e", "-c", self.export + commands])
-
-    def logs(self):
-        return "".join(f"\n-- {path}\n" + path.read_text(errors="replace")[-1500:]
-                       for path in sorted(self.directory.glob("host-*/log")))
 
     def is_healthy(self):
         return self.anywhere("quorderctl cluster status --check")[0] == 0
@@ -267,11 +177,13 @@ class Runbooks(unittest.TestCase):
         harness.eventually(self.is_healthy, what="a healthy cluster")
         run(finish)
 
-    def test_no_majority(self):
-        self.lose(2)
-        self.lose(3)
-        self.assertIn("have resumed", self.follow("no-majority.md")[-1])
-        self.assertEqual(self.members(), ([1], [1]))
+    def test_undo_recover_or_restore(self):
+        (self.host(4) / "home" / "order.yaml").write_text(
+            EXPIRING.replace("NEW", "PAID").replace("after: 1s", "after: 1h"))
+        self.run_on(4, f"{self.export} quorderctl machine put order.yaml; "
+                       "quorderctl order create o-17 order; quorderctl order transition o-17 cancel")
+        self.follow("undo-recover-or-restore.md")
+        self.assertRegex(self.anywhere("quorderctl order get o-17")[1], r"state +PAID")
 
     def restart_ended_nodes(self):
         """Does the work of `Restart=always`."""
@@ -291,7 +203,7 @@ class Runbooks(unittest.TestCase):
 
         page = (PAGES / "fatal-entry.md").read_text().replace("o-17", "fatal-kill")
         self.assertLessEqual(len(page.splitlines()), LINES)
-        (_, find), (_, look), *steps, (_, join), (_, resume) = steps_of(page)
+        (_, find), (_, look), *steps, (_, join), (_, opening), (_, resume) = steps_of(page)
         (self.host(4) / "disk" / "order.yaml").write_text(EXPIRING)
         self.run_on(4, f"{self.export} quorderctl machine put /srv/quorder/order.yaml; "
                        "quorderctl order create o-1 order --request-id first; "
@@ -304,52 +216,26 @@ class Runbooks(unittest.TestCase):
             run(n or 4, commands)
         for n in 2, 3:
             run(n, join.replace("10.0.0.2", f"10.0.0.{n}"))
+        run(1, opening)
         harness.eventually(lambda: self.is_healthy() and self.members()[0] == [1, 4, 5], what="three voters")
         self.assertIn("have resumed", run(4, resume))
         self.assertRegex(run(4, "quorderctl order create o-1 order --request-id first"), r"replayed +true")
         self.assertIn("@amend", run(4, "quorderctl order history fatal-kill"))
 
-    def test_back_up_and_restore(self):
-        machine = self.directory / "toggle.yaml"
-        machine.write_text(harness.TOGGLE)
-        status, output = self.anywhere(f"quorderctl machine put {shlex.quote(str(machine))}; "
-                                       "quorderctl order create o-1 toggle --request-id first")
-        self.assertEqual(status, 0, output)
-        page = (PAGES / "back-up-and-restore.md").read_text()
-        self.assertLessEqual(len(page.splitlines()), LINES)
-        (_, nightly), (_, rehearsal), (_, restore), (_, check), (_, resume) = steps_of(page)
-        self.assertRegex(self.run_on(4, nightly), r"(?s)\.tar.*The backup is intact")
-        self.run_on(4, VERIFY_UNITS)
-        self.assertIn("healthy: the only voter answers", self.run_on(4, rehearsal))
-        self.assertEqual([path.suffix for path in (self.host(4) / "disk").iterdir()], [".tar"])
-
-        for n in 1, 2:
-            self.lose(n)
-        self.run_on(3, "systemctl stop quorderd")
-        (backup,) = (self.host(4) / "disk").iterdir()
-        for n in 1, 2, 3:
-            shutil.copy(backup, self.host(n) / "data" / "backup.tar")
-            self.run_on(n, restore.replace("--id 1", f"--id {n}"))
-        harness.eventually(self.is_healthy, what="a healthy cluster")
-        self.assertEqual(self.anywhere(check)[0], 0)
-        self.assertIn("have resumed", self.anywhere(resume)[1])
-        status, output = self.anywhere("quorderctl order create o-1 toggle --request-id first")
-        self.assertRegex(output, r"replayed +true")
-
     def test_encrypted_backups(self):
         page = (PAGES.parent / "encryption.md").read_text().split("## Encrypted disks")[0]
         (_, keys), (_, backup), (_, decrypt) = steps_of(page)
         self.run_on(4, keys)
-        self.run_on(4, backup)
-        (encrypted,) = (self.host(4) / "disk").iterdir()
+        self.run_on(4, self.export + backup)
+        (encrypted,) = (self.host(4) / "home").glob("orders*")
         self.assertNotIn(b"orders-eu", encrypted.read_bytes())
         self.assertIn("The backup is intact", self.run_on(4, decrypt))
-        self.assertIn(b"orders-eu", (self.host(4) / "disk" / "backup.tar").read_bytes())
+        self.assertIn(b"orders-eu", (self.host(4) / "home" / "orders.tar").read_bytes())
 
         encrypted.unlink()
         self.lose_all()
-        self.run_on(4, f"({backup}) && exit 1; true")
-        self.assertEqual(list((self.host(4) / "disk").glob("*.age")), [], "a failed backup has its name")
+        self.run_on(4, f"({self.export}{backup}) && exit 1; true")
+        self.assertEqual(list((self.host(4) / "home").glob("*.age")), [], "a failed backup has its name")
 
     def test_a_standby_survives_all_voters(self):
         """Shows the distant copy of docs/operate/zones.md."""
@@ -358,8 +244,10 @@ class Runbooks(unittest.TestCase):
         harness.eventually(lambda: "joined" in (self.host(4) / "log").read_text(), what="a standby")
         for n in 1, 2, 3:
             self.lose(n)
-        for _, commands in steps_of((PAGES / "no-majority.md").read_text()):
-            self.run_on(4, commands.replace("10.0.0.1", "10.0.0.4"))
+        look, _, recover = steps_of((PAGES / "no-majority.md").read_text())
+        opening = steps_of((PAGES / "back-up-and-restore.md").read_text())[4:]
+        for _, commands in look, recover, *opening:
+            self.run_on(4, re.sub(r"--ca-file \S+", "", commands.replace("10.0.0.1", "10.0.0.4")))
         self.assertIn("healthy", self.run_on(4, "quorderctl -e 10.0.0.4:7401 cluster status --check"))
 
     def test_forget_a_person(self):
@@ -376,6 +264,9 @@ class Runbooks(unittest.TestCase):
         tests = {f"{name[5:].replace('_', '-')}.md" for name in dir(self) if name.startswith("test_")}
         pages = {path.name for path in PAGES.glob("*.md")} - {"README.md"}
         tests.add("replace-a-lost-volume.md")  # packages/kubernetes_test.py
+        for name in "back-up-and-restore.md", "restore-on-new-hosts.md", "no-majority.md":  # disaster_test.py
+            self.assertLessEqual(len((PAGES / name).read_text().splitlines()), LINES, name)
+            tests.add(name)
         self.assertLessEqual(pages, tests)
         self.assertEqual(pages,
                          set(re.findall(r"\]\(([\w-]+\.md)\)", (PAGES / "README.md").read_text())))

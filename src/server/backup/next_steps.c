@@ -89,4 +89,5 @@ void
 next_steps_free(struct next_steps *steps)
 {
     json_decref(steps->consumers);
+    steps->consumers = NULL;
 }

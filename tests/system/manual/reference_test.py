@@ -33,6 +33,8 @@ RARE_KEYS |= {"member.leads_last", "ClientConnection.version", "Status.older_too
 RARE_KEYS.add("Consumer.lag_incomplete")
 # This key needs a pause: see tests/system/orders/outage_test.py.
 RARE_KEYS.add("Status.timeouts_paused")
+# This key needs a restore: see tests/system/storage/closed_test.py.
+RARE_KEYS.add("Status.closed")
 # This error needs a log that is long enough to be truncated.
 RARE_ERRORS = {("backup.log", "not_found")}
 

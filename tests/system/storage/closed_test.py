@@ -35,7 +35,7 @@ class WithSecret(Restoring):
         self.assertIn("cluster open", self.root("timeouts", "resume", status=None).stderr)
         self.assertIn("is closed", self.ctl("order", "get", "p", "-t", "2s", token="shop", status=5).stderr)
 
-        self.open()
+        self.assertIn("has 1 voter.\nMembers that are still joining", self.open().stdout)
         self.cluster.kill(1)
         self.start()
         self.assertEqual(self.connect("shop").call("order.get", id="p")["state"], "NEW")

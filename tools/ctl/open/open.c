@@ -83,6 +83,7 @@ read_cluster(struct opening *opening)
     for (size_t i = 0; i < json_array_size(members); i++) {
         opening->voters += strcmp(opening_text(json_array_get(members, i), "role"), "voter") == 0;
     }
+    opening->members = (json_int_t)json_array_size(members);
     opening->is_closed = json_is_true(json_object_get(state, "changed"));
     opening->level = json_integer_value(json_object_get(state, "level"));
     opening->reapplies =

@@ -1,6 +1,8 @@
 /* The requests and steps of an opening. See opening.h. Thread: main. */
 #include "open/opening.h"
 
+#include <stdlib.h>
+
 #include "calls.h"
 #include "children.h"
 #include "cli/failures.h"
@@ -99,20 +101,35 @@ opening_add_step(struct opening *opening, json_t *text, const char *method, json
              json_pack("{s:o, s:s, s:o}", "text", text, "method", method, "params", params));
 }
 
+static void
+put_option(struct buf *line, const char *option, const char *value)
+{
+    if (value != NULL && value[0] != '\0') {
+        text_format(line, " %s ", option);
+        text_quote(line, value);
+    }
+}
+
 json_t *
 opening_command(const struct opening *opening, json_t *words)
 {
+    /* These options set their variables (tools/options.h). */
+    static const char *const variables[][2] = {
+        {"--cluster", "QUORDER_CLUSTER"},         {"--ca-file", "QUORDER_CA_FILE"},
+        {"--cert-file", "QUORDER_CERT_FILE"},     {"--key-file", "QUORDER_KEY_FILE"},
+        {"--server-name", "QUORDER_SERVER_NAME"},
+    };
     const struct ctl *ctl = opening->ctl;
     char endpoints[ENDPOINTS_MAX * ENDPOINT_SIZE];
     struct buf line = {0};
     /* Without the endpoints, a command from a rehearsal would reach the real cluster. */
     children_list_endpoints(ctl, endpoints, sizeof endpoints);
-    text_format(&line, "quorderctl -e ");
-    text_quote(&line, ctl->node != NULL ? ctl->node : endpoints);
-    if (ctl->secret_file != NULL) {
-        text_format(&line, " --secret-file ");
-        text_quote(&line, ctl->secret_file);
+    text_format(&line, "quorderctl");
+    put_option(&line, "-e", ctl->node != NULL ? ctl->node : endpoints);
+    for (size_t i = 0; i < sizeof variables / sizeof variables[0]; i++) {
+        put_option(&line, variables[i][0], getenv(variables[i][1]));
     }
+    put_option(&line, "--secret-file", ctl->secret_file);
     for (size_t i = 0; i < json_array_size(words); i++) {
         buf_put_u8(&line, ' ');
         text_quote(&line, json_string_value(json_array_get(words, i)));

@@ -32,7 +32,7 @@ struct opening {
     bool excepts[RESTRICTIONS];
     bool is_closed;
     bool reapplies; /* False if the run is only for --recreated or --start-consumers. */
-    json_int_t level, voters;
+    json_int_t level, voters, members;
     json_t *steps;     /* Objects with `text`, `method` and `params`. */
     json_t *obstacles; /* Sentences that prevent the opening. */
     json_t *notes;     /* Sentences about work that is left to the operator. */

@@ -113,6 +113,10 @@ opening_print_plan(const struct opening *opening)
     printf("The cluster is %s, and has %lld voter%s.\n",
            opening->is_closed ? "closed" : "already open", opening->voters,
            opening->voters == 1 ? "" : "s");
+    if (opening->members > opening->voters) {
+        printf("Members that are still joining, or are standbys: %lld.\n",
+               opening->members - opening->voters);
+    }
     print_losses(opening->report);
     json_t *commands = list_commands(opening);
     print_list(stdout,

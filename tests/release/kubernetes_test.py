@@ -2,7 +2,7 @@
 Goal: cluster/kubernetes.yaml creates a working cluster under the Pod Security profile `restricted`, and
 a pod that has lost its volume returns only as a new member.
 Method: `Pods` runs the commands of the pod templates as processes, with loopback addresses for their DNS
-names and directories for their volumes. `ApiServer` sends the file to a real kube-apiserver. No kubelet
+names and directories for their volumes. `ApiServer` sends the files to a real kube-apiserver. No kubelet
 runs: tests/release/kubernetes has one. If kube-apiserver and etcd are not in PATH, micromamba installs
 them into the user's cache.
 """
@@ -28,15 +28,25 @@ from harness import ROOT
 
 pytestmark = pytest.mark.step("kubernetes")
 
-DOCUMENTS = list(yaml.safe_load_all((ROOT / "cluster/kubernetes.yaml").read_text()))
+DOCUMENTS = [one for name in ("kubernetes.yaml", "kubernetes-backup.yaml")
+             for one in yaml.safe_load_all((ROOT / "cluster" / name).read_text())]
 OBJECTS = {(one["kind"], one["metadata"]["name"]): one for one in DOCUMENTS}
 NODES, GATEWAYS = OBJECTS["StatefulSet", "quorder"], OBJECTS["Deployment", "quorder-gate"]
+BACKUP = OBJECTS["StatefulSet", "quorder-backup"]
 KUBERNETES_VERSION = "1.34"
 
 
 def container_of(workload):
     (container,) = workload["spec"]["template"]["spec"]["containers"]
     return container
+
+
+def mounts_of(workload):
+    return {one["name"]: one["mountPath"] for one in container_of(workload)["volumeMounts"]}
+
+
+def expand(text, variables):
+    return re.sub(r"\$\((\w+)\)", lambda name: variables[name[1]], text)
 
 
 def status_of(connection, path):
@@ -57,9 +67,9 @@ class Processes(unittest.TestCase):
         self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.base = harness.reserve_ports()
 
-    def start(self, name, line, environment=None):
+    def start(self, name, line, environment=None, directory=None):
         with open(self.directory / f"{name}.log", "wb") as log:
-            process = harness.Process(line, env=environment, stdout=log, stderr=log)
+            process = harness.Process(line, env=environment, cwd=directory, stdout=log, stderr=log)
         process.name = name
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
@@ -93,6 +103,11 @@ class Manifest(unittest.TestCase):
             self.assertEqual(budget["maxUnavailable"], 1)
             resources = container["resources"]
             self.assertEqual(resources["limits"], {"memory": resources["requests"]["memory"]})
+
+    def test_the_backup_has_the_image_of_the_nodes_but_not_their_label(self):
+        self.assertEqual(container_of(BACKUP)["image"], container_of(NODES)["image"])
+        self.assertNotEqual(BACKUP["spec"]["selector"], NODES["spec"]["selector"])
+        self.assertEqual(container_of(BACKUP)["workingDir"], mounts_of(BACKUP)["data"])
 
     def test_the_budget_counts_only_nodes_that_serve(self):
         self.assertEqual(container_of(NODES)["readinessProbe"]["httpGet"]["path"], "/readyz")
@@ -140,12 +155,12 @@ class Pods(Processes):
         return self.base + (int(pod[-1]) if port == 7401 else 10 + port - 7480)
 
     def translate(self, pod, text):
-        """Replaces the addresses and the path of the secret, as they are seen inside a pod."""
+        """Replaces the addresses and the paths of the secrets, as they are seen inside a pod."""
         text = text.replace(".shop.svc.cluster.local:", ":")
         text = re.sub(r"(quorder-\d)\.quorder:7401", lambda at: f"127.0.0.1:{self.port(at[1], 7401)}", text)
         text = re.sub(r"0\.0\.0\.0:(\d+)", lambda at: f"127.0.0.1:{self.port(pod, int(at[1]))}", text)
-        mounts = {one["name"]: one["mountPath"] for one in container_of(NODES)["volumeMounts"]}
-        return text.replace(mounts["secret"], str(self.directory / "secret"))
+        text = text.replace(mounts_of(BACKUP)["secrets"], str(self.directory / "backup-secrets"))
+        return text.replace(mounts_of(NODES)["secret"], str(self.directory / "secret"))
 
     def environment(self, pod, workload=NODES):
         values = {}
@@ -157,7 +172,7 @@ class Pods(Processes):
                 key = source["configMapKeyRef"]
                 value = self.config_maps.get(key["name"], {}).get(key["key"], "")
             else:
-                value = re.sub(r"\$\((\w+)\)", lambda name: values[name[1]], variable["value"])
+                value = expand(variable["value"], values)
             values[variable["name"]] = value
         if workload is NODES:
             self.assertEqual(values["QUORDER_ADDRESS"], f"{pod}.quorder.shop.svc.cluster.local:7401")
@@ -169,7 +184,9 @@ class Pods(Processes):
         (self.directory / pod).mkdir(exist_ok=True)
         container = container_of(workload)
         line = container.get("command", ["container-node"]) + container["args"]
-        return self.start(pod, [self.translate(pod, word) for word in line], self.environment(pod, workload))
+        environment = self.environment(pod, workload)
+        return self.start(pod, [self.translate(pod, expand(word, environment)) for word in line], environment,
+                          self.directory / pod)
 
     def probe(self, process, kind, workload):
         container = container_of(workload)
@@ -192,6 +209,8 @@ class Pods(Processes):
         self.assertEqual(done.returncode, 0, done.stderr)
         return done.stdout
 
+
+class LostVolume(Pods):
     def follow_runbook(self, pods):
         page = (ROOT / "docs/operate/runbooks/replace-a-lost-volume.md").read_text()
         for command in re.findall(r"^   kubectl (.*)", page, re.M):
@@ -331,9 +350,11 @@ class ApiServer(Processes):
         self.create({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "default"}})
         for document in DOCUMENTS:
             self.create(document)
-        for claim in NODES["spec"]["volumeClaimTemplates"]:
-            self.create({"apiVersion": "v1", "kind": "PersistentVolumeClaim", **claim})
-        for workload in NODES, GATEWAYS:
+        for workload in NODES, BACKUP:
+            (claim,) = workload["spec"]["volumeClaimTemplates"]
+            self.create({"apiVersion": "v1", "kind": "PersistentVolumeClaim", **claim,
+                         "metadata": workload["metadata"]})
+        for workload in NODES, GATEWAYS, BACKUP:
             self.create(self.pod_of(workload, workload["metadata"]["name"] + "-0"))
 
         # The server must reject mistakes, or its approval would prove nothing.

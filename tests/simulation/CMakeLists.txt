@@ -21,7 +21,7 @@ target_link_libraries(qo_rebuild_small PUBLIC qo_store_small qo_consensus qo_com
 set(server
     node.c consumers/commands.c consumers/definition.c consumers/included.c consumers/leases.c
     feed/events.c feed/feeds.c orders/matching.c orders/owned.c orders/preview.c orders/writes.c
-    requests/owner_view.c
+    requests/closed.c requests/owner_view.c
     queues/takes.c requests/audit.c requests/dispatch.c requests/guard.c requests/metrics.c
     requests/read_job.c requests/reading.c requests/records.c requests/request.c requests/wait.c
     requests/writes.c sessions/identity.c sessions/level_check.c)

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "backup/ranges.h"
+#include "backup/successor.h"
 #include "common/progress.h"
 #include "extract.h"
 #include "files/trees.h"
@@ -123,6 +124,10 @@ replay_log(struct replay *replay, struct store *store)
         json_decref(replay->policy);
         replay->policy = policy_read(store);
     }
+    if (replay->epoch != restored->epoch) {
+        json_decref(replay->baseline);
+        replay->baseline = policy_baseline(replay->restored, store);
+    }
     store_remove_copy(store);
 }
 
@@ -133,6 +138,7 @@ open_scratch_store(const struct replay_job *job, const char *directory)
 {
     struct store_options options = job->options;
     options.directory = directory;
+    options.renames = true; /* A later epoch may have another cluster id. */
     return store_open(&options);
 }
 
@@ -175,9 +181,20 @@ end_epoch(struct replay *replay)
 {
     policy_compare(replay->baseline, replay->policy, replay->report);
     json_decref(replay->baseline);
+    replay->baseline = NULL;
 }
 
-static void
+/* The microsecond of the first definition identifies a cluster through all its ids. */
+static bool
+is_related(struct store *restored, struct store *other)
+{
+    const struct definition *own = registry_get(store_registry(restored), REGISTRY_PUBLISHED, 0);
+    const struct definition *its = registry_get(store_registry(other), REGISTRY_PUBLISHED, 0);
+    return own != NULL && its != NULL && own->at == its->at;
+}
+
+/* Returns false if the full backup belongs to an unrelated cluster. */
+static bool
 continue_from(struct replay *replay, const struct series_state *state)
 {
     char archive[SERIES_PATH_MAX];
@@ -189,7 +206,12 @@ continue_from(struct replay *replay, const struct series_state *state)
             ? load_full_backup(replay, archive)
             : NULL;
     if (store == NULL) {
-        return;
+        return true;
+    }
+    if (strcmp(manifest->cluster_id, replay->job->options.cluster_id) != 0 &&
+        !is_related(replay->restored, store)) {
+        store_remove_copy(store);
+        return false;
     }
     report_add_unread(replay->report, replay->time, manifest->at,
                       replay->why[0] != '\0' ? replay->why
@@ -198,11 +220,11 @@ continue_from(struct replay *replay, const struct series_state *state)
     losses_note_store(&replay->losses, store);
     if (is_new_epoch) {
         end_epoch(replay);
-        replay->baseline = policy_baseline(replay->restored, store);
     }
     replay->epoch = manifest->epoch;
     replay->index = manifest->index;
     replay_log(replay, store);
+    return true;
 }
 
 static bool
@@ -250,12 +272,11 @@ static void
 replay_series(struct replay *replay)
 {
     const struct series *series = &replay->series;
-    ranges_find(&replay->series, &replay->ranges);
-    continue_restored(replay);
     for (uint32_t i = 0; i < series->states_count; i++) {
         const struct manifest *manifest = &series->states[i].manifest;
-        if (is_ahead(replay, manifest->epoch, manifest->index)) {
-            continue_from(replay, &series->states[i]);
+        if (is_ahead(replay, manifest->epoch, manifest->index) &&
+            !continue_from(replay, &series->states[i])) {
+            return;
         }
     }
     if (replay->why[0] == '\0' && series_next_epoch(series, replay->epoch) != 0) {
@@ -265,6 +286,23 @@ replay_series(struct replay *replay)
         replay->time = series->time;
     }
     check_damaged(replay);
+}
+
+static void
+replay_all_series(struct replay *replay)
+{
+    struct series next;
+    ranges_find(&replay->series, &replay->ranges);
+    continue_restored(replay);
+    replay_series(replay);
+    for (uint64_t epoch = replay->epoch; successor_open(&replay->series, epoch, &next);) {
+        epoch = next.states[0].manifest.epoch;
+        ranges_free(&replay->ranges);
+        series_close(&replay->series);
+        replay->series = next;
+        ranges_find(&replay->series, &replay->ranges);
+        replay_series(replay);
+    }
 }
 
 json_t *
@@ -287,7 +325,7 @@ replay_run(struct replay_job *job)
     if (job->backup[0] == '\0') {
         check_neighbours(&replay);
     } else if (series_open(job->backup, &replay.series, replay.why)) {
-        replay_series(&replay);
+        replay_all_series(&replay);
     }
     ranges_free(&replay.ranges);
     series_close(&replay.series);

@@ -88,6 +88,17 @@ is_due(const struct losses *losses, const struct order_record *old, int64_t eras
            old->seq < forget_limit(store_view_keep(losses->restored), machine);
 }
 
+/* Reports whether a later epoch went back before the restored order. Its order with that id is then
+ * probably the same one, sent again. Otherwise retention has freed the id. */
+static bool
+has_never_had(const struct losses *losses, struct store_view *view, const struct order_record *old)
+{
+    int32_t machine = registry_machine(store_registry(store_view_store(view)), REGISTRY_PUBLISHED,
+                                       machine_name(machine_in(losses->restored, old->definition)));
+    return store_view_applied(view)->epoch != store_view_applied(losses->restored)->epoch &&
+           keep_first(store_view_keep(view), (uint16_t)machine) <= old->entered_seq;
+}
+
 /* An amendment releases stock that the lost events may have spent. */
 static bool
 can_amend(const struct machine *machine, struct bytes state)
@@ -101,7 +112,7 @@ can_amend(const struct machine *machine, struct bytes state)
 }
 
 static void
-note_erasure(struct losses *losses, const struct erasure *erasure)
+note_erasure(struct losses *losses, struct store_view *view, const struct erasure *erasure)
 {
     char key[QO_ID_MAX + 32];
     struct order_record old;
@@ -109,7 +120,8 @@ note_erasure(struct losses *losses, const struct erasure *erasure)
     bool exists = read_order(losses, losses->restored, erasure->id, &old);
     const struct machine *old_machine =
         exists ? machine_in(losses->restored, old.definition) : NULL;
-    bool is_same = exists && bytes_equal(machine_name(old_machine), machine) &&
+    bool is_alike = exists && bytes_equal(machine_name(old_machine), machine);
+    bool is_same = is_alike &&
                    (erasure->order != NULL ? erasure->order->created_at == old.created_at
                                            : !json_is_true(find_item(losses->orders, erasure->id)));
     bool is_scheduled = erasure->scheduled_at != 0, has_ended = erasure->state.data != NULL;
@@ -124,13 +136,16 @@ note_erasure(struct losses *losses, const struct erasure *erasure)
         losses->scheduled_erasures += is_same;
         return;
     }
-    bool is_revived = is_same && has_ended && !machine_state_final(old_machine, old.state);
+    bool is_twin = is_alike && !is_same && has_never_had(losses, view, &old);
+    bool is_revived =
+        (is_same || is_twin) && has_ended && !machine_state_final(old_machine, old.state);
     put_item(
         losses, losses->erasures, bytes_text(key),
-        json_pack("{s:o, s:o, s:b, s:b, s:o, s:b, s:o}", "id", report_text(erasure->id), "machine",
-                  report_text(machine), "scheduled", is_scheduled, "restored", is_same,
-                  "created_at", exists ? json_integer(old.created_at) : json_null(), "live_again",
-                  is_revived, "amend_to",
+        json_pack("{s:o, s:o, s:b, s:b, s:b, s:o, s:b, s:o}", "id", report_text(erasure->id),
+                  "machine", report_text(machine), "scheduled", is_scheduled, "restored",
+                  is_same || is_twin, "recreated", is_twin, "created_at",
+                  exists ? json_integer(old.created_at) : json_null(), "live_again", is_revived,
+                  "amend_to",
                   report_text(is_revived && can_amend(old_machine, erasure->state) ? erasure->state
                                                                                    : BYTES_NONE)));
 }
@@ -151,8 +166,9 @@ note_request(struct losses *losses, struct store_view *view, struct bytes id)
     bool has_ended = machine_state_final(machine, order.state);
     if (!is_repeat) {
         struct bytes state = has_ended ? machine_state_name(machine, order.state) : BYTES_NONE;
-        note_erasure(losses, &(struct erasure){
-                                 .id = id, .machine = machine, .order = &order, .state = state});
+        note_erasure(
+            losses, view,
+            &(struct erasure){.id = id, .machine = machine, .order = &order, .state = state});
     }
 }
 
@@ -209,9 +225,10 @@ note_event(struct losses *losses, struct store_view *view, const struct event_re
         const struct machine *machine = machine_in(view, event->definition);
         bool exists = read_order(losses, view, event->id, &order) &&
                       order.created_at <= event->at && order.version >= event->version;
-        note_erasure(losses, &(struct erasure){event->id, machine, exists ? &order : NULL,
-                                               machine_state_name(machine, event->to),
-                                               is_scheduled ? event->at : 0});
+        note_erasure(losses, view,
+                     &(struct erasure){event->id, machine, exists ? &order : NULL,
+                                       machine_state_name(machine, event->to),
+                                       is_scheduled ? event->at : 0});
     }
 }
 

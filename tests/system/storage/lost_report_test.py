@@ -305,3 +305,27 @@ class Epochs(Restoring):
         self.assertEqual(list(self.holds()), ["first", "second"])
         self.assertFalse(self.has_address("early") or self.has_address("late"))
         self.assertEqual([one["name"] for one in self.call("access.list")["principals"]], ["innocent"])
+
+
+class NewClusterId(Restoring):
+    def test_the_replay_continues_in_the_directory_of_the_new_id(self):
+        self.call("access.put", name="shop", may=["read"], tokens=[digest("first")])
+        self.follow()
+        first, original = self.moment(), self.backup
+        self.create("twice", "send")
+        self.call("access.put", name="shop", tokens=[digest("first"), digest("second")])
+        self.finish_backup()
+        self.restore("--until", first, "--cluster", "renamed")
+        self.backup = original.with_name("renamed")
+        self.follow()
+        self.create("twice", "send")
+        self.forget("twice")
+        self.root("access", "token", "shop", "--only")
+        self.finish_backup()
+
+        self.backup = original
+        self.restore("--closed")
+        self.assertIn("add --recreated", self.open("--accept-loss", status=1).stderr)
+        self.open("--accept-loss", "--recreated")
+        self.assertFalse(self.has_address("twice"))
+        self.assertEqual(self.call("access.list")["principals"][0]["tokens"], [])

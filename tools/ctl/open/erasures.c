@@ -119,6 +119,16 @@ plan_restored(struct opening *opening, const json_t *item, const json_t *forgott
         !opening_applies(opening, RESTRICTION_SCHEDULED)) {
         return;
     }
+    if (json_is_true(json_object_get(item, "recreated")) && opening->reapplies &&
+        !opening_has_option(opening, KEY_RECREATED) &&
+        !json_is_true(json_object_get(forgotten, id))) {
+        json_add(opening->obstacles,
+                 json_sprintf("After an earlier restore, an order %s was created again and erased. "
+                              "If that was the same order, add --recreated. Otherwise remove it "
+                              "from `erasures` in the report.",
+                              id));
+        return;
+    }
     if (opening->is_closed) { /* Retention is paused, so the id still belongs to this order. */
         check_ended(opening, item);
         plan_erasure(opening, id, "");

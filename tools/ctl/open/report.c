@@ -22,7 +22,8 @@ static const char shape_text[] =
     " \"personal\": [{\"machine\": \"\", \"attributes\": [\"\"]}],"
     " \"definitions\": [{\"machine\": \"\", \"version\": 0, \"file\": \"\"}],"
     " \"erasures\": [{\"id\": \"\", \"machine\": \"\", \"restored\": true, \"created_at\": null,"
-    "                 \"scheduled\": true, \"live_again\": true, \"amend_to\": null}],"
+    "                 \"scheduled\": true, \"recreated\": true, \"live_again\": true, "
+    "\"amend_to\": null}],"
     " \"commands\": [[\"\"]], \"taken\": [\"\"], \"orders\": [\"\"]}";
 
 static bool

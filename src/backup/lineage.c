@@ -59,8 +59,9 @@ lineage_accepts(const char *directory, const char *cluster_id, uint64_t epoch, u
     } else if (findings.is_foreign) {
         (void)snprintf(why_out, ARCHIVE_WHY_MAX,
                        "%.400s has backups of another cluster with the id %s: this cluster comes "
-                       "from a different `quorderd init`. If it should have that data, restore the "
-                       "backup; otherwise use another directory",
+                       "from a different `quorderd init`. `quorderctl backup verify` shows what "
+                       "they contain. If they have the orders that you need, restore them; if the "
+                       "cluster has, move the directory away",
                        directory, cluster_id);
     } else if (findings.is_download) {
         (void)snprintf(why_out, ARCHIVE_WHY_MAX,

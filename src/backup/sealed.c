@@ -218,7 +218,7 @@ sealed_locate(const char *directory, char out[QO_PATH_MAX + 1], char *why_out)
     struct buf list = {0};
     uint32_t count = 0;
     (void)snprintf(out, QO_PATH_MAX + 1, "%s", directory);
-    DIR *listing = has_backup_files(directory) ? NULL : opendir(directory);
+    DIR *listing = opendir(directory);
     for (const char *name; (name = next_subdirectory(listing)) != NULL;) {
         char path[QO_PATH_MAX + 1];
         int size = snprintf(path, sizeof path, "%s/%s", directory, name);
@@ -228,7 +228,13 @@ sealed_locate(const char *directory, char out[QO_PATH_MAX + 1], char *why_out)
             count++;
         }
     }
-    if (count > 1) {
+    bool is_mixed = count > 0 && has_backup_files(directory);
+    if (is_mixed) {
+        (void)snprintf(why_out, ARCHIVE_WHY_MAX,
+                       "%.200s has both backup files and a download, and either may be outdated. "
+                       "Name one of these subdirectories, or move them away:%.*s",
+                       directory, BYTES_FORMAT(list));
+    } else if (count > 1) {
         (void)snprintf(
             why_out, ARCHIVE_WHY_MAX,
             "%.200s has the backups of %" PRIu32
@@ -236,5 +242,5 @@ sealed_locate(const char *directory, char out[QO_PATH_MAX + 1], char *why_out)
             directory, count, BYTES_FORMAT(list));
     }
     buf_free(&list);
-    return count <= 1;
+    return count <= 1 && !is_mixed;
 }

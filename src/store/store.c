@@ -556,10 +556,12 @@ store_commit(struct store *store, const struct applied_point *applied)
     /* A new cluster needs no flush: an older release ends at the first entry of its log. */
     bool is_upgrade = applied->level > store->applied.level &&
                       applied->level >= FEATURE_GUARDED_STORE && store->applied.entry_index != 0;
+    bool is_new_epoch = applied->epoch != store->applied.epoch && store->applied.entry_index != 0;
     copy_applied(&store->applied, applied, store->shards);
     sweep_committed(store);
-    /* After an opening, an older release and `quorderd recover` must find the store open. */
-    if (is_upgrade || store->opens) {
+    /* `quorderd recover` reads the epoch and the closure without executing the log. An older
+     * release must also find an opened store open. */
+    if (is_upgrade || is_new_epoch || store->opens) {
         store->opens = false;
         checkpoint_flush_upgrade(store);
     }

@@ -23,10 +23,10 @@ enum { PATH_BYTES = QO_PATH_MAX + 32 };
 
 /* -- The store --------------------------------------------------------------------------------- */
 
-/* Returns the last entry whose results are in the store's files. Ends the process if this build
- * cannot use the store. */
-static uint64_t
-read_stored_index(const struct recovery *recovery)
+/* Returns the last entry whose results are in the store's files, and its epoch. Ends the process if
+ * this build cannot use the store. */
+static struct applied_point
+read_stored_point(const struct recovery *recovery)
 {
     char path[PATH_BYTES];
     struct applied_point point = {0};
@@ -34,7 +34,7 @@ read_stored_index(const struct recovery *recovery)
     if (access(path, F_OK) == 0) { /* A member that has never started has no store. */
         files_applied(path, recovery->identity.shards, &point);
     }
-    return point.index;
+    return point;
 }
 
 /* A cluster that is still closed keeps its report, whose restrictions are not applied yet. */
@@ -86,7 +86,7 @@ change_store(const struct recovery *recovery, const char *cluster_id,
 static bool
 check_kept_index(const struct recovery *recovery, uint64_t kept, char *why_out)
 {
-    uint64_t stored = read_stored_index(recovery);
+    uint64_t stored = read_stored_point(recovery).index;
     if (kept > recovery->last_index) {
         (void)snprintf(why_out, CONSENSUS_TEXT_MAX,
                        "the log of this member ends with entry %" PRIu64 ", before @%" PRIu64
@@ -220,6 +220,19 @@ print_cluster_id(const char *old_id, const char *new_id)
     }
 }
 
+/* A restore rewinds terms and entries, so they are comparable only within an epoch. */
+static void
+print_epoch(const struct recovery *recovery)
+{
+    uint32_t epoch = read_stored_point(recovery).epoch;
+    if (epoch == 0) {
+        (void)printf("It has stored no epoch yet, so compare only terms and entries.\n");
+    } else {
+        (void)printf("It is in epoch %" PRIu32 ". A higher epoch is ahead, whatever its term.\n",
+                     epoch);
+    }
+}
+
 /* Ends the output of --look. */
 static void
 print_advice(const struct recovery *recovery, bool was_drill)
@@ -345,6 +358,9 @@ recover_opened(struct recovery *recovery, const struct recover_options *options,
                  " of term %" PRIu64 ".\n",
                  identity->node_id, identity->cluster_id, recovery->last_index,
                  recovery->last_term);
+    if (options->look) {
+        print_epoch(recovery);
+    }
     bool was_drill = recovery->is_drill;
     recovery->is_drill = decide_drill(recovery, options);
     if (options->until != 0) {

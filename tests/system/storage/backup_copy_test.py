@@ -85,6 +85,21 @@ class Copies(WithBucket):
             self.assertIn(f"{real.name} (last full backup: event {last} ", done.stderr)
         self.assertEqual(self.restored_seq(real), last)
 
+    def test_a_rejected_follower_copies_its_last_writes(self):
+        self.copy()
+        with self.follow():
+            last = self.write()
+            self.await_mark()
+        self.addCleanup(self.swap_node, self.start_empty())
+        self.ctl("backup", "follow", self.backups, "--copy", self.command(), status=1)
+        self.assertEqual(self.restored_seq(self.bucket), last)
+
+    def test_an_old_file_does_not_hide_a_download(self):
+        self.ctl("backup", "create", self.bucket)
+        self.write()
+        self.copy()
+        self.assertIn("both backup files and a download", self.restore(self.bucket).stderr)
+
     def test_an_idle_cluster_gets_a_daily_full_backup(self):
         self.copy()
         (old,) = self.backups.glob("*.tar")

@@ -68,6 +68,8 @@ class Ranges(BackupTest):
         self.assertEqual(self.restored_seq(self.bucket), last)
 
     def test_look_and_verify_print_the_same_position(self):
+        self.ctl("backup", "create", self.place / "old.tar")
+        self.start_restored(self.place / "old.tar")
         with self.follow():
             self.await_backup()
             self.write()
@@ -77,8 +79,8 @@ class Ranges(BackupTest):
                               text=True)
         self.cluster.restart(1)
         self.assertIn("quorderctl backup verify", look)
-        self.assertIn(re.search(r"ends with entry \d+ of term \d+", look)[0],
-                      self.ctl("backup", "verify", self.backups).stdout)
+        for position in r"ends with entry \d+ of term \d+", r"in epoch \d+":
+            self.assertIn(re.search(position, look)[0], self.ctl("backup", "verify", self.backups).stdout)
 
     def test_until_accepts_the_times_of_quorderctl(self):
         self.ctl("backup", "create", self.backups)

@@ -39,6 +39,7 @@ enum {
     MARK_US = 500000,
     PAUSE_MS = 200,
     DEADLINE_MS = 5000,
+    LAST_COPY_US = 60000000,
 };
 
 struct follow {
@@ -443,6 +444,21 @@ update_copy(struct follow *follow)
     follow->has_copied = copy_poll(&follow->copy, now_us) || follow->has_copied;
 }
 
+/* An error such as a rejected cluster often follows a disaster, so the last writes must get
+ * off-site before the command exits. */
+static void
+copy_before_exit(struct follow *follow)
+{
+    int64_t end_us = clock_monotonic_us() + LAST_COPY_US;
+    follow->copy.next_round_us = 0;
+    update_copy(follow);
+    while ((follow->copy.process != 0 || follow->copy.is_pending) &&
+           clock_monotonic_us() < end_us) {
+        (void)poll(NULL, 0, PAUSE_MS);
+        (void)copy_poll(&follow->copy, clock_monotonic_us());
+    }
+}
+
 /* -- The command ------------------------------------------------------------------------------- */
 
 /* Creates the directory if necessary, and locks it for this process. */
@@ -529,6 +545,7 @@ run_backup_follow(struct ctl *ctl)
             (void)poll(NULL, 0, PAUSE_MS);
         }
     }
+    copy_before_exit(&follow);
     keep_close(&follow.keep);
     buf_free(&follow.partial);
     return follow.status;

@@ -24,7 +24,8 @@ bool sealed_unlink(const struct series *series, const char *name);
 void sealed_expire(const struct series *series, int64_t horizon_us);
 
 /* Writes the directory with the backup to `out`: `directory` itself, or its only subdirectory if it
- * is a copy of sealed/. If it has several, returns false and lists them. */
+ * is a copy of sealed/. If it has several, or also backup files of its own, returns false and lists
+ * them. */
 bool sealed_locate(const char *directory, char out[QO_PATH_MAX + 1], char *why_out);
 
 #endif

@@ -7,7 +7,7 @@
  * how far the log was executed). Orders are divided into a fixed number of shards by the hash of
  * their id. RocksDB keeps no write-ahead log, since the Raft log has all entries. After a crash,
  * entries that were not flushed are executed again from the log. All families are flushed together.
- * Only checkpoints, upgrades, openings, store_flush*() and store_close() force a flush.
+ * Only checkpoints, upgrades, new epochs, openings, store_flush*() and store_close() force a flush.
  *
  * The state thread writes one batch for each log entry, with all its results and the new applied
  * point. This batch is called the open batch until store_commit() writes it. In this module,

@@ -70,5 +70,4 @@ class S3(Disaster):
                       self.rclone_as("backup", "wrong", "ls", "bucket:orders-backup")[1])
 
     def test_all_hosts_are_lost(self):
-        """The hosts are lost shortly before the third minute's copy, which is the worst moment."""
         self.check_the_loss_of_all_hosts(seconds=175, per_second=200)

@@ -173,7 +173,8 @@ def restore(world, _):
             host.run(site.manual.block(RESTORE, "systemctl stop"))
         first.run(site.manual.block(RESTORE, "rsync", {
             "--chown quorder:quorder": "",
-            "root@10.0.0.4:/var/lib/quorder-backup/orders-eu": f"'{site.backup_directory}'"}))
+            "root@10.0.0.4:/var/lib/quorder-backup": f"'{site.backup_directory.parent}'"}))
         moment = datetime.datetime.fromtimestamp(last.at / 1e6, datetime.UTC)
         first.run(site.manual.block(RESTORE, "quorderd restore", {
-            "2026-01-31T18:00:00Z": f"{moment:%Y-%m-%dT%H:%M:%S.%fZ}", "10.0.0.1": first.ip}))
+            "2026-01-31T18:00:00Z": f"{moment:%Y-%m-%dT%H:%M:%S.%fZ}", "10.0.0.1": first.ip,
+            "orders-eu": site.cluster}))

@@ -42,6 +42,7 @@ class Disaster(Hosts):
             else:
                 commands.append(step.text)
         self.run_on(WORKSTATION, "\n".join(commands))
+        (self.create_key,) = [line for line in commands if "create vault" in line]
         self.export = "".join(f"{line}\n" for line in commands if line.startswith("export "))
         (self.folder / "order.yaml").write_text(ORDERS)
         self.operate("quorderctl machine put order.yaml")
@@ -115,10 +116,12 @@ class Disaster(Hosts):
         for text in "Private Road", "orders-eu":
             self.assertFalse(self.has_text(self.bucket, text), "the bucket is not encrypted")
 
-        *download, start_backup = NEW_HOSTS
+        *download, start_backup, verify = NEW_HOSTS
+        self.run_on(WORKSTATION, self.create_key)  # An operator who repeats the setup must keep the key.
         self.follow(download)
-        self.assertTrue(self.has_text(self.host(1) / "data/backup", "Private Road"))
-        self.follow([RESTORE[0], *RESTORE[2:], start_backup])
+        self.assertTrue(self.has_text(self.host(1) / "data/download", "Private Road"))
+        self.follow([(places, block.replace("backup/orders-eu", "download"))
+                     for places, block in (RESTORE[0], *RESTORE[2:], start_backup)])
         self.require_three_voters()
         with self.client("shop") as q:
             restored = {order.id: order.attributes["address"] for order in q.orders("order")}
@@ -130,6 +133,7 @@ class Disaster(Hosts):
         self.assertLessEqual(loss, LOSS_SECONDS_MAX)
         self.assertEqual(lost, list(ages)[len(ages) - len(lost):], "the restored orders have a gap")
         self.check_the_new_backup(len(restored))
+        self.assertIn("The backup is intact", self.follow([verify]))
 
     def check_the_new_backup(self, orders):
         """The new backup host uploads to the same bucket, which then passes the rehearsal of drills.md."""

@@ -14,7 +14,7 @@ import quorder
 
 import harness
 from system.operations.disaster import NEW_HOSTS, RESTORE, Disaster
-from system.operations.hosts import PAGES, blocks_of
+from system.operations.hosts import PAGES, WORKSTATION, blocks_of
 
 pytestmark = [pytest.mark.namespaces("net", "mount"), pytest.mark.needs("rclone", "rsync"),
               pytest.mark.slow, pytest.mark.slow_sanitized]
@@ -61,22 +61,24 @@ class AllHostsLost(Disaster):
 
 class NoMajority(Disaster):
     def position(self, block):
-        entry, term = re.search(r"entry (\d+) of term (\d+)", self.follow([block])).groups()
-        return int(term), int(entry)
+        entry, term, epoch = re.search(r"(?s)entry (\d+) of term (\d+).*?in epoch (\d+)",
+                                       self.follow([block])).groups()
+        return int(epoch), int(term), int(entry)
 
     def replace_hosts(self):
         for n in 2, 3:
             self.lose(n)
             self.create_host(n)
-        self.operate(NEW_HOSTS[0][1].replace("1 2 3", "2 3"))
+        self.follow(NEW_HOSTS[:1])  # This includes the survivor.
 
     def check_under_the_new_id(self):
         self.export = self.export.replace("orders-eu", "orders-eu-2")
-        self.run_on(4, "sed -i s/orders-eu/orders-eu-2/ /etc/quorder/backup-follow; "
-                       "systemctl restart quorder-backup-follow")
+        self.run_on(4, "systemctl stop quorder-backup-follow")
+        self.run_on(WORKSTATION, NEW_HOSTS[-2][1].replace("orders-eu", "orders-eu-2"))
         self.require_three_voters()
         self.assertEqual(self.order_ids(), {"the-last-order"})
         harness.eventually(lambda: list(self.host(4).glob("backup/orders-eu-2/*.tar")), what="a new backup")
+        self.assertIn("cluster orders-eu-2 ends", self.follow(NEW_HOSTS[-1:]))
         self.assertTrue(list(self.host(4).glob("backup/orders-eu/*.tar")))
 
     def test_the_survivor_is_ahead(self):

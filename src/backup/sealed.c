@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "common/directory.h"
+#include "common/level.h"
 #include "common/moment.h"
 #include "names.h"
 
@@ -82,14 +83,17 @@ sealed_link(const struct series *series, uint64_t lineage, uint32_t *added_out, 
 {
     char parent[SERIES_PATH_MAX], path[LINK_PATH_MAX];
     struct linking linking = {.series = series, .fd = -1};
-    bool is_known = lineage != SEALED_LINEAGE_UNKNOWN;
     *added_out = 0;
     if (series->states_count == 0) {
         return true;
     }
+    const struct manifest *newest = &series->states[series->states_count - 1].manifest;
+    /* At level 10, an older quorderctl may have omitted the lineage. */
+    bool is_known = lineage != SEALED_LINEAGE_UNKNOWN || newest->lineage != 0 ||
+                    newest->level < FEATURE_LINEAGE;
     series_path(series, SEALED_DIRECTORY, parent);
     (void)snprintf(path, sizeof path, "%s/%s" INFIX "%" PRIu64, parent, series->cluster_id,
-                   is_known ? lineage : series->states[series->states_count - 1].manifest.lineage);
+                   lineage != SEALED_LINEAGE_UNKNOWN ? lineage : newest->lineage);
     if (!is_known || (ensure_directory(parent) && ensure_directory(path))) {
         linking.fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     }

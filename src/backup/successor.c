@@ -9,13 +9,31 @@
 static bool
 may_succeed(const struct series *series, const struct series *other, uint64_t epoch)
 {
-    if (series->states_count == 0 || other->states_count == 0) {
+    if (successor_epoch(other) <= epoch || strcmp(other->cluster_id, series->cluster_id) == 0) {
         return false;
+    }
+    if (series->states_count == 0 || other->states_count == 0) {
+        return true; /* Only a full backup has the lineage. */
     }
     const struct manifest *last = &series->states[series->states_count - 1].manifest;
     const struct manifest *first = &other->states[0].manifest;
-    return first->epoch > epoch && first->lineage == last->lineage &&
-           first->shards == last->shards && strcmp(other->cluster_id, series->cluster_id) != 0;
+    return first->lineage == last->lineage && first->shards == last->shards;
+}
+
+uint64_t
+successor_epoch(const struct series *successor)
+{
+    return series_next_epoch(successor, 0);
+}
+
+const char *
+successor_find_doubt(const struct series *successor, int64_t end_time)
+{
+    /* An epoch's number is its start in seconds. */
+    return successor_epoch(successor) < (uint64_t)end_time / 1000000
+               ? "ran at the same time, so it may be a clone"
+           : successor->states_count == 0 ? "has no usable full backup"
+                                          : NULL;
 }
 
 bool
@@ -36,8 +54,8 @@ successor_open(const struct series *series, uint64_t epoch, struct series *succe
             continue;
         }
         if (may_succeed(series, &other, epoch) &&
-            (successor->states_count == 0 ||
-             other.states[0].manifest.epoch < successor->states[0].manifest.epoch)) {
+            (successor_epoch(successor) == 0 ||
+             successor_epoch(&other) < successor_epoch(successor))) {
             series_close(successor);
             *successor = other;
         } else {
@@ -45,5 +63,5 @@ successor_open(const struct series *series, uint64_t epoch, struct series *succe
         }
     }
     (void)closedir(listing);
-    return successor->states_count > 0;
+    return successor_epoch(successor) != 0;
 }

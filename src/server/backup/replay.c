@@ -289,6 +289,18 @@ replay_series(struct replay *replay)
 }
 
 static void
+report_sibling(struct replay *replay, const struct series *sibling, const char *doubt)
+{
+    char why[ARCHIVE_WHY_MAX];
+    (void)snprintf(
+        why, sizeof why, "cluster %s in %.400s %s%s", sibling->cluster_id, sibling->directory,
+        doubt != NULL ? "was not read: it "
+                      : "began later, so its restrictions count if it descends from this one",
+        doubt != NULL ? doubt : "");
+    report_add_unread(replay->report, replay->time, 0, why);
+}
+
+static void
 replay_all_series(struct replay *replay)
 {
     struct series next;
@@ -296,7 +308,13 @@ replay_all_series(struct replay *replay)
     continue_restored(replay);
     replay_series(replay);
     for (uint64_t epoch = replay->epoch; successor_open(&replay->series, epoch, &next);) {
-        epoch = next.states[0].manifest.epoch;
+        const char *doubt = successor_find_doubt(&next, replay->time);
+        epoch = successor_epoch(&next);
+        report_sibling(replay, &next, doubt);
+        if (doubt != NULL) {
+            series_close(&next);
+            continue;
+        }
         ranges_free(&replay->ranges);
         series_close(&replay->series);
         replay->series = next;

@@ -50,8 +50,9 @@ struct restore {
     bool is_probe;                   /* The restore only finds `writer`, and leaves no files. */
     uint64_t writer;                 /* The epoch that wrote the event or entry of --until. */
     struct next_steps next_steps;
-    uint64_t closure; /* Its id, or 0 without --closed. */
-    json_t *report;   /* May be NULL without --closed. */
+    uint64_t closure;         /* Its id, or 0 without --closed. */
+    uint64_t earlier_closure; /* The id in the restored state. */
+    json_t *report;           /* May be NULL without --closed. */
     char *why;
 };
 
@@ -82,6 +83,9 @@ static bool
 save_report(struct restore *restore)
 {
     const char *directory = restore->options->directory;
+    if (restore->closure != 0 && restore->options->replaced != NULL) {
+        report_inherit(restore->report, restore->options->replaced, restore->earlier_closure);
+    }
     if (restore->closure == 0 || report_save(restore->report, directory, restore->closure)) {
         return true;
     }
@@ -155,6 +159,7 @@ restore_state(struct restore *restore)
                          restore->until.seq > 0 || !restore->is_directory ? restore->archive : "");
     }
     if (restore->options->closed) {
+        restore->earlier_closure = store_closure(store).id;
         restore->closure = report_new_closure();
         store_start_closed(store, 1, restore->closure);
     } else if (restore->options->paused) {
@@ -248,7 +253,7 @@ open_backup(struct restore *restore)
     }
     restore->selection = (struct selection){
         .series = &restore->series, .wanted = restore->until, .until = restore->until};
-    return true;
+    return !options->closed || selection_check_successor(&restore->selection, restore->why);
 }
 
 static bool

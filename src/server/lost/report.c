@@ -143,11 +143,15 @@ report_load(const char *directory)
     return json_load_file(path, 0, NULL);
 }
 
-json_t *
-report_continue(const char *directory)
+void
+report_inherit(json_t *report, const char *directory, uint64_t closure)
 {
-    json_t *report = report_new(), *applied = report_load(directory);
-    const json_t *erasures = json_object_get(applied, "erasures");
+    char id[CLOSURE_TEXT_SIZE];
+    json_t *applied = report_load(directory);
+    const char *owner = json_string_value(json_object_get(applied, "closure"));
+    closure_to_text(closure, id);
+    const json_t *erasures =
+        owner != NULL && strcmp(owner, id) == 0 ? json_object_get(applied, "erasures") : NULL;
     for (size_t i = 0; i < json_array_size(erasures); i++) {
         json_t *erasure = json_array_get(erasures, i);
         if (json_is_false(json_object_get(erasure, "restored"))) {
@@ -155,7 +159,6 @@ report_continue(const char *directory)
         }
     }
     json_decref(applied);
-    return report;
 }
 
 bool

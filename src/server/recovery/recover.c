@@ -43,9 +43,10 @@ close_cluster(const struct recovery *recovery, struct store *store, bool drops)
 {
     const struct closure closure = store_closure(store);
     uint64_t id = closure.term != 0 ? closure.id : report_new_closure();
-    json_t *report =
-        closure.term != 0 ? report_load(recovery->directory) : report_continue(recovery->directory);
-    if (report == NULL) {
+    json_t *report = closure.term != 0 ? report_load(recovery->directory) : report_new();
+    if (closure.term == 0) {
+        report_inherit(report, recovery->directory, closure.id);
+    } else if (report == NULL) {
         report = report_new();
         report_add_unread(report, 0, 0,
                           "the cluster was already closed, and another member has that report");

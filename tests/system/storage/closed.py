@@ -4,7 +4,6 @@ import hashlib
 import hmac
 import json
 import shlex
-import shutil
 import subprocess
 import time
 
@@ -116,10 +115,9 @@ class Restoring(harness.Test):
     def restore(self, *words):
         """Replaces the node, and returns the output of `quorderd restore`."""
         self.cluster.kill(1)
-        shutil.rmtree(self.cluster.data(1))
         output = harness.output([harness.SERVER, "restore", "--from", self.backup, "--data",
                                  self.cluster.data(1), "--id=1", f"--member=1={self.cluster.address(1)}",
-                                 *map(str, words)], text=True)
+                                 "--replace", *map(str, words)], text=True, stderr=subprocess.STDOUT)
         self.start()
         return output
 

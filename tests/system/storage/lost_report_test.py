@@ -4,7 +4,10 @@ Method: changes a node while it is backed up, restores an earlier moment, and co
 """
 
 import functools
+import re
 import struct
+import subprocess
+import time
 
 import harness
 from system.storage.closed import PARCEL, Restoring, digest
@@ -323,9 +326,58 @@ class NewClusterId(Restoring):
         self.root("access", "token", "shop", "--only")
         self.finish_backup()
 
-        self.backup = original
-        self.restore("--closed")
+        renamed, self.backup = self.backup, original
+        with self.assertRaises(subprocess.CalledProcessError) as refusal:
+            self.restore("--closed")
+        end = re.search(r"continued as renamed.*--until (\S+)`", refusal.exception.output)[1]
+        self.restore("--closed", "--until", end)
         self.assertIn("add --recreated", self.open("--accept-loss", status=1).stderr)
         self.open("--accept-loss", "--recreated")
         self.assertFalse(self.has_address("twice"))
         self.assertEqual(self.call("access.list")["principals"][0]["tokens"], [])
+
+        for path in renamed.glob("*.tar"):
+            path.write_bytes(b"")
+        self.assertIn("no usable full backup", self.restore("--closed"))
+        self.open(status=1)
+
+
+class Clone(Restoring):
+    has_secret = False
+
+    def test_its_erasures_do_not_reach_the_original(self):
+        self.create("p", "send")
+        self.root("backup", "create", f"{self.backup}/")
+        self.restore("--cluster", "staging")
+        self.forget("p")
+        self.root("backup", "create", f"{self.backup}-staging/")
+        epoch, data = self.call("hello")["epoch"], self.cluster.data(1)
+        self.cluster.kill(1)
+        data.rename(data.with_name("staging"))
+        data.with_suffix(".old-1").rename(data)
+        self.start()
+        harness.eventually(lambda: time.time() > epoch + 2, what="a time after the start of the clone")
+        self.create("later")
+        self.root("backup", "create", self.backup)
+        self.assertIn("may be a clone", self.restore("--closed"))
+        self.open("--accept-loss")
+        self.assertTrue(self.has_address("p"))
+
+
+class SecondRestore(Restoring):
+    has_secret = False
+
+    def test_it_inherits_the_erasures_of_lost_orders(self):
+        self.follow()
+        until = self.moment()
+        self.create("lost", "send")
+        self.forget("lost")
+        self.finish_backup()
+        self.restore("--closed", "--until", until)
+        self.open("--accept-loss")
+        self.create("lost", "send")
+        self.root("backup", "create", self.backup)
+        self.restore("--closed")
+        self.open()
+        self.open("--recreated")
+        self.assertFalse(self.has_address("lost"))

@@ -11,7 +11,7 @@
 #include "backup/series.h"
 
 #define SEALED_DIRECTORY "sealed"
-/* The cluster is unreachable. sealed_link() then only continues an existing subdirectory. */
+/* The cluster is unreachable. sealed_link() then takes the lineage from the newest full backup. */
 #define SEALED_LINEAGE_UNKNOWN UINT64_MAX
 
 bool sealed_is_subdirectory(const char *name);

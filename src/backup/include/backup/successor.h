@@ -13,5 +13,9 @@
  * first after `epoch`. Returns false if there is none. Unrelated clusters can share a lineage, so
  * the caller must compare the data too. */
 bool successor_open(const struct series *series, uint64_t epoch, struct series *successor_out);
+/* Returns the first epoch in the directory. */
+uint64_t successor_epoch(const struct series *successor);
+/* Returns why the directory cannot continue a backup that ends at `end_time`, or NULL. */
+const char *successor_find_doubt(const struct series *successor, int64_t end_time);
 
 #endif

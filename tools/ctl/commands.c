@@ -432,8 +432,8 @@ const struct command commands[] = {
      OWN(KEY_DRY_RUN) | OWN(KEY_ACCEPT_LOSS) | OWN(KEY_START_CONSUMERS) | OWN(KEY_EXCEPT) |
          OWN(KEY_RECREATED) | OWN(KEY_WITHOUT_REPORT) | OWN(KEY_FORCE),
      "Open a restored or recovered cluster to its clients.",
-     "  quorderctl --secret-file FILE cluster open node/lost.json --dry-run\n"
-     "  quorderctl --secret-file FILE cluster open node/lost.json --accept-loss\n\n"
+     "  quorderctl cluster open node/lost.json --secret-file FILE --dry-run\n"
+     "  quorderctl cluster open node/lost.json --secret-file FILE --accept-loss\n\n"
      "First reapplies the holds, revocations and erasures that the restore has undone.\n"
      "It is safe to rerun.\n",
      run_cluster_open},

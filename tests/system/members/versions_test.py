@@ -64,7 +64,7 @@ class Versions(harness.Test):
             text = re.sub(rb"(?<=\nepoch \d)\d{%d}" % (len(text) - len(manifest[1])), b"", text)
             return text + b"checksum " + hashlib.sha256(text).hexdigest().encode()
 
-        backup.write_bytes(re.sub(rb"(?s)(quorder-backup 1\n.*?)checksum \w{64}", raise_level,
+        backup.write_bytes(re.sub(rb"(?s)(quorder-backup \d\n.*?)checksum \w{64}", raise_level,
                                   backup.read_bytes()))
         done = harness.run([harness.SERVER, "restore", "--from", backup, "--data", copy, "--id", "1",
                             "--member", f"1={self.cluster.address(4)}"], capture_output=True, text=True)

@@ -11,6 +11,8 @@ import re
 import shutil
 import subprocess
 
+import pytest
+
 import harness
 from harness.backups import BackupTest, corrupt, microseconds, now
 
@@ -212,3 +214,18 @@ class Progress(BackupTest):
                     stdout=subprocess.DEVNULL, stderr=terminal, timeout=harness.HANG, check=True)
         os.close(terminal)
         self.assertRegex(os.read(screen, 65536), rb"^(Fetching the backup: +[\d.]+%\r)+ +\r$")
+
+
+@pytest.mark.needs("strace")
+@pytest.mark.no_asan("LeakSanitizer does not work under strace")
+class SlowRestore(BackupTest):
+    def test_a_terminal_shows_progress(self):
+        self.ctl("backup", "create", self.bucket)
+        screen, terminal = pty.openpty()
+        self.addCleanup(os.close, screen)
+        slow_disk = "strace", "-o", os.devnull, "-e", "inject=pwrite64:delay_enter=1100ms:when=1"
+        harness.run([*slow_disk, harness.SERVER, "restore", "--from", self.bucket, "--id=1",
+                     "--data", self.place / "restored", f"--member=1={self.cluster.address(2)}"],
+                    stdout=subprocess.DEVNULL, stderr=terminal, timeout=harness.HANG, check=True)
+        os.close(terminal)
+        self.assertRegex(os.read(screen, 65536), rb"^(Extracting the full backup: +[\d.]+%\r)+ +\r")

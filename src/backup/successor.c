@@ -6,46 +6,51 @@
 
 #include "common/directory.h"
 
+/* Returns the next id of a list, and sets `*ids` to NULL after the last one. */
+static struct bytes
+next_id(const char **ids)
+{
+    struct bytes id = bytes_make(*ids, strcspn(*ids, ","));
+    *ids = (*ids)[id.size] == ',' ? *ids + id.size + 1 : NULL;
+    return id;
+}
+
+static bool
+is_chosen(const char *ids, const char *cluster_id)
+{
+    bool is_found = ids == NULL;
+    while (!is_found && ids != NULL) {
+        is_found = bytes_equal(next_id(&ids), bytes_text(cluster_id));
+    }
+    return is_found;
+}
+
 static bool
 may_succeed(const struct series *series, const struct series *other, uint64_t epoch)
 {
-    if (successor_epoch(other) <= epoch || strcmp(other->cluster_id, series->cluster_id) == 0) {
+    if (series_next_epoch(other, epoch) == 0 ||
+        strcmp(other->cluster_id, series->cluster_id) == 0) {
         return false;
     }
     if (series->states_count == 0 || other->states_count == 0) {
         return true; /* Only a full backup has the lineage. */
     }
-    const struct manifest *last = &series->states[series->states_count - 1].manifest;
-    const struct manifest *first = &other->states[0].manifest;
-    return first->lineage == last->lineage && first->shards == last->shards;
+    const struct manifest *own = &series->states[series->states_count - 1].manifest;
+    const struct manifest *its = &other->states[other->states_count - 1].manifest;
+    return its->lineage == own->lineage && its->shards == own->shards;
 }
 
-uint64_t
-successor_epoch(const struct series *successor)
-{
-    return series_next_epoch(successor, 0);
-}
-
-const char *
-successor_find_doubt(const struct series *successor, int64_t end_time)
-{
-    /* An epoch's number is its start in seconds. */
-    return successor_epoch(successor) < (uint64_t)end_time / 1000000
-               ? "ran at the same time, so it may be a clone"
-           : successor->states_count == 0 ? "has no usable full backup"
-                                          : NULL;
-}
-
-bool
-successor_open(const struct series *series, uint64_t epoch, struct series *successor)
+void
+successors_open(const struct series *series, uint64_t epoch, const char *ids,
+                struct successors *successors)
 {
     char path[SERIES_PATH_MAX], ignored[ARCHIVE_WHY_MAX];
     int error;
-    *successor = (struct series){0};
+    *successors = (struct successors){0};
     series_path(series, "..", path);
     DIR *listing = opendir(path);
     if (listing == NULL) {
-        return false;
+        return;
     }
     for (const char *name; (name = directory_next(listing, &error)) != NULL;) {
         struct series other;
@@ -53,15 +58,74 @@ successor_open(const struct series *series, uint64_t epoch, struct series *succe
         if (size > (int)QO_PATH_MAX || !series_open(path, &other, ignored)) {
             continue;
         }
-        if (may_succeed(series, &other, epoch) &&
-            (successor_epoch(successor) == 0 ||
-             successor_epoch(&other) < successor_epoch(successor))) {
-            series_close(successor);
-            *successor = other;
+        if (may_succeed(series, &other, epoch) && is_chosen(ids, other.cluster_id)) {
+            successors->items =
+                mem_realloc(successors->items, (successors->count + 1) * sizeof other);
+            successors->items[successors->count++] = other;
         } else {
             series_close(&other);
         }
     }
     (void)closedir(listing);
-    return successor_epoch(successor) != 0;
+}
+
+void
+successors_close(struct successors *successors)
+{
+    for (size_t i = 0; i < successors->count; i++) {
+        series_close(&successors->items[i]);
+    }
+    mem_free(successors->items);
+    *successors = (struct successors){0};
+}
+
+static bool
+has_candidate(const struct successors *candidates, struct bytes id)
+{
+    for (size_t i = 0; i < candidates->count; i++) {
+        if (bytes_equal(id, bytes_text(candidates->items[i].cluster_id))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void
+ask_for_choice(const struct successors *candidates, char *why_out)
+{
+    struct buf list = {0};
+    for (size_t i = 0; i < candidates->count; i++) {
+        buf_format(&list, "\n  %s in %.200s", candidates->items[i].cluster_id,
+                   candidates->items[i].directory);
+    }
+    (void)snprintf(why_out, ARCHIVE_WHY_MAX,
+                   "these backups have later epochs under other cluster ids. If your cluster "
+                   "continued under one of them, restore from there for its orders, or add "
+                   "`--successor ID,...` to keep only its erasures, holds and revocations. If they "
+                   "are clones or unrelated, add `--successor none`:%.*s",
+                   BYTES_FORMAT(list));
+    buf_free(&list);
+}
+
+bool
+successors_check_choice(const struct series *series, uint64_t epoch, const char *ids, char *why_out)
+{
+    struct successors candidates;
+    successors_open(series, epoch, NULL, &candidates);
+    bool is_valid = ids != NULL || candidates.count == 0;
+    if (!is_valid) {
+        ask_for_choice(&candidates, why_out);
+    }
+    while (is_valid && ids != NULL) {
+        struct bytes id = next_id(&ids);
+        is_valid = has_candidate(&candidates, id) || bytes_equal(id, bytes_text("none"));
+        if (!is_valid) {
+            (void)snprintf(why_out, ARCHIVE_WHY_MAX,
+                           "--successor: no directory next to %.400s has a later epoch of this "
+                           "cluster under the id '%.*s'",
+                           series->directory, BYTES_FORMAT(id));
+        }
+    }
+    successors_close(&candidates);
+    return is_valid;
 }

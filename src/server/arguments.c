@@ -52,7 +52,7 @@ static const char help_text[] =
     "      the state of another member.\n"
     "  quorderd restore --from PATH --data DIR --id N --member N=HOST:PORT ... [--cluster ID]\n"
     "          [--until TIME|SEQ|@ENTRY] [--closed] [--paused] [--skip-report] [--drop-tokens]\n"
-    "          [--replace] [--memory-bytes BYTES]\n"
+    "          [--replace] [--successor ID,...|none] [--memory-bytes BYTES]\n"
     "      Create a member of a new cluster from a backup. With --closed, restore one member and\n"
     "      let the others join: no client is served until `quorderctl cluster open DIR/lost.json`\n"
     "      has reapplied later erasures, holds and revocations. --skip-report saves the time for\n"
@@ -60,6 +60,7 @@ static const char help_text[] =
     "      after the events up to a time or an event, and needs a directory that was written by\n"
     "      `backup follow`. Events of one step, like those of an atomic batch, stay together.\n"
     "      --replace first renames the directory of a stopped node from DIR to DIR.old-N.\n"
+    "      --successor names the cluster's later ids, whose backups are next to PATH.\n"
     "      --drop-tokens removes the tokens of all principals, which may include revoked ones.\n"
     "      --paused, which --closed implies, suspends timeouts, retention and scheduled erasure\n"
     "      until `quorderctl timeouts resume`.\n"
@@ -103,7 +104,7 @@ static const struct option options[] = {
     {"until", required_argument, NULL, 'u'},   {"drop-tokens", no_argument, NULL, 'k'},
     {"drill", no_argument, NULL, 'D'},         {"paused", no_argument, NULL, 'p'},
     {"closed", no_argument, NULL, 'x'},        {"skip-report", no_argument, NULL, 'R'},
-    {"replace", no_argument, NULL, 'r'},
+    {"replace", no_argument, NULL, 'r'},       {"successor", required_argument, NULL, 'X'},
 };
 
 /* Counts through `options`, and then the settings. After them, the name is NULL. */
@@ -208,6 +209,15 @@ set_until(struct arguments *arguments, const char *text)
                          "'1h ago', or @ and the number of a log entry",
                          text);
     }
+}
+
+static void
+set_successors(struct arguments *arguments, const char *ids)
+{
+    if (arguments->successors != NULL) {
+        arguments_reject("give --successor once, with comma-separated ids", NULL);
+    }
+    arguments->successors = ids;
 }
 
 static void
@@ -341,6 +351,9 @@ check_subcommand(const struct arguments *arguments, const char *name)
         arguments_reject("--replace is for `quorderd restore` and `quorderd join --no-start`",
                          NULL);
     }
+    if (arguments->successors != NULL && (strcmp(name, "restore") != 0 || !arguments->closed)) {
+        arguments_reject("--successor is for `quorderd restore --closed`", NULL);
+    }
     if (arguments->skip_report && strcmp(name, "restore") != 0) {
         arguments_reject("--skip-report is for `quorderd restore`", NULL);
     }
@@ -390,6 +403,9 @@ arguments_parse(struct arguments *arguments, int count, char **values)
             break;
         case 'f':
             arguments->from = optarg;
+            break;
+        case 'X':
+            set_successors(arguments, optarg);
             break;
         case 'u':
             set_until(arguments, optarg);

@@ -254,6 +254,7 @@ run_restore(int count, char **values)
     restore.drop_tokens = arguments.drop_tokens;
     restore.paused = arguments.paused;
     restore.closed = arguments.closed;
+    restore.successors = arguments.successors;
     restore.identity.shards = arguments.has_shards ? arguments.identity.shards : 0;
     check_parent(directory);
     log_set_level(LOG_WARN);
@@ -264,7 +265,7 @@ run_restore(int count, char **values)
     }
     restore.replaced = replacement.has_moved ? replacement.old : NULL;
     bool replays = !arguments.skip_report && (arguments.closed || arguments.has_until);
-    restore.replayer = replays ? replayer_open() : NULL;
+    restore.replayer = replays ? replayer_open(arguments.successors) : NULL;
     bool is_restored = restore_member(&restore, why);
     replayer_close(restore.replayer);
     if (!is_restored) {

@@ -26,7 +26,7 @@ enum {
 
 struct replay {
     struct replay_job *job;
-    struct series series;
+    struct series *series; /* The directory of the current epoch. */
     struct ranges ranges;
     json_t *report;
     struct losses losses;
@@ -114,7 +114,7 @@ replay_log(struct replay *replay, struct store *store)
         apply_open(store, &(struct apply_options){.cache_bytes = replay->job->cache_bytes});
     replay->why[0] = '\0';
     begin_progress(replay, point->index);
-    (void)series_walk(&replay->series, replay->epoch, point->index + 1, replay_entry, replay,
+    (void)series_walk(replay->series, replay->epoch, point->index + 1, replay_entry, replay,
                       replay->why);
     (void)alarm(0);
     progress_end(&replay->progress);
@@ -193,25 +193,26 @@ is_related(struct store *restored, struct store *other)
     return own != NULL && its != NULL && own->at == its->at;
 }
 
-/* Returns false if the full backup belongs to an unrelated cluster. */
-static bool
+static void
 continue_from(struct replay *replay, const struct series_state *state)
 {
     char archive[SERIES_PATH_MAX];
     const struct manifest *manifest = &state->manifest;
     bool is_new_epoch = manifest->epoch != replay->epoch;
-    series_path(&replay->series, state->name, archive);
+    series_path(replay->series, state->name, archive);
     struct store *store =
         begin_step(replay, (struct replay_step){manifest->epoch, manifest->index, true})
             ? load_full_backup(replay, archive)
             : NULL;
     if (store == NULL) {
-        return true;
+        return;
     }
     if (strcmp(manifest->cluster_id, replay->job->options.cluster_id) != 0 &&
         !is_related(replay->restored, store)) {
         store_remove_copy(store);
-        return false;
+        (void)snprintf(replay->why, sizeof replay->why, "cluster %s does not descend from this one",
+                       manifest->cluster_id);
+        return;
     }
     report_add_unread(replay->report, replay->time, manifest->at,
                       replay->why[0] != '\0' ? replay->why
@@ -224,7 +225,6 @@ continue_from(struct replay *replay, const struct series_state *state)
     replay->epoch = manifest->epoch;
     replay->index = manifest->index;
     replay_log(replay, store);
-    return true;
 }
 
 static bool
@@ -234,10 +234,10 @@ is_ahead(const struct replay *replay, uint64_t epoch, uint64_t index)
 }
 
 static void
-check_damaged(struct replay *replay)
+check_damaged(struct replay *replay, const struct series *series)
 {
-    for (uint32_t i = 0; i < replay->series.damaged_count; i++) {
-        const struct series_damaged *damaged = &replay->series.damaged[i];
+    for (uint32_t i = 0; i < series->damaged_count; i++) {
+        const struct series_damaged *damaged = &series->damaged[i];
         bool is_covered =
             damaged->epoch != 0
                 ? !is_ahead(replay, damaged->epoch, damaged->index)
@@ -254,10 +254,10 @@ check_neighbours(struct replay *replay)
 {
     char path[SERIES_PATH_MAX], ignored[ARCHIVE_WHY_MAX];
     memcpy(path, replay->job->start, sizeof path);
-    if (path[0] == '\0' || !series_open(dirname(path), &replay->series, ignored)) {
+    if (path[0] == '\0' || !series_open(dirname(path), replay->series, ignored)) {
         return;
     }
-    ranges_find(&replay->series, &replay->ranges);
+    ranges_find(replay->series, &replay->ranges);
     for (uint32_t i = 0; i < replay->ranges.count; i++) {
         if (is_ahead(replay, replay->ranges.items[i].epoch, replay->ranges.items[i].last)) {
             (void)snprintf(replay->why, sizeof replay->why,
@@ -269,65 +269,80 @@ check_neighbours(struct replay *replay)
 }
 
 static void
-replay_series(struct replay *replay)
+use_series(struct replay *replay, struct series *series)
 {
-    const struct series *series = &replay->series;
+    replay->series = series;
+    ranges_free(&replay->ranges);
+    ranges_find(series, &replay->ranges);
+}
+
+/* Continues from each full backup of the epoch that the log has not reached. */
+static void
+replay_epoch(struct replay *replay, uint64_t epoch)
+{
+    const struct series *series = replay->series;
     for (uint32_t i = 0; i < series->states_count; i++) {
         const struct manifest *manifest = &series->states[i].manifest;
-        if (is_ahead(replay, manifest->epoch, manifest->index) &&
-            !continue_from(replay, &series->states[i])) {
-            return;
+        if (manifest->epoch == epoch && is_ahead(replay, epoch, manifest->index)) {
+            continue_from(replay, &series->states[i]);
         }
     }
-    if (replay->why[0] == '\0' && series_next_epoch(series, replay->epoch) != 0) {
-        (void)snprintf(replay->why, sizeof replay->why, "a later epoch has no full backup");
+    if (replay->epoch != epoch && replay->why[0] == '\0') {
+        (void)snprintf(replay->why, sizeof replay->why,
+                       "epoch %" PRIu64 " of cluster %s has no usable full backup", epoch,
+                       series->cluster_id);
     }
-    if (replay->why[0] == '\0' && series->time > replay->time) {
+    if (replay->why[0] == '\0' && series->epoch == epoch && series->time > replay->time) {
         replay->time = series->time;
     }
-    check_damaged(replay);
 }
 
-static void
-report_sibling(struct replay *replay, const struct series *sibling, const char *doubt)
+static uint64_t
+find_next_epoch(const struct series *own, const struct successors *successors, uint64_t epoch)
 {
-    char why[ARCHIVE_WHY_MAX];
-    (void)snprintf(
-        why, sizeof why, "cluster %s in %.400s %s%s", sibling->cluster_id, sibling->directory,
-        doubt != NULL ? "was not read: it "
-                      : "began later, so its restrictions count if it descends from this one",
-        doubt != NULL ? doubt : "");
-    report_add_unread(replay->report, replay->time, 0, why);
-}
-
-static void
-replay_all_series(struct replay *replay)
-{
-    struct series next;
-    ranges_find(&replay->series, &replay->ranges);
-    continue_restored(replay);
-    replay_series(replay);
-    for (uint64_t epoch = replay->epoch; successor_open(&replay->series, epoch, &next);) {
-        const char *doubt = successor_find_doubt(&next, replay->time);
-        epoch = successor_epoch(&next);
-        report_sibling(replay, &next, doubt);
-        if (doubt != NULL) {
-            series_close(&next);
-            continue;
-        }
-        ranges_free(&replay->ranges);
-        series_close(&replay->series);
-        replay->series = next;
-        ranges_find(&replay->series, &replay->ranges);
-        replay_series(replay);
+    uint64_t next = series_next_epoch(own, epoch);
+    for (size_t i = 0; i < successors->count; i++) {
+        uint64_t other = series_next_epoch(&successors->items[i], epoch);
+        next = other != 0 && (next == 0 || other < next) ? other : next;
     }
+    return next;
+}
+
+/* Goes by epoch and not by directory, because a cluster can return to an earlier id. */
+static void
+replay_directories(struct replay *replay, struct series *own)
+{
+    struct successors successors = {0};
+    if (replay->job->successors != NULL) {
+        successors_open(own, replay->epoch, replay->job->successors, &successors);
+    }
+    use_series(replay, own);
+    continue_restored(replay);
+    replay_epoch(replay, replay->epoch);
+    for (uint64_t done = replay->epoch, epoch;
+         (epoch = find_next_epoch(own, &successors, done)) != 0; done = epoch) {
+        for (size_t i = 0; i <= successors.count; i++) {
+            struct series *series = i < successors.count ? &successors.items[i] : own;
+            if (series_next_epoch(series, done) == epoch) {
+                use_series(replay, series);
+                replay_epoch(replay, epoch);
+            }
+        }
+    }
+    for (size_t i = 0; i <= successors.count; i++) {
+        check_damaged(replay, i < successors.count ? &successors.items[i] : own);
+    }
+    successors_close(&successors);
 }
 
 json_t *
 replay_run(struct replay_job *job)
 {
-    struct replay replay = {
-        .job = job, .report = report_new(), .restored = open_scratch_store(job, job->scratch)};
+    struct series own = {0};
+    struct replay replay = {.series = &own,
+                            .job = job,
+                            .report = report_new(),
+                            .restored = open_scratch_store(job, job->scratch)};
     const struct applied_point *point = store_applied(replay.restored);
     replay.epoch = point->epoch;
     replay.index = point->index;
@@ -342,11 +357,11 @@ replay_run(struct replay_job *job)
     }
     if (job->backup[0] == '\0') {
         check_neighbours(&replay);
-    } else if (series_open(job->backup, &replay.series, replay.why)) {
-        replay_all_series(&replay);
+    } else if (series_open(job->backup, &own, replay.why)) {
+        replay_directories(&replay, &own);
     }
     ranges_free(&replay.ranges);
-    series_close(&replay.series);
+    series_close(&own);
     if (replay.why[0] != '\0') {
         report_add_unread(replay.report, replay.time, 0, replay.why);
     }

@@ -33,6 +33,7 @@ struct replay_job {
     char start[SERIES_PATH_MAX];
     char scratch[QO_PATH_MAX + 32]; /* A store directory with a copy of the restored state. */
     struct store_options options;   /* Except `directory`. */
+    const char *successors; /* Set before the fork, so that all processes have the string. */
     uint64_t cache_bytes;
     uint32_t attempt; /* Counted from 0. */
     /* The current step of each attempt. Earlier attempts have crashed there, so it is skipped. */

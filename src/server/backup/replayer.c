@@ -71,13 +71,14 @@ supervise(struct replayer *replayer)
 }
 
 struct replayer *
-replayer_open(void)
+replayer_open(const char *successors)
 {
     struct replayer *replayer =
         mmap(NULL, sizeof *replayer, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (replayer == MAP_FAILED) {
         return NULL;
     }
+    replayer->job.successors = successors;
     (void)fflush(NULL);
     (void)signal(SIGCHLD, SIG_DFL); /* If it were ignored, waitpid() would return no status. */
     pid_t child = sem_init(&replayer->start, 1, 0) == 0 ? fork_dependent() : -1;

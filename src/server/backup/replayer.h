@@ -14,8 +14,9 @@
 
 struct replayer;
 
-/* Must be called while the process has one thread. Returns NULL if it cannot fork. */
-struct replayer *replayer_open(void);
+/* Must be called while the process has one thread. Returns NULL if it cannot fork. `successors` is
+ * the value of --successor, or NULL. */
+struct replayer *replayer_open(const char *successors);
 /* `replayer` may be NULL. */
 void replayer_close(struct replayer *replayer);
 

@@ -9,6 +9,7 @@
 
 #include "backup/archive.h"
 #include "backup/sealed.h"
+#include "backup/successor.h"
 #include "common/assert.h"
 #include "common/level.h"
 #include "common/moment.h"
@@ -253,7 +254,7 @@ open_backup(struct restore *restore)
     }
     restore->selection = (struct selection){
         .series = &restore->series, .wanted = restore->until, .until = restore->until};
-    return !options->closed || selection_check_successor(&restore->selection, restore->why);
+    return true;
 }
 
 static bool
@@ -453,13 +454,25 @@ select_writer(struct restore *restore)
 }
 
 static bool
+check_successors(struct restore *restore)
+{
+    const struct restore_options *options = restore->options;
+    if (!restore->is_directory) {
+        return options->successors == NULL ||
+               fail_restore(restore, "--successor needs a directory as --from");
+    }
+    return !options->closed || successors_check_choice(&restore->series, restore->manifest.epoch,
+                                                       options->successors, restore->why);
+}
+
+static bool
 try_full_backups(struct restore *restore)
 {
     if (restore->options->closed && selection_may_be_ambiguous(&restore->selection) &&
         !select_writer(restore)) {
         return false;
     }
-    while (open_archive(restore) && complete_identity(restore)) {
+    while (open_archive(restore) && complete_identity(restore) && check_successors(restore)) {
         restore->point = (struct applied_point){0};
         if (restore_into(restore)) {
             return true;

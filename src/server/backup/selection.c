@@ -4,7 +4,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "backup/successor.h"
 #include "common/assert.h"
 #include "common/moment.h"
 
@@ -134,34 +133,6 @@ selection_check(const struct selection *selection, const struct applied_point *p
         }
     }
     return true;
-}
-
-bool
-selection_check_successor(const struct selection *selection, char *why_out)
-{
-    char end[MOMENT_TEXT_SIZE];
-    const struct restore_until *wanted = &selection->wanted;
-    struct series next;
-    struct ranges ranges;
-    ranges_find(selection->series, &ranges);
-    const struct range last = ranges.count > 0 ? ranges.items[ranges.count - 1] : (struct range){0};
-    ranges_free(&ranges);
-    if (last.epoch == 0 || wanted->seq > 0 || wanted->index > 0 ||
-        (wanted->time > 0 && wanted->time <= last.end_time)) {
-        return true;
-    }
-    bool is_last = true;
-    moment_to_text(last.end_time, end);
-    for (uint64_t epoch = last.epoch; is_last && successor_open(selection->series, epoch, &next);) {
-        epoch = successor_epoch(&next);
-        is_last = successor_find_doubt(&next, last.end_time) != NULL;
-        (void)snprintf(why_out, ARCHIVE_WHY_MAX,
-                       "the cluster seems to have continued as %s: restore from %.400s. To restore "
-                       "the end of the older backup, give `--until %s`",
-                       next.cluster_id, next.directory, end);
-        series_close(&next);
-    }
-    return is_last;
 }
 
 bool

@@ -39,8 +39,5 @@ bool selection_is_past_epoch(const struct selection *selection, const struct app
 bool selection_may_be_ambiguous(const struct selection *selection);
 /* Prints the skipped files, and a requested interval that the backup does not cover. */
 void selection_print(const struct selection *selection);
-/* Returns false if the wanted moment is in the backup of a later cluster id (backup/successor.h).
- */
-bool selection_check_successor(const struct selection *selection, char *why_out);
 
 #endif

@@ -146,19 +146,22 @@ report_load(const char *directory)
 void
 report_inherit(json_t *report, const char *directory, uint64_t closure)
 {
-    char id[CLOSURE_TEXT_SIZE];
-    json_t *applied = report_load(directory);
-    const char *owner = json_string_value(json_object_get(applied, "closure"));
-    closure_to_text(closure, id);
-    const json_t *erasures =
-        owner != NULL && strcmp(owner, id) == 0 ? json_object_get(applied, "erasures") : NULL;
+    char text[CLOSURE_TEXT_SIZE];
+    closure_to_text(closure, text);
+    json_t *earlier = report_load(directory), *id = json_string(text);
+    const json_t *erasures = json_object_get(earlier, "erasures");
+    bool was_applied = json_equal(json_object_get(earlier, "closure"), id);
     for (size_t i = 0; i < json_array_size(erasures); i++) {
         json_t *erasure = json_array_get(erasures, i);
-        if (json_is_false(json_object_get(erasure, "restored"))) {
+        /* An abandoned attempt passes on only the erasures that it has inherited itself. */
+        if ((was_applied && json_is_false(json_object_get(erasure, "restored"))) ||
+            json_equal(json_object_get(erasure, "inherited_from"), id)) {
+            json_object_set(erasure, "inherited_from", id);
             json_array_append(json_object_get(report, "erasures"), erasure);
         }
     }
-    json_decref(applied);
+    json_decref(id);
+    json_decref(earlier);
 }
 
 bool

@@ -4,10 +4,8 @@ Method: changes a node while it is backed up, restores an earlier moment, and co
 """
 
 import functools
-import re
 import struct
 import subprocess
-import time
 
 import harness
 from system.storage.closed import PARCEL, Restoring, digest
@@ -327,10 +325,13 @@ class NewClusterId(Restoring):
         self.finish_backup()
 
         renamed, self.backup = self.backup, original
-        with self.assertRaises(subprocess.CalledProcessError) as refusal:
-            self.restore("--closed")
-        end = re.search(r"continued as renamed.*--until (\S+)`", refusal.exception.output)[1]
-        self.restore("--closed", "--until", end)
+        for words, message in ((), "renamed in "), (("--successor=renamed,typo",), "'typo'"):
+            with self.assertRaises(subprocess.CalledProcessError) as refusal:
+                self.restore("--closed", *words)
+            self.assertIn(message, refusal.exception.output)
+        self.restore("--closed", "--successor=none")
+        self.assertEqual(self.plan()["steps"], [])
+        self.restore("--closed", "--successor=renamed")
         self.assertIn("add --recreated", self.open("--accept-loss", status=1).stderr)
         self.open("--accept-loss", "--recreated")
         self.assertFalse(self.has_address("twice"))
@@ -338,30 +339,8 @@ class NewClusterId(Restoring):
 
         for path in renamed.glob("*.tar"):
             path.write_bytes(b"")
-        self.assertIn("no usable full backup", self.restore("--closed"))
+        self.assertIn("no usable full backup", self.restore("--closed", "--successor=renamed"))
         self.open(status=1)
-
-
-class Clone(Restoring):
-    has_secret = False
-
-    def test_its_erasures_do_not_reach_the_original(self):
-        self.create("p", "send")
-        self.root("backup", "create", f"{self.backup}/")
-        self.restore("--cluster", "staging")
-        self.forget("p")
-        self.root("backup", "create", f"{self.backup}-staging/")
-        epoch, data = self.call("hello")["epoch"], self.cluster.data(1)
-        self.cluster.kill(1)
-        data.rename(data.with_name("staging"))
-        data.with_suffix(".old-1").rename(data)
-        self.start()
-        harness.eventually(lambda: time.time() > epoch + 2, what="a time after the start of the clone")
-        self.create("later")
-        self.root("backup", "create", self.backup)
-        self.assertIn("may be a clone", self.restore("--closed"))
-        self.open("--accept-loss")
-        self.assertTrue(self.has_address("p"))
 
 
 class SecondRestore(Restoring):
@@ -377,7 +356,8 @@ class SecondRestore(Restoring):
         self.open("--accept-loss")
         self.create("lost", "send")
         self.root("backup", "create", self.backup)
-        self.restore("--closed")
+        for _ in "abandoned", "opened":
+            self.restore("--closed")
         self.open()
         self.open("--recreated")
         self.assertFalse(self.has_address("lost"))

@@ -1,6 +1,9 @@
 /*
- * successor: finds the backup of a cluster after it has got a new id. A directory holds one id, so
- * the shipped services and sealed/ continue in a directory next to the old one.
+ * successor: finds the backups that may continue a cluster under a new id. A directory holds one
+ * id, so the shipped services and sealed/ continue in a sibling directory.
+ *
+ * No file can tell a successor from a clone, or from an unrelated cluster without a lineage. The
+ * operator must choose.
  *
  * Thread: any; blocks on the disk.
  */
@@ -9,13 +12,19 @@
 
 #include "backup/series.h"
 
-/* Of the directories next to `series` with its lineage and another id, opens the one that begins
- * first after `epoch`. Returns false if there is none. Unrelated clusters can share a lineage, so
- * the caller must compare the data too. */
-bool successor_open(const struct series *series, uint64_t epoch, struct series *successor_out);
-/* Returns the first epoch in the directory. */
-uint64_t successor_epoch(const struct series *successor);
-/* Returns why the directory cannot continue a backup that ends at `end_time`, or NULL. */
-const char *successor_find_doubt(const struct series *successor, int64_t end_time);
+struct successors {
+    struct series *items;
+    size_t count;
+};
+
+/* Opens the siblings of `series` that have its lineage, another id, and an epoch after `epoch`.
+ * Unless `ids` is NULL, opens only those whose id is in this comma-separated list. */
+void successors_open(const struct series *series, uint64_t epoch, const char *ids,
+                     struct successors *successors_out);
+void successors_close(struct successors *successors);
+
+/* Checks the value of `restore --successor`, which may be NULL only if there is no candidate. */
+bool successors_check_choice(const struct series *series, uint64_t epoch, const char *ids,
+                             char *why_out);
 
 #endif

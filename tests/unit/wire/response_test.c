@@ -253,7 +253,7 @@ static const struct {
     {QO_INVALID_MACHINE, "'line': 4, 'column': 5, 'why': 'Y', 'reason': 'Z'"},
     {QO_POSITION_LOST, "'epoch': 6, 'first_seq': 7, 'high_seq': 8"},
     {QO_NOT_LEADER, "'leader': 'L'"},
-    {QO_UNAVAILABLE, "'retry_after_ms': 9"},
+    {QO_UNAVAILABLE, "'retry_after_ms': 9, 'reason': 'Z'"},
     {QO_UNKNOWN_OUTCOME, ""},
     {QO_TIMEOUT, ""},
     {QO_OVERLOADED, "'retry_after_ms': 9, 'reason': 'Z'"},

@@ -15,10 +15,10 @@ next_id(const char **ids)
     return id;
 }
 
-static bool
-is_chosen(const char *ids, const char *cluster_id)
+bool
+successors_list_has(const char *ids, const char *cluster_id)
 {
-    bool is_found = ids == NULL;
+    bool is_found = false;
     while (!is_found && ids != NULL) {
         is_found = bytes_equal(next_id(&ids), bytes_text(cluster_id));
     }
@@ -40,11 +40,37 @@ may_succeed(const struct series *series, const struct series *other, uint64_t ep
     return its->lineage == own->lineage && its->shards == own->shards;
 }
 
+static void
+examine_sibling(const struct series *series, uint64_t epoch, const char *ids, const char *path,
+                struct successors *successors)
+{
+    char why[ARCHIVE_WHY_MAX];
+    struct series other;
+    if (!series_open(path, &other, why)) {
+        (void)snprintf(successors->damage, sizeof successors->damage, "%s", why);
+        return;
+    }
+    bool is_candidate = may_succeed(series, &other, epoch);
+    if (is_candidate && (ids == NULL || successors_list_has(ids, other.cluster_id))) {
+        successors->items = mem_realloc(successors->items, (successors->count + 1) * sizeof other);
+        successors->items[successors->count++] = other;
+        return;
+    }
+    for (uint32_t i = 0; i < other.damaged_count && !is_candidate; i++) {
+        /* An epoch's number is its start in seconds. */
+        if (other.damaged[i].created_s >= epoch &&
+            strcmp(other.cluster_id, series->cluster_id) != 0) {
+            memcpy(successors->damage, other.damaged[i].why, sizeof successors->damage);
+        }
+    }
+    series_close(&other);
+}
+
 void
 successors_open(const struct series *series, uint64_t epoch, const char *ids,
                 struct successors *successors)
 {
-    char path[SERIES_PATH_MAX], ignored[ARCHIVE_WHY_MAX];
+    char path[SERIES_PATH_MAX];
     int error;
     *successors = (struct successors){0};
     series_path(series, "..", path);
@@ -53,17 +79,12 @@ successors_open(const struct series *series, uint64_t epoch, const char *ids,
         return;
     }
     for (const char *name; (name = directory_next(listing, &error)) != NULL;) {
-        struct series other;
         int size = snprintf(path, sizeof path, "%s/../%s", series->directory, name);
-        if (size > (int)QO_PATH_MAX || !series_open(path, &other, ignored)) {
-            continue;
-        }
-        if (may_succeed(series, &other, epoch) && is_chosen(ids, other.cluster_id)) {
-            successors->items =
-                mem_realloc(successors->items, (successors->count + 1) * sizeof other);
-            successors->items[successors->count++] = other;
-        } else {
-            series_close(&other);
+        /* Skips files, and private directories such as lost+found. */
+        DIR *sibling = size <= (int)QO_PATH_MAX ? opendir(path) : NULL;
+        if (sibling != NULL) {
+            (void)closedir(sibling);
+            examine_sibling(series, epoch, ids, path, successors);
         }
     }
     (void)closedir(listing);
@@ -94,15 +115,16 @@ static void
 ask_for_choice(const struct successors *candidates, char *why_out)
 {
     struct buf list = {0};
+    buf_format(&list, ":");
     for (size_t i = 0; i < candidates->count; i++) {
         buf_format(&list, "\n  %s in %.200s", candidates->items[i].cluster_id,
                    candidates->items[i].directory);
     }
     (void)snprintf(why_out, ARCHIVE_WHY_MAX,
-                   "these backups have later epochs under other cluster ids. If your cluster "
+                   "these backups may have later epochs under other cluster ids. If your cluster "
                    "continued under one of them, restore from there for its orders, or add "
                    "`--successor ID,...` to keep only its erasures, holds and revocations. If they "
-                   "are clones or unrelated, add `--successor none`:%.*s",
+                   "are clones or unrelated, add `--successor none`%.*s",
                    BYTES_FORMAT(list));
     buf_free(&list);
 }
@@ -112,7 +134,7 @@ successors_check_choice(const struct series *series, uint64_t epoch, const char 
 {
     struct successors candidates;
     successors_open(series, epoch, NULL, &candidates);
-    bool is_valid = ids != NULL || candidates.count == 0;
+    bool is_valid = ids != NULL || (candidates.count == 0 && candidates.damage[0] == '\0');
     if (!is_valid) {
         ask_for_choice(&candidates, why_out);
     }
@@ -125,6 +147,11 @@ successors_check_choice(const struct series *series, uint64_t epoch, const char 
                            "cluster under the id '%.*s'",
                            series->directory, BYTES_FORMAT(id));
         }
+    }
+    if (!is_valid && candidates.damage[0] != '\0') {
+        size_t size = strlen(why_out);
+        (void)snprintf(why_out + size, ARCHIVE_WHY_MAX - size, "\n  unreadable: %.500s",
+                       candidates.damage);
     }
     successors_close(&candidates);
     return is_valid;

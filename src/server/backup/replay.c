@@ -214,7 +214,7 @@ continue_from(struct replay *replay, const struct series_state *state)
                        manifest->cluster_id);
         return;
     }
-    report_add_unread(replay->report, replay->time, manifest->at,
+    report_add_unread(replay->report, replay->time < manifest->at ? replay->time : 0, manifest->at,
                       replay->why[0] != '\0' ? replay->why
                       : is_new_epoch         ? "the cluster was restored or recovered"
                                              : "the backup has no log of this interval");
@@ -335,6 +335,26 @@ replay_directories(struct replay *replay, struct series *own)
     successors_close(&successors);
 }
 
+static void
+report_ignored_siblings(struct replay *replay, const struct series *own)
+{
+    char why[ARCHIVE_WHY_MAX];
+    struct successors all;
+    successors_open(own, store_applied(replay->restored)->epoch, NULL, &all);
+    for (size_t i = 0; i < all.count; i++) {
+        if (!successors_list_has(replay->job->successors, all.items[i].cluster_id)) {
+            (void)snprintf(why, sizeof why,
+                           "cluster %s in %.400s has a later epoch, but is not in --successor",
+                           all.items[i].cluster_id, all.items[i].directory);
+            report_add_unread(replay->report, 0, 0, why);
+        }
+    }
+    if (all.damage[0] != '\0') {
+        report_add_unread(replay->report, 0, 0, all.damage);
+    }
+    successors_close(&all);
+}
+
 json_t *
 replay_run(struct replay_job *job)
 {
@@ -359,6 +379,9 @@ replay_run(struct replay_job *job)
         check_neighbours(&replay);
     } else if (series_open(job->backup, &own, replay.why)) {
         replay_directories(&replay, &own);
+    }
+    if (own.states_count > 0) {
+        report_ignored_siblings(&replay, &own);
     }
     ranges_free(&replay.ranges);
     series_close(&own);

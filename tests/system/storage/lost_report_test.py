@@ -329,7 +329,7 @@ class NewClusterId(Restoring):
             with self.assertRaises(subprocess.CalledProcessError) as refusal:
                 self.restore("--closed", *words)
             self.assertIn(message, refusal.exception.output)
-        self.restore("--closed", "--successor=none")
+        self.assertIn("is not in --successor", self.restore("--closed", "--successor=none"))
         self.assertEqual(self.plan()["steps"], [])
         self.restore("--closed", "--successor=renamed")
         self.assertIn("add --recreated", self.open("--accept-loss", status=1).stderr)
@@ -341,6 +341,13 @@ class NewClusterId(Restoring):
             path.write_bytes(b"")
         self.assertIn("no usable full backup", self.restore("--closed", "--successor=renamed"))
         self.open(status=1)
+        for name in next(original.glob("*.log")).name, "no-log":
+            (renamed / name).touch()  # A file of another cluster, and then only a damaged full backup.
+            with self.assertRaises(subprocess.CalledProcessError) as refusal:
+                self.restore("--closed")
+            self.assertIn("unreadable: ", refusal.exception.output)
+            for path in renamed.glob("*.log"):
+                path.unlink()
 
 
 class SecondRestore(Restoring):

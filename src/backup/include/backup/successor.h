@@ -15,6 +15,8 @@
 struct successors {
     struct series *items;
     size_t count;
+    /* Why a sibling is too damaged to tell whether it is a candidate, or "". */
+    char damage[ARCHIVE_WHY_MAX];
 };
 
 /* Opens the siblings of `series` that have its lineage, another id, and an epoch after `epoch`.
@@ -22,8 +24,10 @@ struct successors {
 void successors_open(const struct series *series, uint64_t epoch, const char *ids,
                      struct successors *successors_out);
 void successors_close(struct successors *successors);
+bool successors_list_has(const char *ids, const char *cluster_id);
 
-/* Checks the value of `restore --successor`, which may be NULL only if there is no candidate. */
+/* Checks the value of `restore --successor`, which may be NULL only without candidates and damage.
+ */
 bool successors_check_choice(const struct series *series, uint64_t epoch, const char *ids,
                              char *why_out);
 

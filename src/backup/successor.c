@@ -57,8 +57,9 @@ examine_sibling(const struct series *series, uint64_t epoch, const char *ids, co
         return;
     }
     for (uint32_t i = 0; i < other.damaged_count && !is_candidate; i++) {
-        /* An epoch's number is its start in seconds. */
-        if (other.damaged[i].created_s >= epoch &&
+        /* An epoch's number is its start in seconds. A custom file name has no time. */
+        uint64_t created_s = other.damaged[i].created_s;
+        if ((created_s == 0 || created_s >= epoch) &&
             strcmp(other.cluster_id, series->cluster_id) != 0) {
             memcpy(successors->damage, other.damaged[i].why, sizeof successors->damage);
         }
@@ -124,7 +125,7 @@ ask_for_choice(const struct successors *candidates, char *why_out)
                    "these backups may have later epochs under other cluster ids. If your cluster "
                    "continued under one of them, restore from there for its orders, or add "
                    "`--successor ID,...` to keep only its erasures, holds and revocations. If they "
-                   "are clones or unrelated, add `--successor none`%.*s",
+                   "are clones, unrelated or beyond repair, add `--successor none`%.*s",
                    BYTES_FORMAT(list));
     buf_free(&list);
 }
@@ -142,10 +143,11 @@ successors_check_choice(const struct series *series, uint64_t epoch, const char 
         struct bytes id = next_id(&ids);
         is_valid = has_candidate(&candidates, id) || bytes_equal(id, bytes_text("none"));
         if (!is_valid) {
-            (void)snprintf(why_out, ARCHIVE_WHY_MAX,
-                           "--successor: no directory next to %.400s has a later epoch of this "
-                           "cluster under the id '%.*s'",
-                           series->directory, BYTES_FORMAT(id));
+            (void)snprintf(
+                why_out, ARCHIVE_WHY_MAX,
+                "--successor: no directory next to %.400s has a later epoch of this cluster under "
+                "the id '%.*s'. Fetch that backup, or omit the id if it has none",
+                series->directory, BYTES_FORMAT(id));
         }
     }
     if (!is_valid && candidates.damage[0] != '\0') {

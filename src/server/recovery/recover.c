@@ -49,7 +49,8 @@ close_cluster(const struct recovery *recovery, struct store *store, bool drops)
     } else if (report == NULL) {
         report = report_new();
         report_add_unread(report, 0, 0,
-                          "the cluster was already closed, and another member has that report");
+                          "the cluster was already closed, and ITS RESTRICTIONS ARE MISSING here: "
+                          "open it with the first member's report, or restore the backup again");
     }
     if (drops) {
         report_add_unread(report, 0, 0, "the recovery has dropped log entries");

@@ -338,7 +338,7 @@ class NewClusterId(Restoring):
         self.assertEqual(self.call("access.list")["principals"][0]["tokens"], [])
 
         for path in renamed.glob("*.tar"):
-            path.write_bytes(b"")
+            path.rename(renamed / "nightly.tar").write_bytes(b"")
         self.assertIn("no usable full backup", self.restore("--closed", "--successor=renamed"))
         self.open(status=1)
         for name in next(original.glob("*.log")).name, "no-log":

@@ -1,8 +1,10 @@
 /* See backup/successor.h. Thread: any. */
 #include "backup/successor.h"
 
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/directory.h"
 
@@ -40,6 +42,31 @@ may_succeed(const struct series *series, const struct series *other, uint64_t ep
     return its->lineage == own->lineage && its->shards == own->shards;
 }
 
+/* Reports whether a .tar file has never been a backup, which begins with a name in ARCHIVE_STORE.
+ */
+static bool
+is_foreign_archive(const struct series *series, const char *name)
+{
+    char path[SERIES_PATH_MAX], start[sizeof ARCHIVE_STORE - 1];
+    series_path(series, name, path);
+    int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    if (fd < 0) {
+        return false;
+    }
+    bool is_foreign = read(fd, start, sizeof start) == (ssize_t)sizeof start && start[0] != '\0' &&
+                      memcmp(start, ARCHIVE_STORE, sizeof start) != 0;
+    (void)close(fd);
+    return is_foreign;
+}
+
+static void
+note_damage(struct successors *successors, const char *why)
+{
+    size_t size = strlen(successors->damage);
+    (void)snprintf(successors->damage + size, sizeof successors->damage - size, "%s%.400s",
+                   size > 0 ? "; " : "", why);
+}
+
 static void
 examine_sibling(const struct series *series, uint64_t epoch, const char *ids, const char *path,
                 struct successors *successors)
@@ -47,7 +74,7 @@ examine_sibling(const struct series *series, uint64_t epoch, const char *ids, co
     char why[ARCHIVE_WHY_MAX];
     struct series other;
     if (!series_open(path, &other, why)) {
-        (void)snprintf(successors->damage, sizeof successors->damage, "%s", why);
+        note_damage(successors, why);
         return;
     }
     bool is_candidate = may_succeed(series, &other, epoch);
@@ -59,9 +86,11 @@ examine_sibling(const struct series *series, uint64_t epoch, const char *ids, co
     for (uint32_t i = 0; i < other.damaged_count && !is_candidate; i++) {
         /* An epoch's number is its start in seconds. A custom file name has no time. */
         uint64_t created_s = other.damaged[i].created_s;
-        if ((created_s == 0 || created_s >= epoch) &&
+        if ((created_s == 0 ? !is_foreign_archive(&other, other.damaged[i].name)
+                            : created_s >= epoch) &&
             strcmp(other.cluster_id, series->cluster_id) != 0) {
-            memcpy(successors->damage, other.damaged[i].why, sizeof successors->damage);
+            note_damage(successors, other.damaged[i].why);
+            break;
         }
     }
     series_close(&other);

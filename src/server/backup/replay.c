@@ -127,6 +127,7 @@ replay_log(struct replay *replay, struct store *store)
     if (replay->epoch != restored->epoch) {
         json_decref(replay->baseline);
         replay->baseline = policy_baseline(replay->restored, store);
+        policy_drop_superseded(store, replay->report);
     }
     store_remove_copy(store);
 }

@@ -1,4 +1,5 @@
-/* Finds the baseline for the policy of a later epoch. See policy.h. Thread: main. */
+/* Uses the audit log to tell which objects a later epoch has changed. See policy.h. Thread: main.
+ */
 #include <string.h>
 
 #include "apply/audit.h"
@@ -81,4 +82,46 @@ policy_baseline(struct store *restored, struct store *later)
     store_view_end(later_view);
     store_view_end(restored_view);
     return baseline;
+}
+
+static bool
+has_word(const json_t *words, size_t at, struct bytes word)
+{
+    const char *own = json_string_value(json_array_get(words, at));
+    return own != NULL && bytes_equal(bytes_text(own), word);
+}
+
+static bool
+supersedes(const struct audit *audit, const json_t *words)
+{
+    static const char *const nouns[][2] = {
+        {"access.put", "access"},     {"access.remove", "access"},     {"keep.hold", "keep"},
+        {"consumer.put", "consumer"}, {"consumer.remove", "consumer"},
+    };
+    for (size_t i = 0; i < sizeof nouns / sizeof nouns[0]; i++) {
+        if (bytes_equal(audit->method, bytes_text(nouns[i][0]))) {
+            return has_word(words, 0, bytes_text(nouns[i][1])) && has_word(words, 2, audit->target);
+        }
+    }
+    return bytes_equal(audit->method, bytes_text("access.set")) &&
+           has_word(words, 1, bytes_text("off"));
+}
+
+void
+policy_drop_superseded(struct store *later, json_t *report)
+{
+    json_t *commands = json_object_get(report, "commands");
+    struct store_view *view = store_view_begin(later);
+    struct audit_reader records;
+    int64_t start = (int64_t)store_applied(later)->epoch * 1000000; /* Epochs count seconds. */
+    audit_reader_open(&records, view, 0, false);
+    for (const struct audit *audit; (audit = audit_reader_next(&records)) != NULL;) {
+        for (size_t i = json_array_size(commands); audit->at >= start && i > 0; i--) {
+            if (supersedes(audit, json_array_get(commands, i - 1))) {
+                json_array_remove(commands, i - 1);
+            }
+        }
+    }
+    audit_reader_close(&records);
+    store_view_end(view);
 }

@@ -23,6 +23,27 @@ sync_parent(const struct replacement *replacement)
     return directory_sync(parent);
 }
 
+static void
+name_old(struct replacement *replacement, int number)
+{
+    (void)snprintf(replacement->old, sizeof replacement->old, "%s.old-%d", replacement->directory,
+                   number);
+}
+
+/* Sets `old` to the newest old directory, and returns its number, or 0 if there is none. */
+static int
+find_newest_old(struct replacement *replacement)
+{
+    for (int number = OLD_DIRECTORIES_MAX; number > 0; number--) {
+        name_old(replacement, number);
+        if (access(replacement->old, F_OK) == 0) {
+            return number;
+        }
+    }
+    replacement->old[0] = '\0';
+    return 0;
+}
+
 /* Sets errno on failure. */
 static bool
 move_aside(struct replacement *replacement, const char *directory)
@@ -30,13 +51,7 @@ move_aside(struct replacement *replacement, const char *directory)
     if (realpath(directory, replacement->directory) == NULL) {
         return false;
     }
-    for (int number = 1; number <= OLD_DIRECTORIES_MAX; number++) {
-        (void)snprintf(replacement->old, sizeof replacement->old, "%s.old-%d",
-                       replacement->directory, number);
-        if (access(replacement->old, F_OK) != 0) {
-            break;
-        }
-    }
+    name_old(replacement, find_newest_old(replacement) + 1);
     replacement->has_moved = rename(replacement->directory, replacement->old) == 0;
     /* If --data is a symbolic link, it needs its target again. */
     return replacement->has_moved && mkdir(replacement->directory, 0700) == 0 &&
@@ -50,6 +65,9 @@ replace_begin(struct replacement *replacement, const char *directory, char *why_
     (void)snprintf(path, sizeof path, "%s/identity", directory); /* A node locks this file. */
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0) {
+        if (realpath(directory, replacement->directory) != NULL) {
+            (void)find_newest_old(replacement);
+        }
         return true; /* The command itself rejects a directory with other contents. */
     }
     bool is_free = false;

@@ -14,6 +14,7 @@
 struct replacement {
     bool has_moved;
     char directory[PATH_MAX];
+    /* The newest old directory, or "". An interrupted run may have moved it. */
     char old[PATH_MAX + 16];
 };
 

@@ -292,6 +292,7 @@ class Epochs(Restoring):
         self.call("access.put", name="innocent", may=["read"])
         until = self.call("order.create", id="last", machine="parcel")["at"]
         self.call("keep.hold", name="first")
+        self.call("access.put", name="leaked", may=["read", "write"])
         self.forget("late")
         self.finish_backup()
         self.restore("--paused", "--until", first)
@@ -304,6 +305,7 @@ class Epochs(Restoring):
         self.restore("--closed", "--until", until)
         self.assertIn("restored or recovered", self.open("--accept-loss").stdout)
         self.assertEqual(list(self.holds()), ["first", "second"])
+        self.assertEqual(self.read_report()["commands"], [])  # The removal has superseded the grant.
         self.assertFalse(self.has_address("early") or self.has_address("late"))
         self.assertEqual([one["name"] for one in self.call("access.list")["principals"]], ["innocent"])
 
@@ -363,8 +365,13 @@ class SecondRestore(Restoring):
         self.open("--accept-loss")
         self.create("lost", "send")
         self.root("backup", "create", self.backup)
-        for _ in "abandoned", "opened":
-            self.restore("--closed")
+        self.restore("--closed")  # This attempt is abandoned, and the next one is interrupted after its move.
+        self.cluster.kill(1)
+        self.cluster.data(1).rename(self.cluster.data(1).with_suffix(".old-3"))
+        self.cluster.data(1).mkdir()
+        (self.cluster.directory / "etc").mkdir()
+        (self.cluster.directory / "etc/settings.tar").write_text("not a backup")
+        self.restore("--closed")
         self.open()
         self.open("--recreated")
         self.assertFalse(self.has_address("lost"))

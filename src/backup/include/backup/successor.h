@@ -15,7 +15,7 @@
 struct successors {
     struct series *items;
     size_t count;
-    /* Why a sibling is too damaged to tell whether it is a candidate, or "". */
+    /* Describes the siblings that are too damaged to tell whether they are candidates, or "". */
     char damage[ARCHIVE_WHY_MAX];
 };
 

@@ -1,5 +1,6 @@
 # Bottom up: a module may use what stands above it in this list.
-set(modules common tls wire machine store apply backup render rehearsal feed consumers consensus rebuild engine client server)
+set(modules common tls wire machine store apply backup render rehearsal feed consumers queues consensus
+    rebuild engine client server)
 if(QUORDER_CLIENT_ONLY)
     set(modules common tls wire client)
 endif()

@@ -66,12 +66,8 @@ free_entry_memory(struct apply *apply)
 }
 
 void
-apply_close(struct apply *apply)
+apply_free_buffers(struct apply *apply)
 {
-    if (apply == NULL) {
-        return;
-    }
-    cache_close(apply->cache);
     free_entry_memory(apply);
     overlay_free(&apply->spilled);
     overlay_free(&apply->group_orders);
@@ -82,12 +78,22 @@ apply_close(struct apply *apply)
     buf_free(&apply->encoded);
     buf_free(&apply->page);
     buf_free(&apply->resource);
+    mem_free(apply->places);
+}
+
+void
+apply_close(struct apply *apply)
+{
+    if (apply == NULL) {
+        return;
+    }
+    cache_close(apply->cache);
+    apply_free_buffers(apply);
     buf_free(&apply->expected);
     keep_free(&apply->keep);
     mem_free(apply->refused_ids);
     mem_free(apply->fronts);
     mem_free(apply->kind_capacities);
-    mem_free(apply->places);
     mem_free(apply);
 }
 

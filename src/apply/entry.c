@@ -10,6 +10,7 @@
 #include "apply/entry.h"
 
 #include "apply/consumer.h"
+#include "apply/take.h"
 #include "common/arena.h"
 #include "common/assert.h"
 #include "common/attributes.h"
@@ -143,9 +144,11 @@ static const struct field resource_table[] = {
     FIELD_HAS(command, LE64, expect_capacity),
 };
 static const struct field take_table[] = {
-    FIELD(take, BYTES8, machine), FIELD(take, BYTES8, state),       FIELD(take, BYTES8, event),
-    FIELD(take, BYTES32, match),  FIELD(take, BYTES32, attributes), FIELD(take, BYTES16, actor),
-    FIELD(take, LE32, limit),     FIELD(take, BYTES16, trace),
+    FIELD(take, BYTES8, machine),     FIELD(take, BYTES8, state),
+    FIELD(take, BYTES8, event),       FIELD(take, BYTES32, match),
+    FIELD(take, BYTES32, attributes), FIELD(take, BYTES16, actor),
+    FIELD(take, LE32, limit),         FIELD(take, BYTES16, trace),
+    FIELD(take, BYTES32, candidates), FIELD(take, FLAG, covers_aliases),
 };
 static const struct field forget_table[] = {
     FIELD(forget, BYTES8, id),
@@ -297,7 +300,8 @@ take_valid(const struct take *take)
     return is_valid_name(take->machine) && is_valid_name(take->state) &&
            is_valid_name(take->event) && attributes_valid(take->match) &&
            attributes_valid(take->attributes) && take->actor.size <= QO_ACTOR_MAX &&
-           take->trace.size <= QO_TRACE_MAX && take->limit >= 1 && take->limit <= QO_TAKE_MAX;
+           take->trace.size <= QO_TRACE_MAX && take->limit >= 1 && take->limit <= QO_TAKE_MAX &&
+           (take->candidates.size == 0 || take_items_valid(take->candidates));
 }
 
 /* Reports whether the list has at most `max` items of `least` to `most` bytes each, sorted and

@@ -175,6 +175,8 @@ struct cause {
 
 struct apply {
     struct store *store;
+    struct store_view
+        *view; /* A forecast (forecast.c) reads this, and has no `store` or `cache`. */
     struct registry *registry;
     uint32_t shards;
     uint64_t last_seq; /* See struct apply_options. UINT64_MAX if there is no such limit. */
@@ -253,6 +255,16 @@ struct apply {
     struct order_record record;
     struct buf fetched, read_event, machine_out, encoded, page, resource;
 };
+
+/* Returns the definitions that decisions may use on this thread. */
+static inline enum registry_view
+apply_definitions(const struct apply *apply)
+{
+    return apply->view != NULL ? REGISTRY_PUBLISHED : REGISTRY_STATE;
+}
+
+/* Frees the memory that decisions have allocated. */
+void apply_free_buffers(struct apply *apply);
 
 /* -- digest.c ------------------------------------------------------------------------------ */
 

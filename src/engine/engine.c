@@ -407,7 +407,6 @@ entry_executed(void *context, const struct executed *executed)
     engine->counts.cache_hits = executed->counters.cache_hits;
     engine->counts.cache_misses = executed->counters.cache_misses;
     engine->timers_fired = executed->counters.timers_fired;
-    engine->counts.capacities = executed->counters.capacities;
     consensus_executed(engine->consensus, executed->index, &executed->whole);
     if (executed->results->members != NULL) {
         set_members(engine, executed->results->members);

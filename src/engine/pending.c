@@ -16,6 +16,7 @@ struct pending_queue {
      * to removed parts. */
     struct buf parts;
     size_t taken;
+    uint32_t added, removed; /* Parts so far. Both wrap around. */
     uint32_t credit;         /* Operations that the queue may propose before its turn ends. */
     enum pending_class kind; /* The list that has `link`, if the queue is not empty. */
     struct list_link link;
@@ -120,10 +121,23 @@ pending_add(struct pending *pending, struct proposer proposer, const struct comm
     if (before == 0) {
         activate_queue(pending, queue);
     }
+    queue->added++;
     pending->count++;
     pending->operations += part.operations;
     pending->bytes += part.size;
     return true;
+}
+
+uint32_t
+pending_mark(const struct pending *pending, uint32_t queue)
+{
+    return pending->queues[queue].added;
+}
+
+bool
+pending_has_passed(const struct pending *pending, uint32_t queue, uint32_t mark)
+{
+    return pending->queues[queue].removed - mark <= INT32_MAX;
 }
 
 /* -- Taking turns ------------------------------------------------------------------------------ */
@@ -189,6 +203,7 @@ pending_take(struct pending *pending, enum pending_class kind, struct buf *out)
     }
     queue->credit -= part.operations;
     queue->taken += sizeof part + part.size;
+    queue->removed++;
     pending->count--;
     pending->operations -= part.operations;
     pending->bytes -= part.size;
@@ -253,6 +268,7 @@ pending_put_back(struct pending *pending, struct pending_part part, const uint8_
     uint8_t *front = grow_front(queue, sizeof part + part.size);
     memcpy(front, &part, sizeof part);
     memcpy(front + sizeof part, commands, part.size);
+    queue->removed--;
     pending->count++;
     pending->operations += part.operations;
     pending->bytes += part.size;

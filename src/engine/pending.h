@@ -68,6 +68,11 @@ bool pending_is_light(const struct pending *pending, const struct engine_request
 bool pending_add(struct pending *pending, struct proposer proposer, const struct command *commands,
                  uint32_t count);
 
+/* Marks the end of a queue (engine_queue_of()), and reports whether all parts before a mark have
+ * left it. */
+uint32_t pending_mark(const struct pending *pending, uint32_t queue);
+bool pending_has_passed(const struct pending *pending, uint32_t queue, uint32_t mark);
+
 /* Finds the part of a class whose turn it is. Returns false if the class has none. */
 bool pending_next(struct pending *pending, enum pending_class kind, struct pending_part *part_out);
 /* Removes the part that pending_next() has just found. Appends its encoded commands to `out`,

@@ -117,6 +117,35 @@ writes_add_own(struct engine *engine, const struct command *commands, uint32_t c
     QO_ASSERT(added);
 }
 
+struct engine_barrier
+engine_barrier(const struct engine *engine, const struct engine_request *request)
+{
+    const struct pending *pending = &engine->writes->pending;
+    struct consensus_status status;
+    consensus_status(engine->consensus, &status);
+    uint32_t queue = engine_queue_of(request), mark = pending_mark(pending, queue);
+    return (struct engine_barrier){
+        .committed_index = status.committed_index,
+        .index = pending_has_passed(pending, queue, mark) ? status.last_index : 0,
+        .queue = queue,
+        .mark = mark};
+}
+
+bool
+engine_has_passed(const struct engine *engine, struct engine_barrier *barrier)
+{
+    if (!pending_has_passed(&engine->writes->pending, barrier->queue, barrier->mark)) {
+        barrier->index = 0; /* A cut may have put the writes back. */
+        return false;
+    }
+    if (barrier->index == 0) {
+        struct consensus_status status;
+        consensus_status(engine->consensus, &status);
+        barrier->index = status.last_index;
+    }
+    return engine_applied_index(engine) >= barrier->index;
+}
+
 /* -- Time -------------------------------------------------------------------------------------- */
 
 int64_t

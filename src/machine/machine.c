@@ -433,16 +433,3 @@ machine_has_rules(const struct machine *machine)
 {
     return machine->definition.rules_used;
 }
-
-bool
-machine_conditions_use_time(const struct machine *machine)
-{
-    const struct definition *definition = &machine->definition;
-    for (uint16_t i = 0; i < definition->rules_count; i++) {
-        struct bytes when = definition->rules[i].when;
-        if (when.size > 0 && code_contains(definition, when, EXPRESSION_NOW)) {
-            return true;
-        }
-    }
-    return false;
-}

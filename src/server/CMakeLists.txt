@@ -3,7 +3,8 @@ file(GLOB folders CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" */*.c
 qo_module(server
     SOURCES arguments.c loop.c node.c ${folders}
     HEADERS
-    USES common tls backup wire machine store apply render feed consumers files consensus rebuild engine client
+    USES common tls backup wire machine store apply render feed consumers queues files consensus rebuild
+        engine client
     LINKS PkgConfig::UV PkgConfig::YAML PkgConfig::JANSSON Threads::Threads)
 target_compile_definitions(qo_server PUBLIC QUORDER_VERSION="${PROJECT_VERSION}")
 

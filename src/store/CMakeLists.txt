@@ -5,7 +5,7 @@ qo_module(store
         store.c view.c
         lists/census.c lists/deadlines.c lists/index.c lists/late.c lists/left.c lists/list.c lists/runs.c
         lists/overflow.c lists/sieve.c lists/sweep.c
-        resources/journal.c resources/movement.c resources/reading.c resources/record.c resources/table.c
+        resources/journal.c resources/movement.c resources/raises.c resources/reading.c resources/record.c resources/table.c
         rocks/buckets.c rocks/clean.c rocks/directories.c rocks/files.c rocks/obsolete.c rocks/rocks.c rocks/rocks_options.c
         rocks/limiter.c rocks/rocks_sizes.c rocks/room.c
         read_cache.c

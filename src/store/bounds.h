@@ -20,6 +20,9 @@ enum { LATE_BYTES = 4 * 1024 * 1024, LATE_BYTES_MAX = 16 * 1024 * 1024 };
  * merged in parts, of which it has this many. */
 enum { JOURNAL_MERGE_PARTS = 16 };
 
+/* Resources share this many slots for store_note_raise(). */
+enum { RAISE_SLOTS = 1024 };
+
 #ifndef QO_SMALL_BOUNDS
 enum {
     /* A run is several events or list rows in one row of RocksDB (lists/runs.h). A run is closed

@@ -65,9 +65,10 @@ struct store {
     struct store_counters counters;
     struct sweep_counters sweep_counters;
     struct deadlines deadlines;
-    struct census census;            /* Other threads read it, too. */
-    _Atomic uint64_t last_renamed;   /* See store_last_renamed(). */
-    struct resource_journal journal; /* Other threads read its table. */
+    struct census census;                             /* Other threads read it, too. */
+    _Atomic uint64_t last_renamed;                    /* See store_last_renamed(). */
+    _Atomic uint64_t last_raise, raises[RAISE_SLOTS]; /* See store_note_raise(). */
+    struct resource_journal journal;                  /* Other threads read its table. */
 
     /* Shared by threads. */
     struct read_cache *read_cache;

@@ -96,6 +96,12 @@
 #define TAKE_LIMIT                                                                                 \
     KEY("limit", TYPE_TO(RANGE, 1, QO_TAKE_MAX), REQUEST(take_limit),                              \
         "The number of orders to take; default: 1.")
+#define FAILED_EVENT                                                                               \
+    KEY("failed", TYPE(NAME), REQUEST(failed_event),                                               \
+        "The event that the worker sends if its job fails.")
+#define BACKOFF_MS                                                                                 \
+    KEY("retry_ms", TYPE_TO(DELAYS, 0, QO_CONSUMER_RETRIES_MAX), REQUEST(retry_ms),                \
+        "With `failed`: an order's delay after each failure; the last one repeats.")
 #define DRY_RUN                                                                                    \
     KEY("dry_run", TYPE(BOOLEAN), REQUEST(dry_run), "Return the changed order, but change nothing.")
 #define PREVIEW                                                                                    \

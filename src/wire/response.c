@@ -43,6 +43,7 @@ static const struct field order_fields[] = {
     F("allowed", TEXTS, allowed),
     FIELD_IF(wire_order, "deadline", FIELD_DEADLINE, deadline_at, has_deadline, FIELD_NIL),
     FIELD_OR_NONE(wire_order, "hazards", FIELD_OBJECT, hazards),
+    FIELD_IF(wire_order, "attempt", FIELD_NATURAL_32, attempt, has_attempt, FIELD_OMITTED),
 };
 #undef F
 #define F(key, kind, member) FIELD(wire_event, key, FIELD_##kind, member)
@@ -183,6 +184,8 @@ static const struct field page_fields[] = {
     F("machine", TEXT, machine),
     F("receipt", OBJECT, receipt),
     F("error", OBJECT, error),
+    F("retries", BOOLEAN, retries),
+    F("states", OBJECT, states),
 };
 /* A result with a list is a map: first the list, then the keys of one of these tables. Some kinds
  * of lists use only the first keys of their table. */
@@ -190,6 +193,8 @@ static const struct field more_fields[] = {MORE, APPLIED_SEQ};
 static const struct field cursor_fields[] = {CURSOR, APPLIED_SEQ, F("complete", BOOLEAN, complete)};
 static const struct field resources_fields[] = {APPLIED_SEQ, CURSOR};
 static const struct field feed_fields[] = {NEXT_SEQ, HIGH_SEQ, EPOCH};
+static const struct field jobs_fields[] = {F("retries", BOOLEAN, retries),
+                                           F("states", OBJECT, states)};
 static const struct field done_fields[] = {F("replayed", BOOLEAN, replayed)};
 #undef F
 
@@ -202,6 +207,7 @@ static const struct {
     [WIRE_LIST_ORDERS] = {"orders", {cursor_fields, 2}},
     [WIRE_LIST_MATCHES] = {"orders", TABLE(cursor_fields)},
     [WIRE_LIST_TAKEN] = {"orders", {NULL, 0}},
+    [WIRE_LIST_JOBS] = {"orders", TABLE(jobs_fields)},
     [WIRE_LIST_REFUSALS] = {"refusals", {cursor_fields, 2}},
     [WIRE_LIST_FORGOTTEN] = {"orders", {cursor_fields, 2}},
     [WIRE_LIST_RESOURCES] = {"resources", {resources_fields, 1}},

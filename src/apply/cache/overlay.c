@@ -6,10 +6,6 @@
 
 enum { OVERLAY_CAPACITY_MIN = 256 };
 
-/* The value of a removed key. The slot stays in use, so that a search still finds the keys in later
- * slots. */
-static const uint8_t forgotten[1];
-
 void
 overlay_reset(struct overlay *overlay)
 {
@@ -63,7 +59,7 @@ overlay_get(const struct overlay *overlay, struct bytes key, struct bytes *value
         return false;
     }
     const struct overlay_slot *slot = overlay_slot(overlay, hash_xxh64(key), key);
-    if (slot->generation != overlay->generation || slot->value.data == forgotten) {
+    if (slot->generation != overlay->generation) {
         return false;
     }
     *value_out = slot->value;
@@ -88,5 +84,21 @@ overlay_put(struct overlay *overlay, struct bytes key, struct bytes value)
 void
 overlay_forget(struct overlay *overlay, struct bytes key)
 {
-    overlay_put(overlay, key, bytes_make(forgotten, 0));
+    struct bytes value;
+    if (!overlay_get(overlay, key, &value)) {
+        return;
+    }
+    /* Closes the gap as probing_remove() does. */
+    struct overlay_slot *slots = overlay->slots;
+    uint32_t mask = overlay->capacity - 1;
+    uint32_t hole = (uint32_t)(overlay_slot(overlay, hash_xxh64(key), key) - slots);
+    for (uint32_t at = (hole + 1) & mask; slots[at].generation == overlay->generation;
+         at = (at + 1) & mask) {
+        if (((at - (uint32_t)slots[at].hash) & mask) >= ((at - hole) & mask)) {
+            slots[hole] = slots[at];
+            hole = at;
+        }
+    }
+    slots[hole].generation = 0;
+    overlay->count--;
 }

@@ -35,7 +35,7 @@ void overlay_free(struct overlay *overlay);
 bool overlay_get(const struct overlay *overlay, struct bytes key, struct bytes *value_out);
 /* Adds or replaces a value. */
 void overlay_put(struct overlay *overlay, struct bytes key, struct bytes value);
-/* Removes the key, so that overlay_get() returns false again. */
+/* Removes the key, so that overlay_get() returns false again and its memory can be freed. */
 void overlay_forget(struct overlay *overlay, struct bytes key);
 
 #endif

@@ -337,7 +337,7 @@ static const struct machine *
 latest_version(const struct apply *apply, const struct definition *definition)
 {
     struct bytes name = machine_name(definition->machine);
-    return registry_find(apply->registry, REGISTRY_STATE, name, 0)->machine;
+    return registry_find(apply->registry, apply_definitions(apply), name, 0)->machine;
 }
 
 const struct machine_sender *

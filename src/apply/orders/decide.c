@@ -10,6 +10,7 @@
 
 #include "common/assert.h"
 #include "cost.h"
+#include "machine/translate.h"
 
 bool
 refuse_for_state(enum qo_error error, const struct definition *definition,
@@ -80,9 +81,10 @@ decide_create(struct apply *apply, const struct operation *operation, struct cau
               struct order_record *record, struct outcome *outcome, struct change *change)
 {
     const struct definition *definition = registry_find(
-        apply->registry, REGISTRY_STATE, operation->machine, operation->machine_version);
+        apply->registry, apply_definitions(apply), operation->machine, operation->machine_version);
     if (definition == NULL) {
-        int32_t machine = registry_machine(apply->registry, REGISTRY_STATE, operation->machine);
+        int32_t machine =
+            registry_machine(apply->registry, apply_definitions(apply), operation->machine);
         outcome->error = QO_NOT_FOUND;
         outcome->what = machine < 0 ? "machine" : "version";
         return false;
@@ -150,6 +152,28 @@ decide_transition(struct apply *apply, const struct operation *operation, struct
     return step_decide(apply, operation, &command, cause, record, outcome, change);
 }
 
+/* Returns the operation with the attribute names of the order's version. A migration can change
+ * that version while a worker has the order. */
+static const struct operation *
+translate_operation(struct apply *apply, const struct operation *operation,
+                    const struct order_record *record)
+{
+    const struct machine *own = order_definition(apply, record)->machine;
+    if (!translate_is_needed(own, operation->attributes) &&
+        !translate_is_needed(own, operation->first_of)) {
+        return operation;
+    }
+    const struct machine *latest =
+        registry_find(apply->registry, apply_definitions(apply), machine_name(own), 0)->machine;
+    struct operation *translated = arena_alloc(&apply->scratch, sizeof *translated);
+    *translated = *operation;
+    translated->attributes =
+        translate_attributes(latest, own, operation->attributes, &apply->scratch, &apply->cost);
+    translated->first_of =
+        translate_attributes(latest, own, operation->first_of, &apply->scratch, &apply->cost);
+    return translated;
+}
+
 bool
 decide_operation(struct apply *apply, const struct operation *operation, struct cause *cause,
                  bool exists, struct order_record *record, struct outcome *outcome,
@@ -180,5 +204,8 @@ decide_operation(struct apply *apply, const struct operation *operation, struct 
         return amend_decide(apply, operation, cause, record, outcome, change);
     }
     QO_ASSERT(operation->kind == OPERATION_TRANSITION);
+    if (apply->applied.level >= FEATURE_TRANSLATED_EVENTS && cause->cause_id.data == NULL) {
+        operation = translate_operation(apply, operation, record);
+    }
     return decide_transition(apply, operation, cause, record, outcome, change);
 }

@@ -87,6 +87,12 @@ changes_add(struct apply *apply, struct changes *changes, struct change *change,
     }
 }
 
+void
+changes_unstage(struct apply *apply)
+{
+    undo_staged(apply, 0);
+}
+
 /* A point to which the changes can be undone. */
 struct mark {
     struct change *last;
@@ -168,7 +174,7 @@ received_attributes(struct apply *apply, const struct machine_effect *effect, bo
     }
     const struct machine *own = exists ? order_definition(apply, &apply->record)->machine : NULL;
     const struct definition *latest = registry_find(
-        apply->registry, REGISTRY_STATE, exists ? machine_name(own) : effect->machine, 0);
+        apply->registry, apply_definitions(apply), exists ? machine_name(own) : effect->machine, 0);
     return latest == NULL ? effect->attributes
                           : translate_attributes(latest->machine, exists ? own : latest->machine,
                                                  effect->attributes, &apply->scratch, &apply->cost);

@@ -14,11 +14,30 @@ decode_order(struct bytes id, struct bytes encoded, struct order_record *record_
     }
 }
 
+static bool
+load_from_view(struct apply *apply, struct bytes id, struct order_record *record_out)
+{
+    struct bytes encoded;
+    if (!overlay_get(&apply->group_orders, id, &encoded)) {
+        buf_clear(&apply->fetched);
+        if (!store_view_get_order(apply->view, id, &apply->fetched)) {
+            return false;
+        }
+        encoded = arena_copy(&apply->scratch, buf_bytes(&apply->fetched));
+    }
+    apply->orders_read++;
+    decode_order(id, encoded, record_out);
+    return true;
+}
+
 bool
 order_load(struct apply *apply, struct bytes id, const struct prepared_operation *prepared,
            struct order_record *record_out)
 {
     struct bytes encoded;
+    if (apply->view != NULL) {
+        return load_from_view(apply, id, record_out);
+    }
     if (!overlay_get(&apply->group_orders, id, &encoded) &&
         !cache_get(apply->cache, id, prepared->hash, &encoded)) {
         if (prepared->absent) {
@@ -63,7 +82,7 @@ const struct definition *
 order_definition(const struct apply *apply, const struct order_record *record)
 {
     const struct definition *definition =
-        registry_get(apply->registry, REGISTRY_STATE, record->definition);
+        registry_get(apply->registry, apply_definitions(apply), record->definition);
     if (definition == NULL || record->state >= machine_state_count(definition->machine)) {
         qo_fatal(FATAL_CORRUPT, "a record refers to definition %u, state %u, which do not exist",
                  record->definition, record->state);

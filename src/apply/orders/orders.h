@@ -170,6 +170,8 @@ void changes_begin(struct apply *apply, struct changes *changes);
 /* Adds a decided change. If `staged` is true, also puts it into the group's overlays, so that later
  * decisions of the command see it. */
 void changes_add(struct apply *apply, struct changes *changes, struct change *change, bool staged);
+/* Removes the changes of the command from the overlays. */
+void changes_unstage(struct apply *apply);
 void changes_write(struct apply *apply, struct changes *changes);
 /* Returns the events that changes_write() would write, in `apply->results`. */
 const struct tried_events *changes_preview(struct apply *apply, const struct changes *changes);

@@ -299,7 +299,7 @@ find_accepting_version(const struct apply *apply, const struct machine *machine,
                        struct bytes name)
 {
     const struct machine *latest =
-        registry_find(apply->registry, REGISTRY_STATE, machine_name(machine), 0)->machine;
+        registry_find(apply->registry, apply_definitions(apply), machine_name(machine), 0)->machine;
     int32_t event = latest == machine ? -1 : machine_event_find(latest, name);
     if (event < 0) {
         return 0;

@@ -1,6 +1,9 @@
 /* Executes the method order.take, which sends an event to the oldest orders in a state. Workers
  * call it to use the state as a work queue. Thread: state.
  *
+ * From LEVEL_10 on, the command lists its candidates (apply/take.h). Older commands search the
+ * state:
+ *
  * For each state, the store has a list with a row for each order in that state. When an order
  * leaves the state, its row stays until a background thread of the store deletes (sweeps) it. In a
  * queue, these stale rows are the oldest ones. The store skips those that it knows to be stale. To
@@ -9,11 +12,14 @@
  * higher seq. A take looks at no more than QO_TAKE_LOOK_MAX orders, and its cost is limited
  * (cost.h). Stale rows count towards neither limit, so the result does not depend on sweeping and
  * is the same on every member. */
+#include "apply/take.h"
+
 #include "cluster/cluster.h"
 #include "common/assert.h"
 #include "common/attributes.h"
 #include "cost.h"
 #include "orders/orders.h"
+#include "resources/resources.h"
 #include "state.h"
 
 /* Rows read at a time. */
@@ -169,6 +175,65 @@ take_from_front(struct apply *apply, struct taking *taking)
     }
 }
 
+/* Loads the order of an item into `apply->record`, and reports whether it is still in the queue. */
+static bool
+load_waiting(struct apply *apply, const struct taking *taking, const struct take_item *item,
+             const struct prepared_operation *prepared)
+{
+    if (!order_load(apply, item->name, prepared, &apply->record) ||
+        apply->record.entered_seq != item->number) {
+        return false;
+    }
+    const struct definition *definition = order_definition(apply, &apply->record);
+    uint16_t state = definition->state_numbers[apply->record.state];
+    return definition->machine_number == taking->machine &&
+           (state == taking->state ||
+            (taking->take->covers_aliases &&
+             registry_list_of(apply->registry, taking->machine, state) ==
+                 registry_list_of(apply->registry, taking->machine, taking->state)));
+}
+
+/* Returns false if the take ends at this item. */
+static bool
+take_item(struct apply *apply, struct taking *taking, const struct take_item *item)
+{
+    struct changes changes;
+    changes_begin(apply, &changes);
+    cost_add(apply, COST_ROW);
+    if (item->kind == TAKE_UNLESS_FREE) {
+        return item->resource_kind < registry_kinds_count(apply->registry, REGISTRY_STATE) &&
+               (uint64_t)resource_free_units(
+                   apply, resource_key(apply, item->resource_kind, item->name)) <= item->number;
+    }
+    const struct prepared_operation prepared = order_prepare(apply, item->name);
+    if (!load_waiting(apply, taking, item, &prepared) ||
+        !indexes_match(order_definition(apply, &apply->record)->indexes, QO_DEFINITIONS_MAX,
+                       apply->record.attributes, taking->take->match)) {
+        return true;
+    }
+    struct outcome *outcome = &taking->result->outcomes[taking->result->outcomes_count];
+    if (item->kind == TAKE_UNLESS_WAITING ||
+        !send_take_event(apply, taking->take, taking->caller, item->name, &prepared, &changes,
+                         outcome)) {
+        return false;
+    }
+    taking->result->outcomes_count++;
+    taking->bytes += outcome->record.size;
+    return true;
+}
+
+static void
+take_candidates(struct apply *apply, struct taking *taking)
+{
+    struct cursor items = cursor_of(taking->take->candidates);
+    struct take_item item;
+    uint64_t cost_before = apply->cost.spent;
+    while (may_continue(taking) && take_item_next(&items, &item) &&
+           take_item(apply, taking, &item)) {
+        taking->taken_cost = apply->cost.spent - cost_before;
+    }
+}
+
 static void
 refuse_take(struct apply *apply, uint32_t number, struct outcome refusal,
             struct command_result *result)
@@ -266,7 +331,9 @@ take_execute(struct apply *apply, uint32_t number, const struct command *command
                             .result = result,
                             .front = front_of_queue(apply, (uint16_t)machine, (uint16_t)state),
                             .front_empty = true};
-    if (store_state_count(apply->store, taking.machine, taking.state) > 0) {
+    if (take->candidates.data != NULL) {
+        take_candidates(apply, &taking);
+    } else if (store_state_count(apply->store, taking.machine, taking.state) > 0) {
         take_from_front(apply, &taking);
     }
     apply->counters.operations += result->outcomes_count;

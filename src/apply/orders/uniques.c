@@ -41,12 +41,13 @@ unique_holder(struct apply *apply, uint16_t machine, const struct unique_write *
         return false;
     }
     buf_clear(&apply->fetched);
-    if (!store_get_unique(apply->store, machine, unique->attribute, unique->value,
-                          &apply->fetched)) {
-        return false;
-    }
+    bool found = apply->view != NULL
+                     ? store_view_get_unique(apply->view, machine, unique->attribute, unique->value,
+                                             &apply->fetched)
+                     : store_get_unique(apply->store, machine, unique->attribute, unique->value,
+                                        &apply->fetched);
     *holder_out = buf_bytes(&apply->fetched);
-    return true;
+    return found;
 }
 
 static struct unique_write *

@@ -35,6 +35,13 @@ may_read_row(struct apply *apply, uint16_t kind, struct bytes name)
     return true;
 }
 
+static bool
+read_row(struct apply *apply, uint16_t kind, struct bytes name, struct buf *out)
+{
+    return apply->view != NULL ? store_view_get_resource(apply->view, kind, name, out)
+                               : store_get_resource(apply->store, kind, name, out);
+}
+
 struct resource_kind
 resource_kind(struct apply *apply, uint16_t number)
 {
@@ -47,7 +54,7 @@ resource_kind(struct apply *apply, uint16_t number)
             return kind;
         }
         struct buf row = {0};
-        bool found = store_get_resource(apply->store, number, BYTES_NONE, &row);
+        bool found = read_row(apply, number, BYTES_NONE, &row);
         if (!resource_kind_decode(found ? buf_bytes(&row) : BYTES_NONE, &kind)) {
             qo_fatal(FATAL_CORRUPT, "the row of a kind of resources does not decode");
         }
@@ -67,8 +74,8 @@ load_row(struct apply *apply, struct bytes key)
         uint16_t kind = get_le16(key.data);
         struct bytes name = bytes_make(key.data + 2, key.size - 2);
         buf_clear(&apply->resource);
-        bool found = may_read_row(apply, kind, name) &&
-                     store_get_resource(apply->store, kind, name, &apply->resource);
+        bool found =
+            may_read_row(apply, kind, name) && read_row(apply, kind, name, &apply->resource);
         encoded = found ? arena_copy(&apply->scratch, buf_bytes(&apply->resource)) : BYTES_NONE;
     }
     return encoded;
@@ -83,6 +90,13 @@ resource_load(struct apply *apply, struct bytes key)
         qo_fatal(FATAL_CORRUPT, "the record of a resource does not decode");
     }
     return record;
+}
+
+int64_t
+resource_free_units(struct apply *apply, struct bytes key)
+{
+    const struct resource_record record = resource_load(apply, key);
+    return record.capacity > record.held ? record.capacity - record.held : 0;
 }
 
 struct bytes
@@ -211,6 +225,9 @@ resource_execute(struct apply *apply, uint32_t number, const struct command *com
     } else if (outcome->changed || !record.has_own_capacity) {
         put_capacity(apply, key, &of, &record, command->capacity);
     }
-    apply->counters.capacities += outcome->changed;
+    if (command->capacity > result->capacity_before) {
+        store_note_raise(apply->store, (uint16_t)kind,
+                         is_kind ? BYTES_NONE : command->resource_name, apply->applied.entry_index);
+    }
     trail_add(apply, number, 0, TRAIL_RESOURCE, (uint64_t)command->capacity);
 }

@@ -15,6 +15,7 @@ struct bytes resource_key(struct apply *apply, uint16_t kind, struct bytes name)
 struct resource_kind resource_kind(struct apply *apply, uint16_t number);
 /* Reads the newest record of the resource, including changes by the current group and entry. */
 struct resource_record resource_load(struct apply *apply, struct bytes key);
+int64_t resource_free_units(struct apply *apply, struct bytes key);
 /* The encoded record in scratch memory; BYTES_NONE if the resource needs no row. */
 struct bytes resource_encode(struct apply *apply, const struct resource_record *record,
                              const struct resource_kind *kind);

@@ -66,6 +66,8 @@ type Order struct {
 	AppliedSeq int64 `json:"applied_seq,omitempty"`
 	// Only from `order.amend` with `explain`, unless it is a repeat.
 	Hazards []Hazard `json:"hazards,omitempty"`
+	// Only from `order.take`: 1, plus the number of consecutive takes that have failed.
+	Attempt int64 `json:"attempt,omitempty"`
 }
 
 // Deadline is an event that follows automatically.

@@ -54,6 +54,12 @@ count_unknown(const struct machine *receiver, struct bytes sent)
     return count;
 }
 
+bool
+translate_is_needed(const struct machine *receiver, struct bytes sent)
+{
+    return count_unknown(receiver, sent) > 0;
+}
+
 static uint32_t
 count_versions(const struct machine *latest)
 {

@@ -61,7 +61,7 @@ write_operations(struct node *node, struct request *request, const struct wire_r
     write_commands(node, request, commands, count);
 }
 
-static struct wire_order
+struct wire_order
 order_of_outcome(const struct outcome *outcome, struct arena *arena)
 {
     struct order_record record;

@@ -41,6 +41,7 @@ struct read_job {
      * found may exist nevertheless. */
     bool may_lack_entries;
     bool is_bulk; /* One of many jobs in a row without a request, so other jobs go first. */
+    bool is_scan; /* A job without a request that must not delay lookups. */
     /* Set by readers.c: where the job runs, and whether it was a long scan. */
     uint8_t pool;
     bool took_long;

@@ -249,9 +249,13 @@ readers_start(struct node *node)
 }
 
 static bool
-is_lookup(const struct request *request)
+is_lookup(const struct read_job *job)
 {
-    return request == NULL || request->method == WIRE_ORDER_GET ||
+    const struct request *request = job->request;
+    if (request == NULL) {
+        return !job->is_scan;
+    }
+    return request->method == WIRE_ORDER_GET || request->method == WIRE_ORDER_TAKE ||
            request->method == WIRE_RESOURCE_GET || request->method == WIRE_MACHINE_GET ||
            request->method == WIRE_CONSUMER_TAKE || request->method == WIRE_CLUSTER_STATUS;
 }
@@ -275,9 +279,7 @@ readers_submit(struct node *node, struct read_job *job)
         job->request == NULL ? QO_CONNECTION_QUEUES : engine_queue_of(&job->request->core);
     struct connection_reads *connection = &node->readers->connections[job->connection_queue];
     bool is_long = connection->scans_long || connection->jobs[POOL_SHORT_SCANS] > 0;
-    job->pool = is_lookup(job->request) ? POOL_LOOKUPS
-                : is_long               ? POOL_LONG_SCANS
-                                        : POOL_SHORT_SCANS;
+    job->pool = is_lookup(job) ? POOL_LOOKUPS : is_long ? POOL_LONG_SCANS : POOL_SHORT_SCANS;
     connection->jobs[job->pool]++;
     list_append(&node->readers->submitted, &job->link);
     if (job->request != NULL) {

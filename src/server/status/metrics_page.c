@@ -12,6 +12,7 @@
 #include "health.h"
 #include "machine/machine.h"
 #include "orders/ages.h"
+#include "queues/queue.h"
 #include "requests/metrics.h"
 #include "resources/sums.h"
 #include "retention/cleans.h"
@@ -121,6 +122,14 @@ sample_tally(const struct metrics_sources *r, const struct tally *tally, const c
         }
         buf_format(r->out, "} %.0f\n", row->sum);
     }
+}
+
+static void
+sample_attempts(const void *sources, struct bytes machine, struct bytes state, uint32_t attempts)
+{
+    const struct metrics_sources *r = sources;
+    buf_format(r->out, "quorder_%s{machine=\"%.*s\",state=\"%.*s\"} %u\n", r->name,
+               BYTES_FORMAT(machine), BYTES_FORMAT(state), attempts);
 }
 
 /* Writes how long orders stayed in each state, as a Prometheus summary without quantiles. The sum
@@ -364,6 +373,10 @@ sample_certificate_expiry(const struct metrics_sources *r)
     X("oldest_order_seconds", "gauge",                                                             \
       "Longest time that an order has been in a state that is not final; 0 without orders.",       \
       sample_state_ages(r))                                                                        \
+    X("queue_attempts", "gauge",                                                                   \
+      "Highest `attempt` that this node has delivered as the leader in the last 15 minutes, by "   \
+      "machine and state. Omits takes with an empty `retry_ms`.",                                  \
+      queues_each_attempts(n, sample_attempts, r))                                                 \
     X("state_duration_seconds", "summary",                                                         \
       "Time that orders were in a state before they left it, by machine and state. Leader only.",  \
       sample_stays(r))                                                                             \

@@ -291,6 +291,15 @@ list_next_row(struct store_list *list, struct list_key *row_out, struct bytes *i
 }
 
 bool
+store_list_next_row(struct store_list *list, struct store_listed *row_out)
+{
+    struct list_key row;
+    bool found = list_next_row(list, &row, &row_out->id);
+    row_out->entered_seq = list->position;
+    return found;
+}
+
+bool
 store_list_next(struct store_list *list, struct bytes *id_out, struct bytes *record_out)
 {
     struct list_key row;

@@ -76,7 +76,8 @@ class Tour:
         self.show("order.history", id="o-1", from_version=2)
         self.show("order.list", machine="order", match={"customer": "c-7"}, limit=1)
         self.show("order.count", machine="order")
-        self.show("order.take", machine="order", state="PAID", event="pack", actor="packer-1", wait_ms=1000)
+        self.show("order.take", machine="order", state="PAID", event="pack", actor="packer-1", wait_ms=1000,
+                  failed="cancel", retry_ms=[1000, 10000])
         self.call("order.transition", id="o-1", event="assign", first_of={"driver": ["d-7", "d-3"]})
         self.show("resource.get", kind="driver", names=["d-7", "d-3"])
         self.show("resource.list", kind="stock")

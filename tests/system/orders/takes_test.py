@@ -53,7 +53,7 @@ events:
   pack: {from: READY, to: PACKED, when: now >= after}
   send: {from: PACKED, to: SENT, spends: [stock]}
 """
-RETRY_MS = 1000  # QO_TAKE_RETRY_MS: the node tries a refused `order.take` again after this time.
+RETRY_MS = 1000  # POLL_INTERVAL_US: the node examines a condition with `now` again after this time.
 PACK = {"machine": "parcel", "state": "READY", "event": "pack"}
 BEGIN = {"machine": "job", "state": "READY", "event": "begin"}
 

@@ -301,9 +301,8 @@ struct digest apply_digest_at(const struct applied_point *point, uint32_t shards
 struct apply_counters {
     uint64_t entries, commands, operations, events, refusals, repeats, timers_fired, timers_void;
     uint64_t cache_hits, cache_misses;
-    uint64_t cost;       /* See cost.h. */
-    uint64_t capacities; /* Capacities that COMMAND_RESOURCE has changed. */
-    uint64_t removed;    /* Ended orders that were deleted after their retention period. */
+    uint64_t cost;    /* See cost.h. */
+    uint64_t removed; /* Ended orders that were deleted after their retention period. */
 };
 struct apply_counters apply_counters(const struct apply *apply);
 

@@ -129,6 +129,10 @@ struct take {
     struct bytes actor;      /* data NULL: none */
     struct bytes trace;      /* data NULL: none */
     uint32_t limit;
+    /* LEVEL_10: see apply/take.h. If it is absent, the command itself searches the oldest orders.
+     */
+    struct bytes candidates;
+    bool covers_aliases; /* LEVEL_10: the orders may have any name of a renamed state. */
 };
 
 /* A principal is a service or a person with rights (docs/reference/methods/access.md).

@@ -210,7 +210,8 @@ class Unavailable(Failed):
 
     number, code = 301, "unavailable"
     # details.get("retry_after_ms"): How long to wait before a retry.
-    # details.get("reason"): `closed` after a restore or a recovery, until `quorderctl cluster open`.
+    # details.get("reason"): `closed` after a restore or a recovery, until `quorderctl cluster open`;
+    # `scanning` if `order.take` has not finished searching its queue.
 
 
 class Timeout(Failed):

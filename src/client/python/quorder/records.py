@@ -62,7 +62,9 @@ class Order(Record):
     applied_seq: Optional[int]  # Only from `order.get`: the last event that the read could see.
     # Only from `order.amend` with `explain`, unless it is a repeat. Keys: kind, orders, examples, reasons.
     hazards: Optional[List[Dict[str, Any]]]
-    may_lack = frozenset({"applied_seq", "hazards"})
+    # Only from `order.take`: 1, plus the number of consecutive takes that have failed.
+    attempt: Optional[int]
+    may_lack = frozenset({"applied_seq", "hazards", "attempt"})
 
 
 class Event(Record):

@@ -125,5 +125,9 @@
 
 /* A new cluster records its lineage, by which a backup tells it from a restored one. */
 #define FEATURE_LINEAGE LEVEL_10
+/* `order.take` finds an order behind any number of others, and has backoff and `attempt`. */
+#define FEATURE_CANDIDATES LEVEL_10
+/* A client's event follows the renames of the attributes that it sends. */
+#define FEATURE_TRANSLATED_EVENTS LEVEL_10
 
 #endif

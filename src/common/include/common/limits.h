@@ -377,17 +377,12 @@
 #define QO_DISK_RESERVE_MAX QO_MIB(1024ull)
 #define QO_DISK_LOOK_MS 500u    /* Between checks of free disk space. */
 #define QO_SWEEP_ROWS_MAX 5000u /* Rows of RocksDB that one sweep reads. Guessed. */
-/* Orders that one order.take examines. Orders that reject the event or do not have the required
- * attributes delay the search. Guessed: some 10 ms, in which no other entry is executed. */
+/* Orders that one order.take examines below LEVEL_10. Guessed: some 10 ms, in which no other entry
+ * is executed. src/queues/bounds.h has the limits of later levels. */
 #define QO_TAKE_LOOK_MAX 5000u
 /* The cost (src/apply/cost.h) of the orders that one order.take skips. They need time but no
  * memory. Derived: QO_TAKE_LOOK_MAX orders with QO_COUNTS_MAX articles fit. */
 #define QO_TAKE_SKIPPED_COST_MAX QO_MIB(1024u)
-/* If a state has orders, but the waiting order.take requests could not take them, up to
- * QO_TAKE_RETRIES_MAX of the requests are tried again every QO_TAKE_RETRY_MS. Guessed: each attempt
- * is an entry in the log. */
-#define QO_TAKE_RETRIES_MAX 10u
-#define QO_TAKE_RETRY_MS 1000u
 /* Events that each sweep reads to fill a new index. There is one sweep per second. Guessed. */
 #define QO_INDEX_EVENTS_MAX 50000u
 /* How often a sweep deletes and restores new index rows whose orders change meanwhile. At the

@@ -240,9 +240,6 @@ struct engine_counts {
     uint32_t timers_due;      /* Timeouts that are due and not yet executed. */
     /* Recorded on every member: the lookups of orders that hit or missed the cache. */
     uint64_t cache_hits, cache_misses;
-    /* Recorded on every member: how often the capacity of a resource was set to a new value. Such
-     * changes produce no events. */
-    uint64_t capacities;
 };
 const struct engine_counts *engine_counts(const struct engine *engine);
 /* Returns how many operations this node has proposed, by machine, event and result. The counts
@@ -312,6 +309,18 @@ uint32_t engine_level_lacks(const struct engine *engine);
 void engine_set_disk_low(struct engine *engine, bool low, bool exhausted);
 /* While `delayed` is true, the engine proposes no timeouts, as if they were paused. */
 void engine_delay_timeouts(struct engine *engine, bool delayed);
+
+/* The writes that would precede a request if it were proposed now: those in the leader's log, and
+ * those of its own connection. It is valid for one reign. */
+struct engine_barrier {
+    uint64_t committed_index; /* When the barrier was set. */
+    uint64_t index;           /* Of the last of these writes, or 0 until they are all proposed. */
+    uint32_t queue, mark;
+};
+struct engine_barrier engine_barrier(const struct engine *engine,
+                                     const struct engine_request *request);
+/* Reports whether the store has the results of these writes. */
+bool engine_has_passed(const struct engine *engine, struct engine_barrier *barrier);
 
 /* Starts a linearizable read, which sees everything acknowledged before this call. */
 void engine_read(struct engine *engine, struct engine_read *read);

@@ -1,6 +1,6 @@
 /*
- * translate: gives the attributes that an effect sends the names that the receiving order's version
- * knows. That version may be older or newer than the one for which the effect was written.
+ * translate: gives the attributes that an effect or a client sends the names that the receiving
+ * order's version knows. That version may be older or newer than the one that the sender expects.
  * machine/lineage.h explains `latest`.
  *
  * The results of log entries depend on these functions, so their results must never change.
@@ -19,6 +19,9 @@
  * between `receiver` and every version that has the name. */
 int32_t translate_name(const struct machine *latest, const struct machine *receiver,
                        struct bytes name);
+
+/* Reports whether the canonical list `sent` has a name that `receiver` does not have. */
+bool translate_is_needed(const struct machine *receiver, struct bytes sent);
 
 /* Returns the canonical list `sent` with the names of `receiver`; a changed list is in the arena.
  * If a name cannot be translated, or if the list has two names of one attribute, the list is

@@ -106,6 +106,20 @@ bool store_get_resource(struct store *store, uint16_t kind, struct bytes name, s
 /* Reports whether store_get_resource() needs no disk until the next commit. */
 bool store_knows_resource(struct store *store, uint16_t kind, struct bytes name);
 
+static inline uint64_t
+resource_hash(uint16_t kind, struct bytes name)
+{
+    return hash_xxh64(name) + kind + 1;
+}
+
+/* Records that the entry `index` raises a capacity without an event. `name` is BYTES_NONE for the
+ * capacity of a kind. Call it before the commit. Thread: state. */
+void store_note_raise(struct store *store, uint16_t kind, struct bytes name, uint64_t index);
+/* Return the last such index since the store was opened: for all resources, and for the one with
+ * this resource_hash(). The second may be too high. Thread: any. */
+uint64_t store_last_raise(const struct store *store);
+uint64_t store_last_raise_of(const struct store *store, uint64_t hash);
+
 /* Thread: the one that began the view. */
 bool store_view_get_resource(struct store_view *view, uint16_t kind, struct bytes name,
                              struct buf *out);

@@ -288,6 +288,9 @@ struct store_list *store_list_begin(struct store_view *view, uint16_t machine, u
 /* Returns false at the end, or after reading QO_LIST_LOOK_MAX records. In the second case, open a
  * new list at store_list_position() to continue. */
 bool store_list_next(struct store_list *list, struct bytes *id_out, struct bytes *record_out);
+/* Like store_list_next(), but reads no record and has no limit. So the row may be stale, and its
+ * order may have any name of a renamed state. */
+bool store_list_next_row(struct store_list *list, struct store_listed *row_out);
 /* Returns the `entered_seq` of the last row that was read. Sets `end_out` to true if there are no
  * more rows. */
 uint64_t store_list_position(const struct store_list *list, bool *end_out);

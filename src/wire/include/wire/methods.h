@@ -99,7 +99,8 @@ enum wire_repeat {
       PARAMS({MACHINE, REQUIRED}, {MATCH}, READ))                                                  \
     X(WIRE_ORDER_TAKE, "order.take", WRITE, NONE, 4, WRITE, SILENT,                                \
       PARAMS({MACHINE, REQUIRED}, {STATE, REQUIRED}, {EVENT, REQUIRED}, {MATCH}, {ATTRIBUTES},     \
-             {ACTOR}, {TAKE_LIMIT}, {WAIT_MS}, READ))                                              \
+             {ACTOR}, {TAKE_LIMIT}, {WAIT_MS}, {FAILED_EVENT, FROM_LEVEL(10)},                     \
+             {BACKOFF_MS, FROM_LEVEL(10)}, READ))                                                  \
     X(WIRE_ORDER_AMEND, "order.amend", WRITE, ORDER_REQUEST, 4, AMEND, RECORDED,                   \
       PARAMS({ACTOR}, {ATTRIBUTES}, {DRY_RUN}, {EXPECT_VERSION}, {OPERATION_ID, REQUIRED},         \
              {AMEND_VERSION}, {AMEND_REASON, REQUIRED}, {REQUEST_ID}, {AMEND_STATE},               \

@@ -144,14 +144,15 @@ struct wire_request {
     /* order.list, order.count, order.take, order.forget: the attributes that an order must have, as
      * a canonical list without nil values. */
     struct bytes match;
-    struct bytes owner;      /* order.get, order.history, order.list, feed.read */
-    bool as_owner;           /* order.transition */
-    bool dry_run;            /* order.amend, order.forget, order.transition */
-    bool skip_imported;      /* feeds */
-    uint32_t cancelled;      /* wait.cancel */
-    uint32_t take_limit;     /* order.take; the default if missing. */
-    struct wire_names codes; /* order.refusals */
-    struct bytes attribute;  /* order.list, with `value_type` and `value`. */
+    struct bytes owner;        /* order.get, order.history, order.list, feed.read */
+    bool as_owner;             /* order.transition */
+    bool dry_run;              /* order.amend, order.forget, order.transition */
+    bool skip_imported;        /* feeds */
+    uint32_t cancelled;        /* wait.cancel */
+    uint32_t take_limit;       /* order.take; the default if missing. */
+    struct bytes failed_event; /* order.take */
+    struct wire_names codes;   /* order.refusals */
+    struct bytes attribute;    /* order.list, with `value_type` and `value`. */
     enum value_type value_type;
     struct bytes value; /* Canonical; never nil. */
     struct bytes cursor;

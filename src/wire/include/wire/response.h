@@ -108,6 +108,7 @@ enum wire_list_kind {
     WIRE_LIST_ORDERS,        /* order.list: wire_put_order(); cursor, applied_seq */
     WIRE_LIST_MATCHES,       /* order.list with `match`: as above, plus the field `complete` */
     WIRE_LIST_TAKEN,         /* order.take: wire_put_order() */
+    WIRE_LIST_JOBS,          /* order.take with `retry_ms`: wire_put_order(); retries, states */
     WIRE_LIST_REFUSALS,      /* wire_put_refused(); cursor, applied_seq */
     WIRE_LIST_FORGOTTEN,     /* wire_put_text() with an id; cursor, applied_seq */
     WIRE_LIST_RESOURCES,     /* resource.get: wire_put_resource(); applied_seq */

@@ -55,6 +55,8 @@ struct wire_order {
     int64_t deadline_at;
     struct bytes deadline_event;
     struct bytes hazards; /* As in struct wire_receipt. */
+    bool has_attempt;     /* Only in the result of order.take. */
+    uint32_t attempt;
 };
 
 /* order.count */
@@ -407,6 +409,9 @@ struct wire_page {
     struct bytes cursor;
     bool complete; /* Not set by the decoder. */
     bool replayed; /* consumer.done. Not set by the decoder. */
+    /* order.take with `retry_ms`. `states` is an encoded array of names. */
+    bool retries;
+    struct bytes states;
     uint64_t next_seq, high_seq, epoch, subscription;
     struct bytes machine; /* In an element of `machines`. */
     /* In an element of `results`, one of these two is an encoded MessagePack object, and the other

@@ -24,6 +24,8 @@ import java.util.Objects;
  * @param allowed The events that its state accepts, sorted.
  * @param deadline The timeout of its state.
  * @param hazards Only from {@code order.amend} with {@code explain}, unless it is a repeat.
+ * @param attempt Only from {@code order.take}: 1, plus the number of consecutive takes that have
+ *     failed. If it is missing: 0.
  */
 public record Order(
     String id,
@@ -39,7 +41,8 @@ public record Order(
     boolean isFinal,
     List<String> allowed,
     Deadline deadline,
-    List<Hazard> hazards) {
+    List<Hazard> hazards,
+    long attempt) {
   /** Creates a record without {@code hazards} and later components. */
   public Order(
       String id,
@@ -69,7 +72,42 @@ public record Order(
         isFinal,
         allowed,
         deadline,
-        List.of());
+        List.of(),
+        0);
+  }
+
+  /** Creates a record without {@code attempt} and later components. */
+  public Order(
+      String id,
+      String machine,
+      long machineVersion,
+      String state,
+      long version,
+      Map<String, Object> attributes,
+      Instant createdAt,
+      Instant updatedAt,
+      Instant enteredAt,
+      long seq,
+      boolean isFinal,
+      List<String> allowed,
+      Deadline deadline,
+      List<Hazard> hazards) {
+    this(
+        id,
+        machine,
+        machineVersion,
+        state,
+        version,
+        attributes,
+        createdAt,
+        updatedAt,
+        enteredAt,
+        seq,
+        isFinal,
+        allowed,
+        deadline,
+        hazards,
+        0);
   }
 
   static Order of(Fields from) {
@@ -87,7 +125,8 @@ public record Order(
         from.bool("final"),
         from.strings("allowed"),
         from.object("deadline", Deadline::of),
-        from.objects("hazards", Hazard::of));
+        from.objects("hazards", Hazard::of),
+        from.integer("attempt"));
   }
 
   /** Ignores {@code hazards} and later components. */

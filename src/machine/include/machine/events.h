@@ -1,0 +1,27 @@
+/*
+ * events: static facts about an event, which hold for every order. The search of a queue uses them
+ * to decide for how long, and for which takes, a refusal stays valid. All answers err towards true.
+ *
+ * Thread: any; pure.
+ */
+#ifndef MACHINE_EVENTS_H
+#define MACHINE_EVENTS_H
+
+#include "common/attributes.h"
+#include "machine/machine.h"
+
+/* Report whether the actor, or the time, can decide whether an order accepts the event. */
+bool machine_event_checks_actor(const struct machine *machine, uint16_t event);
+bool machine_event_checks_time(const struct machine *machine, uint16_t event);
+/* If this returns false for two values of an attribute that have the same type and size, every
+ * order that accepts the event with one of them also accepts it with the other. */
+bool machine_event_checks_value(const struct machine *machine, uint16_t event,
+                                const struct attribute *sent);
+
+bool machine_is_timeout_event(const struct machine *machine, uint16_t state, uint16_t event);
+
+/* Reports whether an order in the state `from` can reach `to` by the event `first` and then by
+ * timeouts. If `first` is -1, or if `from` does not accept it, only timeouts count. */
+bool machine_leads_back(const struct machine *machine, uint16_t from, int32_t first, uint16_t to);
+
+#endif

@@ -1,0 +1,322 @@
+/* See queues/search.h. A slice walks the queue once for all filters, and visits only the positions
+ * that one of them needs. Thread: any, one at a time. */
+#include "queues/search.h"
+
+#include "bounds.h"
+#include "scan.h"
+
+enum { STEPS_PER_SEEK = 64 }; /* Passing this many rows takes about as long as a seek. */
+
+struct search *
+search_open(uint16_t machine, uint16_t list)
+{
+    struct search *search = mem_zalloc(sizeof *search);
+    search->machine = machine;
+    search->list = list;
+    return search;
+}
+
+void
+search_close(struct search *search)
+{
+    skips_clear(&search->skips);
+    mem_free(search);
+}
+
+/* -- The next position of a filter ------------------------------------------------------------- */
+
+/* Reports whether more units are free than the blocker's orders had. If not, stops watching it. */
+static bool
+is_lifted(struct scan *scan, struct blocker *blocker)
+{
+    const struct blocker_key *key = &blocker->key;
+    const struct free_units units =
+        forecast_free_units(scan->forecast, key->resource_kind, key->name);
+    if (units.count <= key->value) {
+        blocker_watch(blocker, units.is_assumed ? &blocker->filter->contended : NULL);
+    }
+    return units.count > key->value;
+}
+
+/* Returns the set with the first position that the filter must examine. */
+static struct ranges *
+next_source(struct scan *scan, struct filter *filter)
+{
+    struct ranges *source = &filter->unexamined, *polled = &filter->polling.current.positions;
+    if (filter->polling.credit > 0 && ranges_first(polled) < ranges_first(source)) {
+        source = polled;
+    }
+    scan->work += filter->changed.count;
+    LIST_EACH (struct blocker, blocker, &filter->changed, watch_link) {
+        if (blocker->positions.count == 0) {
+            skips_unblock(&scan->search->skips, blocker);
+        } else if (ranges_first(&blocker->positions) < ranges_first(source) &&
+                   is_lifted(scan, blocker)) {
+            source = &blocker->positions;
+        }
+    }
+    return source;
+}
+
+/* Returns POSITION_END if the filter has finished, or if its seekers are served. */
+static uint64_t
+next_position(struct scan *scan, struct filter *filter)
+{
+    uint64_t position =
+        filter->seekers.count > 0 ? ranges_first(next_source(scan, filter)) : POSITION_END;
+    return position <= scan->search->seq ? position : POSITION_END;
+}
+
+/* -- Walking ----------------------------------------------------------------------------------- */
+
+static bool
+step(struct scan *scan)
+{
+    struct store_listed listed;
+    bool found = store_list_next_row(scan->list, &listed);
+    scan->row.range =
+        (struct range){scan->row.range.last + 1, found ? listed.entered_seq : scan->search->seq};
+    scan->row.id = found ? listed.id : BYTES_NONE;
+    scan->row.is_loaded = false;
+    return found;
+}
+
+/* Moves to the first row at or after the position. Without one, returns false, and the row's range
+ * ends at the last event. */
+static bool
+move_to(struct scan *scan, uint64_t position)
+{
+    if (scan->list != NULL) {
+        for (uint32_t i = 0; i < STEPS_PER_SEEK && scan->row.range.last < position; i++) {
+            bool found = step(scan);
+            if (scan->row.range.last >= position) {
+                return found;
+            }
+        }
+        store_list_end(scan->list);
+    }
+    scan->list =
+        store_list_begin(scan->view, scan->search->machine, scan->search->list, position - 1);
+    scan->row.range.last = position - 1;
+    scan->work += WORK_OF_READ;
+    return step(scan);
+}
+
+/* Advances the filter past the current row, and examines the row if one of its sets has it. */
+static void
+visit_row(struct scan *scan, struct filter *filter, bool exists)
+{
+    uint64_t position = scan->row.range.last;
+    bool is_due = false, is_polled = false;
+    for (struct ranges *source = next_source(scan, filter); ranges_first(source) <= position;
+         source = next_source(scan, filter)) {
+        is_due |= ranges_pop_through(source, position);
+        is_polled |= source == &filter->polling.current.positions;
+        filter->has_examined = true;
+    }
+    if (exists && is_due && !examine_row(scan, filter)) {
+        filter->polling.credit -= is_polled;
+    }
+}
+
+static bool
+is_saturated(const struct scan *scan)
+{
+    return scan->reserved_count >= RESERVED_MAX ||
+           forecast_assumed_cost(scan->forecast) > QO_ENTRY_COST_MAX;
+}
+
+static bool
+may_continue(const struct scan *scan, uint64_t work_before, uint32_t rows)
+{
+    uint64_t work = scan->work + forecast_cost(scan->forecast) - work_before;
+    bool fills =
+        scan->partly_served > 0 && rows < SLICE_ROWS_TO_FILL && work < QO_TAKE_SKIPPED_COST_MAX;
+    return (work < SLICE_WORK || fills) && !is_saturated(scan);
+}
+
+/* Walks the queue for these filters, until they have finished or have used up a slice's work. */
+static void
+walk(struct scan *scan, struct filter **filters, uint32_t count)
+{
+    uint64_t work_before = scan->work + forecast_cost(scan->forecast);
+    for (uint32_t rows = 0; may_continue(scan, work_before, rows); rows++) {
+        uint64_t first = POSITION_END;
+        for (uint32_t i = 0; i < count; i++) {
+            uint64_t position = next_position(scan, filters[i]);
+            first = position < first ? position : first;
+        }
+        if (first == POSITION_END) {
+            return;
+        }
+        bool exists = move_to(scan, first);
+        for (uint32_t i = 0; i < count; i++) {
+            if (filters[i]->seekers.count > 0) {
+                visit_row(scan, filters[i], exists);
+            }
+        }
+    }
+}
+
+/* Returns the position of the filter that is least behind. */
+static uint64_t
+front_of_those_behind(struct scan *scan)
+{
+    uint64_t front = 0;
+    LIST_EACH (struct filter, filter, &scan->filters, active_link) {
+        uint64_t position = filter->is_behind ? next_position(scan, filter) : 0;
+        front = position > front && position != POSITION_END ? position : front;
+    }
+    return front;
+}
+
+/* Filters that are behind walk separately, so that a new worker's first scan delays no other
+ * worker. In most slices the last of them catches up, so that they come to share one scan. The
+ * other slices go to the first, so that newcomers cannot starve it. */
+static void
+walk_all(struct scan *scan)
+{
+    struct filter **group = mem_alloc(scan->filters.count * sizeof(struct filter *));
+    for (int behind = 0; behind <= 1; behind++) {
+        uint64_t from = behind && scan->search->slices % 4 == 0 ? front_of_those_behind(scan) : 0;
+        uint32_t count = 0;
+        LIST_EACH (struct filter, filter, &scan->filters, active_link) {
+            if (filter->is_behind == behind && next_position(scan, filter) >= from) {
+                group[count++] = filter;
+            }
+        }
+        walk(scan, group, count);
+    }
+    mem_free(group);
+}
+
+/* -- Slices ------------------------------------------------------------------------------------ */
+
+/* Ends the backoffs that are due, and lowers `*due` to the time of the next one. */
+static void
+expire_blockers(struct scan *scan, struct list *blockers, int64_t now, int64_t *due)
+{
+    LIST_EACH (struct blocker, blocker, blockers, link) {
+        if (blocker->key.value <= now) {
+            skips_unblock(&scan->search->skips, blocker);
+        } else if (blocker->key.value < *due) {
+            *due = blocker->key.value;
+        }
+    }
+}
+
+static void
+expire_backoffs(struct scan *scan, struct filter *filter)
+{
+    struct slice *slice = scan->slice;
+    expire_blockers(scan, &filter->blockers[BLOCKER_TIME], slice->now, &slice->due);
+    expire_blockers(scan, &filter->blockers[BLOCKER_REAL_TIME], slice->now_us, &slice->due_us);
+}
+
+static void
+add_seeker(struct scan *scan, struct seeker *seeker)
+{
+    struct filter *filter =
+        skips_use(&scan->search->skips, &seeker->query.key, scan->slice->now_us);
+    if (!filter->is_active) {
+        filter->is_active = true;
+        filter->needs_proof = filter->is_contended = filter->has_examined = false;
+        filter->proof_index = 0;
+        filter->seekers = (struct list){0};
+        filter->competing_seeker = NULL;
+        list_append(&scan->filters, &filter->active_link);
+    }
+    list_append(&filter->seekers, &seeker->link);
+    filter->needs_proof |= seeker->needs_proof;
+    if (seeker->needs_proof && seeker->since_index > filter->proof_index) {
+        filter->proof_index = seeker->since_index;
+    }
+}
+
+/* Returns the result of a seeker that has no candidates. */
+static enum search_result
+result_without_orders(const struct scan *scan, const struct filter *filter,
+                      const struct seeker *seeker, bool is_finished)
+{
+    if (!is_finished) {
+        return is_saturated(scan) ? SEARCH_CONTENDED : SEARCH_UNFINISHED;
+    }
+    if (seeker->needs_proof && !polling_covers(&filter->polling, seeker->since_index)) {
+        return SEARCH_UNFINISHED;
+    }
+    return filter->is_contended ? SEARCH_CONTENDED : SEARCH_NONE;
+}
+
+static void
+end_filter(struct scan *scan, struct filter *filter)
+{
+    bool is_finished = next_position(scan, filter) == POSITION_END;
+    filter->is_behind = !is_finished && (filter->is_behind || filter->has_examined);
+    LIST_EACH (struct blocker, blocker, &filter->contended, watch_link) {
+        const struct blocker_key *key = &blocker->key;
+        filter->is_contended |=
+            forecast_stored_units(scan->forecast, key->resource_kind, key->name) > key->value;
+        blocker_watch(blocker, &filter->changed);
+    }
+    LIST_EACH (struct seeker, seeker, &filter->seekers, link) {
+        if (seeker->result != SEARCH_FOUND) {
+            seeker->result = result_without_orders(scan, filter, seeker, is_finished);
+            scan->slice->is_unfinished |= seeker->result == SEARCH_UNFINISHED;
+        }
+    }
+    ranges_move(&filter->unexamined, &filter->kept, &scan->search->skips.quota);
+    expire_backoffs(scan, filter);
+    polling_end_slice(&filter->polling, scan->slice);
+    filter->is_active = false;
+}
+
+static void
+serve_seekers(struct scan *scan)
+{
+    scan->forecast = forecast_begin(scan->view, scan->slice->now);
+    LIST_EACH (struct filter, filter, &scan->filters, active_link) {
+        expire_backoffs(scan, filter);
+        polling_begin_slice(filter, scan->slice, &scan->search->skips.quota);
+    }
+    examine_holders(scan);
+    walk_all(scan);
+    LIST_EACH (struct filter, filter, &scan->filters, active_link) {
+        end_filter(scan, filter);
+    }
+    if (scan->list != NULL) {
+        store_list_end(scan->list);
+    }
+    forecast_end(scan->forecast);
+    buf_free(&scan->reservations);
+    buf_free(&scan->encoded);
+}
+
+void
+search_run(struct search *search, struct store_view *view, struct slice *slice)
+{
+    struct scan scan = {.search = search,
+                        .slice = slice,
+                        .view = view,
+                        .registry = store_registry(store_view_store(view))};
+    search->slices++;
+    search->skips.quota.limit = slice->bytes_max;
+    slice->due = slice->due_us = INT64_MAX;
+    slice->is_unfinished = !changes_follow(&scan);
+    for (uint32_t i = 0; i < slice->seekers_count; i++) {
+        struct seeker *seeker = slice->seekers[i];
+        seeker->result = SEARCH_UNFINISHED;
+        seeker->guards_count = 0;
+        buf_clear(&seeker->candidates);
+        buf_clear(&seeker->items);
+        if (!slice->is_unfinished) {
+            add_seeker(&scan, seeker);
+        }
+    }
+    if (!slice->is_unfinished) {
+        skips_trim(&search->skips, slice);
+    }
+    if (scan.filters.count > 0) {
+        serve_seekers(&scan);
+    }
+    slice->bytes = search->skips.quota.used;
+}

@@ -1,0 +1,100 @@
+/*
+ * skips: the cache of a search. It records which orders need not be examined, and until when.
+ *
+ * An order's *position* is its `entered_seq`. A *filter* has the skips of all takes with one key
+ * (take_query_key()). At first, all its positions are `unexamined`. A skipped order moves on:
+ *
+ *   skipped for           moves to               and returns when
+ *   `match`, a condition  nowhere                it changes, like every order (changes.c)
+ *   backoff               a *blocker* for a time that time has come
+ *   another order         a blocker for it       that order changes
+ *   a resource            a blocker for it       more units are free, and only while they are
+ *   anything else         polling.h              its pass reaches it
+ *
+ * So memory grows with the number of blockers, not of orders.
+ *
+ * Thread: one at a time.
+ */
+#ifndef QUEUES_SKIPS_H
+#define QUEUES_SKIPS_H
+
+#include "polling.h"
+
+enum blocker_kind {
+    BLOCKER_TIME,
+    BLOCKER_REAL_TIME,
+    BLOCKER_ORDER,
+    BLOCKER_RESOURCE,
+    BLOCKER_KINDS
+};
+
+struct blocker_key {
+    enum blocker_kind kind;
+    uint16_t resource_kind;
+    struct bytes name; /* Of a resource. */
+    /* A hash of the order's id, of the resource, or of the time. A collision only makes orders
+     * return early. */
+    uint64_t hash;
+    int64_t value; /* The time, or the free units that were not enough. */
+};
+
+struct blocker {
+    struct blocker_key key;
+    struct filter *filter;
+    struct ranges positions;
+    uint64_t rows;                /* About the number of orders that were added. */
+    const struct seeker *guarded; /* The last take that got a guard for it, in `guarded_slice`. */
+    uint64_t guarded_slice;
+    struct list *watch; /* The filter's `changed` or `contended`, or NULL. */
+    struct list_link link, watch_link, bucket_link;
+};
+
+struct filter {
+    struct sha256 key;
+    struct ranges unexamined; /* Includes eligible orders, until they leave the queue. */
+    struct list blockers[BLOCKER_KINDS];
+    struct list changed; /* Blockers of resources that may have more free units now. */
+    struct polling polling;
+    bool is_behind; /* It has used up a slice, and has not finished since. */
+    int64_t used_us;
+    struct list_link link, bucket_link;
+
+    /* Valid during a slice. */
+    struct list seekers; /* Those that want more orders. */
+    bool is_active, needs_proof, is_contended, has_examined;
+    uint64_t proof_index;             /* The highest `since_index` that needs a proof. */
+    struct ranges kept;               /* Returns to `unexamined` after the slice. */
+    struct list contended;            /* Blockers whose units takes in flight have claimed. */
+    struct candidate last_competitor; /* The newest reserved one, if `competing_seeker` is set. */
+    const struct seeker *competing_seeker;
+    struct list_link active_link;
+};
+
+enum { FILTER_BUCKETS = 64 };
+
+struct skips {
+    struct quota quota;
+    struct list filters; /* The least recently used comes first. */
+    struct list filter_buckets[FILTER_BUCKETS];
+    struct list *buckets; /* All blockers, by their hash. */
+    uint32_t buckets_count, blockers_count;
+    bool has_skipped; /* Otherwise no change of the store concerns the cache. */
+};
+
+/* Returns the filter, and creates it if necessary. */
+struct filter *skips_use(struct skips *skips, const struct sha256 *key, int64_t now_us);
+/* Drops stale blockers, and inactive filters that are old or exceed a limit. */
+void skips_trim(struct skips *skips, const struct slice *slice);
+void skips_clear(struct skips *skips);
+
+/* Adds positions to a blocker. Returns NULL if there is no room for a new one. */
+struct blocker *skips_block(struct skips *skips, struct filter *filter,
+                            const struct blocker_key *key, struct range range);
+/* Makes the blocker's orders unexamined, and frees it. */
+void skips_unblock(struct skips *skips, struct blocker *blocker);
+/* Returns a list, linked by `bucket_link`, that includes all blockers with this hash. */
+const struct list *skips_bucket(const struct skips *skips, uint64_t hash);
+/* Moves a blocker to another `watch`. */
+void blocker_watch(struct blocker *blocker, struct list *watch);
+
+#endif

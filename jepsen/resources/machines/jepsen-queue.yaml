@@ -4,6 +4,7 @@ version: 1
 initial: WAITING
 attributes:
   lane: {type: string, required: true, immutable: true}
+  held: {type: boolean}
   note: {type: string}
   padding: {type: string}
 states:
@@ -11,6 +12,7 @@ states:
   TAKEN: {timeout: {after: 1s, event: give_back}}
   DONE: {final: true}
 events:
-  take: {from: WAITING, to: TAKEN, accepts: [note, padding]}
+  take: {from: WAITING, to: TAKEN, when: not held, accepts: [note, padding]}
+  release: {from: WAITING, set: {held: false}}
   give_back: {from: TAKEN, to: WAITING}
   finish: {from: TAKEN, to: DONE}

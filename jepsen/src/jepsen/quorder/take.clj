@@ -1,9 +1,12 @@
 (ns jepsen.quorder.take
-  "Tests a work queue: no two workers may get the same order, and every order must be finished.
+  "Tests a work queue: no two workers may get the same order, and no order may block another.
 
   The attribute `lane` divides the orders into two groups. A worker takes up to three orders of one group with
-  order.take and finishes them. Some workers die, and some answers are lost. Then a timeout returns the orders
-  to the queue. At the end all remaining orders are taken, and models/take.clj checks all events."
+  order.take and finishes them. The queue begins with a backlog in a third lane, which no worker wants. Some orders
+  are `held` at first, and refuse takes until their client releases them.
+
+  Some workers die, and some answers are lost. Then a timeout returns the orders to the queue. At the end the queue
+  is drained, and models/take.clj checks all events."
   (:require [jepsen [client :as client]
                     [generator :as gen]]
             [jepsen.quorder [judged :as judged]
@@ -14,13 +17,39 @@
                                    [take :as model]])
   (:import (clojure.lang ExceptionInfo)))
 
+(def lanes ["a" "b"])
+(def backlog "More than the 5,000 orders that a take examines below cluster level 10." 6000)
+(def backlog-batch 500)
+(def held-ms-max 300)
+(def drain-seconds "Longer than the timeout grace, which can delay the return of an order by 30 s." 60)
+
 ;; The client -------------------------------------------------------------------------------------
 
-(defn- create! [nodes padding {:keys [note lane]}]
+(defn- create-backlog!
+  "Every client calls this, and only the first call has an effect."
+  [nodes]
+  (doseq [batch (partition-all backlog-batch (range backlog))]
+    (rpc/insist! nodes "order.batch"
+                 {:atomic     true
+                  :request_id (str "backlog-" (first batch))
+                  :operations (for [n batch]
+                                {:op "create", :id (str model/backlog-prefix n), :machine "jepsen-queue"
+                                 :attributes {:lane "closed", :held false}})}
+                 30000)))
+
+(defn- create! [nodes padding {:keys [note lane held]}]
   (logs/effect (rpc/insist! nodes "order.create"
                             {:id         (str "job-" note), :machine "jepsen-queue", :request_id note
-                             :attributes {:note note, :lane lane, :padding padding}}
+                             :attributes {:note note, :lane lane, :held held, :padding padding}}
                             3000)))
+
+(defn- release!
+  "Releases a held order, after giving takes some time to skip it. Returns the receipt, or nil after an error."
+  [nodes id]
+  (Thread/sleep (long (rand-int held-ms-max)))
+  (try
+    (logs/effect (rpc/insist! nodes "order.transition" {:id id, :event "release", :request_id "release"} 3000))
+    (catch ExceptionInfo _ nil)))
 
 (defn- take! [node padding {:keys [note lane limit wait-ms]}]
   (->> (rpc/ask! node "order.take"
@@ -47,16 +76,21 @@
            (mapv logs/effect))
       (catch ExceptionInfo _ nil))))
 
-(defrecord Client [nodes]
+(defrecord Client [nodes unfinished]
   client/Client
   (open!     [this test host] (assoc this :nodes (rpc/nodes test host)))
-  (setup!    [_ _])
+  (setup!    [_ test]
+    (when-not (:old test) ; The backlog would block the takes of an earlier release.
+      (create-backlog! nodes)))
   (invoke!   [_ test {:keys [f value] :as op}]
-    (rpc/complete op (if (= :log f) :read f)
+    (rpc/complete op (if (#{:log :count} f) :read f)
       (assoc op :type :ok
              :value (case f
                       :log   (log/read! (rand-nth nodes))
-                      :write (assoc value :got (create! nodes (rpc/padding test) value))
+                      :count (reset! unfinished (count (model/left-over (:events (log/read! (rand-nth nodes))))))
+                      :write (let [got (create! nodes (rpc/padding test) value)]
+                               (assoc value :got got, :released (when (:held value)
+                                                                  (release! nodes (:id got)))))
                       :take  (let [got (take! (first nodes) (rpc/padding test) value)]
                                (assoc value :got got, :finished (when-not (:dies value)
                                                                   (finish! nodes got))))))))
@@ -66,24 +100,29 @@
 ;; The workload -----------------------------------------------------------------------------------
 
 (defn- operation [n]
-  (let [value {:note (str "n" n), :lane (rand-nth ["a" "b"])}]
+  (let [value {:note (str "n" n), :lane (rand-nth lanes)}]
     (if (< (rand) 0.4)
-      {:f :write, :value value}
+      {:f :write, :value (assoc value :held (< (rand) 0.3))}
       {:f :take, :value (assoc value :limit (inc (rand-int 3)), :wait-ms (rand-nth [0 0 100 1000])
                                :dies (< (rand) 0.1))})))
 
+(defn- drain
+  "Returns a generator that takes orders until the client has counted no `unfinished` ones."
+  [next-n unfinished]
+  (->> (fn []
+         (when-not (= 0 @unfinished)
+           [(for [lane lanes]
+              {:f :take, :value {:note (str "n" (next-n)), :lane lane, :limit 100, :wait-ms 500}})
+            {:f :count}]))
+       (gen/delay 0.1)
+       (gen/on-threads #{0})
+       (gen/time-limit drain-seconds)))
+
 (defn workload [_]
-  (let [counter (atom 0)
-        next-n  #(swap! counter inc)
-        the-rest (for [_ (range 20), lane ["a" "b"]]
-                   (fn [] {:f :take, :value {:note (str "n" (next-n)), :lane lane, :limit 100
-                                             :wait-ms 0}}))]
-    {:client          (->Client nil)
+  (let [counter    (atom 0)
+        next-n     #(swap! counter inc)
+        unfinished (atom nil)]
+    {:client          (->Client nil unfinished)
      :generator       (fn [] (operation (next-n)))
-     :final-generator (gen/phases
-                        (gen/sleep 2) ; Timeouts return the orders of dead workers.
-                        (map gen/once the-rest)
-                        (gen/sleep 2)
-                        (map gen/once the-rest)
-                        log/last-read)
+     :final-generator (gen/phases (drain next-n unfinished) log/last-read)
      :checker         (judged/by-all {:take (judged/by model/judge)})}))

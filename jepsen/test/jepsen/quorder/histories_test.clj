@@ -57,6 +57,54 @@
     (testing workload
       (is (false? (:valid? (judge (history "invalid" workload))))))))
 
+;; Empty takes ------------------------------------------------------------------------------------
+
+(deftest recorded-empty-takes
+  (is (pos? (:empty-takes (take/judge (history "valid" "take")))))
+  (is (pos? (:empty-take (:faults (take/judge (history "invalid" "take")))))))
+
+(def queue-log
+  "A job behind a backlog is held, released, taken by a worker that dies, returned, taken again and finished."
+  (map-indexed #(zipmap [:seq :id :version :event :from :to :note :held] (cons (inc %1) %2))
+               [["backlog-0" 1 "create" nil "WAITING"]
+                ["job" 1 "create" nil "WAITING" :create true]
+                ["other" 1 "create" nil "WAITING" :while-held true]
+                ["job" 2 "release" "WAITING" "WAITING"]
+                ["job" 3 "take" "WAITING" "TAKEN" :dies]
+                ["job" 4 "give_back" "TAKEN" "WAITING"]
+                ["last" 1 "create" nil "WAITING" :after-return true]
+                ["job" 5 "take" "WAITING" "TAKEN" :works]
+                ["job" 6 "finish" "TAKEN" "DONE"]]))
+
+(def queue-requests
+  {:create       [:write {:got {:seq 2, :id "job", :version 1, :to "WAITING"}, :released {:seq 4}}]
+   :while-held   [:write {:got {:seq 3, :id "other", :version 1, :to "WAITING"}}]
+   :after-return [:write {:got {:seq 7, :id "last", :version 1, :to "WAITING"}}]
+   :dies         [:take {:got [{:id "job", :version 3}]}]
+   :works        [:take {:got [{:id "job", :version 5}]}]
+   :empty        [:take {:got []}]})
+
+(defn- queue-operations
+  "A step is the note of a request, or a vector of a note and the steps that happen during that request."
+  [lanes step]
+  (let [[note & during] (if (vector? step) step [step])
+        [f value]       (queue-requests note)
+        op              {:f f, :value (assoc value :note note, :lane (lanes note "a"))}]
+    (concat [(assoc op :type :invoke)] (mapcat #(queue-operations lanes %) during) [(assoc op :type :ok)])))
+
+(deftest an-empty-take-is-wrong-if-an-eligible-order-waited-throughout
+  (are [faults lanes steps] (= faults (:faults (take/judge (concat (mapcat #(queue-operations lanes %) steps)
+                                                                   [{:type :ok, :f :log, :value {:events queue-log}}]))))
+    {:empty-take 1}   {}           [:create :empty :dies :works]
+    {:empty-take 1}   {}           [:create :dies :after-return :empty :works]
+    {}                {:empty "b"} [:create :empty :dies :works]
+    {}                {}           [[:create :while-held :empty] :dies :works]
+    {}                {}           [[:empty :create] :dies :works]
+    {}                {}           [:create [:empty :dies] :works]
+    {}                {}           [:create [:dies :empty] :works]
+    {}                {}           [:create :dies :empty :works]
+    {:not-eligible 1} {:works "b"} [:create :dies :works]))
+
 ;; Mixed versions ---------------------------------------------------------------------------------
 
 (defn- fault [result & nodes]

@@ -1,9 +1,13 @@
 (ns jepsen.quorder.models.take
-  "Checks a work queue: no two workers may get the same order, and every order must be finished.
+  "Checks a work queue: no two workers may get the same order, no take may be empty while an eligible order
+  waits, and every eligible order must be finished.
 
   The log, the list of all events, shows which worker took which order, and the answers to the workers must agree
   with it."
-  (:require [jepsen.quorder.models.log :as log]))
+  (:require [clojure.string :as str]
+            [jepsen.quorder.models.log :as log]))
+
+(def backlog-prefix "The ids of the orders that no worker wants begin with this." "backlog-")
 
 (defn- wrong-takes
   "Returns the answers to order.take that differ from the log. A request that got no answer may have taken any
@@ -29,17 +33,89 @@
           :when   (not (effects receipt))]
       {:fault :not-finished, :receipt receipt})))
 
-(defn- left-over [log]
-  (for [events (vals (group-by :id log))
-        :when  (not= "DONE" (:to (last events)))]
-    {:fault :left-over, :at (last events)}))
+(defn left-over
+  "Returns the unfinished orders, except for the backlog and for orders that were never released."
+  [log]
+  (for [[id events] (group-by :id log)
+        :let        [event (peek events)]
+        :when       (not (or (= "DONE" (:to event)) (:held event) (str/starts-with? id backlog-prefix)))]
+    {:fault :left-over, :at event}))
+
+;; Eligibility ------------------------------------------------------------------------------------
+
+(defn- lanes-by-note [history]
+  (into {} (for [{:keys [f value]} history, :when (#{:write :take} f)]
+             [(:note value) (:lane value)])))
+
+(defn- waits
+  "Returns the periods in which orders have waited: :from one event :until the next, which is nil at the log's end."
+  [lanes log]
+  (for [events       (vals (group-by :id log))
+        [from until] (partition-all 2 1 events)
+        :when        (= "WAITING" (:to from))]
+    {:lane (lanes (:note (first events))), :from from, :until until}))
+
+(defn- eligible? [lane wait]
+  (and (= lane (:lane wait)) (not (:held (:from wait)))))
+
+(defn- ineligible-takes [lanes waits]
+  (for [{:keys [until] :as wait} waits
+        :when (and (= "take" (:event until)) (not (eligible? (lanes (:note until)) wait)))]
+    {:fault :not-eligible, :order wait}))
+
+(defn- floors
+  "Maps the note of each request to the highest seq that was acknowledged before the request began."
+  [history seqs]
+  (first (reduce (fn [[floors floor] {:keys [type], {:keys [note released finished]} :value}]
+                   (case type
+                     :invoke [(assoc floors note floor) floor]
+                     :ok     [floors (reduce max floor (concat (seqs note) (keep :seq (cons released finished))))]
+                     [floors floor]))
+                 [{} 0]
+                 history)))
+
+(defn- ceilings
+  "Maps the note of each successful request to the lowest seq of the requests that began after its response."
+  [history seqs]
+  (first (reduce (fn [[ceilings ceiling] {:keys [type], {:keys [note]} :value}]
+                   (case type
+                     :invoke [ceilings (reduce min ceiling (seqs note))]
+                     :ok     [(assoc ceilings note ceiling) ceiling]
+                     [ceilings ceiling]))
+                 [{} Long/MAX_VALUE]
+                 (reverse history))))
+
+(defn- empty-takes [history]
+  (for [{:keys [type f value]} history
+        :when (and (= [:ok :take] [type f]) (empty? (:got value)))]
+    value))
+
+(defn- wrong-empty-takes
+  "Returns the empty takes during which an eligible order waited throughout. This needs no clock: the events up to a
+  take's floor happened before it, and the events from its ceiling on happened after it."
+  [history log waits]
+  (let [requests (filter (comp #{:write :take} :f) history)
+        seqs     (update-vals (group-by :note log) #(map :seq %))
+        floor    (floors requests seqs)
+        ceiling  (ceilings requests seqs)
+        by-lane  (group-by :lane waits)]
+    (for [{:keys [note lane] :as request} (empty-takes requests)
+          missed (take 1 (filter #(and (eligible? lane %)
+                                       (<= (:seq (:from %)) (floor note))
+                                       (<= (ceiling note) (:seq (:until %) Long/MAX_VALUE)))
+                                 (by-lane lane)))]
+      {:fault :empty-take, :take request, :order missed})))
 
 (defn judge [history]
   (let [log   (:events (log/of history))
+        lanes (lanes-by-note history)
+        waits (waits lanes log)
         wrong (when log
                 (concat (log/faults log)
                         (log/wrong-writes history log)
                         (wrong-takes history log)
+                        (ineligible-takes lanes waits)
+                        (wrong-empty-takes history log waits)
                         (lost-ends history log)
                         (left-over log)))
         times (frequencies (map :event log))]
@@ -47,5 +123,7 @@
                         (pos? (times "finish" 0)) true
                         :else                      :unknown)
      :events      times
+     :empty-takes (count (empty-takes history))
+     :faults      (frequencies (map :fault wrong))
      :wrong-count (count wrong)
      :wrong       (take 5 wrong)}))

@@ -16,13 +16,22 @@ add_library(qo_rebuild_small STATIC ${rebuild})
 target_include_directories(qo_rebuild_small PUBLIC "${src}/rebuild" "${src}/rebuild/include")
 target_link_libraries(qo_rebuild_small PUBLIC qo_store_small qo_consensus qo_common PRIVATE qo_flags)
 
+# The search of queues, with small limits (src/queues/bounds.h).
+get_target_property(queues qo_queues SOURCES)
+list(FILTER queues INCLUDE REGEX "\\.c$")
+list(TRANSFORM queues PREPEND "${src}/queues/")
+add_library(qo_queues_small STATIC ${queues})
+target_include_directories(qo_queues_small PUBLIC "${src}/queues/include")
+target_link_libraries(qo_queues_small PUBLIC qo_apply qo_store_small qo_machine qo_common PRIVATE qo_flags)
+
 # The request handling of the server, with the handlers of takes, leases and feeds. node/ replaces the
 # parts that use sockets and threads.
 set(server
     node.c consumers/commands.c consumers/definition.c consumers/included.c consumers/leases.c
     feed/events.c feed/feeds.c orders/matching.c orders/owned.c orders/preview.c orders/writes.c
     requests/closed.c requests/owner_view.c
-    queues/takes.c requests/audit.c requests/dispatch.c requests/guard.c requests/metrics.c
+    queues/queue.c queues/taken.c queues/taker.c queues/takes.c
+    requests/audit.c requests/dispatch.c requests/guard.c requests/metrics.c
     requests/read_job.c requests/reading.c requests/records.c requests/request.c requests/wait.c
     requests/writes.c sessions/identity.c sessions/level_check.c)
 list(TRANSFORM server PREPEND "${src}/server/")
@@ -30,8 +39,8 @@ add_library(qo_server_small STATIC ${server})
 target_compile_options(qo_server_small PRIVATE -include "${CMAKE_CURRENT_SOURCE_DIR}/node/small_limits.h")
 target_include_directories(qo_server_small PUBLIC "${src}/server")
 target_link_libraries(qo_server_small PUBLIC
-    qo_render qo_wire qo_engine qo_consumers qo_apply qo_feed qo_consensus qo_tls qo_store_small qo_machine
-    qo_common PkgConfig::UV PRIVATE qo_flags)
+    qo_queues_small qo_render qo_wire qo_engine qo_consumers qo_apply qo_feed qo_consensus qo_tls
+    qo_store_small qo_machine qo_common PkgConfig::UV PRIVATE qo_flags)
 
 # The simulator (README.md). The linker takes a symbol from the first object that has it: fatal.c
 # replaces common/assert.c, and media/media.c replaces RocksDB and the file system.
@@ -49,7 +58,7 @@ target_include_directories(qo_simulation PUBLIC
     "${CMAKE_CURRENT_SOURCE_DIR}" "${src}/consensus" "${src}/consensus/links"
     "${src}/store")
 target_link_libraries(qo_simulation PUBLIC
-    qo_server_small qo_render qo_wire
+    qo_server_small qo_queues_small qo_render qo_wire
     qo_rebuild_small qo_log_testing qo_engine qo_consumers qo_apply qo_feed qo_consensus qo_files qo_log qo_links
     qo_store_small # After everything that uses the store, and before the store with normal limits.
     qo_store qo_machine qo_test_support qo_common
@@ -198,7 +207,7 @@ simulation_finds_mistake(INDEXED_ONCE 20 apply/orders/indexes.c)
 simulation_finds_mistake(FEED_ONE_OFF 20 feed/feed.c)
 simulation_finds_mistake(SWEEP_TRUSTS_OLD_BLOCK 20 store/lists/sweep.c)
 simulation_finds_mistake(DROPPED_BEFORE_DURABLE 1000 store/removal.c)
-simulation_finds_mistake(TAKERS_NOT_WOKEN 40 server/queues/takes.c)
+simulation_finds_mistake(TAKERS_NOT_WOKEN 40 server/queues/queue.c)
 simulation_finds_mistake(LEASE_NEWS_MISSED 60 server/consumers/leases.c)
 simulation_finds_mistake(LEASE_FROM_OLD_STATE 1 server/consumers/leases.c CASE leases)
 simulation_finds_mistake(CREDIT_NOT_SPENT 20 server/feed/feeds.c)

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "apply/take.h"
 #include "common/arena.h"
 #include "common/assert.h"
 #include "common/attributes.h"
@@ -553,11 +554,28 @@ oldest_in(struct bytes state, size_t events_before)
     return oldest;
 }
 
+/* Returns the next candidate that is still in the queue, or MODEL_ORDERS if there is none. Queue
+ * runs (jobs/jobs.h) check how the leader chooses candidates. */
+static uint32_t
+next_candidate(struct cursor *candidates)
+{
+    struct take_item item;
+    while (take_item_next(candidates, &item)) {
+        uint32_t number = model_number_of(item.name);
+        QO_ASSERT(item.kind == TAKE_ORDER); /* Only claims of resources have guards. */
+        if (orders[number].entered_seq == item.number) {
+            return number;
+        }
+    }
+    return MODEL_ORDERS;
+}
+
 /* Executes a take whose event makes every order leave the state. */
 static void
 take_oldest(const struct take *take, size_t events_before, struct model_result *result)
 {
     enum model_event_kind event = event_named(take->event);
+    struct cursor candidates = cursor_of(take->candidates);
     QO_ASSERT(take->limit <= MODEL_GROUP_MAX);
     if (!defined) {
         result->failed = true;
@@ -566,7 +584,8 @@ take_oldest(const struct take *take, size_t events_before, struct model_result *
         return;
     }
     while (result->count < take->limit) {
-        uint32_t number = oldest_in(take->state, events_before);
+        uint32_t number = take->candidates.data != NULL ? next_candidate(&candidates)
+                                                        : oldest_in(take->state, events_before);
         if (number == MODEL_ORDERS) {
             return;
         }

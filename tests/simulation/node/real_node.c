@@ -30,6 +30,7 @@ static const struct handler *const handlers[WIRE_METHODS_COUNT] = {
 };
 
 static struct real_node *nodes[MEMBERS_MAX + 1];
+static uint64_t memory_bytes = UINT64_C(1) << 30;
 
 /* -- Replacements for parts of src/server ------------------------------------------------------ */
 
@@ -164,6 +165,7 @@ real_node_open(struct engine *engine, struct consensus *consensus, struct store 
     node->store = store;
     node->handlers = handlers;
     node->options.slow_request_ms = UINT32_MAX; /* That log uses the real clock. */
+    node->options.memory_bytes = memory_bytes;
     node->metrics = metrics_open();
     node->requests = requests_open();
     node->sessions = connections_open();

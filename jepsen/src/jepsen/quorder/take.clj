@@ -5,8 +5,8 @@
   order.take and finishes them. The queue begins with a backlog in a third lane, which no worker wants. Some orders
   are `held` at first, and refuse takes until their client releases them.
 
-  Some workers die, and some answers are lost. Then a timeout returns the orders to the queue. At the end the queue
-  is drained, and models/take.clj checks all events."
+  Some workers die, and some answers are lost. Then a timeout returns the orders to the queue, in lane b with a
+  backoff. At the end the queue is drained, and models/take.clj checks all events."
   (:require [jepsen [client :as client]
                     [generator :as gen]]
             [jepsen.quorder [judged :as judged]
@@ -21,6 +21,7 @@
 (def backlog "More than the 5,000 orders that a take examines below cluster level 10." 6000)
 (def backlog-batch 500)
 (def held-ms-max 300)
+(def backoff-ms 300)
 (def drain-seconds "Longer than the timeout grace, which can delay the return of an order by 30 s." 60)
 
 ;; The client -------------------------------------------------------------------------------------
@@ -51,11 +52,12 @@
     (logs/effect (rpc/insist! nodes "order.transition" {:id id, :event "release", :request_id "release"} 3000))
     (catch ExceptionInfo _ nil)))
 
-(defn- take! [node padding {:keys [note lane limit wait-ms]}]
+(defn- take! [node padding {:keys [note lane limit wait-ms backoff]}]
   (->> (rpc/ask! node "order.take"
-                 {:machine    "jepsen-queue", :state "WAITING", :event "take", :match {:lane lane}
-                  :attributes {:note note, :padding padding}
-                  :limit      limit, :wait_ms wait-ms, :timeout_ms rpc/timeout-ms}
+                 (cond-> {:machine    "jepsen-queue", :state "WAITING", :event "take", :match {:lane lane}
+                          :attributes {:note note, :padding padding}
+                          :limit      limit, :wait_ms wait-ms, :timeout_ms rpc/timeout-ms}
+                   backoff (assoc :failed "give_back", :retry_ms [backoff-ms]))
                  (+ wait-ms rpc/patience-ms))
        :orders
        (mapv #(select-keys % [:id :version]))))
@@ -91,7 +93,8 @@
                       :write (let [got (create! nodes (rpc/padding test) value)]
                                (assoc value :got got, :released (when (:held value)
                                                                   (release! nodes (:id got)))))
-                      :take  (let [got (take! (first nodes) (rpc/padding test) value)]
+                      :take  (let [value (assoc value :backoff (and (= "b" (:lane value)) (not (:old test))))
+                                   got   (take! (first nodes) (rpc/padding test) value)]
                                (assoc value :got got, :finished (when-not (:dies value)
                                                                   (finish! nodes got))))))))
   (teardown! [_ _])

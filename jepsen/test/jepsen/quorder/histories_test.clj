@@ -82,6 +82,7 @@
    :after-return [:write {:got {:seq 7, :id "last", :version 1, :to "WAITING"}}]
    :dies         [:take {:got [{:id "job", :version 3}]}]
    :works        [:take {:got [{:id "job", :version 5}]}]
+   :backs-off    [:take {:got [], :backoff true}]
    :empty        [:take {:got []}]})
 
 (defn- queue-operations
@@ -97,6 +98,8 @@
                                                                    [{:type :ok, :f :log, :value {:events queue-log}}]))))
     {:empty-take 1}   {}           [:create :empty :dies :works]
     {:empty-take 1}   {}           [:create :dies :after-return :empty :works]
+    {:empty-take 1}   {}           [:create :backs-off :dies :works]
+    {}                {}           [:create :dies :after-return :backs-off :works]
     {}                {:empty "b"} [:create :empty :dies :works]
     {}                {}           [[:create :while-held :empty] :dies :works]
     {}                {}           [[:empty :create] :dies :works]

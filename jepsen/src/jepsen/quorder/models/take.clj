@@ -92,15 +92,17 @@
 
 (defn- wrong-empty-takes
   "Returns the empty takes during which an eligible order waited throughout. This needs no clock: the events up to a
-  take's floor happened before it, and the events from its ceiling on happened after it."
+  take's floor happened before it, and the events from its ceiling on happened after it. Without a clock, the end of a
+  backoff is unknown, so only `left-over` notices that such an order is forgotten."
   [history log waits]
   (let [requests (filter (comp #{:write :take} :f) history)
         seqs     (update-vals (group-by :note log) #(map :seq %))
         floor    (floors requests seqs)
         ceiling  (ceilings requests seqs)
         by-lane  (group-by :lane waits)]
-    (for [{:keys [note lane] :as request} (empty-takes requests)
+    (for [{:keys [note lane backoff] :as request} (empty-takes requests)
           missed (take 1 (filter #(and (eligible? lane %)
+                                       (not (and backoff (= "give_back" (:event (:from %)))))
                                        (<= (:seq (:from %)) (floor note))
                                        (<= (ceiling note) (:seq (:until %) Long/MAX_VALUE)))
                                  (by-lane lane)))]

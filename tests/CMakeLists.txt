@@ -87,7 +87,7 @@ function(qo_unit_finds path mistake)
 endfunction()
 
 # Each module lists its tests in unit/<module>/tests.cmake.
-foreach(module common tls backup wire machine store apply render rehearsal feed consumers consensus/log consensus/links consensus rebuild engine client server tools gate)
+foreach(module common tls backup wire machine store apply render rehearsal feed consumers queues consensus/log consensus/links consensus rebuild engine client server tools gate)
     include(unit/${module}/tests.cmake OPTIONAL)
 endforeach()
 foreach(folder simulation rules support system/clients bench fuzz)

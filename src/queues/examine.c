@@ -342,7 +342,7 @@ examine_row(struct scan *scan, struct filter *filter)
                         seeker_candidate(reserved->holder, reserved->candidate));
     }
     /* An empty response must not wait for other workers' orders, so those are examined. */
-    if (is_own || (reserved != NULL && !filter->needs_proof)) {
+    if (is_own || (reserved != NULL && (filter->is_contended || !filter->needs_proof))) {
         keep_row(scan, filter);
         return true;
     }

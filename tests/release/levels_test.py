@@ -37,6 +37,7 @@ NEWER = (
     (101, "keep.status", {"machine": "table", "keep": "30d"}),
     (101, "keep.release", {"name": "archive"}),
     (101, "timeouts.pause", {}),
+    (101, "order.take", {"machine": "table", "state": "ASKED", "event": "seat", "retry_ms": []}),
 )
 
 

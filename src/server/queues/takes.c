@@ -100,22 +100,30 @@ end_wait(struct node *node, struct request *request)
     }
 }
 
+/* An unfinished search is no timeout: the next take continues it. */
 static void
-give_up(struct node *node, struct request *request)
+take_failed(struct node *node, struct request *request, const struct engine_failure *failure)
 {
-    struct taker *taker = request->state;
-    const struct wire_failure failure = {
+    const struct taker *taker = request->state;
+    if (taker == NULL || taker->parked == NULL || !taker->needs_proof || !taker->is_scanning) {
+        request_fail_engine(node, request, failure);
+        return;
+    }
+    const struct wire_failure scanning = {
         .error = QO_UNAVAILABLE,
         .has_retry_after_ms = true,
         .retry_after_ms = give_up_early_ms(taker) + QO_RETRY_AFTER_MS,
         .reason = bytes_text("scanning"),
         .message = bytes_text("The search of this queue has not finished; nothing was taken. The "
                               "next take continues it.")};
-    if (taker->is_scanning) {
-        request_refuse(node, unpark(taker), &failure);
-    } else {
-        request_refuse_for_now(node, unpark(taker), QO_UNAVAILABLE);
-    }
+    request_fail(node, request, &scanning);
+}
+
+static void
+give_up(struct node *node, struct request *request)
+{
+    take_failed(node, request, &(struct engine_failure){QO_UNAVAILABLE, QO_RETRY_AFTER_MS, NULL});
+    request_release(node, unpark(request->state));
 }
 
 /* -- Results of the search --------------------------------------------------------------------- */
@@ -344,4 +352,5 @@ HANDLER(WIRE_ORDER_TAKE) = {.prepare = prepare_take,
                             .relayed = take_relayed,
                             .start = start_take,
                             .decided = take_decided,
+                            .failed = take_failed,
                             .free_state = free_taker};

@@ -7,6 +7,7 @@
 #include "support/test.h"
 
 #include "apply/entry.h"
+#include "apply/take.h"
 #include "common/arena.h"
 #include "common/attributes.h"
 #include "common/hash.h"
@@ -84,6 +85,15 @@ random_take(uint64_t *prng, struct arena *arena)
                           .actor = sometimes(prng, arena, QO_ACTOR_MAX),
                           .trace = sometimes(prng, arena, QO_TRACE_MAX),
                           .limit = (uint32_t)(1 + seed_below(prng, QO_TAKE_MAX))};
+    struct buf items = {0};
+    for (uint64_t left = seed_below(prng, 4); left > 0; left--) {
+        const struct take_item item = {TAKE_ORDER + seed_below(prng, 3),
+                                       random_text(prng, arena, 1, QO_ID_MAX), seed_next(prng), 7};
+        take_item_put(&items, &item);
+    }
+    take->covers_aliases = items.size > 0;
+    take->candidates = items.size > 0 ? arena_copy(arena, buf_bytes(&items)) : BYTES_NONE;
+    buf_free(&items);
     return take;
 }
 

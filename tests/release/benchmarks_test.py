@@ -38,6 +38,7 @@ TINY = {
     "migration": "2000",
     "owners-speed": "1 1",
     "postgres-speed": "--short",
+    "queues": "--scale 0.01 --rounds 1 --baseline {build} --only throughput backlog stock idle failures",
     "relay-speed": "--short",
     "reservations": "1",
     "scrapes": "1",

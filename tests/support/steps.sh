@@ -19,6 +19,7 @@ only=()      # The steps of --only.
 pattern=     # The argument of --test.
 long_units=  # A pattern for the tests of ctest that no step runs.
 script=      # tests/run or .ci/run
+test_seconds= # Replaces the default time limit of ctest.
 closing_note= # Printed before the totals.
 no_tests=5 # The exit status of pytest if it has selected nothing.
 report_lines=40
@@ -113,6 +114,11 @@ configure() { # preset, further options
     cmake --preset "$1" "${linker[@]}" "${@:2}"
 }
 
+# Prints the target that builds each folder.
+folder_targets() { # preset, pattern of the folders to omit
+    ninja -C "build/$1" -t targets all | sed -n 's|/all: phony$|/all|p' | grep -vxE "($2)/all"
+}
+
 # Prints a pattern for the tests of a build that ctest's options select, and that match --test.
 select_tests() { # preset, options of ctest
     ctest --test-dir "build/$1" -C thorough -N "${@:2}" | sed -n 's/^ *Test *#[0-9]*: //p' |
@@ -131,7 +137,8 @@ run_tests() { # preset, number of parallel tests, options of ctest that select t
     # A background job would ignore Ctrl-C.
     env --default-signal=INT \
         ctest --test-dir "build/$1" -C thorough -j "$2" -R "^($names)\$" --output-junit "$logs/$current.xml" \
-        --no-label-summary --test-output-size-passed $most --test-output-size-failed $most
+        --no-label-summary --test-output-size-passed $most --test-output-size-failed $most \
+        ${test_seconds:+--timeout "$test_seconds"}
 }
 
 # Runs the tests of pytest that belong to the current step.

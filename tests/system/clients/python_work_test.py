@@ -6,6 +6,7 @@ Method: run workers in this process, against one node.
 
 import asyncio
 import concurrent.futures
+import re
 import signal
 import sys
 import threading
@@ -17,6 +18,22 @@ import quorder
 from harness.cluster import TemporaryNode
 from quorder import core
 from system.clients.work_test import FOOD, LONG
+
+ASYNC_SERVICE = """
+import asyncio, contextlib, signal, sys, quorder
+
+async def cook(job):
+    signal.raise_signal(signal.SIGTERM)
+    await job.send("remind")
+
+async def main():
+    ADVICE
+    async with quorder.AsyncClient(sys.argv[1]) as q:
+        await q.work(sys.argv[2], "PLACED", "cook", cook, done="serve", failed="give_back")
+
+with contextlib.suppress(asyncio.CancelledError):
+    asyncio.run(main())
+"""
 
 
 class PythonWorkers(harness.Test):
@@ -76,6 +93,19 @@ class PythonWorkers(harness.Test):
         self.assertRaises(KeyboardInterrupt, self.work, self.q, cook)
         harness.eventually(lambda: jobs[0].lost, what="the loss of the lease")
         self.assertEqual(self.events(), ["cook", "remind"])
+
+    def test_the_readme_lets_async_jobs_finish_after_sigterm(self):
+        package = harness.ROOT / "src/client/python"
+        advice = re.search("SIGTERM with asyncio.*?`(.*?)`", (package / "README.md").read_text())[1]
+        harness.run([sys.executable, "-c", ASYNC_SERVICE.replace("ADVICE", advice), self.cluster.address(1),
+                     self.name], cwd=package, check=True, timeout=harness.HANG)
+        self.assertEqual(self.events(), ["cook", "remind", "serve"])
+
+    def test_an_invalid_schedule_is_rejected_before_any_take(self):
+        for retry in [-1], [604_801], [float("nan")], [1] * 21:
+            with self.assertRaisesRegex(ValueError, "retry must"):
+                self.q.work(self.name, "PLACED", "cook", print, failed="give_back", retry=retry, wait=0)
+        self.assertEqual(self.events(), [])
 
     def test_a_handler_can_close_its_client(self):
         self.assertRaises(quorder.Closed, self.work, self.q, lambda _: self.q.close())

@@ -7,7 +7,8 @@ import weakref
 from concurrent.futures import Future
 from functools import partial, wraps
 from operator import attrgetter
-from typing import TYPE_CHECKING, Any, Callable, Coroutine, Dict, Generic, Iterator, Optional, Set, TypeVar
+from typing import (TYPE_CHECKING, Any, Callable, Coroutine, Dict, Generic, Iterator, Optional, Sequence, Set,
+                    TypeVar)
 
 from .client import DEFAULT_ENDPOINTS, AsyncClient, Attributes, Endpoints, Match
 from .core import Fence
@@ -70,10 +71,12 @@ def _on_loop(method: "Callable[Concatenate[AsyncJob, P], Coroutine[Any, Any, T]]
 
 
 class Job:
-    """An order that Client.work() has taken. `order` is the order just after the take."""
+    """An order that Client.work() has taken. `order` is the order just after the take.
+    `attempt` counts from 1, and is always 1 below cluster level 10."""
 
     def __init__(self, job: AsyncJob, session: Session) -> None:
         self.order = job.order
+        self.attempt = job.attempt
         self._job = job
         self._session = session
 
@@ -239,17 +242,19 @@ class Client:
     def work(self, machine: str, state: str, event: str, handler: Callable[[Job], Any], /, *,
              done: Optional[str] = None, failed: Optional[str] = None, heartbeat: Optional[str] = None,
              concurrency: int = 1, match: Match = None, attributes: Attributes = None,
-             actor: Optional[str] = None, wait: Optional[float] = None) -> None:
+             actor: Optional[str] = None, wait: Optional[float] = None,
+             retry: Optional[Sequence[float]] = None, wait_for_retries: bool = True) -> None:
         """Like AsyncClient.work(), but `handler` is an ordinary function, which runs on other threads. After
         KeyboardInterrupt, or sys.exit() in a signal handler, the worker finishes its jobs and then raises
         that exception. After a second one, it raises it at once, and its jobs lose their leases."""
+        # pylint: disable=too-many-locals
         if inspect.iscoroutinefunction(handler):
             raise TypeError("the handler is an async function; use AsyncClient.work()")
         session = self._direct.session()
         session.wait_gracefully(self.client.work(
             machine, state, event, lambda job: handler(Job(job, session)), done=done, failed=failed,
             heartbeat=heartbeat, concurrency=concurrency, match=match, attributes=attributes, actor=actor,
-            wait=wait))
+            wait=wait, retry=retry, wait_for_retries=wait_for_retries))
 
     def consume(self, name: str, handler: Callable[[Event], Any], /, *, wait: Optional[float] = None,
                 limit: Optional[int] = None, actor: Optional[str] = None) -> None:

@@ -328,17 +328,20 @@ class AsyncClient:
     async def work(self, machine: str, state: str, event: str, handler: Callable[[AsyncJob], Any], /, *,
                    done: Optional[str] = None, failed: Optional[str] = None, heartbeat: Optional[str] = None,
                    concurrency: int = 1, match: Match = None, attributes: Attributes = None,
-                   actor: Optional[str] = None, wait: Optional[float] = None) -> None:
+                   actor: Optional[str] = None, wait: Optional[float] = None,
+                   retry: Optional[Sequence[float]] = None, wait_for_retries: bool = True) -> None:
         """Works on a queue: takes orders from `state` with `event`, and calls `handler` with a job for each,
         up to `concurrency` at a time. A handler that is no async function runs on another thread.
 
         done       the event to send when the handler returns, with the returned attributes
-        failed     the event to send after an exception, a refused `done`, or an edit of the order. After a
-                   failure, the job's slot pauses for 1 s, 2 s, 4 s and so on, up to a minute
+        failed     the event to send after an exception, a refused `done`, or an edit of the order
+        retry      the seconds that an order waits after each failure; the last delay repeats. The default is
+                   [1, 10, 60, 600], and [] disables backoff
         heartbeat  an event that restarts the state's timeout, sent after each third of that time
         match      as in take(), like `attributes`
         actor      the actor of all events
-        wait       returns after this many seconds without jobs, pauses and orders; by default never
+        wait       returns after this many seconds without jobs and orders; by default never. The worker first
+                   retries the orders that it has returned to the queue, unless `wait_for_retries` is false
 
         A job has a lease while its order stays in the state and is not edited. After that, `job.lost` is
         true, and the job changes nothing. The worker needs the rights `read` and `write`. It outlasts outages
@@ -351,7 +354,7 @@ class AsyncClient:
         take = {"machine": machine, "state": state, "event": event, "match": match,
                 "attributes": attributes or None, "actor": actor}
         settings = QueueSettings(take, done, failed, heartbeat, concurrency,
-                                 FOREVER if wait is None else wait)
+                                 FOREVER if wait is None else wait, retry, wait_for_retries)
         worker = QueueWorker(partial(self._call, is_limited=False), settings, handler)
         workers = self._running_workers()
         workers.add(worker)

@@ -419,7 +419,7 @@ class Core:
         live = call.sent_live and call.is_write
         if any(judge.is_doubtful(one) for one in errors):
             self.put_in_doubt(call)
-        if isinstance(error, _NOT_LEADING):
+        if isinstance(error, _NOT_LEADING) and not judge.is_scanning(error):
             self.suspect(node)
         call.error = error or next((one for one in errors if one), None)
         recognised = call.is_recognised and not any(judge.is_denied(one) for one in errors)
@@ -430,6 +430,8 @@ class Core:
             self.rest(call, retry_at)
         elif isinstance(error, PositionLost) and not self.knows_epoch():
             self.rest_a_while(call, error)
+        elif call.fence and judge.is_scanning(error):  # A queue worker retries with a new time limit.
+            self.end_call(call, None, error)
         elif verdict is Verdict.FINAL and not (error and call.results):
             self.end_call(call, call.results or result, error)
         elif verdict is Verdict.REDIRECTED and error:

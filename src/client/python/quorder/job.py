@@ -14,11 +14,17 @@ from .lease import Lease
 from .records import Order, Receipt
 
 
+def attempt_of(order: Order) -> int:
+    return int(order.get("attempt", 1))
+
+
 class AsyncJob:
-    """An order that AsyncClient.work() has taken. `order` is the order just after the take."""
+    """An order that AsyncClient.work() has taken. `order` is the order just after the take.
+    `attempt` counts from 1, and is always 1 below cluster level 10."""
 
     def __init__(self, order: Order, lease: Lease) -> None:
         self.order = order
+        self.attempt = attempt_of(order)
         self._lease = lease
 
     @property

@@ -55,6 +55,11 @@ def is_denied(error: Optional[QuorderError]) -> bool:
     return isinstance(error, (Unauthorized, Forbidden))
 
 
+def is_scanning(error: Optional[QuorderError]) -> bool:
+    """Whether a healthy leader has not finished searching the queue for a take."""
+    return error is not None and error.code == "unavailable" and error.details.get("reason") == "scanning"
+
+
 def is_doubtful(error: Optional[QuorderError]) -> bool:
     """Whether the copy that was answered is in doubt. For example, the node has forwarded the copy to the
     leader and then lost the connection, and the leader may still execute the copy."""

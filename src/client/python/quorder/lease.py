@@ -7,12 +7,14 @@ is known to hold. After a conflict, the order's history shows whether the events
 import asyncio
 import contextlib
 import logging
+from copy import deepcopy
 from functools import partial
-from typing import Any, Dict, Optional
+from typing import Any, Callable, Dict, Optional
 
 from . import clock
 from .changes import Changes
 from .core import FOREVER, Fence, Restored
+from .edits import is_edit
 from .errors import (Closed, NotFound, QuorderError, Refused, RequestIdReused, Unauthorized, UnknownOutcome,
                      VersionConflict, WrongCluster)
 from .methods import new_request_id
@@ -38,13 +40,17 @@ class Lease:
     """`is_lost` and `is_over` are both false while the lease holds. After an edit, only `is_lost` is true,
     because the order is still in its state. If the job has ended the lease itself, only `is_over` is true."""
 
-    def __init__(self, call: Ask, order: Order, fence: Fence, actor: Optional[str]) -> None:
+    def __init__(self, call: Ask, order: Order, fence: Fence, actor: Optional[str],
+                 on_release: Callable[[str, str], None]) -> None:
         self.call = call
         self.order_id = order.id
         self.fence = fence
         self.actor = actor
+        self.on_release = on_release  # Receives the job's own event that leaves the state, and the new state.
+        self.keeps_result: Callable[[], bool] = lambda: False  # Whether an outage may outlast the deadline.
         self.is_lost = self.is_over = False
         self.version, self.state = order.version, order.state  # After the last event that was examined.
+        self.values = deepcopy(order.attributes)  # The handler may modify its order.
         self.prefix = new_request_id()[:24]  # Marks the job's own events in the history.
         self.expected: Dict[str, int] = {}  # For each request id from the handler: its `expect_version`.
         self.taken = clock.now()
@@ -170,10 +176,12 @@ class Lease:
         self.version, self.state, self.is_stale = event["version"], event["to"], True
         if event["from"] != event["to"] and is_own:
             self.end()
+            self.on_release(event["event"], event["to"])
         elif event["from"] != event["to"]:
             self.lose(f"`{event['event']}` has moved the order to {event['to']}")
-        elif not is_own and event["attributes"]:
+        elif not is_own and is_edit(event, self.values):
             self.lose(f"`{event['event']}` has edited the order", is_over=False)
+        self.values.update(event.get("attributes", {}))
         self.changes.notify()
 
     async def catch_up(self, version: int) -> None:
@@ -202,7 +210,8 @@ class Lease:
                 return
             until = max(self.deadline, clock.now()) + ANSWER_TIME
             try:
-                if not await self.changes.run_unless(lambda: False, self.refresh(), until):
+                order = await self.changes.run_unless(lambda: False, self.refresh(), until)
+                if not order and not self.keeps_result():
                     self.lose("the cluster has not answered at the order's deadline")
             except QuorderError as error:
                 self.lose(f"the order cannot be read: {error}")
@@ -214,6 +223,8 @@ class Lease:
             self.lose("the order was removed and created again")
         await self.catch_up(order.version)
         self.deadline, self.is_stale = self.deadline_of(order), order.version < self.version
+        if not self.is_stale:  # Receipts do not show the values that the job's own events have set.
+            self.values = order.attributes
         self.changes.notify()
         return order
 

@@ -6,22 +6,25 @@ lease.py decides whether a job may still change its order.
 import asyncio
 import logging
 from dataclasses import dataclass
-from typing import Any, Callable, Dict, List, Mapping, Optional, Set
+from functools import partial
+from typing import Any, Callable, Dict, Mapping, Optional, Sequence, Set
 
 from . import clock
+from .breaker import Breaker
 from .changes import Changes
 from .consume import describe_error, is_cancellation
 from .core import FOREVER, Fence
 from .errors import BadRequest, Closed, QuorderError, Refused, Unauthorized
-from .job import AsyncJob, Runner
+from .job import AsyncJob, Runner, attempt_of
+from .judge import is_scanning
 from .lease import REPEAT_PAUSE, Lease, is_outage
 from .pages import Ask, is_mistake
 from .records import Order, Receipt
+from .retries import Retries
 
 # All times are in seconds. A shutdown waits for the open take, so its two limits are short.
 TAKE_WAIT = 2.0  # For an order.
 TAKE_TIMEOUT = 10.0  # For the cluster.
-PAUSE_LEAST, PAUSE_MOST = 1.0, 60.0  # Pause of a slot after a failure.
 TAKE_LIMIT = 100  # The protocol's limit for the orders of one take.
 
 _log = logging.getLogger("quorder")
@@ -37,6 +40,8 @@ class QueueSettings:
     heartbeat: Optional[str]
     concurrency: int
     wait: float
+    retry: Optional[Sequence[float]]
+    wait_for_retries: bool
 
 
 def _attributes_of(result: Any) -> Optional[Mapping[str, Any]]:
@@ -56,16 +61,17 @@ class QueueWorker:
         self.call = call
         self.settings = settings
         self.machine = settings.take["machine"]
+        self.retries = Retries(settings.retry, settings.done, settings.failed,
+                               are_awaited=settings.wait_for_retries and settings.wait < FOREVER)
+        self.breaker = Breaker(has_backoff=bool(self.retries.schedule))
         self.runner = Runner(handler)
-        self.busy: "Set[asyncio.Task[None]]" = set()  # For each busy slot, the task of its job and its pause.
-        self.next_pauses: List[float] = []  # Of the free slots whose last job has failed.
+        self.busy: "Set[asyncio.Task[None]]" = set()  # For each busy slot, the task of its job.
         self.idle_since = clock.now()  # The start, or the last time that a slot became free.
         self.outage_since = FOREVER
         self.working_since = FOREVER  # The first answer, which shows that the settings and the token work.
         self.is_stopping = self.is_closed = False
         self.fatal: Optional[BaseException] = None  # Raised after the remaining jobs have ended.
         self.changes = Changes()
-        self.stopping = Changes()  # Separate, so that the end of a job does not wake all pausing slots.
 
     async def run(self) -> None:
         serving = asyncio.create_task(self.serve())
@@ -90,7 +96,6 @@ class QueueWorker:
         self.fatal = self.fatal or fatal
         self.is_stopping = True
         self.changes.notify()
-        self.stopping.notify()
 
     def close(self) -> None:
         """Ends the worker at once, because its client was closed."""
@@ -99,32 +104,40 @@ class QueueWorker:
 
     async def serve(self) -> None:
         try:
-            await self.stopping.run_unless(lambda: self.is_stopping, self.start())
+            await self.changes.run_unless(lambda: self.is_stopping, self.start())
             self.idle_since = clock.now()
-            while await self.has_free_slot() and await self.take():
+            while await self.may_take() and await self.take():
                 pass
         except Exception as error:  # pylint: disable=broad-exception-caught
             self.stop(error)
         await self.changes.wait_for(lambda: not self.busy)
 
     async def ask(self, method: str, params: Dict[str, Any], fence: Optional[Fence] = None) -> Any:
-        """Makes one call. Returns None in an outage that the worker must outlast."""
+        """Makes one call. Returns None if the worker must retry it."""
         began = clock.now()
         try:
             result = await self.call(method, params, fence=fence, timeout=TAKE_TIMEOUT)
         except QuorderError as error:
-            is_suspect = is_mistake(error) or isinstance(error, Unauthorized)
-            if not is_outage(error) or (is_suspect and self.working_since == FOREVER):
+            if isinstance(error, BadRequest) and self.retries.fall_back(error):
+                return None
+            if is_scanning(error):
+                self.outage_since = FOREVER
+            elif not self.outlasts(error, began):
                 raise
-            if self.outage_since == FOREVER:
-                _log.warning("%s: the worker waits for the cluster: %s", self.machine, error)
-                self.outage_since = began
-            if not self.busy and clock.now() >= self.outage_since + self.settings.wait:
-                raise
-            await self.stopping.wait_for(lambda: self.is_stopping, clock.now() + REPEAT_PAUSE)
+            await self.changes.wait_for(lambda: self.is_stopping, clock.now() + REPEAT_PAUSE)
             return None
         self.working_since, self.outage_since = min(self.working_since, clock.now()), FOREVER
         return result
+
+    def outlasts(self, error: QuorderError, began: float) -> bool:
+        """Returns whether the error is an outage that the worker waits out, and logs its start."""
+        is_suspect = is_mistake(error) or isinstance(error, Unauthorized)
+        if not is_outage(error) or (is_suspect and self.working_since == FOREVER):
+            return False
+        if self.outage_since == FOREVER:
+            _log.warning("%s: the worker waits for the cluster: %s", self.machine, error)
+            self.outage_since = began
+        return bool(self.busy) or clock.now() < self.outage_since + self.settings.wait
 
     # -- The start ---------------------------------------------------------------------------------
 
@@ -153,26 +166,38 @@ class QueueWorker:
 
     # -- Slots -------------------------------------------------------------------------------------
 
-    async def has_free_slot(self) -> bool:
+    async def may_take(self) -> bool:
+        """Waits for a free slot and for the breaker. Returns False at the shutdown."""
         await self.changes.wait_for(lambda: self.is_stopping or len(self.busy) < self.settings.concurrency)
+        await self.changes.wait_for(lambda: self.is_stopping or not self.breaker.is_open(),
+                                    self.breaker.next_start())
         return not self.is_stopping
 
     async def take(self) -> bool:
         """Takes orders for the free slots. Returns False if the worker has been idle for `wait`."""
-        end = FOREVER if self.busy else self.idle_since + self.settings.wait
-        params = dict(self.settings.take, limit=min(self.settings.concurrency - len(self.busy), TAKE_LIMIT),
-                      wait_ms=round(1000 * max(0.0, min(end - clock.now(), TAKE_WAIT))) or None)
+        sent_at, is_trial = clock.now(), self.breaker.is_open()
+        end = FOREVER if self.busy or self.retries.pending else self.idle_since + self.settings.wait
+        params = dict(self.settings.take, **self.retries.take_params(),
+                      limit=1 if is_trial else min(self.settings.concurrency - len(self.busy), TAKE_LIMIT),
+                      wait_ms=round(1000 * max(0.0, min(end - sent_at, TAKE_WAIT))) or None)
         fence = Fence(self.working_since)
         taken = await self.ask("order.take", params, fence)
         if taken is None:
             return True
         fence.is_fixed = True
-        for order in map(Order, taken["orders"]):
-            lease = Lease(self.call, order, fence, params["actor"])
-            task = asyncio.create_task(self.occupy_slot(order, lease))
+        orders = [Order(one) for one in taken["orders"]]
+        self.retries.record_take(orders, sent_at)
+        if not orders:
+            return clock.now() < end
+        self.breaker.record_start(is_trial)
+        for order in orders:
+            released = partial(self.retries.record_release, order.id, attempt_of(order),
+                               taken.get("states", ()))
+            lease = Lease(self.call, order, fence, params["actor"], released)
+            task = asyncio.create_task(self.occupy_slot(order, lease, taken.get("retries", False)))
             self.busy.add(task)
             task.add_done_callback(self.free_slot)
-        return bool(taken["orders"]) or clock.now() < end
+        return True
 
     def free_slot(self, task: "asyncio.Task[None]") -> None:
         self.busy.remove(task)
@@ -181,14 +206,17 @@ class QueueWorker:
         if not task.cancelled() and task.exception():
             self.stop(task.exception())
 
-    async def occupy_slot(self, order: Order, lease: Lease) -> None:
-        pause = self.next_pauses.pop() if self.next_pauses else PAUSE_LEAST
+    async def occupy_slot(self, order: Order, lease: Lease, is_retried: bool) -> None:
         has_failed = await self.run_job(order, lease)
-        if has_failed and not lease.is_lost:
-            await self.stopping.wait_for(lambda: self.is_stopping, clock.now() + pause)
-            self.next_pauses.append(min(2 * pause, PAUSE_MOST))
-        elif lease.is_lost and pause > PAUSE_LEAST:  # A loss is no success either.
-            self.next_pauses.append(pause)
+        if lease.is_lost:  # Neither a failure nor a success.
+            return
+        was_open = self.breaker.is_open()
+        if has_failed:
+            self.breaker.record_failure(attempt_of(order), is_retried)
+        else:
+            self.breaker.record_success()
+        if self.breaker.is_open() and not was_open:
+            _log.warning("%s: jobs keep failing, so the worker slows down until one succeeds", self.machine)
 
     # -- Jobs --------------------------------------------------------------------------------------
 
@@ -224,6 +252,9 @@ class QueueWorker:
                 self.stop(error)
             _log.warning("order %s: the job has failed", lease.order_id, exc_info=True)
             return describe_error(error)
+        finally:
+            give_up_at = clock.now() + self.settings.wait
+            lease.keeps_result = lambda: not self.is_stopping and clock.now() < give_up_at
         try:
             if self.settings.done and lease.is_held():
                 await lease.send({"event": self.settings.done, "attributes": attributes})

@@ -6,7 +6,7 @@
 const { onAbort } = require('./abort.js');
 const errors = require('./errors.js');
 const { errorOf, explain } = require('./explain.js');
-const { backoff, copyTimeout, judge, judgeAll, liveUntil } = require('./judge.js');
+const { backoff, copyTimeout, isScanning, judge, judgeAll, liveUntil } = require('./judge.js');
 const { EMPTY_FILE, REDIRECTS, RETRY, RETRY_AFTER } = require('./limits.js');
 const { clearTimeout, monotonic, setImmediate, setTimeout } = require('./system.js');
 const { fromWire, Message } = require('./values.js');
@@ -214,6 +214,7 @@ class Call {
     this.#last = Object.assign(last, { node: node.address });
     if (last.applied === null) this.doubt();
     if (last instanceof errors.PositionLost && !this.cluster.knowsEpoch()) return 'again';
+    if (this.frame.isOwn && isScanning(last)) return 'final'; // A worker retries with a new time limit.
     const unrecognised = this.#doubt && !this.frame.ids?.length && !this.frame.isIdempotent;
     const verdict = judge(last, this.frame.isWrite, this.#sentLive, unrecognised, this.#doubt);
     // An earlier answer had receipts for some operations, so this refusal is not the outcome of the batch.

@@ -4,6 +4,7 @@
 
 const { ClusterId } = require('./cluster-id.js');
 const { Closed, LocalOverloaded, VersionConflict, WrongCluster } = require('./errors.js');
+const { isScanning } = require('./judge.js');
 const { LateCopies } = require('./late.js');
 const { LEADERLESS, NODES, SUSPECT, TICK } = require('./limits.js');
 const { Node, parseAddress } = require('./node.js');
@@ -202,7 +203,7 @@ class Cluster {
    */
   answered(node, error) {
     const number = error?.[0];
-    if (number >= 300 && number < 400) this.suspect(node);
+    if (number >= 300 && number < 400 && !isScanning(error[2])) this.suspect(node);
     if (number === 300) this.#learnLeader(error[2].leader);
     this.dispatch();
   }

@@ -39,6 +39,11 @@ function judge(error, isWrite, live, unrecognised = false, doubt = false) {
   return isWrite && live ? 'again late' : 'final';
 }
 
+/** Whether a healthy leader has not finished searching the queue for a take. @param {any} error */
+function isScanning(error) {
+  return error.code === 'unavailable' && error.reason === 'scanning';
+}
+
 /** @type {Verdict[]} */
 const BY_REMAINING_WORK = ['done', 'final', 'again', 'again late', 'unknown'];
 
@@ -84,4 +89,4 @@ function backoff(attempts, { min, max }) {
   return (wait * (1 + Math.random())) / 2;
 }
 
-module.exports = { backoff, copyTimeout, judge, judgeAll, liveUntil };
+module.exports = { backoff, copyTimeout, isScanning, judge, judgeAll, liveUntil };

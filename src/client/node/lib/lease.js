@@ -6,6 +6,7 @@
 'use strict';
 
 const { onAbort } = require('./abort.js');
+const { KnownValues } = require('./edits.js');
 const {
   AbortError, Closed, NotFound, RequestIdReused, Timeout, VersionConflict, WrongCluster,
 } = require('./errors.js');
@@ -46,6 +47,8 @@ function waitFor(line, { signal, deadlineMs }) {
 }
 
 class Lease {
+  keepsResult = () => false; // Whether an outage may outlast the deadline.
+  #onRelease;
   #link;
   #options;
   #id;
@@ -54,6 +57,7 @@ class Lease {
   #receivedAt = monotonic(); // The same moment on the local clock.
   #version = 0; // The last version that is known to belong to the stay.
   #state;
+  #values;
   /**
    * edited: the job has lost the lease, but the stay continues, so the worker can still send `failed`.
    * @type {'held' | 'edited' | 'over'}
@@ -79,8 +83,11 @@ class Lease {
    * @param {Order} order the result of the take
    * @param {number} epoch of the node that answered the take
    * @param {import('../index.js').WorkOptions} options
+   * @param {(event: { id: string, event: string, to: string }) => void} onRelease receives the job's own
+   *   event that leaves the state
    */
-  constructor(link, order, epoch, options) {
+  constructor(link, order, epoch, options, onRelease) {
+    this.#onRelease = onRelease;
     this.#link = link;
     this.#options = options;
     this.#id = order.id;
@@ -88,6 +95,7 @@ class Lease {
     this.#takenAt = order.updatedAt;
     this.#version = order.version;
     this.#state = order.state;
+    this.#values = new KnownValues(order.attributes);
     this.#watch(order);
   }
 
@@ -214,6 +222,7 @@ class Lease {
     if (receipt.version < this.#version) return receipt;
     this.#version = receipt.version;
     this.#state = receipt.to;
+    if (receipt.from !== receipt.to && this.#isStaying) this.#onRelease(receipt);
     if (receipt.from === receipt.to) void this.#refresh(); // The event may have moved the deadline.
     else if (purpose === 'heartbeat') this.lose(`the heartbeat has moved the order to ${receipt.to}`);
     else this.end();
@@ -281,6 +290,8 @@ class Lease {
       const order = await this.#ask('order.get', {});
       if (order.version > this.#version) await this.#catchUp();
       if (order.version < known || order.version > this.#version) this.lose('its history has a gap');
+      // Receipts do not show the values that the job's own events have set.
+      if (order.version === this.#version) this.#values = new KnownValues(order.attributes);
       this.#watch(order);
     } catch (error) {
       this.lose(`the order cannot be read: ${textOf(error)}`);
@@ -291,7 +302,7 @@ class Lease {
   async #catchUp() {
     let isEdited = false;
     const events = await this.#history(this.#version + 1);
-    for (const { version, event, from, to, attributes, requestId } of events) {
+    for (const { version, event, from, to, attributes, migration, requestId } of events) {
       if (version <= this.#version) continue; // A receipt or another read was faster.
       if (version > this.#version + 1) return this.lose('its history has a gap');
       const isOwn = this.#pending.has(requestId);
@@ -300,8 +311,12 @@ class Lease {
       }
       this.#version = version;
       this.#state = to;
-      if (from !== to) return this.#leave();
-      isEdited ||= !isOwn && Object.keys(attributes).length > 0;
+      if (from !== to) {
+        this.#onRelease({ id: this.#id, event, to });
+        return this.#leave();
+      }
+      isEdited ||= !isOwn && this.#values.isEdit({ attributes, migration });
+      this.#values.update(attributes);
     }
     if (isEdited && this.isHeld) this.#giveBack();
   }
@@ -342,9 +357,13 @@ class Lease {
 
   async #checkDeadline() {
     let isAnswered = false;
-    const lose = () => isAnswered || this.lose('its deadline has passed, and the cluster does not answer');
+    const check = () => {
+      if (isAnswered) return;
+      if (this.keepsResult()) timer.refresh();
+      else this.lose('its deadline has passed, and the cluster does not answer');
+    };
     // setImmediate() lets the client first read an answer that arrived while the event loop was blocked.
-    const timer = setTimeout(() => setImmediate(lose), LEASE_CHECK);
+    const timer = setTimeout(() => setImmediate(check), LEASE_CHECK);
     await this.#refresh();
     isAnswered = true;
     clearTimeout(timer);

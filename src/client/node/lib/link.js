@@ -4,7 +4,7 @@
 const { pauseUnlessAborted } = require('./abort.js');
 const { Unauthorized } = require('./errors.js');
 const { isOutage } = require('./failures.js');
-const { backoff } = require('./judge.js');
+const { backoff, isScanning } = require('./judge.js');
 const { RETRY } = require('./limits.js');
 
 /**
@@ -66,7 +66,7 @@ class Link {
         this.#token = 'accepted';
         return result;
       } catch (/** @type {any} */ error) {
-        if (!this.isOutage(error)) throw error;
+        if (!this.isOutage(error) || isScanning(error)) throw error;
         if (error.outcome === 'unknown') doubt = error;
         if (error instanceof Unauthorized) this.#noteRejection(error);
         if (!isOver()) await pauseUnlessAborted(backoff(attempts, RETRY), signal);

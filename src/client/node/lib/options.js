@@ -66,7 +66,10 @@ const OPTIONS = {
   // These are methods of the client only.
   call: CALL,
   consume: ['waitMs', 'limit', 'actor', 'signal'],
-  work: ['done', 'failed', 'heartbeat', 'concurrency', 'match', 'attributes', 'actor', 'waitMs', 'signal'],
+  work: [
+    'done', 'failed', 'heartbeat', 'concurrency', 'match', 'attributes', 'actor', 'waitMs', 'signal',
+    'retryMs', 'waitForRetries',
+  ],
 };
 
 /** @param {string} key */

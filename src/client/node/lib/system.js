@@ -14,7 +14,7 @@ const net = imported.net ?? require('node:net');
 const { performance } = imported.perfHooks ?? require('node:perf_hooks');
 const timers = imported.timers ?? require('node:timers');
 const tls = imported.tls ?? require('node:tls');
-const { types } = imported.util ?? require('node:util');
+const { isDeepStrictEqual, types } = imported.util ?? require('node:util');
 
 const { clearInterval, clearTimeout, setImmediate, setInterval, setTimeout } = timers;
 /** Returns milliseconds of a clock that never jumps. */
@@ -23,6 +23,6 @@ const monotonic = performance.now.bind(performance);
 const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 module.exports = {
-  clearInterval, clearTimeout, dns, monotonic, net, pause, randomUUID, readFileSync, setImmediate,
-  setInterval, setTimeout, spawn, tls, types,
+  clearInterval, clearTimeout, dns, isDeepStrictEqual, monotonic, net, pause, randomUUID, readFileSync,
+  setImmediate, setInterval, setTimeout, spawn, tls, types,
 };

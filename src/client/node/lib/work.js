@@ -3,14 +3,23 @@
 'use strict';
 
 const { onAbort, pauseUnlessAborted } = require('./abort.js');
+const { Breaker } = require('./breaker.js');
 const { BadRequest, Closed } = require('./errors.js');
 const { describe, textOf } = require('./failures.js');
+const { isScanning } = require('./judge.js');
 const { Lease } = require('./lease.js');
-const { BUSY_TAKE_WAIT, SLOT_PAUSE, TAKE_DEADLINE, TAKE_ORDERS, TAKE_WAIT, TICK } = require('./limits.js');
+const { BUSY_TAKE_WAIT, TAKE_DEADLINE, TAKE_ORDERS, TAKE_WAIT, TICK } = require('./limits.js');
 const { Link } = require('./link.js');
 const { checkOptions, checkRange } = require('./options.js');
-const { monotonic } = require('./system.js');
+const { Retries } = require('./retries.js');
+const { clearTimeout, monotonic, setTimeout } = require('./system.js');
 const { copyParams } = require('./values.js');
+
+/**
+ * The result of a take, and the epoch of the node that answered it.
+ * @typedef {{ orders: import('../index.js').Order[], epoch: number, retries?: boolean, states?: string[] }}
+ *   Taken
+ */
 
 const EVENT_OPTIONS = /** @type {const} */ (['done', 'failed', 'heartbeat']);
 
@@ -73,15 +82,15 @@ class QueueWorker {
   #handler;
   #options;
   #takeParams;
-  #stop = new AbortController(); // Ends the takes and the pauses, but not the jobs.
-  /** @type {Set<Promise<void>>} The slots that have a job or a pause. */
+  #retries;
+  #breaker;
+  #stop = new AbortController(); // Ends the takes, but not the jobs.
+  /** @type {Set<Promise<void>>} The slots that have a job. */
   #busy = new Set();
-  /** @type {number[]} For each free slot whose last job has failed, its consecutive failures. */
-  #failures = [];
   /** @type {Set<Lease>} */
   #leases = new Set();
   #idleSince = monotonic();
-  #wake = () => {}; // Ends the wait for a free slot.
+  #wake = () => {}; // Ends the wait for a free slot or for the breaker.
 
   /**
    * @param {import('./cluster.js').Cluster} cluster
@@ -96,13 +105,15 @@ class QueueWorker {
     this.#options = checkArguments(handler, options);
     const { match, attributes, actor } = this.#options;
     this.#takeParams = copyParams({ ...queue, match, attributes, actor });
+    this.#retries = new Retries(this.#options);
+    this.#breaker = new Breaker(this.#retries.hasBackoff);
     this.#link = new Link(cluster, call, `${queue.machine} in ${queue.state}`);
   }
 
   async run() {
     const { signal } = this.#options;
     if (signal?.aborted) return;
-    const listeners = [onAbort(signal, () => this.#stop.abort())];
+    const listeners = [onAbort(signal, () => this.#stop.abort()), onAbort(this.#stop.signal, () => this.#wake())];
     /** @type {Promise<never>} */
     const closed = new Promise((_, reject) => {
       listeners.push(onAbort(this.#cluster.closing.signal, () => this.#abandon(reject)));
@@ -136,27 +147,38 @@ class QueueWorker {
       await this.#checkEvents();
       await this.#awaitEpoch();
       while (!signal.aborted) {
-        if (this.#freeSlots === 0) {
-          await new Promise((resolve) => (this.#wake = () => resolve(undefined)));
+        if (this.#freeSlots === 0 || this.#breaker.delay > 0) {
+          await this.#sleep();
           continue;
         }
         // A job that ends during the take may return its order to the queue, so another take must follow.
-        const wasIdle = this.#busy.size === 0;
-        if (!(await this.#take()) && wasIdle && this.#waitLeft() === 0) return;
+        const wasIdle = this.#isIdle;
+        if ((await this.#take()) === 0 && wasIdle && this.#waitLeft() === 0) return;
       }
     } catch (error) {
       if (!signal.aborted || !(error instanceof Closed || this.#link.isOutage(error))) throw error;
     }
   }
 
+  /** Waits for the end of a job, the shutdown, or the breaker's permission to use a free slot. */
+  async #sleep() {
+    const timer = this.#freeSlots > 0 ? setTimeout(() => this.#wake(), this.#breaker.delay) : undefined;
+    await new Promise((resolve) => (this.#wake = () => resolve(undefined)));
+    clearTimeout(timer);
+  }
+
+  get #isIdle() {
+    return this.#busy.size === 0 && !this.#retries.arePending;
+  }
+
   get #freeSlots() {
     return (this.#options.concurrency ?? 1) - this.#busy.size;
   }
 
-  /** Returns the time until `waitMs` is over. It counts only while no slot is busy. */
+  /** Returns the time until `waitMs` is over. It ends only while the worker is idle. */
   #waitLeft() {
     const { waitMs = Infinity } = this.#options;
-    if (this.#busy.size > 0) return Math.max(waitMs, BUSY_TAKE_WAIT);
+    if (!this.#isIdle) return Math.max(waitMs, BUSY_TAKE_WAIT);
     return Math.max(0, this.#idleSince + waitMs - monotonic());
   }
 
@@ -214,62 +236,94 @@ class QueueWorker {
     }
   }
 
-  /** Takes orders for the free slots, and starts their jobs. Returns false if there were none. */
+  /** Starts jobs in the free slots. Returns their number, or undefined if the take must be retried. */
   async #take() {
-    let epoch = 0;
-    const limit = Math.min(this.#freeSlots, TAKE_ORDERS);
-    const params = { ...this.#takeParams, limit, wait_ms: Math.ceil(Math.min(TAKE_WAIT, this.#waitLeft())) };
-    // The shutdown does not abort this call, because the cluster may already have taken an order.
-    const { orders } = await this.#call('order.take', params, { accept: (node) => (epoch = node.epoch) });
-    for (const order of orders) {
-      const slot = this.#occupy(order, epoch).finally(() => {
+    const sentAt = monotonic();
+    const isTrial = this.#breaker.isOpen;
+    const taken = await this.#requestOrders(isTrial ? 1 : Math.min(this.#freeSlots, TAKE_ORDERS));
+    if (!taken) return undefined;
+    this.#retries.recordTake(taken.orders, sentAt);
+    if (taken.orders.length > 0) this.#breaker.recordStart(isTrial);
+    for (const order of taken.orders) {
+      const slot = this.#occupy(order, taken).finally(() => {
         this.#busy.delete(slot);
         this.#idleSince = monotonic();
         this.#wake();
       });
       this.#busy.add(slot);
     }
-    return orders.length > 0;
+    return taken.orders.length;
   }
 
   /**
-   * Runs a job in a free slot, and pauses after a failure.
-   * @param {import('../index.js').Order} order
-   * @param {number} epoch
+   * @param {number} limit
+   * @returns {Promise<Taken | undefined>}
    */
-  async #occupy(order, epoch) {
+  async #requestOrders(limit) {
+    let epoch = 0;
+    const waitMs = Math.ceil(Math.min(TAKE_WAIT, this.#waitLeft()));
+    const params = { ...this.#takeParams, ...this.#retries.takeParams(), limit, wait_ms: waitMs };
+    try {
+      // The shutdown does not abort this call, because the cluster may already have taken an order.
+      const result = await this.#call('order.take', params, { accept: (node) => (epoch = node.epoch) });
+      return { ...result, epoch };
+    } catch (error) {
+      if (isScanning(error)) await pauseUnlessAborted(TICK, this.#stop.signal);
+      else if (!this.#retries.fallBack(error)) throw error;
+      return undefined;
+    }
+  }
+
+  /**
+   * Runs a job in a free slot, and reports its outcome to the breaker.
+   * @param {import('../index.js').Order} order
+   * @param {Taken} taken
+   */
+  async #occupy(order, { epoch, retries = false, states = [] }) {
     if (this.#cluster.isClosed) return;
-    let failures = this.#failures.pop() ?? 0;
-    const lease = new Lease(this.#link, order, epoch, this.#options);
+    const { attempt = 1 } = order;
+    const lease = new Lease(this.#link, order, epoch, this.#options, (event) =>
+      this.#retries.recordRelease(event, attempt, states),
+    );
     this.#leases.add(lease);
-    const hasSucceeded = await this.#runJob(order, lease);
+    const job = { order, attempt, signal: lease.signal, send: lease.send };
+    const hasSucceeded = await this.#runJob(job, lease);
     await lease.settle();
     lease.end();
     this.#leases.delete(lease);
-    if (!lease.signal.aborted) {
-      if (hasSucceeded) return;
-      await pauseUnlessAborted(Math.min(SLOT_PAUSE.min * 2 ** failures, SLOT_PAUSE.max), this.#stop.signal);
-      failures += 1;
+    if (lease.signal.aborted) return; // Neither a failure nor a success.
+    const wasOpen = this.#breaker.isOpen;
+    if (hasSucceeded) this.#breaker.recordSuccess();
+    else this.#breaker.recordFailure(attempt, retries);
+    if (this.#breaker.isOpen && !wasOpen) {
+      this.#link.warn('jobs keep failing, so the worker slows down until one succeeds.');
     }
-    if (failures > 0) this.#failures.push(failures);
+  }
+
+  /** Lets the result of a handler that has just ended outlast an outage. @param {Lease} lease */
+  #keepResult(lease) {
+    const giveUpAt = monotonic() + (this.#options.waitMs ?? Infinity);
+    lease.keepsResult = () => !this.#stop.signal.aborted && monotonic() < giveUpAt;
   }
 
   /**
    * Calls the handler, and sends `done` or `failed`. Returns false after a failure.
-   * @param {import('../index.js').Order} order
+   * @param {import('../index.js').Job} job
    * @param {Lease} lease
    */
-  async #runJob(order, lease) {
-    const { id } = order;
+  async #runJob(job, lease) {
+    const { id } = job.order;
     const { done, failed } = this.#options;
     try {
-      const result = await this.#handler({ order, signal: lease.signal, send: lease.send });
+      const result = await this.#handler(job);
+      this.#keepResult(lease);
       if (done === undefined || !lease.isHeld) return true;
       const attributes = attributesOf(result);
       await lease.settle();
       if (lease.isHeld) await lease.send(done, attributes);
       return true;
     } catch (error) {
+      this.#keepResult(lease);
       if (!lease.signal.aborted || error !== lease.signal.reason) {
         this.#link.warn(`the job of order ${id} has failed: ${traceOf(error)}`);
       }

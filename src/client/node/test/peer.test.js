@@ -414,7 +414,7 @@ test('a feed learns an epoch that begins after the last hello', { timeout: 30_00
 
 for (const [early, final] of [[0, 7], [1, 7], [1, 1]]) {
   test(`a job keeps its lease in the epoch ${final} if the first hello had ${early}`, async (t) => {
-    const orders = [{ id: 'f-1', state: 'COOKING', version: 2, updated_at: 0, deadline: null }];
+    const orders = [{ id: 'f-1', state: 'COOKING', version: 2, attributes: {}, updated_at: 0, deadline: null }];
     const { peer, client } = await start(t, (_, { method }) => {
       peer.epoch = final;
       if (method === 'order.take') return { result: { orders: orders.splice(0) } };

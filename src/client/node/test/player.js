@@ -114,15 +114,20 @@ const actions = {
     await client.consume(name, handle, options);
     return { seqs };
   },
-  async work({ worker, machine, state, event, ...options }) {
+  async work({ worker, machine, state, event, failFirst = 0, ...options }) {
     const { jobs, stop } = workerOf(worker);
     /** @type {import('quorder').JobHandler} */
-    const block = (job) => new Promise((resolve, reject) => jobs.push({ job, resolve, reject }));
+    const block = (job) =>
+      new Promise((resolve, reject) => {
+        if (jobs.push({ job, resolve, reject }) <= failFirst) reject(new Error('no gas'));
+      });
     await client.work(machine, state, event, block, { ...options, signal: stop.signal });
     return {};
   },
   jobs: ({ worker }) => ({
-    jobs: workerOf(worker).jobs.map(({ job }) => ({ ...job.order, lost: job.signal.aborted })),
+    jobs: workerOf(worker).jobs.map(({ job }) => ({
+      ...job.order, attempt: job.attempt, lost: job.signal.aborted,
+    })),
   }),
   job_send: ({ worker, job, event, attributes, ...options }) =>
     workerOf(worker).jobs[job].job.send(event, attributes, options),

@@ -137,7 +137,7 @@ test('any exception, and a result that cannot be sent, fail the job', async (t) 
       const i = Number(order.id.split('-')[1]);
       if (i < thrown.length) throw thrown[i];
       if (i === thrown.length) return /** @type {any} */ ('t-1');
-      stop.abort(); // Also ends the pauses.
+      stop.abort();
       return { tray: NaN };
     },
     { failed: 'spoil', concurrency: 6, signal: stop.signal },
@@ -155,7 +155,8 @@ test('any exception, and a result that cannot be sent, fail the job', async (t) 
 
 test('invalid options are rejected before an order is taken', async (t) => {
   const { q, work } = await kitchen(t, 'invalid');
-  for (const options of [{ concurrency: 0 }, { waitMs: -1 }, { done: 7 }, { wait: 1 }]) {
+  const schedules = [5, [-1], [0.5], [604_800_001], Array(21).fill(1)].map((retryMs) => ({ retryMs }));
+  for (const options of [{ concurrency: 0 }, { waitMs: -1 }, { done: 7 }, { wait: 1 }, ...schedules]) {
     await assert.rejects(work(() => {}, /** @type {any} */ (options)), BadRequest);
   }
   await assert.rejects(work(/** @type {any} */ ({ done: 'serve' }), {}), BadRequest);

@@ -119,6 +119,13 @@ class Worker:
     def __init__(self):
         self.jobs = []  # Pairs of a job and its queue.
         self.task = None
+        self.fail_first = 0
+
+    def add(self, job, commands):
+        self.jobs.append((job, commands))
+        if (job, commands) in self.jobs[:self.fail_first]:  # Other threads may have added jobs since.
+            raise ValueError("no gas")
+        return commands
 
     @staticmethod
     def result_of(question):
@@ -127,7 +134,7 @@ class Worker:
         return question.get("attributes")
 
     async def handle(self, job):
-        self.jobs.append((job, commands := asyncio.Queue()))
+        commands = self.add(job, asyncio.Queue())
         while True:
             question, sent = await commands.get()
             if sent is None:
@@ -156,7 +163,7 @@ class BlockingWorker(Worker):
     on_main = None
 
     def handle(self, job):
-        self.jobs.append((job, commands := queue.Queue()))
+        commands = self.add(job, queue.Queue())
         while True:
             question, sent = commands.get()
             if sent is None:
@@ -197,14 +204,16 @@ class BlockingWorker(Worker):
 workers = collections.defaultdict(lambda: BlockingWorker() if BlockingWorker.client else Worker())
 
 
-async def do_work(client, worker, machine, state, event, wait_ms=None, **options):
+async def do_work(client, worker, machine, state, event, wait_ms=None, retry_ms=None, **options):
     wait = None if wait_ms is None else wait_ms / 1000
-    await workers[worker].run(client, machine, state, event, wait=wait, **options)
+    retry = retry_ms and [delay / 1000 for delay in retry_ms]
+    workers[worker].fail_first = options.pop("fail_first", 0)
+    await workers[worker].run(client, machine, state, event, wait=wait, retry=retry, **options)
     return {}
 
 
 async def do_jobs(_, worker):
-    return {"jobs": [dict(job.order, lost=job.lost) for job, _ in workers[worker].jobs]}
+    return {"jobs": [dict(job.order, attempt=job.attempt, lost=job.lost) for job, _ in workers[worker].jobs]}
 
 
 async def do_job_send(_, worker, job, **question):

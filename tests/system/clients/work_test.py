@@ -159,9 +159,13 @@ class Stage(harness.Test):
             player.close()
 
     @classmethod
+    def endpoints(cls):
+        return cls.cluster.addresses()
+
+    @classmethod
     def start_player(cls, client):
         with mock.patch.dict(os.environ, QUORDER_TOKEN_FILE=str(cls.token_file)):
-            return Player(cls.player_lines()[client], cls.cluster.addresses(), COPY_MS, CALL_MS)
+            return Player(cls.player_lines()[client], cls.endpoints(), COPY_MS, CALL_MS)
 
     def call(self, method, **params):
         return self.other.call(method, **params)
@@ -205,7 +209,7 @@ class Rules:
 
     @scenario(SHORT)
     def test_an_edit_returns_the_order_at_once(self, queue):
-        queue.work(heartbeat="alive")
+        queue.work(heartbeat="alive", retry_ms=[300])
         yield
         queue.job()
         queue.call("order.transition", event="edit", attributes={"note": "no salt"})
@@ -224,6 +228,8 @@ class Rules:
         queue.expect_end(jobs=3)
         self.assertEqual(queue.events(),
                          ["cook", "edit", "give_back", "cook", "@amend", "give_back", "cook", "serve"])
+        returned, taken = [one["at"] for one in queue.history() if one["event"] != "alive"][-3:-1]
+        self.assertGreaterEqual(taken - returned, 0.3e6)
 
     @scenario(EXPIRING, orders=2)
     def test_a_job_that_has_timed_out_changes_nothing(self, queue):
@@ -238,8 +244,8 @@ class Rules:
         self.assertEqual([queue.events(0), queue.events(1)], [["cook", "expire"]] * 2)
 
     @scenario()
-    def test_failures_are_reported_and_pause_the_slot(self, queue):
-        queue.work()
+    def test_failures_are_reported_and_delay_the_order(self, queue):
+        queue.work(retry_ms=[300, 900])
         yield
         queue.finish(0, error="no\x07 gas" + "ä" * 200)
         yield
@@ -252,8 +258,9 @@ class Rules:
         _, _, thrown, second, refused, third, _ = queue.history()
         self.assertRegex(thrown["reason"], "no +gasää")
         self.assertIn("note", refused["reason"])
-        self.assertGreater(second["at"] - thrown["at"], 0.95e6)
-        self.assertGreater(third["at"] - refused["at"], 1.95e6)
+        self.assertGreaterEqual(second["at"] - thrown["at"], 0.3e6)
+        self.assertGreaterEqual(third["at"] - refused["at"], 0.9e6)
+        self.assertEqual([job["attempt"] for job in queue.jobs()], [1, 2, 3])
 
     @scenario()
     def test_a_job_can_decline_its_order(self, queue):
@@ -382,7 +389,7 @@ class Rules:
         steady.expect_end(jobs=2)
         self.assertEqual([steady.events(0), steady.events(1)], [["cook", "serve"]] * 2)
         queue.wait_for("cook", "give_back")
-        queue.work(heartbeat="alive")
+        queue.work(heartbeat="alive", retry_ms=[])
         queue.finish()
         queue.expect_end(jobs=1)
         self.assertEqual(queue.events(), ["cook", "give_back", "cook", "serve"])
@@ -437,6 +444,37 @@ class Outages:
         self.players[queue.client].close()  # With one busy worker, and one that waits for orders.
         for one in idle, expiring:
             self.assert_error(one.result(), "failed", "closed")
+        self.players[queue.client] = self.start_player(queue.client)
+
+    def pause_timeouts(self):
+        self.call("timeouts.pause")
+        self.addCleanup(self.call, "timeouts.resume")
+
+    @scenario(SHORT)
+    def test_a_finished_result_outlasts_its_deadline(self, queue):
+        yield self.pause_timeouts  # Otherwise they would race with the results.
+        stopped, failing, impatient, running = (Queue(self, queue.client, name, SHORT, orders=1)
+                                                for name in ("stopped", "failing", "hasty", "running"))
+        for one in stopped, queue, failing, impatient, running:
+            one.work(failed="decline", wait_ms=0 if one is impatient else None)
+            yield
+            one.job()
+        yield functools.partial(self.cluster.kill, 1)
+        for one in stopped, queue, impatient:
+            one.finish(attributes={"tray": "t-1"})
+        failing.finish(error="no gas")
+        yield
+        impatient.wait_until_lost()
+        running.wait_until_lost()  # It has the last deadline.
+        self.assertEqual([one.job()["lost"] for one in (stopped, queue, failing)], [False] * 3)
+        stopped.ask("stop")
+        yield
+        stopped.expect_end(jobs=1)
+        yield self.start_node
+        queue.wait_for("cook", "serve")
+        failing.wait_for("cook", "decline")
+        self.assertEqual([stopped.events(), impatient.events()], [["cook"]] * 2)
+        self.players[queue.client].close()
         self.players[queue.client] = self.start_player(queue.client)
 
     def allow(self, token, *may):

@@ -289,7 +289,11 @@ func (k *call) judgeError(x *exchange, n *node, c *conn, e *nodeError, past hist
 	}
 	switch e.Code {
 	case ErrNotLeader, ErrUnavailable, ErrTimeout, codeUnknownOutcome:
-		k.client.cluster.suspect(n)
+		if !isScanning(e.Error) {
+			k.client.cluster.suspect(n)
+		} else if k.params.get(keyLoop) != nil {
+			return final // The worker retries. A last, short copy could time out and look like an outage.
+		}
 	case ErrPositionLost:
 		if !k.client.cluster.knowsEpoch() {
 			return again

@@ -19,6 +19,9 @@ type JobHandler func(ctx context.Context, job *Job) (Attributes, error)
 // take has entered. Its methods are safe for concurrent use.
 type Job struct {
 	Order Order // As the take returned it.
+	// Attempt is 1, plus the order's consecutive failures and timeouts in this queue. It is a lower
+	// bound, and always 1 below cluster level 10.
+	Attempt int
 
 	lease *jobLease
 }
@@ -78,6 +81,8 @@ func (w *queueWorker) callHandler(job *Job, ended chan<- jobResult) {
 		if value := recover(); value != nil {
 			result.err = fmt.Errorf("panic: %v\n%s", value, debug.Stack())
 		}
+		now := time.Now()
+		l.finishedAt.Store(&now)
 		ended <- result
 	}()
 	result.attributes, result.err = w.handler(l.jobCtx, job)

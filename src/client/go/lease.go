@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -12,7 +13,7 @@ import (
 
 const (
 	heartbeatLeast = 100 * time.Millisecond // The shortest time between two heartbeats of a job.
-	// If the read at an order's deadline takes longer, the lease is lost.
+	// If the read at an order's deadline takes longer, a running job loses its lease.
 	leaseCheck = 3 * time.Second
 	// The time between two reads of an order whose timeout is overdue.
 	overdueLeast = 100 * time.Millisecond
@@ -51,6 +52,9 @@ type jobLease struct {
 	epoch  int64
 	// The time of the take, on the cluster's clock and on the local one.
 	takenAt, receivedAt time.Time
+	jobAttempt          int
+	queueStates         []string                  // All names of the queue's state.
+	finishedAt          atomic.Pointer[time.Time] // Nil while the handler runs.
 
 	ctx, jobCtx context.Context // Of the requests, and of the handler.
 	end         context.CancelFunc
@@ -65,21 +69,24 @@ type jobLease struct {
 	stay        stay
 	version     int64 // The last one that is known to belong to the stay.
 	state       string
+	values      Attributes         // The order's last known attributes; a nil value is absent.
 	pending     map[string]purpose // Own events without a final answer, by request id.
 	interval    time.Duration      // Between two heartbeats; 0 until the order has had a deadline.
 	hasDeadline bool
 }
 
-func newJobLease(ctx context.Context, w *queueWorker, order Order, epoch int64) *jobLease {
+func newJobLease(ctx context.Context, w *queueWorker, order Order, taken takeResult) *jobLease {
 	l := &jobLease{
-		worker: w, log: w.log.With("order", order.ID), id: order.ID, epoch: epoch,
+		worker: w, log: w.log.With("order", order.ID), id: order.ID, epoch: taken.epoch,
+		jobAttempt: int(max(order.Attempt, 1)), queueStates: taken.States, values: Attributes{},
 		takenAt: order.UpdatedAt, receivedAt: time.Now(), version: order.Version, state: order.State,
 		turn: make(chan struct{}, 1), stale: make(chan struct{}, 1), edited: make(chan struct{}),
 		beat: time.NewTimer(forever), pending: map[string]purpose{},
 	}
+	_ = order.Attributes.Decode(&l.values) // A deep copy, because the handler may modify its order.
 	l.ctx, l.end = context.WithCancel(context.WithoutCancel(ctx))
 	l.jobCtx, l.endJob = context.WithCancelCause(context.WithoutCancel(ctx))
-	go l.watch(l.noteDeadline(order.Deadline))
+	go l.watch(ctx, l.noteDeadline(order.Deadline))
 	return l
 }
 
@@ -220,6 +227,7 @@ func (l *jobLease) advanceLocked(why purpose, version int64, event, from, to str
 		notify(l.stale)
 	case why == byJob || why == afterEdit:
 		l.stay = stayOver // The requests continue, because this event may still need its receipt.
+		l.worker.recordRelease(l, event, to)
 	default:
 		l.loseLocked(stayOver, fmt.Sprintf("`%s` has moved the order to %s", event, to))
 	}
@@ -302,8 +310,13 @@ func (l *jobLease) refresh(ctx context.Context) (order Order, err error) {
 		if e.Version == l.version+1 && l.stay != stayOver {
 			why := l.pending[e.RequestID]
 			l.advanceLocked(why, e.Version, e.Name, e.From, e.To)
-			isEdited = isEdited || why == 0 && len(e.Attributes) > 0
+			isEdited = isEdited || why == 0 && isEdit(e, l.values)
+			maps.Copy(l.values, e.Attributes)
 		}
+	}
+	if order.Version == l.version { // Receipts do not show the values that the job's own events have set.
+		clear(l.values)
+		maps.Copy(l.values, order.Attributes)
 	}
 	if order.Version < known || order.Version > l.version {
 		l.loseLocked(stayOver, "its history has a gap")
@@ -315,7 +328,7 @@ func (l *jobLease) refresh(ctx context.Context) (order Order, err error) {
 
 // watch reads the order at its deadline, and whenever that may have changed. due is the deadline on
 // the local clock, or zero.
-func (l *jobLease) watch(due time.Time) {
+func (l *jobLease) watch(stopping context.Context, due time.Time) {
 	for {
 		pause := forever
 		if left := time.Until(due); left > 0 {
@@ -337,13 +350,21 @@ func (l *jobLease) watch(due time.Time) {
 		}
 		order, err := l.refresh(ctx)
 		limit.Stop()
+		hasTimedOut := ctx.Err() != nil
 		cancel()
-		if err != nil {
+		if err == nil {
+			due = l.noteDeadline(order.Deadline)
+		} else if !hasTimedOut || !l.keepsResult(stopping) {
 			l.lose("its deadline has passed, and the cluster does not answer")
 			return
 		}
-		due = l.noteDeadline(order.Deadline)
 	}
+}
+
+// keepsResult reports whether the handler has finished, and its result may still wait for the cluster.
+func (l *jobLease) keepsResult(stopping context.Context) bool {
+	finishedAt := l.finishedAt.Load()
+	return finishedAt != nil && stopping.Err() == nil && time.Since(*finishedAt) < l.worker.wait
 }
 
 // noteDeadline sets the pace of the heartbeat, and returns the deadline on the local clock, or zero.

@@ -82,3 +82,18 @@ func TestCallsAreLimited(t *testing.T) {
 		t.Fatal(err)
 	}
 }
+
+func TestOnlyTrialsDoubleTheBreakersInterval(t *testing.T) {
+	var b breaker
+	for range 50 {
+		b.recordFailure(1, false)
+		b.recordStart(false)
+	}
+	for _, seconds := range []float64{1, 2, 4, 8, 16, 32, 60, 60} {
+		if b.interval.Seconds() != seconds {
+			t.Fatalf("got %v, want %v s", b.interval, seconds)
+		}
+		b.recordStart(true)
+		b.recordFailure(1, false)
+	}
+}

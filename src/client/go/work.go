@@ -16,11 +16,8 @@ const (
 	takeWait      = 2 * time.Second
 	takeTimeout   = 10 * time.Second
 	takeOrdersMax = 100 // The protocol's limit.
-	// The shortest wait for an order while jobs run, so that a short WithWait cannot spin.
+	// The shortest wait for an order while jobs or retries are pending, so that a short WithWait cannot spin.
 	busyTakeWait = 500 * time.Millisecond
-	// The pause of a slot after a failed job. It doubles until the slot has a success.
-	slotPauseLeast = time.Second
-	slotPauseMost  = time.Minute
 )
 
 // WithDone names the event that [Client.Work] sends when its handler succeeds.
@@ -38,16 +35,26 @@ func WithHeartbeat(event string) Option { return unlessEmpty("heartbeat", event)
 // WithConcurrency sets how many handlers [Client.Work] runs at once. The default is 1.
 func WithConcurrency(n int) Option { return Option{"concurrency", n} }
 
+// WithRetry sets an order's backoff after each failure in [Client.Work]; the last delay repeats. It
+// accepts up to 20 delays of at most 7 days, and none disables backoff. The default is 1 s, 10 s, 1 min
+// and 10 min. Backoff needs cluster level 10, and a [WithFailed] that differs from [WithDone].
+func WithRetry(delays ...time.Duration) Option { return Option{"retry_ms", slices.Clone(delays)} }
+
+// WithoutWaitForRetries lets [Client.Work] return after [WithWait] even if the orders of its failed
+// jobs are still in backoff. Use it to test a failing handler.
+func WithoutWaitForRetries() Option { return Option{"wait_for_retries", false} }
+
 // WithAttributes sets the attributes of the event with which [Client.Work] takes an order.
 func WithAttributes(attributes Attributes) Option { return withAttributes(attributes) }
 
 // Work works on a queue: it takes the oldest order in state by sending it event, calls handler, and
 // sends the event for the result. It accepts [WithDone], [WithFailed], [WithHeartbeat],
-// [WithConcurrency], [WithMatch], [WithAttributes] and [WithActor]. With [WithWait], it returns nil
-// after that time without jobs, pauses and orders.
+// [WithConcurrency], [WithRetry], [WithMatch], [WithAttributes] and [WithActor]. With [WithWait], it
+// returns nil after that time without jobs, once it has no retry to wait for.
 //
 // A job may run twice, for example after a crash, so give each call of another service an
-// idempotency key. After a failure, the job's slot pauses for 1 s, 2 s, 4 s and so on, up to a minute.
+// idempotency key. A failed order is retried with backoff, and does not block other orders. If jobs
+// keep failing, a circuit breaker slows the worker down until one succeeds.
 //
 // When ctx ends, Work starts no further take, finishes its jobs undisturbed, and returns the error of
 // ctx. It outlasts outages, a replaced token and a restore. Any other error is a mistake: a refused
@@ -57,7 +64,7 @@ func WithAttributes(attributes Attributes) Option { return withAttributes(attrib
 func (c *Client) Work(ctx context.Context, machine, state, event string, handler JobHandler, options ...Option) error {
 	w := &queueWorker{client: c, handler: handler, machine: machine, wait: forever, idleSince: time.Now()}
 	w.log = c.cluster.config.Logger.With("machine", machine, "state", state)
-	w.freed = make(chan struct{}, 1)
+	w.freed, w.retries = make(chan struct{}, 1), pendingRetries{}
 	w.takeParams = params{{"machine", machine}, {"state", state}, {"event", event}}
 	if e := w.configure(newParams(options)); e != nil {
 		return e
@@ -87,6 +94,9 @@ type queueWorker struct {
 	actor                   Option
 	concurrency             int
 	wait                    time.Duration
+	schedule                []time.Duration
+	awaitsRetries           bool
+	probeAt                 time.Time // Takes omit the schedule until then.
 
 	tokenHasWorked, tokenIsRejected atomic.Bool
 	hasAbandonedJob                 atomic.Bool // The client was closed during a job.
@@ -94,13 +104,22 @@ type queueWorker struct {
 	freed                           chan struct{} // Signals that a slot has become free.
 
 	mu        sync.Mutex
-	busy      int   // The slots that have a job or a pause.
-	failures  []int // For each free slot whose last job has failed, its consecutive failures.
+	busy      int // The slots that have a job.
+	breaker   breaker
+	retries   pendingRetries
 	idleSince time.Time
 }
 
+// A takeResult is the response to order.take. Below level 10, it has only the orders.
+type takeResult struct {
+	Orders  []Order  `json:"orders"`
+	Retries bool     `json:"retries"` // A failed order can return to the queue.
+	States  []string `json:"states"`  // All names of the queue's state.
+	epoch   int64
+}
+
 func (w *queueWorker) configure(options params) *Error {
-	w.concurrency = 1
+	w.concurrency, w.schedule, w.awaitsRetries = 1, defaultSchedule, true
 	for _, o := range options {
 		ok := true
 		switch o.key {
@@ -114,6 +133,12 @@ func (w *queueWorker) configure(options params) *Error {
 			if w.concurrency, _ = o.value.(int); w.concurrency < 1 {
 				return badRequest(o.key, "The concurrency must be at least 1.")
 			}
+		case "retry_ms":
+			if w.schedule, ok = o.value.([]time.Duration); !isValidSchedule(w.schedule) {
+				return badRequest(o.key, "WithRetry accepts at most %d delays, each from 0 to %v.", delaysMax, delayMost)
+			}
+		case "wait_for_retries":
+			w.awaitsRetries, ok = o.value.(bool)
 		case keyWait:
 			w.wait, ok = o.value.(time.Duration)
 		case "actor":
@@ -130,6 +155,11 @@ func (w *queueWorker) configure(options params) *Error {
 	if w.handler == nil {
 		return badRequest("handler", "The handler is nil.")
 	}
+	if w.failed == "" || w.failed == w.done {
+		w.schedule = nil // An order that returns may be in a healthy cycle.
+	}
+	w.breaker.hasBackoff = len(w.schedule) > 0
+	w.awaitsRetries = w.awaitsRetries && len(w.schedule) > 0 && w.wait != forever
 	return nil
 }
 
@@ -142,71 +172,106 @@ func (w *queueWorker) run(ctx context.Context) error {
 		return err
 	}
 	for ctx.Err() == nil {
-		free, wait := w.status()
-		if free == 0 {
+		plan := w.planTake()
+		if plan.pause > 0 {
 			select {
+			case <-time.After(plan.pause):
 			case <-w.freed:
 			case <-ctx.Done():
 			}
 			continue
 		}
-		var taken page
-		p := newParams(w.takeParams, WithLimit(min(free, takeOrdersMax)), WithWait(min(wait, takeWait)))
-		// The shutdown does not cancel the take, because the cluster may already have taken an order.
-		epoch, err := w.request(ctx, context.WithoutCancel(ctx), "order.take", p, &taken)
-		if err != nil {
+		switch count, err := w.take(ctx, plan); {
+		case rejectsSchedule(err):
+			w.probeAt = time.Now().Add(probeInterval)
+		case isScanning(err):
+			_ = sleep(ctx, retryLeast)
+		case err != nil:
 			return err
-		}
-		for _, order := range taken.Orders {
-			w.occupy(ctx, order, epoch)
-		}
-		// A job that has ended during the take may have returned its order, so another take must follow.
-		if _, wait = w.status(); wait == 0 && free == w.concurrency && len(taken.Orders) == 0 {
+		case count == 0 && plan.isIdle && w.planTake().wait == 0:
+			// The take must have begun idle, because a job that ends meanwhile may return its order.
 			return nil
 		}
 	}
 	return ctx.Err()
 }
 
-// status returns the number of free slots, and the rest of the wait, which counts only while all are free.
-func (w *queueWorker) status() (free int, wait time.Duration) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.busy > 0 {
-		return w.concurrency - w.busy, max(w.wait, busyTakeWait)
-	}
-	return w.concurrency, max(w.wait-time.Since(w.idleSince), 0)
+// A takePlan describes the worker's next take.
+type takePlan struct {
+	pause   time.Duration // If positive, the take must wait for the breaker or for a free slot.
+	wait    time.Duration // For an order.
+	limit   int
+	isIdle  bool // No job or retry is pending.
+	isTrial bool // The breaker is open.
 }
 
-// occupy starts a job in a free slot, which stays busy during the pause after a failure.
-func (w *queueWorker) occupy(ctx context.Context, order Order, epoch int64) {
-	job := &Job{Order: order, lease: newJobLease(ctx, w, order, epoch)}
+func (w *queueWorker) planTake() takePlan {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	failures := 0
-	if last := len(w.failures) - 1; last >= 0 {
-		failures, w.failures = w.failures[last], w.failures[:last]
+	if w.busy == w.concurrency {
+		return takePlan{pause: forever}
 	}
-	w.busy++
-	w.slots.Add(1)
-	go func() {
-		defer w.slots.Done()
-		switch err := w.runJob(job); {
-		case job.Lost(): // Neither a success nor a failure.
-		case err == nil:
-			failures = 0
-		default:
-			_ = sleep(ctx, min(slotPauseLeast<<min(failures, 16), slotPauseMost))
-			failures++
-		}
+	plan := takePlan{wait: max(w.wait, busyTakeWait), limit: min(w.concurrency-w.busy, takeOrdersMax)}
+	if w.busy == 0 && len(w.retries) == 0 {
+		plan.isIdle, plan.wait = true, max(w.wait-time.Since(w.idleSince), 0)
+	}
+	if w.breaker.isOpen() {
+		plan.isTrial, plan.limit, plan.pause = true, 1, time.Until(w.breaker.nextStart())
+	}
+	return plan
+}
+
+// take sends one take, and returns the number of jobs that it has started.
+func (w *queueWorker) take(ctx context.Context, plan takePlan) (count int, err error) {
+	sentAt := time.Now()
+	p := newParams(w.takeParams, WithLimit(plan.limit), WithWait(min(plan.wait, takeWait)))
+	if sentAt.After(w.probeAt) {
+		p = newParams(p, WithFailed(w.failed), WithRetry(w.schedule...))
+	}
+	var taken takeResult
+	// The shutdown does not cancel the take, because the cluster may already have taken an order.
+	if taken.epoch, err = w.request(ctx, context.WithoutCancel(ctx), "order.take", p, &taken); err != nil {
+		return 0, err
+	}
+	count = len(taken.Orders)
+	w.mu.Lock()
+	w.retries.recordTake(taken.Orders, sentAt)
+	if count > 0 {
+		w.breaker.recordStart(plan.isTrial)
+	}
+	w.busy += count
+	w.mu.Unlock()
+	w.slots.Add(count)
+	for _, order := range taken.Orders {
+		go w.runSlot(order, newJobLease(ctx, w, order, taken), taken.Retries)
+	}
+	return count, nil
+}
+
+// runSlot runs a job, reports its outcome to the breaker, and frees its slot.
+func (w *queueWorker) runSlot(order Order, l *jobLease, isRetried bool) {
+	defer w.slots.Done()
+	err := w.runJob(&Job{Order: order, Attempt: l.jobAttempt, lease: l})
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	switch {
+	case l.isLost.Load(): // Neither a success nor a failure.
+	case err == nil:
+		w.breaker.recordSuccess()
+	case w.breaker.recordFailure(l.jobAttempt, isRetried):
+		w.log.Warn("quorder: jobs keep failing, so the worker slows down until one succeeds")
+	}
+	w.busy, w.idleSince = w.busy-1, time.Now()
+	notify(w.freed)
+}
+
+// recordRelease notes a job's own event that has moved its order to another state.
+func (w *queueWorker) recordRelease(l *jobLease, event, to string) {
+	if w.awaitsRetries && event == w.failed && slices.Contains(l.queueStates, to) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		if failures > 0 {
-			w.failures = append(w.failures, failures)
-		}
-		w.busy, w.idleSince = w.busy-1, time.Now()
-		notify(w.freed)
-	}()
+		w.retries.add(l.id, w.schedule[min(l.jobAttempt, len(w.schedule))-1])
+	}
 }
 
 // checkEvents rejects an event that no version of the machine has. It also proves the right to read.
@@ -268,8 +333,9 @@ func (w *queueWorker) awaitEpoch(ctx context.Context) error {
 func (w *queueWorker) request(stopping, ctx context.Context, method string, p params, result any) (epoch int64, err error) {
 	begin := time.Now()
 	isOver := func() bool {
-		free, _ := w.status()
-		return free == w.concurrency && time.Since(begin) >= w.wait
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		return w.busy == 0 && time.Since(begin) >= w.wait
 	}
 	err = w.outlast(stopping, isOver, func() error {
 		k, e := newCall(method, newParams(p, inLoop), result)
@@ -316,7 +382,7 @@ func (w *queueWorker) isOutage(err error) bool {
 	if errors.Is(err, ErrUnauthorized) {
 		return w.tokenHasWorked.Load()
 	}
-	return isOutage(err) || errors.Is(err, ErrInternal) || errors.Is(err, ErrCanceled)
+	return isOutage(err) && !isScanning(err) || errors.Is(err, ErrInternal) || errors.Is(err, ErrCanceled)
 }
 
 // notify signals a channel with a buffer of one, unless a signal is already pending.

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/vmihailenco/msgpack/v5"
 
@@ -89,7 +90,7 @@ func TestAPanicGoexitOrInvalidResultFailsTheJob(t *testing.T) {
 		case "f-1":
 			runtime.Goexit()
 		}
-		stop() // Also ends the pauses.
+		stop()
 		return quorder.Attributes{"tray": make(chan int)}, nil
 	}, quorder.WithConcurrency(3)), context.Canceled)
 	for i, want := range []string{"panic: oops", "runtime.Goexit", "`attributes` is invalid"} {
@@ -144,10 +145,30 @@ func TestTheSendOfAJobHasTheOptionsOfTheClient(t *testing.T) {
 	equal(t, must(q.Get(ctx, "f-0")).State, "SERVED")
 }
 
+func TestARenameKeepsTheLeaseOfAHandlerThatModifiesItsOrder(t *testing.T) {
+	_, q := start(t)
+	first := strings.Replace(food, "{tray:", "{sides: {type: list}, tray:", 1)
+	must(q.PutMachine(ctx, first))
+	must(q.Create(ctx, "f-0", "food", quorder.Attributes{"sides": []string{"rice"}}))
+	second := strings.NewReplacer("version: 1", "version: 2", "sides", "extras").Replace(first)
+	must(q.PutMachine(ctx, second+"migrate: {attributes: {sides: extras}}"))
+	is(t, cook(ctx, q, func(ctx context.Context, job *quorder.Job) (quorder.Attributes, error) {
+		job.Order.Attributes["sides"].([]any)[0] = "beans"
+		migration := map[string]any{"id": "f-0", "machine_version": 2, "migration": true, "reason": "rename"}
+		return nil, q.Call(ctx, "order.amend", migration, nil)
+	}, quorder.WithWait(0)), nil)
+	order := must(q.Get(ctx, "f-0"))
+	equal(t, order.State, "SERVED")
+	equal(t, order.Attributes, quorder.Attributes{"extras": []any{"rice"}})
+}
+
 func TestWorkRejectsInvalidOptionsBeforeItTakesAnOrder(t *testing.T) {
 	q := kitchen(t, 1)
 	handler := func(context.Context, *quorder.Job) (quorder.Attributes, error) { return nil, nil }
-	for _, o := range []quorder.Option{quorder.WithConcurrency(0), quorder.WithLimit(2)} {
+	for _, o := range []quorder.Option{
+		quorder.WithConcurrency(0), quorder.WithLimit(2),
+		quorder.WithRetry(-time.Second), quorder.WithRetry(8 * 24 * time.Hour), quorder.WithRetry(make([]time.Duration, 21)...),
+	} {
 		is(t, cook(ctx, q, handler, o), quorder.ErrBadRequest)
 	}
 	is(t, cook(ctx, q, nil), quorder.ErrBadRequest)

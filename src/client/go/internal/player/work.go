@@ -4,14 +4,16 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"time"
 
 	"quorder.example/quorder"
 )
 
 // A worker is one call of Work, whose handlers obey the test.
 type worker struct {
-	ctx  context.Context
-	stop context.CancelFunc
+	ctx       context.Context
+	stop      context.CancelFunc
+	failFirst int
 
 	mu   sync.Mutex
 	jobs []blockedJob
@@ -48,6 +50,7 @@ func (w *worker) ask(c *quorder.Client, q question) (any, error) {
 			o := job.Order
 			jobs = append(jobs, object{
 				"id": o.ID, "state": o.State, "version": o.Version, "attributes": o.Attributes, "lost": job.Lost(),
+				"attempt": job.Attempt,
 			})
 		}
 		return object{"jobs": jobs}, nil
@@ -68,6 +71,13 @@ func (w *worker) work(c *quorder.Client, q question) error {
 	if q["concurrency"] != nil {
 		options = append(options, quorder.WithConcurrency(get[int](q, "concurrency")))
 	}
+	if q["retry_ms"] != nil {
+		options = append(options, quorder.WithRetry(get[[]time.Duration](q, "retry_ms")...))
+	}
+	if q["wait_for_retries"] == false {
+		options = append(options, quorder.WithoutWaitForRetries())
+	}
+	w.failFirst = get[int](q, "fail_first")
 	err := c.Work(w.ctx, q.text("machine"), q.text("state"), q.text("event"), w.block, options...)
 	if err == context.Canceled {
 		return nil
@@ -79,6 +89,9 @@ func (w *worker) block(ctx context.Context, job *quorder.Job) (quorder.Attribute
 	end := make(chan question, 1)
 	w.mu.Lock()
 	w.jobs = append(w.jobs, blockedJob{job, ctx, end})
+	if len(w.jobs) <= w.failFirst {
+		end <- question{"error": "fail_first"}
+	}
 	w.mu.Unlock()
 	q := <-end
 	if q["error"] != nil {

@@ -175,6 +175,10 @@ final class Calls {
       retryAt(call, tokenRetry);
     } else if (error != null && error.is("position_lost") && !cluster.knowsEpoch()) {
       retry(call, error, now);
+    } else if (error != null && error.isScanning() && call.fence != null) {
+      // The worker retries. A last, short copy could time out and look like an outage.
+      call.fail(error);
+      end(call);
     } else if (verdict == Verdict.FINAL && error == null) {
       call.succeed(result);
       end(call);

@@ -6,6 +6,8 @@ import java.util.Objects;
 
 /** An error as a value. Many calls can share one; each gets its own exception when it ends. */
 record Fault(int number, String code, String message, Map<String, Object> details) {
+  static final String SCANNING = "scanning";
+
   private static final int FIRST_TEMPORARY = 300;
   private static final int FIRST_INTERNAL = 500;
 
@@ -91,7 +93,15 @@ record Fault(int number, String code, String message, Map<String, Object> detail
 
   /** Reports whether the node may have lost the leadership or its majority. */
   boolean suggestsLostLeadership() {
-    return is("not_leader") || is("unavailable") || is("unknown_outcome") || is("timeout");
+    return is("not_leader")
+        || (is("unavailable") && !isScanning())
+        || is("unknown_outcome")
+        || is("timeout");
+  }
+
+  /** Reports whether a healthy leader needs more time to search the queue of a take. */
+  boolean isScanning() {
+    return is("unavailable") && SCANNING.equals(details.get("reason"));
   }
 
   /** Returns the address to which the node redirects the request, or null. */

@@ -19,6 +19,14 @@ public final class Job {
   }
 
   /**
+   * Returns 1, plus the order's consecutive failures and timeouts in this queue. This is a lower
+   * bound, and always 1 below cluster level 10.
+   */
+  public long attempt() {
+    return lease.attempt();
+  }
+
+  /**
    * Reports whether the worker has noticed that the lease is lost. The handler should then return,
    * because its result is discarded, and another worker may have the order.
    */

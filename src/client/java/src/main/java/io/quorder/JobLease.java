@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
@@ -21,7 +22,7 @@ final class JobLease {
   private static final String INCOMPLETE = "the history of the order is incomplete";
   private static final long MIN_HEARTBEAT_MS = 100;
 
-  /** The lease is lost if the order cannot be read this long after its deadline. */
+  /** A running job is lost if its order cannot be read this long after its deadline. */
   private static final long GRACE_MS = 3_000;
 
   /** The time limit of a call that starts just before the deadline. */
@@ -44,6 +45,11 @@ final class JobLease {
   private final EventLoop loop;
   private final JobEvents events;
   private final long epoch;
+  private final Retries retries;
+
+  /** All names of the queue's state. */
+  private final List<String> queueStates;
+
   private final long takenAt = Clock.now();
   private final AtomicReference<State> state = new AtomicReference<>(State.HELD);
 
@@ -55,6 +61,12 @@ final class JobLease {
 
   private long version;
 
+  /** The order's last known attributes; a null value is absent. */
+  private Map<String, Object> values;
+
+  /** Whether the handler has finished, and its result may still wait for the cluster. */
+  private volatile BooleanSupplier keepsResult = () -> false;
+
   /** The order as it was last read. */
   private volatile Order latest;
 
@@ -64,13 +76,31 @@ final class JobLease {
   /** Whether an event of the job may have moved the deadline. Receipts do not show that. */
   private boolean needsRead;
 
-  JobLease(EventLoop loop, JobEvents events, Order order, long epoch) {
+  JobLease(
+      EventLoop loop,
+      JobEvents events,
+      Order order,
+      long epoch,
+      Retries retries,
+      List<String> queueStates) {
     this.loop = loop;
     this.events = events;
     this.order = order;
     this.epoch = epoch;
+    this.retries = retries;
+    this.queueStates = queueStates;
+    values = new HashMap<>(order.attributes());
     version = order.version();
     noteDeadline(order);
+  }
+
+  long attempt() {
+    return Math.max(1, order.attempt());
+  }
+
+  /** Lets an outage outlast the deadline. Does not wait for the monitor, which a call may hold. */
+  void keepResultWhile(BooleanSupplier condition) {
+    keepsResult = condition;
   }
 
   boolean isLost() {
@@ -286,12 +316,19 @@ final class JobLease {
   private Receipt noteReceipt(Receipt receipt) {
     if (receipt.version() > version) { // Otherwise it is the receipt of a repeat.
       version = receipt.version();
+      noteOwnEvent(receipt.event(), receipt.from(), receipt.to());
       if (!receipt.to().equals(receipt.from())) {
         state.compareAndSet(State.HELD, State.RELEASED);
       }
     }
     needsRead = true;
     return receipt;
+  }
+
+  private void noteOwnEvent(String event, String from, String to) {
+    if (!to.equals(from) && queueStates.contains(to)) {
+      retries.recordReturn(order.id(), attempt(), event);
+    }
   }
 
   /** Makes a call that ends at about {@code end}. */
@@ -335,6 +372,8 @@ final class JobLease {
         lose(State.LOST, INCOMPLETE);
       }
     }
+    // Receipts do not show the values that the job's own events have set.
+    values = new HashMap<>(present.attributes());
   }
 
   private long graceEnd() {
@@ -348,15 +387,23 @@ final class JobLease {
     return page == null ? List.of() : page;
   }
 
-  /** Repeats a read until {@code end}. Without a result, ends the lease and returns null. */
-  private <T> T read(Command command, Function<Fields, T> convert, long end) {
+  /**
+   * Retries a read until {@code limit}, or longer for a finished job. If it fails, ends the lease
+   * and returns null.
+   */
+  private <T> T read(Command command, Function<Fields, T> convert, long limit) {
+    long end = limit;
     while (isInStay()) {
       try {
         return call(command.with("id", order.id()), convert, end);
       } catch (CancelledException e) {
         throw e;
       } catch (QuorderException e) {
-        if (loseIfGone(e) || !QueueWorker.isOutage(e, true) || Clock.now() >= end) {
+        long now = Clock.now();
+        if (now >= end && keepsResult.getAsBoolean()) {
+          end = now + GRACE_MS;
+        }
+        if (loseIfGone(e) || !QueueWorker.isOutage(e, true) || now >= end) {
           lose(State.LOST, "the order cannot be read: " + e.getMessage());
         } else {
           pauseBefore(end);
@@ -374,9 +421,13 @@ final class JobLease {
       lose(State.LOST, INCOMPLETE);
     } else if (!stays && !(isOwn && state.compareAndSet(State.HELD, State.RELEASED))) {
       lose(State.LOST, event.event() + " has moved the order to " + event.to());
-    } else if (!isOwn && !event.attributes().isEmpty()) {
+    } else if (!isOwn && Edits.isEdit(event, values)) {
       lose(State.EDITED, event.event() + " has edited the order");
     }
+    if (isOwn) {
+      noteOwnEvent(event.event(), event.from(), event.to());
+    }
+    values.putAll(event.attributes());
     version = event.version();
   }
 

@@ -2,8 +2,6 @@ package io.quorder;
 
 import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -31,9 +29,13 @@ final class QueueWorker {
   /** The limit of the protocol for the orders of one take. */
   private static final int MAX_ORDERS = 100;
 
-  // The pause of a slot after a failure. Each further failure doubles it.
-  private static final long MIN_PAUSE_MS = 1_000;
-  private static final long MAX_PAUSE_MS = 60_000;
+  /** The response to a take. Below level 10, it has only the orders. */
+  private record Taken(List<Order> orders, boolean areRetried, List<String> states) {
+    static Taken of(Fields from) {
+      return new Taken(
+          from.objects("orders", Order::of), from.bool("retries"), from.strings("states"));
+    }
+  }
 
   private final EventLoop loop;
   private final String machine;
@@ -42,6 +44,8 @@ final class QueueWorker {
   private final int concurrency;
   private final Command take;
   private final long idleMillis;
+  private final Retries retries;
+  private final Breaker breaker;
   private final ExecutorService threads =
       Executors.newCachedThreadPool(EventLoop.daemons("quorder-job"));
 
@@ -56,14 +60,10 @@ final class QueueWorker {
   /** When the first take began, or a slot last became free. */
   private volatile long idleSince;
 
-  // Guarded by this.
-  /** The leases of the slots that are busy or paused. */
+  /** The leases of the busy slots. Guarded by this. */
   private final Set<JobLease> leases = new HashSet<>();
 
-  /** The last pause of each free slot that has been used, or 0 after a success. */
-  private final Deque<Long> freeSlots = new ArrayDeque<>();
-
-  private boolean isEnding;
+  private volatile boolean isEnding;
 
   QueueWorker(
       EventLoop loop,
@@ -79,6 +79,8 @@ final class QueueWorker {
     concurrency = options.concurrency;
     Command given = options.command("order.take");
     idleMillis = given.params.containsKey("wait_ms") ? given.waitMillis() : Clock.NEVER;
+    retries = new Retries(options, idleMillis != Clock.NEVER);
+    breaker = new Breaker(retries.hasBackoff());
     long timeout = Math.min(MAX_CALL_MS, loop.timeoutOf(given).toMillis());
     take = given.within(Duration.ofMillis(timeout)).exempt();
     take.with("machine", machine).with("state", state).with("event", event);
@@ -145,7 +147,9 @@ final class QueueWorker {
       outageSince = callStart;
       LOG.log(Level.WARNING, "{0}: waiting for the cluster: {1}", machine, error.getMessage());
     }
-    if (interrupts == 0 && idleEnd() != Clock.NEVER && Clock.now() - outageSince >= idleMillis) {
+    if (interrupts == 0
+        && countFreeSlots() == concurrency
+        && Clock.now() - outageSince >= idleMillis) {
       throw error;
     }
     await(() -> interrupts > 0, Clock.now() + OUTAGE_PAUSE_MS);
@@ -153,16 +157,18 @@ final class QueueWorker {
 
   /** Returns when the worker ends unless it gets an order. */
   private synchronized long idleEnd() {
-    return idleMillis == Clock.NEVER || !leases.isEmpty() ? Clock.NEVER : idleSince + idleMillis;
+    boolean hasWork = !leases.isEmpty() || retries.arePending();
+    return idleMillis == Clock.NEVER || hasWork ? Clock.NEVER : idleSince + idleMillis;
   }
 
   private synchronized int countFreeSlots() {
     return concurrency - leases.size();
   }
 
-  /** Returns false after an interrupt. */
+  /** Waits for a free slot and for the breaker. Returns false after an interrupt. */
   private boolean awaitSlot() {
     await(() -> interrupts > 0 || countFreeSlots() > 0, Clock.NEVER);
+    await(() -> interrupts > 0 || !breaker.isOpen(), breaker.nextStart());
     return interrupts == 0;
   }
 
@@ -183,20 +189,34 @@ final class QueueWorker {
     long start = Clock.now();
     long end = idleEnd();
     take.with("wait_ms", Math.max(0, Math.min(MAX_WAIT_MS, end - start)));
-    take.with("limit", Math.min(MAX_ORDERS, countFreeSlots()));
-    try {
-      Call<List<Order>> call = loop.start(take, taken -> taken.objects("orders", Order::of), true);
-      List<Order> orders = awaitTake(call);
-      outageSince = Clock.NEVER;
-      orders.forEach(order -> start(new JobLease(loop, events, order, call.nodeEpoch)));
-      return !orders.isEmpty() || Clock.now() < end;
-    } catch (QuorderException e) {
-      outlast(e, start);
-      return true;
+    int free = countFreeSlots();
+    boolean isTrial = breaker.isOpen();
+    if (start < breaker.nextStart() && !loop.isClosed()) {
+      return true; // A job has failed since awaitSlot().
     }
+    retries.configure(take.with("limit", isTrial ? 1 : Math.min(MAX_ORDERS, free)));
+    try {
+      Call<Taken> call = loop.start(take, Taken::of, true);
+      Taken taken = awaitTake(call);
+      outageSince = Clock.NEVER;
+      retries.recordTake(taken.orders(), start);
+      if (taken.orders().isEmpty()) {
+        return Clock.now() < end;
+      }
+      breaker.recordStart(isTrial);
+      taken.orders().forEach(order -> start(order, taken, call.nodeEpoch));
+    } catch (QuorderException e) {
+      if (e instanceof UnavailableException busy && Fault.SCANNING.equals(busy.reason())) {
+        outageSince = Clock.NEVER;
+        await(() -> interrupts > 0, Clock.now() + OUTAGE_PAUSE_MS);
+      } else if (!retries.fallBack(e)) {
+        outlast(e, start);
+      }
+    }
+    return true;
   }
 
-  private List<Order> awaitTake(Call<List<Order>> call) {
+  private Taken awaitTake(Call<Taken> call) {
     while (interrupts < 2) {
       try {
         return call.get();
@@ -207,30 +227,28 @@ final class QueueWorker {
       }
     }
     loop.abandon(call);
-    return List.of();
+    return new Taken(List.of(), false, List.of());
   }
 
-  private synchronized void start(JobLease lease) {
-    long lastPause = freeSlots.isEmpty() ? 0 : freeSlots.pop();
+  private synchronized void start(Order order, Taken taken, long epoch) {
+    JobLease lease = new JobLease(loop, events, order, epoch, retries, taken.states());
     leases.add(lease);
     threads.execute(lease::keep);
-    threads.execute(() -> runSlot(lease, lastPause));
+    threads.execute(() -> runSlot(lease, taken.areRetried()));
   }
 
-  private void runSlot(JobLease lease, long lastPause) {
-    long pause = lastPause;
+  private void runSlot(JobLease lease, boolean isRetried) {
     try {
-      boolean isDone = runJob(lease);
-      if (isDone) {
-        pause = 0;
-      } else if (!lease.isLost()) {
-        pause = Math.max(MIN_PAUSE_MS, Math.min(MAX_PAUSE_MS, 2 * lastPause));
-        pauseUntil(Clock.now() + pause);
+      if (runJob(lease)) {
+        breaker.recordSuccess();
+      } else if (!lease.isLost() && breaker.recordFailure(lease.attempt(), isRetried)) {
+        LOG.log(
+            Level.WARNING,
+            "{0}: jobs keep failing, so the worker slows down until one succeeds",
+            machine);
       }
-    } catch (InterruptedException e) {
-      // The worker has abandoned its jobs.
     } finally {
-      release(lease, pause);
+      release(lease);
     }
   }
 
@@ -244,28 +262,20 @@ final class QueueWorker {
       error = e;
     }
     Thread.interrupted(); // An interrupt that the handler has left must not cancel the last event.
+    long finishedAt = Clock.now();
+    lease.keepResultWhile(() -> !isEnding && Clock.now() - finishedAt < idleMillis);
     return lease.settle(result, error);
   }
 
-  private synchronized void pauseUntil(long end) throws InterruptedException {
-    while (!isEnding && Clock.now() < end) {
-      wait(Math.max(1, end - Clock.now()));
-    }
-  }
-
-  private synchronized void release(JobLease lease, long pause) {
+  private synchronized void release(JobLease lease) {
     leases.remove(lease);
-    freeSlots.push(pause);
     idleSince = Clock.now();
     notifyAll();
   }
 
-  /**
-   * Ends the pauses, and waits for the jobs unless the client closes or a second interrupt comes.
-   */
+  /** Waits for the jobs unless the client closes or a second interrupt comes. */
   private synchronized void finishJobs() {
     isEnding = true;
-    notifyAll();
     await(() -> leases.isEmpty() || interrupts > 1, Clock.NEVER);
     leases.forEach(JobLease::abandon);
     threads.shutdownNow();

@@ -159,7 +159,8 @@ public final class QuorderClient implements AutoCloseable {
   /**
    * Takes the orders in a state by sending them an event, and calls a handler for each on another
    * thread. When the handler returns, the worker sends {@link WorkOptions#done}. If it throws, the
-   * worker sends {@link WorkOptions#failed}, and the job's slot pauses. The worker outlasts
+   * worker sends {@link WorkOptions#failed}, and the order is retried with backoff. If jobs keep
+   * failing, a circuit breaker slows the worker down until one succeeds. The worker outlasts
    * outages, and needs the rights read and write. A job may run twice, for example after a crash.
    *
    * <p>The method returns after the idle timeout. If the thread is interrupted, it finishes the

@@ -1,5 +1,6 @@
 package io.quorder;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
@@ -16,6 +17,7 @@ final class PlayedWorker {
 
   private final List<Running> jobs = new CopyOnWriteArrayList<>();
   private final CompletableFuture<Thread> thread = new CompletableFuture<>();
+  private long failFirst;
 
   Map<String, Object> work(QuorderClient client, Fields q) {
     WorkOptions options =
@@ -27,6 +29,13 @@ final class PlayedWorker {
     for (String key : List.of("match", "attributes", "actor", "wait_ms")) {
       options.param(key, q.get(key));
     }
+    if (!q.isNil("retry_ms")) {
+      options.retry(q.durations("retry_ms").toArray(Duration[]::new));
+    }
+    if (!q.isNil("wait_for_retries")) {
+      options.waitForRetries(q.bool("wait_for_retries"));
+    }
+    failFirst = q.integer("fail_first");
     thread.complete(Thread.currentThread());
     client.work(q.string("machine"), q.string("state"), q.string("event"), this::obey, options);
     return Map.of();
@@ -35,6 +44,9 @@ final class PlayedWorker {
   private Map<String, ?> obey(Job job) throws InterruptedException {
     Running running = new Running(job, new LinkedBlockingQueue<>());
     jobs.add(running);
+    if (jobs.indexOf(running) < failFirst) {
+      throw new IllegalStateException("fail_first");
+    }
     while (true) {
       Instruction next = running.inbox().take();
       Fields q = next.question();
@@ -59,6 +71,7 @@ final class PlayedWorker {
   private static Map<String, Object> describe(Job job) {
     Map<String, Object> described = Player.order(job.order());
     described.put("lost", job.isLost());
+    described.put("attempt", job.attempt());
     return described;
   }
 

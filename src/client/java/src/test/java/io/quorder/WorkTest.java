@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorder.testing.QuorderExtension;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -54,13 +54,12 @@ class WorkTest {
 
   @Test
   void anErrorFailsOnlyItsJobAndRepeatsHaveOneEffect() {
-    AtomicInteger runs = new AtomicInteger();
     work(
         job -> {
           WriteOptions once = new WriteOptions().requestId("tray");
           job.send("note", Map.of("tray", "t-1"), once);
           job.send("note", Map.of("tray", "t-1"), once);
-          if (runs.incrementAndGet() == 1) {
+          if (job.attempt() == 1) {
             throw new StackOverflowError();
           }
           node.fault("lost_answer");
@@ -68,6 +67,15 @@ class WorkTest {
           return null;
         });
     assertEquals(List.of("cook", "note", "give_back", "cook", "serve"), events());
+  }
+
+  @Test
+  void invalidSchedulesAreRejected() {
+    WorkOptions options = new WorkOptions();
+    Duration[] tooMany = Collections.nCopies(21, Duration.ZERO).toArray(Duration[]::new);
+    assertThrows(IllegalArgumentException.class, () -> options.retry(tooMany));
+    assertThrows(IllegalArgumentException.class, () -> options.retry(Duration.ofMillis(-1)));
+    assertThrows(IllegalArgumentException.class, () -> options.retry(Duration.ofDays(8)));
   }
 
   @Test

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "common/directory.h"
+#include "tar.h"
 
 /* Returns the next id of a list, and sets `*ids` to NULL after the last one. */
 static struct bytes
@@ -42,19 +43,21 @@ may_succeed(const struct series *series, const struct series *other, uint64_t ep
     return its->lineage == own->lineage && its->shards == own->shards;
 }
 
-/* Reports whether a .tar file has never been a backup, which begins with a name in ARCHIVE_STORE.
- */
+/* Reports whether a .tar file has never been a backup: its first header is intact, and has a name
+ * outside ARCHIVE_STORE. */
 static bool
 is_foreign_archive(const struct series *series, const char *name)
 {
-    char path[SERIES_PATH_MAX], start[sizeof ARCHIVE_STORE - 1];
+    char path[SERIES_PATH_MAX];
+    uint8_t start[TAR_BLOCK];
     series_path(series, name, path);
     int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0) {
         return false;
     }
-    bool is_foreign = read(fd, start, sizeof start) == (ssize_t)sizeof start && start[0] != '\0' &&
-                      memcmp(start, ARCHIVE_STORE, sizeof start) != 0;
+    bool is_foreign = read(fd, start, sizeof start) == (ssize_t)sizeof start &&
+                      tar_is_head(start) &&
+                      memcmp(start, ARCHIVE_STORE, sizeof ARCHIVE_STORE - 1) != 0;
     (void)close(fd);
     return is_foreign;
 }

@@ -44,6 +44,14 @@ sum_of(const uint8_t head[TAR_BLOCK])
     return sum;
 }
 
+bool
+tar_is_head(const uint8_t head[TAR_BLOCK])
+{
+    char number[NUMBER_SIZE + 1] = "";
+    memcpy(number, head + SUM_AT, NUMBER_SIZE);
+    return strtoull(number, NULL, 8) == sum_of(head);
+}
+
 void
 tar_write_head(const struct tar_file *file, uint8_t out[TAR_BLOCK])
 {

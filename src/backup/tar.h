@@ -24,6 +24,8 @@ struct tar_file {
 void tar_write_head(const struct tar_file *file, uint8_t out[TAR_BLOCK]);
 /* Returns false if tar_write_head() would not write these bytes. */
 bool tar_read_head(const uint8_t head[TAR_BLOCK], struct tar_file *file_out);
+/* Reports whether a header has a valid checksum. Any program may have written it. */
+bool tar_is_head(const uint8_t head[TAR_BLOCK]);
 
 /* Returns the number of zero bytes that pad a file of `size` bytes to a multiple of TAR_BLOCK. */
 static inline uint32_t

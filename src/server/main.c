@@ -263,7 +263,6 @@ run_restore(int count, char **values)
     if (arguments.replace && !replace_begin(&replacement, directory, why)) {
         exit_with_reason(FATAL_DIRECTORY, why);
     }
-    restore.replaced = replacement.old[0] != '\0' ? replacement.old : NULL;
     bool replays = !arguments.skip_report && (arguments.closed || arguments.has_until);
     restore.replayer = replays ? replayer_open(arguments.successors) : NULL;
     bool is_restored = restore_member(&restore, why);

@@ -12,6 +12,7 @@
 #include "common/progress.h"
 #include "extract.h"
 #include "files/trees.h"
+#include "lost/ancestry.h"
 #include "lost/losses.h"
 #include "lost/policy.h"
 #include "lost/report.h"
@@ -33,6 +34,10 @@ struct replay {
     struct store *restored;
     /* The current epoch's last known policy, and the one with which it will be compared. */
     json_t *policy, *baseline;
+    json_t *previous; /* The last policy of the previous epoch. */
+    /* In an epoch before the restored one: the last event that was not lost, and the last one read.
+     */
+    uint64_t shared_seq, seq;
     /* Everything up to this entry was read, or is reported as unread. */
     uint64_t epoch, index;
     int64_t time;
@@ -80,7 +85,7 @@ replay_entry(void *context, const struct journal_entry *entry)
         apply_execute(replay->apply, entry->index, entry->term, entry->bytes, &replay->arena,
                       &results);
         apply_commit(replay->apply);
-        if (is_lost) {
+        if (is_lost && store_applied(replay->store)->seq >= replay->shared_seq) {
             losses_note_entry(&replay->losses, replay->store, entry->bytes, &results,
                               &replay->arena);
         }
@@ -119,15 +124,16 @@ replay_log(struct replay *replay, struct store *store)
     (void)alarm(0);
     progress_end(&replay->progress);
     apply_close(replay->apply);
+    replay->seq = point->seq;
     if (point->epoch != restored->epoch || point->index >= restored->index) {
         replay->time = point->time;
         json_decref(replay->policy);
         replay->policy = policy_read(store);
     }
-    if (replay->epoch != restored->epoch) {
+    if (replay->epoch > restored->epoch) {
         json_decref(replay->baseline);
         replay->baseline = policy_baseline(replay->restored, store);
-        policy_drop_superseded(store, replay->report);
+        policy_move_superseded(replay->restored, replay->previous, store, replay->report);
     }
     store_remove_copy(store);
 }
@@ -183,6 +189,8 @@ end_epoch(struct replay *replay)
     policy_compare(replay->baseline, replay->policy, replay->report);
     json_decref(replay->baseline);
     replay->baseline = NULL;
+    json_decref(replay->previous);
+    replay->previous = json_incref(replay->policy);
 }
 
 /* The microsecond of the first definition identifies a cluster through all its ids. */
@@ -215,11 +223,16 @@ continue_from(struct replay *replay, const struct series_state *state)
                        manifest->cluster_id);
         return;
     }
-    report_add_unread(replay->report, replay->time < manifest->at ? replay->time : 0, manifest->at,
-                      replay->why[0] != '\0' ? replay->why
-                      : is_new_epoch         ? "the cluster was restored or recovered"
-                                             : "the backup has no log of this interval");
-    losses_note_store(&replay->losses, store);
+    if (replay->index > 0) { /* An earlier epoch has no gap before its first full backup. */
+        report_add_unread(replay->report, replay->time < manifest->at ? replay->time : 0,
+                          manifest->at,
+                          replay->why[0] != '\0' ? replay->why
+                          : is_new_epoch         ? "the cluster was restored or recovered"
+                                                 : "the backup has no log of this interval");
+    }
+    if (manifest->seq >= replay->shared_seq) {
+        losses_note_store(&replay->losses, store);
+    }
     if (is_new_epoch) {
         end_epoch(replay);
     }
@@ -356,6 +369,108 @@ report_ignored_siblings(struct replay *replay, const struct series *own)
     successors_close(&all);
 }
 
+/* -- Earlier epochs ---------------------------------------------------------------------------- */
+
+static void
+report_unknown_epoch(json_t *report, uint64_t epoch, const char *problem)
+{
+    char why[128];
+    (void)snprintf(why, sizeof why, "epoch %" PRIu64 " %s", epoch, problem);
+    ancestry_add_unknown(report, why);
+}
+
+/* Replays an epoch from where the restored history has left it, and keeps only its erasures. */
+static void
+inherit_epoch(const struct replay *parent, struct series *series, struct ancestor branch)
+{
+    struct replay replay = {.job = parent->job,
+                            .restored = parent->restored,
+                            .report = report_new(),
+                            .epoch = branch.epoch,
+                            .shared_seq = branch.seq};
+    losses_begin(&replay.losses, replay.restored, LOST_ITEMS_MAX);
+    replay.losses.epoch = (uint32_t)branch.epoch;
+    replay.losses.seq = branch.seq;
+    use_series(&replay, series);
+    for (uint32_t i = series->states_count; replay.index == 0 && i-- > 0;) {
+        const struct manifest *manifest = &series->states[i].manifest;
+        if (manifest->epoch == branch.epoch && manifest->seq <= branch.seq) {
+            continue_from(&replay, &series->states[i]);
+        }
+    }
+    bool has_start = replay.index > 0 || branch.seq == 0;
+    replay_epoch(&replay, branch.epoch);
+    check_damaged(&replay, series);
+    losses_finish(&replay.losses, replay.report);
+    ancestry_inherit(parent->report, replay.report, branch.at);
+    if (!has_start || replay.index == 0 || replay.seq < branch.seq || replay.why[0] != '\0' ||
+        json_array_size(json_object_get(replay.report, "unread")) > 0) {
+        report_unknown_epoch(parent->report, branch.epoch, "could not be read completely");
+    }
+    json_decref(replay.report);
+    json_decref(replay.policy);
+    ranges_free(&replay.ranges);
+    arena_free(&replay.arena);
+}
+
+/* Returns the directory that has an epoch, or NULL. */
+static struct series *
+find_series(struct series *own, const struct successors *siblings, uint64_t epoch)
+{
+    for (size_t i = 0; i <= siblings->count; i++) {
+        struct series *series = i == 0 ? own : &siblings->items[i - 1];
+        if (series_next_epoch(series, epoch - 1) == epoch) {
+            return series;
+        }
+    }
+    return NULL;
+}
+
+/* Visits each earlier epoch that the restored store or a directory knows. Returns false if there is
+ * none. */
+static bool
+inherit_epochs(const struct replay *replay, struct series *own, const struct successors *siblings)
+{
+    for (uint64_t done = 0, epoch;; done = epoch) {
+        const struct ancestor ancestor = ancestry_next(replay->restored, done);
+        epoch = find_next_epoch(own, siblings, done);
+        bool is_ancestor = ancestor.epoch != 0 && (epoch == 0 || ancestor.epoch <= epoch);
+        epoch = is_ancestor ? ancestor.epoch : epoch;
+        if (epoch == 0 || epoch >= store_applied(replay->restored)->epoch) {
+            return done != 0;
+        }
+        struct series *series = find_series(own, siblings, epoch);
+        if (series == NULL) {
+            report_unknown_epoch(replay->report, epoch, "is not in this backup");
+        } else if (is_ancestor || series == own) {
+            inherit_epoch(replay, series,
+                          is_ancestor ? ancestor : (struct ancestor){.epoch = epoch});
+        } else {
+            report_unknown_epoch(replay->report, epoch,
+                                 "has another cluster id, and may be a clone");
+        }
+    }
+}
+
+static void
+inherit_erasures(const struct replay *replay, struct series *own)
+{
+    struct successors siblings = {0};
+    bool has_ancestry = ancestry_exists(replay->restored);
+    if (has_ancestry && own->states_count > 0) {
+        successors_open(own, 0, NULL, &siblings);
+    }
+    /* A crash in the last attempt would also lose the later restrictions. */
+    bool is_read =
+        replay->job->attempt + 1 < REPLAY_ATTEMPTS_MAX && inherit_epochs(replay, own, &siblings);
+    if (has_ancestry && !is_read) {
+        ancestry_add_unknown(replay->report, "the earlier epochs are missing or unreadable");
+    }
+    successors_close(&siblings);
+}
+
+/* -- The report -------------------------------------------------------------------------------- */
+
 json_t *
 replay_run(struct replay_job *job)
 {
@@ -384,6 +499,9 @@ replay_run(struct replay_job *job)
     if (own.states_count > 0) {
         report_ignored_siblings(&replay, &own);
     }
+    if (job->inherits) {
+        inherit_erasures(&replay, job->backup[0] != '\0' ? &own : &(struct series){0});
+    }
     ranges_free(&replay.ranges);
     series_close(&own);
     if (replay.why[0] != '\0') {
@@ -394,6 +512,7 @@ replay_run(struct replay_job *job)
     losses_finish(&replay.losses, replay.report);
     json_object_set_new(replay.report, "known_until", report_time(replay.time));
     json_decref(replay.policy);
+    json_decref(replay.previous);
     json_decref(restored_policy);
     arena_free(&replay.arena);
     store_close(replay.restored);

@@ -35,6 +35,7 @@ struct replay_job {
     struct store_options options;   /* Except `directory`. */
     const char *successors; /* Set before the fork, so that all processes have the string. */
     uint64_t cache_bytes;
+    bool inherits; /* Also reads the erasures that earlier restores have lost (lost/ancestry.h). */
     uint32_t attempt; /* Counted from 0. */
     /* The current step of each attempt. Earlier attempts have crashed there, so it is skipped. */
     struct replay_step steps[REPLAY_ATTEMPTS_MAX];

@@ -127,9 +127,10 @@ replayer_prepare(struct replayer *replayer, struct store *store,
 }
 
 json_t *
-replayer_run(struct replayer *replayer)
+replayer_run(struct replayer *replayer, bool inherits)
 {
     json_t *report = NULL;
+    replayer->job.inherits = inherits;
     if (replayer->is_prepared && sem_post(&replayer->start) == 0) {
         if (has_succeeded(replayer->supervisor)) {
             report = report_load(replayer->job.scratch);

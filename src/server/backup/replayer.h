@@ -26,6 +26,6 @@ void replayer_prepare(struct replayer *replayer, struct store *store,
                       const struct store_options *options, uint64_t cache_bytes, const char *backup,
                       const char *start);
 /* Returns the report, or NULL if all attempts have failed. Removes the copy. */
-json_t *replayer_run(struct replayer *replayer);
+json_t *replayer_run(struct replayer *replayer, bool inherits);
 
 #endif

@@ -14,6 +14,7 @@
 #include "common/level.h"
 #include "common/moment.h"
 #include "extract.h"
+#include "lost/ancestry.h"
 #include "lost/report.h"
 #include "lost/summary.h"
 #include "next_steps.h"
@@ -51,9 +52,9 @@ struct restore {
     bool is_probe;                   /* The restore only finds `writer`, and leaves no files. */
     uint64_t writer;                 /* The epoch that wrote the event or entry of --until. */
     struct next_steps next_steps;
-    uint64_t closure;         /* Its id, or 0 without --closed. */
-    uint64_t earlier_closure; /* The id in the restored state. */
-    json_t *report;           /* May be NULL without --closed. */
+    uint64_t closure;  /* Its id, or 0 without --closed. */
+    bool has_ancestry; /* Set only with --closed. */
+    json_t *report;    /* May be NULL without --closed. */
     char *why;
 };
 
@@ -71,12 +72,15 @@ static void
 make_report(struct restore *restore)
 {
     struct replayer *replayer = restore->options->replayer;
-    restore->report = replayer != NULL ? replayer_run(replayer) : NULL;
+    restore->report = replayer != NULL ? replayer_run(replayer, restore->options->closed) : NULL;
     if (restore->report == NULL && (replayer != NULL || restore->options->closed)) {
         restore->report = report_new();
         report_add_unread(restore->report, restore->point.time, 0,
                           replayer != NULL ? "the replay of the rest of the backup failed"
                                            : "the rest of the backup was skipped");
+        if (restore->has_ancestry) {
+            ancestry_add_unknown(restore->report, "the earlier epochs were not read");
+        }
     }
 }
 
@@ -84,9 +88,6 @@ static bool
 save_report(struct restore *restore)
 {
     const char *directory = restore->options->directory;
-    if (restore->closure != 0 && restore->options->replaced != NULL) {
-        report_inherit(restore->report, restore->options->replaced, restore->earlier_closure);
-    }
     if (restore->closure == 0 || report_save(restore->report, directory, restore->closure)) {
         return true;
     }
@@ -160,7 +161,7 @@ restore_state(struct restore *restore)
                          restore->until.seq > 0 || !restore->is_directory ? restore->archive : "");
     }
     if (restore->options->closed) {
-        restore->earlier_closure = store_closure(store).id;
+        restore->has_ancestry = ancestry_exists(store);
         restore->closure = report_new_closure();
         store_start_closed(store, 1, restore->closure);
     } else if (restore->options->paused) {

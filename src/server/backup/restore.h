@@ -16,7 +16,6 @@ struct restore_options {
     struct replayer *replayer; /* Finds the later changes; may be NULL. */
     uint64_t memory_bytes;     /* As the setting of a node; 0 selects its default. */
     const char *directory;     /* The new node directory. */
-    const char *replaced;      /* The directory that --replace has moved aside, or NULL. */
     const char *successors;    /* The value of --successor, or NULL. */
     /* The identity of the new member, as consensus_init_directory() expects it. If its `cluster_id`
      * is empty, the backup's cluster id is used. Its `shards`, the number of parts of the feed,

@@ -4,6 +4,7 @@
 
 #include "apply/audit.h"
 #include "policy.h"
+#include "report.h"
 
 /* Returns the key of the policy that a method changes, or NULL. */
 static const char *
@@ -107,21 +108,78 @@ supersedes(const struct audit *audit, const json_t *words)
            has_word(words, 1, bytes_text("off"));
 }
 
-void
-policy_drop_superseded(struct store *later, json_t *report)
+/* Reports whether the list `key` of `result` has exactly the items that the other two share. */
+static bool
+is_intersection(const json_t *result, const json_t *one, const json_t *other, const char *key)
 {
+    result = json_object_get(result, key);
+    one = json_object_get(one, key);
+    other = json_object_get(other, key);
+    if (strcmp(key, "machines") == 0) { /* An empty list means all machines. */
+        one = json_array_size(one) > 0 ? one : other;
+        other = json_array_size(other) > 0 ? other : one;
+    }
+    size_t shared = 0;
+    for (size_t i = 0; i < json_array_size(one); i++) {
+        bool is_shared = report_list_has(other, json_array_get(one, i));
+        if (is_shared != report_list_has(result, json_array_get(one, i))) {
+            return false;
+        }
+        shared += is_shared;
+    }
+    return shared == json_array_size(result);
+}
+
+/* Returns, as keys, the principals that have the permissions that `cluster open` would leave them.
+ * The audit log does not distinguish its access.put from an operator's. */
+static json_t *
+find_reapplied(struct store *restored, const json_t *previous, struct store *later)
+{
+    json_t *restored_policy = policy_read(restored), *later_policy = policy_read(later);
+    json_t *all = json_object_get(later_policy, "principals"), *names = json_object();
+    for (void *at = json_object_iter(all); at != NULL; at = json_object_iter_next(all, at)) {
+        const char *name = json_object_iter_key(at);
+        const json_t *result = json_object_iter_value(at);
+        const json_t *one = json_object_get(json_object_get(restored_policy, "principals"), name);
+        const json_t *other = json_object_get(json_object_get(previous, "principals"), name);
+        if (one != NULL && other != NULL && is_intersection(result, one, other, "may") &&
+            is_intersection(result, one, other, "roles") &&
+            is_intersection(result, one, other, "machines")) {
+            json_object_set_new(names, name, json_true());
+        }
+    }
+    json_decref(later_policy);
+    json_decref(restored_policy);
+    return names;
+}
+
+void
+policy_move_superseded(struct store *restored, const json_t *previous, struct store *later,
+                       json_t *report)
+{
+    json_t *reapplied = find_reapplied(restored, previous, later);
     json_t *commands = json_object_get(report, "commands");
     struct store_view *view = store_view_begin(later);
     struct audit_reader records;
     int64_t start = (int64_t)store_applied(later)->epoch * 1000000; /* Epochs count seconds. */
     audit_reader_open(&records, view, 0, false);
     for (const struct audit *audit; (audit = audit_reader_next(&records)) != NULL;) {
-        for (size_t i = json_array_size(commands); audit->at >= start && i > 0; i--) {
-            if (supersedes(audit, json_array_get(commands, i - 1))) {
-                json_array_remove(commands, i - 1);
+        /* Skips only a principal's first access.put: a second may have revoked the grant again. */
+        if (audit->at < start || (bytes_equal(audit->method, bytes_text("access.put")) &&
+                                  json_object_deln(reapplied, (const char *)audit->target.data,
+                                                   audit->target.size) == 0)) {
+            continue;
+        }
+        for (size_t i = 0; i < json_array_size(commands);) {
+            if (supersedes(audit, json_array_get(commands, i))) {
+                report_add(report, "superseded", json_incref(json_array_get(commands, i)));
+                json_array_remove(commands, i);
+            } else {
+                i++;
             }
         }
     }
     audit_reader_close(&records);
     store_view_end(view);
+    json_decref(reapplied);
 }

@@ -24,9 +24,11 @@ json_t *policy_read(struct store *store);
  * the restored policy, except for the objects that, by the audit logs, only `restored` has changed
  * since the histories branched. */
 json_t *policy_baseline(struct store *restored, struct store *later);
-/* Removes the commands of earlier epochs whose object this epoch has changed, because they could
- * undo its restrictions. */
-void policy_drop_superseded(struct store *later, json_t *report);
+/* Moves the commands of earlier epochs to `superseded` if an operator has changed their object in
+ * the epoch of `later`, because they could undo its restrictions. `previous` is the last policy of
+ * the epoch before it. */
+void policy_move_superseded(struct store *restored, const json_t *previous, struct store *later,
+                            json_t *report);
 
 /* Adds the differences to a report (report.h): restrictions as data, and all others as commands. */
 void policy_compare(const json_t *before, const json_t *after, json_t *report);

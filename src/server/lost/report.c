@@ -19,9 +19,10 @@ enum { FORMAT = 1, PATH_BYTES = QO_PATH_MAX + 32 };
 json_t *
 report_new(void)
 {
-    static const char *const lists[] = {"unread",   "holds",    "principals",  "consumers",
-                                        "periods",  "personal", "definitions", "commands",
-                                        "erasures", "taken",    "orders"};
+    static const char *const lists[] = {"unread",         "holds",    "principals",  "consumers",
+                                        "periods",        "personal", "definitions", "commands",
+                                        "erasures",       "taken",    "orders",      "superseded",
+                                        "unknown_earlier"};
     json_set_alloc_funcs(mem_alloc, mem_free);
     json_t *report = json_pack("{s:i, s:n, s:n, s:i, s:i, s:b}", "format", FORMAT, "closure",
                                "known_until", "events", 0, "scheduled_erasures", 0, "access_on", 0);
@@ -141,27 +142,6 @@ report_load(const char *directory)
     char path[PATH_BYTES];
     (void)snprintf(path, sizeof path, "%s/" REPORT_FILE, directory);
     return json_load_file(path, 0, NULL);
-}
-
-void
-report_inherit(json_t *report, const char *directory, uint64_t closure)
-{
-    char text[CLOSURE_TEXT_SIZE];
-    closure_to_text(closure, text);
-    json_t *earlier = report_load(directory), *id = json_string(text);
-    const json_t *erasures = json_object_get(earlier, "erasures");
-    bool was_applied = json_equal(json_object_get(earlier, "closure"), id);
-    for (size_t i = 0; i < json_array_size(erasures); i++) {
-        json_t *erasure = json_array_get(erasures, i);
-        /* An abandoned attempt passes on only the erasures that it has inherited itself. */
-        if ((was_applied && json_is_false(json_object_get(erasure, "restored"))) ||
-            json_equal(json_object_get(erasure, "inherited_from"), id)) {
-            json_object_set(erasure, "inherited_from", id);
-            json_array_append(json_object_get(report, "erasures"), erasure);
-        }
-    }
-    json_decref(id);
-    json_decref(earlier);
 }
 
 bool

@@ -38,9 +38,6 @@ void report_add_unread(json_t *report, int64_t from, int64_t to, const char *why
 bool report_save(json_t *report, const char *directory, uint64_t closure);
 /* Returns NULL if the directory has no readable report. */
 json_t *report_load(const char *directory);
-/* Adds the erasures of lost orders from the directory's report, if they belong to `closure`.
- * `cluster open --recreated` may still need them. */
-void report_inherit(json_t *report, const char *directory, uint64_t closure);
 bool report_exists(const char *directory);
 
 #endif

@@ -19,6 +19,18 @@ begin_restriction(size_t *count)
     (void)printf("%s  ", (*count)++ == 0 ? "\nThe restore has undone these restrictions:\n" : "");
 }
 
+static size_t
+count_erasures(const json_t *report, bool is_inherited)
+{
+    const json_t *erasures = json_object_get(report, "erasures");
+    size_t count = 0;
+    for (size_t i = 0; i < json_array_size(erasures); i++) {
+        count +=
+            json_is_true(json_object_get(json_array_get(erasures, i), "inherited")) == is_inherited;
+    }
+    return count;
+}
+
 /* Returns the number of lines. */
 static size_t
 print_restrictions(const json_t *report)
@@ -32,7 +44,7 @@ print_restrictions(const json_t *report)
         {"periods", "machine", "machine", "given a longer retention period"},
         {"personal", "machine", "machine", "given new `personal` marks"},
     };
-    size_t count = 0, erasures = json_array_size(json_object_get(report, "erasures"));
+    size_t count = 0, erasures = count_erasures(report, false);
     for (size_t k = 0; k < sizeof kinds / sizeof kinds[0]; k++) {
         const json_t *list = json_object_get(report, kinds[k].list);
         for (size_t i = 0; i < json_array_size(list); i++) {
@@ -59,6 +71,21 @@ print_restrictions(const json_t *report)
 }
 
 void
+summary_print_unknown(const json_t *report)
+{
+    const json_t *reasons = json_object_get(report, "unknown_earlier");
+    for (size_t i = 0; i < json_array_size(reasons); i++) {
+        (void)printf("Erasures from before an earlier restore or recovery may be missing: %s.\n",
+                     json_string_value(json_array_get(reasons, i)));
+    }
+    if (json_array_size(reasons) > 0) {
+        (void)printf("If orders that were lost then are sent again, or already were, run "
+                     "`quorderctl order forget` for the erased ones. The earlier " REPORT_FILE
+                     " or your own records list them.\n");
+    }
+}
+
+void
 summary_print(const json_t *report, bool is_closed)
 {
     const json_t *unread = json_object_get(report, "unread");
@@ -72,6 +99,11 @@ summary_print(const json_t *report, bool is_closed)
         (void)printf("Changes after %s may be missing from this report: %s.\n",
                      text_of(interval, "from"), text_of(interval, "why"));
     }
+    if (count_erasures(report, true) > 0) {
+        (void)printf("The report has erasures from before an earlier restore. After the opening, "
+                     "apply them with `quorderctl cluster open --recreated`.\n");
+    }
+    summary_print_unknown(report);
     if (print_restrictions(report) > 0 && !is_closed) {
         (void)printf("NOTHING REAPPLIES THEM. To keep them, delete the new directory, and restore "
                      "one member with --closed.\n");

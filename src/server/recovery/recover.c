@@ -11,6 +11,7 @@
 #include "consensus/recovery.h"
 #include "dropped.h"
 #include "inquiry.h"
+#include "lost/ancestry.h"
 #include "lost/report.h"
 #include "lost/summary.h"
 #include "process/address.h"
@@ -37,6 +38,27 @@ read_stored_point(const struct recovery *recovery)
     return point;
 }
 
+/* A recovery reads no backup, so only the member's earlier report has these erasures. */
+static void
+inherit_erasures(json_t *report, const char *directory, struct store *store)
+{
+    char id[CLOSURE_TEXT_SIZE];
+    closure_to_text(store_closure(store).id, id);
+    json_t *earlier = report_load(directory);
+    const char *earlier_id = json_string_value(json_object_get(earlier, "closure"));
+    if (earlier_id != NULL && strcmp(earlier_id, id) == 0) {
+        ancestry_inherit(report, earlier, INT64_MAX);
+        json_array_extend(json_object_get(report, "unknown_earlier"),
+                          json_object_get(earlier, "unknown_earlier"));
+        if (json_array_size(json_object_get(earlier, "unread")) > 0) {
+            ancestry_add_unknown(report, "the earlier report has intervals that were not read");
+        }
+    } else if (ancestry_exists(store)) {
+        ancestry_add_unknown(report, "this member does not have the earlier report");
+    }
+    json_decref(earlier);
+}
+
 /* A cluster that is still closed keeps its report, whose restrictions are not applied yet. */
 static void
 close_cluster(const struct recovery *recovery, struct store *store, bool drops)
@@ -45,7 +67,7 @@ close_cluster(const struct recovery *recovery, struct store *store, bool drops)
     uint64_t id = closure.term != 0 ? closure.id : report_new_closure();
     json_t *report = closure.term != 0 ? report_load(recovery->directory) : report_new();
     if (closure.term == 0) {
-        report_inherit(report, recovery->directory, closure.id);
+        inherit_erasures(report, recovery->directory, store);
     } else if (report == NULL) {
         report = report_new();
         report_add_unread(report, 0, 0,
@@ -59,6 +81,7 @@ close_cluster(const struct recovery *recovery, struct store *store, bool drops)
         qo_fatal(FATAL_STORAGE, "cannot write %s/" REPORT_FILE ": %s; repeat the recovery",
                  recovery->directory, strerror(errno));
     }
+    summary_print_unknown(report);
     json_decref(report);
     store_start_closed(store, recovery->last_term + 1, id);
 }

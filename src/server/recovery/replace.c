@@ -30,7 +30,7 @@ name_old(struct replacement *replacement, int number)
                    number);
 }
 
-/* Sets `old` to the newest old directory, and returns its number, or 0 if there is none. */
+/* Returns the number of the newest old directory, or 0 if there is none. Overwrites `old`. */
 static int
 find_newest_old(struct replacement *replacement)
 {
@@ -40,7 +40,6 @@ find_newest_old(struct replacement *replacement)
             return number;
         }
     }
-    replacement->old[0] = '\0';
     return 0;
 }
 
@@ -65,9 +64,6 @@ replace_begin(struct replacement *replacement, const char *directory, char *why_
     (void)snprintf(path, sizeof path, "%s/identity", directory); /* A node locks this file. */
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0) {
-        if (realpath(directory, replacement->directory) != NULL) {
-            (void)find_newest_old(replacement);
-        }
         return true; /* The command itself rejects a directory with other contents. */
     }
     bool is_free = false;

@@ -14,7 +14,6 @@
 struct replacement {
     bool has_moved;
     char directory[PATH_MAX];
-    /* The newest old directory, or "". An interrupted run may have moved it. */
     char old[PATH_MAX + 16];
 };
 

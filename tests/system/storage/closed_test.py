@@ -73,7 +73,8 @@ class WithoutSecret(Restoring):
         outdated = self.report.read_bytes()
         self.root("timeouts", "resume")
         self.recover()
-        self.assertEqual([one["id"] for one in self.read_report()["erasures"]], ["lost"])
+        erasures = self.read_report()["erasures"]
+        self.assertEqual([(one["id"], one["inherited"]) for one in erasures], [("p", True), ("lost", True)])
         self.assertTrue(self.call("cluster.status")["timeouts_paused"])
         for text, message in ((b"\xef\xbb\xbf" + outdated, "another restore"), (outdated[:-9], "complete"),
                               (self.report.read_bytes().replace(b"erasures", b"x"), "erasures")):

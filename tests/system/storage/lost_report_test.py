@@ -4,8 +4,10 @@ Method: changes a node while it is backed up, restores an earlier moment, and co
 """
 
 import functools
+import shutil
 import struct
 import subprocess
+import tarfile
 
 import harness
 from system.storage.closed import PARCEL, Restoring, digest
@@ -353,25 +355,93 @@ class NewClusterId(Restoring):
 
 
 class SecondRestore(Restoring):
-    has_secret = False
-
-    def test_it_inherits_the_erasures_of_lost_orders(self):
+    def send_an_erased_order_again(self, *words):
         self.follow()
-        until = self.moment()
+        self.create("kept", "send")
+        until = self.call("order.create", id="last", machine="parcel")["at"]
         self.create("lost", "send")
         self.forget("lost")
+        self.forget("kept")
+        self.finish_backup()
+        self.restore("--closed", "--until", until, *words)
+        self.open("--accept-loss", "--except=erasures")
+        self.create("lost", "send")
+        return until
+
+    def assert_inherited(self):
+        self.assertIn("--recreated", self.open().stdout)
+        self.open("--recreated")
+        self.assertEqual((self.has_address("lost"), self.has_address("kept")), (False, True))
+
+
+class AbandonedAttempt(SecondRestore):
+    def test_an_abandoned_attempt_loses_no_erasure(self):
+        until = self.send_an_erased_order_again()
+        self.root("backup", "create", self.backup)
+        self.restore("--closed", "--until", until)
+        self.restore("--closed")
+        self.assert_inherited()
+
+
+class NewHost(SecondRestore):
+    def test_a_new_host_finds_the_erasures_under_the_former_id(self):
+        self.send_an_erased_order_again("--cluster=renamed")
+        self.backup = self.backup.with_name("renamed")
+        self.follow()
+        self.finish_backup()
+        self.cluster.kill(1)
+        shutil.rmtree(self.cluster.data(1))
+        self.restore("--closed")
+        self.assert_inherited()
+
+
+class MissingEpoch(SecondRestore):
+    def test_unknown_erasures_are_reported(self):
+        warning = "earlier restore or recovery may be missing"
+        self.send_an_erased_order_again()
+        archive, log = next(self.backup.glob("*.tar")), next(self.backup.glob("*.log"))
+        epoch = log.name.split(".")[1]
+        self.follow()
+        self.finish_backup()
+        self.assertIn(warning, self.restore("--closed", "--skip-report"))
+        for paths in [archive], list(self.backup.glob(f"*.{epoch}.*")):
+            for path in paths:
+                path.unlink()
+            self.assertIn(warning, self.restore("--closed"))
+        self.assertIn(warning, self.open().stdout)
+        self.assertIn("may still be served", self.open("--recreated", status=1).stderr)
+
+
+class SupersededGrants(Restoring):
+    def test_only_an_operator_supersedes_a_grant(self):
+        for name in "shop", "agency":
+            self.call("access.put", name=name, may=["read"], tokens=[digest(name)])
+        self.follow()
+        until = self.call("order.create", id="last", machine="parcel")["at"]
+        for name in "shop", "agency":
+            self.call("access.put", name=name, may=["read", "write"], tokens=[])
         self.finish_backup()
         self.restore("--closed", "--until", until)
-        self.open("--accept-loss")
-        self.create("lost", "send")
-        self.root("backup", "create", self.backup)
-        self.restore("--closed")  # This attempt is abandoned, and the next one is interrupted after its move.
-        self.cluster.kill(1)
-        self.cluster.data(1).rename(self.cluster.data(1).with_suffix(".old-3"))
-        self.cluster.data(1).mkdir()
-        (self.cluster.directory / "etc").mkdir()
-        (self.cluster.directory / "etc/settings.tar").write_text("not a backup")
-        self.restore("--closed")
+        agency, shop = self.plan()["commands"]
         self.open()
-        self.open("--recreated")
-        self.assertFalse(self.has_address("lost"))
+        self.call("access.put", name="agency", may=["read", "write"])
+        self.call("access.put", name="agency", may=["read"])
+        self.root("backup", "create", self.backup)
+        self.restore("--closed", "--until", until)
+        plan = self.plan()
+        self.assertEqual((plan["commands"], plan["superseded"]), ([shop], [agency]))
+
+
+class ForeignArchives(Restoring):
+    def test_only_an_intact_archive_is_foreign(self):
+        self.follow()
+        self.finish_backup()
+        sibling = self.cluster.directory / "sibling"
+        sibling.mkdir()
+        with tarfile.open(sibling / "settings.tar", "w") as archive:
+            archive.addfile(tarfile.TarInfo("settings"))
+        self.restore("--closed")
+        (sibling / "nightly.tar").write_bytes(b"X" + next(self.backup.glob("*.tar")).read_bytes()[1:])
+        with self.assertRaises(subprocess.CalledProcessError) as refusal:
+            self.restore("--closed")
+        self.assertIn("nightly.tar", refusal.exception.output)

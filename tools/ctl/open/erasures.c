@@ -115,6 +115,11 @@ static void
 plan_restored(struct opening *opening, const json_t *item, const json_t *forgotten)
 {
     const char *id = opening_text(item, "id");
+    /* An earlier opening has applied an inherited erasure, or has omitted it on purpose. */
+    if (json_is_true(json_object_get(item, "inherited")) &&
+        !json_is_true(json_object_get(forgotten, id))) {
+        return;
+    }
     if (json_is_true(json_object_get(item, "scheduled")) &&
         !opening_applies(opening, RESTRICTION_SCHEDULED)) {
         return;
@@ -143,6 +148,36 @@ plan_restored(struct opening *opening, const json_t *item, const json_t *forgott
     }
 }
 
+static void
+note_inherited(struct opening *opening, const json_t *items)
+{
+    const json_t *reasons = json_object_get(opening->report, "unknown_earlier");
+    for (size_t i = 0; i < json_array_size(reasons); i++) {
+        json_add(
+            opening->notes,
+            json_sprintf("Erasures from before an earlier restore or recovery may be missing: %s.",
+                         json_string_value(json_array_get(reasons, i))));
+    }
+    if (json_array_size(reasons) > 0) {
+        json_add(
+            opening->notes,
+            json_string(
+                "If orders that were lost then are sent again, or already were, run `order forget` "
+                "for the erased ones. The earlier lost.json or your own records list them."));
+        opening->may_miss_erasures = opening_has_option(opening, KEY_RECREATED);
+    }
+    for (size_t i = 0; opening->is_closed && i < json_array_size(items); i++) {
+        if (json_is_true(json_object_get(json_array_get(items, i), "inherited"))) {
+            json_add(opening->notes,
+                     json_string(
+                         "The report has erasures from before an earlier restore, whose data may "
+                         "already be back. After the opening, rerun this command with --recreated. "
+                         "If you removed ids from the earlier report, first remove them again."));
+            break;
+        }
+    }
+}
+
 void
 opening_plan_erasures(struct opening *opening)
 {
@@ -151,6 +186,7 @@ opening_plan_erasures(struct opening *opening)
     bool has_recreated = opening_has_option(opening, KEY_RECREATED) &&
                          (!opening->is_closed || opening->ctl->secret_file != NULL);
     size_t missing = 0;
+    note_inherited(opening, items);
     if (opening->excepts[RESTRICTION_ERASURES] || json_array_size(items) == 0) {
         return;
     }

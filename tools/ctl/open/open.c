@@ -205,6 +205,13 @@ plan_and_apply(struct opening *opening)
         return opening->status;
     }
     opening_print_result(opening, applies);
+    if (applies && opening->may_miss_erasures) {
+        (void)fflush(stdout);
+        fprintf(stderr, "quorderctl: erased data may still be served, because the report may be "
+                        "missing erasures from before an earlier restore or recovery. Repeat those "
+                        "with `order forget`.\n");
+        return opening_has_option(opening, KEY_ACCEPT_LOSS) ? EXIT_OK : EXIT_ERROR;
+    }
     return applies || opening->ctl->dry_run ? EXIT_OK : EXIT_ERROR;
 }
 

@@ -31,7 +31,8 @@ struct opening {
     json_t *report;
     bool excepts[RESTRICTIONS];
     bool is_closed;
-    bool reapplies; /* False if the run is only for --recreated or --start-consumers. */
+    bool may_miss_erasures; /* --recreated has an incomplete list. */
+    bool reapplies;         /* False if the run is only for --recreated or --start-consumers. */
     json_int_t level, voters, members;
     json_t *steps;     /* Objects with `text`, `method` and `params`. */
     json_t *obstacles; /* Sentences that prevent the opening. */

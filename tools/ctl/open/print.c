@@ -52,9 +52,9 @@ add_definitions(const struct opening *opening, json_t *lines)
 }
 
 static void
-add_commands(const struct opening *opening, bool wants_upgrade, json_t *lines)
+add_commands(const struct opening *opening, const char *key, bool wants_upgrade, json_t *lines)
 {
-    const json_t *commands = json_object_get(opening->report, "commands");
+    const json_t *commands = json_object_get(opening->report, key);
     for (size_t i = 0; i < json_array_size(commands); i++) {
         json_t *words = json_array_get(commands, i);
         const char *noun = json_string_value(json_array_get(words, 0));
@@ -69,9 +69,17 @@ static json_t *
 list_commands(const struct opening *opening)
 {
     json_t *lines = json_array();
-    add_commands(opening, true, lines);
+    add_commands(opening, "commands", true, lines);
     add_definitions(opening, lines);
-    add_commands(opening, false, lines);
+    add_commands(opening, "commands", false, lines);
+    return lines;
+}
+
+static json_t *
+list_superseded(const struct opening *opening)
+{
+    json_t *lines = json_array();
+    add_commands(opening, "superseded", false, lines);
     return lines;
 }
 
@@ -118,12 +126,17 @@ opening_print_plan(const struct opening *opening)
                opening->members - opening->voters);
     }
     print_losses(opening->report);
-    json_t *commands = list_commands(opening);
+    json_t *commands = list_commands(opening), *superseded = list_superseded(opening);
     print_list(stdout,
                "Later changes that are not repeated, because one may be the mistake:", commands,
                LINES_MAX);
+    print_list(stdout,
+               "Changes to objects that changed again after another restore. Repeating one may "
+               "undo a restriction:",
+               superseded, LINES_MAX);
     print_list(stdout, "Plan:", opening->steps, LINES_MAX);
     print_list(stdout, "Left to you:", opening->notes, LINES_MAX);
+    json_decref(superseded);
     json_decref(commands);
     (void)fflush(stdout);
 }
@@ -131,12 +144,13 @@ opening_print_plan(const struct opening *opening)
 static void
 print_json(const struct opening *opening, bool is_applied)
 {
-    static const char *const copied[] = {"known_until", "events", "unread", "orders", "taken"};
+    static const char *const copied[] = {"known_until", "events", "unread",
+                                         "orders",      "taken",  "unknown_earlier"};
     json_t *result =
-        json_pack("{s:b, s:b, s:I, s:O, s:O, s:O, s:o}", "applied", is_applied, "closed",
+        json_pack("{s:b, s:b, s:I, s:O, s:O, s:O, s:o, s:o}", "applied", is_applied, "closed",
                   opening->is_closed && !is_applied, "voters", opening->voters, "steps",
                   opening->steps, "obstacles", opening->obstacles, "notes", opening->notes,
-                  "commands", list_commands(opening));
+                  "commands", list_commands(opening), "superseded", list_superseded(opening));
     for (size_t i = 0; i < sizeof copied / sizeof copied[0]; i++) {
         json_t *value = json_object_get(opening->report, copied[i]);
         json_set(result, copied[i], value != NULL ? json_incref(value) : json_null());
@@ -156,7 +170,7 @@ opening_print_result(const struct opening *opening, bool is_applied)
     } else if (is_applied && opening->is_closed) {
         printf("\nThe cluster is open. Timeouts, retention and scheduled erasure stay paused until "
                "`quorderctl timeouts resume`.\n");
-    } else if (is_applied) {
+    } else if (is_applied && (!opening->may_miss_erasures || json_array_size(opening->steps) > 0)) {
         printf("\n%s.\n",
                json_array_size(opening->steps) > 0 ? "The plan is applied" : "Nothing has changed");
     }

@@ -24,6 +24,7 @@ static const char shape_text[] =
     " \"erasures\": [{\"id\": \"\", \"machine\": \"\", \"restored\": true, \"created_at\": null,"
     "                 \"scheduled\": true, \"recreated\": true, \"live_again\": true, "
     "\"amend_to\": null}],"
+    " \"unknown_earlier\": [\"\"], \"superseded\": [[\"\"]],"
     " \"commands\": [[\"\"]], \"taken\": [\"\"], \"orders\": [\"\"]}";
 
 static bool

@@ -1,0 +1,33 @@
+/*
+ * ancestry: the earlier epochs from which a store descends, and the erasures that a report inherits
+ * from them. An earlier restore may have lost an erased order that a client has since sent again,
+ * so `cluster open --recreated` still needs its erasure.
+ *
+ * Thread: main.
+ */
+#ifndef SERVER_LOST_ANCESTRY_H
+#define SERVER_LOST_ANCESTRY_H
+
+#include <jansson.h>
+
+#include "store/store.h"
+
+struct ancestor {
+    uint64_t epoch;
+    /* The store's last event of that epoch, or zeros if it has none. */
+    uint64_t seq;
+    int64_t at;
+};
+
+/* Returns the first ancestor after `epoch`, or zeros. Only the lineage and events leave a trace. */
+struct ancestor ancestry_next(struct store *store, uint64_t epoch);
+/* Reports whether the store shows that its cluster was restored or recovered. */
+bool ancestry_exists(struct store *store);
+
+/* Adds the requested erasures of the report `earlier`. An order that was created before
+ * `branched_at` cannot be a lost one that was sent again. */
+void ancestry_inherit(json_t *report, const json_t *earlier, int64_t branched_at);
+/* Records why inherited erasures may be missing. */
+void ancestry_add_unknown(json_t *report, const char *why);
+
+#endif

@@ -359,6 +359,13 @@ retry_for_token(struct call *call, const struct node *node, struct qo_result *re
     return true;
 }
 
+static bool
+is_unfinished_scan(const struct qo_result *result)
+{
+    return result->failure != NULL && result->failure->reason != NULL &&
+           strcmp(result->failure->reason, "scanning") == 0;
+}
+
 static const char *
 take_answer(void *context, struct node *node, const struct wire_answer *answer)
 {
@@ -377,7 +384,8 @@ take_answer(void *context, struct node *node, const struct wire_answer *answer)
     if (is_cleaning_without_room(call, result)) {
         verdict = VERDICT_BROKEN;
     }
-    if (suggests_other_leader(result->facts.code)) {
+    bool is_scanning = is_unfinished_scan(result);
+    if (suggests_other_leader(result->facts.code) && !is_scanning) {
         cluster_suspect(node);
     }
     if (verdict == VERDICT_REDIRECTED) {
@@ -391,7 +399,12 @@ take_answer(void *context, struct node *node, const struct wire_answer *answer)
         result_fail_as_unknown(result);
     }
     keep_result(call, result);
-    act_on(verdict, call, node, retry_after_ms);
+    int64_t left_ms = (call->request.deadline_us - call->calls->cluster->now_us) / 1000;
+    if (is_scanning && left_ms < (int64_t)retry_after_ms + call->request.timeout_ms) {
+        expire_call(call); /* A shortened last copy could end with an unknown outcome. */
+    } else {
+        act_on(verdict, call, node, retry_after_ms);
+    }
     return NULL;
 }
 

@@ -2,8 +2,8 @@
 add_library(qo_ctl STATIC
     calls.c certificates.c children.c commands.c program.c root.c
     backup/backup.c backup/copy.c backup/fetch.c backup/follow.c backup/keep.c backup/report.c
-    cli/arguments.c cli/attributes.c cli/completion.c cli/failures.c cli/help.c cli/hints.c cli/known.c
-    cli/option_table.c cli/output.c cli/pages.c cli/repeat.c
+    cli/arguments.c cli/attributes.c cli/completion.c cli/delays.c cli/failures.c cli/help.c cli/hints.c
+    cli/known.c cli/option_table.c cli/output.c cli/pages.c cli/repeat.c
     cluster/access.c cluster/changes.c cluster/clean.c cluster/clock.c cluster/cluster.c
     cluster/connections.c cluster/health.c cluster/leader.c cluster/members.c cluster/older_tools.c
     cluster/timeouts.c cluster/view.c
@@ -22,11 +22,11 @@ add_library(qo_ctl STATIC
     machines/cache.c machines/check.c machines/definitions.c machines/kept.c machines/machines.c
     open/access.c open/consumers.c open/erasures.c open/open.c open/opening.c open/print.c open/report.c
     open/retention.c
-    orders/amend.c orders/amendment.c orders/amendments.c orders/batch.c orders/feed.c orders/filters.c
-    orders/forget.c orders/lists.c orders/notes.c orders/orders.c orders/preview.c orders/refusals.c
-    orders/resources.c
-    queue/consume.c queue/job.c queue/lease.c queue/outage.c queue/printed.c queue/signals.c
-    queue/skipped.c queue/take.c
+    orders/amend.c orders/amendment.c orders/amendments.c orders/attempts.c orders/batch.c
+    orders/failing.c orders/feed.c orders/filters.c orders/forget.c orders/lists.c orders/notes.c
+    orders/orders.c orders/preview.c orders/refusals.c orders/resources.c
+    queue/breaker.c queue/consume.c queue/edits.c queue/job.c queue/lease.c queue/outage.c
+    queue/printed.c queue/retries.c queue/signals.c queue/skipped.c queue/take.c queue/taker.c
     versions/catalog.c versions/hazards.c versions/migrate.c versions/plan.c versions/put.c
     versions/effects.c versions/samples.c versions/upload.c versions/upload_hazards.c)
 set_source_files_properties(root.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE)

@@ -43,13 +43,18 @@ const struct command commands[] = {
      run_order_history},
     {"order", "list", "MACHINE", 1, 1,
      READS | OWN(KEY_STATE) | OWN(KEY_ENTERED_BEFORE) | OWN(KEY_ENTERED_AFTER) | OWN(KEY_MATCH) |
-         OWN(KEY_NEWEST) | OWN(KEY_LIMIT) | OWN(KEY_CURSOR) | OWN(KEY_ALL),
+         OWN(KEY_NEWEST) | OWN(KEY_LIMIT) | OWN(KEY_CURSOR) | OWN(KEY_ALL) | OWN(KEY_FAILING) |
+         OWN(KEY_FAILED),
      "List the orders of a machine.",
      "  quorderctl order list order --match customer_id=c-7 --newest\n"
      "  quorderctl order list order --state PAID --state SHIPPED --entered-before '2h ago'\n"
+     "  quorderctl order list refund --failing --all\n"
      "  quorderctl order list order --all -o jsonl > orders.jsonl\n\n"
      "Orders are sorted by the time when they entered their state, or with --match by the time of\n"
-     "their creation.\n",
+     "their creation.\n\n"
+     "--failing reads histories, and shows the attempts, first failure and last reason of orders\n"
+     "that await a retry, are being retried, or are dead letters. Without --all, it examines at\n"
+     "most 10,000 orders. A + after the attempts (`truncated` in JSON) marks a lower bound.\n",
      run_order_list},
     {"order", "count", "MACHINE", 1, 1, READS | OWN(KEY_MATCH),
      "Count the orders of a machine by state.",
@@ -58,7 +63,7 @@ const struct command commands[] = {
      run_order_count},
     {"order", "take", "MACHINE STATE EVENT", 3, 3,
      OWN(KEY_MATCH) | OWN(KEY_ATTRIBUTE) | OWN(KEY_ACTOR) | OWN(KEY_LIMIT) | OWN(KEY_WAIT) |
-         OWN(KEY_EXEC) | OWN(KEY_DONE) | OWN(KEY_FAILED) | OWN(KEY_HEARTBEAT),
+         OWN(KEY_EXEC) | OWN(KEY_DONE) | OWN(KEY_FAILED) | OWN(KEY_HEARTBEAT) | OWN(KEY_RETRY),
      "Take the oldest orders in a state by sending them an event.",
      "  quorderctl order take food PLACED cook --actor eva\n"
      "  quorderctl order take food PLACED cook --exec ./cook --done serve --failed give_back\n\n"
@@ -67,7 +72,10 @@ const struct command commands[] = {
      "runs until SIGTERM or Ctrl-C and finishes the current order first. If a worker dies, the\n"
      "timeout of the state after EVENT returns its order, so define one. For long jobs, name an\n"
      "event with `restart: true` in --heartbeat. If another client moves or edits the order, the\n"
-     "program finishes, but the worker sends neither --done nor --failed.\n",
+     "program finishes, but the worker sends neither --done nor --failed.\n\n"
+     "With --failed, a failed order waits for its retry while the worker continues with others.\n"
+     "The program's input has `attempt`, from 1. With --wait, the worker does not exit before\n"
+     "the retries of its own failures. A take without --exec ignores backoff.\n",
      run_order_take},
     {"order", "amend", "ID", 0, 1,
      WRITES | OWN(KEY_ATTRIBUTE) | OWN(KEY_ACTOR) | OWN(KEY_REASON) | OWN(KEY_EXPECT_VERSION) |

@@ -91,6 +91,7 @@ enum ctl_key {
     KEY_WAIT,
     KEY_EXEC,
     KEY_DONE,
+    KEY_FAILING,
     KEY_FAILED,
     KEY_HEARTBEAT,
     KEY_TO_VERSION,
@@ -197,7 +198,6 @@ struct ctl {
     uint64_t concurrency;
     int64_t since_us;      /* For `consumer reset`. */
     const char *key_path;  /* For `consumer secret`. */
-    bool waits;            /* `order take` has found no order; its next requests wait for one. */
     bool outlasts_outages; /* A take of `order take --exec` has succeeded. */
 
     const char *language, *out, *package; /* For `machine generate`. */
@@ -213,7 +213,7 @@ struct ctl {
      * is no order 'o-1'". NULL or 0 if it had none. */
     const char *subject_id, *subject_machine;
     uint64_t subject_version;
-    const char *subject_state, *subject_event; /* Set only by `order take`. */
+    const char *subject_state, *subject_event; /* For `order take` and `order list --failed`. */
 };
 
 #endif

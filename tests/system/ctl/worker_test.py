@@ -13,6 +13,8 @@ import signal
 import subprocess
 import tempfile
 
+import pytest
+
 import harness
 from harness import CTL, SERVER, eventually
 
@@ -35,6 +37,13 @@ events:
   pay:    {from: COOKED, to: SERVED, requires: [bill]}
   forget: {from: COOKED, to: PLACED}
 """
+SALE = """
+machine: sale
+version: 1
+initial: NEW
+states: {NEW: {}, PAID: {}, CANCELLED: {final: true}}
+events: {pay: {from: NEW, to: PAID}, cancel: {from: PAID, to: CANCELLED}}
+"""
 COOK = """#!/bin/sh
 read -r order
 echo "$order" >> "$KITCHEN"
@@ -48,7 +57,7 @@ echo '{"tray": "t-1"}'
 
 class Worker(harness.Test):
     nodes = 1
-    machines = (ORDER,)
+    machines = (ORDER, SALE)
 
     def setUp(self):
         held = tempfile.TemporaryDirectory()
@@ -177,30 +186,53 @@ class Worker(harness.Test):
         self.assertIn("did not receive its event", err)
         self.assertEqual(self.state("slow-2")["state"], "COOKED")
 
-    def test_pauses_after_several_failures(self):
-        """A signal ends the pause. On a busy host, ending a worker can take longer than the pause, so one
-        success in five attempts is enough."""
-        self.assertTrue(any(self.signal_ends_pause(f"bad-{turn}") for turn in range(5)))
+    def work(self, guest, *words):
+        return self.ctl("order", "take", "meal", "PLACED", "cook", "--match", f"guest={guest}",
+                        "--exec", str(self.cook), *words, status=1).output
 
-    def signal_ends_pause(self, order):
-        """The program always fails. So the worker takes the order three times, after 0, 1 and 3 seconds,
-        and then pauses for 4 seconds. Returns whether a signal ended this pause."""
-        self.order(order, order)
-        worker = self.start("order", "take", "meal", "PLACED", "cook", "--match", f"guest={order}",
-                            "--exec", "false", "--done", "serve", "--failed", "forget")
-        lines = iter(worker.stderr.readline, "")
-        self.assertIn("2 failures in sequence; taking the next order in 2 s",
-                      next(line for line in lines if "in sequence" in line))
-        self.assertIn("3 failures in sequence; taking the next order in 4 s",
-                      next(line for line in lines if "in sequence" in line))
-        worker.send_signal(signal.SIGTERM)
-        try:
-            worker.communicate(timeout=3)  # This is shorter than the worker's pause.
-        except subprocess.TimeoutExpired:
-            worker.communicate(timeout=harness.HANG)
-            return False
-        self.assertEqual(worker.returncode, 1)
-        return self.state(order)["version"] == 1 + 3 * 2
+    def jobs(self):
+        return [(order["id"], order["attempt"])
+                for order in map(json.loads, self.kitchen.read_text().splitlines())]
+
+    def test_backoff_delays_only_the_failed_order(self):
+        names = ["burnt-a", "burnt-b", "burnt-c", "fresh"]
+        for name in names:
+            self.order(name, "backoff")
+        options = "--done", "serve", "--failed", "forget", "--retry", "1h"
+        self.assertNotIn("slowing down", self.work("backoff", *options, "-n", "4"))
+        self.assertEqual(self.jobs(), [(name, 1) for name in names])
+        take = "order", "take", "meal", "PLACED", "cook", "--match", "guest=backoff"
+        self.assertIn("skipped order 'burnt-a' in PLACED: it may be in backoff",
+                      self.ctl(*take, "--exec", "false", *options, "--wait", "1ms").output)
+        self.assertEqual(json.loads(self.ctl(*take, "-o", "jsonl").output)["attempt"], 2)
+
+    def test_wait_includes_retries(self):
+        self.order("flaky", "flaky")
+        self.cook.write_text(COOK.replace("*burnt*", """*'"attempt":'[12]*"""))
+        self.work("flaky", "--done", "serve", "--failed", "forget", "--retry", "200ms", "--wait", "1ms")
+        self.assertEqual(self.jobs(), [("flaky", 1), ("flaky", 2), ("flaky", 3)])
+
+    def test_retries_open_the_breaker_only_without_backoff(self):
+        self.order("burnt-poison", "poison")
+        self.assertNotIn("slowing down", self.work("poison", "--failed", "forget", "--retry", "1ms", "-n", "100"))
+        self.assertIn("slowing down", self.work("poison", "--failed", "forget", "--retry", "none", "-n", "100"))
+
+    def test_terminal_failures_open_the_breaker(self):
+        for name in "burnt-t1", "fine-t2", "burnt-t3", "burnt-t4", "burnt-t5":
+            self.ctl("order", "create", name, "sale")
+        out = self.ctl("order", "take", "sale", "NEW", "pay", "--exec", str(self.cook), "--failed", "cancel",
+                       "--wait", "1ms", "-n", "5", status=1).stderr
+        self.assertRegex(out, "burnt-t4.*\n.*slowing down")
+        fourth, fifth = (self.cluster.history(1, name)[1]["at"] for name in ("burnt-t4", "burnt-t5"))
+        self.assertGreater(fifth - fourth, 900_000)
+
+    def test_rejects_invalid_schedules(self):
+        take = "order", "take", "meal", "PLACED", "cook", "--retry"
+        for schedule in "", "1s,", "8d", ",".join(["1s"] * 21):
+            self.assertIn("--retry",
+                          self.ctl(*take, schedule, "--exec", "true", "--failed", "forget", status=2).output)
+        self.assertIn("require --exec", self.ctl(*take, "1s", status=2).output)
+        self.assertIn("requires --failed", self.ctl(*take, "1s", "--exec", "true", status=2).output)
 
     def test_finishes_the_current_order_after_sigterm(self):
         self.order("slow-1", "slow")
@@ -318,7 +350,7 @@ class Leases(harness.Test):
         source = self.program.with_suffix(".yaml")
         source.write_text(JOB.replace("NAME", name).replace("TIMEOUT", timeout))
         self.root("machine", "put", source)
-        self.root("order", "create", name, name)
+        self.root("order", "create", name, name, "-a", "note=old")
 
     def start(self, *words):
         line = [CTL, "order", "take", self.name, "NEW", "take", "--exec", self.program, "--done", "finish",
@@ -368,6 +400,47 @@ class Leases(harness.Test):
         self.end_program()
         self.expect(4, "take", "edit")
         self.wait_for("The result of the program is ignored")
+
+    def migrate(self, rules, attribute):
+        source = self.program.with_suffix(".yaml")
+        source.write_text(source.read_text().replace("note", attribute)
+                          .replace("version: 3", f"version: 4\nmigrate: {{{rules}}}"))
+        self.root("machine", "put", source)
+        self.root("machine", "migrate", self.name, "--accept", "values")
+
+    def test_a_migration_that_adds_and_renames_keeps_the_lease(self):
+        self.create("extended")
+        self.start()
+        self.migrate("attributes: {note: remark}, default: {beats: 1}", "remark")
+        self.end_program()
+        self.expect(0, "take", "@amend", "finish")
+
+    def test_a_migration_that_replaces_or_drops_ends_the_lease(self):
+        for name, rules, attribute in (("replaced", "set: {note: '\"new\"'}", "note"),
+                                       ("dropped", "drop: [note], default: {beats: 1}", "remark")):
+            self.create(name)
+            self.start()
+            self.migrate(rules, attribute)
+            self.end_program()
+            self.expect(4, "take", "@amend")
+
+    @pytest.mark.long
+    def test_a_finished_result_outlasts_the_deadline(self):
+        """The second worker starts later. When it gives up, the first is therefore past its own deadline."""
+        timeout = "timeouts: [{after: 5s, event: remind}]"
+        self.create("finished", timeout)
+        self.start()
+        first = self.name, self.program, self.worker
+        self.create("impatient", timeout.replace("5s", "6s"))
+        self.start("--wait", "1ms")
+        self.cluster.kill(1)
+        pathlib.Path(f"{first[1]}.go").write_text("0\n", encoding="utf-8")
+        self.end_program()
+        self.wait_for("the lease is lost")
+        self.cluster.start()
+        self.name, self.program, self.worker = first
+        self.assertEqual(self.worker.wait(harness.HANG), 0)
+        self.assertIn("finish", self.events())
 
     def test_the_loss_is_noticed_at_the_deadline(self):
         self.create("late", "timeout: {after: 200ms, event: expire}")

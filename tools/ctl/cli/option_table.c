@@ -113,6 +113,7 @@ const struct option_spec option_specs[] = {
      "run PROGRAM for each order, with the order as JSON on standard\ninput; the last JSON object "
      "that it prints sets the attributes\nof --done"},
     {KEY_DONE, 0, "done", "EVENT", "event to send if the program exits with 0"},
+    {KEY_FAILING, 0, "failing", NULL, "only orders whose last attempt in a queue has failed"},
     {KEY_FAILED, 0, "failed", "EVENT", "event to send if it fails, or if --done is refused"},
     {KEY_HEARTBEAT, 0, "heartbeat", "EVENT",
      "event to send while the program runs, after each third of the\ntime from the take to the "
@@ -220,6 +221,12 @@ static const struct {
     {run_order_refusals, KEY_ID, "only this order"},
     {run_order_refusals, KEY_MACHINE, "only this machine"},
     {run_access_put, KEY_MACHINE, "only orders of this machine; repeatable"},
+    {run_order_list, KEY_FAILED,
+     "with --failing: event that workers send after a failure (default:\nthe timeout event of the "
+     "working state)"},
+    {run_order_take, KEY_RETRY,
+     "backoff of an order after each failure; the last delay repeats,\nand none disables backoff "
+     "(default: 1s,10s,1m,10m)"},
     {run_order_take, KEY_LIMIT, "maximum number of orders (default 1, with --exec no limit)"},
     {run_consumer_put, KEY_STATE,
      "only events after which the order is in this state, also\ncorrections and imports; "

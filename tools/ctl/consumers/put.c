@@ -4,36 +4,14 @@
 
 #include "calls.h"
 #include "cli/attributes.h"
+#include "cli/delays.h"
 #include "cli/failures.h"
 #include "commands.h"
 #include "consumers/consumers.h"
 #include "tools/json.h"
 #include "tools/results.h"
 
-enum { RETRY_TEXT_MAX = 512 };
-
 /* -- Options --------------------------------------------------------------------------------- */
-
-/* Reads delays such as "1s,10s". */
-static bool
-read_delays(const char *text, json_t *delays)
-{
-    char copy[RETRY_TEXT_MAX], *rest = copy;
-    if (strlen(text) >= sizeof copy) {
-        fprintf(stderr, "quorderctl: --retry is too long.\n");
-        return false;
-    }
-    (void)snprintf(copy, sizeof copy, "%s", text);
-    while (rest != NULL) {
-        uint64_t ms = 0;
-        char *delay = strsep(&rest, ",");
-        if (!parse_duration_ms("--retry", delay, QO_CONSUMER_RETRY_MS_MAX, &ms)) {
-            return false;
-        }
-        json_add(delays, json_natural(ms));
-    }
-    return true;
-}
 
 static json_t *
 trimmed(const char *text, size_t size)
@@ -108,7 +86,7 @@ static bool
 set_delays(const struct ctl *ctl, struct qo_request *request)
 {
     json_t *delays = json_array();
-    bool is_valid = read_delays(ctl->retry, delays);
+    bool is_valid = delays_read(ctl->retry, delays);
     consumer_set_json(request, "retry_ms", delays);
     return is_valid;
 }

@@ -7,6 +7,7 @@
 #include "cli/output.h"
 #include "cli/pages.h"
 #include "commands.h"
+#include "orders/failing.h"
 #include "orders/filters.h"
 #include "orders/orders.h"
 #include "tools/json.h"
@@ -59,11 +60,16 @@ run_order_list(struct ctl *ctl)
 {
     struct filters filters;
     bool all = (ctl->given & OWN(KEY_ALL)) != 0;
+    bool only_failing = (ctl->given & OWN(KEY_FAILING)) != 0;
+    if (ctl->failed != NULL && !only_failing) {
+        fprintf(stderr, "quorderctl: --failed requires --failing.\n");
+        return EXIT_USAGE;
+    }
     ctl->subject_machine = ctl->arguments[0];
     if (!filters_open(&filters, ctl, all ? QO_LIMIT_MAX : ctl->limit)) {
         return EXIT_USAGE;
     }
-    int status = print_pages(&filters);
+    int status = only_failing ? failing_print(&filters) : print_pages(&filters);
     filters_close(&filters);
     return status;
 }

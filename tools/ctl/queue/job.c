@@ -13,6 +13,7 @@
 #include "queue/printed.h"
 #include "tools/json.h"
 #include "tools/results.h"
+#include "tools/text.h"
 
 /* The program's result (printed.h) must be in the last RESULT_MAX bytes of its output. */
 enum { RESULT_MAX = QO_MESSAGE_MAX };
@@ -21,6 +22,26 @@ void
 job_report_start_error(const struct ctl *ctl, int error)
 {
     fprintf(stderr, "quorderctl: cannot run '%s': %s.\n", ctl->exec, strerror(error));
+}
+
+uint32_t
+job_attempt(const struct qo_order *order)
+{
+    struct qo_value attempt;
+    return qo_order_value(order, "attempt", &attempt) ? (uint32_t)attempt.integer : 1;
+}
+
+/* Returns the order as JSON, which always has `attempt`. */
+static struct buf
+format_input(const struct qo_order *order)
+{
+    struct buf input = {0};
+    struct qo_value attempt;
+    char *text = print_order(order);
+    buf_append(&input, text, strlen(text) - strlen("}"));
+    text_format(&input, "%s}", qo_order_value(order, "attempt", &attempt) ? "" : ",\"attempt\":1");
+    free(text);
+    return input;
 }
 
 /* -- Output ---------------------------------------------------------------------------------- */
@@ -132,8 +153,8 @@ run_program(const struct ctl *ctl, const struct qo_order *order, struct job *out
     int status = 0;
     QO_PRE(ctl->exec != NULL);
     (void)snprintf(program, sizeof program, "%s", ctl->exec);
-    char *text = print_order(order);
-    FILE *input = program_make_input(bytes_text(text)), *output = tmpfile();
+    struct buf text = format_input(order);
+    FILE *input = program_make_input(buf_bytes(&text)), *output = tmpfile();
     int error =
         input == NULL || output == NULL ? errno : program_run(ctl, words, input, output, &status);
     out->has_run = error == 0;
@@ -153,7 +174,7 @@ run_program(const struct ctl *ctl, const struct qo_order *order, struct job *out
     if (output != NULL) {
         (void)fclose(output);
     }
-    free(text);
+    buf_free(&text);
 }
 
 static void *
@@ -161,6 +182,7 @@ run_job(void *context)
 {
     struct job *job = context;
     run_program(job->ctl, job->order, job);
+    job->ended_us = clock_monotonic_us();
     (void)pthread_mutex_lock(&job->mutex);
     job->has_ended = true;
     (void)pthread_cond_signal(&job->ended);

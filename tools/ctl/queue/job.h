@@ -21,7 +21,8 @@ struct job {
     bool has_ended;
 
     /* The following fields are valid after the program has ended. */
-    bool has_run; /* False if the program could not be started. */
+    int64_t ended_us; /* A time of clock_monotonic_us(). */
+    bool has_run;     /* False if the program could not be started. */
     /* Why the program failed, such as "ended with status 3: unknown postcode", or "" if the program
      * succeeded. */
     char failure[QO_REASON_MAX + 1];
@@ -29,6 +30,9 @@ struct job {
      * that the option --done names. */
     struct qo_attributes *attributes;
 };
+
+/* Returns the `attempt` of a taken order, or 1 if the cluster is below level 10. */
+uint32_t job_attempt(const struct qo_order *order);
 
 /* Starts the program of --exec. The program's *result* is the last JSON object in its output
  * (printed.h). Prints the rest of the output, and reports problems. */

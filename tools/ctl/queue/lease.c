@@ -8,15 +8,17 @@
 #include "client/guide.h"
 #include "common/clock.h"
 #include "common/entropy.h"
+#include "queue/edits.h"
 #include "queue/outage.h"
 #include "queue/signals.h"
+#include "tools/results.h"
 
 #define NEVER INT64_MAX
 
 enum {
     FIRST_EPOCH = 1,
     HEARTBEAT_US_MIN = 100000,
-    GRACE_US = 3000000,   /* The lease is lost if no read succeeds this long after the deadline. */
+    GRACE_US = 3000000,   /* How long a running job outlasts its deadline during an outage. */
     CALL_US_MIN = 500000, /* The time limit of a call that starts just before the deadline. */
     /* The intervals between reads while the timeout is overdue, for example if it is paused. */
     POLL_US_MIN = 100000,
@@ -96,8 +98,15 @@ lease_begin(struct lease *lease, struct ctl *ctl, const struct qo_order *order, 
                             .job = job,
                             .epoch = find_epoch(ctl),
                             .version = order->version,
+                            .attributes = json_of_attributes(order),
                             .taken_us = taken_us};
     note_order(lease, order);
+}
+
+void
+lease_free(struct lease *lease)
+{
+    json_decref(lease->attributes);
 }
 
 /* -- Calls ----------------------------------------------------------------------------------- */
@@ -152,12 +161,30 @@ awaits_cluster(struct lease *lease, const struct qo_result *result, int64_t end_
 
 /* -- Reading --------------------------------------------------------------------------------- */
 
-/* Repeats a read until `end_us`. Returns NULL if the lease is lost, or if it has become blind. */
+/* Reports whether to wait for the cluster beyond the deadline. A finished result is safe to send at
+ * any time, because the cluster decides by version. */
+static bool
+keeps_result(const struct lease *lease)
+{
+    const struct ctl *ctl = lease->ctl;
+    return job_wait(lease->job, 0) && !signals_arrived() &&
+           ((ctl->given & OWN(KEY_WAIT)) == 0 ||
+            (uint64_t)(clock_monotonic_us() - lease->job->ended_us) / 1000 < ctl->wait_ms);
+}
+
+/* Repeats a read until `end_us`, or longer for a finished job. Returns NULL if the lease is lost,
+ * or if it has become blind. */
 static struct qo_result *
 read_until(struct lease *lease, struct qo_request *request, int64_t end_us)
 {
     struct qo_result *result = call_until(lease, request, end_us);
-    while (awaits_cluster(lease, result, end_us) && clock_monotonic_us() < end_us) {
+    while (awaits_cluster(lease, result, end_us)) {
+        if (clock_monotonic_us() >= end_us) {
+            if (!keeps_result(lease)) {
+                break;
+            }
+            end_us = clock_monotonic_us() + GRACE_US;
+        }
         qo_result_free(result);
         result = call_until(lease, request, end_us);
     }
@@ -184,7 +211,7 @@ follow_event(struct lease *lease, const struct qo_event *event)
         return false; /* Its answer was lost. The next repeat gets the receipt. */
     } else if (event->from == NULL || strcmp(event->from, event->to) != 0) {
         lose_lease(lease, "the order has left the state");
-    } else if (event->attributes_count > 0) {
+    } else if (edits_apply(lease->attributes, event)) {
         lose_lease(lease, "the order was edited");
     } else {
         lease->version++;
@@ -232,6 +259,10 @@ refresh_lease(struct lease *lease)
     const struct qo_order *order = qo_result_orders(result, &count);
     note_order(lease, order);
     follow_history(lease, order->version, end_us);
+    if (lease->version == order->version) { /* A heartbeat may have set attributes. */
+        json_decref(lease->attributes);
+        lease->attributes = json_of_attributes(order);
+    }
     qo_result_free(result);
 }
 

@@ -2,6 +2,7 @@
 #include "queue/outage.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "calls.h"
 #include "common/assert.h"
@@ -9,8 +10,19 @@
 #include "queue/signals.h"
 
 bool
+outage_is_scan(const struct qo_result *result)
+{
+    const struct qo_failure *failure = qo_result_failure(result);
+    return qo_result_outcome(result) == QO_OUTCOME_FAILED && failure->reason != NULL &&
+           strcmp(failure->reason, "scanning") == 0;
+}
+
+bool
 outage_is_cause(const struct ctl *ctl, const struct qo_result *result)
 {
+    if (outage_is_scan(result)) {
+        return false;
+    }
     enum qo_code code = qo_result_code(result);
     bool is_temporary = (code >= QO_CODE_NOT_LEADER && code < QO_CODE_INTERNAL) ||
                         code == QO_CODE_UNREACHABLE || code == QO_CODE_PROTOCOL;
@@ -87,5 +99,5 @@ outage_call(struct ctl *ctl, struct qo_request *request)
 bool
 outage_was_interrupted(const struct ctl *ctl, const struct qo_result *result)
 {
-    return signals_arrived() && outage_is_cause(ctl, result);
+    return signals_arrived() && (outage_is_cause(ctl, result) || outage_is_scan(result));
 }

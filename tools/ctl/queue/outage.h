@@ -14,8 +14,12 @@ enum { OUTAGE_PAUSE_MS = 200 };
  * arrives, or if the outage outlasts --wait. The client must be open. */
 struct qo_result *outage_call(struct ctl *ctl, struct qo_request *request);
 
-/* Reports whether a signal has ended the wait of outage_call(), given its result. */
+/* Reports whether a signal has ended the wait for the cluster or a scan, given the last result. */
 bool outage_was_interrupted(const struct ctl *ctl, const struct qo_result *result);
+
+/* Reports whether the leader has not finished scanning the queue of a take. That is not an outage.
+ */
+bool outage_is_scan(const struct qo_result *result);
 
 /* Reports whether a request has failed because of an outage. Once a take of `order take --exec` has
  * succeeded, this includes `unauthorized`, because an operator may be replacing the token. */

@@ -6,10 +6,13 @@
 
 #include "calls.h"
 #include "cli/attributes.h"
+#include "common/level.h"
+#include "machine/lineage.h"
 #include "machine/machine.h"
 #include "machine/outline.h"
 #include "machines/cache.h"
 #include "tools/text.h"
+#include "versions/catalog.h"
 
 /* Finds out whether the event always requires an attribute in this state, and whether it ever
  * accepts the attribute. A definition can list an event several times for the same state, with
@@ -64,8 +67,29 @@ put_attribute_problem(const struct ctl *ctl, const struct machine *machine, stru
     }
 }
 
+/* Reports whether the node may translate a name given with -a into a name of `machine`. */
+static bool
+has_renamed_attribute(struct ctl *ctl, const struct machine *machine)
+{
+    struct catalog catalog;
+    const struct machine *latest = catalog_open(&catalog, ctl, ctl->arguments[0])
+                                       ? catalog_latest(&catalog, machine_name(machine))
+                                       : NULL;
+    const char *name = NULL;
+    json_t *value = NULL;
+    bool is_renamed = false;
+    json_object_foreach(ctl->brought, name, value)
+    {
+        is_renamed |= latest != NULL && machine_attribute_find(machine, bytes_text(name)) < 0 &&
+                      lineage_find(latest, LINEAGE_ATTRIBUTE, machine, bytes_text(name)) >= 0;
+    }
+    is_renamed = is_renamed && catalog_has_level(&catalog, FEATURE_TRANSLATED_EVENTS);
+    catalog_close(&catalog);
+    return is_renamed;
+}
+
 static void
-put_reason(struct ctl *ctl, const struct qo_order *order, struct buf *out)
+put_reason(struct ctl *ctl, const struct qo_order *order, bool has_backoff, struct buf *out)
 {
     bool is_allowed = false;
     for (size_t i = 0; i < order->allowed_count; i++) {
@@ -81,15 +105,25 @@ put_reason(struct ctl *ctl, const struct qo_order *order, struct buf *out)
     if (machine != NULL) {
         put_attribute_problem(ctl, machine, out);
     }
+    bool is_explained = out->size > 0;
+    if (is_explained && has_renamed_attribute(ctl, machine)) {
+        is_explained = false;
+        buf_clear(out);
+        text_format(out, "-a may need the attribute names of version %llu, ",
+                    (unsigned long long)order->machine_version);
+    }
     machine_cache_free(&cache);
-    if (out->size == 0) {
+    if (!is_explained) {
+        if (has_backoff && order->version > 1) {
+            text_format(out, "it may be in backoff after a failure, ");
+        }
         text_format(out, "a condition of the event may be false, or a resource that it needs is in "
                          "use");
     }
 }
 
 void
-skipped_explain(struct ctl *ctl)
+skipped_explain(struct ctl *ctl, bool has_backoff)
 {
     struct qo_attributes *match = NULL;
     if (!ctl_read_match(ctl, &match)) {
@@ -108,7 +142,7 @@ skipped_explain(struct ctl *ctl)
     const struct qo_order *order = result != NULL ? qo_result_orders(result, &count) : NULL;
     if (count > 0) {
         struct buf reason = {0};
-        put_reason(ctl, order, &reason);
+        put_reason(ctl, order, has_backoff, &reason);
         fprintf(stderr, "quorderctl: skipped order '%s' in %s: %.*s.\n", order->id, order->state,
                 BYTES_FORMAT(reason));
         buf_free(&reason);

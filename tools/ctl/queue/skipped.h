@@ -14,7 +14,7 @@
 #include "ctl.h"
 
 /* Looks for one order that the command could have taken. If there is one, prints why the event does
- * not apply to it. */
-void skipped_explain(struct ctl *ctl);
+ * not apply to it. `has_backoff` is set if the take has also skipped orders that await a retry. */
+void skipped_explain(struct ctl *ctl, bool has_backoff);
 
 #endif

@@ -10,105 +10,28 @@
 #include <string.h>
 
 #include "calls.h"
-#include "cli/attributes.h"
 #include "cli/failures.h"
 #include "cli/output.h"
 #include "commands.h"
 #include "common/assert.h"
+#include "common/clock.h"
 #include "machines/cache.h"
 #include "orders/orders.h"
 #include "program.h"
+#include "queue/breaker.h"
 #include "queue/job.h"
 #include "queue/lease.h"
 #include "queue/outage.h"
 #include "queue/signals.h"
-#include "queue/skipped.h"
+#include "queue/taker.h"
 #include "tools/json.h"
 #include "tools/results.h"
 #include "tools/text.h"
 
-enum {
-    WAIT_MS = 30000, /* The longest time that one request waits for an order. */
-    /* Replaces WAIT_MS for a worker (--exec). A signal does not interrupt a waiting request,
-     * because the request may already have taken an order, which the worker must then process. So
-     * an idle worker may need this long to exit after a signal. */
-    WORKER_WAIT_MS = 2000,
-    /* The pause after a failure. Each further failure doubles it, until a job succeeds. */
-    PAUSE_MS_MIN = 1000,
-    PAUSE_MS_MAX = 60000,
-    PAUSE_MS_REPORTED = 2000, /* Shorter pauses are not reported. */
-};
-
-/* -- Taking ---------------------------------------------------------------------------------- */
-
-/* Returns NULL after printing which option is invalid. */
-static struct qo_request *
-make_take_request(struct ctl *ctl)
-{
-    struct qo_attributes *match = NULL, *attributes = NULL;
-    ctl->subject_machine = ctl->arguments[0];
-    if (!ctl_read_match(ctl, &match) || !ctl_read_attributes(ctl, &attributes)) {
-        qo_attributes_free(match);
-        return NULL;
-    }
-    struct qo_request *request = qo_request_new("order.take", QO_EFFECT_WRITE);
-    (void)qo_request_set_text(request, "machine", ctl->arguments[0]);
-    (void)qo_request_set_text(request, "state", ctl->arguments[1]);
-    (void)qo_request_set_text(request, "event", ctl->arguments[2]);
-    if (match != NULL) {
-        (void)qo_request_set_attributes(request, "match", match);
-    }
-    if (attributes != NULL) {
-        (void)qo_request_set_attributes(request, "attributes", attributes);
-    }
-    if (ctl->actor != NULL) {
-        (void)qo_request_set_text(request, "actor", ctl->actor);
-    }
-    if (ctl->limit > 0 && ctl->exec == NULL) {
-        (void)qo_request_set_integer(request, "limit", (int64_t)ctl->limit);
-    }
-    qo_attributes_free(match);
-    qo_attributes_free(attributes);
-    return request;
-}
-
-/* Takes orders. If there are none, waits up to `wait_ms` or until a signal arrives. This can take
- * several requests; returns the result of the last one. The first request of the command does not
- * wait. If it takes nothing although the state has orders, prints why they refuse the event. */
-static struct qo_result *
-take_orders(struct ctl *ctl, struct qo_request *request, uint64_t wait_ms)
-{
-    uint32_t timeout_ms = ctl->timeout_ms;
-    uint32_t step_ms = ctl->exec != NULL ? WORKER_WAIT_MS : WAIT_MS;
-    for (;;) {
-        uint32_t now_ms = !ctl->waits ? 0 : wait_ms < step_ms ? (uint32_t)wait_ms : step_ms;
-        size_t count = 0;
-        (void)qo_request_set_integer(request, "wait_ms", now_ms);
-        ctl->timeout_ms = timeout_ms + now_ms;
-        ctl->subject_id = NULL; /* It may still name the previous order. */
-        ctl->subject_machine = ctl->arguments[0];
-        struct qo_result *result =
-            ctl->outlasts_outages ? outage_call(ctl, request) : ctl_call(ctl, request);
-        ctl->timeout_ms = timeout_ms;
-        wait_ms -= now_ms;
-        bool is_ok = result != NULL && qo_result_outcome(result) == QO_OUTCOME_OK;
-        bool is_empty = is_ok && qo_result_orders(result, &count) != NULL && count == 0;
-        ctl->outlasts_outages = ctl->outlasts_outages || (is_ok && ctl->exec != NULL);
-        if (is_empty && !ctl->waits) {
-            ctl->waits = true;
-            skipped_explain(ctl);
-        }
-        if (!is_empty || wait_ms == 0 || signals_arrived()) {
-            return result;
-        }
-        qo_result_free(result);
-    }
-}
-
 static int
-take_once(struct ctl *ctl, struct qo_request *request)
+take_once(struct ctl *ctl, struct taker *taker)
 {
-    struct qo_result *result = take_orders(ctl, request, ctl->wait_ms);
+    struct qo_result *result = taker_take(taker, ctl->wait_ms);
     int status = ctl_check_result(ctl, result);
     if (status == EXIT_OK) {
         json_t *rows = orders_rows(ctl, result);
@@ -123,12 +46,13 @@ take_once(struct ctl *ctl, struct qo_request *request)
 
 struct worker {
     struct ctl *ctl;
+    struct retries *retries;
+    struct breaker breaker;
+    const struct qo_result *take; /* The take of the current job. */
     /* The number of orders taken, and how many of them did not receive the event of --done or
      * --failed because sending it did not succeed. */
     uint64_t taken, unsettled;
-    uint32_t failures; /* The number of failures since the last success. */
-    bool must_pause;   /* The last job has failed, and has not lost its lease. */
-    int status;        /* The exit status: EXIT_OK unless something has failed. */
+    int status; /* The exit status: EXIT_OK unless something has failed. */
 };
 
 /* Returns whether the cluster has refused an event and would refuse it again. */
@@ -158,6 +82,20 @@ print_sent_event(const struct ctl *ctl, const char *event, const struct qo_recei
     (void)fflush(stdout);
 }
 
+/* Expects a retry if --failed has returned the order to the queue, under any name of its state. */
+static void
+expect_retry(struct worker *worker, const struct qo_order *order, const struct qo_receipt *receipt)
+{
+    json_t *states = json_of_key(worker->take, "states");
+    for (size_t i = 0; i < json_array_size(states); i++) {
+        const char *state = json_string_value(json_array_get(states, i));
+        if (state != NULL && strcmp(state, receipt->to) == 0) {
+            retries_expect(worker->retries, order->id, job_attempt(order), clock_monotonic_us());
+        }
+    }
+    json_decref(states);
+}
+
 /* Sends --done, or --failed with its `reason`, and reports the result. Returns the error, or
  * QO_CODE_OK. `is_refused_out` receives whether the event was refused although the lease holds. */
 static enum qo_code
@@ -177,6 +115,9 @@ send_event(struct worker *worker, struct lease *lease, const char *event, const 
         worker->status = ctl_report_failure(ctl, QO_OUTCOME_REFUSED, &failure, NULL);
     } else if (code == QO_CODE_OK) {
         print_sent_event(ctl, event, qo_result_receipt(result));
+        if (reason != NULL && (ctl->given & OWN(KEY_WAIT)) != 0) {
+            expect_retry(worker, lease->order, qo_result_receipt(result));
+        }
     } else {
         worker->status = ctl_check_result(ctl, result);
     }
@@ -215,6 +156,21 @@ settle_order(struct worker *worker, struct lease *lease)
     return is_done;
 }
 
+static enum job_outcome
+classify_failure(const struct worker *worker, const struct lease *lease)
+{
+    struct qo_value retries;
+    if (lease->is_lost) {
+        return JOB_UNCOUNTED;
+    }
+    if (!qo_result_value(worker->take, "retries", &retries) || !retries.boolean) {
+        return JOB_FAILED_TERMINALLY;
+    }
+    /* Without backoff, only the breaker slows the retries of an order. */
+    bool is_counted = job_attempt(lease->order) == 1 || !retries_have_backoff(worker->retries);
+    return is_counted ? JOB_FAILED : JOB_UNCOUNTED;
+}
+
 /* Runs the program of --exec for an order, and then sends the event of --done or --failed. Returns
  * false if the program cannot be started. */
 static bool
@@ -222,6 +178,8 @@ process_order(struct worker *worker, const struct qo_order *order)
 {
     struct job job;
     struct lease lease;
+    retries_forget(worker->retries, order->id);
+    breaker_start_job(&worker->breaker, clock_monotonic_us());
     lease_begin(&lease, worker->ctl, order, &job);
     job_start(worker->ctl, order, &job);
     lease_keep(&lease);
@@ -231,8 +189,11 @@ process_order(struct worker *worker, const struct qo_order *order)
         worker->status = EXIT_ERROR;
     }
     bool is_done = settle_order(worker, &lease);
-    worker->must_pause = !is_done && !lease.is_lost;
-    worker->failures = is_done ? 0 : worker->failures + worker->must_pause;
+    if (breaker_end_job(&worker->breaker,
+                        is_done ? JOB_SUCCEEDED : classify_failure(worker, &lease))) {
+        fprintf(stderr, "quorderctl: jobs keep failing; slowing down until one succeeds.\n");
+    }
+    lease_free(&lease);
     job_free(&job);
     return job.has_run;
 }
@@ -291,23 +252,6 @@ check_options(struct ctl *ctl)
     return error == 0 ? EXIT_OK : EXIT_ERROR;
 }
 
-/* Pauses longer after each failure. The next order would probably fail too, and every failure adds
- * events to an order's history. */
-static void
-pause_after_failures(const struct worker *worker)
-{
-    uint32_t ms = PAUSE_MS_MIN;
-    for (uint32_t i = 1; i < worker->failures && ms < PAUSE_MS_MAX; i++) {
-        ms *= 2;
-    }
-    ms = ms < PAUSE_MS_MAX ? ms : PAUSE_MS_MAX;
-    if (ms >= PAUSE_MS_REPORTED) {
-        fprintf(stderr, "quorderctl: %u failures in sequence; taking the next order in %u s.\n",
-                worker->failures, ms / 1000);
-    }
-    signals_sleep(ms);
-}
-
 /* Returns whether the worker takes another order. */
 static bool
 worker_continues(const struct worker *worker)
@@ -315,9 +259,7 @@ worker_continues(const struct worker *worker)
     if (signals_arrived() || (worker->ctl->limit > 0 && worker->taken >= worker->ctl->limit)) {
         return false;
     }
-    if (worker->must_pause) {
-        pause_after_failures(worker);
-    }
+    signals_sleep(breaker_pause_ms(&worker->breaker, clock_monotonic_us()));
     return !signals_arrived();
 }
 
@@ -325,20 +267,21 @@ worker_continues(const struct worker *worker)
  * If the program fails or an event is refused, the worker continues, but its exit status reports
  * the failure. */
 static int
-run_worker(struct ctl *ctl, struct qo_request *request)
+run_worker(struct ctl *ctl, struct taker *taker)
 {
     uint64_t wait_ms = (ctl->given & OWN(KEY_WAIT)) != 0 ? ctl->wait_ms : UINT64_MAX;
     bool has_order = true;
-    struct worker worker = {.ctl = ctl};
+    struct worker worker = {.ctl = ctl, .retries = &taker->retries};
     int status = check_options(ctl);
     signals_block();
     while (status == EXIT_OK && has_order && worker_continues(&worker)) {
         size_t count = 0;
-        struct qo_result *result = take_orders(ctl, request, wait_ms);
+        struct qo_result *result = taker_take(taker, wait_ms);
         bool is_stopped = ctl->outlasts_outages && outage_was_interrupted(ctl, result);
         status = is_stopped ? EXIT_OK : ctl_check_result(ctl, result);
         const struct qo_order *order = result != NULL ? qo_result_orders(result, &count) : NULL;
         has_order = count > 0;
+        worker.take = result;
         worker.taken += count;
         if (has_order && !process_order(&worker, order)) {
             status = EXIT_ERROR;
@@ -351,17 +294,19 @@ run_worker(struct ctl *ctl, struct qo_request *request)
 int
 run_order_take(struct ctl *ctl)
 {
-    if (ctl->exec == NULL && (ctl->done != NULL || ctl->failed != NULL || ctl->heartbeat != NULL)) {
-        fprintf(stderr, "quorderctl: --done, --failed and --heartbeat require --exec.\n");
+    const option_set worker_options =
+        OWN(KEY_DONE) | OWN(KEY_FAILED) | OWN(KEY_HEARTBEAT) | OWN(KEY_RETRY);
+    if (ctl->exec == NULL && (ctl->given & worker_options) != 0) {
+        fprintf(stderr, "quorderctl: --done, --failed, --heartbeat and --retry require --exec.\n");
         return EXIT_USAGE;
     }
-    struct qo_request *request = make_take_request(ctl);
-    if (request == NULL) {
-        return EXIT_USAGE;
+    struct taker taker;
+    int status = EXIT_USAGE;
+    if (taker_open(&taker, ctl)) {
+        ctl->subject_state = ctl->arguments[1];
+        ctl->subject_event = ctl->arguments[2];
+        status = ctl->exec != NULL ? run_worker(ctl, &taker) : take_once(ctl, &taker);
     }
-    ctl->subject_state = ctl->arguments[1];
-    ctl->subject_event = ctl->arguments[2];
-    int status = ctl->exec != NULL ? run_worker(ctl, request) : take_once(ctl, request);
-    qo_request_free(request);
+    taker_close(&taker);
     return status;
 }

@@ -1,0 +1,81 @@
+"""
+Goal: `order take --exec` works below level 10, and outlasts an unfinished scan.
+Method: restore the backup of an old release. A real scan ends too soon, so a proxy reports one.
+"""
+
+import contextlib
+import json
+import socketserver
+import tarfile
+import threading
+
+import msgpack
+
+import harness
+
+JOB = """
+machine: chore
+version: 1
+initial: NEW
+states: {NEW: {}, TAKEN: {timeout: {after: 1h, event: give_back}}, DONE: {final: true}}
+events:
+  take: {from: NEW, to: TAKEN}
+  finish: {from: TAKEN, to: DONE}
+  give_back: {from: TAKEN, to: NEW}
+"""
+WORK = "order", "take", "chore", "NEW", "take", "--failed", "give_back"
+
+
+class OldLevel(harness.Test):
+    nodes = 1
+
+    def test_uses_the_cautious_breaker_without_backoff(self) -> None:
+        folder = self.cluster.directory
+        with tarfile.open(harness.ROOT / "tests/compat/data/0.1.0-1c09339/followed.tar.xz") as archive:
+            archive.extractall(folder)
+        self.cluster.stop()
+        self.cluster.data(1).rename(folder / "original")
+        harness.run([harness.SERVER, "restore", "--from", folder / "followed", "--data", self.cluster.data(1),
+                     "--id", "1", f"--member=1={self.cluster.address(1)}"], check=True, capture_output=True)
+        self.cluster.run_joined(1)
+        self.cluster.leader()
+        with self.cluster.client() as client:
+            client.call("machine.put", source=JOB)
+            client.call("order.create", id="chore-1", machine="chore")
+
+        self.assertIn("slowing down",
+                      self.ctl(*WORK, "--exec", "false", "--retry", "1h", "-n", "2", status=1).stderr)
+        self.assertEqual(json.loads(self.ctl(*WORK, "--exec", "cat", "-n", "1").stdout)["attempt"], 1)
+        self.assertRegex(self.ctl("order", "list", "chore", "--failing").stdout, "chore-1 +TAKEN +3 ")
+
+
+class ScanningProxy(socketserver.BaseRequestHandler):
+    def handle(self) -> None:
+        requests = msgpack.Unpacker()
+        scans = 3
+        with self.server.cluster.connect(1) as node, contextlib.suppress(ConnectionError):
+            while data := self.request.recv(1 << 16):
+                requests.feed(data)
+                for _, number, method, params in requests:
+                    if method == "order.take" and scans > 0:
+                        scans -= 1
+                        response = [301, "Scanning.", {"code": "unavailable", "reason": "scanning",
+                                                       "applied": False, "retry_after_ms": 500}], None
+                    else:
+                        response = None, node.call(method, **(params[0] if params else {}))
+                    self.request.sendall(msgpack.packb([1, number, *response]))
+
+
+class Scanning(harness.Test):
+    nodes = 1
+    machines = (JOB,)
+
+    def test_is_neither_an_outage_nor_an_empty_queue(self) -> None:
+        self.ctl("order", "create", "chore-1", "chore")
+        proxy = self.enterContext(socketserver.ThreadingTCPServer(("127.0.0.1", 0), ScanningProxy))
+        proxy.cluster = self.cluster
+        threading.Thread(target=proxy.serve_forever, args=(0.05,), daemon=True).start()
+        self.addCleanup(proxy.shutdown)
+        done = self.ctl(*WORK, "--exec", "true", "--done", "finish", "--wait", "1ms", "--timeout", "5s",
+                        "--node", f"127.0.0.1:{proxy.server_address[1]}")
+        self.assertEqual(done.output, "chore-1 finish DONE\n")

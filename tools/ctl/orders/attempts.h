@@ -1,0 +1,53 @@
+/*
+ * attempts: finds the consecutive failed attempts at the end of an order's history.
+ *
+ * An *attempt* is a stay in a *working state*, which a client's event has entered from a queue. It
+ * has failed if it ended with the workers' failure event or with a timeout. Other timeouts, such as
+ * the end of a backoff state, are skipped. Any other transition ends the series.
+ *
+ * Definitions do not mark queues, so two rules exclude the timeouts of ordinary flows. A failure
+ * must be able to lead back to the queue, unless the user has named its event. And a series of
+ * timeouts alone counts only if `order.take` has started one of the attempts.
+ *
+ * Thread: main.
+ */
+#ifndef CTL_ORDERS_ATTEMPTS_H
+#define CTL_ORDERS_ATTEMPTS_H
+
+#include "common/limits.h"
+#include "machine/machine.h"
+#include "quorder.h"
+
+/* A copy of an event that has changed the state. It outlives its page of the history. */
+struct state_change {
+    char event[QO_NAME_MAX + 1], to[QO_NAME_MAX + 1], reason[QO_REASON_MAX + 1];
+    uint64_t machine_version;
+    int64_t at_us;
+    bool is_timeout;
+};
+
+/* To start, set the first three fields and zero the rest. */
+struct attempts {
+    const struct machine *latest; /* Linked to its earlier versions. */
+    const char *failed;           /* If NULL, the timeout events of the working state. */
+    bool has_ended;               /* The order is in a final state. */
+
+    bool is_failing;   /* The next four fields are valid only if this is set. */
+    bool is_truncated; /* A limit was reached, so there may be earlier failures. */
+    uint32_t count;    /* Includes an attempt in progress. */
+    int64_t first_failure_us;
+    struct state_change last_failure;
+
+    uint32_t events, changes, failures;
+    char working_state[QO_NAME_MAX + 1];
+    struct state_change exit; /* Ends a stay whose start has not been read yet. */
+    bool has_exit;
+};
+
+/* Adds the next event, from the newest to the oldest. Returns whether older events are needed. */
+bool attempts_add(struct attempts *attempts, const struct qo_event *event);
+
+/* Reports whether a state can have failing orders. A final state must be one for dead letters. */
+bool attempts_may_fail_in(const struct machine *machine, uint16_t state, const char *failed);
+
+#endif

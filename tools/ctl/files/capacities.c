@@ -461,7 +461,7 @@ book_rows(struct capacity_file *file)
         }
     }
     int status = EXIT_ERROR;
-    if (file->refused.count > 0) {
+    if (file->refused.skips.count > 0) {
         fprintf(stderr,
                 "quorderctl: nothing was booked. Correct these rows, and send the whole "
                 "file again with the same --id.\n%s",
@@ -484,7 +484,7 @@ print_sums(const struct capacity_file *file)
         json_set(sums, "resources", json_natural(file->count));
         json_set(sums, "changed", json_natural(file->changed));
         json_set(sums, "unchanged", json_natural(file->unchanged));
-        json_set(sums, "refused", json_natural(file->refused.count));
+        json_set(sums, "refused", json_natural(file->refused.skips.count));
         json_set(sums, "dry_run", json_boolean(ctl->dry_run));
         ctl_print_json(ctl, sums);
         json_decref(sums);
@@ -493,8 +493,8 @@ print_sums(const struct capacity_file *file)
     printf("%u resource%s: %llu %s, %llu unchanged, %llu refused\n", file->count,
            file->count == 1 ? "" : "s", (unsigned long long)file->changed,
            ctl->dry_run ? "would change" : "changed", (unsigned long long)file->unchanged,
-           (unsigned long long)file->refused.count);
-    if (file->refused.file != NULL && file->refused.count > 0) {
+           (unsigned long long)file->refused.skips.count);
+    if (file->refused.skips.file != NULL && file->refused.skips.count > 0) {
         struct buf again = {0};
         repeat_put_import(ctl, &again);
         printf("Correct the refused rows in %s, then send that file:\n  %.*s\n", ctl->refused_path,
@@ -535,7 +535,7 @@ put_file(struct capacity_file *file, const struct machine *machine,
     if (!refused_close(&file->refused) && status == EXIT_OK) {
         status = EXIT_ERROR;
     }
-    return status == EXIT_OK && file->refused.count > 0 ? EXIT_ERROR : status;
+    return status == EXIT_OK && file->refused.skips.count > 0 ? EXIT_ERROR : status;
 }
 
 int

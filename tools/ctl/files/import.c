@@ -16,6 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "bulk/window.h"
 #include "calls.h"
 #include "cli/failures.h"
 #include "cli/output.h"
@@ -38,11 +39,6 @@
 #include "tools/pending.h"
 #include "tools/results.h"
 
-enum {
-    IN_FLIGHT_MAX = 512,     /* Half of QO_OUTSTANDING_MAX, the limit of a connection. */
-    DEADLINE_MS_MIN = 60000, /* Long enough for an election. */
-    PROGRESS_US = 5000000,
-};
 static_assert((int)FILTERS_MAX <= (int)RECORD_MAPS_MAX, "records.h accepts as many --map as ctl.h");
 
 /* A transfer: the import of one order, from reading its record until its result is counted. */
@@ -69,9 +65,9 @@ struct import {
     struct refused_rows refused;
     struct forecast *forecast; /* NULL unless this is a dry run. */
 
-    struct transfer transfers[IN_FLIGHT_MAX];
+    struct transfer transfers[BULK_WINDOW_MAX];
     /* Transfers are numbered. Those in flight have the numbers from `first` to `next` - 1. Transfer
-     * n is `transfers[n % IN_FLIGHT_MAX]`. */
+     * n is `transfers[n % BULK_WINDOW_MAX]`. */
     uint64_t first, next;
 
     int64_t level;      /* The cluster's feature level, or 0 if it is not known yet. */
@@ -187,13 +183,6 @@ send_request(struct import *import, struct transfer *transfer, const struct qo_r
     }
 }
 
-static uint32_t
-request_deadline_ms(const struct import *import)
-{
-    uint32_t timeout_ms = import->ctl->timeout_ms;
-    return timeout_ms > DEADLINE_MS_MIN ? timeout_ms : DEADLINE_MS_MIN;
-}
-
 /* Sends the steps of a plan: the creation of the order, and the events that lead to its state. A
  * dry run stores them in `write` instead. */
 static void
@@ -236,7 +225,7 @@ send_order(struct import *import, struct transfer *transfer, const struct plan *
                                        .atomic = true,
                                        .request_id = request_id,
                                        .node = import->ctl->node,
-                                       .deadline_ms = request_deadline_ms(import)};
+                                       .deadline_ms = bulk_deadline_ms(import->ctl)};
     if (record->problem == NULL && !import->ctl->dry_run) {
         send_request(import, transfer, &request);
     }
@@ -265,7 +254,7 @@ place_order(struct import *import, struct transfer *transfer)
     make_request_id(record, request_id);
     struct qo_request *request = qo_request_new("order.create", QO_EFFECT_WRITE);
     request->node = import->ctl->node;
-    request->deadline_ms = request_deadline_ms(import);
+    request->deadline_ms = bulk_deadline_ms(import->ctl);
     (void)qo_request_set_text(request, "id", record->id);
     (void)snprintf(name, sizeof name, "%.*s", BYTES_FORMAT(machine_name(machine)));
     (void)qo_request_set_text(request, "machine", name);
@@ -409,7 +398,7 @@ compare_existing(struct import *import)
     struct transfer *compared[QO_IDS_MAX];
     uint32_t count = 0;
     for (uint64_t i = import->first; i < import->next && count < QO_IDS_MAX; i++) {
-        struct transfer *transfer = &import->transfers[i % IN_FLIGHT_MAX];
+        struct transfer *transfer = &import->transfers[i % BULK_WINDOW_MAX];
         const struct qo_result *result = pending_look(&transfer->pending);
         bool is_tried = import->ctl->dry_run && transfer->record.problem == NULL;
         if (!transfer->is_compared &&
@@ -549,7 +538,7 @@ static void
 finish_first(struct import *import)
 {
     QO_PRE(import->first < import->next);
-    struct transfer *transfer = &import->transfers[import->first % IN_FLIGHT_MAX];
+    struct transfer *transfer = &import->transfers[import->first % BULK_WINDOW_MAX];
     struct qo_result *result = transfer->is_sent ? pending_wait(&transfer->pending) : NULL;
     if (result != NULL) {
         handle_result(import, transfer, result);
@@ -573,13 +562,9 @@ finish_first(struct import *import)
 static void
 print_import_progress(struct import *import)
 {
-    int64_t now_us = clock_monotonic_us();
-    if (now_us - import->progress_us >= PROGRESS_US) {
-        import->progress_us = now_us;
-        fprintf(stderr, "%.0f %%: %llu orders, %llu refused\n",
-                100.0 * records_fraction_read(import->records), (unsigned long long)import->rows,
-                (unsigned long long)import->refused.count);
-    }
+    bulk_progress(&import->progress_us, "%.0f %%: %llu orders, %llu refused",
+                  100.0 * records_fraction_read(import->records), (unsigned long long)import->rows,
+                  (unsigned long long)import->refused.skips.count);
 }
 
 static void
@@ -587,8 +572,8 @@ import_all(struct import *import)
 {
     bool more = true;
     while (more && import->status == EXIT_OK) {
-        struct transfer *transfer = &import->transfers[import->next % IN_FLIGHT_MAX];
-        if (import->next - import->first == IN_FLIGHT_MAX) {
+        struct transfer *transfer = &import->transfers[import->next % BULK_WINDOW_MAX];
+        if (import->next - import->first == BULK_WINDOW_MAX) {
             finish_first(import);
             continue;
         }
@@ -668,7 +653,7 @@ print_sums(const struct import *import)
         json_set(sums, "orders", json_natural(import->rows));
         json_set(sums, "imported", json_natural(import->imported));
         json_set(sums, "there_already", json_natural(import->existing));
-        json_set(sums, "refused", json_natural(import->refused.count));
+        json_set(sums, "refused", json_natural(import->refused.skips.count));
         json_set(sums, "dry_run", json_boolean(ctl->dry_run));
         ctl_print_json(ctl, sums);
         json_decref(sums);
@@ -678,17 +663,18 @@ print_sums(const struct import *import)
     if (ctl->dry_run) {
         printf("%llu can be imported, %llu exist already, %llu refused\n",
                (unsigned long long)import->imported, (unsigned long long)import->existing,
-               (unsigned long long)import->refused.count);
+               (unsigned long long)import->refused.skips.count);
     } else {
         printf("%llu imported, %llu existed already, %llu refused\n",
                (unsigned long long)import->imported, (unsigned long long)import->existing,
-               (unsigned long long)import->refused.count);
+               (unsigned long long)import->refused.skips.count);
     }
-    if (import->refused.count > 0 && import->refused.file != NULL) {
+    if (import->refused.skips.count > 0 && import->refused.skips.file != NULL) {
         struct buf again = {0};
         repeat_put_import(ctl, &again);
         printf("Correct the refused %s in %s, then import that file:\n  %.*s\n",
-               import->refused.count == 1 ? "row" : "rows", ctl->refused_path, BYTES_FORMAT(again));
+               import->refused.skips.count == 1 ? "row" : "rows", ctl->refused_path,
+               BYTES_FORMAT(again));
         buf_free(&again);
     }
 }
@@ -754,7 +740,6 @@ run_order_import(struct ctl *ctl)
                                               .states_count = ctl->states_count};
     import->options.keeps_equal_rows = (ctl->given & OWN(KEY_KEEP_EQUAL_ROWS)) != 0;
     import->cache.ctl = ctl;
-    import->progress_us = clock_monotonic_us();
     import->status = open_records(import);
     if (import->status == EXIT_OK &&
         !refused_open(&import->refused, ctl, import->records, import->options.path)) {
@@ -782,7 +767,7 @@ run_order_import(struct ctl *ctl)
         import->status = EXIT_ERROR;
     }
     int status =
-        import->status == EXIT_OK && import->refused.count > 0 ? EXIT_ERROR : import->status;
+        import->status == EXIT_OK && import->refused.skips.count > 0 ? EXIT_ERROR : import->status;
     forecast_close(import->forecast);
     plans_free(&import->plans);
     records_close(import->records);

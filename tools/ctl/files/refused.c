@@ -1,39 +1,25 @@
 /* See refused.h. Thread: main. */
 #include "files/refused.h"
 
-#include <errno.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "tables/operations.h"
-
-enum { REPORTED_MAX = 10 }; /* The number of refused rows that are printed. */
 
 bool
 refused_open(struct refused_rows *rows, const struct ctl *ctl, struct records *records,
              const char *path)
 {
-    struct stat read;
-    struct stat written;
-    *rows = (struct refused_rows){.ctl = ctl, .records = records};
-    if (ctl->refused_path == NULL) {
+    rows->records = records;
+    if (!bulk_skips_open(&rows->skips, ctl, "refused lines", path)) {
+        return false;
+    }
+    if (rows->skips.file == NULL) {
         return true;
-    }
-    if (stat(path, &read) == 0 && stat(ctl->refused_path, &written) == 0 &&
-        read.st_dev == written.st_dev && read.st_ino == written.st_ino) {
-        fprintf(stderr, "--refused: '%s' is the file to import; choose another one.\n",
-                ctl->refused_path);
-        return false;
-    }
-    rows->file = fopen(ctl->refused_path, "we");
-    if (rows->file == NULL) {
-        fprintf(stderr, "--refused: cannot write '%s': %s.\n", ctl->refused_path, strerror(errno));
-        return false;
     }
     struct buf head = {0};
     records_put_head(records, &head);
     if (head.size > 0) { /* A JSON file has no header. */
-        (void)fwrite(head.data, 1, head.size, rows->file);
+        (void)fwrite(head.data, 1, head.size, rows->skips.file);
     }
     buf_free(&head);
     return true;
@@ -53,18 +39,12 @@ refused_set_reason(struct record *record, const char *message)
 void
 refused_add(struct refused_rows *rows, const struct record *record)
 {
-    rows->count++;
-    if (rows->count <= REPORTED_MAX) {
-        fprintf(stderr, "line %llu: %s.\n", (unsigned long long)record->line, record->problem);
-    }
-    if (rows->count == REPORTED_MAX && rows->file == NULL) {
-        fprintf(stderr, "Further refused lines are counted but not shown; add --refused FILE to "
-                        "save them all.\n");
-    }
-    if (rows->file != NULL) {
+    bulk_skip(&rows->skips, NULL, "line %llu: %s.", (unsigned long long)record->line,
+              record->problem);
+    if (rows->skips.file != NULL) {
         struct buf text = {0};
         records_put_refused(rows->records, record, &text);
-        (void)fwrite(text.data, 1, text.size, rows->file);
+        (void)fwrite(text.data, 1, text.size, rows->skips.file);
         buf_free(&text);
     }
 }
@@ -72,11 +52,5 @@ refused_add(struct refused_rows *rows, const struct record *record)
 bool
 refused_close(struct refused_rows *rows)
 {
-    bool fails = rows->file != NULL && (ferror(rows->file) != 0) + (fclose(rows->file) != 0) > 0;
-    rows->file = NULL;
-    if (fails) {
-        fprintf(stderr, "--refused: '%s' is incomplete; check the free space on its disk.\n",
-                rows->ctl->refused_path);
-    }
-    return !fails;
+    return bulk_skips_close(&rows->skips);
 }

@@ -7,16 +7,12 @@
 #ifndef CTL_FILES_REFUSED_H
 #define CTL_FILES_REFUSED_H
 
-#include <stdio.h>
-
-#include "ctl.h"
+#include "bulk/report.h"
 #include "tables/records.h"
 
 struct refused_rows {
-    const struct ctl *ctl;
     struct records *records;
-    FILE *file; /* NULL without --refused. */
-    uint64_t count;
+    struct bulk_skips skips;
 };
 
 /* Opens the output file, if there is one. Prints a message and returns false if that fails, or if

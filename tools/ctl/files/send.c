@@ -446,7 +446,7 @@ print_sums(const struct sending *sending)
         json_set(sums, "rows", json_natural(sending->total));
         json_set(sums, "moved", json_natural(sending->moved));
         json_set(sums, "unchanged", json_natural(sending->unchanged));
-        json_set(sums, "refused", json_natural(sending->refused.count));
+        json_set(sums, "refused", json_natural(sending->refused.skips.count));
         json_set(sums, "events", json_incref(sending->events));
         json_set(sums, "dry_run", json_boolean(ctl->dry_run));
         ctl_print_json(ctl, sums);
@@ -456,7 +456,8 @@ print_sums(const struct sending *sending)
     printf("%llu row%s: %llu %s, %llu in or past that state already, %llu refused\n",
            (unsigned long long)sending->total, sending->total == 1 ? "" : "s",
            (unsigned long long)sending->moved, ctl->dry_run ? "can be moved" : "moved",
-           (unsigned long long)sending->unchanged, (unsigned long long)sending->refused.count);
+           (unsigned long long)sending->unchanged,
+           (unsigned long long)sending->refused.skips.count);
     const char *event = NULL;
     json_t *count = NULL;
     json_object_foreach(sending->events, event, count)
@@ -581,7 +582,7 @@ run_order_send(struct ctl *ctl)
     if (!refused_close(&sending->refused) && status == EXIT_OK) {
         status = EXIT_ERROR;
     }
-    status = status == EXIT_OK && sending->refused.count > 0 ? EXIT_ERROR : status;
+    status = status == EXIT_OK && sending->refused.skips.count > 0 ? EXIT_ERROR : status;
     records_close(sending->records);
     json_decref(sending->actor);
     json_decref(sending->events);

@@ -4,32 +4,25 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "bulk/report.h"
+#include "bulk/window.h"
 #include "calls.h"
 #include "cli/failures.h"
 #include "cli/output.h"
 #include "cli/pages.h"
-#include "common/assert.h"
-#include "common/clock.h"
 #include "machines/cache.h"
 #include "orders/amendment.h"
 #include "tools/json.h"
-#include "tools/pending.h"
 #include "tools/text.h"
 #include "versions/hazards.h"
 
-enum {
-    IN_FLIGHT_MAX = 512, /* Half of the requests that a node accepts on one connection. */
-    ATTEMPTS_MAX = 100,
-    DEADLINE_MS_MIN = 60000, /* Long enough for a call to survive a leader election. */
-    PROGRESS_US = 5000000,
-};
+enum { ATTEMPTS_MAX = 100 };
 
 /* An order whose amendment is in flight, with the state and version that it had when it was last
  * read. */
 struct migration {
     char id[QO_ID_MAX + 1], state[QO_NAME_MAX + 1];
     uint64_t version;
-    struct pending pending;
 };
 
 struct amendments {
@@ -37,10 +30,7 @@ struct amendments {
     const struct qo_attributes *attributes;
     struct machine_cache cache;
     const struct machine *from, *to;
-
-    struct migration migrations[IN_FLIGHT_MAX];
-    /* Migrations `first` to `next` - 1 are in flight. Number n is at n % IN_FLIGHT_MAX. */
-    uint64_t first, next;
+    struct bulk_window window;
 
     struct pages refused;
     json_t *page; /* Refused orders that are not printed yet. */
@@ -127,22 +117,24 @@ make_amend_request(const struct amendments *all, const struct migration *migrati
         (void)qo_request_set_boolean(request, "explain", true);
         (void)qo_request_set_boolean(request, "migration", ctl->from_version != ctl->to_version);
     }
-    request->node = ctl->node;
-    request->deadline_ms = ctl->timeout_ms > DEADLINE_MS_MIN ? ctl->timeout_ms : DEADLINE_MS_MIN;
     return request;
 }
 
 static void
-send_amendment(struct amendments *all, struct migration *migration, const struct qo_order *order)
+note_order(struct migration *migration, const struct qo_order *order)
 {
     (void)snprintf(migration->id, sizeof migration->id, "%s", order->id);
     (void)snprintf(migration->state, sizeof migration->state, "%s", order->state);
     migration->version = order->version;
-    migration->pending.result = NULL;
+}
+
+static void
+send_amendment(struct amendments *all, const struct qo_order *order)
+{
+    struct migration *migration = mem_zalloc(sizeof *migration);
+    note_order(migration, order);
     struct qo_request *request = make_amend_request(all, migration);
-    enum qo_code code =
-        qo_call_async(all->ctl->client, request, pending_complete, &migration->pending);
-    QO_ASSERT(code == QO_CODE_OK); /* A client accepts QO_CLIENT_CALLS_DEFAULT calls at a time. */
+    bulk_send(&all->window, request, migration);
     qo_request_free(request);
 }
 
@@ -196,14 +188,14 @@ add_refused(struct amendments *all, const struct migration *migration,
     json_set(row, "message", explain_refusal(all, migration, failure));
     all->page = all->page == NULL ? json_array() : all->page;
     json_add(all->page, row);
-    if (json_array_size(all->page) == IN_FLIGHT_MAX) {
+    if (json_array_size(all->page) == BULK_WINDOW_MAX) {
         flush_refused(all);
     }
 }
 
-/* Tries again to amend an order that has changed since it was listed. Returns false if the order is
+/* Tries again to amend an order that has changed since it was listed. Returns NULL if the order is
  * no longer live. */
-static bool
+static struct qo_result *
 send_again(struct amendments *all, struct migration *migration)
 {
     struct qo_request request = {.method = QO_METHOD_GET, .id = migration->id};
@@ -213,54 +205,53 @@ send_again(struct amendments *all, struct migration *migration)
     const struct qo_order *order = status == EXIT_OK ? qo_result_orders(result, &count) : NULL;
     bool is_still_live = count == 1 && is_live(all, order);
     all->status = all->status == EXIT_OK ? status : all->status;
+    struct qo_result *amended = NULL;
     if (is_still_live) {
-        qo_result_free(migration->pending.result);
-        send_amendment(all, migration, order);
+        note_order(migration, order);
+        struct qo_request *amendment = make_amend_request(all, migration);
+        amended = bulk_call(all->ctl, amendment);
+        qo_request_free(amendment);
     }
     qo_result_free(result);
-    return is_still_live;
+    return amended;
 }
 
-/* Waits for the result of the oldest migration in flight, and repeats the amendment after a version
- * conflict. Then counts a success, or reports a refusal or an error. */
 static void
-finish_first(struct amendments *all)
+count_result(struct amendments *all, const struct migration *migration,
+             const struct qo_result *result)
 {
-    struct migration *migration = &all->migrations[all->first % IN_FLIGHT_MAX];
-    struct qo_result *result = pending_wait(&migration->pending);
-    bool is_gone = false; /* The order is no longer live. */
-    for (int attempts = 1;
-         attempts < ATTEMPTS_MAX && qo_result_code(result) == QO_CODE_VERSION_CONFLICT && !is_gone;
-         attempts++) {
-        is_gone = !send_again(all, migration);
-        result = pending_wait(&migration->pending);
-    }
     enum qo_outcome outcome = qo_result_outcome(result);
     if (outcome == QO_OUTCOME_OK) {
         all->amended++;
         all->status = all->status == EXIT_OK ? hazards_collect(&all->report, result) : all->status;
-    } else if (outcome == QO_OUTCOME_REFUSED && !is_gone) {
+    } else if (outcome == QO_OUTCOME_REFUSED) {
         add_refused(all, migration, qo_result_failure(result));
-    } else if (!is_gone && all->status == EXIT_OK) {
+    } else if (all->status == EXIT_OK) {
         all->status = ctl_check_result(all->ctl, result);
     }
-    all->orders += is_gone ? 0 : 1;
-    qo_result_free(result);
-    all->first++;
+    all->orders++;
+}
+
+/* Retries the amendment after a version conflict, and then counts its result. */
+static void
+finish_migration(void *all, void *migration, const struct qo_result *result)
+{
+    struct qo_result *retried = NULL;
+    for (int attempts = 1; attempts < ATTEMPTS_MAX && result != NULL &&
+                           qo_result_code(result) == QO_CODE_VERSION_CONFLICT;
+         attempts++) {
+        qo_result_free(retried);
+        retried = send_again(all, migration);
+        result = retried;
+    }
+    if (result != NULL) {
+        count_result(all, migration, result);
+    }
+    qo_result_free(retried);
+    mem_free(migration);
 }
 
 /* -- All orders ------------------------------------------------------------------------------ */
-
-static void
-print_amended_count(struct amendments *all)
-{
-    int64_t now_us = clock_monotonic_us();
-    if (now_us - all->progress_us >= PROGRESS_US) {
-        all->progress_us = now_us;
-        fprintf(stderr, "%llu orders, %llu refused\n", (unsigned long long)all->orders,
-                (unsigned long long)(all->orders - all->amended));
-    }
-}
 
 /* Amends the orders of a page, and sets the cursor of the next one. Returns false after the last
  * page. */
@@ -274,10 +265,7 @@ amend_page(struct amendments *all, struct qo_request *list)
         all->status == EXIT_OK ? qo_result_orders(result, &count) : NULL;
     for (size_t i = 0; i < count && all->status == EXIT_OK; i++) {
         if (is_live(all, &orders[i])) {
-            if (all->next - all->first == IN_FLIGHT_MAX) {
-                finish_first(all);
-            }
-            send_amendment(all, &all->migrations[all->next++ % IN_FLIGHT_MAX], &orders[i]);
+            send_amendment(all, &orders[i]);
         }
     }
     const char *cursor = all->status == EXIT_OK ? qo_result_page(result)->cursor : NULL;
@@ -286,7 +274,8 @@ amend_page(struct amendments *all, struct qo_request *list)
     }
     bool more = cursor != NULL;
     qo_result_free(result);
-    print_amended_count(all);
+    bulk_progress(&all->progress_us, "%llu orders, %llu refused", (unsigned long long)all->orders,
+                  (unsigned long long)(all->orders - all->amended));
     return more;
 }
 
@@ -312,9 +301,7 @@ amend_all(struct amendments *all)
     }
     while (amend_page(all, list)) {
     }
-    while (all->first < all->next) {
-        finish_first(all);
-    }
+    bulk_drain(&all->window);
     qo_request_free(list);
 }
 
@@ -370,7 +357,7 @@ amendments_run(struct ctl *ctl, const struct qo_attributes *attributes)
         .ctl = ctl,
         .attributes = attributes,
         .cache = {.ctl = ctl},
-        .progress_us = clock_monotonic_us(),
+        .window = {.ctl = ctl, .finish = finish_migration, .context = all},
         .refused = {.ctl = ctl, .name = "refused", .columns = refused_columns, .columns_count = 4}};
     (void)snprintf(reason, sizeof reason, "version %llu to %llu",
                    (unsigned long long)ctl->from_version, (unsigned long long)ctl->to_version);

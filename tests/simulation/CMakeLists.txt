@@ -50,6 +50,8 @@ add_library(qo_simulation OBJECT
     checks/acks.c checks/elections.c checks/model.c checks/roles.c checks/truth.c
     distance/distance.c
     faults/changes.c faults/cuts.c faults/network.c faults/scenes.c faults/weather.c faults/wrong.c
+    jobs/coverage.c jobs/definitions.c jobs/jobs.c jobs/naive.c jobs/oracle.c jobs/searches.c jobs/workers.c
+    jobs/writes.c
     media/disk.c media/media.c media/media_care.c media/media_files.c
     node/connections.c node/real_node.c
     users/listeners.c users/takers.c users/user.c users/users.c users/workers.c)
@@ -64,7 +66,9 @@ target_link_libraries(qo_simulation PUBLIC
     qo_store qo_machine qo_test_support qo_common
     PkgConfig::RAFT PRIVATE qo_flags)
 target_link_options(qo_simulation PUBLIC -Wl,--wrap=apply_execute,--wrap=apply_advance,--wrap=node_now_us
-    -Wl,--wrap=apply_try,--wrap=apply_resume,--wrap=group_execute,--wrap=timer_execute)
+    -Wl,--wrap=apply_try,--wrap=apply_resume,--wrap=group_execute,--wrap=timer_execute
+    -Wl,--wrap=search_run,--wrap=skips_trim,--wrap=skips_block)
+set_source_files_properties(jobs/searches.c PROPERTIES INCLUDE_DIRECTORIES "${src}/queues")
 set_source_files_properties(faults/cuts.c PROPERTIES INCLUDE_DIRECTORIES "${src}/apply")
 
 add_executable(quorder_simulation)
@@ -86,6 +90,10 @@ simulation_campaign(new_seeds --seconds 600 CONFIGURATIONS thorough)
 set_tests_properties(simulation/first_seeds PROPERTIES LABELS "simulation;thorough" COST 100)
 set_tests_properties(simulation/new_seeds PROPERTIES LABELS "simulation;long")
 qo_long_tests(1200 simulation/first_seeds simulation/new_seeds)
+simulation_campaign(queues --queues --first 1 --seeds 30)
+simulation_campaign(queues_commit_seeds --of-commit --queues --seeds 300 CONFIGURATIONS thorough)
+set_tests_properties(simulation/queues_commit_seeds PROPERTIES LABELS "simulation;thorough" COST 100)
+qo_long_tests(1200 simulation/queues_commit_seeds)
 simulation_test(failed_seeds "${CMAKE_CURRENT_SOURCE_DIR}/campaign" --report)
 simulation_test(replays "${CMAKE_CURRENT_SOURCE_DIR}/replays" $<TARGET_FILE:quorder_simulation>)
 
@@ -174,10 +182,12 @@ simulation_finds_without(believe_refusals 2000 LONG) # a member that stays behin
 # files. Only the target `mutants` builds these executables.
 function(simulation_finds_mistake mistake seeds)
     string(TOLOWER "${mistake}" name)
-    cmake_parse_arguments(PARSE_ARGV 2 arg "" CASE "")
+    cmake_parse_arguments(PARSE_ARGV 2 arg QUEUES CASE "")
     set(case)
     if(arg_CASE) # The mistake shows in this case of distance/, instead of the runs with faults.
         set(case --round-trips ${arg_CASE})
+    elseif(arg_QUEUES)
+        set(case --queues)
     endif()
     list(TRANSFORM arg_UNPARSED_ARGUMENTS PREPEND "${src}/" OUTPUT_VARIABLE sources)
     list(TRANSFORM arg_UNPARSED_ARGUMENTS REPLACE "^([^/]+)/.*" "${src}/\\1" OUTPUT_VARIABLE modules)
@@ -207,7 +217,8 @@ simulation_finds_mistake(INDEXED_ONCE 20 apply/orders/indexes.c)
 simulation_finds_mistake(FEED_ONE_OFF 20 feed/feed.c)
 simulation_finds_mistake(SWEEP_TRUSTS_OLD_BLOCK 20 store/lists/sweep.c)
 simulation_finds_mistake(DROPPED_BEFORE_DURABLE 1000 store/removal.c)
-simulation_finds_mistake(TAKERS_NOT_WOKEN 40 server/queues/queue.c)
+simulation_finds_mistake(TAKERS_NOT_WOKEN 20 server/queues/queue.c QUEUES)
+simulation_finds_mistake(SKIPPED_ORDER_FORGOTTEN 20 queues/skips.c QUEUES)
 simulation_finds_mistake(LEASE_NEWS_MISSED 60 server/consumers/leases.c)
 simulation_finds_mistake(LEASE_FROM_OLD_STATE 1 server/consumers/leases.c CASE leases)
 simulation_finds_mistake(CREDIT_NOT_SPENT 20 server/feed/feeds.c)

@@ -336,7 +336,7 @@ clients_answer(unsigned id, const struct request *request, const struct answer *
         distance_receive(request, answer);
     } else if (request->client >= CLIENT_STREAM) {
         stream_answered(request, answer);
-    } else if (!chance_permille(loss_permille)) {
+    } else if (request->kind != REQUEST_COMMAND && !chance_permille(loss_permille)) {
         struct parcel *parcel = mem_alloc(sizeof *parcel);
         *parcel = (struct parcel){.member = id, .request = *request, .answer = *answer};
         event_plan(chance_between(30, 2000), 0, answer_arrives, parcel);
@@ -543,7 +543,7 @@ bool
 consumers_done(void)
 {
     bool done = true;
-    for (unsigned i = 0; i < CONSUMERS; i++) {
+    for (unsigned i = 0; count > 0 && i < CONSUMERS; i++) {
         done = done && consumers[i].next_seq == model_seq() + 1;
     }
     return done;

@@ -143,6 +143,9 @@ commands_of(const struct request *request, uint32_t copy)
     static struct operation operations[MODEL_GROUP_MAX];
     char request_id[16];
     arena_reset(&arena);
+    if (request->kind == REQUEST_COMMAND) {
+        return *request->command;
+    }
     if (request->kind == REQUEST_DEFINE) {
         return definition_command();
     }

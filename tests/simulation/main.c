@@ -38,7 +38,7 @@ enum {
 struct campaign {
     uint64_t first, seeds; /* The first seed, and the number of seeds or 0 for no limit. */
     int64_t time_us;       /* The time limit, or 0 for no limit. */
-    bool replay, expect_finding, quiet;
+    bool replay, expect_finding, quiet, queues;
     struct world_rules rules;
     const char *without; /* The argument of --without, or NULL if all rules (run.h) are on. */
     uint64_t members;    /* The number of members, or 0 if each seed determines it. */
@@ -96,6 +96,7 @@ run_in_child(const struct campaign *campaign, uint64_t seed)
                        .rules = &campaign->rules,
                        .members_count = (unsigned)campaign->members,
                        .changes = campaign->changes,
+                       .queues = campaign->queues,
                    });
     _exit(0);
 }
@@ -177,6 +178,9 @@ show_failure(const struct campaign *campaign, uint64_t seed)
     }
     if (campaign->round_trips != NULL) {
         (void)printf(" --round-trips %s", campaign->round_trips);
+    }
+    if (campaign->queues) {
+        (void)printf(" --queues");
     }
     if (campaign->members != 0) {
         (void)printf(" --members %" PRIu64, campaign->members);
@@ -263,6 +267,9 @@ run_campaign(struct campaign *campaign)
         (void)printf("fingerprint %016" PRIx64 "\n", story->fingerprint);
     }
     show_summary(campaign);
+    if (campaign->queues && !coverage_report(campaign->counts.jobs, campaign->done)) {
+        return 1;
+    }
     return (campaign->failed != 0) == campaign->expect_finding ? 0 : 1;
 }
 
@@ -278,6 +285,7 @@ show_usage(void)
                   "  --first SEED     first seed; the next ones follow (from the clock)\n"
                   "  --replay SEED    run this seed and print its whole story\n"
                   "  --without RULE   turn off this rule of the shim, the log or read rounds\n"
+                  "  --queues         compare takes with a naive model of their queue\n"
                   "  --round-trips C  inject no faults, and count the round trips of case C\n"
                   "  --expect-finding exit 0 at the first finding, and 1 without one\n",
                   program, program);
@@ -295,6 +303,10 @@ read_options(struct campaign *campaign, int count, char **words)
         bool is_number = value != NULL && *value >= '0' && *value <= '9' && *end == '\0';
         if (strcmp(words[i], "--expect-finding") == 0) {
             campaign->expect_finding = true;
+            continue;
+        }
+        if (strcmp(words[i], "--queues") == 0) {
+            campaign->queues = true;
             continue;
         }
         if (strcmp(words[i], "--changes") == 0 || strcmp(words[i], "--no-changes") == 0) {

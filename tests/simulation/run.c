@@ -21,6 +21,7 @@
 #include "faults/cuts.h"
 #include "faults/weather.h"
 #include "faults/wrong.h"
+#include "jobs/jobs.h"
 #include "leading/rounds.h"
 #include "log/log.h" /* In src/consensus, like leading/rounds.h. */
 #include "media/media.h"
@@ -269,6 +270,24 @@ check_liveness(const struct climate *climate)
     }
 }
 
+static void
+run_queues(const struct climate *climate)
+{
+    jobs_start();
+    weather_start(climate);
+    run_until(climate->faults_us);
+    weather_mend();
+    run_until(events_now_us() + CALM_US);
+    jobs_stop();
+    run_until(events_now_us() + CALM_US);
+    if (!can_elect_leader()) {
+        story->counts.stuck++;
+        return;
+    }
+    check_convergence(climate);
+    jobs_check_end(climate->clocks_jump);
+}
+
 /* Mixes the bits, so that consecutive seeds give unrelated results. */
 static uint64_t
 hash_of(uint64_t seed)
@@ -288,7 +307,7 @@ run_seed(uint64_t seed, const struct run_options *given)
     }
     struct members_options *members = &climate.members;
     members->old = chance_permille(300);
-    members->real_nodes = model_has_users(seed);
+    members->real_nodes = given->queues || model_has_users(seed);
     members->rules = given->rules;
     story_add(
         0,
@@ -298,9 +317,13 @@ run_seed(uint64_t seed, const struct run_options *given)
         (unsigned long long)members->log_bytes_max, members->queue_max, climate.kinds,
         (long long)climate.faults_us / 1000000);
     members_create(members);
+    cuts_start(seed);
+    if (given->queues) {
+        run_queues(&climate);
+        return;
+    }
     weather_start(&climate);
     model_start(seed);
-    cuts_start(seed);
     if (model_needs_level_7(seed)) {
         clients_upgrade_first();
     }

@@ -38,7 +38,8 @@ enum request_kind {
     REQUEST_DEFINE,
     REQUEST_UPGRADE,
     REQUEST_FORGET,
-    REQUEST_ACCESS, /* The `note` of its first wish holds an enum model_access. */
+    REQUEST_ACCESS,  /* The `note` of its first wish holds an enum model_access. */
+    REQUEST_COMMAND, /* Any write. Its sender ignores the answer. */
 };
 
 /* A client's request. A client may send several copies of it, which differ in `attempt`. */
@@ -49,6 +50,7 @@ struct request {
     uint32_t number;     /* The number in the request id. Not used by REQUEST_READ. */
     uint32_t count;
     struct wish wishes[MODEL_GROUP_MAX]; /* REQUEST_READ uses only the order of the first one. */
+    const struct command *command;       /* For REQUEST_COMMAND; never freed. */
     /* The highest log index that any answer to any client had reflected when this request was first
      * sent. The answer to this request must not reflect an older state (checks/truth.h). */
     uint64_t floor;

@@ -11,6 +11,8 @@
 
 #include <stdint.h>
 
+#include "jobs/coverage.h"
+
 enum { STORY_LINES = 4096, STORY_LINE_BYTES = 168, STORY_FINDING_BYTES = 1024 };
 
 /* Statistics of a run. They show whether the planned faults really happened. */
@@ -24,6 +26,7 @@ struct story_counts {
     uint64_t abstained, installs, wrong;
     /* Orders that takers have received, and events that workers and listeners have. */
     uint64_t taken, leased, heard;
+    uint64_t jobs[JOBS_COUNTS];
 };
 
 struct story {

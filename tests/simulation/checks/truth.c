@@ -40,6 +40,16 @@ static uint64_t answered;
 
 #define U(value) ((unsigned long long)(value))
 
+static void check_command(unsigned id, uint64_t index, uint32_t number,
+                          const struct command_result *result, const struct model_result *expected);
+static struct truth_model run_model = {model_execute, check_command};
+
+void
+truth_set_model(const struct truth_model *model)
+{
+    run_model = *model;
+}
+
 uint64_t
 truth_head(void)
 {
@@ -219,7 +229,7 @@ truth_committed(unsigned id, uint64_t index, uint64_t term, struct bytes entry)
     uint32_t count = cuts_count_executed(entry);
     check_commands(id, index, entry, count);
     log_known[index] = (struct known){.term = term, .crc = crc};
-    log_known[index].expected = model_execute(index, entry, count);
+    log_known[index].expected = run_model.execute(index, entry, count);
     story_add(id, "knows that %llu of term %llu is committed%s", U(index), U(term),
               entry.data == NULL ? " (the log's own)" : "");
 }
@@ -415,7 +425,7 @@ truth_executed(unsigned id, const struct apply_results *results,
     EXPECT(applied->time == expected->time, "member %u: time after entry %llu", id,
            U(results->index));
     for (uint32_t i = 0; i < results->commands_count; i++) {
-        check_command(id, results->index, i, &results->commands[i], &expected->results[i]);
+        run_model.check(id, results->index, i, &results->commands[i], &expected->results[i]);
     }
 }
 

@@ -31,6 +31,15 @@
 #include "store/store.h"
 #include "wire/reader.h"
 
+struct truth_model {
+    struct model_entry (*execute)(uint64_t index, struct bytes entry, uint32_t count);
+    /* Checks a member's result of command `number` in an entry. */
+    void (*check)(unsigned id, uint64_t index, uint32_t number, const struct command_result *result,
+                  const struct model_result *expected);
+};
+/* Replaces model.h for this run. */
+void truth_set_model(const struct truth_model *model);
+
 /* Reports that member `id` knows this entry to be committed. `entry` is BYTES_NONE for an internal
  * entry of Raft, which has no commands. */
 void truth_committed(unsigned id, uint64_t index, uint64_t term, struct bytes entry);

@@ -153,6 +153,12 @@ real_node_expect_idle(struct node *node)
 
 /* -- The loop, as in src/server/loop.c --------------------------------------------------------- */
 
+void
+real_node_set_memory(uint64_t bytes)
+{
+    memory_bytes = bytes;
+}
+
 struct node *
 real_node_open(struct engine *engine, struct consensus *consensus, struct store *store)
 {

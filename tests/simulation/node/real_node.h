@@ -15,6 +15,8 @@
 
 struct node;
 
+/* Sets `memory_bytes` for the nodes that are opened from now on. */
+void real_node_set_memory(uint64_t bytes);
 /* Opens the node for a new life of the running member. */
 struct node *real_node_open(struct engine *engine, struct consensus *consensus,
                             struct store *store);

@@ -112,8 +112,8 @@ user_send(struct user *user)
 
 /* -- Connections ------------------------------------------------------------------------------- */
 
-static void
-disconnect(struct user *user)
+void
+user_disconnect(struct user *user)
 {
     /* If the user only shuts down its sending side, a feed.read continues to wait. */
     connection_close(user->connection, !user_misbehaves(500));
@@ -144,7 +144,7 @@ receive_error(struct user *user, struct bytes body)
     bool read = wire_read_failure(&reader, &arena, &failure);
     EXPECT(read, "member %u sends an invalid error", user->member);
     if (is_temporary(&failure)) {
-        disconnect(user);
+        user_disconnect(user);
     } else {
         EXPECT(failure.error != QO_BAD_REQUEST && failure.error != QO_INTERNAL,
                "member %u answers %s: %.*s %.*s", user->member, error_code(failure.error),
@@ -218,7 +218,7 @@ watch_connection(void *context)
     if (user->connection != NULL) {
         if (connection_is_broken(user->connection) || !may_use(user->member) ||
             user_misbehaves(20)) {
-            disconnect(user);
+            user_disconnect(user);
         } else if (user_misbehaves(20)) {
             connection_congest(user->connection, chance_between(1000, 300000));
         }

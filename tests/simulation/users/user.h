@@ -41,6 +41,8 @@ struct user {
 void user_start(struct user *user, const struct user_kind *kind);
 /* Calls `act` after this time, and not before. */
 void user_pause(struct user *user, int64_t for_us);
+/* Ends the connection, and with it any pending request. The user soon connects again. */
+void user_disconnect(struct user *user);
 
 /* These two functions begin a message. The caller appends `pairs` parameters to the returned
  * buffer, and calls user_send(). */

@@ -129,6 +129,12 @@ users_check_end(bool clocks_jumped)
         probe(&(struct wish){.order = PROBE_ORDER, .event = EVENT_PAY}, with_workers);
         run_for(chance_between(0, 50000));
     }
+    users_check_release();
+}
+
+void
+users_check_release(void)
+{
     user_set_phase(USER_GONE);
     run_for(RELEASE_US);
     for (unsigned id = 1; id <= members_count(); id++) {

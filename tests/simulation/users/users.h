@@ -16,8 +16,10 @@ void users_stop(void);
 const char *users_work_left(void);
 
 /* Checks that no wake-up is lost: creates work several times, and expects the waiting users to
- * receive it promptly. Then disconnects all users, and checks that nothing of them remains on any
- * node. Call it last, when all members have caught up. */
+ * receive it promptly. Ends with users_check_release(). Call it last, when all members have caught
+ * up. */
 void users_check_end(bool clocks_jumped);
+/* Disconnects all users, and checks that nothing of them remains on any node. */
+void users_check_release(void);
 
 #endif

@@ -7,6 +7,7 @@
 const REQUEST_MS = 15_000; // For the JWT and the answer, or for the first message of a connection.
 const SILENCE_MS = 25_000; // An idle connection gets a message every 10 s while the cluster answers.
 const SEND_MS = 30_000; // After this time, send() starts no further attempt.
+const LOGIN_CHECK_MS = 10_000; // A login in another tab causes no message, so lists poll for it.
 const FIRST_PAUSE_MS = 500;
 const PAUSE_MS_MAX = 10_000;
 const RETRY_AFTER_MS_MAX = 3_600_000; // A timer with a huge delay would fire at once.
@@ -73,6 +74,75 @@ class Pacer {
   }
 }
 
+// -- The login --------------------------------------------------------------------------------------------
+
+/** Standard claims that describe the token, not its user. */
+const TOKEN_CLAIMS = ['exp', 'iat', 'nbf', 'jti', 'auth_time', 'nonce', 'at_hash', 'c_hash', 'sid'];
+
+/**
+ * @typedef {object} Token
+ * @property {string} jwt
+ * @property {string} user The issuer and the subject. Empty if `jwt` is empty or malformed.
+ * @property {string} claims All but TOKEN_CLAIMS. The gateway may take the owner's id or role from any of them,
+ *   but an issuer may also change some with each JWT. So other claims may or may not mean another owner.
+ */
+
+/** @param {string} jwt @returns {Token} */
+function parseToken(jwt) {
+  try {
+    const payload = JSON.parse(atob(jwt.split('.')[1].replace(/-/g, '+').replace(/_/g, '/')));
+    const names = Object.keys(payload).filter((name) => !TOKEN_CLAIMS.includes(name));
+    const claims = JSON.stringify(names.sort().map((name) => [name, payload[name]]));
+    return { jwt, user: JSON.stringify([payload.iss, payload.sub]), claims };
+  } catch {
+    return { jwt, user: '', claims: '' };
+  }
+}
+
+/** Gets JWTs from the application, and detects when their user changes. */
+class Login {
+  /** @type {string | undefined} */
+  #user;
+  #lastStarted = 0;
+  #lastAccepted = 0;
+  #getJwt;
+  #onChange;
+
+  /** @param {api.GetJwt | undefined} getJwt @param {() => void} onChange */
+  constructor(getJwt, onChange) {
+    this.#getJwt = getJwt;
+    this.#onChange = onChange;
+  }
+
+  /** @param {boolean} refresh */
+  async token(refresh) {
+    const number = ++this.#lastStarted;
+    let token;
+    try {
+      token = parseToken((await this.#getJwt?.({ refresh })) ?? '');
+    } catch (cause) {
+      // Not `unauthorized`: a login also fails while the network is down, and the user is still logged in.
+      throw new QuorderError('cannot get a JWT from the login', { cause });
+    }
+    // A slow call must not bring back the previous user. Without `refresh`, an empty JWT may be a cache miss.
+    if (number > this.#lastAccepted && (token.user || refresh)) {
+      const previous = this.#user ?? token.user;
+      this.#lastAccepted = number;
+      this.#user = token.user;
+      if (token.user !== previous) this.#onChange();
+    }
+    this.checkUser(token);
+    return token;
+  }
+
+  /** Throws if the token's user is no longer logged in. @param {Token | undefined} token */
+  checkUser(token) {
+    if (token?.user && token.user !== this.#user) {
+      throw new QuorderError('the user is no longer logged in', { code: 'unauthorized', outcome: 'refused' });
+    }
+  }
+}
+
 // -- Requests ---------------------------------------------------------------------------------------------
 
 /** @param {Record<string, string | number | string[] | null | undefined>} params */
@@ -85,15 +155,12 @@ function queryOf(params) {
 /** @param {string} id */
 const pathOf = (id) => `/orders/${encodeURIComponent(id)}`;
 
-/** @param {number | undefined} status undefined without an answer */
-const isTemporary = (status) => status === undefined || status === 429 || status >= 500;
-
 /** @param {Response} response @param {any} problem its body; null if a proxy has answered without JSON */
 function errorOf({ status, headers }, problem) {
   const retryAfterMs = Math.min(Number(headers.get('Retry-After')) * 1000, RETRY_AFTER_MS_MAX);
   return new QuorderError(problem?.detail ?? `unexpected answer with status ${status}`, {
     code: problem?.code ?? { 401: 'unauthorized', 429: 'overloaded' }[status] ?? 'unreachable',
-    outcome: isTemporary(status) ? 'failed' : 'refused',
+    outcome: status === 429 || status >= 500 ? 'failed' : 'refused',
     status,
     attribute: problem?.attribute,
     retryAfterMs: retryAfterMs > 0 ? retryAfterMs : undefined,
@@ -101,8 +168,9 @@ function errorOf({ status, headers }, problem) {
 }
 
 /**
- * @typedef {object} Call
+ * @typedef {object} Call A request with its retries and further pages, which must all be for one owner.
  * @property {string} path
+ * @property {Token} [token] Identifies that owner. By default, the first attempt sets it.
  * @property {AbortSignal} [signal]
  * @property {{key: string, body: string}} [post]
  * @property {number} [doubts] Attempts that were sent and did not end with `applied: false`.
@@ -111,12 +179,11 @@ function errorOf({ status, headers }, problem) {
 /** Sends requests with the owner's JWT. */
 class Gateway {
   #url;
-  #getJwt;
 
-  /** @param {string} url @param {api.GetJwt | undefined} getJwt */
-  constructor(url, getJwt) {
+  /** @param {string} url @param {Login} login */
+  constructor(url, login) {
     this.#url = String(url).replace(/\/+$/, '');
-    this.#getJwt = getJwt;
+    this.login = login;
   }
 
   /** @param {string} path */
@@ -124,22 +191,22 @@ class Gateway {
     return this.#url.replace(/^http/i, 'ws') + path;
   }
 
-  /** @param {boolean} refresh */
-  async jwt(refresh) {
-    try {
-      return (await this.#getJwt?.({ refresh })) ?? '';
-    } catch (cause) {
-      // Not `unauthorized`: a login also fails while the network is down, and the user is still logged in.
-      throw new QuorderError('cannot get a JWT from the login', { cause });
-    }
+  /** Returns the JWT for a call's next attempt. @param {Call} call @param {Token} latest @param {boolean} refresh */
+  #chooseJwt(call, latest, refresh) {
+    if (!latest.user) return latest.jwt; // The gateway will reject it.
+    this.login.checkUser(call.token);
+    if (!call.token || refresh || call.token.claims === latest.claims) call.token = latest;
+    return call.token.jwt;
   }
 
   /** Returns the body of the answer, or throws a QuorderError. @param {Call} call @returns {Promise<any>} */
   async request(call) {
+    const { token } = call;
     try {
       return await this.#attempt(call, false);
     } catch (error) {
       if (/** @type {api.QuorderError} */ (error).status !== 401) throw error;
+      if (!call.post) call.token = token; // A read that has no data yet may continue as the next user.
       return this.#attempt(call, true);
     }
   }
@@ -154,8 +221,10 @@ class Gateway {
       throw new QuorderError(`no answer within ${REQUEST_MS / 1000} s`, {});
     });
     try {
-      const jwt = await Promise.race([timeout, this.jwt(refresh)]);
-      return await Promise.race([timeout, this.#fetch(call, jwt, attempt.signal)]);
+      const jwt = this.#chooseJwt(call, await Promise.race([timeout, this.login.token(refresh)]), refresh);
+      const body = await Promise.race([timeout, this.#fetch(call, jwt, attempt.signal)]);
+      if (!call.post) this.login.checkUser(call.token);
+      return body;
     } finally {
       call.signal?.removeEventListener('abort', end);
       end();
@@ -202,7 +271,7 @@ async function command(gateway, call) {
       } catch (thrown) {
         const error = /** @type {api.QuorderError} */ (thrown);
         const pause = pauseMs(failures, error.retryAfterMs);
-        const repeats = isTemporary(error.status) && pause < SEND_MS;
+        const repeats = error.outcome === 'failed' && pause < SEND_MS;
         if (repeats) await sleep(pause, over.signal);
         if (repeats && !over.signal.aborted) continue;
         throw Object.assign(error, { key: call.post?.key, outcome: call.doubts ? 'unknown' : error.outcome });
@@ -217,8 +286,10 @@ async function command(gateway, call) {
 async function readHistory(gateway, id) {
   /** @type {api.OrderEvent[]} */
   const events = [];
+  const call = { path: '' };
   for (let query = ''; ; query = `?from_version=${events[events.length - 1].version + 1}`) {
-    const page = await gateway.request({ path: `${pathOf(id)}/history${query}` });
+    call.path = `${pathOf(id)}/history${query}`;
+    const page = await gateway.request(call);
     events.push(...page.events);
     if (!page.more) return events;
   }
@@ -285,7 +356,7 @@ async function stayConnected(stream, signal) {
   };
   while (!signal.aborted) {
     hasExpired = (await connect(() => stream.url(hasExpired), receive, signal)) === CLOSE_UNAUTHORIZED;
-    stream.lose(hasExpired);
+    if (!signal.aborted) stream.lose(hasExpired);
     await sleep(pauseMs(failures++), signal);
   }
 }
@@ -308,21 +379,48 @@ async function notify(callback, view, signal) {
 class Feed {
   /** @type {Set<List>} */
   lists = new Set();
-  /** @type {object | null} Identifies the connection from its `ready` to its end. */
+  /** @type {Token | null} The token of the connection, from its `ready` to its end. */
   session = null;
   /** False until the first `ready` or failure. Both cause a list, so an earlier one would be wasted. */
   hasStarted = false;
-  closed = new AbortController();
+  #connection = new AbortController();
+  #gateway;
+  #machine;
 
   /** @param {Gateway} gateway @param {string} machine */
   constructor(gateway, machine) {
+    this.#gateway = gateway;
+    this.#machine = machine;
+    void this.#run(this.#connection.signal);
+  }
+
+  close() {
+    this.#connection.abort();
+  }
+
+  /** Replaces the connection with one that has the latest JWT. Its `ready` or its failure causes new lists. */
+  reconnect() {
+    this.close();
+    this.session = null;
+    const { signal } = (this.#connection = new AbortController());
+    void sleep(pauseMs(0), signal).then(() => this.#run(signal));
+  }
+
+  /** @param {AbortSignal} signal */
+  #run(signal) {
+    /** @type {{token: Token | null}} An abandoned attempt can still get its token, so each has its own. */
+    let latest;
     /** @type {Stream} */
     const stream = {
-      url: async (refresh) =>
-        gateway.socketUrl(`/feed?${queryOf({ machine, access_token: await gateway.jwt(refresh) })}`),
+      url: async (refresh) => {
+        latest = { token: null };
+        const attempt = latest;
+        attempt.token = await this.#gateway.login.token(refresh);
+        return this.#gateway.socketUrl(`/feed?${queryOf({ machine: this.#machine, access_token: attempt.token.jwt })}`);
+      },
       receive: (event) => {
         this.hasStarted = true;
-        if (event === 'ready') this.session ??= {};
+        if (event === 'ready') this.session = latest.token;
         for (const list of this.lists) list.refresh(event === 'ready');
       },
       // Browsers hide why a connection has failed. A list reports the cause, and works without WebSockets.
@@ -335,7 +433,22 @@ class Feed {
         }
       },
     };
-    void stayConnected(stream, this.closed.signal);
+    return stayConnected(stream, signal);
+  }
+}
+
+/**
+ * Reconnects the feeds whose claims are no longer those of the login, until `signal` is aborted.
+ * @param {Login} login @param {Map<string, Feed>} feeds @param {AbortSignal} signal
+ */
+async function watchLogin(login, feeds, signal) {
+  for (;;) {
+    await sleep(LOGIN_CHECK_MS, signal);
+    if (signal.aborted) return;
+    const token = await Promise.race([login.token(false).catch(() => null), sleep(REQUEST_MS, signal)]);
+    for (const feed of feeds.values()) {
+      if (token && feed.session && feed.session.claims !== token.claims) feed.reconnect();
+    }
   }
 }
 
@@ -346,6 +459,10 @@ class List {
   #stopped = new AbortController();
   #isOutdated = false;
   #isReading = false;
+  /** @type {Call | undefined} The latest read, unless clear() has discarded it. */
+  #call;
+  /** @type {string | undefined} The claims with which the orders in the view were read. */
+  #claims;
   /** @type {AbortController | undefined} Ends the pause after a failed list, unless it is a `Retry-After`. */
   #pause;
   #source;
@@ -373,6 +490,12 @@ class List {
     if (this.#view.live) this.#show({ live: false });
   }
 
+  /** Removes the previous user's orders. The list becomes empty, not null, because pages do not render null. */
+  clear() {
+    this.#call = undefined;
+    if (this.#view.orders) this.#show({ orders: [], more: false, live: false, error: null });
+  }
+
   stop() {
     this.#stopped.abort();
     this.#pause?.abort();
@@ -393,13 +516,20 @@ class List {
       const { session } = feed;
       const pause = (this.#pause = new AbortController());
       this.#isOutdated = false;
+      /** @type {Call} */
+      const call = (this.#call = { path: '', signal, token: session ?? undefined });
       try {
-        const list = await this.#readPages();
+        const list = await this.#readPages(call);
+        if (call !== this.#call) continue;
         failures = 0;
-        this.#show({ ...list, live: session !== null && session === feed.session, error: null });
+        this.#claims = call.token?.claims;
+        const live = session !== null && session === feed.session && session.claims === (this.#claims ?? '');
+        this.#show({ ...list, live, error: null });
       } catch (thrown) {
         const error = /** @type {api.QuorderError} */ (thrown);
         this.#isOutdated = true;
+        if (call !== this.#call) continue;
+        if (error.status === 403 && call.token?.claims !== this.#claims) this.clear();
         this.#show({ live: false, error });
         await sleep(pauseMs(failures++, error.retryAfterMs), error.retryAfterMs ? signal : pause.signal);
       }
@@ -407,16 +537,17 @@ class List {
     this.#isReading = false;
   }
 
-  async #readPages() {
+  /** @param {Call} call */
+  async #readPages(call) {
     const { gateway, pacer } = this.#source;
     const { signal } = this.#stopped;
     /** @type {api.Order[]} */
     const orders = [];
     for (let cursor = null; ; void pacer.turn(PAGE_MS, signal)) {
       const limit = Math.min(this.#filter.limit - orders.length, PAGE_ORDERS_MAX);
-      const query = queryOf({ ...this.#filter, descending: 'true', limit, cursor });
+      call.path = `/orders?${queryOf({ ...this.#filter, descending: 'true', limit, cursor })}`;
       /** @type {{orders: api.Order[], cursor: string | null}} */
-      const page = await gateway.request({ path: `/orders?${query}`, signal });
+      const page = await gateway.request(call);
       orders.push(...page.orders);
       cursor = page.cursor;
       if (!cursor || orders.length >= this.#filter.limit) return { orders, more: Boolean(cursor) };
@@ -465,16 +596,26 @@ function watchStock(gateway, kind, names, callback) {
 
 /** @type {typeof api.owner} */
 export function owner(url, getJwt) {
-  const gateway = new Gateway(url, getJwt);
   const pacer = new Pacer();
   /** @type {Map<string, Feed>} */
   const feeds = new Map();
+  const login = new Login(getJwt, () => {
+    for (const feed of feeds.values()) feed.reconnect();
+    for (const feed of feeds.values()) feed.lists.forEach((list) => list.clear());
+  });
+  const gateway = new Gateway(url, login);
+  /** @type {AbortController} */
+  let loginWatch;
   return {
     orders(filter, callback) {
       const { machine } = filter;
       if (!Array.isArray(filter.states ?? [])) throw badRequest('`states` must be an array');
       const feed = feeds.get(machine) ?? new Feed(gateway, machine);
       const list = new List({ gateway, pacer, feed }, filter, /** @type {any} */ (callback));
+      if (feeds.size === 0) {
+        loginWatch = new AbortController();
+        void watchLogin(login, feeds, loginWatch.signal);
+      }
       feeds.set(machine, feed);
       feed.lists.add(list);
       if (feed.hasStarted) list.refresh(false);
@@ -482,7 +623,8 @@ export function owner(url, getJwt) {
         list.stop();
         if (feed.lists.delete(list) && feed.lists.size === 0) {
           feeds.delete(machine);
-          feed.closed.abort();
+          feed.close();
+          if (feeds.size === 0) loginWatch.abort();
         }
       };
     },

@@ -32,7 +32,8 @@ export default tseslint.config(
       parserOptions: { projectService: false, project: 'tsconfig.browser.json' },
       // The module needs only these, so that it also runs in workers and in apps without a DOM.
       globals: Object.fromEntries(
-        ['AbortController', 'WebSocket', 'clearTimeout', 'crypto', 'fetch', 'setTimeout'].map((name) => [name, false]),
+        ['AbortController', 'WebSocket', 'atob', 'clearTimeout', 'crypto', 'fetch', 'setTimeout']
+          .map((name) => [name, false]),
       ),
     },
     rules: { 'no-undef': 'error' },

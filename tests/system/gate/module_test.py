@@ -1,6 +1,6 @@
 """
 Goal: `quorder/browser` keeps a page current, and never calls it live when it is not: through a restart, a
-restore, an expired JWT and a silent network. An event whose answer is lost is executed once.
+restore, an expired JWT, another login and a silent network. An event whose answer is lost is executed once.
 Method: Chromium loads the module's file, and reaches a real gateway for owners through a proxy that can drop
 answers. The test advances the page's timers, so it does not wait for the module's time limits.
 """
@@ -197,6 +197,63 @@ class Module(market.MarketTest):
         self.see("all", orders=["j-1 1"], live=True, error=None)
         self.assertTrue(self.browser.run("login.jwt === login.next"))
 
+    def log_in(self, who):
+        self.browser.run(f"login.jwt = '{self.market.jwt(*who.split()) if who else ''}'")
+
+    def test_another_user_and_a_logout(self):
+        for name in "ann", "bob":
+            self.market.create(name, customer=name)
+        self.market.create("driven")
+        self.market.assign("driven", driver="bob")
+        self.open_app("ann")
+        self.browser.run("list('all'); list('open', {states: ['OPEN']})")
+        self.see("open", orders=["ann 1"], live=True)
+        self.log_in("bob")
+        views = self.browser.run("me.get('bob').then(() => [views.all.at(-1), views.open.at(-1)])")
+        self.assertNotIn("ann", [one["id"] for view in views for one in view["orders"]])
+        self.see("all", 200, orders=["bob 1"], live=True)
+        self.market.assign("bob")
+        self.see("all", orders=["bob 2"], live=True)
+        self.assertEqual(self.browser.run("views.all.filter((view) => view.error)"), [])
+        # No request and no message reveals these changes.
+        for who, orders, error in (("bob driver", ["driven 2"], None), ("bob stranger", [], "forbidden"),
+                                   ("ann", ["ann 1"], None), ("", [], "unauthorized"),
+                                   ("bob", ["bob 2"], None)):
+            self.log_in(who)
+            self.see("all", 1000, orders=orders, live=not error, error=error)
+
+    def test_a_new_jwt_for_each_request(self):
+        for claim in "jti", "custom":
+            self.market.create(claim, customer=claim)
+            self.open_app(claim)
+            jwts = [self.market.jwt(claim, **{claim: str(n)}) for n in range(30)]
+            self.browser.run(f"var jwts = {json.dumps(jwts)};"
+                             "Object.defineProperty(login, 'jwt', {get: () => jwts.pop()}); list('all')")
+            self.see("all", orders=[f"{claim} 1"], live=True)
+            self.browser.run("advance(10000)")
+            self.market.assign(claim)
+            self.see("all", orders=[f"{claim} 2"], live=True)
+            self.assertTrue(self.browser.run("views.all.every((view) => view.live && view.orders.length)"))
+            if claim == "jti":
+                self.assertEqual(self.proxy.count("GET /feed"), 1)
+
+    def test_late_results_for_the_previous_user(self):
+        for name in "cem", "dan":
+            self.market.create(name, customer=name)
+        self.open_app("cem")
+        self.browser.run("""var release, released = new Promise((resolve) => release = resolve);
+            var held = 0, realFetch = fetch;
+            fetch = (...request) => realFetch(...request).finally(() => (held++, released));
+            var calls = [me.get('cem'), me.history('cem')].map(settle); list('all')""")
+        eventually(lambda: self.browser.run("held === 3"), what="three delayed responses")
+        self.browser.run("""fetch = realFetch; var slowJwt = login.jwt;
+            login.jwt = released.then(() => slowJwt); calls.push(settle(me.get('cem')))""")
+        self.log_in("dan")
+        errors = self.browser.run("me.get('dan').then(release).then(() => Promise.all(calls))")
+        self.assertEqual([one.get("code") for one in errors], ["unauthorized"] * 3)
+        self.see("all", orders=["dan 1"], live=True)
+        self.assertTrue(self.browser.run("views.all.every((view) => view.orders[0].id === 'dan')"))
+
     def test_a_silent_proxy(self):
         self.open_app("cut")
         self.browser.run("list('all'); stock('shelf', ['mug'])")
@@ -263,6 +320,15 @@ class Module(market.MarketTest):
         self.browser.run(f"login.jwt = '{self.market.jwt('unsure', exp=1)}'; advance(15000)")
         error = eventually(lambda: self.browser.run("result"), what="the end of send()")
         self.assertEqual((error["code"], error["outcome"]), ("unauthorized", "unknown"))
+
+    def test_an_event_is_not_retried_as_another_user(self):
+        self.lose_first_answer("u-3")
+        self.proxy.silenced = None
+        self.market.assign("u-3", customer="heir")
+        self.log_in("heir")
+        error = self.wait(lambda: self.browser.run("result"), "the end of send()", 2000)
+        self.assertEqual((error.get("code"), error.get("outcome")), ("unauthorized", "unknown"))
+        self.assertEqual(self.market.call("order.get", id="u-3")["version"], 3)
 
     def test_stock(self):
         self.market.call("resource.put", kind="stock", name="tea, green", capacity=3)

@@ -330,6 +330,32 @@ class Module(market.MarketTest):
         self.assertEqual((error.get("code"), error.get("outcome")), ("unauthorized", "unknown"))
         self.assertEqual(self.market.call("order.get", id="u-3")["version"], 3)
 
+    @pytest.mark.needs("node")
+    def test_generated_code_after_a_rename(self):
+        files = sorted((harness.ROOT / "tests/system/generate").glob("meal*.yaml"))
+        out = self.cluster.directory / "machines"
+        self.market.ctl("machine", "put", files[0])
+        self.market.call("order.create", id="m-1", machine="meal", attributes=dict(guest="eater", dish="tea"))
+        self.market.ctl("machine", "generate", *files, "--language", "typescript", "--out", out)
+        harness.output(["node", harness.ROOT / "src/client/node/node_modules/typescript/bin/tsc", "--noCheck",
+                        "--target", "es2022", "--lib", "es5", out / "meal.ts"], cwd=out)
+        self.open_app("eater")
+        self.browser.run(f"""var meals, shown, code = {json.dumps((out / "meal.js").read_text())};
+            import(`data:text/javascript,${{encodeURIComponent(code)}}`).then((meal) => {{
+              meals = meal.forOwner(me);
+              meals.orders({{states: ['WAITING']}}, (view) => shown = view);
+            }})""")
+        self.wait(lambda: self.browser.run("shown?.error?.code === 'not_found'"), "an unknown state", 200)
+        self.market.ctl("machine", "put", files[1])
+        self.market.call("order.create", id="m-2", machine="meal",
+                         attributes={"guest": "eater", "course": "soup"})
+        orders = self.wait(lambda: self.browser.run("shown.orders?.[1] && shown.orders"), "both orders", 200)
+        self.assertEqual([(one["state"], one["raw"]["state"]) for one in orders],
+                         [("WAITING", "WAITING"), ("WAITING", "PLACED")])
+        self.assertEqual(orders[0]["attributes"], {"course": "soup"})
+        receipt = self.browser.run("meals.get('m-1').then((one) => meals.send(one, 'edit', {remark: 'hot'}))")
+        self.assertEqual(receipt["version"], 2)
+
     def test_stock(self):
         self.market.call("resource.put", kind="stock", name="tea, green", capacity=3)
         self.open_app("nobody", exp=1)

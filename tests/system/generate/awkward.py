@@ -10,12 +10,13 @@ optional attributes raw state State order Order unknown Unknown get getOrder get
 String str int float bool list List map Map dict object Object datetime time Instant Optional Promise
 Record Date quorder io java value values read reason request_id timeout remove_reason then yield record
 var eval ReadByte MarshalJSON machine version VERSION Reader Receipt from all property a A convert
-AwkwardMachine create_optional Create mro field next_operation create_op get_op
+AwkwardMachine create_optional Create mro field next_operation create_op get_op job work_then_next for_owner
+go_result
 """.split()
 TYPES = "string integer number boolean timestamp list map counts amounts".split()
 MACHINES = """
 Awkward AWKWARD awkward-state awkward_client class 2fa - .. a_test a_linux a_amd64 quorder typing types
-ptr string con __init__ parse-awkward new-awkward
+ptr string con __init__ parse-awkward new-awkward awkward-job
 """.split()
 DESCRIPTION = ('*/ /* \\u000a } \\uXYZ """ \'\'\' `` \\\n+build ignore\ngo:build ignore\rtype: ignore\u2028}'
                '\u2029}\x85}\n  - indented\t \n\n@ts-expect-error\n# Größe 😀 \ufeff \u202e %s%n ${x} \\')
@@ -24,6 +25,7 @@ DESCRIPTION = ('*/ /* \\u000a } \\uXYZ """ \'\'\' `` \\\n+build ignore\ngo:build
 def definition(name, attributes, states, events):
     """Returns YAML, of which JSON is a subset."""
     text = json.dumps({"machine": name, "version": 1, "description": "@", "initial": next(iter(states)),
+                       "owners": {"guest": {"is": "id", "sees": list(attributes)[:16]}},
                        "attributes": attributes, "states": states, "events": events})
     escaped = "".join(one if one.isascii() and one.isalnum() else f"\\U{ord(one):08x}" for one in DESCRIPTION)
     return text.replace('"@"', f'"{escaped}"')
@@ -33,7 +35,8 @@ def chain(name, attributes):
     """Returns a machine with an event for each name, which leads through some states."""
     names = list(attributes)
     states = NAMES[:16] + ["Order", "State", "Unknown", "String", "List", "AwkwardMachine", "None", "a", "A",
-                           "Operation", "Operations", "Factory"]
+                           "Operation", "Operations", "Factory", "Job", "TypedJob", "Error", "Exception",
+                           "OwnerOrder"]
     events = {one: {"from": states[0], "requires": [names[i]], "accepts": [names[i - 1]]}
               for i, one in enumerate(NAMES)}
     events["next"] = [{"from": one, "to": to, "requires": names} for one, to in zip(states, states[1:])]

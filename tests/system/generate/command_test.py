@@ -50,6 +50,19 @@ class Command(unittest.TestCase):
         self.assertIn("// Create creates an order.", (self.out / "awkward.go").read_text())
         self.assertIn("VERSION: Final = 2\n", (self.out / "parcel.py").read_text())
 
+    def test_names_of_the_definition_win_over_those_of_workers(self):
+        files = [self.write(*one) for one in awkward.definitions().items()]
+        for language, name, wanted in (
+                ("go", "awkward-job.go", "type AwkwardJob struct {\n\tID "),
+                ("go", "awkward.go", "// WorkThenNext sends the event work_then_next "),
+                ("java", "AwkwardMachine.java", "record TypedJob(\n      io.quorder.Order raw"),
+                ("typescript", "awkward.ts", "interface Job extends Base"),
+                ("typescript", "awkward.ts", "function forOwner(\n  client"),
+                ("python", "enums.py", "\nGoResult = Literal[")):
+            self.generate(*(one for one in files if one not in ("name-0.yaml", "name-1.yaml")),
+                          language=language)
+            self.assertIn(wanted, (self.out / name).read_text())
+
     def test_renames_without_all_versions(self):
         for names, rows, is_noted in ((["till@2.yaml"], ['(1, 1, "cents", "amount"'], False),
                                       (["till@3.yaml", "till.yaml"], ['(2, 2, "amount", "total"'], True),

@@ -3,7 +3,7 @@ Goal: generated code compiles for all shipped definitions and for awkward ones, 
 and a service can use the code with the test node, also to read orders of other versions.
 Method: for each language, create a project outside the checkout from programs/. The projects for TypeScript
 and Python install their client from a git URL. (../clients has the installation tests for Go and Java.) The
-compiler must reject exactly the lines that are marked `wrong`.
+compiler must reject exactly the lines that are marked `wrong`, and after a rename those marked `renamed`.
 """
 
 import os
@@ -23,6 +23,7 @@ from system.generate import awkward
 
 HERE = pathlib.Path(__file__).resolve().parent
 CLIENTS = ROOT / "src" / "client"
+RENAMES = {"dish": "course", "tray": "plate", "note": "remark", "placed": "waiting", "cooking": "boiling"}
 
 pytestmark = pytest.mark.step("types")
 
@@ -49,7 +50,8 @@ class Project(unittest.TestCase):
         sources = awkward.definitions()
         for name, source in sources.items():
             (self.folder / name).write_text(source)
-        packages = {"machines": ["parcel.yaml", "till.yaml", "till@2.yaml", "till@3.yaml", *sources]}
+        packages = {"machines": ["parcel.yaml", "till.yaml", "till@2.yaml", "till@3.yaml", *sources],
+                    "first": ["meal.yaml"], "second": ["meal.yaml", "meal@2.yaml"]}
         # Each version of a machine needs a package of its own, and so do the folders of the examples.
         for path in sorted((ROOT / "cluster" / "machines").rglob("*.yaml")):
             packages.setdefault(f"shipped_{path.parent.name}{path.stem.partition('@')[2]}", []).append(path)
@@ -62,10 +64,26 @@ class Project(unittest.TestCase):
         names = [path.name.lower() for path in folder.iterdir()]
         self.assertEqual(len(set(names)), len(names))
 
-    def assert_rejected(self, output, name):
-        """Checks that the compiler's errors are in the marked lines of one file, and nowhere else."""
-        lines = (HERE / "programs" / name).read_text().splitlines()
-        marked = {(name, str(number)) for number, line in enumerate(lines, 1) if " wrong: " in line}
+    def rename(self, program, stale, fixed):
+        """Writes two copies of a program that use the types of meal@2.yaml. Only `fixed` has the new names.
+        It still works on orders of version 1, so the lines that are marked `stored` keep the old names."""
+        def fix(line):
+            for old, new in RENAMES.items():
+                for case in str.lower, str.title, str.upper:
+                    line = line.replace(case(old), case(new))
+            return line
+
+        lines = (self.folder / program).read_text().replace("first", "second").splitlines(keepends=True)
+        for name, text in ((stale, re.sub("(?m) renamed$", " wrong: renamed", "".join(lines))),
+                           (fixed, "".join(one if one.endswith(" stored\n") else fix(one) for one in lines))):
+            (self.folder / name).parent.mkdir(exist_ok=True)
+            (self.folder / name).write_text(text.replace("Kitchen", pathlib.Path(name).stem))
+
+    def assert_rejected(self, output, *names):
+        """Checks that the compiler's errors are in the marked lines of these files, and nowhere else."""
+        marked = {(pathlib.Path(name).name, str(number)) for name in names
+                  for number, line in enumerate((self.folder / name).read_text().splitlines(), 1)
+                  if " wrong: " in line}
         errors = set(re.findall(r"^\S*?([\w.-]+\.\w+)[:(](\d+)(?!\d|: note)", output, re.M))
         self.assertEqual(errors, marked, output[:6000])
 
@@ -83,7 +101,7 @@ class Project(unittest.TestCase):
 @pytest.mark.needs("go")
 class Go(Project):
     def test_project(self):
-        self.generate("go", "parcel_test.go")
+        self.generate("go", "parcel_test.go", "kitchen_test.go")
         shutil.copy(CLIENTS / "go" / "go.sum", self.folder)
         module = (CLIENTS / "go" / "go.mod").read_text().replace("quorder.example/quorder", "service")
         (self.folder / "go.mod").write_text(f"{module}\nrequire quorder.example/quorder v0.0.0\n"
@@ -93,6 +111,9 @@ class Go(Project):
                          "[][]\n")
         self.call("go", "vet", "./...")
         self.assertIn("--- PASS: TestParcel", self.call("go", "test", "-vet=off", "-v", "."))
+        self.rename("kitchen_test.go", "stale/stale.go", "fixed_test.go")
+        self.assert_rejected(self.call("go", "build", "./stale", status=(1,)), "stale/stale.go")
+        self.assertIn("--- PASS: TestWorker", self.call("go", "test", "-vet=off", "-v", "fixed_test.go"))
         shutil.copy(HERE / "programs" / "wrong.go", self.folder)
         self.assert_rejected(self.call("go", "build", "wrong.go", status=(1,)), "wrong.go")
 
@@ -100,20 +121,24 @@ class Go(Project):
 @pytest.mark.needs("java")
 class Java(Project):
     def test_project(self):
-        self.generate("java", "ParcelTest.java", "Wrong.java")
+        self.generate("java", "ParcelTest.java", "Wrong.java", "Kitchen.java")
+        self.rename("Kitchen.java", "Stale.java", "Fixed.java")
         classpath = f"{jvm.classpath()}:classes"
         javac = ("javac", *(f"-J{one}" for one in jvm.FRUGAL), "--release", "17", "-encoding", "ascii",
                  "-Xlint:all,-path", "-Werror", "-cp", classpath, "-d", "classes")
-        self.call(*javac, "ParcelTest.java", *self.folder.glob("*/*.java"))
+        self.call(*javac, "ParcelTest.java", "Kitchen.java", "Fixed.java", *self.folder.glob("*/*.java"))
         self.assert_distinct(self.folder / "classes" / "machines")
-        self.call("java", *jvm.FRUGAL, "-ea", "-cp", classpath, "ParcelTest")
-        self.assert_rejected(self.call(*javac, "Wrong.java", status=(1,)), "Wrong.java")
+        for program in "ParcelTest", "Fixed":
+            self.call("java", *jvm.FRUGAL, "-ea", "-cp", classpath, program)
+        wrong = "Wrong.java", "Stale.java"
+        self.assert_rejected(self.call(*javac, *wrong, status=(1,)), *wrong)
 
 
 @pytest.mark.needs("node")
 class TypeScript(Project):
     def test_project(self):
-        self.generate("typescript", "parcel.test.ts", "wrong.ts")
+        self.generate("typescript", "parcel.test.ts", "wrong.ts", "kitchen.ts")
+        self.rename("kitchen.ts", "stale.ts", "fixed.ts")
         (self.folder / "package.json").write_text('{"type": "module"}')
         self.call(ROOT / "tests" / "support" / "npm-install", "--prefer-offline",
                   self.repository("package.json", "src/client/node"))
@@ -124,23 +149,25 @@ class TypeScript(Project):
                            "--target", "es2022", "--lib", "es2022", "--module", "nodenext", "--types", "node",
                            "--typeRoots", modules / "@types", *self.folder.glob("*.ts"),
                            *self.folder.glob("*/*.ts"), status=(1, 2))
-        self.assert_rejected(output, "wrong.ts")
+        self.assert_rejected(output, "wrong.ts", "stale.ts")
         self.call("node", "parcel.test.js")
+        self.call("node", "fixed.js")
 
 
 class Python(Project):
     def test_project(self):
-        self.generate("python", "parcel_checks.py", "wrong.py")
+        self.generate("python", "parcel_checks.py", "wrong.py", "kitchen.py")
+        self.rename("kitchen.py", "stale.py", "fixed.py")
         self.call(sys.executable, "-m", "venv", "--system-site-packages", "--without-pip", self.home / "env")
         python = self.home / "env" / "bin" / "python"
         self.call(python, "-m", "pip", "install", "--no-index", "--no-build-isolation",
                   f"{self.repository('src/client/python')}#subdirectory=src/client/python")
         output = self.call("mypy", "--strict", "--python-version", "3.9", "--python-executable", python,
                            "--explicit-package-bases", "--cache-dir", "/dev/null", ".", status=(1,))
-        self.assert_rejected(output, "wrong.py")
+        self.assert_rejected(output, "wrong.py", "stale.py")
         self.call(python, "-c", "\n".join(f"import {path.parent.name}.{path.stem}"
                                           for path in self.folder.glob("*/*.py")))
         (self.folder / "pytest.ini").write_text(
             "[pytest]\nquorder_machines = parcel.yaml parcel@2.yaml awkward.yaml\n"
-            "  till.yaml till@2.yaml till@3.yaml\n")
-        self.assertIn("5 passed", self.call(python, "-m", "pytest", "parcel_checks.py"))
+            "  till.yaml till@2.yaml till@3.yaml meal.yaml meal@2.yaml\n")
+        self.assertIn("6 passed", self.call(python, "-m", "pytest", "parcel_checks.py", "fixed.py"))

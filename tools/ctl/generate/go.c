@@ -31,7 +31,8 @@ static const char *const types[] = {
 };
 
 static const char shared[] =
-    "import (\n\t\"slices\"\n\n\t\"quorder.example/quorder\"\n)\n"
+    "import (\n\t\"errors\"\n\t\"slices\"\n\n\t\"quorder.example/quorder\"\n)\n"
+    "\nvar errOrderDoesNotFit = errors.New(\"the order does not fit the generated types\")\n"
     "\n// Ptr returns a pointer to a value, for an optional attribute.\n"
     "func Ptr[T any](value T) *T { return &value }\n"
     "\n// An attributeReader converts attributes, and records whether all of them fit their "
@@ -67,11 +68,66 @@ static const char translating[] =
     "\t\t\torder.Attributes[one.name] = value\n\t\t}\n\t}\n"
     "\treturn order\n}\n";
 
+/* $0: the job, $1: the interface of events, $2: the order, $3: the client, $4: the machine. */
+static const char jobs[] =
+    "\n// $1 is an event of the machine, with its attributes.\n"
+    "type $1 interface {\n"
+    "\tfor$2() (string, quorder.Attributes)\n"
+    "}\n"
+    "\n// $0 is like the client's job, but has a typed order and typed events.\n"
+    "type $0 struct {\n"
+    "\t*quorder.Job\n"
+    "\tOrder $2\n"
+    "}\n"
+    "\n// Send sends an event to the job's order.\n"
+    "func (j *$0) Send(ctx context.Context, event $1, options ...quorder.Option) (quorder.Receipt, "
+    "error) {\n"
+    "\tname, attributes := event.for$2()\n"
+    "\treturn j.Job.Send(ctx, name, attributes, options...)\n"
+    "}\n"
+    "\nfunc workOn$3[E $1](ctx context.Context, c $3, state, event string, handler "
+    "func(context.Context, *$0) (E, error), options []quorder.Option) error {\n"
+    "\thandle := func(ctx context.Context, job *quorder.Job) (quorder.Attributes, error) {\n"
+    "\t\torder := c.parseTaken(job.Order)\n"
+    "\t\tif !order.Known {\n"
+    "\t\t\treturn nil, errOrderDoesNotFit\n"
+    "\t\t}\n"
+    "\t\tresult, err := handler(ctx, &$0{job, order})\n"
+    "\t\t_, attributes := result.for$2()\n"
+    "\t\treturn attributes, err\n"
+    "\t}\n"
+    "\tvar result E\n"
+    "\tdone, _ := result.for$2()\n"
+    "\toptions = append(append([]quorder.Option{}, options...), quorder.WithDone(done))\n"
+    "\treturn c.client.Work(ctx, $4, state, event, handle, options...)\n"
+    "}\n"
+    "\nfunc (c $3) parseTaken(raw quorder.Order) $2 {\n"
+    "\trenamed, oldStates := raw, map[string]string{";
+
+/* $0: the function that parses an order. */
+static const char jobs_end[] = "}\n"
+                               "\tif state, ok := oldStates[raw.State]; ok {\n"
+                               "\t\trenamed.State = state\n"
+                               "\t}\n"
+                               "\torder := $0(renamed)\n"
+                               "\torder.Raw = raw\n"
+                               "\treturn order\n"
+                               "}\n";
+
+/* $0: the method, $1: the event, $2: the client, $3: the state, $4: the job, $5: the result. */
+static const char worker[] =
+    "\n// $0 calls the client's Work with a typed handler, and with WithDone(\"$1\").\n"
+    "func (c $2) $0(ctx context.Context, state $3, event string, handler func(context.Context, "
+    "*$4) ($5, error), options ...quorder.Option) error {\n"
+    "\treturn workOn$2(ctx, c, string(state), event, handler, options)\n"
+    "}\n";
+
 /* The identifiers of one machine. */
 struct unit {
     struct writer *writer;
     const struct model *model;
     struct scope *package;
+    struct scope methods;
     const char *order, *machine, *state, *attributes, *client, *parse;
     const char **enums, **fields, **removers, **parameters;
 };
@@ -164,13 +220,11 @@ emit_types(const struct unit *unit)
          constructor, constructor, unit->client, unit->client);
 }
 
-/* Writes the struct for the optional attributes of a method, and returns its name. */
-static const char *
-emit_optional_type(const struct unit *unit, const struct model_function *function,
-                   const char *method)
+/* Writes a struct with the optional attributes of a function. */
+static void
+emit_struct(const struct unit *unit, const struct model_function *function, const char *type)
 {
     struct writer *writer = unit->writer;
-    const char *type = declare(unit, "", arena_format(&writer->arena, "%sOptional", method));
     const char **names = names_alloc(&writer->arena, 2 * unit->model->attributes_count);
     const char **rests = names_alloc(&writer->arena, 2 * unit->model->attributes_count);
     uint32_t count = 0;
@@ -184,10 +238,20 @@ emit_optional_type(const struct unit *unit, const struct model_function *functio
             rests[count++] = "bool";
         }
     }
-    emit(writer, "\n// %s has the optional attributes of %s; nil is not sent.\ntype %s struct {\n",
-         type, method, type);
+    emit(writer, "type %s struct {\n", type);
     emit_columns(writer, names, rests, count);
     emit(writer, "}\n");
+}
+
+/* Writes the struct for the optional attributes of a method, and returns its name. */
+static const char *
+emit_optional_type(const struct unit *unit, const struct model_function *function,
+                   const char *method)
+{
+    struct writer *writer = unit->writer;
+    const char *type = declare(unit, "", arena_format(&writer->arena, "%sOptional", method));
+    emit(writer, "\n// %s has the optional attributes of %s; nil is not sent.\n", type, method);
+    emit_struct(unit, function, type);
     return type;
 }
 
@@ -251,22 +315,23 @@ emit_method(const struct unit *unit, const struct model_function *function, cons
 }
 
 static void
-emit_methods(const struct unit *unit)
+emit_methods(struct unit *unit)
 {
     struct writer *writer = unit->writer;
     const struct model *model = unit->model;
-    struct scope scope = writer_scope(writer, reserved_methods);
+    unit->methods = writer_scope(writer, reserved_methods);
     if (model->functions_count > 0 && model->functions[0].event == NULL) {
         model->function_names[0] = "Create"; /* Otherwise an event `Create` would get this name. */
     }
     /* Events get their names first, so an event `ship_op` has precedence over an operation. */
-    const char **names = scope_add_all(&scope, (struct name_form){.style = STYLE_GO_PASCAL},
+    const char **names = scope_add_all(&unit->methods, (struct name_form){.style = STYLE_GO_PASCAL},
                                        model->function_names, model->functions_count);
     for (uint32_t i = 0; i < model->functions_count; i++) {
         const struct model_function *function = &model->functions[i];
         const char *optional =
             function->has_optional ? emit_optional_type(unit, function, names[i]) : NULL;
-        const char *operation = scope_add(&scope, arena_format(&writer->arena, "%sOp", names[i]));
+        const char *operation =
+            scope_add(&unit->methods, arena_format(&writer->arena, "%sOp", names[i]));
         emit(writer, "\n// %s %s\n", names[i], function->summary);
         emit_method(unit, function, names[i], optional, false);
         emit(writer, "\n// %s returns %s as an operation, for a batch or a consumer.\n", operation,
@@ -337,6 +402,38 @@ emit_reading(const struct unit *unit)
 }
 
 static void
+emit_workers(struct unit *unit)
+{
+    struct writer *writer = unit->writer;
+    const struct model *model = unit->model;
+    const char **events = model->event_names;
+    const char *job = declare(unit, "", "Job");
+    const char *words[] = {job, declare(unit, "", "JobResult"), unit->order, unit->client,
+                           unit->machine};
+    const struct name_form result_form = {STYLE_GO_PASCAL, unit->order, "Result"};
+    const struct name_form worker_form = {.style = STYLE_GO_PASCAL, .prefix = "WorkThen"};
+    const char **results =
+        scope_add_all(unit->package, result_form, events, model->functions_count);
+    const char **workers =
+        scope_add_all(&unit->methods, worker_form, events, model->functions_count);
+    emit_template(writer, jobs, words);
+    emit_mappings(writer, model->old_states, "\"", "\": \"", "\"");
+    emit_template(writer, jobs_end, &unit->parse);
+    for (uint32_t i = events[0] == NULL; i < model->functions_count; i++) {
+        const struct model_function function = model_all_optional(&model->functions[i]);
+        emit(writer, "\n// %s is the event %s of a job; nil is not sent.\n", results[i], events[i]);
+        emit_struct(unit, &function, results[i]);
+        emit(writer, "\nfunc (optional %s) for%s() (string, quorder.Attributes) {\n", results[i],
+             unit->order);
+        emit_assignments(unit, &function);
+        emit(writer, "\treturn \"%s\", attributes\n}\n", events[i]);
+        emit_template(
+            writer, worker,
+            (const char *[]){workers[i], events[i], unit->client, unit->state, job, results[i]});
+    }
+}
+
+static void
 name_unit(struct unit *unit)
 {
     const struct model *model = unit->model;
@@ -390,13 +487,21 @@ write_go(struct writer *writer)
     struct scope package = writer_scope(writer, "Ptr");
     const char **orders = scope_add_all(&package, (struct name_form){.style = STYLE_GO_PASCAL},
                                         writer->machine_names, writer->models_count);
+    struct unit *units = arena_zalloc(&writer->arena, writer->models_count * sizeof *units);
     bool has_renames = false;
     for (uint32_t i = 0; i < writer->models_count; i++) {
         has_renames = has_renames || model_has_renames(&writer->models[i]);
-        struct unit unit = {
+        units[i] = (struct unit){
             .writer = writer, .model = &writer->models[i], .package = &package, .order = orders[i]};
         writer_start_file(writer, stems[i]);
-        emit_unit(&unit);
+        emit_unit(&units[i]);
+    }
+    /* Workers are named last, so that a machine such as `print-job` keeps all its identifiers. */
+    for (uint32_t i = 0; i < writer->models_count; i++) {
+        writer->current = &writer->files[i];
+        if (writer->models[i].has_events) {
+            emit_workers(&units[i]);
+        }
     }
     writer_start_file(writer, "quorder");
     emit(writer, "\npackage %s\n\n%s%s", writer->package, shared, has_renames ? translating : "");

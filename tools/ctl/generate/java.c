@@ -76,9 +76,12 @@ static const char reading[] =
     "  public static Order getOrder(QuorderClient client, String id, ReadOptions options) {\n"
     "    return parseOrder(client.get(id, options));\n  }\n"
     "\n  /** Converts an order from any call of the client. */\n"
-    "  public static Order parseOrder(io.quorder.Order raw) {\n"
+    "  public static Order parseOrder(io.quorder.Order raw) {\n";
+
+static const char parsing[] =
+    "\n  private static Order parseOrder(io.quorder.Order raw, String state) {\n"
     "    if (!raw.machine().equals(MACHINE)) {\n      return new Unknown(raw);\n    }\n"
-    "    try {\n";
+    "    try {\n      return switch (state) {\n";
 
 static const char reader_head[] =
     "        default -> new Unknown(raw);\n      };\n"
@@ -132,6 +135,63 @@ static const char translating[] =
     "\n    private record Rename(long first, long last, String old, String name, "
     "Map<String, String> values) {}\n"
     "\n    private static final Rename[] RENAMES = {\n";
+
+/* $0: TypedJob, $1: TypedResult, $2: TypedHandler. Shorter names would be ambiguous in a program
+ * that imports `io.quorder.*` and all members of this class. */
+static const char jobs[] =
+    "\n  /** An event of the machine, with its attributes. */\n"
+    "  public abstract static class $1 {\n"
+    "    private final String name;\n"
+    "    final Map<String, Object> attributes = new HashMap<>();\n"
+    "\n    private $1(String name) {\n"
+    "      this.name = name;\n"
+    "    }\n"
+    "  }\n"
+    "\n  /** Does a job, and returns the event for its result. Null means that it has no "
+    "attributes. */\n"
+    "  public interface $2<E extends $1> {\n"
+    "    E handle($0 job) throws java.lang.Exception;\n"
+    "  }\n"
+    "\n  /** Like the client's job, but with a typed order and typed events. */\n"
+    "  public record $0(Order order, io.quorder.Job raw) {\n"
+    "    public long attempt() {\n"
+    "      return raw.attempt();\n"
+    "    }\n"
+    "\n    public boolean isLost() {\n"
+    "      return raw.isLost();\n"
+    "    }\n"
+    "\n    public Receipt send($1 event) {\n"
+    "      return send(event, new WriteOptions());\n"
+    "    }\n"
+    "\n    public Receipt send($1 event, WriteOptions options) {\n"
+    "      return raw.send(event.name, event.attributes, options);\n"
+    "    }\n"
+    "\n    private static Map<String, ?> run(io.quorder.Job job, $2<?> handler) throws "
+    "java.lang.Exception {\n"
+    "      String state = job.order().state();\n"
+    "      Order order = parseOrder(job.order(), OLD_STATES.getOrDefault(state, state));\n"
+    "      if (order instanceof Unknown) {\n"
+    "        throw new RuntimeException(\"the order does not fit the types of version \" + "
+    "VERSION);\n"
+    "      }\n"
+    "      $1 result = handler.handle(new $0(order, job));\n"
+    "      return result == null ? null : result.attributes;\n"
+    "    }\n"
+    "\n    private static final Map<String, String> OLD_STATES = Map.ofEntries(";
+
+/* $0: the method, $1: the event, $2: TypedHandler, $3: the result, $4: TypedJob. The caller sets
+ * the options in a callback, because `done` would change an instance that other workers share. */
+static const char worker[] =
+    "\n  /** Calls the client's {@code work} with a typed handler, and with {@code done(\"$1\")}. "
+    "*/\n"
+    "  public static void $0(\n"
+    "      QuorderClient client, State state, String event, $2<$3> handler,\n"
+    "      java.util.function.Consumer<io.quorder.WorkOptions> configure) {\n"
+    "    var options = new io.quorder.WorkOptions();\n"
+    "    configure.accept(options);\n"
+    "    client.work(MACHINE, state.value(), event, job -> $4.run(job, handler), "
+    "options.done(\"$1\"));\n"
+    "  }\n";
 
 /* The identifiers of one machine. */
 struct unit {
@@ -267,13 +327,9 @@ emit_types(const struct unit *unit)
 }
 
 static void
-emit_builder(const struct unit *unit, const struct model_function *function, const char *type)
+emit_setters(const struct unit *unit, const struct model_function *function, const char *type)
 {
     struct writer *writer = unit->writer;
-    emit(writer,
-         "\n  /** The optional attributes of %s. */\n  public static final class %s {\n"
-         "    private final Map<String, Object> attributes = new HashMap<>();\n",
-         function->event != NULL ? function->event : "create", type);
     for (uint32_t i = 0; i < unit->model->attributes_count; i++) {
         if (model_is_optional(function->uses[i])) {
             emit(writer, "\n    public %s %s(%s %s) {\n", type, unit->attributes[i],
@@ -288,6 +344,17 @@ emit_builder(const struct unit *unit, const struct model_function *function, con
                  type, unit->removers[i], unit->model->attribute_names[i]);
         }
     }
+}
+
+static void
+emit_builder(const struct unit *unit, const struct model_function *function, const char *type)
+{
+    struct writer *writer = unit->writer;
+    emit(writer,
+         "\n  /** The optional attributes of %s. */\n  public static final class %s {\n"
+         "    private final Map<String, Object> attributes = new HashMap<>();\n",
+         function->event != NULL ? function->event : "create", type);
+    emit_setters(unit, function, type);
     emit(writer, "  }\n");
 }
 
@@ -390,6 +457,38 @@ emit_overloads(const struct unit *unit, const struct overloads *of)
 }
 
 static void
+emit_workers(struct unit *unit, struct scope *methods)
+{
+    struct writer *writer = unit->writer;
+    const struct model *model = unit->model;
+    const char **events = model->event_names;
+    const char *job = scope_add(&unit->types, "TypedJob");
+    const char *base = scope_add(&unit->types, "TypedResult");
+    const char *handler = scope_add(&unit->types, "TypedHandler");
+    const struct name_form result_form = {.style = STYLE_PASCAL, .suffix = "Result"};
+    const struct name_form worker_form = {.style = STYLE_PASCAL, .prefix = "workThen"};
+    const char **results = scope_add_all(&unit->types, result_form, events, model->functions_count);
+    const char **workers = scope_add_all(methods, worker_form, events, model->functions_count);
+    emit_template(writer, jobs, (const char *[]){job, base, handler});
+    emit_mappings(writer, model->old_states, "Map.entry(\"", "\", \"", "\")");
+    emit(writer, ");\n  }\n");
+    for (uint32_t i = events[0] == NULL; i < model->functions_count; i++) {
+        const struct model_function function = model_all_optional(&model->functions[i]);
+        emit(writer,
+             "\n  /** The event %s of a job. */\n"
+             "  public static final class %s extends %s {\n"
+             "    public %s() {\n"
+             "      super(\"%s\");\n"
+             "    }\n",
+             events[i], results[i], base, results[i], events[i]);
+        emit_setters(unit, &function, results[i]);
+        emit(writer, "  }\n");
+        emit_template(writer, worker,
+                      (const char *[]){workers[i], events[i], handler, results[i], job});
+    }
+}
+
+static void
 emit_all_methods(struct unit *unit)
 {
     struct writer *writer = unit->writer;
@@ -423,6 +522,9 @@ emit_all_methods(struct unit *unit)
                        &(struct overloads){&model->functions[i], methods[i], builders[i], true});
     }
     emit(writer, "  }\n\n  private static final class %s {\n%s", unit->factory, factory);
+    if (model->has_events) {
+        emit_workers(unit, &scope);
+    }
 }
 
 static void
@@ -448,8 +550,8 @@ emit_reading(const struct unit *unit)
     struct writer *writer = unit->writer;
     const struct model *model = unit->model;
     bool has_renames = model_has_renames(model);
-    emit(writer, "%s      return switch (%s.state()) {\n", reading,
-         has_renames ? "new Reader(raw)" : "raw");
+    emit(writer, "%s    return parseOrder(raw, %s.state());\n  }\n%s", reading,
+         has_renames ? "new Reader(raw)" : "raw", parsing);
     for (uint32_t i = 0; i < model->states_count; i++) {
         emit(writer, "        case \"%s\" -> new %s(new Reader(raw));\n", model->state_names[i],
              unit->states[i]);

@@ -4,6 +4,7 @@
 #include "generate/names.h"
 #include "machine/holder.h"
 #include "machine/outline.h"
+#include "machine/owners.h"
 #include "tools/json.h"
 #include "tools/old_names.h"
 
@@ -17,6 +18,17 @@ static bool
 admits_clients(struct machine_roles roles)
 {
     return !roles.given || roles.count > 0;
+}
+
+static bool
+admits_owners(const struct machine *machine, struct machine_roles roles)
+{
+    for (uint32_t i = 0; i < roles.count; i++) {
+        if (owners_find_role(machine, roles.list[i]) >= 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static void
@@ -51,6 +63,7 @@ add_attributes(struct arena *arena, const struct machine *machine, struct model 
         for (uint32_t value = 0; value < attribute->values_count; value++) {
             attribute->values[value] = copy_name(arena, machine_enum_value(machine, i, value));
         }
+        attribute->visible = owners_see(machine, UINT32_MAX, machine_attribute_name(machine, i));
         attribute->always = true;
         for (uint32_t state = 0; state < model->states_count; state++) {
             attribute->always = attribute->always && model->states[state].has[i];
@@ -67,6 +80,8 @@ add_function(struct model *model, struct model_function *function)
     }
     model->function_names[model->functions_count] =
         function->event != NULL ? function->event : "create";
+    model->event_names[model->functions_count] = function->event;
+    model->has_events = model->has_events || function->event != NULL;
     model->functions[model->functions_count++] = *function;
 }
 
@@ -111,6 +126,7 @@ add_event(struct arena *arena, const struct machine *machine, uint16_t event, st
 {
     struct model_function function = {.event =
                                           copy_name(arena, machine_event_name(machine, event))};
+    function.targets = arena_zalloc(arena, model->states_count * sizeof *function.targets);
     struct buf sources = {0};
     bool is_public = false;
     int32_t last_source = -1;
@@ -120,6 +136,9 @@ add_event(struct arena *arena, const struct machine *machine, uint16_t event, st
             continue;
         }
         is_public = is_public || admits_clients(machine_way_roles(machine, i));
+        function.for_owners =
+            function.for_owners || admits_owners(machine, machine_way_roles(machine, i));
+        function.targets[way.to] = true;
         merge_way(machine, i, last_source < 0, function.uses);
         if (way.from != last_source) {
             const char *source = model->state_names[way.from];
@@ -167,29 +186,30 @@ add_renames(struct arena *arena, struct model_versions versions, struct model *m
     json_decref(table);
 }
 
-/* Finds the states that the latest version no longer has, and that migrations lead to a final one.
- */
-static void
-add_final_states(struct arena *arena, struct model_versions versions, struct model *model)
+/* Maps the states that the latest version no longer has to those that migrations lead them to. */
+static struct model_mappings
+find_old_states(struct arena *arena, struct model_versions versions, bool only_final)
 {
     const struct machine *latest = versions.items[versions.count - 1];
-    json_t *finals = json_object();
+    json_t *found = json_object();
     for (uint32_t n = versions.count; n > 0; n--) {
         struct bytes old, name;
         for (uint32_t i = 0; (old = holder_old_state(versions.items[n - 1], i, &name)).data != NULL;
              i++) {
             int32_t state = machine_state_find(latest, name);
-            json_t *last = json_object_getn(finals, (const char *)name.data, name.size);
-            bool is_final =
-                state >= 0 ? machine_state_final(latest, (uint16_t)state) : last != NULL;
-            if (is_final && machine_state_find(latest, old) < 0) {
-                json_set(finals, copy_name(arena, old),
+            json_t *last = json_object_getn(found, (const char *)name.data, name.size);
+            bool is_wanted = state >= 0
+                                 ? !only_final || machine_state_final(latest, (uint16_t)state)
+                                 : last != NULL;
+            if (is_wanted && machine_state_find(latest, old) < 0) {
+                json_set(found, copy_name(arena, old),
                          state >= 0 ? json_bytes(name) : json_incref(last));
             }
         }
     }
-    model->final_states = copy_mappings(arena, finals);
-    json_decref(finals);
+    struct model_mappings mappings = copy_mappings(arena, found);
+    json_decref(found);
+    return mappings;
 }
 
 struct model
@@ -205,14 +225,29 @@ model_of(struct arena *arena, struct model_versions versions)
         .states_count = machine_state_count(machine),
         .functions = arena_zalloc(arena, functions_max * sizeof(struct model_function)),
         .function_names = names_alloc(arena, functions_max),
+        .event_names = names_alloc(arena, functions_max),
+        .has_owners = owners_role_name(machine, 0).data != NULL,
     };
     add_states(arena, machine, &model);
     add_attributes(arena, machine, &model);
     add_renames(arena, versions, &model);
-    add_final_states(arena, versions, &model);
+    model.final_states = find_old_states(arena, versions, true);
+    model.old_states = find_old_states(arena, versions, false);
     add_creation(machine, &model);
     for (uint16_t event = 0; event < machine_event_count(machine); event++) {
         add_event(arena, machine, event, &model);
     }
     return model;
+}
+
+struct model_function
+model_all_optional(const struct model_function *function)
+{
+    struct model_function copy = *function;
+    for (uint32_t i = 0; i < QO_DECLARED_ATTRIBUTES_MAX; i++) {
+        copy.uses[i] = copy.uses[i] == USE_MANDATORY ? USE_OPTIONAL : copy.uses[i];
+    }
+    copy.has_optional = copy.has_optional || copy.has_mandatory;
+    copy.has_mandatory = false;
+    return copy;
 }

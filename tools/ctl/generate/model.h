@@ -16,6 +16,7 @@
 struct model_attribute {
     enum machine_type type;
     bool always;         /* Orders have it in every state. */
+    bool visible;        /* At least one owner sees it. */
     const char **values; /* Of an enum. */
     uint32_t values_count;
 };
@@ -29,6 +30,8 @@ struct model_function {
     const char *summary; /* A sentence without its subject: "creates an order." */
     enum model_use uses[QO_DECLARED_ATTRIBUTES_MAX];
     bool has_mandatory, has_optional;
+    bool for_owners; /* At least one owner may send the event. */
+    bool *targets;   /* For each state, whether the event can lead to it. NULL for the creation. */
 };
 
 struct model_state {
@@ -67,11 +70,18 @@ struct model {
     struct model_rename *renames;
     uint32_t renames_count;
     struct model_mappings final_states; /* They apply only to orders that have ended. */
-    uint32_t oldest_version;            /* `renames` is missing the versions before this one. */
+    struct model_mappings old_states;   /* All renamed states, latest rename first. */
+    const char **event_names;           /* Like `function_names`, but NULL for the creation. */
+    bool has_events, has_owners;
+    uint32_t oldest_version; /* `renames` is missing the versions before this one. */
 };
 
 /* Describes the last of the versions. */
 struct model model_of(struct arena *arena, struct model_versions versions);
+
+/* Returns a function whose mandatory attributes are optional. In Go and Java, a handler's result
+ * takes all attributes by name, because the compiler cannot detect a renamed parameter. */
+struct model_function model_all_optional(const struct model_function *function);
 
 static inline bool
 model_has_renames(const struct model *model)

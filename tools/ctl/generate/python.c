@@ -60,7 +60,9 @@ static const struct {
 enum { OPTIONS_COUNT = sizeof options / sizeof options[0] };
 
 static const char imports[] =
-    "\nfrom dataclasses import dataclass, field as _field  # noqa: F401\n"
+    "\nimport inspect as _inspect  # noqa: F401\n"
+    "import typing as _typing  # noqa: F401\n"
+    "from dataclasses import dataclass, field as _field  # noqa: F401\n"
     "from datetime import datetime, timedelta, timezone\n"
     "from enum import Enum\n"
     "from typing import (  # noqa: F401\n"
@@ -101,6 +103,8 @@ static const char reading[] =
     "    \"\"\"Converts an order from any call of a client.\"\"\"\n";
 
 static const char checking[] =
+    "\n\ndef _parse(raw: quorder.Order, state: Any, held: Mapping[str, Any]) -> Union[Order, "
+    "Unknown]:\n"
     "    if raw.machine != MACHINE or state not in _HAS or None in [held.get(name) for name in "
     "_HAS[state]]:\n"
     "        return Unknown(raw.id, raw.version, raw)\n"
@@ -148,6 +152,77 @@ static const char translating[] =
     "    return _FINAL_STATES.get(raw.state, raw.state) if raw.final else raw.state, held\n"
     "\n\n_RENAMES: List[Tuple[int, int, str, str, Dict[str, str]]] = [\n";
 
+/* $0: Job, $1: AsyncJob, $2: an expression for the attributes of `raw` under their present names.
+ * Imports and private names begin with `_`, so that no name of the definition hides them. */
+static const char jobs[] =
+    "_End = TypeVar(\"_End\", covariant=True)\n"
+    "_Sent = TypeVar(\"_Sent\")\n"
+    "\n\nclass _Worker(Protocol[_Result, _End]):\n"
+    "    @property\n"
+    "    def send(self) -> Callable[..., _Result]: ...\n"
+    "\n    @property\n"
+    "    def work(self) -> Callable[..., _End]: ...\n"
+    "\n\n@dataclass\n"
+    "class _Event:\n"
+    "    name: str\n"
+    "    attributes: Dict[str, Any]\n"
+    "\n\nclass _Job(_typing.Generic[_Result]):\n"
+    "    \"\"\"Like the client's job, but with a typed order and typed events.\"\"\"\n"
+    "\n    def __init__(self, job: Any) -> None:\n"
+    "        raw = job.order\n"
+    "        order = _parse(raw, _OLD_STATES.get(raw.state, raw.state), $2)\n"
+    "        if isinstance(order, Unknown):\n"
+    "            raise ValueError(f\"the order does not fit the types of version {VERSION}\")\n"
+    "        self.order: Order = order\n"
+    "        self._job = job\n"
+    "\n    @property\n"
+    "    def attempt(self) -> int:\n"
+    "        return int(self._job.attempt)\n"
+    "\n    @property\n"
+    "    def lost(self) -> bool:\n"
+    "        return bool(self._job.lost)\n"
+    "\n    def send(self, event: _Event, /, **options: Any) -> _Result:\n"
+    "        return _typing.cast(_Result, self._job.send(event.name, event.attributes, "
+    "**options))\n"
+    "\n\n$0 = _Job[quorder.Receipt]\n"
+    "$1 = _Job[_typing.Coroutine[Any, Any, quorder.Receipt]]\n"
+    "_Handler = Callable[[_Job[_Result]], Union[_Sent, None, _typing.Awaitable[Optional[_Sent]]]]\n"
+    "\n\ndef _adapt(handler: Any, done: str) -> Any:\n"
+    "    \"\"\"Returns a handler for the client, which runs only async functions on its event "
+    "loop.\"\"\"\n"
+    "    def unwrap(result: Any) -> Any:\n"
+    "        if result is not None and not (isinstance(result, _Event) and result.name == done):\n"
+    "            raise ValueError(f\"the handler must return the event `{done}`\")\n"
+    "        return result and result.attributes\n"
+    "\n    async def unwrap_later(result: Any) -> Any:\n"
+    "        return unwrap(await result)\n"
+    "\n    def call(job: Any) -> Any:\n"
+    "        result = handler(_Job(job))\n"
+    "        return unwrap_later(result) if _inspect.isawaitable(result) else unwrap(result)\n"
+    "\n    async def call_async(job: Any) -> Any:\n"
+    "        return await call(job)\n"
+    "\n    is_async = _inspect.iscoroutinefunction(handler) or "
+    "_inspect.iscoroutinefunction(handler.__call__)\n"
+    "    return call_async if is_async else call\n";
+
+/* $0: the function, $1: the handler's result, $2: the event. */
+static const char worker[] =
+    "\n\ndef $0(\n"
+    "    client: _Worker[_Result, _End],\n"
+    "    state: State,\n"
+    "    event: _EventName,\n"
+    "    handler: _Handler[_Result, $1],\n"
+    "    /,\n"
+    "    *,\n"
+    "    failed: Optional[_EventName] = None,\n"
+    "    heartbeat: Optional[_EventName] = None,\n"
+    "    **options: Any,\n"
+    ") -> _End:\n"
+    "    \"\"\"Calls the client's work() with a typed handler, and with the event $2 as "
+    "`done`.\"\"\"\n"
+    "    return client.work(MACHINE, state, event, _adapt(handler, \"$2\"),\n"
+    "                       done=\"$2\", failed=failed, heartbeat=heartbeat, **options)\n";
+
 struct module {
     struct writer *writer;
     const struct model *model;
@@ -191,27 +266,28 @@ emit_types(const struct module *module)
 }
 
 static void
-emit_parameters(const struct module *module, const struct model_function *function, bool mandatory)
+emit_parameters(const struct module *module, const struct model_function *function, bool mandatory,
+                const char *indent)
 {
     for (uint32_t i = 0; i < module->model->attributes_count; i++) {
         const char *name = module->attributes[i];
         const char *type = module->enums[i] != NULL ? module->enums[i]
                                                     : types[module->model->attributes[i].type].sent;
         if (mandatory && function->uses[i] == USE_MANDATORY) {
-            emit(module->writer, "    %s: %s,\n", name, type);
+            emit(module->writer, "%s%s: %s,\n", indent, name, type);
         } else if (!mandatory && function->uses[i] == USE_OPTIONAL) {
-            emit(module->writer, "    %s: Optional[%s] = None,\n", name, type);
+            emit(module->writer, "%s%s: Optional[%s] = None,\n", indent, name, type);
         } else if (!mandatory && function->uses[i] == USE_REMOVABLE) {
-            emit(module->writer, "    %s: Union[%s, None, _Absent] = ABSENT,\n", name, type);
+            emit(module->writer, "%s%s: Union[%s, None, _Absent] = ABSENT,\n", indent, name, type);
         }
     }
 }
 
 static void
-emit_attributes_argument(const struct module *module, const struct model_function *function)
+emit_attributes_dict(const struct module *module, const struct model_function *function)
 {
     struct writer *writer = module->writer;
-    emit(writer, "        %s{\n", function->has_optional ? "_present(" : "");
+    emit(writer, "%s{\n", function->has_optional ? "_present(" : "");
     for (uint32_t i = 0; i < module->model->attributes_count; i++) {
         const char *key = module->model->attribute_names[i], *name = module->attributes[i];
         if (function->uses[i] == USE_OPTIONAL) {
@@ -220,7 +296,7 @@ emit_attributes_argument(const struct module *module, const struct model_functio
             emit(writer, "            \"%s\": %s,\n", key, name);
         }
     }
-    emit(writer, "        }%s,\n", function->has_optional ? ")" : "");
+    emit(writer, "        }%s", function->has_optional ? ")" : "");
 }
 
 /* Returns the parameter for each option of the function, and NULL for other options. If the
@@ -257,8 +333,8 @@ emit_function(const struct module *module, const struct model_function *function
     int capital = toupper(function->summary[0]);
     emit(writer, "\n\ndef %s(\n%s    id: str,\n    /,\n    *,\n", name,
          is_operation ? "" : "    client: _Client[_Result],\n");
-    emit_parameters(module, function, true);
-    emit_parameters(module, function, false);
+    emit_parameters(module, function, true, "    ");
+    emit_parameters(module, function, false, "    ");
     for (uint32_t i = 0; i < OPTIONS_COUNT; i++) {
         if (option_names[i] != NULL) {
             emit(writer, "    %s: Optional[%s] = None,\n", option_names[i], options[i].type);
@@ -276,7 +352,9 @@ emit_function(const struct module *module, const struct model_function *function
              capital, function->summary + 1, function->event == NULL ? "create" : "send", target);
     }
     if (function->has_mandatory || function->has_optional) {
-        emit_attributes_argument(module, function);
+        emit(writer, "        ");
+        emit_attributes_dict(module, function);
+        emit(writer, ",\n");
     }
     if (is_operation) {
         emit(writer, "        %s=%s,\n", function->event == NULL ? "machine" : "event", target);
@@ -310,8 +388,8 @@ emit_reading(const struct module *module)
     struct writer *writer = module->writer;
     const struct model *model = module->model;
     emit(writer, "%s%s%s", reading,
-         model_has_renames(model) ? "    state, held = _translate(raw)\n"
-                                  : "    state: Any = raw.state\n    held = raw.attributes\n",
+         model_has_renames(model) ? "    return _parse(raw, *_translate(raw))\n"
+                                  : "    return _parse(raw, raw.state, raw.attributes)\n",
          checking);
     for (uint32_t i = 0; i < model->attributes_count; i++) {
         emit(writer, "            %s=_convert(held.get(\"%s\"), ", module->attributes[i],
@@ -329,6 +407,53 @@ emit_reading(const struct module *module)
         emit(writer, "],\n");
     }
     emit(writer, "}\n");
+}
+
+static void
+emit_event_class(const struct module *module, const struct model_function *function,
+                 const char *name)
+{
+    struct writer *writer = module->writer;
+    emit(writer,
+         "\n\nclass %s(_Event):\n"
+         "    \"\"\"The event %s, as the result of a handler or for a job's send().\"\"\"\n"
+         "\n    def __init__(",
+         name, function->event);
+    if (!function->has_mandatory && !function->has_optional) {
+        emit(writer, "self) -> None:\n        _Event.__init__(self, \"%s\", {})\n",
+             function->event);
+        return;
+    }
+    emit(writer, "\n        self,\n        *,\n");
+    emit_parameters(module, function, true, "        ");
+    emit_parameters(module, function, false, "        ");
+    emit(writer, "    ) -> None:\n        _Event.__init__(self, \"%s\", ", function->event);
+    emit_attributes_dict(module, function);
+    emit(writer, ")\n");
+}
+
+static void
+emit_workers(const struct module *module, struct scope *type_scope, struct scope *functions)
+{
+    struct writer *writer = module->writer;
+    const struct model *model = module->model;
+    const char **events = model->event_names;
+    uint32_t first = events[0] == NULL, count = model->functions_count;
+    const char *words[] = {scope_add(type_scope, "Job"), scope_add(type_scope, "AsyncJob"),
+                           model_has_renames(model) ? "_translate(raw)[1]" : "raw.attributes"};
+    const struct name_form class_form = {.style = STYLE_PASCAL, .suffix = "Result"};
+    const struct name_form worker_form = {.style = STYLE_SNAKE, .prefix = "work_then_"};
+    const char **results = scope_add_all(type_scope, class_form, events, count);
+    const char **workers = scope_add_all(functions, worker_form, events, count);
+    emit(writer, "_OLD_STATES: Dict[str, str] = {");
+    emit_mappings(writer, model->old_states, "\"", "\": \"", "\"");
+    emit(writer, "}\n");
+    emit_literal(writer, "_EventName", events + first, count - first);
+    emit_template(writer, jobs, words);
+    for (uint32_t i = first; i < count; i++) {
+        emit_event_class(module, &model->functions[i], results[i]);
+        emit_template(writer, worker, (const char *[]){workers[i], results[i], events[i]});
+    }
 }
 
 static void
@@ -362,6 +487,9 @@ emit_module(struct writer *writer, const struct model *model)
     emit_reading(&module);
     if (model_has_renames(model)) {
         emit_renames(writer, model);
+    }
+    if (model->has_events) {
+        emit_workers(&module, &type_scope, &functions);
     }
 }
 

@@ -90,6 +90,142 @@ static const char translating[] =
     "}\n"
     "\nconst RENAMES: [number, number, string, string, [string, string][]][] = [\n";
 
+/* In the templates below, private names begin with `_` and a letter, as no derived name does.
+ * `Exclude`, `Partial` and the like are avoided, because a state may have such a name.
+ * $0: Events, $1: Job. */
+static const char jobs[] =
+    "\n/** A job whose order was taken with the event `Take`. */\n"
+    "export interface $1<Take extends keyof $0 = keyof $0> extends Omit<quorder.Job, 'order' | "
+    "'send'> {\n"
+    "  readonly order: _Targets[Take];\n"
+    "  readonly send: <Name extends keyof $0>(\n"
+    "    event: Name,\n"
+    "    ...rest: _Arguments<$0[Name], quorder.SendOptions>\n"
+    "  ) => Promise<quorder.Receipt>;\n"
+    "}\n"
+    "\ntype _Result<Sent> = {} extends Sent ? Sent | null | void : Sent | null;\n"
+    "type _Handler<Take extends keyof $0, Sent> = (job: $1<Take>) => _Result<Sent> | "
+    "Promise<_Result<Sent>>;\n"
+    "type _Keys<T> = unknown extends T\n"
+    "  ? never\n"
+    "  : T extends Promise<infer Value> ? _Keys<Value> : T extends object ? keyof T : never;\n"
+    "type _Excess<Key, Sent> = Key extends keyof Sent ? never : Key;\n"
+    "\n/** TypeScript itself allows excess properties in the result of a callback. */\n"
+    "type _Exact<Handler, Sent> = Handler extends (job: never) => infer Result\n"
+    "  ? [_Excess<_Keys<Result>, Sent>] extends [never]\n"
+    "    ? unknown\n"
+    "    : { unknownAttribute: _Excess<_Keys<Result>, Sent> }\n"
+    "  : unknown;\n"
+    "\ntype _Worker<Done extends keyof $0> = <Take extends keyof $0, Handler extends "
+    "_Handler<Take, $0[Done]>>(\n"
+    "  client: quorder.Client,\n"
+    "  state: State,\n"
+    "  event: Take,\n"
+    "  handler: Handler & _Exact<Handler, $0[Done]>,\n"
+    "  options?: Omit<quorder.WorkOptions, 'done'> & { failed?: keyof $0; heartbeat?: keyof $0 },\n"
+    ") => Promise<void>;\n"
+    "\nfunction _worker<Done extends keyof $0>(done: Done): _Worker<Done> {\n"
+    "  return (client, state, event, handler, options) => {\n"
+    "    const handle = (job: quorder.Job): unknown => {\n"
+    "      const raw = job.order;\n"
+    "      const order = { ...parseOrder({ ...raw, state: _OLD_STATES.get(raw.state) ?? raw.state "
+    "}), raw };\n"
+    "      if (!_TARGETS.get(event)?.includes(order.state)) {\n"
+    "        throw new Error(`the order does not fit the types of version ${VERSION}`);\n"
+    "      }\n"
+    "      return handler({ ...job, order } as never);\n"
+    "    };\n"
+    "    return client.work(MACHINE, state, event, handle as quorder.JobHandler, { ...options, "
+    "done });\n"
+    "  };\n"
+    "}\n";
+
+static const char sending[] = "\ntype _Arguments<Sent, Options> = {} extends Sent\n"
+                              "  ? [attributes?: Sent | null, options?: Options]\n"
+                              "  : [attributes: Sent, options?: Options];\n"
+                              "\nconst _OLD_STATES = new Map<string, string>([";
+
+/* $0: OwnerEvents, $1: OwnerAttributes, $2: OwnerOrder, $3: forOwner, $4: OwnerClient. */
+static const char owners[] =
+    "\n/** An order from `quorder/browser`. A value that does not fit its type is only in `raw`. "
+    "*/\n"
+    "export interface $2 extends Omit<quorder.browser.Order, 'state' | 'attributes' | 'allowed'> "
+    "{\n"
+    "  state: State | '@unknown';\n"
+    "  attributes: $1;\n"
+    "  allowed: (keyof $0)[];\n"
+    "  raw: quorder.browser.Order;\n"
+    "}\n"
+    "\nexport interface $4 {\n"
+    "  orders(\n"
+    "    filter: Omit<quorder.browser.Filter, 'machine' | 'states'> & { states?: readonly State[] "
+    "},\n"
+    "    callback: (view: Omit<quorder.browser.OrdersView, 'orders'> & { orders: $2[] | null }) => "
+    "unknown,\n"
+    "  ): quorder.browser.Stop;\n"
+    "  get(id: string): Promise<$2>;\n"
+    "  send<Name extends keyof $0>(\n"
+    "    order: $2,\n"
+    "    event: Name,\n"
+    "    ...rest: _Arguments<$0[Name], { key?: string }>\n"
+    "  ): Promise<quorder.browser.Receipt>;\n"
+    "}\n"
+    "\n/** Returns a typed view of `owner()` from `quorder/browser`. */\n"
+    "export function $3(me: quorder.browser.Owner): $4 {\n"
+    "  return {\n"
+    "    orders: (filter, callback) =>\n"
+    "      _listOwned(me, { ...filter, machine: MACHINE }, (view) =>\n"
+    "        callback({ ...view, orders: view.orders?.map(_parseOwned) ?? null }),\n"
+    "      ),\n"
+    "    get: async (id) => _parseOwned(await me.get(id)),\n"
+    "    send: (order, event, ...rest) => me.send(order.raw, event, rest[0], rest[1]),\n"
+    "  };\n"
+    "}\n"
+    "\nfunction _parseOwned(raw: quorder.browser.Order): $2 {\n"
+    "  const state = _OLD_STATES.get(raw.state) ?? raw.state;\n"
+    "  const attributes: Record<string, unknown> = Object.create(null);\n"
+    "  for (const [name, value] of Object.entries(raw.attributes)) {\n"
+    "    const type = TYPES.get(name);\n"
+    "    if (type && raw.machine === MACHINE) attributes[name] = convert(value, type);\n"
+    "  }\n"
+    "  const isKnown = raw.machine === MACHINE && HAS.has(state);\n"
+    "  return { ...raw, state: isKnown ? state : '@unknown', attributes, raw } as unknown as $2;\n"
+    "}\n";
+
+static const char listing[] =
+    "\n/**\n"
+    " * Also lists orders whose state has an old name. A cluster that never had the oldest "
+    "versions rejects\n"
+    " * their names, so these are dropped one by one.\n"
+    " */\n"
+    "function _listOwned(\n"
+    "  me: quorder.browser.Owner,\n"
+    "  filter: quorder.browser.Filter,\n"
+    "  callback: (view: quorder.browser.OrdersView) => unknown,\n"
+    "): quorder.browser.Stop {\n"
+    "  const olds: string[] = [];\n"
+    "  _OLD_STATES.forEach((state, old) => filter.states?.includes(state) && olds.push(old));\n"
+    "  const list = (count: number): quorder.browser.Stop => {\n"
+    "    let wasMissing = false;\n"
+    "    return me.orders({ ...filter, states: [...(filter.states ?? []), ...olds.slice(0, count)] "
+    "}, (view) => {\n"
+    "      const isMissing = view.error?.code === 'not_found';\n"
+    "      if (isMissing && count > 0) return restart(count - 1);\n"
+    "      // This version has only now been uploaded, so the old names may be valid after all.\n"
+    "      if (wasMissing && !view.error && count < olds.length) return restart(olds.length);\n"
+    "      wasMissing ||= isMissing;\n"
+    "      return callback(view);\n"
+    "    });\n"
+    "  };\n"
+    "  const restart = (count: number) => {\n"
+    "    const previous = stop;\n"
+    "    stop = list(count);\n"
+    "    previous();\n"
+    "  };\n"
+    "  let stop = list(olds.length);\n"
+    "  return () => stop();\n"
+    "}\n";
+
 struct module {
     struct writer *writer;
     const struct model *model;
@@ -146,14 +282,21 @@ emit_state_types(const struct module *module)
     emit(writer, "\n  | Unknown;\n");
 }
 
+/* Returns the type of an attribute in the gateway's JSON, which has no bigint and no Date. */
+static const char *
+json_type_of(enum machine_type type)
+{
+    return type == MACHINE_INTEGER || type == MACHINE_TIMESTAMP ? "number" : types[type].read;
+}
+
 /* Returns whether the attributes need a cast. TypeScript finds inherited members, such as
  * `toString`, in every object, so an optional attribute with such a name must allow their type. */
 static bool
-emit_attributes_parameter(const struct module *module, const struct model_function *function)
+emit_sent_properties(const struct module *module, const struct model_function *function,
+                     bool is_json)
 {
     struct writer *writer = module->writer;
     bool needs_cast = false;
-    emit(writer, "  attributes: {\n");
     for (uint32_t i = 0; i < module->model->attributes_count; i++) {
         const char *name = module->model->attribute_names[i];
         bool is_optional = model_is_optional(function->uses[i]);
@@ -161,14 +304,14 @@ emit_attributes_parameter(const struct module *module, const struct model_functi
             continue;
         }
         emit(writer, "    ");
-        emit_property(module, i, is_optional, types[module->model->attributes[i].type].sent);
+        enum machine_type type = module->model->attributes[i].type;
+        emit_property(module, i, is_optional, is_json ? json_type_of(type) : types[type].sent);
         if (is_optional && words_contain(inherited, bytes_text(name))) {
             emit(writer, " | Object['%s']", name);
             needs_cast = true;
         }
         emit(writer, "%s;\n", function->uses[i] == USE_REMOVABLE ? " | null" : "");
     }
-    emit(writer, "  }%s,\n", function->has_mandatory ? "" : " = {}");
     return needs_cast;
 }
 
@@ -181,8 +324,10 @@ emit_parameters(const struct module *module, const struct model_function *functi
     if (!function->has_mandatory && !function->has_optional) {
         return NULL;
     }
-    return emit_attributes_parameter(module, function) ? "attributes as quorder.Attributes"
-                                                       : "attributes";
+    emit(module->writer, "  attributes: {\n");
+    bool needs_cast = emit_sent_properties(module, function, false);
+    emit(module->writer, "  }%s,\n", function->has_mandatory ? "" : " = {}");
+    return needs_cast ? "attributes as quorder.Attributes" : "attributes";
 }
 
 static void
@@ -297,6 +442,104 @@ emit_renames(struct writer *writer, const struct model *model, const char *trans
 }
 
 static void
+emit_events(const struct module *module, const char *name, bool for_owners)
+{
+    struct writer *writer = module->writer;
+    emit(writer,
+         "\n/** The events that %s may send, with their attributes. */\n"
+         "export interface %s {\n",
+         for_owners ? "owners" : "clients", name);
+    for (uint32_t i = 0; i < module->model->functions_count; i++) {
+        const struct model_function *function = &module->model->functions[i];
+        if (function->event == NULL || (for_owners && !function->for_owners)) {
+            continue;
+        }
+        if (function->has_mandatory || function->has_optional) {
+            emit(writer, "  '%s': {\n", function->event);
+            (void)emit_sent_properties(module, function, for_owners);
+            emit(writer, "  };\n");
+        } else {
+            emit(writer, "  '%s': Record<string, never>;\n", function->event);
+        }
+    }
+    emit(writer, "}\n");
+}
+
+/* Writes a row for each event with the states that it can lead to, as types or as strings. */
+static void
+emit_targets(const struct module *module, bool as_types)
+{
+    struct writer *writer = module->writer;
+    const struct model *model = module->model;
+    const char **names = names_alloc(&writer->arena, model->states_count);
+    for (uint32_t i = 0; i < model->functions_count; i++) {
+        if (model->event_names[i] == NULL) {
+            continue;
+        }
+        uint32_t count = 0;
+        for (uint32_t state = 0; state < model->states_count; state++) {
+            if (model->functions[i].targets[state]) {
+                names[count++] = as_types ? module->states[state] : model->state_names[state];
+            }
+        }
+        emit(writer, as_types ? "  '%s': " : "  ['%s', [", model->event_names[i]);
+        emit_names(writer, names, count, as_types ? "" : "'", as_types ? " | " : ", ");
+        emit(writer, as_types ? ";\n" : "]],\n");
+    }
+}
+
+static void
+emit_workers(const struct module *module, struct scope *type_scope, struct scope *values)
+{
+    struct writer *writer = module->writer;
+    const struct model *model = module->model;
+    const char *words[] = {scope_add(type_scope, "Events"), scope_add(type_scope, "Job")};
+    const struct name_form form = {.style = STYLE_PASCAL, .prefix = "workThen"};
+    const char **names = scope_add_all(values, form, model->event_names, model->functions_count);
+    emit_events(module, words[0], false);
+    emit(writer, "\ninterface _Targets {\n");
+    emit_targets(module, true);
+    emit(writer, "}\n\nconst _TARGETS = new Map<string, string[]>([\n");
+    emit_targets(module, false);
+    emit(writer, "]);\n");
+    emit_template(writer, jobs, words);
+    for (uint32_t i = 0; i < model->functions_count; i++) {
+        if (names[i] != NULL) {
+            emit(writer,
+                 "\n/** Calls the client's `work` with a typed handler and `done: '%s'`. */\n"
+                 "export const %s: _Worker<'%s'> = /* @__PURE__ */ _worker('%s');\n",
+                 model->event_names[i], names[i], model->event_names[i], model->event_names[i]);
+        }
+    }
+}
+
+static void
+emit_owners(const struct module *module, struct scope *type_scope, struct scope *values)
+{
+    struct writer *writer = module->writer;
+    const struct model *model = module->model;
+    const char *words[] = {scope_add(type_scope, "OwnerEvents"),
+                           scope_add(type_scope, "OwnerAttributes"),
+                           scope_add(type_scope, "OwnerOrder"), scope_add(values, "forOwner"),
+                           scope_add(type_scope, "OwnerClient")};
+    emit_events(module, words[0], true);
+    emit(writer,
+         "\n/** The attributes that at least one owner's role sees. */\n"
+         "export interface %s {\n",
+         words[1]);
+    for (uint32_t i = 0; i < model->attributes_count; i++) {
+        if (model->attributes[i].visible) {
+            emit(writer, "  ");
+            emit_property(module, i, true, json_type_of(model->attributes[i].type));
+            emit(writer, ";\n");
+        }
+    }
+    emit(writer, "}\n");
+    emit_template(writer, owners, words);
+    emit(writer, "%s", listing);
+}
+
+static void
 emit_module(struct writer *writer, const struct model *model)
 {
     const struct name_form pascal = {.style = STYLE_PASCAL}, camel = {.style = STYLE_CAMEL};
@@ -329,6 +572,17 @@ emit_module(struct writer *writer, const struct model *model)
     emit_tables(&module);
     if (translate != NULL) {
         emit_renames(writer, model, translate);
+    }
+    if (model->has_events || model->has_owners) {
+        emit(writer, "%s", sending);
+        emit_mappings(writer, model->old_states, "['", "', '", "']");
+        emit(writer, "]);\n");
+    }
+    if (model->has_events) {
+        emit_workers(&module, &type_scope, &values);
+    }
+    if (model->has_owners) {
+        emit_owners(&module, &type_scope, &values);
     }
 }
 

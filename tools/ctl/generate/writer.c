@@ -42,8 +42,8 @@ writer_marker(struct writer *writer)
 void
 writer_start_file(struct writer *writer, const char *stem)
 {
-    writer->files[writer->files_count++].name =
-        arena_format(&writer->arena, "%s%s", stem, writer->language->extension);
+    writer->current = &writer->files[writer->files_count++];
+    writer->current->name = arena_format(&writer->arena, "%s%s", stem, writer->language->extension);
     emit(writer, "%s\n", writer_marker(writer));
 }
 
@@ -73,8 +73,20 @@ emit(struct writer *writer, const char *format, ...)
     va_start(arguments, format);
     const char *text = arena_format_list(&writer->arena, format, arguments);
     va_end(arguments);
-    buf_append(&writer->files[writer->files_count - 1].content, text, strlen(text));
+    buf_append(&writer->current->content, text, strlen(text));
     arena_rewind(&writer->arena, mark);
+}
+
+void
+emit_template(struct writer *writer, const char *text, const char *const *words)
+{
+    for (; *text != '\0'; text++) {
+        if (text[0] == '$' && isdigit((unsigned char)text[1])) {
+            emit(writer, "%s", words[*++text - '0']);
+        } else {
+            buf_append(&writer->current->content, text, 1);
+        }
+    }
 }
 
 void

@@ -21,7 +21,8 @@ struct writer {
     struct model *models; /* Sorted by name. */
     const char **machine_names;
     uint32_t models_count;
-    struct generated_file *files; /* emit() appends to the last one. */
+    struct generated_file *files;
+    struct generated_file *current; /* emit() appends to this file. */
     uint32_t files_count;
     json_t *scopes; /* Owns the sets of all scopes. */
 };
@@ -50,6 +51,8 @@ struct scope writer_scope(struct writer *writer, const char *reserved);
 const char **writer_file_stems(struct writer *writer, struct name_form form, const char *reserved);
 
 void emit(struct writer *writer, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Writes `text`, and replaces `$0` to `$9` with the elements of `words`. */
+void emit_template(struct writer *writer, const char *text, const char *const *words);
 /* Writes each name in `quote`, with `separator` between them. */
 void emit_names(struct writer *writer, const char *const *names, uint32_t count, const char *quote,
                 const char *separator);

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import machines.EnumsMachine;
 import machines.ParcelMachine;
 import machines.TillMachine;
@@ -85,6 +86,12 @@ public final class ParcelTest {
         later(client, "type", "weight", "2 kg", null))) {
       assert order instanceof ParcelMachine.Unknown && order.raw().attributes().size() == 3 : order;
     }
+    var handled = new ConcurrentLinkedQueue<ParcelMachine.Order>();
+    ParcelMachine.workThenNote(client, ParcelMachine.State.NEW, "ship", job -> {
+      handled.add(job.order());
+      return null;
+    }, options -> options.failed("lose").concurrency(3).idleTimeout(Duration.ZERO));
+    assert handled.isEmpty() && client.get("fits").state().equals("LOST") : handled;
   }
 
   private static ParcelMachine.Order later(

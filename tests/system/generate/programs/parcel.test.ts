@@ -43,6 +43,10 @@ try {
     assert.deepEqual([one.state, Object.keys(one.attributes).length], ['@unknown', 3]);
   }
 
+  await parcel.workThenNote(client, 'NEW', 'ship', () => assert.fail('called'),
+    { failed: 'lose' as never, concurrency: 3, waitMs: 0 });
+  assert.match(String((await client.history('fits')).events.at(-1)?.reason), /does not fit/);
+
   const stored = { cents: 7, kg: 2, size: 'S' };
   await client.create('t-1', 'till', stored, { machineVersion: 1 });
   await client.send('t-1', 'end');

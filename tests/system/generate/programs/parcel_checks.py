@@ -2,7 +2,7 @@
 
 import asyncio
 from datetime import datetime, timedelta, timezone
-from typing import Union
+from typing import Any, Union, cast
 
 import quorder
 from quorder.testing import Node
@@ -72,6 +72,9 @@ def test_a_later_version(quorder_node: Node) -> None:
     for one in (later("state", "colour", "red", "lose"), later("has", "colour", "red", "ship"),
                 later("enum", "size", "HUGE"), later("type", "weight", "2 kg")):
         assert isinstance(one, parcel.Unknown) and len(one.raw.attributes) == 3
+    parcel.work_then_note(quorder_node.client, "NEW", "ship", lambda job: None, failed=cast(Any, "lose"),
+                          concurrency=3, wait=0)
+    assert "does not fit" in str(list(quorder_node.client.history("fits"))[-1].reason)
 
 
 def test_an_ended_order_has_the_new_names(quorder_node: Node) -> None:

@@ -85,4 +85,10 @@ func TestParcel(t *testing.T) {
 		later("enum", "size", "HUGE", ""), later("type", "weight", "2 kg", "")} {
 		check(!order.Known && order.State == "" && order.Raw.State != "" && len(order.Raw.Attributes) == 3, order)
 	}
+	err = parcels.WorkThenNote(ctx, machines.ParcelStateNew, "ship",
+		func(_ context.Context, job *machines.ParcelJob) (machines.ParcelNoteResult, error) {
+			check(false, job.Order)
+			return machines.ParcelNoteResult{}, nil
+		}, quorder.WithFailed("lose"), quorder.WithConcurrency(3), quorder.WithWait(0))
+	check(err == nil && must(parcels.Get(ctx, "fits")).Raw.State == "LOST", err)
 }

@@ -15,6 +15,10 @@ def calls(client: Client, order: parcel.Order) -> None:
     parcel.note(client, "p-1", tracking="t-1")  # wrong: not accepted
     parcel.create(client, "p-1", recipient="Ida", cents=1, size="HUGE")  # wrong: not in the enum
     print(order.attributes.colour)  # wrong: an unknown attribute
+    parcel.work_then_ship(client, "NEW", "note", lambda job: parcel.ShipResult(tracking=job.order.id))
+    parcel.work_then_ship(client, "NEW", "note", lambda job: parcel.NoteResult())  # wrong: another event
+    parcel.work_then_ship(client, "NEW", "note", lambda job: job.order.attributes.old)  # wrong: unknown
+    parcel.work_then_ship(client, "OLD", "note", lambda job: None)  # wrong: an unknown state
     client.batch([
         parcel.expire_operation("p-1"),
         parcel.ship_operation("p-1"),  # wrong: a missing attribute

@@ -1,0 +1,36 @@
+import assert from 'node:assert/strict';
+import type { Client } from 'quorder';
+import type { Owner } from 'quorder/browser';
+import { startNode } from 'quorder/testing';
+import * as meal from './first/meal.js';
+
+export async function page(me: Owner, client: Client) {
+  const meals = meal.forOwner(me);
+  meals.orders({}, ({ orders }) => orders?.map((one) => one.attributes.dish)); // renamed
+  meals.orders({ states: ['PLACED'] }, () => {}); // renamed
+  const order = await meals.get('m-1');
+  console.log(order.attributes.dish?.trim(), (order.attributes.cents ?? 0) / 100); // renamed
+  console.log(order.state === 'COOKING'); // renamed
+  await meals.send(order, 'edit', { note: 'hot' }); // renamed
+  await meal.edit(client, 'm-1', { note: 'hot' }); // renamed
+}
+
+async function cook(job: meal.Job<'cook'>): Promise<meal.Events['serve']> {
+  const food: string = job.order.attributes.dish; // renamed
+  if (job.attempt === 1) throw new Error('burnt');
+  assert.ok(job.order.state === 'COOKING' && !job.signal.aborted); // renamed
+  await job.send('edit', { note: 'hot' }); // renamed
+  return { tray: food, cents: job.attempt }; // renamed
+}
+
+const node = await startNode('meal.yaml', 'meal@2.yaml');
+try {
+  const { client } = node;
+  await client.create('m-1', 'meal', { dish: 'soup' }, { machineVersion: 1 }); // stored
+  const options = { failed: 'give_back', retryMs: [1], waitForRetries: true, waitMs: 0 } as const;
+  await meal.workThenServe(client, 'PLACED', 'cook', cook, options); // renamed
+  const { attributes } = await client.get('m-1');
+  assert.deepEqual({ ...attributes }, { dish: 'soup', tray: 'soup', note: 'hot', cents: 2 }); // stored
+} finally {
+  await node.stop();
+}

@@ -11,7 +11,9 @@ import harness
 
 FLAGS = ("--headless", "--disable-gpu", "--disable-quic", "--no-first-run",
          "--disable-background-networking", "--disable-component-update", "--disable-sync",
-         "--hide-scrollbars", "--remote-debugging-pipe")
+         "--hide-scrollbars", "--remote-debugging-pipe",
+         # Even without a window, Chromium would load the popups of its address bar.
+         "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup")
 
 KEYS = {"Enter": 13, "Tab": 9, "Escape": 27, "ArrowDown": 40}
 

@@ -26,7 +26,7 @@ STOPPING = (signal.SIGKILL, signal.SIGTERM, signal.SIGINT)
 PR_SET_PDEATHSIG, PR_SET_CHILD_SUBREAPER = 1, 36
 
 # An abort shows a report even if a test expects status 1. The link order allows LD_PRELOAD.
-os.environ.setdefault("ASAN_OPTIONS", "detect_leaks=1:abort_on_error=1")
+os.environ.setdefault("ASAN_OPTIONS", "detect_leaks=1:abort_on_error=1:handle_sigill=1:handle_sigtrap=1")
 os.environ["ASAN_OPTIONS"] += ":verify_asan_link_order=0"
 os.environ.setdefault("UBSAN_OPTIONS", "print_stacktrace=1:abort_on_error=1")
 os.environ.setdefault("LSAN_OPTIONS", f"suppressions='{ROOT}/tests/support/lsan.supp'")

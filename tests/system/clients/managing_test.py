@@ -4,6 +4,8 @@ describes.
 Method: use them on a real cluster.
 """
 
+import pytest
+
 import harness
 import quorder
 
@@ -19,6 +21,7 @@ events: {send: {from: OPEN, to: SENT}}
 """
 
 
+@pytest.mark.slow_sanitized
 class Managing(harness.Test):
     machines = (LETTER,)
     flags = harness.CALM

@@ -6,6 +6,8 @@ Method: create orders that compete for the same drivers and seats, on a real clu
 
 from datetime import datetime, timedelta, timezone
 
+import pytest
+
 import harness
 import quorder
 
@@ -51,6 +53,7 @@ events:
 """
 
 
+@pytest.mark.slow_sanitized
 class Rules(harness.Test):
     machines = (TRIP, PAYMENT)
 

@@ -31,7 +31,7 @@ class Go(unittest.TestCase):
     def test_lint(self):
         drivers = ROOT / "tests/bench/drivers"
         self.assertEqual(passes("gofmt", "-l", ".", drivers, cwd=GO), "")
-        passes("go", "vet", ".", cwd=drivers)
+        passes("go", "vet", "./...", cwd=drivers)
         passes("go", "mod", "tidy", "-diff", cwd=GO)
         # Also reports any use of a library that is newer than the version in go.mod.
         passes("go", "vet", "./...", cwd=GO)

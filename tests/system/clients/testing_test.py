@@ -16,6 +16,8 @@ from datetime import datetime, timedelta, timezone
 from unittest import mock
 
 import freezegun
+import pytest
+
 import harness
 import quorder
 from harness import ROOT
@@ -49,6 +51,7 @@ def test_fixture(quorder_node):
 """
 
 
+@pytest.mark.slow_sanitized
 class Testing(unittest.TestCase):
     def setUp(self):
         signal.alarm(HANG_S)

@@ -1,4 +1,7 @@
-/* Reports whether the event loop should try to execute an entry (light.h). Thread: state. */
+/* Decides which entries and commands the event loop executes (light.h). Thread: state. */
+#include "light.h"
+
+#include "apply/take.h"
 #include "common/assert.h"
 #include "common/level.h"
 #include "common/thread.h"
@@ -27,9 +30,23 @@ is_order_known(struct apply *apply, struct bytes id, uint32_t *complex_count)
     return true;
 }
 
+/* A take cannot yield after its first order, so it must have only one. */
+static bool
+is_take_light(struct apply *apply, const struct take *take, uint32_t *complex_count)
+{
+    struct cursor items = cursor_of(take->candidates);
+    struct take_item item;
+    return take->candidates.size > 0 && take_item_next(&items, &item) && item.kind == TAKE_ORDER &&
+           cursor_done(&items) && is_order_known(apply, item.name, complex_count) &&
+           *complex_count <= QO_LIGHT_ENTRY_COMPLEX_MAX;
+}
+
 static bool
 is_command_light(struct apply *apply, const struct command *command, uint32_t *complex_count)
 {
+    if (command->kind == COMMAND_TAKE) {
+        return is_take_light(apply, command->take, complex_count);
+    }
     /* Dry runs fill no memtable, so their time must be measured (server/process/flusher.h). */
     if (command->kind != COMMAND_GROUP || command->dry_run) {
         return false;
@@ -69,4 +86,22 @@ apply_light(struct apply *apply, struct bytes entry)
         }
     }
     return !store_stalls(apply->store);
+}
+
+bool
+light_yields(struct apply *apply, const struct change *first)
+{
+    if (!light_is_active(apply)) {
+        return false;
+    }
+    apply->yields = light_is_exceeded(apply);
+    for (const struct change *change = first; change != NULL; change = change->next) {
+        apply->yields = apply->yields || change->spill != NULL; /* Its write reads a page. */
+    }
+    if (apply->yields) {
+        events_drop(apply);
+    } else {
+        light_end(apply);
+    }
+    return apply->yields;
 }

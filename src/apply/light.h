@@ -4,8 +4,8 @@
  * Nearly all decisions need only memory, but that is not known in advance: expressions choose the
  * resources, unique values and other orders. So the loop tries. Each read that may need the disk
  * calls light_needs_disk() instead, and continues as if the row were absent. That exceeds the
- * loop's limit of cost (cost.h), just as too much work does. The group then *yields* before its
- * first write (group.c), and the state thread decides it again.
+ * loop's limit of cost (cost.h), just as too much work does. The command then *yields* before its
+ * first write, and the state thread decides it again.
  *
  * Thread: state.
  */
@@ -42,5 +42,9 @@ light_end(struct apply *apply)
     apply->cost.limit += apply->limit_lowered;
     apply->limit_lowered = 0;
 }
+
+/* Drops a decision, and returns true, if the loop must leave its command to the state thread. Must
+ * precede every write of the decision. `first` begins its list of changes. */
+bool light_yields(struct apply *apply, const struct change *first);
 
 #endif

@@ -11,6 +11,7 @@
 #include "common/assert.h"
 #include "common/attributes.h"
 #include "cost.h"
+#include "light.h"
 #include "machine/translate.h"
 #include "orders/orders.h"
 #include "resources/resources.h"
@@ -513,7 +514,8 @@ transition_execute(struct apply *apply, struct changes *changes, const struct op
 {
     *outcome = (struct outcome){.error = QO_OK};
     struct change *change = decide_next(apply, changes, operation, cause, prepared, true, outcome);
-    if (change == NULL || !effects_decide(apply, changes, change, cause, outcome)) {
+    bool is_accepted = change != NULL && effects_decide(apply, changes, change, cause, outcome);
+    if (light_yields(apply, changes->first) || !is_accepted) {
         events_drop(apply);
         changes_begin(apply, changes);
         return false;

@@ -135,32 +135,11 @@ refuse_reused_request_id(struct apply *apply, uint64_t seq, struct outcome *outc
     outcome->seq = seq;
 }
 
-/* Drops the decision if the loop must leave the group to the state thread (light.h). Must precede
- * every write of a decision. */
-static bool
-group_yields(struct apply *apply, const struct group *group)
-{
-    if (!light_is_active(apply)) {
-        return false;
-    }
-    apply->yields = light_is_exceeded(apply);
-    for (const struct change *change = group->changes.first; change != NULL;
-         change = change->next) {
-        apply->yields = apply->yields || change->spill != NULL; /* Its write reads a page. */
-    }
-    if (apply->yields) {
-        events_drop(apply);
-    } else {
-        light_end(apply);
-    }
-    return apply->yields;
-}
-
 static void
 group_refused(struct apply *apply, const struct group *group, uint32_t index,
               struct command_result *result)
 {
-    if (group_yields(apply, group)) {
+    if (light_yields(apply, group->changes.first)) {
         return;
     }
     events_drop(apply);
@@ -293,7 +272,7 @@ group_decide_all(struct apply *apply, struct group *group, struct command_result
             return;
         }
     }
-    if (group_yields(apply, group)) {
+    if (light_yields(apply, group->changes.first)) {
         return;
     }
     result->outcomes_count = count;

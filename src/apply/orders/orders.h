@@ -180,7 +180,7 @@ const struct tried_events *changes_preview(struct apply *apply, const struct cha
 bool effects_decide(struct apply *apply, struct changes *changes, struct change *change,
                     const struct cause *cause, struct outcome *outcome);
 /* Decides and writes a transition of the order in `apply->record`, with its effects. If it is
- * refused, returns false, fills `outcome` and changes nothing else. */
+ * refused or yields (light.h), returns false, fills `outcome` and changes nothing else. */
 bool transition_execute(struct apply *apply, struct changes *changes,
                         const struct operation *operation, struct cause *cause,
                         const struct prepared_operation *prepared, struct outcome *outcome);

@@ -18,6 +18,7 @@
 #include "common/assert.h"
 #include "common/attributes.h"
 #include "cost.h"
+#include "light.h"
 #include "orders/orders.h"
 #include "resources/resources.h"
 #include "state.h"
@@ -335,6 +336,9 @@ take_execute(struct apply *apply, uint32_t number, const struct command *command
         take_candidates(apply, &taking);
     } else if (store_state_count(apply->store, taking.machine, taking.state) > 0) {
         take_from_front(apply, &taking);
+    }
+    if (apply->yields || light_yields(apply, NULL)) {
+        return;
     }
     apply->counters.operations += result->outcomes_count;
     if (result->outcomes_count == 0) {

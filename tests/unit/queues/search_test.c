@@ -116,12 +116,29 @@ search_for(struct fixture *f, uint32_t number, struct take take)
     return slices;
 }
 
+/* Executes the entry as the event loop does, so that takes also yield. */
+static struct command_result
+submit_on_loop(struct world *world, const struct command *command)
+{
+    struct apply_results results;
+    world_encode(world, &world->entry, command, 1);
+    if (!apply_light(world->apply, buf_bytes(&world->entry))) {
+        return world_submit(world, command, 1).commands[0];
+    }
+    if (!apply_try(world->apply, ++world->index, world->term, buf_bytes(&world->entry),
+                   &world->arena, &results)) {
+        apply_resume(world->apply, &results);
+    }
+    apply_commit(world->apply);
+    return results.commands[0];
+}
+
 /* Returns the ids of the taken orders, each followed by a space. */
 static const char *
 submit_take(struct fixture *f, struct take take)
 {
     const struct command command = {.kind = COMMAND_TAKE, .take = &take};
-    const struct command_result result = world_submit(&f->world, &command, 1).commands[0];
+    const struct command_result result = submit_on_loop(&f->world, &command);
     struct buf ids = {0};
     assert_false(result.failed);
     for (uint32_t i = 0; i < result.outcomes_count; i++) {
@@ -356,6 +373,9 @@ takes_the_same_orders_as_a_scan(void **state)
             random_change(&oracle, seed, step);
             served += seed_below(&prng, 5) == 0 ? compare_takes(&f, &oracle, &prng) : 0;
         }
+        const struct digest own = apply_digest(f.world.apply),
+                            scanned = apply_digest(oracle.world.apply);
+        assert_memory_equal(&own, &scanned, sizeof own);
         fixture_close(&f);
         fixture_close(&oracle);
     }

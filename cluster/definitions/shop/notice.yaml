@@ -2,7 +2,8 @@
 #
 # Orders create notices in the same step as their own change, so that no message is forgotten and none is
 # about something that did not happen. Workers take them from DUE. After a failure, a notice waits for 1, 3,
-# 7 and 15 seconds; after the fifth failure it stays in DEAD, where people can look at it and send it again.
+# 7 and 15 seconds, or for the worker's backoff if that is longer. After the fifth failure it stays in DEAD,
+# where people can look at it and send it again.
 # The reason of each failure is in the history of the notice, not in an attribute.
 #
 # Sent at the second attempt.

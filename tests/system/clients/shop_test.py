@@ -22,7 +22,7 @@ from harness import CLIENTS, ROOT, eventually, jvm
 from system.clients import players
 
 SECRET = "secret"
-MACHINES = ROOT / "cluster" / "machines" / "shop"
+MACHINES = ROOT / "cluster" / "definitions" / "shop"
 EXAMPLES = ROOT / "cluster" / "examples"
 MUGS = harness.scale(20, 60, 300)
 CUSTOMERS = MUGS + 5

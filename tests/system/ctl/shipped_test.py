@@ -52,6 +52,22 @@ class Shipped(harness.Test):
             self.assertEqual((again["changed"], again["checksum"]), (False, stored["checksum"]), path)
 
 
+class DeadLetters(harness.Test):
+    nodes = 1
+
+    def test_a_refund_of_version_1_migrates_and_is_redriven(self):
+        self.ctl("machine", "put", CLUSTER / "machines/shop/refund.yaml")
+        self.ctl("order", "create", "r-1", "refund", "-a", "payment_id=p-1", "-a", "about=o-1")
+        self.ctl("machine", "put", CLUSTER / "machines/shop/refund@2.yaml")
+        self.ctl("machine", "migrate", "refund")
+        node = self.cluster.at(1)
+        for _ in range(2):
+            for event in ["take", "give_back"] * 25:
+                node.call("order.transition", id="r-1", event=event)
+            self.assertIn("r-1", self.ctl("order", "list", "refund", "--state", "DEAD").stdout)
+            node.call("order.transition", id="r-1", event="redrive")
+
+
 class Files(unittest.TestCase):
     def check_tree(self, top):
         """The released paths have their definitions, and no file is a copy or a link that leaves `top`."""

@@ -1,0 +1,1 @@
+../../definitions/meals/charge.yaml

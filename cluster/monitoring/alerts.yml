@@ -319,6 +319,24 @@ groups:
           summary: "An order of the machine {{ $labels.machine }} has been in {{ $labels.state }} for {{ $value | humanizeDuration }}"
           description: "`quorderctl order list {{ $labels.machine }} --state {{ $labels.state }}` shows the orders, oldest first unless they were imported. Send the missing event, or give the state a timeout."
 
+      # Each attempt resets an order's time in its state, so QuorderOrderStuck misses a failing job. Only the
+      # node that led at the delivery reports the attempt, and does so for 15 minutes.
+      - alert: QuorderQueueFailing
+        expr: max by (job, machine, state) (quorder_queue_attempts) >= 6
+        labels: {severity: ticket}
+        annotations:
+          summary: "A job in the queue {{ $labels.state }} of the machine {{ $labels.machine }} has reached attempt {{ $value }}"
+          description: "`quorderctl order list {{ $labels.machine }} --failing --all` shows the orders and the reasons. Fix the worker or the service that it calls, or correct or cancel the orders."
+
+      # This metric omits final states, whose orders cannot be redriven.
+      - alert: QuorderQueueDeadLetters
+        expr: min by (job, machine, state) (quorder_oldest_order_seconds{state=~".*DEAD"}) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The machine {{ $labels.machine }} has dead letters in {{ $labels.state }}"
+          description: "`quorderctl order list {{ $labels.machine }} --state {{ $labels.state }}` shows the orders, and `quorderctl order history ID` the reasons. Fix the cause, then redrive or cancel them."
+
       - alert: QuorderFeedBehind
         expr: quorder_feed_lag_events > 100000
         for: 10m

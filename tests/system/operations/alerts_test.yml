@@ -312,6 +312,36 @@ tests:
           - {labels: '{machine="refund", state="DUE"}', value: 1}
       - {expr: 'count(ALERTS{alertname="QuorderOrderStuck"})', eval_time: 20m}
 
+  - name: a refund keeps failing across a change of the leader, and a purchase succeeds at its fifth attempt
+    interval: 1m
+    input_series:
+      - {series: 'quorder_queue_attempts{job="quorder", instance="a", machine="refund", state="DUE"}', values: '5x14 stale'}
+      - {series: 'quorder_queue_attempts{job="quorder", instance="b", machine="refund", state="DUE"}', values: '_x10 6x14 1x5'}
+      - {series: 'quorder_queue_attempts{job="quorder", instance="a", machine="purchase", state="PAID"}', values: '5x14 stale'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="QuorderQueueFailing"})', eval_time: 9m}
+      - expr: 'count by (machine, state) (ALERTS{alertname="QuorderQueueFailing", alertstate="firing"})'
+        eval_time: 11m
+        exp_samples: [{labels: '{machine="refund", state="DUE"}', value: 1}]
+      - {expr: 'count(ALERTS{alertname="QuorderQueueFailing"})', eval_time: 26m}
+
+  - name: dead letters wait until they are redriven, and a member is behind
+    interval: 1m
+    input_series:
+      - {series: 'quorder_oldest_order_seconds{job="quorder", instance="a", machine="refund", state="DEAD"}', values: '1+60x7 0x3'}
+      - {series: 'quorder_oldest_order_seconds{job="quorder", instance="b", machine="refund", state="DEAD"}', values: '1+60x11'}
+      - {series: 'quorder_oldest_order_seconds{job="quorder", instance="a", machine="holiday", state="UNDO_DEAD"}', values: '1+60x7 0x3'}
+      - {series: 'quorder_oldest_order_seconds{job="quorder", instance="a", machine="invoice", state="DEADLINE"}', values: '1+60x11'}
+      - {series: 'quorder_oldest_order_seconds{job="quorder", instance="a", machine="notice", state="DEAD"}', values: '0x11'}
+      - {series: 'quorder_orders{job="quorder", instance="a", machine="ended", state="DEAD"}', values: '3x11'}
+    promql_expr_test:
+      - expr: 'count by (machine, state) (ALERTS{alertname="QuorderQueueDeadLetters", alertstate="firing"})'
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{machine="refund", state="DEAD"}', value: 1}
+          - {labels: '{machine="holiday", state="UNDO_DEAD"}', value: 1}
+      - {expr: 'count(ALERTS{alertname="QuorderQueueDeadLetters"})', eval_time: 9m}
+
   - name: a job overloads the cluster until the disk is the reason, and another client leaks connections
     interval: 30s
     input_series:

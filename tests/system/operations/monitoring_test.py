@@ -34,11 +34,12 @@ resources: {seat: seat}
 states: {TAKEN: {holds: [seat]}, LEFT: {final: true}}
 events: {leave: {from: TAKEN, to: LEFT}}
 """
+REFUND = (harness.ROOT / "cluster/definitions/shop/refund.yaml").read_text()
 
 
 @unittest.skipUnless(shutil.which("prometheus"), "prometheus is not installed")
 class Monitoring(harness.Test):
-    machines = (harness.TOGGLE, SEAT)
+    machines = (harness.TOGGLE, SEAT, REFUND)
 
     @classmethod
     def setUpClass(cls):
@@ -78,6 +79,10 @@ class Monitoring(harness.Test):
         self.assertGreater(len(left), 20)
         client = self.cluster.client(self.rng)
         client.call("consumer.put", name="mail", url=f"http://{self.gate.listen}/absent")
+        client.call("order.create", id="r-1", machine="refund",
+                    attributes={"payment_id": "p-1", "about": "o-1", "failures": 24})
+        client.call("order.take", machine="refund", state="DUE", event="take")
+        client.call("order.transition", id="r-1", event="give_back")
         made = iter(range(10**6))
 
         def answered():

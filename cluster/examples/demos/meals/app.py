@@ -17,6 +17,7 @@ from demos.meals import NEARBY_DRIVERS, PRICES
 
 WAIT_SECONDS = 20
 CALLS_AT_ONCE = 4
+RETRY_SECONDS = [1]  # The definitions have their own backoff, which the default schedule would prolong.
 
 
 class Meal(BaseModel):
@@ -79,5 +80,7 @@ async def dispatch(event: Event) -> None:
 
 if __name__ == "__main__":
     serve(Path(__file__).parent, PRICES, q.consume("dispatch", dispatch),
-          q.work("charge", "DUE", "call", pay, done="done", failed="failed", concurrency=CALLS_AT_ONCE),
-          q.work("notice", "DUE", "take", notify, done="sent", failed="failed", concurrency=CALLS_AT_ONCE))
+          q.work("charge", "DUE", "call", pay, done="done", failed="failed", concurrency=CALLS_AT_ONCE,
+                 retry=RETRY_SECONDS),
+          q.work("notice", "DUE", "take", notify, done="sent", failed="failed", concurrency=CALLS_AT_ONCE,
+                 retry=RETRY_SECONDS))

@@ -22,6 +22,7 @@ UNWATCHED = {"QuorderBackupCopyStalled"}
 class Alerts:
     def __init__(self, site):
         self.site, self.host, self.firing, self.targets = site, site.add_host(), set(), {}
+        self.about_labels = set()  # The alerts that poison jobs and the backlog have raised so far.
         self.host.write("alerts.yml", adapt(shorten(site.manual.file("monitoring/alerts.yml")),
                                             {"time()": "scalar(soak_time_seconds)", "14 * 86400": "3600"}))
         settings = yaml.safe_load(site.manual.file("monitoring/prometheus.yml"))
@@ -61,8 +62,15 @@ class Alerts:
         return up == {place for places in self.targets.values() for place in places}
 
     def active(self, *states):
-        return {one["labels"]["alertname"]: one["labels"] for one in self.ask("alerts")["alerts"]
-                if one["state"] in states and one["labels"]["alertname"] not in UNWATCHED}
+        """Omits the alerts about shipping labels, whose causes are permanent."""
+        found = {}
+        for one in self.ask("alerts")["alerts"]:
+            name = one["labels"]["alertname"]
+            if one["labels"].get("machine") == "label":
+                self.about_labels.add(name)
+            elif one["state"] in states and name not in UNWATCHED:
+                found[name] = one["labels"]
+        return found
 
     def start_watching(self):
         journal.wait_until(lambda: self.sees_all() and not self.active("pending", "firing"), "Prometheus")

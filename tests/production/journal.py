@@ -23,6 +23,7 @@ class Rule(enum.Enum):
     LEVEL = "5, nothing accumulates"
     SURPRISE = "6, no surprise"
     RESTRICTIONS = "7, restrictions survive"
+    QUEUES = "8, no order blocks another"
     EFFECT = "of the test, each step has an effect"
 
 

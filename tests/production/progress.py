@@ -24,7 +24,7 @@ def parts(site, shop):
         return max(list(by_sale), default="")
 
     return {**{name: lambda name=name: shop.newest[name]
-               for name in ("payments", "cancellations", "bookings")},
+               for name in ("payments", "cancellations", "bookings", *shop.newest)},
             **{name: lambda one=one: last(one) for name, one in shop.companies.records.items()},
             "report": lambda: last(shop.companies.report),
             "lists": lambda: min(last(customer.orders) for customer in shop.customers),

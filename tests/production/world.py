@@ -6,6 +6,7 @@ from production import books, journal, progress
 from production.alerts import Alerts
 from production.deployment import Deployment, node
 from production.growth import Growth
+from production.queues import Labels
 from production.shop.business import Shop
 
 
@@ -14,6 +15,7 @@ class World:
         self.site = Deployment(network, prefix, first_prefix)
         self.alerts = Alerts(self.site)
         self.shop = Shop(self.site, random.Random(seed))
+        self.labels = Labels(self.site, self.shop)
         self.growth = Growth(self.site, self.shop)
         self.alerts.start_watching()
 
@@ -35,6 +37,7 @@ class World:
     def finish(self):
         self.growth.check_erasure()
         self.alerts.require_none(ignored=())
+        self.labels.check_run(self.alerts)
         self.growth.check_levels()
         journal.expect_effect(self.shop.companies.exports, "spans at the collector")
         with self.shop.closed():

@@ -89,7 +89,7 @@ class Shop:
         lines = {"packing": "quorderctl order take sale PAID pack --exec ./packing --done ship",
                  "mail": "quorderctl consumer run mail --exec ./mail",
                  **{name: f"{sys.executable} workers.py {name} {COMPANIES}"
-                    for name in ("billing", "report")}}
+                    for name in ("billing", "report", "labels")}}
         # They promise to run until they are stopped, so a restart after an exit would hide a fault.
         return [self.site.start_client(host, name, unit(line, "on-abnormal", "workers"), "workers")
                 for name, line in lines.items()]

@@ -61,6 +61,7 @@ class Companies(http.server.ThreadingHTTPServer):
         self.records = {name: collections.defaultdict(dict)
                         for name in ("billing", "packing", "mail", "webhook")}
         self.report, self.position = {}, {"from_seq": 1}
+        self.on_label = None  # Receives each job of the label worker.
         journal.spawn(self.serve_forever)
 
     def server_bind(self):
@@ -75,6 +76,8 @@ class Companies(http.server.ThreadingHTTPServer):
             self.lost_positions += 1
         elif name == "report":
             self.add_to_report(event)
+        elif name == "label":
+            self.on_label(**body)
         elif name == "packing":
             self.records[name][body["id"]]["parcel"] = body["attributes"]["goods"]
         else:

@@ -1,10 +1,12 @@
-"""Two programs of the shop, as docs/build/events.md shows them: workers.py billing|report URL"""
+"""Three programs of the shop, as the manual shows them: workers.py billing|report|labels URL"""
 
 import json
 import sys
 import urllib.request
 
 from quorder import Client, PositionLost
+
+RETRY_SECONDS = [1, 2]
 
 
 def call(path, body):
@@ -26,5 +28,15 @@ def report(q):
             call("position_lost", q.retention("sale").machines[0])
 
 
+def labels(q):
+    def print_label(job):
+        call("label", {"order": job.order, "attempt": job.attempt, "retry": RETRY_SECONDS})
+        if "sale" not in job.order.attributes:
+            raise ValueError("unprintable label")
+
+    q.work("label", "DUE", "print", print_label, done="printed", failed="give_back", match={"depot": "open"},
+           retry=RETRY_SECONDS)
+
+
 with Client() as client:
-    {"billing": billing, "report": report}[sys.argv[1]](client)
+    {"billing": billing, "report": report, "labels": labels}[sys.argv[1]](client)

@@ -370,8 +370,10 @@ class SecondRestore(Restoring):
 
     def assert_inherited(self):
         self.assertIn("--recreated", self.open().stdout)
-        self.open("--recreated")
+        self.assertIn("has undone the erasure of kept", self.open("--recreated", status=1).stdout)
         self.assertEqual((self.has_address("lost"), self.has_address("kept")), (False, True))
+        self.open("--recreated", "--force")
+        self.assertFalse(self.has_address("kept"))
 
 
 class AbandonedAttempt(SecondRestore):

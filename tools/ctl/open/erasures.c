@@ -90,34 +90,67 @@ list_forgotten(struct opening *opening, const json_t *items)
     return ids;
 }
 
-/* Plans the erasure if its order exists: the restored one, or a lost one that was sent again. */
+/* Returns the order of an erasure: the restored one, or a lost one that was sent again. */
+static json_t *
+find_erased(struct opening *opening, const json_t *item)
+{
+    json_t *order = find_order(opening, opening_text(item, "id"));
+    bool is_restored =
+        json_equal(json_object_get(order, "created_at"), json_object_get(item, "created_at"));
+    if (strcmp(opening_text(order, "machine"), opening_text(item, "machine")) != 0 ||
+        is_restored != json_is_true(json_object_get(item, "restored"))) {
+        json_decref(order);
+        return NULL;
+    }
+    return order;
+}
+
 static bool
 plan_if_present(struct opening *opening, const json_t *item)
 {
     char time[MOMENT_TEXT_SIZE], detail[MOMENT_TEXT_SIZE + 64];
-    json_t *order = find_order(opening, opening_text(item, "id"));
-    bool is_restored =
-        json_equal(json_object_get(order, "created_at"), json_object_get(item, "created_at"));
-    bool exists = order != NULL &&
-                  strcmp(opening_text(order, "machine"), opening_text(item, "machine")) == 0 &&
-                  is_restored == json_is_true(json_object_get(item, "restored"));
-    if (exists) {
-        moment_to_text(json_integer_at(order, "created_at"), time);
-        (void)snprintf(detail, sizeof detail, " (created at %s)%s", time,
-                       json_is_true(json_object_get(order, "final")) ? "" : " once it has ended");
-        plan_erasure(opening, opening_text(item, "id"), detail);
+    json_t *order = find_erased(opening, item);
+    if (order == NULL) {
+        return false;
+    }
+    moment_to_text(json_integer_at(order, "created_at"), time);
+    (void)snprintf(detail, sizeof detail, " (created at %s)%s", time,
+                   json_is_true(json_object_get(order, "final")) ? "" : " once it has ended");
+    plan_erasure(opening, opening_text(item, "id"), detail);
+    json_decref(order);
+    return true;
+}
+
+/* An earlier restore has undone this erasure. Only the operator knows whether its opening omitted
+ * the erasure on purpose, or had no report of it. */
+static void
+plan_omitted(struct opening *opening, const json_t *item)
+{
+    if (opening_has_option(opening, KEY_FORCE) && opening_has_option(opening, KEY_RECREATED)) {
+        (void)plan_if_present(opening, item);
+        return;
+    }
+    json_t *order = find_erased(opening, item);
+    if (order != NULL) {
+        json_add(opening->notes,
+                 json_sprintf("An earlier restore has undone the erasure of %s. Unless that was "
+                              "intended, rerun this command with --recreated --force.",
+                              opening_text(item, "id")));
+        opening->may_miss_erasures |=
+            opening->reapplies || opening_has_option(opening, KEY_RECREATED);
     }
     json_decref(order);
-    return exists;
 }
 
 static void
 plan_restored(struct opening *opening, const json_t *item, const json_t *forgotten)
 {
     const char *id = opening_text(item, "id");
-    /* An earlier opening has applied an inherited erasure, or has omitted it on purpose. */
     if (json_is_true(json_object_get(item, "inherited")) &&
         !json_is_true(json_object_get(forgotten, id))) {
+        if (!opening->is_closed) { /* Otherwise `forgotten` is unknown: see note_inherited(). */
+            plan_omitted(opening, item);
+        }
         return;
     }
     if (json_is_true(json_object_get(item, "scheduled")) &&
@@ -139,11 +172,10 @@ plan_restored(struct opening *opening, const json_t *item, const json_t *forgott
         plan_erasure(opening, id, "");
         return;
     }
-    /* Lost events that were sent again may have given new values to a forgotten order. */
-    bool is_wanted = json_is_true(json_object_get(forgotten, id))
-                         ? opening_has_option(opening, KEY_RECREATED)
-                         : opening->reapplies;
-    if (is_wanted) {
+    /* A forgotten order may have got new values from lost events, or new `personal` marks. */
+    bool repeats =
+        opening_has_option(opening, KEY_RECREATED) || opening_has_option(opening, KEY_FORCE);
+    if (json_is_true(json_object_get(forgotten, id)) ? repeats : opening->reapplies) {
         (void)plan_if_present(opening, item);
     }
 }
@@ -172,7 +204,7 @@ note_inherited(struct opening *opening, const json_t *items)
                      json_string(
                          "The report has erasures from before an earlier restore, whose data may "
                          "already be back. After the opening, rerun this command with --recreated. "
-                         "If you removed ids from the earlier report, first remove them again."));
+                         "First remove the ids that you omitted then, by hand or with --except."));
             break;
         }
     }

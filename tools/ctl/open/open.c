@@ -207,9 +207,9 @@ plan_and_apply(struct opening *opening)
     opening_print_result(opening, applies);
     if (applies && opening->may_miss_erasures) {
         (void)fflush(stdout);
-        fprintf(stderr, "quorderctl: erased data may still be served, because the report may be "
-                        "missing erasures from before an earlier restore or recovery. Repeat those "
-                        "with `order forget`.\n");
+        fprintf(stderr,
+                "quorderctl: data that was erased before an earlier restore or recovery may still "
+                "be served. Follow the notes of the plan, or add --accept-loss.\n");
         return opening_has_option(opening, KEY_ACCEPT_LOSS) ? EXIT_OK : EXIT_ERROR;
     }
     return applies || opening->ctl->dry_run ? EXIT_OK : EXIT_ERROR;

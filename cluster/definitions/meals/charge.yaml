@@ -3,10 +3,10 @@
 # `task` is the next call to the provider. Workers take charges from DUE, make the call with the id of the
 # charge and the task as the key for repeats, and report `done`, `declined` or `failed`. A failed call is
 # retried after 1, 3, 7 and 15 seconds, or after the worker's backoff if that is longer. After the fifth
-# failure, the charge waits in DEAD. The calls resume a day later, unless support has settled the charge.
+# failure, people look at it in REVIEW. That state has no timeout, because the reason may forbid a retry.
 #
-# New in version 3: REVIEW is named DEAD, so that it raises an alert, and has a timeout. An expired lease
-# counts as a failure.
+# New in version 3: an expired lease counts as a failure. If it is the fifth, the charge waits in DEAD,
+# which raises an alert. The calls resume a day later, unless support has settled the charge.
 #
 # From the card to the restaurant.
 #> card create provider -> UP
@@ -55,10 +55,10 @@
 #> p-1 failed -> WAITING
 #> wait 30s
 #> p-1 call -> CALLING
-#> p-1 failed -> DEAD {tries: 5}
+#> p-1 failed -> REVIEW {tries: 5}
 #> p-1 retry -> DUE {tries: nil}
 #
-# A charge that crashes its workers becomes a dead letter too.
+# A charge that crashes its workers becomes a dead letter.
 #> card create provider -> UP
 #> p-1 create charge {provider: card, cents: 900} -> DUE
 #> p-1 call -> CALLING
@@ -84,7 +84,6 @@ machine: charge
 version: 3
 description: The payment of a meal, with calls to a payment provider
 initial: DUE
-migrate: {states: {REVIEW: DEAD}}     # needs cluster level 8
 
 attributes:
   provider:     {type: string, required: true, immutable: true}    # the id of a provider
@@ -101,6 +100,7 @@ states:
   DUE:        {}
   CALLING:    {timeout: {after: 1m, event: lost}}
   WAITING:    {timeout: {at: again_at, event: again}}
+  REVIEW:     {}
   DEAD:       {timeout: {after: 1d, event: retry}}
   AUTHORISED: {has: [reference], timeout: {after: 30m, event: void}}
   USED:       {has: [reference]}
@@ -128,7 +128,7 @@ events:
   declined: {from: CALLING, to: DECLINED, when: task = AUTHORISE, then: [{order: provider, event: good, optional: true}]}
   failed:
     - from: CALLING
-      to: DEAD
+      to: REVIEW
       when: tries >= 4
       set: {tries: tries + 1}
       then: [{order: provider, event: bad, optional: true}]
@@ -141,9 +141,9 @@ events:
     - {from: CALLING, to: DEAD, when: tries >= 4, set: {tries: tries + 1}}
     - {from: CALLING, to: WAITING, set: {tries: tries + 1, pause: pause + pause + 1s, again_at: now + pause + pause + 1s}}
   again:    {from: WAITING, to: DUE}
-  retry:    {from: DEAD, to: DUE, set: {tries: nil, pause: nil}}
+  retry:    {from: [REVIEW, DEAD], to: DUE, set: {tries: nil, pause: nil}}
   # People have settled it by hand, for example because its provider is retired and takes no more calls.
-  settle:   {from: [DUE, DEAD], to: CLOSED, roles: [support]}
+  settle:   {from: [DUE, REVIEW, DEAD], to: CLOSED, roles: [support]}
   use:      {from: AUTHORISED, to: USED, requires: [meal], roles: []}
   capture:  {from: USED, to: DUE, set: {task: CAPTURE}, roles: []}
   void:

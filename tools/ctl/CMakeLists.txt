@@ -2,7 +2,7 @@
 add_library(qo_ctl STATIC
     calls.c certificates.c children.c commands.c program.c root.c
     backup/backup.c backup/copy.c backup/fetch.c backup/follow.c backup/keep.c backup/report.c
-    bulk/report.c bulk/window.c
+    bulk/report.c bulk/selection.c bulk/tally.c bulk/window.c
     cli/arguments.c cli/attributes.c cli/completion.c cli/delays.c cli/failures.c cli/help.c cli/hints.c
     cli/known.c cli/option_table.c cli/output.c cli/pages.c cli/repeat.c
     cluster/access.c cluster/changes.c cluster/clean.c cluster/clock.c cluster/cluster.c
@@ -24,8 +24,9 @@ add_library(qo_ctl STATIC
     open/access.c open/consumers.c open/erasures.c open/open.c open/opening.c open/print.c open/report.c
     open/retention.c
     orders/amend.c orders/amendment.c orders/amendments.c orders/attempts.c orders/batch.c
-    orders/failing.c orders/feed.c orders/filters.c orders/forget.c orders/lists.c orders/notes.c
+    orders/diagnosis.c orders/feed.c orders/filters.c orders/forget.c orders/lists.c orders/notes.c
     orders/orders.c orders/preview.c orders/refusals.c orders/resources.c
+    orders/overview.c orders/search.c orders/transitions.c
     queue/breaker.c queue/consume.c queue/edits.c queue/job.c queue/lease.c queue/outage.c
     queue/printed.c queue/retries.c queue/signals.c queue/skipped.c queue/take.c queue/taker.c
     versions/catalog.c versions/hazards.c versions/migrate.c versions/plan.c versions/put.c

@@ -20,12 +20,17 @@ const struct command commands[] = {
      "  quorderctl order create o-1 order ... --request-id 5f2c    safe to repeat\n",
      run_order_create},
     {"order", "transition", "ID EVENT", 2, 2,
-     EVENTS | OWN(KEY_EXPECT_VERSION) | OWN(KEY_EXPECT_STATE) | OWN(KEY_DRY_RUN),
-     "Send an event to an order.",
+     EVENTS | OWN(KEY_EXPECT_VERSION) | OWN(KEY_EXPECT_STATE) | OWN(KEY_DRY_RUN) |
+         OWN(KEY_SELECTION) | OWN(KEY_REFUSED),
+     "Send an event to an order, or to many.",
      "  quorderctl order transition o-1 pay -a payment_id=p-1\n"
      "  quorderctl order transition o-1 cancel --dry-run    show the changes, and make none\n"
      "  quorderctl order transition o-1 ship -a tracking_id=Z1 --expect-version 2 --actor anna\n"
-     "  quorderctl order transition t-1 offer --first-of driver_id=d-7,d-3    the first free one\n",
+     "  quorderctl order transition t-1 offer --first-of driver_id=d-7,d-3    the first free one\n"
+     "  quorderctl order transition --selection stuck.jsonl retry --dry-run\n\n"
+     "--selection skips orders that have changed since they were listed, and then exits with 1.\n"
+     "Sending requires --reason and --request-id. An order accepts only one event with that id,\n"
+     "so a rerun is safe, even with a new list.\n",
      run_order_transition},
     {"order", "get", "ID ...", 1, (int)QO_IDS_MAX, READS | OWN(KEY_AS_OF),
      "Show one or more orders.",
@@ -44,22 +49,32 @@ const struct command commands[] = {
     {"order", "list", "MACHINE", 1, 1,
      READS | OWN(KEY_STATE) | OWN(KEY_ENTERED_BEFORE) | OWN(KEY_ENTERED_AFTER) | OWN(KEY_MATCH) |
          OWN(KEY_NEWEST) | OWN(KEY_LIMIT) | OWN(KEY_CURSOR) | OWN(KEY_ALL) | OWN(KEY_FAILING) |
-         OWN(KEY_FAILED),
+         OWN(KEY_FAILED) | OWN(KEY_WHY) | OWN(KEY_LAST_REASON),
      "List the orders of a machine.",
      "  quorderctl order list order --match customer_id=c-7 --newest\n"
      "  quorderctl order list order --state PAID --state SHIPPED --entered-before '2h ago'\n"
      "  quorderctl order list refund --failing --all\n"
+     "  quorderctl order list charge --state DEAD --last-reason 'bank: *'\n"
      "  quorderctl order list order --all -o jsonl > orders.jsonl\n\n"
      "Orders are sorted by the time when they entered their state, or with --match by the time of\n"
      "their creation.\n\n"
      "--failing reads histories, and shows the attempts, first failure and last reason of orders\n"
      "that await a retry, are being retried, or are dead letters. Without --all, it examines at\n"
-     "most 10,000 orders. A + after the attempts (`truncated` in JSON) marks a lower bound.\n",
+     "most 10,000 orders. A + after the attempts (`truncated` in JSON) marks a lower bound.\n\n"
+     "--why and --last-reason have the same limit, and ignore migrations. If the last event of a\n"
+     "failing order has no reason, they use that of its last failure.\n",
      run_order_list},
-    {"order", "count", "MACHINE", 1, 1, READS | OWN(KEY_MATCH),
-     "Count the orders of a machine by state.",
-     "  quorderctl order count order\n"
-     "  quorderctl order count order --match customer_id=c-7\n",
+    {"order", "count", "[MACHINE]", 0, 1,
+     READS | OWN(KEY_MATCH) | OWN(KEY_WHY) | OWN(KEY_STATE) | OWN(KEY_ENTERED_BEFORE) |
+         OWN(KEY_ENTERED_AFTER) | OWN(KEY_FAILING) | OWN(KEY_LAST_REASON) | OWN(KEY_ALL),
+     "Count orders by state, or by reason.",
+     "  quorderctl order count\n"
+     "  quorderctl order count order --match customer_id=c-7\n"
+     "  quorderctl order count charge --why --entered-before '1h ago'\n\n"
+     "Without MACHINE, shows the live states of all machines, with the age of the oldest order,\n"
+     "failing jobs, and dead letters (in states whose names end in DEAD). It looks for failing\n"
+     "jobs among the first and last 100 orders of a state: + (`truncated`) marks a lower bound.\n\n"
+     "--why counts live orders, or those in --state. All filters except --match require it.\n",
      run_order_count},
     {"order", "take", "MACHINE STATE EVENT", 3, 3,
      OWN(KEY_MATCH) | OWN(KEY_ATTRIBUTE) | OWN(KEY_ACTOR) | OWN(KEY_LIMIT) | OWN(KEY_WAIT) |

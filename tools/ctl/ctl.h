@@ -60,6 +60,9 @@ enum ctl_key {
     KEY_ENTERED_AFTER,
     KEY_MATCH,
     KEY_NEWEST,
+    KEY_WHY,
+    KEY_LAST_REASON,
+    KEY_SELECTION,
     KEY_CURSOR,
     KEY_ATOMIC,
     KEY_FORMAT,
@@ -169,6 +172,7 @@ struct ctl {
     uint32_t states_count, machines_count, ids_count, codes_count, shards_count;
     const char *matches[ATTRIBUTES_MAX]; /* The values of --match: "attribute=value". */
     uint32_t matches_count;
+    const char *last_reason, *selection;
     const char *spellings[QO_FORGET_SPELLINGS_MAX]; /* For `order forget`. */
     uint32_t spellings_count;
     /* Options of `order import`. */

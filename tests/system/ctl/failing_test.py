@@ -59,12 +59,14 @@ class Failing(harness.Test):
         self.send(job, events)
 
     def send(self, job: str, events: str) -> None:
-        """`TAKE` is a take from the queue; all other words are transitions."""
+        """`TAKE` is a take from the queue; all other words are transitions. `rest` has no reason."""
         for number, event in enumerate(events.split(), 1):
             if event == "TAKE":
                 taken = self.client.call("order.take", machine=self.machine, state="DUE", event="take",
                                          match={"job": job})
                 self.assertEqual(len(taken["orders"]), 1)
+            elif event == "rest":
+                self.client.call("order.transition", id=job, event=event)
             else:
                 self.client.call("order.transition", id=job, event=event, reason=f"step {number}")
 
@@ -116,12 +118,13 @@ class Failing(harness.Test):
                          r"^ID +STATE +ATTEMPTS +FIRST FAILURE +LAST REASON\n"
                          r"shown +DUE +2 +\d{4}-.* step 3\n$")
 
-    def test_named_failure_event(self) -> None:
+    def test_other_failure_events(self) -> None:
         self.create("rejected", "TAKE")
         self.cluster.advance(60)
         self.send("rejected", "TAKE reject")
-        self.assertEqual(self.attempts(), {})
-        self.assertEqual(self.attempts("--failed", "reject"), {"rejected": 2})
+        self.create("rested", "TAKE rest")
+        self.assertEqual(self.attempts(), {"rejected": 2})
+        self.assertEqual(self.attempts("--failed", "rest"), {"rested": 1})
 
     def test_rejects_wrong_names(self) -> None:
         self.assertIn("did you mean `reject`", self.output("--failed", "rejct", status=1))

@@ -44,8 +44,7 @@ bulk_skips_open(struct bulk_skips *skips, const struct ctl *ctl, const char *nou
         return true;
     }
     if (input != NULL && is_same_file(input, skips->path)) {
-        fprintf(stderr, "--refused: '%s' is the file to import; choose another one.\n",
-                skips->path);
+        fprintf(stderr, "--refused: '%s' is the input file; choose another one.\n", skips->path);
         return false;
     }
     skips->file = fopen(skips->path, "we");

@@ -79,6 +79,8 @@ static const struct binding bindings[KEYS_END] = {
     [KEY_ENTERED_BEFORE] = TIME(entered_before_us),
     [KEY_ENTERED_AFTER] = TIME(entered_after_us),
     [KEY_MATCH] = LIST(matches, ATTRIBUTES_MAX),
+    [KEY_LAST_REASON] = STRING(last_reason),
+    [KEY_SELECTION] = STRING(selection),
     [KEY_CURSOR] = STRING(cursor),
     [KEY_FORMAT] = OTHER,
     [KEY_FROM_SEQ] = NATURAL(from_seq, 0, UINT64_MAX - 1),
@@ -471,6 +473,13 @@ arguments_check(const struct ctl *ctl, const struct command *command)
     }
     if (!check_options(ctl, command) || !check_limit(ctl, command)) {
         return EXIT_USAGE;
+    }
+    if (ctl->selection != NULL && ctl->arguments_count != 1) {
+        fprintf(stderr, "quorderctl: with --selection FILE, the only argument is the EVENT.\n");
+        return EXIT_USAGE;
+    }
+    if (ctl->selection != NULL) {
+        return EXIT_OK;
     }
     if (ctl->arguments_count >= command->arguments_min &&
         ctl->arguments_count <= command->arguments_max) {

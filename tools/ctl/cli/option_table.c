@@ -62,6 +62,11 @@ const struct option_spec option_specs[] = {
      "only orders with this value of an indexed or unique attribute;\nrepeatable, and all must "
      "match"},
     {KEY_NEWEST, 0, "newest", NULL, "newest first"},
+    {KEY_WHY, 0, "why", NULL, "show each order's last event and reason"},
+    {KEY_LAST_REASON, 0, "last-reason", "TEXT",
+     "only orders for which --why shows this reason; with a *, it is a\nshell pattern"},
+    {KEY_SELECTION, 0, "selection", "FILE",
+     "instead of ID: all orders in a file from `order list -o jsonl`"},
     {KEY_CURSOR, 0, "cursor", "TEXT", "continue after the page that printed this cursor"},
     {KEY_ATOMIC, 0, "atomic", NULL, "apply all operations or none"},
     {KEY_FORMAT, 'f', "format", "FORMAT", "dot (default), mermaid, or svg (requires Graphviz)"},
@@ -222,8 +227,12 @@ static const struct {
     {run_order_refusals, KEY_MACHINE, "only this machine"},
     {run_access_put, KEY_MACHINE, "only orders of this machine; repeatable"},
     {run_order_list, KEY_FAILED,
-     "with --failing: event that workers send after a failure (default:\nthe timeout event of the "
-     "working state)"},
+     "with --failing: event that workers send after a failure (default:\ninferred from the timeout "
+     "of the working state)"},
+    {run_order_count, KEY_WHY, "count by state, last event and reason"},
+    {run_order_count, KEY_ALL, "with --why: examine more than 10,000 orders"},
+    {run_order_transition, KEY_REFUSED,
+     "with --selection: write the skipped orders and the reasons to FILE"},
     {run_order_take, KEY_RETRY,
      "backoff of an order after each failure; the last delay repeats,\nand none disables backoff "
      "(default: 1s,10s,1m,10m)"},

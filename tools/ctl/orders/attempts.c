@@ -68,6 +68,74 @@ can_retry(const struct attempts *attempts, const struct machine *machine, int32_
     return reached[queue];
 }
 
+/* If a client can move the order forward from a state, the job has succeeded, even if that state
+ * can time out into the queue. */
+static bool
+is_backoff_state(const struct machine *machine, uint16_t state, int32_t queue)
+{
+    for (uint32_t i = 0; i < machine_ways_count(machine); i++) {
+        struct machine_way way = machine_way(machine, i);
+        if (way.from == state && way.to != state && way.to != queue && !way.by_itself &&
+            !machine_state_final(machine, way.to)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Reports whether the event of `exit` and later timeouts can lead to the queue. Marks the states
+ * that they can reach. */
+static bool
+leads_to_queue(const struct machine *machine, struct machine_way exit, int32_t queue,
+               bool reached[QO_STATES_MAX])
+{
+    for (bool has_grown = true; has_grown;) {
+        has_grown = false;
+        for (uint32_t i = 0; i < machine_ways_count(machine); i++) {
+            struct machine_way way = machine_way(machine, i);
+            bool is_open = way.from == exit.from
+                               ? way.event == exit.event
+                               : reached[way.from] && way.by_itself &&
+                                     (exit.by_itself || is_backoff_state(machine, way.from, queue));
+            if (is_open && !reached[way.to]) {
+                reached[way.to] = has_grown = true;
+            }
+        }
+    }
+    return reached[queue];
+}
+
+/* Reports whether the working state's timeout can lead back to the queue, and so can a failure
+ * that has the event `event` or passes the state `state`. Pass NULL or -1 to omit one of them. */
+static bool
+has_retry_loop(const struct machine *machine, int32_t working, int32_t queue, const char *event,
+               int32_t state)
+{
+    bool has_lease = false, has_match = state == working;
+    for (uint32_t i = 0; i < machine_ways_count(machine); i++) {
+        struct machine_way exit = machine_way(machine, i);
+        bool reached[QO_STATES_MAX] = {false};
+        if (exit.from == working && leads_to_queue(machine, exit, queue, reached)) {
+            has_lease |= exit.by_itself;
+            has_match |= has_event(machine, exit, event) || (state >= 0 && reached[state]);
+        }
+    }
+    return has_lease && has_match;
+}
+
+bool
+attempts_is_retry_state(const struct machine *machine, uint16_t state)
+{
+    for (uint32_t i = 0; i < machine_ways_count(machine); i++) {
+        struct machine_way take = machine_way(machine, i);
+        if (!take.by_itself && take.from != take.to &&
+            has_retry_loop(machine, take.to, take.from, NULL, state)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* -- Events ---------------------------------------------------------------------------------- */
 
 static bool
@@ -104,7 +172,10 @@ is_failed_attempt(const struct attempts *attempts, const struct qo_event *entry)
     }
     int32_t working = lineage_find(latest, LINEAGE_STATE, machine, bytes_text(entry->to));
     int32_t queue = lineage_find(latest, LINEAGE_STATE, machine, bytes_text(entry->from));
-    return working >= 0 && queue >= 0 && can_retry(attempts, machine, working, queue);
+    /* Workers send their error as the reason, but give none for the success of a cyclic job. */
+    return working >= 0 && queue >= 0 &&
+           (can_retry(attempts, machine, working, queue) ||
+            (exit->reason[0] != '\0' && has_retry_loop(machine, working, queue, exit->event, -1)));
 }
 
 static void
@@ -161,7 +232,7 @@ set_exit(struct attempts *attempts, const struct qo_event *event)
 bool
 attempts_add(struct attempts *attempts, const struct qo_event *event)
 {
-    if (event->from == NULL) {
+    if (event->from == NULL || attempts->is_done) {
         return false;
     }
     if (attempts->changes == STATE_CHANGES_MAX || attempts->events++ == EVENTS_MAX) {
@@ -176,8 +247,15 @@ attempts_add(struct attempts *attempts, const struct qo_event *event)
     } else if (!attempts->has_exit || skip_exit(attempts)) {
         set_exit(attempts, event);
     } else {
+        attempts->is_done = true;
         return false;
     }
     attempts->changes++;
     return true;
+}
+
+const char *
+attempts_last_reason(const struct attempts *attempts)
+{
+    return attempts->last_failure.is_timeout ? "timeout" : attempts->last_failure.reason;
 }

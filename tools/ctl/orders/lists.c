@@ -7,9 +7,10 @@
 #include "cli/output.h"
 #include "cli/pages.h"
 #include "commands.h"
-#include "orders/failing.h"
 #include "orders/filters.h"
 #include "orders/orders.h"
+#include "orders/overview.h"
+#include "orders/search.h"
 #include "tools/json.h"
 #include "tools/results.h"
 
@@ -55,8 +56,8 @@ print_pages(struct filters *filters)
     return status;
 }
 
-int
-run_order_list(struct ctl *ctl)
+static int
+print_filtered(struct ctl *ctl, enum search_output output)
 {
     struct filters filters;
     bool all = (ctl->given & OWN(KEY_ALL)) != 0;
@@ -69,9 +70,17 @@ run_order_list(struct ctl *ctl)
     if (!filters_open(&filters, ctl, all ? QO_LIMIT_MAX : ctl->limit)) {
         return EXIT_USAGE;
     }
-    int status = only_failing ? failing_print(&filters) : print_pages(&filters);
+    bool reads_histories =
+        (ctl->given & (OWN(KEY_FAILING) | OWN(KEY_WHY) | OWN(KEY_LAST_REASON))) != 0;
+    int status = reads_histories ? search_print(&filters, output) : print_pages(&filters);
     filters_close(&filters);
     return status;
+}
+
+int
+run_order_list(struct ctl *ctl)
+{
+    return print_filtered(ctl, SEARCH_ORDERS);
 }
 
 /* -- order count ----------------------------------------------------------------------------- */
@@ -114,8 +123,8 @@ warn_about_count(const struct qo_result *result)
     }
 }
 
-int
-run_order_count(struct ctl *ctl)
+static int
+count_by_state(struct ctl *ctl)
 {
     struct qo_attributes *match = NULL;
     ctl->subject_machine = ctl->arguments[0];
@@ -138,4 +147,25 @@ run_order_count(struct ctl *ctl)
     qo_request_free(request);
     qo_attributes_free(match);
     return status;
+}
+
+int
+run_order_count(struct ctl *ctl)
+{
+    option_set own = ctl->given & ~(OWN(KEY_CONSISTENCY) | OWN(KEY_MIN_SEQ));
+    if (ctl->arguments_count == 0 && own != 0) {
+        fprintf(stderr, "quorderctl: missing argument MACHINE, which filters and --why require.\n");
+        return EXIT_USAGE;
+    }
+    if (ctl->arguments_count == 0) {
+        return overview_print(ctl);
+    }
+    if ((own & OWN(KEY_WHY)) != 0) {
+        return print_filtered(ctl, SEARCH_GROUPS);
+    }
+    if ((own & ~OWN(KEY_MATCH)) != 0) {
+        fprintf(stderr, "quorderctl: a plain count has only the filter --match; add --why.\n");
+        return EXIT_USAGE;
+    }
+    return count_by_state(ctl);
 }

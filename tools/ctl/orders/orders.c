@@ -14,6 +14,7 @@
 #include "machines/cache.h"
 #include "orders/notes.h"
 #include "orders/preview.h"
+#include "orders/transitions.h"
 #include "tools/json.h"
 #include "tools/results.h"
 
@@ -119,6 +120,13 @@ run_order_create(struct ctl *ctl)
 int
 run_order_transition(struct ctl *ctl)
 {
+    if (ctl->selection != NULL) {
+        return transitions_run(ctl);
+    }
+    if (ctl->refused_path != NULL) {
+        fprintf(stderr, "quorderctl: --refused requires --selection.\n");
+        return EXIT_USAGE;
+    }
     if (ctl->dry_run) {
         return preview_transition(ctl);
     }

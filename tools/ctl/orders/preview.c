@@ -48,12 +48,13 @@ set_attributes(struct qo_request *request, const struct ctl *ctl)
     set_json(request, "attributes", attributes);
 }
 
-static struct qo_request *
-make_dry_run(const struct ctl *ctl)
+struct qo_request *
+preview_make_request(const struct ctl *ctl, const char *id, const char *event,
+                     uint64_t expect_version)
 {
     struct qo_request *request = qo_request_new("order.transition", QO_EFFECT_NONE);
-    const char *const texts[][2] = {{"id", ctl->arguments[0]},
-                                    {"event", ctl->arguments[1]},
+    const char *const texts[][2] = {{"id", id},
+                                    {"event", event},
                                     {"actor", ctl->actor},
                                     {"reason", ctl->reason},
                                     {"expect_state", ctl->expect_state}};
@@ -62,8 +63,8 @@ make_dry_run(const struct ctl *ctl)
             (void)qo_request_set_text(request, texts[i][0], texts[i][1]);
         }
     }
-    if (ctl->expect_version != 0) {
-        set_json(request, "expect_version", json_natural(ctl->expect_version));
+    if (expect_version != 0) {
+        set_json(request, "expect_version", json_natural(expect_version));
     }
     if (ctl->brought != NULL) {
         set_attributes(request, ctl);
@@ -77,13 +78,18 @@ print_preview(struct ctl *ctl, const json_t *preview)
 {
     struct machine_cache cache = {.ctl = ctl};
     json_t *events = json_object_get(preview, "events");
-    long long omitted = json_integer_value(json_object_get(preview, "omitted"));
     for (size_t i = 0; i < json_array_size(events); i++) {
         machine_cache_format_times(&cache, json_array_get(events, i));
         (void)notes_set(json_array_get(events, i));
     }
     machine_cache_free(&cache);
     ctl_print_rows(ctl, events, columns, sizeof columns / sizeof columns[0]);
+    preview_print_end(json_integer_at(preview, "omitted"));
+}
+
+void
+preview_print_end(long long omitted)
+{
     (void)fflush(stdout);
     if (omitted > 0) {
         (void)fprintf(stderr, "Effects that are too large, or that you may not see: %lld.\n",
@@ -101,7 +107,8 @@ preview_transition(struct ctl *ctl)
         return EXIT_USAGE;
     }
     qo_attributes_free(checked);
-    struct qo_request *request = make_dry_run(ctl);
+    struct qo_request *request =
+        preview_make_request(ctl, ctl->arguments[0], ctl->arguments[1], ctl->expect_version);
     struct qo_result *result = ctl_call(ctl, request);
     int status = ctl_check_result(ctl, result);
     if (status == EXIT_OK) {

@@ -1,11 +1,17 @@
-/* See failing.h. Thread: main. */
-#include "orders/failing.h"
+/* See search.h. Thread: main. */
+#include "orders/search.h"
 
-#include "calls.h"
+#include <assert.h>
+#include <fnmatch.h>
+#include <string.h>
+
+#include "bulk/report.h"
+#include "bulk/tally.h"
 #include "cli/failures.h"
+#include "cli/output.h"
 #include "cli/pages.h"
 #include "machine/lineage.h"
-#include "orders/attempts.h"
+#include "orders/diagnosis.h"
 #include "tools/json.h"
 #include "tools/results.h"
 #include "versions/catalog.h"
@@ -13,102 +19,102 @@
 enum {
     EXAMINED_MAX = 10000, /* Orders examined for one page of the output. */
     BATCH_ORDERS = 250,
-    FIRST_BATCH_EVENTS = 8, /* Enough for most healthy orders. */
-    BATCH_EVENTS = 250,
-    FAILED_VERSION_MIN = 3, /* The creation, a take and its failure. */
 };
 
-static const struct table_column columns[] = {
+static const struct table_column failing_columns[] = {
     {"ID", "id", TABLE_PLAIN},
     {"STATE", "state", TABLE_PLAIN},
     {"ATTEMPTS", "attempts", TABLE_PLAIN},
     {"FIRST FAILURE", "first_failure_at", TABLE_TIME},
     {"LAST REASON", "last_reason", TABLE_PLAIN},
 };
+static const struct table_column why_columns[] = {
+    {"ID", "id", TABLE_PLAIN},
+    {"STATE", "state", TABLE_PLAIN},
+    {"SINCE", "entered_at", TABLE_TIME},
+    {"LAST EVENT", "last_event", TABLE_PLAIN},
+    {"LAST REASON", "last_reason", TABLE_PLAIN},
+};
+static const struct table_column group_columns[] = {
+    {"ORDERS", "orders", TABLE_PLAIN},
+    {"STATE", "state", TABLE_PLAIN},
+    {"LAST EVENT", "last_event", TABLE_PLAIN},
+    {"LAST REASON", "last_reason", TABLE_PLAIN},
+};
+#define COUNT(columns) (uint32_t)(sizeof(columns) / sizeof(columns)[0])
+static_assert(sizeof why_columns == sizeof failing_columns, "print_matches() has one count");
 
 struct search {
     struct ctl *ctl;
     struct filters *filters;
     const struct machine *latest;
-    json_t *states; /* The keys are the states that can have failing orders. */
-    json_t *cursor; /* Continues after the last examined order; null at the end of the list. */
+    bool only_failing;
+    bool shows_event; /* Rows describe the last event instead of the last failure. */
+    json_t *states;   /* The keys are the states that can have failing orders, or else live ones. */
+    json_t *cursor;   /* Continues after the last examined order; null at the end of the list. */
 };
 
 /* -- One order ------------------------------------------------------------------------------- */
 
-/* Reads backwards from the listed version, so that the result matches the listed state. */
-static int
-read_attempts(struct ctl *ctl, const struct qo_order *order, struct attempts *attempts)
+static void
+set_attempts(const struct ctl *ctl, json_t *row, const struct attempts *attempts)
 {
-    struct qo_request request = {.method = QO_METHOD_HISTORY,
-                                 .id = order->id,
-                                 .from_version = order->version,
-                                 .descending = true,
-                                 .limit = FIRST_BATCH_EVENTS,
-                                 .consistency = ctl->consistency,
-                                 .min_seq = order->seq};
-    int status = EXIT_OK;
-    for (bool more = true; more; request.limit = BATCH_EVENTS) {
-        struct qo_result *result = ctl_ask(ctl, &request);
-        if (qo_result_code(result) != QO_CODE_NOT_FOUND) { /* Retention may have removed it. */
-            status = ctl_check_result(ctl, result);
-        }
-        size_t count = 0;
-        const struct qo_event *events = qo_result_events(result, &count);
-        more = count > 0;
-        for (size_t i = 0; i < count && more; i++) {
-            more = attempts_add(attempts, &events[i]);
-            request.from_version = events[i].version - 1;
-        }
-        more = more && qo_result_page(result)->more;
-        qo_result_free(result);
-    }
-    return status;
-}
-
-static json_t *
-make_failing_row(const struct ctl *ctl, const struct qo_order *order,
-                 const struct attempts *attempts)
-{
-    const struct state_change *last = &attempts->last_failure;
-    const char *reason = last->is_timeout ? "timeout" : last->reason;
-    json_t *row = json_of_order(order);
     json_set(row, "attempts",
              attempts->is_truncated && ctl->format == FORMAT_TABLE
                  ? json_sprintf("%u+", attempts->count)
                  : json_natural(attempts->count));
     json_set(row, "first_failure_at", json_integer(attempts->first_failure_us));
-    json_set(row, "last_reason", json_text(reason[0] != '\0' ? reason : NULL));
     json_set(row, "truncated", json_boolean(attempts->is_truncated));
-    return row;
 }
 
-/* Appends a row if the order is failing. */
+/* A pasted reason must match itself, even if it has brackets or backslashes. */
+static bool
+matches_reason(const char *pattern, const char *reason)
+{
+    return pattern == NULL || strcmp(pattern, reason) == 0 ||
+           (strchr(pattern, '*') != NULL && fnmatch(pattern, reason, 0) == 0);
+}
+
+/* Appends a row if the order passes --failing and --last-reason. */
 static int
 examine_order(const struct search *search, const struct qo_order *order, json_t *rows)
 {
-    if (order->version < FAILED_VERSION_MIN ||
-        json_object_get(search->states, order->state) == NULL) {
+    if (search->only_failing && (order->version < ATTEMPTS_VERSION_MIN ||
+                                 json_object_get(search->states, order->state) == NULL)) {
         return EXIT_OK;
     }
-    struct attempts attempts = {
-        .latest = search->latest, .failed = search->ctl->failed, .has_ended = order->is_final};
-    int status = read_attempts(search->ctl, order, &attempts);
-    if (attempts.is_failing) {
-        json_add(rows, make_failing_row(search->ctl, order, &attempts));
+    struct diagnosis diagnosis;
+    int status = diagnosis_read(search->ctl, search->latest, order, &diagnosis);
+    const char *reason =
+        search->shows_event ? diagnosis.reason : attempts_last_reason(&diagnosis.attempts);
+    if ((search->only_failing && !diagnosis.attempts.is_failing) ||
+        !matches_reason(search->ctl->last_reason, reason)) {
+        return status;
     }
+    json_t *row = json_of_order(order);
+    if (search->only_failing) {
+        set_attempts(search->ctl, row, &diagnosis.attempts);
+    }
+    if (search->shows_event) {
+        json_set(row, "last_event", json_text(diagnosis.event[0] != '\0' ? diagnosis.event : NULL));
+    }
+    json_set(row, "last_reason", json_text(reason[0] != '\0' ? reason : NULL));
+    json_add(rows, row);
     return status;
 }
 
 /* -- Pages ----------------------------------------------------------------------------------- */
 
 /* Examines the next batch of orders, and lets `rows` grow to at most `rows_max`. A cursor exists
- * only for the end of a batch, so a batch with too many failing orders is fetched again, without
+ * only for the end of a batch, so a batch with too many matches is fetched again, without
  * the surplus. */
 static int
 examine_batch(struct search *search, json_t *rows, size_t rows_max)
 {
     size_t size = BATCH_ORDERS, wanted = rows_max - json_array_size(rows);
+    if (!search->only_failing && search->ctl->last_reason == NULL && wanted < size) {
+        size = wanted; /* Every order will match. */
+    }
     int status = EXIT_OK;
     for (bool fits = false; !fits && status == EXIT_OK;) {
         (void)qo_request_set_integer(search->filters->request, "limit", (int64_t)size);
@@ -151,13 +157,13 @@ fill_page(struct search *search, json_t *rows)
 }
 
 static int
-print_failing_pages(struct search *search)
+print_matches(struct search *search)
 {
     struct pages pages = {.ctl = search->ctl,
                           .name = "orders",
                           .option = "cursor",
-                          .columns = columns,
-                          .columns_count = sizeof columns / sizeof columns[0]};
+                          .columns = search->shows_event ? why_columns : failing_columns,
+                          .columns_count = COUNT(why_columns)};
     int status = EXIT_OK;
     for (bool more = true; more && status == EXIT_OK;) {
         json_t *rows = json_array();
@@ -170,6 +176,57 @@ print_failing_pages(struct search *search)
         json_decref(rows);
     }
     pages_end(&pages, status == EXIT_OK);
+    return status;
+}
+
+/* -- Groups ---------------------------------------------------------------------------------- */
+
+static void
+group_rows(const struct search *search, json_t *rows, struct tally *tally)
+{
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        json_t *row = json_array_get(rows, i);
+        struct bytes state = bytes_text(json_string_value(json_object_get(row, "state")));
+        tally_add(tally,
+                  json_pack("{s:o,s:O,s:O}", "state",
+                            json_bytes(lineage_last_name(search->latest, LINEAGE_STATE, state)),
+                            "last_event", json_object_get(row, "last_event"), "last_reason",
+                            json_object_get(row, "last_reason")));
+    }
+}
+
+static int
+print_groups(struct search *search)
+{
+    struct ctl *ctl = search->ctl;
+    struct tally tally = {0};
+    uint64_t examined_max = (ctl->given & OWN(KEY_ALL)) != 0 ? UINT64_MAX : EXAMINED_MAX,
+             examined = 0;
+    int64_t progress_us = 0;
+    int status = EXIT_OK;
+    while (status == EXIT_OK && !json_is_null(search->cursor) && examined < examined_max) {
+        json_t *rows = json_array();
+        status = examine_batch(search, rows, BATCH_ORDERS);
+        group_rows(search, rows, &tally);
+        json_decref(rows);
+        examined += BATCH_ORDERS;
+        bulk_progress(&progress_us, "%llu orders examined", (unsigned long long)examined);
+    }
+    bool is_complete = json_is_null(search->cursor) && tally.ungrouped == 0;
+    json_t *output =
+        json_pack("{s:o,s:b}", "groups", tally_finish(&tally), "complete", is_complete);
+    if (status == EXIT_OK && ctl->format == FORMAT_TABLE) {
+        ctl_print_rows(ctl, json_object_get(output, "groups"), group_columns, COUNT(group_columns));
+    } else if (status == EXIT_OK) {
+        ctl_print_json(ctl, output);
+    }
+    if (status == EXIT_OK && !is_complete) {
+        (void)fflush(stdout);
+        fprintf(stderr, "Not all orders are counted. %s\n",
+                tally.ungrouped > 0 ? "They have too many different reasons; add a filter."
+                                    : "Add a filter such as --state, or use --all.");
+    }
+    json_decref(output);
     return status;
 }
 
@@ -186,7 +243,8 @@ select_states(struct search *search)
         for (uint16_t i = 0; i < machine_state_count(version); i++) {
             json_t *name = json_bytes(machine_state_name(version, i));
             if (json_object_get(search->states, json_string_value(name)) == NULL &&
-                attempts_may_fail_in(version, i, search->ctl->failed)) {
+                (search->only_failing ? attempts_may_fail_in(version, i, search->ctl->failed)
+                                      : !machine_state_final(version, i))) {
                 json_set(search->states, json_string_value(name), json_true());
                 json_add(names, json_incref(name));
             }
@@ -223,7 +281,7 @@ check_names(struct ctl *ctl, const struct machine *latest)
 }
 
 int
-failing_print(struct filters *filters)
+search_print(struct filters *filters, enum search_output output)
 {
     struct ctl *ctl = filters->ctl;
     struct catalog catalog;
@@ -231,11 +289,16 @@ failing_print(struct filters *filters)
     struct search search = {.ctl = ctl,
                             .filters = filters,
                             .latest = catalog_latest(&catalog, bytes_text(ctl->arguments[0])),
+                            .only_failing = (ctl->given & OWN(KEY_FAILING)) != 0,
                             .states = json_object()};
+    search.shows_event =
+        !search.only_failing || (ctl->given & OWN(KEY_WHY)) != 0 || ctl->last_reason != NULL;
     int status = is_open ? check_names(ctl, search.latest) : catalog_report_failure(&catalog);
-    if (status == EXIT_OK) {
+    if (status == EXIT_OK && (search.only_failing || output == SEARCH_GROUPS)) {
         select_states(&search);
-        status = print_failing_pages(&search);
+    }
+    if (status == EXIT_OK) {
+        status = output == SEARCH_GROUPS ? print_groups(&search) : print_matches(&search);
     }
     json_decref(search.states);
     json_decref(search.cursor);

@@ -1,0 +1,23 @@
+/*
+ * diagnosis: reads the end of an order's history, to explain why the order is in its state.
+ *
+ * Thread: main.
+ */
+#ifndef CTL_ORDERS_DIAGNOSIS_H
+#define CTL_ORDERS_DIAGNOSIS_H
+
+#include "ctl.h"
+#include "orders/attempts.h"
+
+struct diagnosis {
+    struct attempts attempts;
+    /* The last event that is not a migration, or "" if retention has removed it. If it has no
+     * reason and the order is failing, the reason is that of the last failure. */
+    char event[QO_NAME_MAX + 1], reason[QO_REASON_MAX + 1];
+};
+
+/* `latest` is the order's machine, linked to its earlier versions. Returns an exit status. */
+int diagnosis_read(struct ctl *ctl, const struct machine *latest, const struct qo_order *order,
+                   struct diagnosis *out);
+
+#endif

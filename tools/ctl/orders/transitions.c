@@ -1,0 +1,304 @@
+/* See transitions.h. Thread: main. */
+#include "orders/transitions.h"
+
+#include <string.h>
+
+#include "bulk/report.h"
+#include "bulk/selection.h"
+#include "bulk/tally.h"
+#include "bulk/window.h"
+#include "calls.h"
+#include "cli/attributes.h"
+#include "cli/failures.h"
+#include "cli/output.h"
+#include "orders/preview.h"
+#include "tools/json.h"
+#include "tools/results.h"
+
+static const struct table_column columns[] = {
+    {"ORDERS", "orders", TABLE_PLAIN}, {"MACHINE", "machine", TABLE_PLAIN},
+    {"EVENT", "event", TABLE_PLAIN},   {"FROM", "from", TABLE_PLAIN},
+    {"TO", "to", TABLE_PLAIN},
+};
+
+struct transitions {
+    struct ctl *ctl;
+    struct qo_attributes *attributes;
+    struct selection selection;
+    struct bulk_window window;
+    struct bulk_skips skips;
+    struct tally events; /* Only a dry run includes effects. */
+    uint64_t sent, already_sent;
+    int64_t omitted; /* Effects that previews did not show. */
+    int64_t progress_us;
+    int status; /* Nothing more is sent unless it is EXIT_OK. */
+};
+
+/* -- Results --------------------------------------------------------------------------------- */
+
+static void
+skip_order(struct transitions *all, const struct selected_order *order,
+           const struct qo_failure *failure)
+{
+    const char *message = failure->message;
+    if (failure->code == QO_CODE_VERSION_CONFLICT) {
+        message = "The order has changed since it was listed.";
+    } else if (failure->code == QO_CODE_REQUEST_ID_REUSED) {
+        message = "An earlier event has this --request-id; to send a further one, use a new id.";
+    }
+    json_t *row =
+        json_pack("{s:s,s:o,s:s,s:o}", "id", order->id, "version", json_natural(order->version),
+                  "code", qo_code_name(failure->code), "message", json_text(message));
+    bulk_skip(&all->skips, row, "%s: %s", order->id, message);
+}
+
+static void
+count_event(struct transitions *all, json_t *event)
+{
+    static const char *const keys[] = {"machine", "event", "from", "to"};
+    json_t *row = json_object();
+    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+        (void)json_object_set(row, keys[i], json_object_get(event, keys[i]));
+    }
+    tally_add(&all->events, row);
+}
+
+static void
+count_receipt(struct transitions *all, const struct qo_result *result)
+{
+    json_t *receipt = json_of_result(result), *preview = json_object_get(receipt, "preview");
+    json_t *events = json_object_get(preview, "events");
+    bool is_replayed = json_is_true(json_object_get(receipt, "replayed"));
+    all->already_sent += is_replayed ? 1 : 0;
+    all->sent += is_replayed ? 0 : 1;
+    all->omitted += json_integer_at(preview, "omitted");
+    for (size_t i = 0; i < json_array_size(events); i++) {
+        count_event(all, json_array_get(events, i));
+    }
+    if (preview == NULL && !is_replayed) {
+        count_event(all, receipt);
+    }
+    json_decref(receipt);
+}
+
+/* A node ignores the request id of a dry run, so this looks for it in the order's newest events.
+ * Returns true if it has found the id, and has counted the order. */
+static bool
+predict_repeat(struct transitions *all, const struct selected_order *order)
+{
+    struct ctl *ctl = all->ctl;
+    struct qo_request request = {
+        .method = QO_METHOD_HISTORY, .id = order->id, .descending = true, .limit = QO_LIMIT_MAX};
+    struct qo_result *result = bulk_call(ctl, &request);
+    if (qo_result_code(result) != QO_CODE_NOT_FOUND) {
+        all->status = ctl_check_result(ctl, result);
+    }
+    size_t count = 0;
+    const struct qo_event *events = qo_result_events(result, &count), *earlier = NULL;
+    for (size_t i = 0; i < count; i++) {
+        if (events[i].request_id != NULL && strcmp(events[i].request_id, ctl->request_id) == 0) {
+            earlier = &events[i];
+        }
+    }
+    bool is_found = earlier != NULL;
+    if (is_found && earlier->version == order->version + 1 &&
+        strcmp(earlier->event, ctl->arguments[0]) == 0) {
+        all->already_sent++;
+    } else if (is_found) {
+        skip_order(all, order, &(struct qo_failure){.code = QO_CODE_REQUEST_ID_REUSED});
+    }
+    qo_result_free(result);
+    return is_found;
+}
+
+/* Roles can differ between orders, whereas a missing right would reject them all. */
+static bool
+concerns_one_order(const struct qo_result *result)
+{
+    const char *needs = qo_result_failure(result)->needs;
+    enum qo_outcome outcome = qo_result_outcome(result);
+    enum qo_code code = qo_result_code(result);
+    int status = ctl_exit_status(outcome, code);
+    return status == EXIT_REFUSED || (status == EXIT_ERROR && code == QO_CODE_NOT_FOUND) ||
+           (status == EXIT_DENIED && needs != NULL && strcmp(needs, "role") == 0);
+}
+
+static void
+count_outcome(struct transitions *all, const struct selected_order *order,
+              const struct qo_result *result)
+{
+    struct ctl *ctl = all->ctl;
+    if (ctl->dry_run && ctl->request_id != NULL && all->status == EXIT_OK &&
+        predict_repeat(all, order)) {
+        return;
+    }
+    if (qo_result_outcome(result) == QO_OUTCOME_OK) {
+        count_receipt(all, result);
+    } else if (concerns_one_order(result)) {
+        skip_order(all, order, qo_result_failure(result));
+    } else if (all->status == EXIT_OK) {
+        all->status = ctl_check_result(ctl, result);
+    }
+}
+
+static uint64_t
+count_finished(const struct transitions *all)
+{
+    return all->sent + all->already_sent + all->skips.count;
+}
+
+static void
+finish_transition(void *context, void *order, const struct qo_result *result)
+{
+    struct transitions *all = context;
+    count_outcome(all, order, result);
+    bulk_progress(&all->progress_us, "%llu of %llu orders, %llu skipped",
+                  (unsigned long long)count_finished(all), (unsigned long long)all->selection.count,
+                  (unsigned long long)all->skips.count);
+    mem_free(order);
+}
+
+/* -- Output ---------------------------------------------------------------------------------- */
+
+static void
+print_totals(const struct transitions *all, FILE *out)
+{
+    uint64_t count = all->selection.count;
+    fprintf(out, "%llu order%s: %llu %s, %llu already sent, %llu skipped\n",
+            (unsigned long long)count, count == 1 ? "" : "s", (unsigned long long)all->sent,
+            all->ctl->dry_run ? "can be sent" : "sent", (unsigned long long)all->already_sent,
+            (unsigned long long)all->skips.count);
+    (void)fflush(out);
+}
+
+static void
+print_summary(struct transitions *all)
+{
+    const struct ctl *ctl = all->ctl;
+    json_t *events = tally_finish(&all->events);
+    if (all->status != EXIT_OK) {
+        print_totals(all, stderr);
+        fprintf(
+            stderr,
+            "The other orders are not confirmed. Fix the error, and run the same command again.\n");
+    } else if (ctl->format == FORMAT_TABLE) {
+        if (json_array_size(events) > 0) {
+            ctl_print_rows(ctl, events, columns, sizeof columns / sizeof columns[0]);
+        }
+        print_totals(all, stdout);
+    } else {
+        json_t *sums = json_object();
+        json_set(sums, "orders", json_natural(all->selection.count));
+        json_set(sums, "sent", json_natural(all->sent));
+        json_set(sums, "already_sent", json_natural(all->already_sent));
+        json_set(sums, "skipped", json_natural(all->skips.count));
+        json_set(sums, "events", json_incref(events));
+        json_set(sums, "dry_run", json_boolean(ctl->dry_run));
+        ctl_print_json(ctl, sums);
+        json_decref(sums);
+    }
+    if (ctl->dry_run && ctl->format == FORMAT_TABLE) {
+        preview_print_end(all->omitted);
+    }
+    if (ctl->dry_run && all->sent > 1) {
+        fprintf(stderr,
+                "Each order was tried alone. If they compete, as for stock, fewer may succeed.\n");
+    }
+    json_decref(events);
+}
+
+/* -- The command ----------------------------------------------------------------------------- */
+
+static void
+send_transition(struct transitions *all, const struct selected_order *order)
+{
+    const struct ctl *ctl = all->ctl;
+    struct selected_order *copy = mem_alloc(sizeof *copy);
+    *copy = *order;
+    if (ctl->dry_run) {
+        struct qo_request *request =
+            preview_make_request(ctl, order->id, ctl->arguments[0], order->version);
+        bulk_send(&all->window, request, copy);
+        qo_request_free(request);
+        return;
+    }
+    struct qo_request request = {.method = QO_METHOD_TRANSITION,
+                                 .id = order->id,
+                                 .event = ctl->arguments[0],
+                                 .expect_version = order->version,
+                                 .expect_state = ctl->expect_state,
+                                 .attributes = all->attributes,
+                                 .actor = ctl->actor,
+                                 .reason = ctl->reason,
+                                 .request_id = ctl->request_id,
+                                 .trace = ctl->trace};
+    bulk_send(&all->window, &request, copy);
+}
+
+static bool
+check_selection_options(const struct ctl *ctl)
+{
+    if (ctl->expect_version != 0) {
+        fprintf(stderr,
+                "quorderctl: --selection has each order's version; remove --expect-version.\n");
+        return false;
+    }
+    if (!ctl->dry_run && (ctl->reason == NULL || ctl->request_id == NULL)) {
+        fprintf(stderr,
+                "quorderctl: --selection requires --reason, and a --request-id such as incident-7, "
+                "which makes reruns safe. Preview first with --dry-run.\n");
+        return false;
+    }
+    return true;
+}
+
+static int
+open_transitions(struct transitions *all)
+{
+    struct ctl *ctl = all->ctl;
+    if (!selection_open(&all->selection, ctl->selection)) {
+        return EXIT_ERROR;
+    }
+    /* Reports a wrong address after --timeout, and not after the window's longer deadline. */
+    struct qo_result *result = ctl_call(ctl, &(struct qo_request){.method = QO_METHOD_PING});
+    int status = ctl_check_result(ctl, result);
+    qo_result_free(result);
+    ctl->subject_id = all->selection.first.id; /* Its machine has the types for -a. */
+    if (status == EXIT_OK && !ctl_read_attributes(ctl, &all->attributes)) {
+        status = EXIT_USAGE;
+    }
+    ctl->subject_id = NULL;
+    return status == EXIT_OK && !bulk_skips_open(&all->skips, ctl, "skipped orders", ctl->selection)
+               ? EXIT_ERROR
+               : status;
+}
+
+int
+transitions_run(struct ctl *ctl)
+{
+    if (!check_selection_options(ctl)) {
+        return EXIT_USAGE;
+    }
+    struct transitions *all = mem_alloc(sizeof *all);
+    *all = (struct transitions){
+        .ctl = ctl, .window = {.ctl = ctl, .finish = finish_transition, .context = all}};
+    all->status = open_transitions(all);
+    if (all->status == EXIT_OK) {
+        struct selected_order order;
+        while (all->status == EXIT_OK && selection_next(&all->selection, &order)) {
+            send_transition(all, &order);
+        }
+        bulk_drain(&all->window);
+        if (all->status == EXIT_OK && count_finished(all) != all->selection.count) {
+            fprintf(stderr, "--selection: '%s' has changed during the run.\n", ctl->selection);
+            all->status = EXIT_ERROR;
+        }
+        print_summary(all);
+    }
+    bool is_complete = bulk_skips_close(&all->skips) && all->skips.count == 0;
+    int status = all->status == EXIT_OK && !is_complete ? EXIT_ERROR : all->status;
+    selection_close(&all->selection);
+    qo_attributes_free(all->attributes);
+    mem_free(all);
+    return status;
+}

@@ -37,8 +37,9 @@ apply_open(struct store *store, const struct apply_options *options)
     apply->fronts = mem_zalloc(QUEUE_FRONTS * sizeof apply->fronts[0]);
     apply->kind_capacities = mem_zalloc(QO_CLUSTER_KINDS_MAX * sizeof apply->kind_capacities[0]);
     apply->refusals = store_last_refusal(store);
-    apply->audits[AUDIT_GENERAL] = store_last_audit(store, AUDIT_GENERAL);
-    apply->audits[AUDIT_CAPACITIES] = store_last_audit(store, AUDIT_CAPACITIES);
+    for (enum audit_series series = 0; series < AUDIT_SERIES; series++) {
+        apply->audits[series] = store_last_audit(store, series);
+    }
     apply->digest_base = store_get_digest_base(store);
     apply->cuts = store_cuts(store);
     apply->pause = store_pause(store);

@@ -107,6 +107,7 @@ static const struct field operation_table[] = {
     FIELD(operation, FLAG, is_migration),
     FIELD(operation, U8, accepted),
     FIELD(operation, BYTES32, expect_capacity),
+    FIELD(operation, LE64, undoes),
 };
 static const struct fields operation_fields = FIELDS(operation_table);
 
@@ -206,7 +207,8 @@ operation_shape_valid(const struct operation *operation)
     bool expects = operation->has_expect_version || operation->expect_state.data != NULL;
     bool places = operation->kind == OPERATION_CREATE && operation->state.data != NULL;
     if (operation->created < 0 || (operation->created != 0 && !places) ||
-        (operation->is_migration && operation->kind != OPERATION_AMEND) ||
+        ((operation->is_migration || operation->undoes != 0) &&
+         operation->kind != OPERATION_AMEND) ||
         (operation->expect_capacity.data != NULL && operation->kind != OPERATION_CREATE) ||
         (operation->accepted != 0 && operation->kind != OPERATION_MIGRATE)) {
         return false;

@@ -168,6 +168,7 @@ struct cause {
     int64_t since;                     /* When an imported order entered its state, or 0 for now. */
     struct bytes cause_id;             /* For an effect: the order whose event caused it. */
     uint64_t cause_seq;                /* For an effect: the seq of that event. */
+    uint64_t undoes;                   /* See struct event_record. */
     bool remembered; /* True if `fingerprint` is to be stored in the order's record. */
     uint32_t fingerprint;
     struct versions collisions; /* See struct change. */

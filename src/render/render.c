@@ -51,6 +51,7 @@ render_operation(const struct wire_operation *wire)
         .since = (int64_t)wire->since,
         .created = (int64_t)wire->created,
         .is_migration = wire->migration,
+        .undoes = wire->undoes,
     };
 }
 
@@ -191,6 +192,8 @@ render_event(const struct event_record *event, const struct definition *definiti
         .not_done = event->not_done,
         .principal = event->principal,
         .migration = event->is_migration,
+        .has_undoes = event->undoes != 0,
+        .undoes = event->undoes,
     };
     if (event->renames_state) { /* So that no reader takes it for the entry into a state. */
         wire.renamed_from = wire.from;

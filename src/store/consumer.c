@@ -422,13 +422,18 @@ consumer_filters_decode(struct bytes encoded, struct arena *arena, struct consum
     return cursor_done(&cursor);
 }
 
-/* States are compared by name, since a correction may move the order to another definition. */
+/* States are compared by name, since a correction may move the order to another definition. An undo
+ * counts only if the consumer has also seen the order enter the state that it now leaves. */
 static bool
-enters_state(const struct definition *left, const struct event_record *event, struct bytes to)
+enters_state(const struct consumer_names *states, const struct definition *left,
+             const struct event_record *event, struct bytes to)
 {
-    return event->event != RECORD_IMPORT && !event->renames_state &&
-           (event->from == RECORD_NONE ||
-            !bytes_equal(machine_state_name(left->machine, event->from), to));
+    if (event->from == RECORD_NONE) {
+        return event->event != RECORD_IMPORT;
+    }
+    struct bytes from = machine_state_name(left->machine, event->from);
+    return !event->renames_state && !bytes_equal(from, to) &&
+           (event->undoes == 0 || consumer_names_accept(states, from));
 }
 
 bool
@@ -444,7 +449,7 @@ consumer_accepts(const struct consumer_filters *filters, const struct registry *
            consumer_names_accept(&filters->events,
                                  definition_event_name(definition, event->event)) &&
            consumer_names_accept(&filters->enters, to) &&
-           (!filters->enters.present || enters_state(left, event, to)) &&
+           (!filters->enters.present || enters_state(&filters->enters, left, event, to)) &&
            (!filters->skip_imported || event->event != RECORD_IMPORT) &&
            (!filters->resources.present ||
             movements_match(event->movements, event->seq, filters->resources.names,

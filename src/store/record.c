@@ -24,6 +24,7 @@
  * is format 2 with `left:le16` at the end of the body. An amendment can move the order to another
  * definition, and `left` is the definition that the order had before. The state `from` belongs to
  * that one. With EVENT_FLAG_MOVEMENTS, the place of `resources` has `movements` instead.
+ * An undo has format 4, which is format 3 with `undoes:le64` at the end of the body.
  */
 #include "store/record.h"
 
@@ -42,12 +43,13 @@ enum {
     EVENT_FLAG_RENAMES_STATE = 128,
     EVENT_FORMAT_RULES = 2,
     EVENT_FORMAT_AMENDED = 3,
+    EVENT_FORMAT_UNDO = 4,
     BODY_FIXED_SIZE = 3 + 2 * 2 + 4 + 4 * 2 + 7 * 8 + 16 + 4,
     CAUSE_FIXED_SIZE = 8 + 1,
     BODY_MAX = BODY_FIXED_SIZE + QO_ID_MAX + QO_REQUEST_ID_MAX + QO_TRACE_MAX + 1 + QO_NAME_MAX +
-               CAUSE_FIXED_SIZE + QO_ID_MAX + 2,
+               CAUSE_FIXED_SIZE + QO_ID_MAX + 2 + 8,
     PERSONAL_PARTS = 4,
-    PERSONAL_PARTS_MAX = 6, /* In formats 2 and 3. */
+    PERSONAL_PARTS_MAX = 6, /* From format 2 on. */
 };
 #define PART_ABSENT UINT32_MAX
 
@@ -71,9 +73,10 @@ event_format(const struct event_record *event)
 {
     bool rules = event->cause_id.data != NULL || event->resources.data != NULL ||
                  event->movements.data != NULL || event->not_done.data != NULL;
-    return event->event == RECORD_AMEND ? EVENT_FORMAT_AMENDED
-           : rules                      ? EVENT_FORMAT_RULES
-                                        : EVENT_FORMAT;
+    return event->event == RECORD_AMEND
+               ? (event->undoes != 0 ? EVENT_FORMAT_UNDO : EVENT_FORMAT_AMENDED)
+           : rules ? EVENT_FORMAT_RULES
+                   : EVENT_FORMAT;
 }
 
 /* Writes the body, at most BODY_MAX bytes. Returns its end. */
@@ -120,7 +123,8 @@ body_write(const struct event_record *event, uint8_t format, uint8_t *at)
     at = step_put64(at, event->cause_seq);
     *at++ = (uint8_t)event->cause_id.size;
     at = step_put(at, event->cause_id.data, event->cause_id.size);
-    return format == EVENT_FORMAT_AMENDED ? step_put16(at, event->left) : at;
+    at = format >= EVENT_FORMAT_AMENDED ? step_put16(at, event->left) : at;
+    return format == EVENT_FORMAT_UNDO ? step_put64(at, event->undoes) : at;
 }
 
 static const uint8_t *
@@ -334,19 +338,20 @@ event_record_append(const struct event_record *event, struct sha256 previous, st
     return event_encode(event, &previous, out);
 }
 
-/* Reads the fields that formats 2 and 3 add to the body. Returns the end of the body, or NULL if it
+/* Reads the fields that formats 2 to 4 add to the body. Returns the end of the body, or NULL if it
  * does not decode. */
 static const uint8_t *
 later_body_read(const uint8_t *at, const uint8_t *end, uint8_t format, struct event_record *event)
 {
     at = format == EVENT_FORMAT ? at : cause_read(at, end, event);
-    if (format != EVENT_FORMAT_AMENDED || at == NULL) {
+    if (format < EVENT_FORMAT_AMENDED || at == NULL) {
         return at;
     }
-    if (end - at < 2) {
+    if (end - at < (format == EVENT_FORMAT_UNDO ? 2 + 8 : 2)) {
         return NULL;
     }
     event->left = step_get16(&at);
+    event->undoes = format == EVENT_FORMAT_UNDO ? step_get64(&at) : 0;
     return at;
 }
 
@@ -355,13 +360,13 @@ event_record_decode(uint64_t seq, struct bytes encoded, struct event_record *eve
 {
     const uint8_t *end = encoded.data + encoded.size;
     if (encoded.size < CHECKED_FROM || encoded.data[0] < EVENT_FORMAT ||
-        encoded.data[0] > EVENT_FORMAT_AMENDED ||
+        encoded.data[0] > EVENT_FORMAT_UNDO ||
         get_le32(encoded.data + 1) != event_checksum(seq, encoded.data + CHECKED_FROM, end)) {
         return false;
     }
     uint8_t format = encoded.data[0];
     event->seq = seq;
-    event->cause_seq = 0;
+    event->cause_seq = event->undoes = 0;
     event->cause_id = event->resources = event->movements = event->not_done = BYTES_NONE;
     const uint8_t *at = body_read(encoded.data + CHECKED_FROM, end, event);
     event->left = event->definition;

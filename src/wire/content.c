@@ -60,7 +60,8 @@ put_operation(struct buf *buf, const struct wire_operation *o, bool in_batch)
     bool since = o->since != 0, created = o->created != 0;
     uint32_t pairs = 1u /* id */ + !amends /* machine or event */ + state + in_batch + attributes +
                      expect_version + machine_version + expect_state + first_of + since + created +
-                     capacities + o->migration + (o->actor.data != NULL) + (o->reason.data != NULL);
+                     capacities + (o->undoes != 0) + o->migration + (o->actor.data != NULL) +
+                     (o->reason.data != NULL);
     wire_put_map(buf, pairs);
     PUT_IF(o->actor.data != NULL, buf, "actor", wire_put_text(buf, o->actor));
     PUT_IF(attributes, buf, "attributes", put_attributes(buf, o->attributes));
@@ -74,10 +75,11 @@ put_operation(struct buf *buf, const struct wire_operation *o, bool in_batch)
     PUT_IF(creates, buf, "machine", wire_put_text(buf, o->machine));
     PUT_IF(machine_version, buf, "machine_version", wire_put_natural(buf, o->machine_version));
     PUT_IF(o->migration, buf, "migration", wire_put_boolean(buf, true));
-    PUT_IF(in_batch, buf, "op", wire_put_text(buf, bytes_text(creates ? "create" : "transition")));
+    PUT_IF(in_batch, buf, "op", wire_put_text(buf, wire_operation_name(o->kind)));
     PUT_IF(o->reason.data != NULL, buf, "reason", wire_put_text(buf, o->reason));
     PUT_IF(since, buf, "since", wire_put_natural(buf, o->since));
     PUT_IF(state, buf, "state", wire_put_text(buf, o->state));
+    PUT_IF(o->undoes != 0, buf, "undoes", wire_put_natural(buf, o->undoes));
 }
 
 static struct wire_content

@@ -156,9 +156,7 @@ put_param(struct buf *buf, const struct wire_param *param, const uint8_t *at)
         break;
     case WIRE_TYPE_KIND:
         wire_put_text(buf,
-                      bytes_text(*(const enum wire_operation_kind *)(const void *)at == WIRE_CREATE
-                                     ? "create"
-                                     : "transition"));
+                      wire_operation_name(*(const enum wire_operation_kind *)(const void *)at));
         break;
     case WIRE_TYPE_OPERATIONS: /* wire_encode_request() writes them. */
         break;

@@ -155,6 +155,9 @@
     KEY("machine_version", TYPE(NATURAL), OPERATION_HAS(machine_version),                          \
         "The new version; default: no change.")
 #define AMEND_STATE KEY("state", TYPE(NAME), OPERATION(state), "The new state; default: no change.")
+#define UNDOES                                                                                     \
+    KEY("undoes", TYPE_TO(RANGE_64, 1, INT64_MAX), OPERATION(undoes),                              \
+        "The seq of the order's earliest event that the amendment reverts.")
 #define PLACED_STATE                                                                               \
     KEY("state", TYPE(NAME), OPERATION(state), "Place an order from another system in this state.")
 #define CREATED_AT                                                                                 \
@@ -500,10 +503,28 @@ wire_method_params(enum wire_method method)
     return (struct wire_params){params.items + has_op, params.count - has_op};
 }
 
+struct bytes
+wire_operation_name(enum wire_operation_kind kind)
+{
+    return bytes_text(kind == WIRE_CREATE ? "create" : kind == WIRE_AMEND ? "amend" : "transition");
+}
+
 struct wire_params
 wire_operation_params(enum wire_operation_kind kind)
 {
-    QO_PRE(kind == WIRE_CREATE || kind == WIRE_TRANSITION);
+    static const struct wire_param amend[] = {{OP, REQUIRED},
+                                              {ACTOR},
+                                              {ATTRIBUTES},
+                                              {EXPECT_VERSION},
+                                              {OPERATION_ID, REQUIRED},
+                                              {AMEND_VERSION},
+                                              {AMEND_REASON, REQUIRED},
+                                              {REQUEST_ID},
+                                              {AMEND_STATE},
+                                              {UNDOES}};
+    if (kind == WIRE_AMEND) {
+        return (struct wire_params){amend, sizeof amend / sizeof amend[0]};
+    }
     struct wire_params params =
         methods[kind == WIRE_CREATE ? WIRE_ORDER_CREATE : WIRE_ORDER_TRANSITION].params;
     while (!params.items[params.count - 1].of_operation) {

@@ -9,6 +9,7 @@
 
 #include "canonical.h"
 #include "common/assert.h"
+#include "common/level.h"
 #include "common/limits.h"
 #include "decode.h"
 #include "text.h"
@@ -37,6 +38,14 @@ static bool
 is_below(const struct decoding *d, uint32_t level)
 {
     return level > 1 && d->buffers->level < level;
+}
+
+static bool
+reject_for_level(struct decoding *d, struct bytes key)
+{
+    return decode_reject_as(d, (struct wire_failure){.error = QO_BAD_REQUEST,
+                                                     .field = decode_path(d, key, BYTES_NONE, -1),
+                                                     .reason = bytes_text(WIRE_REASON_LEVEL)});
 }
 
 static bool
@@ -72,10 +81,7 @@ decode_keys(struct decoding *d, struct wire_params params, uint32_t pairs)
             return decode_reject_key(d, key, "is an unknown parameter");
         }
         if (is_below(d, param->level)) {
-            return decode_reject_as(
-                d, (struct wire_failure){.error = QO_BAD_REQUEST,
-                                         .field = decode_path(d, key, BYTES_NONE, -1),
-                                         .reason = bytes_text(WIRE_REASON_LEVEL)});
+            return reject_for_level(d, key);
         }
         if ((seen >> index & 1) != 0) {
             return decode_reject_key(d, key, "is given twice");
@@ -174,8 +180,13 @@ peek_kind(struct decoding *d, uint32_t pairs, enum wire_operation_kind *kind_out
         *kind_out = WIRE_CREATE;
     } else if (is_text_kind(&value) && bytes_equal(value.bytes, bytes_text("transition"))) {
         *kind_out = WIRE_TRANSITION;
-    } else {
+    } else if (d->request->method != WIRE_ORDER_BATCH) {
         return decode_reject_key(d, bytes_text("op"), "must be `create` or `transition`");
+    } else if (is_text_kind(&value) && bytes_equal(value.bytes, bytes_text("amend"))) {
+        *kind_out = WIRE_AMEND;
+        return !is_below(d, FEATURE_UNDO) || reject_for_level(d, bytes_text("op"));
+    } else {
+        return decode_reject_key(d, bytes_text("op"), "must be `create`, `transition` or `amend`");
     }
     return true;
 }

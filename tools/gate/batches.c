@@ -64,6 +64,10 @@ read_operation(json_t *object, json_t *given, bool *creates_out, struct param_er
     if (op == NULL) {
         return param_fail(error, "op", "`op` is missing.");
     }
+    if (strcmp(op, "amend") == 0) {
+        return param_fail(error, "op",
+                          "A batch does not support `amend`. Use POST /orders/{id}/amend.");
+    }
     const char *name = NULL;
     json_t *value = NULL;
     json_object_foreach(object, name, value)

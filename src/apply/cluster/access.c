@@ -234,14 +234,15 @@ has_other_actor(const struct command *command)
     return other;
 }
 
-/* Reports whether the command creates an order directly in a state that the client has chosen. This
- * bypasses the events that lead there, and the roles that they require. */
+/* Reports whether the command imports or amends an order, so that the client chooses its state.
+ * This bypasses the events that lead there, and the roles that they require. */
 static bool
 places_order(const struct command *command)
 {
     for (uint32_t i = 0; i < command->operations_count; i++) {
         const struct operation *operation = &command->operations[i];
-        if (operation->kind == OPERATION_CREATE && operation->state.data != NULL) {
+        if (operation->kind == OPERATION_AMEND ||
+            (operation->kind == OPERATION_CREATE && operation->state.data != NULL)) {
             return true;
         }
     }

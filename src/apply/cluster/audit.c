@@ -7,7 +7,7 @@
  *   bytes8  a length of 8 bits, then that many bytes; an empty string means absent
  *
  * `others` counts the earlier records of the other series, so the number of a record is its serial
- * plus `others`. AUDIT_GENERAL omits it if it is 0, as it always is below LEVEL_7.
+ * plus `others`. It is omitted at the end of a record if it is 0, as it always is below LEVEL_7.
  */
 #include "apply/audit.h"
 
@@ -17,6 +17,7 @@
 #include "common/assert.h"
 #include "common/level.h"
 #include "state.h"
+#include "wire/methods.h"
 
 /* Returns the string `machine@version` for the definition in the command. The command has either
  * stored this definition or found that it was already stored. */
@@ -27,6 +28,17 @@ definition_target(const struct command_result *result, char out[QO_NAME_MAX + 16
     (void)snprintf(out, QO_NAME_MAX + 16, "%.*s@%u", BYTES_FORMAT(machine_name(machine)),
                    machine_version(machine));
     return bytes_text(out);
+}
+
+/* Frequent commands have their own series: one undo could otherwise displace the whole log. */
+static enum audit_series
+choose_series(const struct apply *apply, const struct command *command)
+{
+    if (command->kind == COMMAND_RESOURCE && apply->applied.level >= FEATURE_CAPACITY_AUDIT) {
+        return AUDIT_CAPACITIES;
+    }
+    return bytes_equal(command->caller->method, wire_method_name(WIRE_ORDER_BATCH)) ? AUDIT_BATCHES
+                                                                                    : AUDIT_GENERAL;
 }
 
 void
@@ -47,14 +59,17 @@ audit_keep(struct apply *apply, uint32_t number, const struct command *command,
     buf_put_bytes8(out, caller->principal);
     buf_put_bytes8(out, caller->method);
     buf_put_bytes8(out, target);
-    enum audit_series series = AUDIT_GENERAL;
-    if (command->kind == COMMAND_RESOURCE && apply->applied.level >= FEATURE_CAPACITY_AUDIT) {
-        series = AUDIT_CAPACITIES;
-        buf_put_le64(out, apply->audits[AUDIT_GENERAL]);
+    const enum audit_series series = choose_series(apply, command);
+    uint64_t others = 0;
+    for (enum audit_series other = 0; other < AUDIT_SERIES; other++) {
+        others += other != series ? apply->audits[other] : 0;
+    }
+    if (others > 0 || series == AUDIT_CAPACITIES) {
+        buf_put_le64(out, others);
+    }
+    if (series == AUDIT_CAPACITIES) {
         buf_put_le64(out, (uint64_t)result->capacity_before);
         buf_put_le64(out, (uint64_t)command->capacity);
-    } else if (apply->audits[AUDIT_CAPACITIES] > 0) {
-        buf_put_le64(out, apply->audits[AUDIT_CAPACITIES]);
     }
     store_put_audit(apply->store, series, ++apply->audits[series], buf_bytes(out));
     trail_add(apply, number, 0, TRAIL_AUDITED, hash_xxh64(buf_bytes(out)));

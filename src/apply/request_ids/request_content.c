@@ -29,6 +29,7 @@ wire_operation_of(const struct operation *operation)
                 : operation->kind == OPERATION_TRANSITION ? WIRE_TRANSITION
                                                           : WIRE_AMEND,
         .migration = operation->is_migration,
+        .undoes = operation->undoes,
         .id = operation->id,
         .machine = operation->machine,
         .has_machine_version = operation->machine_version != 0,

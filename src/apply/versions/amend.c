@@ -6,6 +6,7 @@
 #include "machine/lineage.h"
 #include "orders/orders.h"
 #include "resources/resources.h"
+#include "retention/retention.h"
 #include "state.h"
 #include "versions/versions.h"
 
@@ -122,6 +123,27 @@ needs_migration(const struct operation *operation, const struct machine *machine
            !machine_state_final(machine, record->state);
 }
 
+/* Reports whether `undoes` names an event that the order still has. The version cannot show
+ * that, because the erasure of a long history adds its event only at the end. */
+static bool
+is_own_event(struct apply *apply, const struct operation *operation, struct order_record *record)
+{
+    struct event_record event;
+    /* The attributes may be in `apply->fetched`, which the lookup overwrites. */
+    record->attributes = arena_copy(&apply->scratch, record->attributes);
+    if (forget_has_erased(apply, operation->id, operation->undoes)) {
+        return false;
+    }
+    if (operation->undoes >= record->seq) {
+        return operation->undoes == record->seq;
+    }
+    if (!event_find(apply, operation->undoes, &event)) {
+        return false;
+    }
+    cost_add(apply, cost_of_stored_event(&event));
+    return bytes_equal(event.id, operation->id);
+}
+
 bool
 amend_decide(struct apply *apply, const struct operation *operation, struct cause *cause,
              struct order_record *record, struct outcome *outcome, struct change *change)
@@ -139,6 +161,10 @@ amend_decide(struct apply *apply, const struct operation *operation, struct caus
         (is_migrate && !needs_migration(operation, left->machine, record))) {
         return refuse_for_state(QO_VERSION_CONFLICT, left, record, outcome);
     }
+    if (operation->undoes != 0 && !is_own_event(apply, operation, record)) {
+        return refuse_missing(outcome, "history");
+    }
+    cause->undoes = operation->undoes;
     if (operation->machine_version != 0) {
         change->definition = registry_find(apply->registry, REGISTRY_STATE,
                                            machine_name(left->machine), operation->machine_version);

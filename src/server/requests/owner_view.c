@@ -103,6 +103,8 @@ owner_view_limit_event(const struct reading *reading, struct wire_event *event, 
         .to = event->to,
         .migration = event->migration,
         .renamed_from = event->renamed_from,
+        .has_undoes = event->has_undoes,
+        .undoes = event->undoes,
         .at = event->at,
         .attributes = visible_attributes(reading->ownership, event->attributes, arena),
     };

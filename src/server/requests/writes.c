@@ -6,6 +6,31 @@
 #include "requests/guard.h"
 #include "wire/writer.h"
 
+/* Returns the id of the first order that the commands of an order.batch amend, or BYTES_NONE. */
+static struct bytes
+find_amended(const struct request *request, const struct command *commands, uint32_t count)
+{
+    for (uint32_t i = 0; request->method == WIRE_ORDER_BATCH && i < count; i++) {
+        for (uint32_t k = 0; k < commands[i].operations_count; k++) {
+            if (commands[i].operations[k].kind == OPERATION_AMEND) {
+                return commands[i].operations[k].id;
+            }
+        }
+    }
+    return BYTES_NONE;
+}
+
+/* Returns a copy of `caller`, which may be NULL, whose command leaves an audit record. */
+static const struct caller *
+audit_amendment(const struct caller *caller, struct bytes id, struct arena *arena)
+{
+    struct caller *audited = arena_alloc(arena, sizeof *audited);
+    *audited = caller != NULL ? *caller : (struct caller){.right = RIGHT_WRITE};
+    audited->method = wire_method_name(WIRE_ORDER_BATCH);
+    audited->target = id;
+    return audited;
+}
+
 /* Returns a copy of the commands with `caller` set. That field holds the authenticated identity of
  * the client and the data for the audit log (requests/guard.h). If the log entry needs neither,
  * returns `commands` itself. */
@@ -15,13 +40,15 @@ name_caller(struct node *node, struct request *request, const struct command *co
 {
     struct caller *storage = arena_alloc(&node->arena, sizeof *storage);
     const struct caller *caller = guard_caller(node, request, &commands[0], storage);
-    if (caller == NULL) {
+    if (caller == NULL && find_amended(request, commands, count).data == NULL) {
         return commands;
     }
     struct command *named = arena_alloc(&node->arena, count * sizeof named[0]);
     for (uint32_t i = 0; i < count; i++) {
+        struct bytes amended = find_amended(request, &commands[i], 1);
         named[i] = commands[i];
-        named[i].caller = caller;
+        named[i].caller =
+            amended.data != NULL ? audit_amendment(caller, amended, &node->arena) : caller;
     }
     return named;
 }

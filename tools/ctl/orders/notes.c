@@ -63,6 +63,10 @@ notes_set(json_t *event)
     if (json_object_get(event, "renamed_from") != NULL) {
         text_format(&text, "renamed from %s", get_string(event, "renamed_from"));
     }
+    if (json_integer_at(event, "undoes") != 0) {
+        put_separator(&text);
+        text_format(&text, "undoes seq %" JSON_INTEGER_FORMAT, json_integer_at(event, "undoes"));
+    }
     if (cause != NULL) {
         put_separator(&text);
         text_format(&text, "caused by %s (seq %" JSON_INTEGER_FORMAT ")", get_string(cause, "id"),

@@ -89,6 +89,7 @@ struct operation {
     /* LEVEL_8, for create: optional. A canonical list with a map for each kind of resources, from
      * names to the capacities that they must have. */
     struct bytes expect_capacity;
+    uint64_t undoes; /* LEVEL_10, for amend: see struct event_record. */
 };
 
 enum command_kind {

@@ -129,5 +129,6 @@
 #define FEATURE_CANDIDATES LEVEL_10
 /* A client's event follows the renames of the attributes that it sends. */
 #define FEATURE_TRANSLATED_EVENTS LEVEL_10
+#define FEATURE_UNDO LEVEL_10 /* `order.batch` accepts amendments, which can have `undoes`. */
 
 #endif

@@ -75,9 +75,9 @@ void store_drop_tokens(struct store *store);
 
 struct store_view;
 
-/* Each series keeps its newest QO_AUDIT_MAX records, so that one never displaces the other. The
+/* Each series keeps its newest QO_AUDIT_MAX records, so that one never displaces another. The
  * values are stored in keys. */
-enum audit_series { AUDIT_GENERAL = 0, AUDIT_CAPACITIES = 1, AUDIT_SERIES };
+enum audit_series { AUDIT_GENERAL = 0, AUDIT_CAPACITIES = 1, AUDIT_BATCHES = 2, AUDIT_SERIES };
 
 /* Stores an audit record (apply/audit.h), and may remove the oldest one of its series. The serials
  * of a series are consecutive from 1. Thread: state. */

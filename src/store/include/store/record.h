@@ -94,6 +94,8 @@ struct event_record {
     uint16_t left;
     /* LEVEL_8: the amendment is a migration; and `to` is only a new name of the state `from`. */
     bool is_migration, renames_state;
+    /* LEVEL_10: the amendment reverts the order's events from this seq on; 0 if it is no undo. */
+    uint64_t undoes;
     uint8_t shard;
     uint64_t version;
     int64_t at;

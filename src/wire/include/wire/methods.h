@@ -305,9 +305,9 @@ bool wire_find_method(struct bytes name, enum wire_method *method_out);
 
 enum wire_operation_kind { WIRE_CREATE, WIRE_TRANSITION, WIRE_AMEND };
 
-/* The parameters of one operation in an order.batch: `op` and those of order.create or
- * order.transition, without `trace` and `timeout_ms`. `kind` must be WIRE_CREATE or
- * WIRE_TRANSITION. */
+/* The value of `op`. */
+struct bytes wire_operation_name(enum wire_operation_kind kind);
+/* The parameters of one operation in an order.batch, including `op`. */
 struct wire_params wire_operation_params(enum wire_operation_kind kind);
 
 #endif

@@ -57,6 +57,7 @@ struct wire_operation {
     uint64_t since;   /* create, transition; 0: missing. */
     uint64_t created; /* create with `state`; 0: missing. */
     bool migration;   /* amend */
+    uint64_t undoes;  /* amend in a batch; 0: missing. */
     struct bytes actor, reason, request_id;
     struct wire_content content; /* In an atomic batch, this is the hash of the whole batch. */
 };

@@ -92,6 +92,8 @@ struct wire_event {
     bool shortened; /* Some of these three were omitted for their size. */
     bool migration;
     struct bytes renamed_from;
+    bool has_undoes;
+    uint64_t undoes;
     /* The authenticated client that sent the command. BYTES_NONE if there was none, or if it is the
      * same as `actor`. */
     struct bytes principal;

@@ -14,6 +14,7 @@ const OWN_EVENTS = { '@amend': 'corrected', '@import': 'imported', '@forget': 'p
 /* `@forget` lists the machine's personal attributes. If there are none, all attributes have remained. */
 const eventLabel = (event) => (event.event === '@forget' && !Object.keys(event.attributes).length
   ? 'forgotten, but no attribute is marked as personal'
+  : event.undoes ? 'undone'
   : event.migration ? `migrated to version ${event.machine_version}` : OWN_EVENTS[event.event] || event.event);
 
 const VALUES_LENGTH_MAX = 160; // If the values of an event need more characters, they are folded.

@@ -36,6 +36,7 @@ NEWER = (
     (101, "keep.hold", {"name": "archive"}),
     (101, "keep.status", {"machine": "table", "keep": "30d"}),
     (101, "keep.release", {"name": "archive"}),
+    (100, "order.batch", {"atomic": True, "operations": [{"op": "amend", "id": "last guest", "reason": "r"}]}),
     (101, "timeouts.pause", {}),
     (101, "order.take", {"machine": "table", "state": "ASKED", "event": "seat", "retry_ms": []}),
 )

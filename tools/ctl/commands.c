@@ -103,6 +103,17 @@ const struct command commands[] = {
      "order meets the requirements of the state. The history shows the event @amend.\n"
      "To move orders to a new version of their machine, use `quorderctl machine migrate`.\n",
      run_order_amend},
+    {"order", "undo", "", 0, 0,
+     OWN(KEY_SINCE) | OWN(KEY_UNTIL) | OWN(KEY_EVENT) | OWN(KEY_ACTOR) | OWN(KEY_MACHINE) |
+         OWN(KEY_ID) | OWN(KEY_END) | OWN(KEY_RESTART) | OWN(KEY_REASON) | OWN(KEY_DRY_RUN) |
+         OWN(KEY_REFUSED),
+     "Revert wrong events, together with their effects.",
+     "  quorderctl order undo --since '2h ago' --actor cleanup --end refund=VOID --dry-run\n"
+     "  quorderctl order undo --since '1h ago' --id o-1 --event pack --reason 'wrong order'\n\n"
+     "A step is an event with its effects, or an atomic batch. Each step is undone completely,\n"
+     "or skipped, for example if one of its orders has moved on. The exit status is then 1.\n"
+     "A rerun is safe; with --until, it selects no newer events. Needs cluster level 10.\n",
+     run_order_undo},
     {"order", "refusals", "", 0, 0,
      READS | OWN(KEY_MACHINE) | OWN(KEY_ID) | OWN(KEY_CODE) | OWN(KEY_LIMIT) | OWN(KEY_CURSOR) |
          OWN(KEY_ALL),

@@ -114,6 +114,9 @@ enum ctl_key {
     KEY_WORKER,
     KEY_NEW_SECRET,
     KEY_SINCE,
+    KEY_UNTIL,
+    KEY_END,
+    KEY_RESTART,
     KEY_AGAIN,
     KEY_MAY,
     KEY_ROLE,
@@ -200,11 +203,16 @@ struct ctl {
     uint32_t events_count, enters_count, headers_count, workers_count, resources_count;
     const char *retry, *lease, *url, *include;
     uint64_t concurrency;
-    int64_t since_us;      /* For `consumer reset`. */
+    int64_t since_us;      /* For `consumer reset` and `order undo`. */
     const char *key_path;  /* For `consumer secret`. */
     bool outlasts_outages; /* A take of `order take --exec` has succeeded. */
 
     const char *language, *out, *package; /* For `machine generate`. */
+
+    /* Options of `order undo`. */
+    int64_t until_us;
+    const char *ends[FILTERS_MAX], *restarts[FILTERS_MAX];
+    uint32_t ends_count, restarts_count;
 
     /* Options of `access put`. */
     const char *may; /* Rights, separated by commas. */

@@ -12,6 +12,10 @@
 #> r-1 take -> PAYING
 #> r-1 paid -> PAID
 #
+# A refund that is not owed ends in VOID, as after `quorderctl order undo --end refund=VOID`.
+#> r-1 create refund {payment_id: p-1, about: o-1} -> DUE
+#> r-1 void -> VOID
+#
 # The last attempt fails.
 #> r-1 create refund {payment_id: p-1, about: o-1, failures: 24} -> DUE
 #> r-1 take -> PAYING
@@ -37,6 +41,7 @@ states:
   PAYING: {timeout: {after: 1m, event: give_back}}
   DEAD:   {timeout: {after: 1d, event: redrive}}
   PAID:   {final: true}
+  VOID:   {final: true}
 events:
   take:      {from: DUE, to: PAYING}
   paid:      {from: PAYING, to: PAID}
@@ -45,3 +50,4 @@ events:
     - {from: PAYING, to: DUE, set: {failures: failures + 1}}
   redrive:   {from: DEAD, to: DUE, set: {failures: nil}}
   settle:    {from: DEAD, to: PAID}      # paid in another way, such as a bank transfer
+  void:      {from: DUE, to: VOID}

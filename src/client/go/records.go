@@ -134,6 +134,8 @@ type Event struct {
 	// The old name, if the migration has renamed the state. `from` and `to` then both have the new
 	// name.
 	RenamedFrom string `json:"renamed_from,omitempty"`
+	// If this `@amend` is an undo: the `seq` of the order's earliest event that it reverts.
+	Undoes int64 `json:"undoes,omitempty"`
 }
 
 // IncludedOrder is the present state of an event's order.

@@ -119,8 +119,8 @@ class Released(unittest.TestCase):
         for command in re.findall(r"^### (.+)$", reference, re.MULTILINE):
             options = common | listed_options(*command.split())
             taken |= {(command, name) for name in options if meanings.get(name) in options - {name}}
-        # This command has had the option since its first release.
-        self.assertEqual(taken, {("machine generate", "out")})
+        # These commands have had their options since their first release.
+        self.assertEqual(taken, {("machine generate", "out"), ("order undo", "end")})
 
 
 class Rules(unittest.TestCase):

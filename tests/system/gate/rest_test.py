@@ -216,6 +216,9 @@ events: {leave: {from: HERE, to: GONE}}
             answer = self.gate.ask("POST", "/batch", {"atomic": True, "operations": [create]})
             self.expect(answer, 400, "bad_request", field=f"operations[0].{key}")
             self.assertNotIn(key, schema["properties"])
+        amend = {"op": "amend", "id": "placed", "state": "PAID", "reason": "r"}
+        self.expect(self.gate.ask("POST", "/batch", {"atomic": True, "operations": [amend]}), 400,
+                    "bad_request", field="operations[0].op")
 
     def test_resources(self):
         ask = self.gate.ask

@@ -35,6 +35,8 @@ RARE_KEYS.add("Consumer.lag_incomplete")
 RARE_KEYS.add("Status.timeouts_paused")
 # This key needs a restore: see tests/system/storage/closed_test.py.
 RARE_KEYS.add("Status.closed")
+# This key needs an undo: see tests/system/ctl/undo_test.py.
+RARE_KEYS.add("Event.undoes")
 # This error needs a log that is long enough to be truncated.
 RARE_ERRORS = {("backup.log", "not_found")}
 

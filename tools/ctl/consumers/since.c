@@ -1,5 +1,7 @@
 /* Converts --since to a position, by a binary search in the feed. The times of events never
  * decrease. Thread: main. */
+#include "consumers/since.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -53,6 +55,11 @@ narrow(struct search *search, const struct qo_result *page, uint64_t middle, uin
     int64_t at = json_integer_value(json_object_get(event, "at"));
     json_decref(events);
     *next = (uint64_t)integer_of_key(page, "next_seq");
+    if (middle == 1 && search->machines == NULL && seq != 1 && *next > 1) {
+        /* A read from 1 skips removed events without an error. */
+        search->low = search->first = seq != 0 ? seq : *next;
+        return true;
+    }
     if (seq == 0 && *next < search->high) {
         return false;
     }
@@ -95,28 +102,39 @@ search_step(struct search *search)
 }
 
 int
-consumer_find_since(struct ctl *ctl, uint64_t *seq_out)
+since_find(struct ctl *ctl, json_t *machines, uint64_t last_seq, uint64_t *seq_out,
+           bool *is_truncated_out)
 {
     int status = EXIT_OK;
-    uint64_t last = 0;
-    json_t *consumers = consumers_fetch_settings(ctl, &status);
-    if (status == EXIT_OK) {
-        status = read_last_seq(ctl, &last);
-    }
-    struct search search = {.ctl = ctl,
-                            .machines = json_object_get(json_array_get(consumers, 0), "machines"),
-                            .low = 1,
-                            .high = last + 1};
+    struct search search = {.ctl = ctl, .machines = machines, .low = 1, .high = last_seq + 1};
     while (status == EXIT_OK && search.low < search.high) {
         status = search_step(&search);
     }
-    json_decref(consumers);
-    if (status == EXIT_OK && search.low == search.first) {
+    *is_truncated_out = status == EXIT_OK && search.low == search.first;
+    if (*is_truncated_out) {
         fprintf(stderr,
                 "Warning: retention has removed the events before %" PRIu64
                 ", and some of them may have been newer than --since.\n",
                 search.first);
     }
     *seq_out = search.low;
+    return status;
+}
+
+int
+consumer_find_since(struct ctl *ctl, uint64_t *seq_out)
+{
+    int status = EXIT_OK;
+    uint64_t last = 0;
+    bool is_truncated = false;
+    json_t *consumers = consumers_fetch_settings(ctl, &status);
+    if (status == EXIT_OK) {
+        status = read_last_seq(ctl, &last);
+    }
+    if (status == EXIT_OK) {
+        status = since_find(ctl, json_object_get(json_array_get(consumers, 0), "machines"), last,
+                            seq_out, &is_truncated);
+    }
+    json_decref(consumers);
     return status;
 }

@@ -12,7 +12,9 @@
 #include "orders/amendment.h"
 #include "orders/amendments.h"
 #include "orders/orders.h"
+#include "tools/results.h"
 #include "tools/text.h"
+#include "undo/leftovers.h"
 #include "versions/catalog.h"
 #include "versions/hazards.h"
 
@@ -100,6 +102,7 @@ amend_one(struct ctl *ctl, const struct qo_attributes *attributes)
     if (status == EXIT_OK) {
         (ctl->dry_run ? orders_print : orders_print_receipt)(ctl, result);
         status = print_consequences(ctl, result);
+        leftovers_print(ctl, ctl->arguments[0], (uint64_t)integer_of_key(result, "version"));
     }
     qo_result_free(result);
     return status;

@@ -108,8 +108,10 @@ class Event(Record):
     migration: Optional[bool]  # True if this `@amend` is a migration.
     # The old name, if the migration has renamed the state. `from` and `to` then both have the new name.
     renamed_from: Optional[str]
+    # If this `@amend` is an undo: the `seq` of the order's earliest event that it reverts.
+    undoes: Optional[int]
     may_lack = frozenset({"cause", "resources", "levels", "not_done", "principal", "attempt", "order",
-                          "former_owners", "shortened", "migration", "renamed_from"})
+                          "former_owners", "shortened", "migration", "renamed_from", "undoes"})
 
 
 class Counts(Record):

@@ -140,6 +140,15 @@ public record Event(
   }
 
   /**
+   * If this "@amend" is an undo: the {@code seq} of the order's earliest event that it reverts. If
+   * it is missing: 0.
+   */
+  public long undoes() {
+    Fields from = new Fields(fields);
+    return from.integer("undoes");
+  }
+
+  /**
    * An event of another order.
    *
    * @param id The id of that order.

@@ -1,0 +1,223 @@
+"""Goal: `order undo` and amendments in a batch follow the rules of docs/operate/undo.md.
+
+Method: causes each situation on a real node, and compares every undo with its dry run.
+"""
+import json
+import subprocess
+import unittest
+
+import harness
+from system.storage.closed import Restoring, digest
+
+SHOP = tuple(path.read_text() for path in sorted((harness.ROOT / "cluster/definitions/shop").glob("*.yaml")))
+TAB = """
+machine: tab
+version: 1
+initial: OPEN
+keep: 1d
+attributes: {total: {type: integer}, due: {type: timestamp}, table: {type: string, unique: true}}
+states: {OPEN: {timeout: {at: due, event: close}}, CLOSED: {final: true}}
+events:
+  add: {from: OPEN, set: {total: total + 1}}
+  close: {from: OPEN, to: CLOSED}
+"""
+UNDO = ("order", "undo", "--since=2020-01-01", "--reason=incident")
+CANCELS = ("--event=cancel", "--actor=cleanup", "--end=refund=VOID")
+
+
+def purchase(order, *events, **attributes):
+    """Returns the operations that create and pay a purchase, and then send `events` as `cleanup`."""
+    return [{"op": "create", "id": order, "machine": "purchase", "request_id": f"create {order}",
+             "attributes": {"customer_id": "c", "goods": {"mug": 1}, "total_cents": 1, **attributes}},
+            transition(order, "pay", request_id=f"pay {order}", attributes={"payment_id": "p"}),
+            *(transition(order, event, request_id=f"{event} {order}", actor="cleanup") for event in events)]
+
+
+def transition(order, event, **params):
+    return {"op": "transition", "id": order, "event": event, **params}
+
+
+def amendment(order, **params):
+    return {"op": "amend", "id": order, "reason": "test", **params}
+
+
+class Rules(unittest.TestCase):
+    def setUp(self):
+        self.node = harness.TemporaryNode("undo")
+        self.addCleanup(self.node.end)
+        for source in *SHOP, TAB:
+            self.call("machine.put", source=source)
+        self.call("resource.put", kind="stock", name="mug", capacity=3)
+
+    def call(self, method, **params):
+        return self.node.call(1, method, **params)
+
+    def send(self, *operations):
+        results = self.call("order.batch", atomic=False, operations=operations)["results"]
+        self.assertEqual([one for one in results if "error" in one], [])
+
+    def states(self, *ids):
+        return [order["state"] for order in self.call("order.get_many", ids=ids)["orders"]]
+
+    def undo(self, *words):
+        """Returns the number of undone steps, and the code of each skipped order."""
+        path, runs = self.node.directory / "skipped", []
+        for more in ["--dry-run"], []:
+            done = self.node.ctl(*UNDO, "-ojson", "--refused", path, *words, *more, status=None)
+            self.sums = {**json.loads(done.stdout), "dry_run": None}
+            self.assertEqual(done.returncode, self.sums["skipped"] > 0 or not self.sums["complete"])
+            runs.append((self.sums, path.read_text()))
+        self.assertEqual(*runs)
+        rows = map(json.loads, path.read_text().splitlines())
+        return self.sums["undone"], {row["id"]: row["code"] for row in rows}
+
+    def test_wrong_cancellations(self):
+        for order in "refunded", "erased", "a", "b", "late":
+            self.send(*purchase(order, "cancel"))
+        self.send(*purchase("named", "cancel", refund="r"), transition("refunded.refund.3", "take"),
+                  *purchase("anonymous"), transition("anonymous", "cancel"), *purchase("buyer"))
+        self.call("order.forget", id="erased", reason="request")
+        self.call("consumer.put", name="mail", enters=["PAID", "VOID"])
+        self.call("consumer.put", name="both", enters=["PAID", "CANCELLED"])
+        self.assertEqual(self.undo("--event=cancel", "--id=a"), (0, {"a": "needs_end"}))
+        self.assertEqual(self.undo(*CANCELS, "--until=2021-01-01"), (0, {}))
+
+        skipped = {"refunded": "moved_on", "erased": "erased", "late": "insufficient", "named": "id_in_use"}
+        self.assertEqual(self.undo(*CANCELS), (2, skipped))
+        self.assertEqual(self.sums["restored"], [{"machine": "purchase", "state": "PAID", "orders": 2}])
+        self.assertEqual(self.sums["without_actor"], 1)
+        self.assertEqual(self.states("a", "a.refund.3", "late", "late.refund.3"),
+                         ["PAID", "VOID", "CANCELLED", "DUE"])
+        self.assertEqual(self.call("consumer.take", name="mail")["events"], [])
+        self.assertIn("undoes", self.call("consumer.take", name="both")["events"][0])
+        self.assertEqual((self.undo(*CANCELS), self.sums["already_undone"]), ((0, skipped), 2))
+
+        self.send(transition("a", "cancel"))
+        self.assertEqual(self.states("a.refund.5"), ["DUE"])
+        self.call("order.forget", id="a", reason="request")
+        events = self.call("order.history", id="a")["events"]
+        self.assertEqual((events[3]["undoes"], events[3]["reason"]), (events[2]["seq"], None))
+        self.assertIn(f"undoes seq {events[2]['seq']}", self.node.ctl("order", "history", "a").stdout)
+
+    def test_timeouts_unique_values_and_spent_stock(self):
+        self.send(*purchase("paid"), *purchase("sent", "pack"),
+                  transition("sent", "ship", attributes={"tracking_id": "t"}))
+        self.assertEqual(self.undo("--event=pay"), (0, {"paid": "needs_restart", "sent": "moved_on"}))
+        self.assertEqual(self.undo("--event=pay", "--restart=PLACED", "--id=paid"), (1, {}))
+        self.assertEqual(self.undo("--event=ship"), (0, {"sent": "stock_changed"}))
+        for order, minutes in ("overdue", 1), ("first", 9), ("second", 9):
+            self.call("order.create", id=order, machine="tab",
+                      attributes={"due": self.node.START + minutes * 60 * 10**6, "table": "t"})
+            self.send(transition(order, "close", request_id=order))
+        self.node.advance(61)
+        self.assertEqual(self.undo("--event=close", "--restart=OPEN"),
+                         (1, {"overdue": "overdue", "second": "not_unique"}))
+
+    def test_batches_and_a_chain_longer_than_a_chunk(self):
+        for order in "ab":
+            self.call("order.create", id=order, machine="tab", attributes={"total": 7}, request_id=order)
+        self.call("order.batch", atomic=True, operations=[transition(order, "add") for order in "ab"])
+        for half in "xy":
+            self.send(*(transition("a", "add", request_id=f"{half}{n}") for n in range(550)))
+        self.assertEqual(self.undo("--event=add", "--id=a"), (1100, {"a": "partly_selected"}))
+        self.assertEqual(self.sums["restored"], [{"machine": "tab", "state": "OPEN", "orders": 1}])
+        self.assertEqual(self.undo("--event=add"), (1, {}))
+        self.assertEqual([self.call("order.get", id=one)["attributes"] for one in "ab"], [{"total": 7}] * 2)
+
+    def test_retention_and_versions(self):
+        self.call("order.create", id="old", machine="tab", attributes={"total": 7})
+        self.node.advance(2 * 86400)
+        harness.eventually(lambda: not self.call("order.history", id="old")["events"], what="the removal")
+        for order in "migrated", "amended", "new":
+            self.call("order.create", id=order, machine="tab", request_id=order)
+        self.send(*(transition(order, "add", request_id=f"add {order}") for order in ("old", "migrated")))
+        self.call("machine.put", source=TAB.replace("version: 1", "version: 2").replace("CLOSED", "VOID"))
+        self.call("order.migrate", machine="tab", machine_version=2, ids=["migrated"])
+        self.call("order.amend", id="amended", machine_version=2, reason="test")
+        self.assertEqual(self.undo("--event=@amend"), (0, {"migrated": "migration", "amended": "migration"}))
+        self.assertEqual(self.undo("--event=add"), (0, {"old": "removed", "migrated": "moved_on"}))
+        self.assertEqual((self.undo("--id=new", "--end=tab=VOID"), self.sums["complete"]), ((1, {}), False))
+        self.assertEqual(self.states("new"), ["VOID"])
+
+    def test_wrong_options_and_the_note_of_amend(self):
+        self.send(*purchase("a", "cancel"))
+        for words in [], ["--actor="], ["--id=a", "--end=refund"], ["--id=a", "--end=refund=DUE"]:
+            self.node.ctl(*UNDO, *words, status=2)
+        for words in ["--dry-run"], []:
+            done = self.node.ctl("order", "amend", "a", "--state=PAID", "--reason=test", *words)
+            self.assertIn("it created refund 'a.refund.3'", done.stderr)
+        done = self.node.ctl("order", "amend", "a", "-atracking_id=t", "--dry-run")
+        self.assertNotIn("effect", done.stderr)
+
+
+class Batches(Restoring):
+    def test_rights_audit_repeats_and_a_restore(self):
+        for name, may in ("writer", []), ("fixer", ["amend"]), ("limited", ["amend"]):
+            self.call("access.put", name=name, may=["read", "write", *may], tokens=[digest(name)],
+                      machines=["parcel"] * (name == "limited"))
+        self.call("access.set", enabled=True)
+        erased, seq = self.create("erased", "send"), self.create("p", "send")
+        self.forget("erased")
+        writer, fixer = self.connect("writer"), self.connect("fixer")
+        undo = amendment("p", state="NEW", undoes=seq)
+
+        details = self.refused(103, writer.call, "order.batch", atomic=True, operations=[undo])
+        self.assertEqual(details["needs"], "amend")
+        self.assertIn("error", writer.call("order.batch", atomic=False, operations=[undo])["results"][0])
+        details = self.refused(100, writer.call, "consumer.done", name="c", lease="l", operations=[undo])
+        self.assertEqual(details["field"], "operations[0].op")
+        for token in "writer", "limited":
+            self.ctl(*UNDO, "--event=send", token=token, status=7)
+        for order, wrong in ("p", erased), ("p", 99), ("erased", erased):
+            self.refused(200, fixer.call, "order.batch", atomic=True,
+                         operations=[amendment(order, undoes=wrong)])
+
+        for is_repeat in False, True:
+            [result] = fixer.call("order.batch", atomic=True, request_id="u", operations=[undo])["results"]
+            self.assertEqual(result["receipt"]["replayed"], is_repeat)
+        self.refused(206, fixer.call, "order.batch", atomic=True, request_id="u",
+                     operations=[{**undo, "undoes": seq - 1}])
+        fixer.call("order.batch", atomic=False,
+                   operations=[transition("p", "send", request_id="s"), amendment("erased")])
+
+        self.root("backup", "create", f"{self.backup}/")
+        self.restore()
+        self.assertIn("already undone: 1", self.ctl(*UNDO, "--event=send", "--id=p", token="fixer").stdout)
+        records = self.call("audit.read")["records"]
+        self.assertEqual([one["number"] for one in records], list(range(1, len(records) + 1)))
+        batches = [(one["principal"], one["target"]) for one in records if one["method"] == "order.batch"]
+        self.assertEqual(batches, [("fixer", "p"), ("fixer", "erased"), ("fixer", "p")])
+
+
+class Failures(harness.Test):
+    machines = SHOP
+
+    def start_undo(self, client):
+        """Returns the process once it has undone a step."""
+        def undone():
+            return client.call("order.count", machine="purchase")["states"].get("PAID", 0)
+
+        before = undone()
+        process = harness.Process([harness.CTL, "-e", ",".join(map(self.cluster.address, self.cluster.all())),
+                                   *UNDO, *CANCELS], stdout=subprocess.DEVNULL)
+        harness.eventually(lambda: undone() > before or process.poll() is not None, what="an undo")
+        return process
+
+    def test_an_interruption_and_a_killed_leader(self):
+        orders = 6000
+        with self.cluster.client() as client:
+            client.call("resource.put", kind="stock", name="mug", capacity=orders)
+            for first in range(0, orders, 300):
+                client.call("order.batch", atomic=False, operations=[
+                    one for n in range(first, first + 300) for one in purchase(f"o-{n}", "cancel")])
+            leader = self.cluster.leader()
+            process = self.start_undo(client)
+            process.kill()
+            process.wait()
+            process = self.start_undo(client)
+            self.cluster.kill(leader)
+            self.assertEqual(process.wait(harness.HANG), 0)
+            refunds = client.call("order.count", machine="refund")
+            self.assertEqual((refunds["states"], refunds["applied_seq"]), ({"VOID": orders}, 6 * orders))
+        self.cluster.restart(leader)
+        self.cluster.digests()

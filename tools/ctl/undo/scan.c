@@ -1,0 +1,232 @@
+/* See scan.h. Thread: main. */
+#include "undo/scan.h"
+
+#include <inttypes.h>
+
+#include "bulk/report.h"
+#include "bulk/window.h"
+#include "calls.h"
+#include "cli/failures.h"
+#include "consumers/since.h"
+#include "wire/response.h"
+
+/* -- Selecting -------------------------------------------------------------------------------- */
+
+static bool
+filter_accepts(const char *const *names, uint32_t count, struct bytes name)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (bytes_equal(bytes_text(names[i]), name)) {
+            return true;
+        }
+    }
+    return count == 0;
+}
+
+static bool
+is_in_range(const struct feed_scan *scan, const struct wire_event *event)
+{
+    return event->seq <= scan->last_seq &&
+           ((scan->ctl->given & OWN(KEY_UNTIL)) == 0 || event->at <= scan->ctl->until_us);
+}
+
+static bool
+matches_except_actor(const struct ctl *ctl, const struct wire_event *event)
+{
+    return event->undoes == 0 && filter_accepts(ctl->events, ctl->events_count, event->event) &&
+           filter_accepts(ctl->machines, ctl->machines_count, event->machine) &&
+           filter_accepts(ctl->ids, ctl->ids_count, event->id);
+}
+
+static bool
+is_selected(const struct ctl *ctl, const struct wire_event *event)
+{
+    return matches_except_actor(ctl, event) &&
+           filter_accepts(&ctl->actor, ctl->actor != NULL, event->actor);
+}
+
+bool
+scan_may_select(const struct feed_scan *scan, const struct wire_event *event)
+{
+    return is_in_range(scan, event) && (event->cause_seq != 0 || is_selected(scan->ctl, event));
+}
+
+/* -- Reading ---------------------------------------------------------------------------------- */
+
+static int
+read_page(struct feed_scan *scan)
+{
+    struct qo_request request = {.method = QO_METHOD_FEED_READ,
+                                 .from_seq = scan->next_seq,
+                                 .epoch = scan->epoch,
+                                 .limit = QO_LIMIT_MAX,
+                                 .wait_ms = PROBE_TIMEOUT_MS};
+    bulk_progress(&scan->printed_us, "%" PRIu64 " of %" PRIu64 " events examined",
+                  scan->next_seq - scan->first_seq, scan->last_seq + 1 - scan->first_seq);
+    scan->index = 0;
+    for (uint32_t ms = 0; ms < bulk_deadline_ms(scan->ctl); ms += request.wait_ms) {
+        size_t count = 0;
+        qo_result_free(scan->page);
+        scan->page = bulk_call(scan->ctl, &request);
+        if (qo_result_outcome(scan->page) != QO_OUTCOME_OK) {
+            return ctl_check_result(scan->ctl, scan->page);
+        }
+        scan->epoch = qo_result_page(scan->page)->epoch;
+        (void)qo_result_events(scan->page, &count);
+        if (count > 0) {
+            return EXIT_OK;
+        }
+    }
+    fprintf(stderr, "quorderctl: the node does not have the newest events yet; try again.\n");
+    return EXIT_ERROR;
+}
+
+/* Gets the event `next_seq`. Returns false at the end of the range, or with `status`. */
+static bool
+peek_event(struct feed_scan *scan, struct wire_event *event, struct bytes *encoded)
+{
+    size_t count = 0;
+    if (scan->status != EXIT_OK || scan->next_seq > scan->last_seq) {
+        return false;
+    }
+    if (scan->page == NULL || qo_result_events(scan->page, &count) == NULL ||
+        scan->index == count) {
+        scan->status = read_page(scan);
+        if (scan->status != EXIT_OK) {
+            return false;
+        }
+    }
+    struct qo_value value = {0};
+    (void)qo_event_value(&qo_result_events(scan->page, &count)[scan->index], NULL, &value);
+    *encoded = bytes_make(value.raw, value.raw_size);
+    struct wire_reader reader = wire_reader_of(*encoded);
+    if (!wire_read_event(&reader, event)) {
+        scan->status = undo_reject_response();
+    } else if (event->seq != scan->next_seq) {
+        fprintf(stderr, "quorderctl: event %" PRIu64 " is missing from the feed.\n",
+                scan->next_seq);
+        scan->status = EXIT_ERROR;
+    }
+    return scan->status == EXIT_OK && is_in_range(scan, event);
+}
+
+/* The events of one step so far. Its operations come first, then all their effects. */
+struct grouping {
+    uint32_t events, operations, selected, without_actor;
+    bool is_open; /* More operations may follow. */
+    int64_t at;
+    struct bytes request_id;
+};
+
+static bool
+may_be_in_batch(const struct wire_event *event)
+{
+    return event->cause_seq == 0 && !event->migration && !event_is_erasure(event) &&
+           !bytes_equal(event->actor, bytes_text("timer"));
+}
+
+/* The feed does not mark batches, and a batch needs no request id. So in doubt, events stay
+ * together. */
+static bool
+continues_step(const struct grouping *group, const struct wire_event *event)
+{
+    return group->events == 0 || event->cause_seq != 0 ||
+           (group->is_open && may_be_in_batch(event) && event->at == group->at &&
+            bytes_equal(event->request_id, group->request_id));
+}
+
+static struct grouping
+read_group(struct feed_scan *scan, struct arena *arena)
+{
+    struct grouping group = {0};
+    struct wire_event event;
+    struct bytes encoded;
+    buf_clear(&scan->encoded);
+    while (peek_event(scan, &event, &encoded) && continues_step(&group, &event)) {
+        if (group.events++ == 0) {
+            group.at = event.at;
+            group.request_id = arena_copy(arena, event.request_id);
+        }
+        if (group.events <= STEP_EVENTS_MAX) {
+            buf_append(&scan->encoded, encoded.data, encoded.size);
+        }
+        if (event.cause_seq == 0) {
+            group.operations++;
+            group.selected += is_selected(scan->ctl, &event);
+            group.without_actor += event.actor.size == 0 && !event_is_erasure(&event) &&
+                                   matches_except_actor(scan->ctl, &event);
+        }
+        group.is_open = may_be_in_batch(&event);
+        scan->index++;
+        scan->next_seq++;
+    }
+    return group;
+}
+
+static void
+check_group(const struct feed_scan *scan, const struct grouping *group, struct step *step)
+{
+    step->has_no_actor = group->selected == 0;
+    if (step->has_no_actor) {
+        return;
+    }
+    if (group->selected < group->operations) {
+        (void)step_skip(step, "partly_selected",
+                        "only %u of the %u events of its batch are selected", group->selected,
+                        group->operations);
+    } else if (group->events > step->count) {
+        (void)step_skip(step, "too_large", "%u events have the same time and request id",
+                        group->events);
+    } else if (scan->is_truncated && step->events->seq == scan->first_seq) {
+        (void)step_skip(step, "removed", "retention may have removed a part of its batch");
+    } else if (step->events->migration) {
+        (void)step_skip(step, "migration", "a migration is never undone");
+    }
+}
+
+struct step *
+scan_next_step(struct feed_scan *scan, struct arena *arena)
+{
+    const struct arena_mark mark = arena_mark(arena);
+    struct grouping group;
+    do {
+        arena_rewind(arena, mark);
+        group = read_group(scan, arena);
+        if (group.events == 0 || scan->status != EXIT_OK) {
+            return NULL;
+        }
+    } while (group.selected + group.without_actor == 0);
+    struct step *step =
+        step_decode(buf_bytes(&scan->encoded),
+                    group.events < STEP_EVENTS_MAX ? group.events : STEP_EVENTS_MAX, arena);
+    if (step == NULL) {
+        scan->status = EXIT_ERROR;
+    } else {
+        check_group(scan, &group, step);
+    }
+    return step;
+}
+
+int
+scan_open(struct feed_scan *scan, struct ctl *ctl)
+{
+    /* Any linearizable read returns the end of the leader's feed. */
+    const char *const any_id = "-";
+    struct qo_request request = {.method = QO_METHOD_GET_MANY, .ids = &any_id, .ids_count = 1};
+    struct qo_result *result = bulk_call(ctl, &request);
+    *scan = (struct feed_scan){.ctl = ctl, .status = ctl_check_result(ctl, result)};
+    if (scan->status == EXIT_OK) {
+        scan->last_seq = qo_result_page(result)->applied_seq;
+        scan->status = since_find(ctl, NULL, scan->last_seq, &scan->first_seq, &scan->is_truncated);
+        scan->next_seq = scan->first_seq;
+    }
+    qo_result_free(result);
+    return scan->status;
+}
+
+void
+scan_close(struct feed_scan *scan)
+{
+    qo_result_free(scan->page);
+    buf_free(&scan->encoded);
+}

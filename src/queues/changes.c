@@ -7,21 +7,23 @@
 
 /* Reading an order takes about as long as reading this many events. */
 enum { EVENTS_PER_ORDER = 8 };
+/* The ranges of edited orders that one slice adds to all filters together. */
+enum { EDITED_RANGES_MAX = 32 * RANGES_MAX };
+
+struct edits {
+    struct ranges positions;
+    struct quota quota;
+};
 
 static void
 unblock_order(struct search *search, struct blocker *blocker)
 {
-    struct filter *filter = blocker->filter;
-    struct quota *quota = &search->skips.quota;
-    /* A busy order that blocks many others would otherwise restart the scan again and again. */
-    if (filter->is_behind && blocker->rows > SLICE_ROWS / 4) {
-        for (uint32_t i = 0; i < blocker->positions.count; i++) {
-            polling_add(&filter->polling, blocker->positions.items[i], search->index, quota);
-        }
-        filter->polling.next.rows += blocker->rows;
-        ranges_clear(&blocker->positions, quota);
+    if (blocker->rows <= SLICE_ROWS / 4) {
+        skips_unblock(&search->skips, blocker);
+    } else if (blocker->watch != WATCH_TOUCHED) {
+        blocker->valid_index = search->index;
+        blocker_watch(blocker, WATCH_TOUCHED);
     }
-    skips_unblock(&search->skips, blocker);
 }
 
 static void
@@ -34,7 +36,7 @@ note_change(struct search *search, enum blocker_kind kind, uint64_t hash)
         if (kind == BLOCKER_ORDER) {
             unblock_order(search, blocker);
         } else {
-            blocker_watch(blocker, &blocker->filter->changed);
+            blocker_watch(blocker, WATCH_CHANGED);
         }
     }
 }
@@ -50,7 +52,7 @@ note_raises(struct scan *scan, uint64_t since)
     LIST_EACH (struct filter, filter, &scan->search->skips.filters, link) {
         LIST_EACH (struct blocker, blocker, &filter->blockers[BLOCKER_RESOURCE], link) {
             if (store_last_raise_of(store, blocker->key.hash) >= since) {
-                blocker_watch(blocker, &filter->changed);
+                blocker_watch(blocker, WATCH_CHANGED);
             }
         }
     }
@@ -73,7 +75,7 @@ note_movements(struct scan *scan, const struct event_record *event)
 }
 
 static void
-note_event(struct scan *scan, uint64_t seq, struct bytes encoded)
+note_event(struct scan *scan, uint64_t seq, struct bytes encoded, struct edits *edits)
 {
     struct search *search = scan->search;
     struct event_record event;
@@ -89,10 +91,8 @@ note_event(struct scan *scan, uint64_t seq, struct bytes encoded)
     if (definition->machine_number == search->machine && event.entered_seq != seq &&
         registry_list_of(scan->registry, search->machine, definition->state_numbers[event.to]) ==
             search->list) {
-        LIST_EACH (struct filter, filter, &search->skips.filters, link) {
-            ranges_add(&filter->unexamined, (struct range){event.entered_seq, event.entered_seq},
-                       &search->skips.quota);
-        }
+        ranges_add(&edits->positions, (struct range){event.entered_seq, event.entered_seq},
+                   &edits->quota);
     }
     note_change(search, BLOCKER_ORDER, hash_xxh64(event.id));
     note_movements(scan, &event);
@@ -104,14 +104,22 @@ note_events(struct scan *scan, uint64_t last_seq)
 {
     struct search *search = scan->search;
     struct store_events *events = store_events_begin(scan->view, search->seq + 1, false);
+    struct edits edits = {.quota.limit = EDITED_RANGES_MAX * sizeof(struct range) /
+                                         (search->skips.filters.count + 1)};
     struct bytes encoded;
     uint64_t seq;
     while (search->seq < last_seq && store_events_next(events, &seq, &encoded) &&
            seq == search->seq + 1) {
-        note_event(scan, seq, encoded);
+        note_event(scan, seq, encoded, &edits);
         search->seq = seq;
     }
     store_events_end(events);
+    LIST_EACH (struct filter, filter, &search->skips.filters, link) {
+        for (uint32_t i = 0; i < edits.positions.count; i++) {
+            ranges_add(&filter->unexamined, edits.positions.items[i], &search->skips.quota);
+        }
+    }
+    ranges_clear(&edits.positions, &edits.quota);
     return search->seq == last_seq;
 }
 

@@ -264,7 +264,7 @@ skip_for_resource(struct scan *scan, struct filter *filter, uint16_t kind, struc
                                     units.count};
     struct blocker *blocker = skips_block(&scan->search->skips, filter, &key, scan->row.range);
     if (blocker != NULL) {
-        blocker_watch(blocker, units.is_assumed ? &filter->contended : NULL);
+        blocker_watch(blocker, units.is_assumed ? WATCH_CONTENDED : WATCH_NONE);
     } else if (units.is_assumed) {
         keep_row(scan, filter);
     } else {
@@ -352,4 +352,17 @@ examine_row(struct scan *scan, struct filter *filter)
     bool is_kept = offer_order(scan, filter, reserved != NULL);
     scan->search->skips.has_skipped |= !is_kept;
     return is_kept;
+}
+
+bool
+examine_is_blocked(struct scan *scan, const struct blocker *blocker)
+{
+    const struct seeker *seeker = LIST_ITEM(blocker->filter->seekers.first, struct seeker, link);
+    struct prediction prediction = {.obstacle = OBSTACLE_NONE};
+    QO_PRE(seeker != NULL);
+    if (load_row(scan)) {
+        predict(scan, &seeker->query, false, &prediction);
+    }
+    return prediction.obstacle == OBSTACLE_ORDER &&
+           hash_xxh64(prediction.name) == blocker->key.hash;
 }

@@ -58,7 +58,7 @@ needs_flush(const struct filter *filter, const struct slice *slice)
     if (filter->is_behind || !filter->needs_proof) {
         return false;
     }
-    return rows <= POLL_EXACT_ROWS ||
+    return rows <= (filter->is_impatient ? SLICE_ROWS_TO_FILL : POLL_EXACT_ROWS) ||
            slice->now_us - polling->begun_us > POLL_INTERVAL_US + 4 * (int64_t)rows * POLL_ROW_US;
 }
 

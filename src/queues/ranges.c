@@ -16,20 +16,35 @@ remove_ranges(struct ranges *set, uint32_t from, uint32_t end)
     }
 }
 
+/* Returns the binary logarithm of the gap between two ranges. */
+static int
+gap_class(struct range before, struct range after)
+{
+    return 63 - __builtin_clzll(after.first - before.last);
+}
+
+/* Closes an eighth of the gaps, the narrowest ones, so that the cost per addition is constant. */
 static void
 join_closest(struct ranges *set)
 {
-    uint32_t closest = 1;
-    uint64_t least = UINT64_MAX;
+    uint32_t closed[64] = {0}, left = set->count / 8 + 1, last = 0;
     for (uint32_t i = 1; i < set->count; i++) {
-        uint64_t gap = set->items[i].first - set->items[i - 1].last;
-        if (gap <= least) {
-            closest = i;
-            least = gap;
+        closed[gap_class(set->items[i - 1], set->items[i])]++;
+    }
+    for (size_t i = 0; i < sizeof closed / sizeof closed[0]; i++) {
+        closed[i] = closed[i] < left ? closed[i] : left;
+        left -= closed[i];
+    }
+    for (uint32_t i = 1; i < set->count; i++) {
+        uint32_t *remaining = &closed[gap_class(set->items[last], set->items[i])];
+        if (*remaining > 0) {
+            --*remaining;
+            set->items[last].last = set->items[i].last;
+        } else {
+            set->items[++last] = set->items[i];
         }
     }
-    set->items[closest - 1].last = set->items[closest].last;
-    remove_ranges(set, closest, closest + 1);
+    set->count = last + 1;
 }
 
 /* A set always has room for one more range, so that a new range can be one of the closest. */

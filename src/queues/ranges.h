@@ -1,5 +1,5 @@
 /*
- * ranges: a set of positions in a queue, in bounded memory. A full set joins its two closest
+ * ranges: a set of positions in a queue, in bounded memory. A full set joins its closest
  * ranges. So it may gain positions, which costs a search some time, but it never loses one.
  *
  * Thread: one at a time.

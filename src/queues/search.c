@@ -33,7 +33,7 @@ is_lifted(struct scan *scan, struct blocker *blocker)
     const struct free_units units =
         forecast_free_units(scan->forecast, key->resource_kind, key->name);
     if (units.count <= key->value) {
-        blocker_watch(blocker, units.is_assumed ? &blocker->filter->contended : NULL);
+        blocker_watch(blocker, units.is_assumed ? WATCH_CONTENDED : WATCH_NONE);
     }
     return units.count > key->value;
 }
@@ -46,13 +46,11 @@ next_source(struct scan *scan, struct filter *filter)
     if (filter->polling.credit > 0 && ranges_first(polled) < ranges_first(source)) {
         source = polled;
     }
-    scan->work += filter->changed.count;
-    LIST_EACH (struct blocker, blocker, &filter->changed, watch_link) {
-        if (blocker->positions.count == 0) {
-            skips_unblock(&scan->search->skips, blocker);
-        } else if (ranges_first(&blocker->positions) < ranges_first(source) &&
-                   is_lifted(scan, blocker)) {
-            source = &blocker->positions;
+    struct blocker *blocker;
+    while ((blocker = skips_first_changed(&scan->search->skips, filter)) != NULL &&
+           ranges_first(&blocker->positions) < ranges_first(source)) {
+        if (is_lifted(scan, blocker)) {
+            return &blocker->positions;
         }
     }
     return source;
@@ -190,6 +188,45 @@ walk_all(struct scan *scan)
     mem_free(group);
 }
 
+/* -- Orders that block many others ------------------------------------------------------------- */
+
+/* A busy order would otherwise restart the scan again and again, or keep a reader busy. */
+static bool
+may_postpone(const struct scan *scan, const struct filter *filter, const struct blocker *blocker)
+{
+    return filter->is_behind ||
+           (blocker->rows > SLICE_ROWS_TO_FILL && scan->slice->now_us < filter->next_rescan_us &&
+            blocker->valid_index >= filter->proof_index);
+}
+
+/* Rescans the orders of touched blockers. That is postponed only while the oldest is still blocked,
+ * so that a freed driver or a reopened kitchen serves the orders in their sequence. */
+static void
+expire_touched(struct scan *scan, struct filter *filter)
+{
+    LIST_EACH (struct blocker, blocker, &filter->touched, watch_link) {
+        if (may_postpone(scan, filter, blocker) &&
+            move_to(scan, ranges_first(&blocker->positions)) && examine_is_blocked(scan, blocker)) {
+            scan->slice->due_us = scan->slice->now_us;
+        } else {
+            filter->next_rescan_us = scan->slice->now_us + (int64_t)blocker->rows * POLL_ROW_US;
+            skips_unblock(&scan->search->skips, blocker);
+        }
+    }
+}
+
+/* Reports whether each skip of the filter has held at this log index or a later one. */
+static bool
+skips_cover(const struct filter *filter, uint64_t index)
+{
+    LIST_EACH (const struct blocker, blocker, &filter->touched, watch_link) {
+        if (blocker->valid_index < index) {
+            return false;
+        }
+    }
+    return polling_covers(&filter->polling, index);
+}
+
 /* -- Slices ------------------------------------------------------------------------------------ */
 
 /* Ends the backoffs that are due, and lowers `*due` to the time of the next one. */
@@ -220,7 +257,8 @@ add_seeker(struct scan *scan, struct seeker *seeker)
         skips_use(&scan->search->skips, &seeker->query.key, scan->slice->now_us);
     if (!filter->is_active) {
         filter->is_active = true;
-        filter->needs_proof = filter->is_contended = filter->has_examined = false;
+        filter->needs_proof = filter->is_impatient = filter->is_contended = filter->has_examined =
+            false;
         filter->proof_index = 0;
         filter->seekers = (struct list){0};
         filter->competing_seeker = NULL;
@@ -228,6 +266,7 @@ add_seeker(struct scan *scan, struct seeker *seeker)
     }
     list_append(&filter->seekers, &seeker->link);
     filter->needs_proof |= seeker->needs_proof;
+    filter->is_impatient |= seeker->is_impatient;
     if (seeker->needs_proof && seeker->since_index > filter->proof_index) {
         filter->proof_index = seeker->since_index;
     }
@@ -241,7 +280,7 @@ result_without_orders(const struct scan *scan, const struct filter *filter,
     if (!is_finished) {
         return is_saturated(scan) ? SEARCH_CONTENDED : SEARCH_UNFINISHED;
     }
-    if (seeker->needs_proof && !polling_covers(&filter->polling, seeker->since_index)) {
+    if (seeker->needs_proof && !skips_cover(filter, seeker->since_index)) {
         return SEARCH_UNFINISHED;
     }
     return filter->is_contended ? SEARCH_CONTENDED : SEARCH_NONE;
@@ -256,7 +295,7 @@ end_filter(struct scan *scan, struct filter *filter)
         const struct blocker_key *key = &blocker->key;
         filter->is_contended |=
             forecast_stored_units(scan->forecast, key->resource_kind, key->name) > key->value;
-        blocker_watch(blocker, &filter->changed);
+        blocker_watch(blocker, WATCH_CHANGED);
     }
     LIST_EACH (struct seeker, seeker, &filter->seekers, link) {
         if (seeker->result != SEARCH_FOUND) {
@@ -274,11 +313,12 @@ static void
 serve_seekers(struct scan *scan)
 {
     scan->forecast = forecast_begin(scan->view, scan->slice->now);
+    examine_holders(scan);
     LIST_EACH (struct filter, filter, &scan->filters, active_link) {
         expire_backoffs(scan, filter);
+        expire_touched(scan, filter);
         polling_begin_slice(filter, scan->slice, &scan->search->skips.quota);
     }
-    examine_holders(scan);
     walk_all(scan);
     LIST_EACH (struct filter, filter, &scan->filters, active_link) {
         end_filter(scan, filter);

@@ -84,22 +84,10 @@ skips_block(struct skips *skips, struct filter *filter, const struct blocker_key
     return blocker;
 }
 
-void
-blocker_watch(struct blocker *blocker, struct list *watch)
-{
-    if (blocker->watch != NULL) {
-        list_remove(blocker->watch, &blocker->watch_link);
-    }
-    if (watch != NULL) {
-        list_append(watch, &blocker->watch_link);
-    }
-    blocker->watch = watch;
-}
-
 static void
 free_blocker(struct skips *skips, struct blocker *blocker)
 {
-    blocker_watch(blocker, NULL);
+    blocker_watch(blocker, WATCH_NONE);
     list_remove(&skips->buckets[blocker->key.hash % skips->buckets_count], &blocker->bucket_link);
     list_remove(&blocker->filter->blockers[blocker->key.kind], &blocker->link);
     ranges_clear(&blocker->positions, &skips->quota);
@@ -161,6 +149,7 @@ free_filter(struct skips *skips, struct filter *filter)
             free_blocker(skips, blocker);
         }
     }
+    buf_free(&filter->changed);
     polling_flush(filter, &skips->quota);
     ranges_clear(&filter->unexamined, &skips->quota);
     list_remove(bucket_of_filter(skips, &filter->key), &filter->bucket_link);

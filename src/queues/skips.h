@@ -38,6 +38,14 @@ struct blocker_key {
     int64_t value; /* The time, or the free units that were not enough. */
 };
 
+/* The blockers that may have ended. Each kind has a collection in the filter. */
+enum watch {
+    WATCH_NONE,
+    WATCH_CHANGED,   /* A resource may have more free units. */
+    WATCH_CONTENDED, /* During a slice: takes in flight have claimed its units. */
+    WATCH_TOUCHED,   /* An order that blocks many others has had an event. */
+};
+
 struct blocker {
     struct blocker_key key;
     struct filter *filter;
@@ -45,7 +53,9 @@ struct blocker {
     uint64_t rows;                /* About the number of orders that were added. */
     const struct seeker *guarded; /* The last take that got a guard for it, in `guarded_slice`. */
     uint64_t guarded_slice;
-    struct list *watch; /* The filter's `changed` or `contended`, or NULL. */
+    enum watch watch;
+    uint32_t heap_index;  /* For WATCH_CHANGED. */
+    uint64_t valid_index; /* For WATCH_TOUCHED: a log index at which it still blocked all orders. */
     struct list_link link, watch_link, bucket_link;
 };
 
@@ -53,18 +63,19 @@ struct filter {
     struct sha256 key;
     struct ranges unexamined; /* Includes eligible orders, until they leave the queue. */
     struct list blockers[BLOCKER_KINDS];
-    struct list changed; /* Blockers of resources that may have more free units now. */
+    struct buf changed;
+    struct list contended, touched;
     struct polling polling;
-    bool is_behind; /* It has used up a slice, and has not finished since. */
+    bool is_behind;         /* It has used up a slice, and has not finished since. */
+    int64_t next_rescan_us; /* See may_postpone() in search.c. */
     int64_t used_us;
     struct list_link link, bucket_link;
 
     /* Valid during a slice. */
     struct list seekers; /* Those that want more orders. */
-    bool is_active, needs_proof, is_contended, has_examined;
+    bool is_active, needs_proof, is_impatient, is_contended, has_examined;
     uint64_t proof_index;             /* The highest `since_index` that needs a proof. */
     struct ranges kept;               /* Returns to `unexamined` after the slice. */
-    struct list contended;            /* Blockers whose units takes in flight have claimed. */
     struct candidate last_competitor; /* The newest reserved one, if `competing_seeker` is set. */
     const struct seeker *competing_seeker;
     struct list_link active_link;
@@ -94,7 +105,9 @@ struct blocker *skips_block(struct skips *skips, struct filter *filter,
 void skips_unblock(struct skips *skips, struct blocker *blocker);
 /* Returns a list, linked by `bucket_link`, that includes all blockers with this hash. */
 const struct list *skips_bucket(const struct skips *skips, uint64_t hash);
-/* Moves a blocker to another `watch`. */
-void blocker_watch(struct blocker *blocker, struct list *watch);
+/* Must also be called after positions were added to the blocker of a resource. */
+void blocker_watch(struct blocker *blocker, enum watch watch);
+/* Returns the WATCH_CHANGED blocker with the first position, or NULL. Frees emptied ones. */
+struct blocker *skips_first_changed(struct skips *skips, struct filter *filter);
 
 #endif

@@ -49,6 +49,7 @@ taker_new(const struct request *request, const struct wire_request *wire)
     struct take_query *query = &taker->seeker.query;
     taker->message = wire->encoded;
     taker->timeout_ms = wire->timeout_ms;
+    taker->seeker.is_impatient = wire->wait_ms == 0;
     query->take = take_of_request(wire);
     if (query->take.actor.data == NULL && request->identity != NULL) {
         query->take.actor = bytes_text(request->identity->name);

@@ -19,6 +19,7 @@ static const char *const gate_source =
     "events:\n"
     "  pass: {from: OPEN, when: used < 2, set: {used: used + 1}}\n"
     "  flip: [{from: OPEN, to: SHUT}, {from: SHUT, to: OPEN, set: {used: 0}}]\n"
+    "  ping: {from: SHUT}\n"
     "  end: {from: SHUT, to: GONE}\n";
 static const char *const task_source =
     "machine: task\nversion: 1\ninitial: OPEN\n"
@@ -46,6 +47,7 @@ struct fixture {
     struct seeker seekers[SEEKERS];
     size_t bytes_max, bytes;
     int64_t now_us;
+    void (*after_slice)(struct fixture *f, uint32_t slices); /* May be NULL. */
 };
 
 static void
@@ -112,6 +114,9 @@ search_for(struct fixture *f, uint32_t number, struct take take)
         store_view_end(view);
         f->bytes = slice.bytes;
         assert_true(++slices < 1000);
+        if (f->after_slice != NULL) {
+            f->after_slice(f, slices);
+        }
     } while (seeker->result == SEARCH_UNFINISHED);
     return slices;
 }
@@ -292,6 +297,52 @@ units_that_arrive_during_a_proposal_go_to_the_older_claim(void **state)
     fixture_close(&f);
 }
 
+static void
+ping_gate(struct fixture *f, uint32_t slices)
+{
+    (void)slices;
+    assert_applied(world_send(&f->world, "g0", "ping", "", NULL));
+}
+
+static void
+open_gate_midway(struct fixture *f, uint32_t slices)
+{
+    (void)world_send(&f->world, "g0", slices == 5 ? "flip" : "ping", "", NULL);
+}
+
+static void
+a_busy_blocker_neither_stalls_nor_reorders_the_queue(void **state)
+{
+    (void)state;
+    struct fixture f;
+    fixture_open(&f, SIZE_MAX);
+    assert_applied(world_create(&f.world, "g0", "gate", "", NULL));
+    assert_applied(world_send(&f.world, "g0", "flip", "", NULL));
+    create_backlog(&f, "gate=g", 1);
+    f.after_slice = ping_gate;
+    (void)search_for(&f, 0, take_of(&f, "take", "", 2));
+    assert_int_equal(f.seekers[0].result, SEARCH_NONE);
+    f.after_slice = open_gate_midway;
+    assert_int_equal(search_for(&f, 0, take_of(&f, "take", "", 2)), 6);
+    assert_string_equal(execute(&f, 0), "b0 b1 ");
+    fixture_close(&f);
+}
+
+static void
+a_restock_of_many_resources_costs_one_scan(void **state)
+{
+    (void)state;
+    struct fixture f;
+    fixture_open(&f, SIZE_MAX);
+    put_capacity(&f, "tool", "*", 0);
+    create_backlog(&f, "bench=oak tool=t", BACKLOG);
+    uint32_t first = search_for(&f, 0, take_of(&f, "take", "", 1));
+    put_capacity(&f, "bench", "oak", 0);
+    put_capacity(&f, "tool", "*", 1);
+    assert_in_range(search_for(&f, 0, take_of(&f, "take", "", 1)), first / 2, 2 * first);
+    fixture_close(&f);
+}
+
 /* -- Against a scan ---------------------------------------------------------------------------- */
 
 static void
@@ -391,6 +442,8 @@ main(void)
         cmocka_unit_test(a_search_stops_when_the_units_run_out),
         cmocka_unit_test(a_full_cache_forgets_no_order),
         cmocka_unit_test(units_that_arrive_during_a_proposal_go_to_the_older_claim),
+        cmocka_unit_test(a_busy_blocker_neither_stalls_nor_reorders_the_queue),
+        cmocka_unit_test(a_restock_of_many_resources_costs_one_scan),
         cmocka_unit_test(takes_the_same_orders_as_a_scan),
     };
     return cmocka_run_group_tests_name("queues/search", tests, NULL, NULL);

@@ -55,7 +55,8 @@ enum search_result {
 /* A take in a search. */
 struct seeker {
     struct take_query query;
-    bool needs_proof; /* SEARCH_NONE will become an empty response. */
+    bool needs_proof;  /* SEARCH_NONE will become an empty response. */
+    bool is_impatient; /* It has no `wait_ms`, so it cannot wait for a periodic check. */
     uint64_t since_index;
     /* Each slice that searches for this take replaces the remaining fields. */
     enum search_result result;

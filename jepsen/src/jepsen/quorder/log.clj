@@ -9,15 +9,17 @@
          (select-keys (:attributes event) [:held :note :seats :tag])))
 
 (defn read!
-  "Returns all :events up to now, and the :epoch."
-  [node]
+  "Returns all :events up to now, and the :epoch. The events also keep `more-keys`."
+  [node & more-keys]
   (let [{end :applied_seq} (rpc/ask! node "order.get_many" {:ids ["none"]})]
     (loop [whole {:events []}, from 1]
       (if (< end from)
         whole
         (let [{:keys [events next_seq epoch]} (rpc/ask! node "feed.read"
                                                         {:from_seq from, :limit 1000, :wait_ms 100})]
-          (recur {:epoch epoch, :events (into (:events whole) (map brief) events)} next_seq))))))
+          (recur {:epoch  epoch
+                  :events (into (:events whole) (map #(merge (brief %) (select-keys % more-keys))) events)}
+                 next_seq))))))
 
 (def last-read
   "A generator for the end of a test, with which one thread tries to read the log until it succeeds. Gives up after

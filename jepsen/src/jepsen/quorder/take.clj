@@ -21,7 +21,6 @@
 (def backlog "More than the 5,000 orders that a take examines below cluster level 10." 6000)
 (def backlog-batch 500)
 (def held-ms-max 300)
-(def backoff-ms 300)
 (def drain-seconds "Longer than the timeout grace, which can delay the return of an order by 30 s." 60)
 
 ;; The client -------------------------------------------------------------------------------------
@@ -57,7 +56,7 @@
                  (cond-> {:machine    "jepsen-queue", :state "WAITING", :event "take", :match {:lane lane}
                           :attributes {:note note, :padding padding}
                           :limit      limit, :wait_ms wait-ms, :timeout_ms rpc/timeout-ms}
-                   backoff (assoc :failed "give_back", :retry_ms [backoff-ms]))
+                   backoff (assoc :failed "give_back", :retry_ms [model/backoff-ms]))
                  (+ wait-ms rpc/patience-ms))
        :orders
        (mapv #(select-keys % [:id :version]))))
@@ -88,7 +87,7 @@
     (rpc/complete op (if (#{:log :count} f) :read f)
       (assoc op :type :ok
              :value (case f
-                      :log   (log/read! (rand-nth nodes))
+                      :log   (log/read! (rand-nth nodes) :at)
                       :count (reset! unfinished (count (model/left-over (:events (log/read! (rand-nth nodes))))))
                       :write (let [got (create! nodes (rpc/padding test) value)]
                                (assoc value :got got, :released (when (:held value)
@@ -102,8 +101,13 @@
 
 ;; The workload -----------------------------------------------------------------------------------
 
+(defn- note-of
+  "All notes have one length. A take with a longer one would rescan the queue, and so hide a forgotten order."
+  [n]
+  (format "n%08d" n))
+
 (defn- operation [n]
-  (let [value {:note (str "n" n), :lane (rand-nth lanes)}]
+  (let [value {:note (note-of n), :lane (rand-nth lanes)}]
     (if (< (rand) 0.4)
       {:f :write, :value (assoc value :held (< (rand) 0.3))}
       {:f :take, :value (assoc value :limit (inc (rand-int 3)), :wait-ms (rand-nth [0 0 100 1000])
@@ -115,7 +119,7 @@
   (->> (fn []
          (when-not (= 0 @unfinished)
            [(for [lane lanes]
-              {:f :take, :value {:note (str "n" (next-n)), :lane lane, :limit 100, :wait-ms 500}})
+              {:f :take, :value {:note (note-of (next-n)), :lane lane, :limit 100, :wait-ms 500}})
             {:f :count}]))
        (gen/delay 0.1)
        (gen/on-threads #{0})

@@ -64,22 +64,25 @@
   (is (pos? (:empty-take (:faults (take/judge (history "invalid" "take")))))))
 
 (def queue-log
-  "A job behind a backlog is held, released, taken by a worker that dies, returned, taken again and finished."
-  (map-indexed #(zipmap [:seq :id :version :event :from :to :note :held] (cons (inc %1) %2))
+  "A job behind a backlog is held, released, taken by a worker that dies, returned, taken again and finished. The
+  events are 200 ms apart."
+  (map-indexed #(zipmap [:seq :at :id :version :event :from :to :note :held] (list* (inc %1) (* 200000 %1) %2))
                [["backlog-0" 1 "create" nil "WAITING"]
                 ["job" 1 "create" nil "WAITING" :create true]
                 ["other" 1 "create" nil "WAITING" :while-held true]
                 ["job" 2 "release" "WAITING" "WAITING"]
                 ["job" 3 "take" "WAITING" "TAKEN" :dies]
                 ["job" 4 "give_back" "TAKEN" "WAITING"]
-                ["last" 1 "create" nil "WAITING" :after-return true]
+                ["third" 1 "create" nil "WAITING" :after-return true]
+                ["last" 1 "create" nil "WAITING" :when-due true]
                 ["job" 5 "take" "WAITING" "TAKEN" :works]
                 ["job" 6 "finish" "TAKEN" "DONE"]]))
 
 (def queue-requests
   {:create       [:write {:got {:seq 2, :id "job", :version 1, :to "WAITING"}, :released {:seq 4}}]
    :while-held   [:write {:got {:seq 3, :id "other", :version 1, :to "WAITING"}}]
-   :after-return [:write {:got {:seq 7, :id "last", :version 1, :to "WAITING"}}]
+   :after-return [:write {:got {:seq 7, :id "third", :version 1, :to "WAITING"}}]
+   :when-due     [:write {:got {:seq 8, :id "last", :version 1, :to "WAITING"}}]
    :dies         [:take {:got [{:id "job", :version 3}]}]
    :works        [:take {:got [{:id "job", :version 5}]}]
    :backs-off    [:take {:got [], :backoff true}]
@@ -99,6 +102,7 @@
     {:empty-take 1}   {}           [:create :empty :dies :works]
     {:empty-take 1}   {}           [:create :dies :after-return :empty :works]
     {:empty-take 1}   {}           [:create :backs-off :dies :works]
+    {:empty-take 1}   {}           [:create :dies :when-due :backs-off :works]
     {}                {}           [:create :dies :after-return :backs-off :works]
     {}                {:empty "b"} [:create :empty :dies :works]
     {}                {}           [[:create :while-held :empty] :dies :works]

@@ -8,6 +8,7 @@
             [jepsen.quorder.models.log :as log]))
 
 (def backlog-prefix "The ids of the orders that no worker wants begin with this." "backlog-")
+(def backoff-ms "The delay after each failure, for takes with :backoff." 300)
 
 (defn- wrong-takes
   "Returns the answers to order.take that differ from the log. A request that got no answer may have taken any
@@ -43,24 +44,28 @@
 
 ;; Eligibility ------------------------------------------------------------------------------------
 
-(defn- lanes-by-note [history]
+(defn- requests-by-note [history]
   (into {} (for [{:keys [f value]} history, :when (#{:write :take} f)]
-             [(:note value) (:lane value)])))
+             [(:note value) value])))
 
 (defn- waits
   "Returns the periods in which orders have waited: :from one event :until the next, which is nil at the log's end."
-  [lanes log]
+  [requests log]
   (for [events       (vals (group-by :id log))
         [from until] (partition-all 2 1 events)
         :when        (= "WAITING" (:to from))]
-    {:lane (lanes (:note (first events))), :from from, :until until}))
+    {:lane (:lane (requests (:note (first events)))), :from from, :until until}))
 
-(defn- eligible? [lane wait]
-  (and (= lane (:lane wait)) (not (:held (:from wait)))))
+(defn- eligible?
+  "Returns whether the take may get the waiting order at the cluster time `at`."
+  [{:keys [lane backoff]} {:keys [from] :as wait} at]
+  (and (= lane (:lane wait))
+       (not (:held from))
+       (not (and backoff (= "give_back" (:event from)) (< at (+ (:at from) (* 1000 backoff-ms)))))))
 
-(defn- ineligible-takes [lanes waits]
+(defn- ineligible-takes [requests waits]
   (for [{:keys [until] :as wait} waits
-        :when (and (= "take" (:event until)) (not (eligible? (lanes (:note until)) wait)))]
+        :when (and (= "take" (:event until)) (not (eligible? (requests (:note until)) wait (:at until))))]
     {:fault :not-eligible, :order wait}))
 
 (defn- floors
@@ -91,32 +96,31 @@
     value))
 
 (defn- wrong-empty-takes
-  "Returns the empty takes during which an eligible order waited throughout. This needs no clock: the events up to a
-  take's floor happened before it, and the events from its ceiling on happened after it. Without a clock, the end of a
-  backoff is unknown, so only `left-over` notices that such an order is forgotten."
+  "Returns the empty takes during which an eligible order waited throughout. The events up to a
+  take's floor happened before it, and the events from its ceiling on happened after it."
   [history log waits]
   (let [requests (filter (comp #{:write :take} :f) history)
         seqs     (update-vals (group-by :note log) #(map :seq %))
         floor    (floors requests seqs)
         ceiling  (ceilings requests seqs)
+        times    (into {} (map (juxt :seq :at)) log)
         by-lane  (group-by :lane waits)]
-    (for [{:keys [note lane backoff] :as request} (empty-takes requests)
-          missed (take 1 (filter #(and (eligible? lane %)
-                                       (not (and backoff (= "give_back" (:event (:from %)))))
-                                       (<= (:seq (:from %)) (floor note))
-                                       (<= (ceiling note) (:seq (:until %) Long/MAX_VALUE)))
+    (for [{:keys [note lane] :as request} (empty-takes requests)
+          missed (take 1 (filter #(and (<= (:seq (:from %)) (floor note))
+                                       (<= (ceiling note) (:seq (:until %) Long/MAX_VALUE))
+                                       (eligible? request % (times (floor note) 0)))
                                  (by-lane lane)))]
       {:fault :empty-take, :take request, :order missed})))
 
 (defn judge [history]
   (let [log   (:events (log/of history))
-        lanes (lanes-by-note history)
-        waits (waits lanes log)
+        asked (requests-by-note history)
+        waits (waits asked log)
         wrong (when log
                 (concat (log/faults log)
                         (log/wrong-writes history log)
                         (wrong-takes history log)
-                        (ineligible-takes lanes waits)
+                        (ineligible-takes asked waits)
                         (wrong-empty-takes history log waits)
                         (lost-ends history log)
                         (left-over log)))

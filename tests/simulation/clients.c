@@ -460,6 +460,12 @@ clients_part(unsigned member, int64_t for_us)
     }
 }
 
+unsigned
+clients_parted_member(void)
+{
+    return parted.until_us > events_now_us() ? parted.member : 0;
+}
+
 void
 clients_write(const struct wish *wish)
 {

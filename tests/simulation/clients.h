@@ -45,6 +45,8 @@ void clients_set_loss(uint32_t permille);
  * nothing but reads with short timeouts, all to `member`, until `member` reports that it does not
  * lead. The other group uses the other members. */
 void clients_part(unsigned member, int64_t for_us);
+/* Returns that member, or 0 if the clients are not split. */
+unsigned clients_parted_member(void);
 
 /* clients_send() delivers a copy of a request to `member` after `delay_us`. clients_fill_write()
  * fills `request` with a random write of one order. stream.c uses both. */

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "clients.h"
 #include "events.h"
 #include "jobs/definitions.h"
 #include "jobs/oracle.h"
@@ -20,6 +21,7 @@ struct worker {
 };
 
 static struct worker workers[WORKERS_MAX];
+static struct worker straggler; /* Polls only deposed leaders, to provoke stale empty responses. */
 static bool is_polling;
 
 /* Few queries are common, so that workers often share their skips. The last lane is a backlog,
@@ -86,7 +88,7 @@ send_take(struct user *user)
     user_put_number(out, "limit", 1 + chance_below(MODEL_GROUP_MAX));
     put_query(out, query);
     /* The shorter a take is, the more jobs are eligible throughout. */
-    if (is_polling || user_misbehaves(600)) {
+    if (is_polling || worker == &straggler || user_misbehaves(600)) {
         user_put_number(out, "wait_ms", chance_permille(700) ? 0 : chance_below(SHORT_WAIT_MS));
     } else {
         user_put_wait(out);
@@ -95,6 +97,17 @@ send_take(struct user *user)
               definitions_queue_name(query->names), query->lane, query->has_schedule,
               query->retries_count, query->has_failed);
     user_send(user);
+}
+
+static void
+send_stale_take(struct user *user)
+{
+    if (user->member == clients_parted_member()) {
+        straggler.query = workers[0].query; /* It probably has no job left in the old state. */
+        send_take(user);
+    } else {
+        user_disconnect(user);
+    }
 }
 
 static void
@@ -135,7 +148,7 @@ receive_jobs(struct user *user, enum qo_error error, struct bytes result)
     oracle_check_response(worker->take, orders, count);
     arena_free(&arena);
     end_take(user);
-    if (user_misbehaves(200)) {
+    if (worker != &straggler && user_misbehaves(200)) {
         user_pause(user, chance_between(1, BUSY_US));
     }
 }
@@ -145,6 +158,11 @@ job_workers_start(void)
 {
     static const struct user_kind kind = {
         .act = send_take, .answered = receive_jobs, .disconnected = end_take};
+    static const struct user_kind stale_kind = {.act = send_stale_take,
+                                                .answered = receive_jobs,
+                                                .disconnected = end_take,
+                                                .choose_member = clients_parted_member};
+    user_start(&straggler.user, &stale_kind);
     int64_t count = chance_between(1, WORKERS_MAX);
     for (int64_t i = 0; i < count; i++) {
         user_start(&workers[i].user, &kind);

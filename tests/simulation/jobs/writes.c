@@ -39,6 +39,13 @@ numbered(const char *prefix, uint64_t number)
 
 /* -- Sending ----------------------------------------------------------------------------------- */
 
+/* A pending write would keep a deposed leader from giving a stale response to a take. */
+static bool
+is_good_target(unsigned id)
+{
+    return member_up(id) && member_leads(id) && id != clients_parted_member();
+}
+
 static void
 send_command(const struct command *command, int64_t delay_us)
 {
@@ -51,10 +58,12 @@ send_command(const struct command *command, int64_t delay_us)
                                     .floor = truth_floor(),
                                     .timeout_us = TIMEOUT_US};
     unsigned id = 1 + (unsigned)chance_below(members_count());
-    for (unsigned i = 0; i < members_count() && !(member_up(id) && member_leads(id)); i++) {
-        id = id % members_count() + 1;
+    for (unsigned i = 0; i < members_count(); i++, id = id % members_count() + 1) {
+        if (is_good_target(id)) {
+            clients_send(id, &request, delay_us + chance_between(30, 2000));
+            return;
+        }
     }
-    clients_send(id, &request, delay_us + chance_between(30, 2000));
 }
 
 static void

@@ -194,8 +194,10 @@ act(void *context)
     }
     user->act_us = -1;
     if (user->connection == NULL) {
-        user->member = 1 + (unsigned)chance_below(members_count());
-        if (!member_up(user->member) || !may_use(user->member)) {
+        user->member = user->kind->choose_member != NULL
+                           ? user->kind->choose_member()
+                           : 1 + (unsigned)chance_below(members_count());
+        if (user->member == 0 || !member_up(user->member) || !may_use(user->member)) {
             user_pause(user, chance_between(100, RECONNECT_US));
             return;
         }

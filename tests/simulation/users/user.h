@@ -25,6 +25,8 @@ struct user_kind {
     void (*notified)(struct user *user, struct bytes parameters);
     /* Called when the connection has ended. May be NULL. */
     void (*disconnected)(struct user *user);
+    /* Returns the member to connect to, or 0 to wait. If NULL, the member is random. */
+    unsigned (*choose_member)(void);
 };
 
 /* The first field of the struct of each kind of user. */

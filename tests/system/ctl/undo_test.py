@@ -15,7 +15,8 @@ machine: tab
 version: 1
 initial: OPEN
 keep: 1d
-attributes: {total: {type: integer}, due: {type: timestamp}, table: {type: string, unique: true}}
+attributes:
+  {total: {type: integer}, due: {type: timestamp}, table: {type: string, unique: true}, note: {type: string}}
 states: {OPEN: {timeout: {at: due, event: close}}, CLOSED: {final: true}}
 events:
   add: {from: OPEN, set: {total: total + 1}}
@@ -113,16 +114,23 @@ class Rules(unittest.TestCase):
         self.assertEqual(self.undo("--event=close", "--restart=OPEN"),
                          (1, {"overdue": "overdue", "second": "not_unique"}))
 
-    def test_batches_and_a_chain_longer_than_a_chunk(self):
+    def test_batches_and_a_chain(self):
         for order in "ab":
             self.call("order.create", id=order, machine="tab", attributes={"total": 7}, request_id=order)
         self.call("order.batch", atomic=True, operations=[transition(order, "add") for order in "ab"])
-        for half in "xy":
-            self.send(*(transition("a", "add", request_id=f"{half}{n}") for n in range(550)))
-        self.assertEqual(self.undo("--event=add", "--id=a"), (1100, {"a": "partly_selected"}))
+        count = harness.scale(20, 700, 700)  # The longer chain spans two chunks.
+        for part in "uvwxyz":
+            self.send(*(transition("a", "add", request_id=f"{part}{n}") for n in range(count)))
+        self.assertEqual(self.undo("--event=add", "--id=a"), (6 * count, {"a": "partly_selected"}))
         self.assertEqual(self.sums["restored"], [{"machine": "tab", "state": "OPEN", "orders": 1}])
         self.assertEqual(self.undo("--event=add"), (1, {}))
         self.assertEqual([self.call("order.get", id=one)["attributes"] for one in "ab"], [{"total": 7}] * 2)
+
+    def test_orders_that_need_several_responses(self):
+        for n in range(80):
+            self.call("order.create", id=f"t-{n}", machine="tab", request_id=f"r-{n}",
+                      attributes={"note": "x" * 16000})
+        self.assertEqual(self.undo("--event=create", "--end=tab=CLOSED"), (80, {}))
 
     def test_retention_and_versions(self):
         self.call("order.create", id="old", machine="tab", attributes={"total": 7})

@@ -1,7 +1,7 @@
 /* See window.h. Thread: main. */
 #include "bulk/window.h"
 
-enum { DEADLINE_MS_MIN = 60000 };
+enum { DEADLINE_MS_MIN = 60000, REQUESTS_PER_PACKET = 64 };
 
 uint32_t
 bulk_deadline_ms(const struct ctl *ctl)
@@ -27,6 +27,9 @@ static void
 finish_oldest(struct bulk_window *window)
 {
     struct bulk_slot *slot = &window->slots[window->first++ % BULK_WINDOW_MAX];
+    if (pending_look(&slot->pending) == NULL) {
+        qo_flush(window->ctl->client);
+    }
     struct qo_result *result = pending_wait(&slot->pending);
     window->finish(window->context, slot->item, result);
     qo_result_free(result);
@@ -49,12 +52,14 @@ bulk_send(struct bulk_window *window, struct qo_request *request, void *item)
     struct bulk_slot *slot = &window->slots[window->next % BULK_WINDOW_MAX];
     *slot = (struct bulk_slot){.item = item};
     apply_options(window->ctl, request);
-    if (qo_call_async(window->ctl->client, request, pending_complete, &slot->pending) !=
+    if (qo_call_queued(window->ctl->client, request, pending_complete, &slot->pending) !=
         QO_CODE_OK) {
         /* The client's queue is full, or the request is invalid. Unlike an asynchronous call, a
          * blocking one has a result in every case. */
         bulk_drain(window);
         slot->pending.result = qo_call(window->ctl->client, request);
     }
-    window->next++;
+    if (++window->next % REQUESTS_PER_PACKET == 0) {
+        qo_flush(window->ctl->client);
+    }
 }

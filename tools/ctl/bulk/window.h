@@ -28,7 +28,8 @@ struct bulk_window {
     } slots[BULK_WINDOW_MAX];
 };
 
-/* Sends a copy of `request`. If the window is full, first finishes the oldest request. */
+/* Sends a copy of `request`, at the latest in bulk_drain(). If the window is full, first finishes
+ * the oldest request. */
 void bulk_send(struct bulk_window *window, struct qo_request *request, void *item);
 /* Finishes all requests in flight. */
 void bulk_drain(struct bulk_window *window);

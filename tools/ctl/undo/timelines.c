@@ -169,29 +169,55 @@ set_order(struct timelines *timelines, struct timeline *timeline, const struct q
     }
 }
 
-/* Reads orders from `all[first]` on, and returns their number. */
-static uint32_t
-read_orders(struct timelines *timelines, uint32_t first)
+/* The timelines of one order.get_many that have no response yet. */
+struct unread_orders {
+    uint32_t first, end;
+};
+
+static void
+add_orders(void *context, void *item, const struct qo_result *result)
 {
-    const char *ids[IDS_PER_READ];
+    struct timelines *timelines = context;
+    struct unread_orders *unread = item;
     size_t count = 0;
-    struct qo_request request = {.method = QO_METHOD_GET_MANY, .ids = ids};
-    for (uint32_t i = first; i < timelines->count && request.ids_count < IDS_PER_READ; i++) {
-        ids[request.ids_count++] = timelines->all[i].id;
-    }
-    struct qo_result *result = bulk_call(timelines->ctl, &request);
     const struct qo_order *orders = qo_result_orders(result, &count);
-    timelines->status = ctl_check_result(timelines->ctl, result);
-    if (timelines->status == EXIT_OK && (count == 0 || count > request.ids_count)) {
+    if (timelines->status == EXIT_OK) {
+        timelines->status = ctl_check_result(timelines->ctl, result);
+    }
+    if (timelines->status == EXIT_OK && (count == 0 || count > unread->end - unread->first)) {
         timelines->status = undo_reject_response();
     }
-    for (size_t i = 0; i < count && timelines->status == EXIT_OK; i++) {
+    for (size_t i = 0; i < count && timelines->status == EXIT_OK; i++, unread->first++) {
         if (orders[i].id != NULL) {
-            set_order(timelines, &timelines->all[first + i], &orders[i]);
+            set_order(timelines, &timelines->all[unread->first], &orders[i]);
         }
     }
-    qo_result_free(result);
-    return (uint32_t)count;
+}
+
+static void
+read_orders(struct timelines *timelines)
+{
+    const char *ids[TIMELINES_MAX];
+    struct unread_orders parts[TIMELINES_MAX / IDS_PER_READ] = {{0}};
+    struct bulk_window window = {.ctl = timelines->ctl, .finish = add_orders, .context = timelines};
+    for (uint32_t i = 0; i < timelines->count; i++) {
+        ids[i] = timelines->all[i].id;
+        parts[i / IDS_PER_READ] = (struct unread_orders){i - i % IDS_PER_READ, i + 1};
+    }
+    /* A response ends early if the orders are large. */
+    for (bool has_sent = true; has_sent && timelines->status == EXIT_OK;) {
+        has_sent = false;
+        for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
+            struct qo_request request = {.method = QO_METHOD_GET_MANY,
+                                         .ids = ids + parts[i].first,
+                                         .ids_count = parts[i].end - parts[i].first};
+            if (request.ids_count > 0) {
+                bulk_send(&window, &request, &parts[i]);
+                has_sent = true;
+            }
+        }
+        bulk_drain(&window);
+    }
 }
 
 /* Requests the histories together that timeline_event() would otherwise request one by one. */
@@ -214,7 +240,8 @@ prefetch_histories(struct timelines *timelines)
 int
 timelines_load(struct timelines *timelines, struct step *const *steps, uint32_t count)
 {
-    arena_free(&timelines->arena);
+    /* Long histories leave large blocks of varying sizes, which an arena would accumulate. */
+    (timelines->history_bytes > 0 ? arena_free : arena_reset)(&timelines->arena);
     memset(timelines->slots, 0, sizeof timelines->slots);
     timelines->count = 0;
     for (uint32_t i = 0; i < count; i++) {
@@ -226,9 +253,7 @@ timelines_load(struct timelines *timelines, struct step *const *steps, uint32_t 
             }
         }
     }
-    for (uint32_t first = 0; first < timelines->count && timelines->status == EXIT_OK;) {
-        first += read_orders(timelines, first);
-    }
+    read_orders(timelines);
     prefetch_histories(timelines);
     timelines->history_bytes = 0;
     return timelines->status;

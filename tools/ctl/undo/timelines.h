@@ -10,7 +10,7 @@
 #include "undo/step.h"
 
 enum {
-    CHUNK_EVENTS = 1024, /* A chunk ends with the step that reaches this number. */
+    CHUNK_EVENTS = 4096, /* A chunk ends with the step that reaches this number. */
     TIMELINES_MAX = CHUNK_EVENTS + STEP_EVENTS_MAX,
     TIMELINE_SLOTS = 2 * TIMELINES_MAX,
     TIMELINE_EVENTS_MAX = 10000,

@@ -98,6 +98,26 @@ class Consumers(Restoring):
             for key in "url", "include", "lease_ms", "retry_ms", "secret_version", "enters":
                 self.assertEqual(one[key], after[one["name"]][key], key)
         self.assertEqual(self.call("resource.list", kind="van")["resources"][0]["capacity"], 3)
+        self.call("consumer.start", name="moved")
+        self.open("--force", "--except=consumers")
+        self.assertIn("moved", self.running())
+        self.open("--force")
+        self.assertEqual(self.running(), {"same", "tuned", "new"})
+
+
+class LateOpening(Restoring):
+    def test_consumers_start_after_the_erasures(self):
+        self.call("consumer.put", name="mail")
+        self.create("erased", "send")
+        self.follow()
+        until = self.moment()
+        self.forget("erased")
+        self.finish_backup()
+        self.restore("--closed", "--until", until)
+        self.root("cluster", "open", "--without-report")
+        self.open("--force", "--start-consumers")
+        methods = [record["method"] for record in self.call("audit.read")["records"]]
+        self.assertLess(methods.index("order.forget"), methods.index("consumer.start"))
 
 
 class Erasures(Restoring):
@@ -370,9 +390,9 @@ class SecondRestore(Restoring):
 
     def assert_inherited(self):
         self.assertIn("--recreated", self.open().stdout)
-        self.assertIn("has undone the erasure of kept", self.open("--recreated", status=1).stdout)
+        output = self.open("--recreated", status=1).stdout
         self.assertEqual((self.has_address("lost"), self.has_address("kept")), (False, True))
-        self.open("--recreated", "--force")
+        self.run_printed(output.split("intended, run: ")[1].splitlines()[0])
         self.assertFalse(self.has_address("kept"))
 
 

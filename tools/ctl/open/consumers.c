@@ -1,4 +1,4 @@
-/* Plans which consumers an opening starts. The new epoch has stopped all. Thread: main. */
+/* Plans which consumers an opening stops and starts. Thread: main. */
 #include <string.h>
 
 #include "open/opening.h"
@@ -24,17 +24,36 @@ find_change(const struct opening *opening, const char *name)
     return NULL;
 }
 
+static bool
+is_stopped_by_restore(const json_t *consumer)
+{
+    return strcmp(opening_text(consumer, "stopped"), "restored") == 0;
+}
+
 static void
-plan_consumer(struct opening *opening, const char *name)
+plan_stop(struct opening *opening, const char *name, const json_t *consumer)
 {
     const char *change = find_change(opening, name);
-    if (change != NULL) {
-        /* With the reason `restored`, `cluster status` would advise starting it. */
+    bool is_running = !json_is_string(json_object_get(consumer, "stopped"));
+    /* With the reason `restored`, `cluster status` would advise starting it. */
+    if (change != NULL && (is_running ? opening_applies(opening, RESTRICTION_CONSUMERS)
+                                      : is_stopped_by_restore(consumer))) {
         opening_add_step(
-            opening, json_sprintf("leave the consumer %s stopped: it was %s", name, change),
+            opening,
+            is_running ? json_sprintf("stop the consumer %s: it was %s", name, change)
+                       : json_sprintf("leave the consumer %s stopped: it was %s", name, change),
             "consumer.stop",
             json_pack("{s:s, s:s+}", "name", name, "reason", change, " before the restore"));
-    } else if (opening_has_option(opening, KEY_START_CONSUMERS)) {
+    }
+}
+
+static void
+plan_start(struct opening *opening, const char *name, const json_t *consumer)
+{
+    if (!is_stopped_by_restore(consumer) || find_change(opening, name) != NULL) {
+        return;
+    }
+    if (opening_has_option(opening, KEY_START_CONSUMERS)) {
         opening_add_step(opening, json_sprintf("start the consumer %s", name), "consumer.start",
                          json_pack("{s:s}", "name", name));
     } else {
@@ -45,15 +64,26 @@ plan_consumer(struct opening *opening, const char *name)
     }
 }
 
-void
-opening_plan_consumers(struct opening *opening)
+static void
+plan_each(struct opening *opening,
+          void (*plan)(struct opening *opening, const char *name, const json_t *consumer))
 {
     json_t *all =
         opening_list(opening, "consumer.list", json_pack("{s:b}", "skip_lag", true), "consumers");
     for (void *at = json_object_iter(all); at != NULL; at = json_object_iter_next(all, at)) {
-        if (strcmp(opening_text(json_object_iter_value(at), "stopped"), "restored") == 0) {
-            plan_consumer(opening, json_object_iter_key(at));
-        }
+        plan(opening, json_object_iter_key(at), json_object_iter_value(at));
     }
     json_decref(all);
+}
+
+void
+opening_plan_consumer_stops(struct opening *opening)
+{
+    plan_each(opening, plan_stop);
+}
+
+void
+opening_plan_consumer_starts(struct opening *opening)
+{
+    plan_each(opening, plan_start);
 }

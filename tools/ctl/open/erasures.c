@@ -126,16 +126,16 @@ plan_if_present(struct opening *opening, const json_t *item)
 static void
 plan_omitted(struct opening *opening, const json_t *item)
 {
-    if (opening_has_option(opening, KEY_FORCE) && opening_has_option(opening, KEY_RECREATED)) {
-        (void)plan_if_present(opening, item);
-        return;
-    }
+    const char *id = opening_text(item, "id");
     json_t *order = find_erased(opening, item);
     if (order != NULL) {
-        json_add(opening->notes,
-                 json_sprintf("An earlier restore has undone the erasure of %s. Unless that was "
-                              "intended, rerun this command with --recreated --force.",
-                              opening_text(item, "id")));
+        json_t *command =
+            opening_command(opening, json_pack("[s, s, s, s, s, s]", "order", "forget", "--reason",
+                                               ERASURE_REASON, "--", id));
+        json_add(opening->notes, json_sprintf("An earlier restore has undone the erasure of %s. "
+                                              "Unless that was intended, run: %s",
+                                              id, json_string_value(command)));
+        json_decref(command);
         opening->may_miss_erasures |=
             opening->reapplies || opening_has_option(opening, KEY_RECREATED);
     }
@@ -236,7 +236,9 @@ opening_plan_erasures(struct opening *opening)
             opening->notes,
             json_sprintf("Erasure was requested for %zu lost order%s. After you have sent lost "
                          "orders again, rerun this command with --recreated. It goes by id, so if "
-                         "other customers get these ids, remove them from the report first.",
+                         "other customers get these ids, remove them from the report first. "
+                         "Running consumers deliver whatever you send, so omit the personal data "
+                         "of these orders, or start the consumers only with that rerun.",
                          missing, missing == 1 ? "" : "s"));
     }
     json_decref(forgotten);

@@ -159,8 +159,11 @@ make_plan(struct opening *opening)
     if (opening->level >= FEATURE_RETENTION) {
         opening_plan_retention(opening);
         opening_plan_access(opening);
-        opening_plan_consumers(opening);
+        opening_plan_consumer_stops(opening);
         opening_plan_erasures(opening);
+        /* In an open cluster, a consumer would otherwise deliver the values before their erasure.
+         */
+        opening_plan_consumer_starts(opening);
     }
     if (opening->report != NULL) {
         (opening->is_closed ? check_losses : check_rerun)(opening);
@@ -207,9 +210,8 @@ plan_and_apply(struct opening *opening)
     opening_print_result(opening, applies);
     if (applies && opening->may_miss_erasures) {
         (void)fflush(stdout);
-        fprintf(stderr,
-                "quorderctl: data that was erased before an earlier restore or recovery may still "
-                "be served. Follow the notes of the plan, or add --accept-loss.\n");
+        fprintf(stderr, "quorderctl: data that was erased before an earlier restore or recovery "
+                        "may still be served. Follow the notes of the plan.\n");
         return opening_has_option(opening, KEY_ACCEPT_LOSS) ? EXIT_OK : EXIT_ERROR;
     }
     return applies || opening->ctl->dry_run ? EXIT_OK : EXIT_ERROR;

@@ -70,7 +70,8 @@ json_t *opening_read_report(const char *path);
 void opening_plan_retention(struct opening *opening);
 void opening_plan_access(struct opening *opening);
 void opening_plan_erasures(struct opening *opening);
-void opening_plan_consumers(struct opening *opening);
+void opening_plan_consumer_stops(struct opening *opening);
+void opening_plan_consumer_starts(struct opening *opening);
 
 void opening_print_plan(const struct opening *opening);
 void opening_print_result(const struct opening *opening, bool is_applied);

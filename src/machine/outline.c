@@ -144,6 +144,22 @@ machine_way_accepts(const struct machine *machine, uint32_t way, uint16_t attrib
     return set_contains(&rule_of_way(machine, way, attribute)->accepts, attribute);
 }
 
+bool
+machine_event_sets(const struct machine *machine, uint16_t event, uint16_t attribute)
+{
+    const struct definition *definition = &machine->definition;
+    for (uint32_t way = 0; way < definition->edges_count; way++) {
+        if (definition->edges[way].event == event) {
+            struct attribute_set sets =
+                definition_sets(definition, rule_of_way(machine, way, attribute));
+            if (set_contains(&sets, attribute)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 static struct machine_roles
 roles_of_rule(const struct definition *definition, uint16_t number)
 {

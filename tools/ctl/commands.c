@@ -173,17 +173,19 @@ const struct command commands[] = {
      run_order_import},
     {"order", "send", "FILE|-", 1, 1,
      OWN(KEY_MACHINE) | OWN(KEY_STATE) | OWN(KEY_EVENT) | OWN(KEY_ACTOR) | OWN(KEY_REASON) |
-         ORDER_TABLES,
+         OWN(KEY_RUN) | ORDER_TABLES,
      "Move existing orders to the states in a table (CSV) or JSON.",
      "  quorderctl order send shipped.csv --machine order --map Order=id --map Parcel=tracking_id "
      "\\\n"
      "    --map Status=state --state shipped=SHIPPED\n"
      "  quorderctl order send shipped.csv --machine order --map Order=id --state SHIPPED "
-     "--dry-run\n\n"
+     "--dry-run\n"
+     "  quorderctl order send refunds.csv --state PAID --event refund --run 2026-03\n\n"
      "Each row gets the event that leads its order into the state, with the attributes of the "
      "row.\n"
-     "Unknown orders are refused. Orders in or past that state do not change, so you can send the\n"
-     "same rows again. --machine defaults to the machine of the first order.\n",
+     "Unknown orders are refused. Orders in or past that state do not change, unless --event and\n"
+     "--run send an event that stays in it. Rows that were sent before are not sent again, so you\n"
+     "can repeat the same command. --machine defaults to the machine of the first order.\n",
      run_order_send},
     {"order", "export", "MACHINE", 1, 1,
      READS | OWN(KEY_STATE) | OWN(KEY_ENTERED_BEFORE) | OWN(KEY_ENTERED_AFTER) | OWN(KEY_MATCH) |

@@ -125,6 +125,7 @@ enum ctl_key {
     KEY_KEY,
     KEY_KIND,
     KEY_BOOK,
+    KEY_RUN,
     KEY_LANGUAGE,
     KEY_OUT,
     KEY_PACKAGE,
@@ -151,6 +152,7 @@ struct ctl {
     struct endpoints endpoints;
     enum ctl_format format;
     uint32_t timeout_ms;
+    bool has_timeout; /* The user has given --timeout. */
     const char *node;
     struct endpoints node_given; /* Holds the string of `node`. */
     const char *secret_file;     /* NULL without --secret-file. */
@@ -193,6 +195,7 @@ struct ctl {
     const char *keep, *hold, *copy; /* For `backup follow`. */
     uint64_t expect_capacity;       /* For `resource put`. */
     const char *kind, *book;        /* For `resource put`. */
+    const char *run;                /* For `order send`. */
     /* Options of `order take`. */
     uint64_t wait_ms;
     const char *exec, *done, *failed; /* The program, and the events for success and failure. */

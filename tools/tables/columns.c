@@ -15,9 +15,16 @@ enum { NAME_SIZE = (int)QO_NAME_MAX + 16, FACTOR_ZEROS_MAX = 9 };
 bool
 columns_is_computed(struct bytes name)
 {
-    static const char *const computed[] = {
-        "machine_version", "version",     "updated_at",          "seq", "final", "allowed",
-        "deadline",        "applied_seq", RECORD_REFUSED_BECAUSE};
+    static const char *const computed[] = {"machine_version",
+                                           "version",
+                                           "updated_at",
+                                           "seq",
+                                           "final",
+                                           "allowed",
+                                           "deadline",
+                                           "applied_seq",
+                                           RECORD_REFUSED_BECAUSE,
+                                           RECORD_REFUSED_ID};
     return csv_find_name(name, computed, sizeof computed / sizeof computed[0]) >= 0;
 }
 

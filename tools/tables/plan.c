@@ -594,6 +594,63 @@ plan_events(const struct machine *machine, struct bytes from, struct bytes to, j
     return count;
 }
 
+/* Stores the result of an event in `order`, and returns like plan_advance(). */
+static int64_t
+store_step(const struct machine *machine, json_t *order, const struct machine_step *step,
+           int64_t since_us)
+{
+    json_t *attributes = json_object();
+    struct attributes_iterator iterator = attributes_begin(step->held);
+    struct attribute held;
+    while (attributes_next(&iterator, &held)) {
+        (void)json_object_setn_new(attributes, (const char *)held.name.data, held.name.size,
+                                   json_of_messagepack(held.value));
+    }
+    json_set(order, "attributes", attributes);
+    json_set(order, "state", json_bytes(machine_state_name(machine, step->to)));
+    json_set(order, "version", json_integer(json_integer_at(order, "version") + 1));
+    if (!step->stays && since_us > json_integer_at(order, "entered_at")) {
+        json_set(order, "entered_at", json_integer(since_us));
+    }
+    int64_t first_us = INT64_MAX;
+    for (uint32_t i = 0; i < machine_timeouts_count(machine, step->to); i++) {
+        int64_t due_us = machine_timeout_due(machine, step->to, i, step->held,
+                                             json_integer_at(order, "entered_at"));
+        first_us = due_us != 0 && due_us < first_us ? due_us : first_us;
+    }
+    return first_us;
+}
+
+int64_t
+plan_advance(const struct machine *machine, json_t *order, const char *event, json_t *brought,
+             const char *actor, int64_t since_us)
+{
+    struct search old = {.machine = machine, .attributes = json_object_get(order, "attributes")};
+    struct search new = {.machine = machine, .attributes = brought};
+    const char *state = json_string_value(json_object_get(order, "state"));
+    struct machine_step step;
+    struct machine_refusal refusal;
+    search_put_known(&old);
+    search_put_known(&new);
+    const struct machine_command command = {
+        .state = (uint16_t)machine_state_find(machine, bytes_text(state)),
+        .event = (uint16_t)machine_event_find(machine, bytes_text(event)),
+        .held = search_make_list(&old, &old.known, &old.held),
+        .brought = search_make_list(&new, &new.known, &new.brought),
+        .id = bytes_text(json_string_value(json_object_get(order, "id"))),
+        .actor = actor != NULL ? bytes_text(actor) : BYTES_NONE,
+        .now = clock_wall_us(),
+        .version = (uint64_t)json_integer_at(order, "version") + 1,
+        .arena = &new.arena};
+    int64_t due_us = INT64_MAX;
+    if (machine_transition(machine, &command, &new.scratch, &step, &refusal) == QO_OK) {
+        due_us = store_step(machine, order, &step, since_us != 0 ? since_us : command.now);
+    }
+    free_search(&old);
+    free_search(&new);
+    return due_us;
+}
+
 bool
 plan_find(struct plans *plans, uint16_t state, json_t *attributes, const struct plan **plan_out,
           char why[PLAN_WHY_SIZE])

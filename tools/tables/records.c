@@ -135,6 +135,7 @@ set_field(const struct records *records, struct record *record, int32_t content,
     } else if (content == COLUMN_STATE) {
         set_state(records, record, text);
     } else if (content == COLUMN_MACHINE && !bytes_equal(text, bytes_text(records->machine_name))) {
+        record->is_foreign = true;
         (void)record_reject(record, "the order belongs to machine '%.*s', not to '%s'",
                             shown_size(text), (const char *)text.data, records->machine_name);
     }
@@ -532,6 +533,9 @@ records_next(struct records *records, struct record *record_out)
     }
     if (record_out->id == NULL) {
         (void)record_reject(record_out, "the %s is missing", records->columns.id_name);
+    }
+    if (records->options->has_request_ids) {
+        records_read_request_id(records, record_out);
     }
     compare_times(record_out);
     records_check_sums(records, record_out);

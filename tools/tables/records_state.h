@@ -89,6 +89,8 @@ bool records_read_time(const struct records *records, int32_t content, struct by
  * up. Returns false if the values must be equal, but differ. Borrows `value`. */
 bool records_merge(const struct records *records, struct record *record, uint16_t attribute,
                    json_t *value);
+/* Sets the record's `request_id` from its source. */
+void records_read_request_id(const struct records *records, struct record *record);
 /* Merges `more`, which is the next row of the same order, into `record`. */
 void records_join(struct records *records, struct record *record, struct record *more);
 /* Reads the rest of the table to fill `distant_rows`. */

@@ -29,14 +29,32 @@ put_cell(const struct records *records, struct buf *out, const char *text, size_
     buf_free(&harmless);
 }
 
-/* Returns whether the column contains the reasons why an earlier import refused the records. The
+/* Returns whether the column contains the reasons or ids of records that were refused earlier. The
  * input has such a column if it is itself a corrected file of refused records. The new file omits
  * this column, and has the new reasons in its last column. */
 static bool
 has_old_problems(const struct records *records, uint32_t column)
 {
-    static const char *const names[] = {RECORD_REFUSED_BECAUSE};
-    return csv_find_name(csv_title(records->csv, column), names, 1) >= 0;
+    static const char *const names[] = {RECORD_REFUSED_BECAUSE, RECORD_REFUSED_ID};
+    return csv_find_name(csv_title(records->csv, column), names,
+                         records->options->has_request_ids ? 2 : 1) >= 0;
+}
+
+void
+records_read_request_id(const struct records *records, struct record *record)
+{
+    static const char *const names[] = {RECORD_REFUSED_ID};
+    json_t *value = json_object_get(record->source, RECORD_REFUSED_ID);
+    for (uint32_t i = 0; records->csv != NULL && i < csv_columns_count(records->csv); i++) {
+        if (csv_find_name(csv_title(records->csv, i), names, 1) >= 0) {
+            value = json_array_get(record->source, i);
+        }
+    }
+    if (value != NULL && !json_is_null(value)) {
+        bool fits = json_is_string(value) && json_string_length(value) < RECORD_ID_SIZE;
+        (void)snprintf(record->request_id, RECORD_ID_SIZE, "%s",
+                       fits ? json_string_value(value) : "?");
+    }
 }
 
 void
@@ -51,6 +69,9 @@ records_put_head(const struct records *records, struct buf *out)
         if (!has_old_problems(records, i)) {
             put_cell(records, out, (const char *)title.data, title.size);
         }
+    }
+    if (records->options->has_request_ids) {
+        put_cell(records, out, RECORD_REFUSED_ID, strlen(RECORD_REFUSED_ID));
     }
     buf_append(out, RECORD_REFUSED_BECAUSE "\n", sizeof RECORD_REFUSED_BECAUSE);
 }
@@ -72,7 +93,8 @@ holds_numbers(const struct records *records, uint32_t column)
  * file, so the number is rewritten in an unambiguous form. A row with more cells than columns keeps
  * all its cells, because their columns are unknown. */
 static void
-put_refused_row(const struct records *records, json_t *cells, const char *reason, struct buf *out)
+put_refused_row(const struct records *records, json_t *cells, const char *id, const char *reason,
+                struct buf *out)
 {
     struct buf number = {0}, narrow = {0};
     bool is_aligned = json_array_size(cells) == csv_columns_count(records->csv);
@@ -89,6 +111,9 @@ put_refused_row(const struct records *records, json_t *cells, const char *reason
     }
     buf_free(&number);
     buf_free(&narrow);
+    if (records->options->has_request_ids) {
+        put_cell(records, out, id, strlen(id));
+    }
     csv_put(out, bytes_text(reason));
 }
 
@@ -101,16 +126,20 @@ records_put_refused(const struct records *records, const struct record *record, 
                    record->problem);
     if (records->csv == NULL) {
         json_t *object = json_is_object(record->source) ? json_copy(record->source) : json_object();
+        if (records->options->has_request_ids) {
+            json_set(object, RECORD_REFUSED_ID, json_text(record->request_id));
+        }
         json_set(object, RECORD_REFUSED_BECAUSE, json_text(reason));
         char *text = json_print(object, JSON_COMPACT);
         buf_append(out, text, strlen(text));
         free(text);
         json_decref(object);
     } else {
-        put_refused_row(records, record->source, reason, out);
+        put_refused_row(records, record->source, record->request_id, reason, out);
         for (size_t i = 0; i < json_array_size(record->rows); i++) {
             buf_put_u8(out, '\n');
-            put_refused_row(records, json_array_get(record->rows, i), reason, out);
+            put_refused_row(records, json_array_get(record->rows, i), record->request_id, reason,
+                            out);
         }
     }
     buf_put_u8(out, '\n');

@@ -121,6 +121,7 @@ static const struct binding bindings[KEYS_END] = {
     [KEY_KEY] = STRING(key_path),
     [KEY_KIND] = STRING(kind),
     [KEY_BOOK] = STRING(book),
+    [KEY_RUN] = STRING(run),
     [KEY_LANGUAGE] = STRING(language),
     [KEY_OUT] = STRING(out),
     [KEY_PACKAGE] = STRING(package),
@@ -169,6 +170,7 @@ read_global_option(struct ctl *ctl, int key, const char *value)
     case KEY_TIMEOUT:
         is_valid = parse_duration_ms("--timeout", value, TIMEOUT_MS_MAX, &ms);
         ctl->timeout_ms = (uint32_t)ms;
+        ctl->has_timeout = true;
         return is_valid;
     case KEY_CLUSTER:
         options_use_cluster(value);

@@ -168,6 +168,8 @@ const struct option_spec option_specs[] = {
     {KEY_KEY, 0, "key", "FILE", "key of the gateways (their --webhook-key); required"},
     {KEY_KIND, 0, "kind", "KIND", "kind of the resources, if the file does not name it"},
     {KEY_BOOK, 0, "book", "SORT", "send the file as orders: counted, received or lost"},
+    {KEY_RUN, 0, "run", "NAME",
+     "name of this file, such as 2026-03; equal rows of another run\nare new events, not repeats"},
     {KEY_LANGUAGE, 0, "language", "LANGUAGE", "go, java, typescript or python; required"},
     {KEY_OUT, 0, "out", "DIR", "folder for the generated files; required"},
     {KEY_PACKAGE, 0, "package", "NAME", "package of the Go or Java code (default: machines)"},
@@ -203,7 +205,8 @@ static const struct {
      "state that all orders without one have reached; OLD=NEW replaces\na state of the file; "
      "repeatable"},
     {run_order_send, KEY_EVENT,
-     "event to send if several lead to the state; no other is sent;\nrepeatable"},
+     "event to send if several lead to the state, or with --run one\nthat stays in it; no other is "
+     "sent; repeatable"},
     {run_resource_put, KEY_MAP,
      "read a column or JSON key as the name, kind, capacity or\nexpect_capacity; COLUMN=name? "
      "skips rows without a name; repeatable"},

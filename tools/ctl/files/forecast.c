@@ -7,6 +7,7 @@
 
 #include "calls.h"
 #include "common/assert.h"
+#include "common/clock.h"
 #include "common/level.h"
 #include "common/log.h"
 #include "files/mirror.h"
@@ -261,9 +262,19 @@ forecast_order(struct forecast *forecast, const char *id)
                                    attribute.name.size, json_of_messagepack(attribute.value));
     }
     return json_pack(
-        "{s:s,s:o,s:I,s:o,s:o}", "id", id, "machine", json_bytes(machine_name(machine)),
+        "{s:s,s:I,s:I,s:o,s:I,s:o,s:o}", "id", id, "version", (json_int_t)record.version,
+        "entered_at", (json_int_t)record.entered_at, "machine", json_bytes(machine_name(machine)),
         "machine_version", (json_int_t)machine_version(machine), "state",
         json_bytes(machine_state_name(machine, record.state)), "attributes", attributes);
+}
+
+void
+forecast_note_deadline(struct forecast *forecast, json_t *order)
+{
+    int64_t due_us = json_integer_at(json_object_get(order, "deadline"), "at");
+    if (due_us != 0 && due_us <= clock_wall_us() + SOON_US) {
+        forecast->has_due_timeout = true;
+    }
 }
 
 void

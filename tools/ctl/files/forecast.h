@@ -41,9 +41,13 @@ struct prediction {
 };
 struct prediction forecast_decide(struct forecast *forecast, json_t *write);
 
-/* Returns the `id`, `machine`, `machine_version`, `state` and `attributes` that an order has after
- * the writes so far. Returns NULL if no write has touched the order. The caller owns the result. */
+/* Returns the `id`, `machine`, `machine_version`, `version`, `state`, `entered_at` and `attributes`
+ * that an order has after the writes so far. Returns NULL if no write has touched the order. The
+ * caller owns the result. */
 json_t *forecast_order(struct forecast *forecast, const char *id);
+
+/* Notes a gap if an order that was read from the cluster has a timeout that is due soon. */
+void forecast_note_deadline(struct forecast *forecast, json_t *order);
 
 /* Prints a line to standard error for each thing that may make the real run differ. */
 void forecast_print_gaps(const struct forecast *forecast);

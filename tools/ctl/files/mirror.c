@@ -415,6 +415,10 @@ read_arrival(struct mirror *mirror, json_t *order, struct arena *arena, struct a
                                   .machine_version =
                                       (uint32_t)json_integer_at(order, "machine_version"),
                                   .state = text_of(order, "state")};
+    /* A later event with a past time cannot start a timeout before this time. */
+    int64_t entered_us = json_integer_at(order, "entered_at");
+    placement.since =
+        entered_us > 0 && entered_us < rehearsal_now(mirror->rehearsal) ? entered_us : 0;
     const struct machine *machine =
         mirror_machine(mirror, placement.machine, placement.machine_version);
     int32_t state = machine != NULL ? machine_state_find(machine, placement.state) : -1;

@@ -29,6 +29,8 @@ struct machine_way machine_way(const struct machine *machine, uint32_t way);
 bool machine_way_requires(const struct machine *machine, uint32_t way, uint16_t attribute);
 /* Whether a command may send the attribute, but need not. */
 bool machine_way_accepts(const struct machine *machine, uint32_t way, uint16_t attribute);
+/* Whether any entry of the event has `set` for the attribute. */
+bool machine_event_sets(const struct machine *machine, uint16_t event, uint16_t attribute);
 /* The roles that may send an event. A client needs one of them. */
 struct machine_roles {
     bool given; /* If false, every client may send the event. */

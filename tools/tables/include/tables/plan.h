@@ -85,6 +85,10 @@ bool plan_place(const struct machine *machine, uint16_t state, json_t *attribute
 uint32_t plan_events(const struct machine *machine, struct bytes from, struct bytes to,
                      json_t *held, json_t *brought, const char *id, const char *actor,
                      uint16_t out[QO_EVENTS_MAX]);
+/* Changes `order` (tools/results.h) as an event from plan_events() would at `since_us`, or now if
+ * that is 0. Returns the earliest time at which a timeout may then be due, or INT64_MAX. */
+int64_t plan_advance(const struct machine *machine, json_t *order, const char *event,
+                     json_t *brought, const char *actor, int64_t since_us);
 void plans_free(struct plans *plans);
 
 /* Returns the attributes for the request of a step: those that the step brings and the order has.

@@ -26,10 +26,12 @@
 #include "tools/options.h"
 #include "tools/times.h"
 
-enum { RECORD_WHY_SIZE = 1024, RECORD_MAPS_MAX = 256 };
+enum { RECORD_WHY_SIZE = 1024, RECORD_MAPS_MAX = 256, RECORD_ID_SIZE = 80 };
 /* Records that are invalid, or that the cluster refuses, can be written to a file of refused
  * records. This is the name of the column or JSON key that contains the reason in such a file. */
 #define RECORD_REFUSED_BECAUSE "refused_because"
+/* With `has_request_ids`, this column or key identifies the record even after a correction. */
+#define RECORD_REFUSED_ID "refused_request_id"
 
 struct record_options {
     const char *program;       /* The program's name, which begins each message. */
@@ -47,6 +49,7 @@ struct record_options {
     /* Rows may repeat an id, for example to list several events for one order. Each row is returned
      * as a record of its own. */
     bool rows_are_steps;
+    bool has_request_ids;    /* Reads and writes RECORD_REFUSED_ID. */
     bool rows_are_resources; /* The id is in the column `name`, and rows may repeat it. */
     /* If set, each record is read with the version in its `machine_version`. The function returns
      * NULL if that is not available. The file must be JSON, and there must be no `maps`. */
@@ -68,11 +71,13 @@ struct record {
     json_t *unknown_terms;          /* Cells such as n/a in sums, or NULL. */
     struct buf money_notes;         /* For record_convert_money(). */
     bool is_skipped;                /* A resource without a name, with the map `SKU=name?`. */
+    bool is_foreign;                /* The record names another machine. */
     char *problem;                  /* A phrase without a full stop; NULL if the record is valid. */
 
     /* The calendar dates of `created_us` and `entered_us` as written in the file, ignoring any
      * offset from UTC. */
     struct time_day created_day, entered_day;
+    char request_id[RECORD_ID_SIZE]; /* The value of RECORD_REFUSED_ID, or "". */
 };
 void record_release(struct record *record);
 /* Sets the problem of the record, unless it already has one. Returns false. */

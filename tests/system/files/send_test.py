@@ -1,0 +1,243 @@
+"""
+Goal: `order send` books each payment of a file exactly once, or reports its row.
+Method: each test has its own machine with a cycle. Each file is first sent as a dry run, which must predict
+the real run.
+"""
+
+import json
+import re
+import subprocess
+from typing import Any
+
+import harness
+
+BILL = """
+initial: OPEN
+attributes:
+  cents: {type: integer}
+  paid:  {type: integer, max: 5000}
+  tip:   {type: integer}
+  bank:  {type: string, unique: true}
+  payer: {type: string, personal: true}
+states:
+  OPEN: {}
+  PART: {}
+  LATE: {}
+  WARNED: {timeout: {after: 30d, event: close}}
+  CLOSED: {final: true}
+events:
+  pay:    {from: [OPEN, LATE, PART, WARNED], to: PART, requires: [cents], accepts: [bank, payer],
+           set: {paid: paid + cents}}
+  refund: {from: PART, requires: [cents], set: {paid: paid - cents}}
+  thank:  {from: PART, requires: [tip], set: {paid: paid + tip, tip: nil}}
+  remind: {from: [OPEN, PART], to: LATE, accepts: [bank]}
+  warn:   {from: [OPEN, PART], to: WARNED, accepts: [bank]}
+  close:  {from: [PART, WARNED], to: CLOSED}
+"""
+DATED = "id,state,cents,entered_at "
+CYCLE = DATED + "@a,LATE,,2025-02-01 @a,PART,500,2025-02-09 "
+PAY = "--state PART --event pay --run march"
+
+
+class Bills(harness.Test):
+    def setUp(self) -> None:
+        self.name = self.id().rsplit(".", 1)[1][5:50]
+        self.client = self.enterContext(self.cluster.client())
+        self.file = self.cluster.directory / "refused"
+        self.define(BILL)
+        self.create("a")
+
+    def define(self, source: str, version: int = 7) -> None:
+        self.client.call("machine.put", source=f"machine: {self.name}\nversion: {version}{source}")
+
+    def create(self, *orders: str) -> None:
+        self.client.call("order.batch", atomic=True, operations=[
+            {"op": "create", "id": self.name + order, "machine": self.name, "since": 10**15}
+            for order in orders])
+
+    def event(self, event: str, **params: Any) -> None:
+        self.client.call("order.transition", id=self.name + "a", event=event, **params)
+
+    def paid(self, order: str = "a") -> int:
+        return int(self.client.call("order.get", id=self.name + order)["attributes"].get("paid", 0))
+
+    def table(self, rows: str) -> str:
+        """In a single line, spaces separate the rows. `@` begins the id of an order."""
+        return (rows if "\n" in rows else "\n".join(rows.split()) + "\n").replace("@", self.name)
+
+    def send(self, rows: str, words: str = "", moved: int = 0, refused: int = 0) -> str:
+        """Returns the messages of the dry run and the real run."""
+        results, messages = [], ""
+        for more in ["--dry-run"], []:
+            out, err = self.ctl("order", "send", "-", "-m", self.name, "-o", "json", "--refused", self.file,
+                                *words.split(), *more, input=self.table(rows), status=min(refused, 1))
+            sums = json.loads(out)
+            self.assertEqual((sums["moved"], sums["refused"], sums["unchanged"]),
+                             (moved, refused, sums["rows"] - moved - refused), err)
+            results.append((sums["events"], self.file.read_text()))
+            messages += err
+        self.assertEqual(results[0], results[1])
+        return messages
+
+
+class Send(Bills):
+    nodes = 1
+
+    def test_cumulative_and_resaved_files(self) -> None:
+        self.send(CYCLE, moved=2)
+        self.send(CYCLE)
+        self.send("Cents;ID;entered_at;State 500;@a;09.02.2025;part ;@a;01.02.2025;late")
+        self.send(CYCLE + "@a,LATE,,2025-02-09 @a,PART,500,2025-02-09", moved=2)
+        self.assertIn("already sent with other values", self.send(CYCLE.replace("500", "550"), refused=1))
+        self.assertEqual(self.paid(), 1000)
+
+    def test_time_that_has_lost_its_seconds(self) -> None:
+        self.send(DATED + "@a,PART,5,2025-02-09T10:20:30Z", PAY, moved=1)
+        self.send(DATED + "@a,PART,5,2025-02-09T10:20:00Z", PAY, refused=1)
+
+    def test_skipped_row_stays_skipped_until_a_run_sends_it(self) -> None:
+        rows = CYCLE + "@a,PART,300,2025-02-10 @a,LATE,,2025-03-01"
+        self.assertIn("needs both --event and --run", self.send(rows, "--event pay --event remind", moved=3))
+        self.send(rows)
+        self.send(rows, "--event pay --event remind --run all", moved=1)
+        self.assertEqual(self.paid(), 800)
+
+    def test_undated_repeat_is_reported_with_the_rows_after_it(self) -> None:
+        rows = "id,state,cents @a,LATE, @a,PART,500"
+        self.send(rows, moved=2)
+        self.assertIn("--run NAME", self.send(rows, refused=2))
+        refused = self.file.read_text()
+        self.send(refused, refused=2)
+        self.send(refused, "--run april", moved=2)
+        self.send(rows, "--run april")
+        self.event("remind")
+        self.send("id,state,cents @a,PART,300", moved=1)
+        self.send("id,state,cents @a,PART,300")
+        self.assertEqual(self.paid(), 1300)
+
+    def test_equal_instalments_in_any_sequence(self) -> None:
+        self.send("id,cents @a,500 @a,500 @a,30", PAY, moved=3)
+        self.send("id,cents @a,7 @a,30 @a,500 @a,500 @a,500", PAY, moved=2)
+        self.send("id,cents @a,500", PAY.replace("march", "april"), moved=1)
+        self.assertEqual(self.paid(), 2037)
+        self.ctl("order", "send", "-", "--run", "", input="", status=2)
+
+    def test_event_that_can_only_stay(self) -> None:
+        self.event("pay", attributes={"cents": 500})
+        rows, words = "id,state,cents @a,PART,100", "--event refund"
+        self.send(rows)
+        self.assertIn("--run NAME", self.send(rows, words, refused=1))
+        self.assertIn("no event `refnud`", self.send(rows, "--event refnud --run 1", refused=1))
+        self.send(rows, words + " --run 1", moved=1)
+        self.send(rows, "--event pay --run 1", refused=1)
+        self.event("close")
+        self.send(rows, words + " --run 1")
+        self.send(rows, words + " --run 2", refused=1)
+        self.assertEqual(self.paid(), 400)
+
+    def test_corrected_rows_keep_their_ids(self) -> None:
+        self.create("b")
+        objects = "".join(json.dumps({"id": "@b", "cents": cents}) + "\n" for cents in (500, 7000, "x"))
+        for order, rows in ("a", "id,cents @a,500 @a,7000 @a,x"), ("b", objects):
+            self.send(rows, PAY, moved=1, refused=2)
+            corrected = re.sub(r'\b7000\b|"x"|\bx\b', "500", self.file.read_text())
+            self.send(corrected.replace("send-", "sent-"), PAY, refused=2)
+            self.send(corrected + corrected.splitlines(keepends=True)[-1], "--state PART --event pay", 2, 1)
+            self.send(corrected, PAY)
+            self.send(re.sub(r"\b500\b", "400", corrected), PAY, refused=2)
+            self.send(rows, PAY, refused=2)
+            self.assertEqual(self.paid(order), 1500)
+
+    def test_row_that_is_corrected_in_both_files(self) -> None:
+        self.send("id,cents @typo,500", PAY, refused=1)
+        corrected = self.file.read_text().replace("typo", "a")
+        self.send("id,cents @a,500", PAY, moved=1)
+        self.assertIn("is an equal event", self.send(corrected, PAY, refused=1))
+
+    def test_values_that_the_event_overwrites(self) -> None:
+        self.event("pay", attributes={"cents": 500})
+        words = "--state PART --event thank --run 1"
+        self.send("id,tip @a,20", words, moved=1)
+        self.send("id,tip @a,30", words, refused=1)
+        self.define(BILL.replace("tip:   {", "tip: {personal: true, "), 8)
+        self.send("id,tip @a,3 @a,20", words, moved=1)
+        self.assertEqual(self.paid(), 523)
+
+    def test_ids_reveal_no_values_and_survive_erasure(self) -> None:
+        rows = "id,cents,payer,bank @b,500,eva,AT1"
+        self.send("id,cents,payer,bank @b,7,bob,DE2", PAY, refused=1)
+        other = self.file.read_text()
+        self.create("b")
+        self.send(rows, PAY, moved=1)
+        self.assertIn(self.client.call("order.history", id=self.name + "b")["events"][1]["request_id"], other)
+        self.send(rows.replace("eva", "bob"), PAY, refused=1)
+        self.define(BILL.replace("unique: true", "unique: true, personal: true"), 8)
+        self.send("id,state @b,CLOSED", moved=1)
+        self.assertEqual(self.client.call("order.forget", id=self.name + "b", reason="asked")["forgotten"], 1)
+        self.send(rows, PAY)
+        self.send(rows.replace("500", "5"), PAY, refused=1)
+
+    def test_renames(self) -> None:
+        def rename(text: str) -> str:
+            return text.replace("PART", "SOME").replace("cents", "amount")
+
+        self.send(CYCLE, moved=2)
+        self.define(rename(BILL) + "migrate: {states: {PART: SOME}, attributes: {cents: amount}}", 8)
+        rows = rename(CYCLE + "@a,LATE,,2025-03-01 @a,PART,40,2025-03-09")
+        self.send(rows, moved=2)
+        self.ctl("machine", "migrate", self.name)
+        self.send(rows)
+        self.assertEqual(self.paid(), 540)
+
+    def test_rows_that_were_sent_without_ids(self) -> None:
+        self.event("pay", attributes={"cents": 500}, since=1739059200 * 10**6)
+        self.event("remind")
+        self.assertIn("is an equal event", self.send(CYCLE, refused=1))
+
+    def test_retention(self) -> None:
+        self.send(CYCLE, moved=2)
+        self.define(BILL + "keep: 1s", 8)
+        harness.eventually(lambda: not self.client.call("order.history", id=self.name + "a")["events"],
+                           what="the removal")
+        self.assertIn("retention has removed", self.send(CYCLE, refused=1))
+        self.assertIn("is not detected", self.send("id,cents @a,1", PAY, moved=1))
+        self.assertEqual(self.paid(), 501)
+
+    def test_distant_rows_do_not_race_against_timeouts(self) -> None:
+        orders = [str(n) for n in range(300)]
+        self.create(*orders)
+        steps = "WARNED,,2025-01-01", "WARNED,,2025-01-02", "PART,5,2025-01-09"
+        rows = DATED + " ".join(f"@{order},{step}" for step in steps for order in orders)
+        self.assertIn("Not predicted: timeouts", self.send(rows, moved=600))
+        self.send(rows)
+        self.assertEqual({self.paid(order) for order in orders}, {5})
+
+    def test_rows_after_a_refused_one_are_planned_again(self) -> None:
+        self.create("b")
+        self.event("remind", attributes={"bank": "taken"})
+        self.send("id,state,cents,bank,entered_at @b,WARNED,,taken,2025-01-01 @b,WARNED,,,2025-01-02 "
+                  "@b,PART,5,,2025-01-03", moved=2, refused=1)
+        self.assertIn(self.name + "a", self.file.read_text())  # Only the node knows the holder.
+        self.assertEqual(self.paid("b"), 5)
+
+    def test_history_of_several_pages(self) -> None:
+        self.client.call("order.batch", atomic=True, operations=1001 * [
+            {"op": "transition", "id": self.name + "a", "event": "pay", "attributes": {"cents": 1}}])
+        self.send("id,cents @a,1", PAY, moved=1)
+        self.send("id,cents @a,1", PAY)
+
+
+class Interrupted(Bills):
+    def test_rerun_after_the_command_and_the_leader_are_killed(self) -> None:
+        self.file.write_text(self.table("id,cents" + " @a,1" * 200))
+        words = ["order", "send", self.file, *PAY.split()]
+        first = harness.Process([harness.CTL, "-e", ",".join(self.cluster.addresses()), *words],
+                                stdout=subprocess.DEVNULL)
+        try:
+            harness.eventually(self.paid, what="the first payment")
+            self.cluster.kill(self.cluster.leader())
+        finally:
+            first.kill()
+            first.wait()
+        self.ctl(*words)
+        self.assertEqual(self.paid(), 200)

@@ -1,0 +1,447 @@
+/* See repeats.h. Thread: main. */
+#include "send/repeats.h"
+
+#include <math.h>
+#include <string.h>
+
+#include "common/assert.h"
+#include "common/clock.h"
+#include "machine/outline.h"
+#include "tools/json.h"
+
+#define MINUTE_US INT64_C(60000000)
+
+struct past_event {
+    json_t *json;
+    const struct machine *machine;
+    struct row_id id; /* Zero unless `order send` has given the event a row's id. */
+    int32_t event;    /* -1 unless a client has sent an event of `machine`. */
+    int32_t from, to; /* States of the latest version, or -1. */
+    bool is_claimed;
+};
+
+struct candidate {
+    struct row *row;
+    json_t *attributes; /* NULL if the row is invalid. */
+    const struct past_event *claimed;
+};
+
+struct matching {
+    struct sending *sending;
+    json_t *order;
+    struct past_event *events, *events_end;
+    struct candidate *rows, *rows_end;
+    bool is_erased;
+};
+
+/* -- Values ---------------------------------------------------------------------------------- */
+
+enum difference { DIFFERENCE_NONE, DIFFERENCE_PERSONAL, DIFFERENCE_OTHER };
+
+/* Compares a value that an event of `machine` has stored with that of a row. */
+static bool
+is_same_value(const struct versions *versions, const struct machine *machine, struct bytes name,
+              json_t *stored, json_t *value)
+{
+    if (json_is_string(stored) && json_is_string(value)) {
+        struct bytes text = bytes_text(json_string_value(stored));
+        for (uint32_t i = machine_version(machine) - versions->first + 1; i < versions->count;
+             i++) {
+            const struct machine *later = versions->list[i];
+            int32_t index = lineage_find(versions->latest, LINEAGE_ATTRIBUTE, later, name);
+            text = index >= 0 ? lineage_new_value(later, (uint16_t)index, text) : text;
+        }
+        return json_equal(stored, value) || bytes_equal(text, bytes_text(json_string_value(value)));
+    }
+    if (json_is_number(stored) && json_is_number(value) &&
+        json_typeof(stored) != json_typeof(value)) {
+        return !islessgreater(json_number_value(stored), json_number_value(value));
+    }
+    return json_equal(stored != NULL ? stored : json_null(), value != NULL ? value : json_null());
+}
+
+/* Tries each version that may have been the latest when the event was sent. */
+static bool
+has_same_check(const struct versions *versions, const struct past_event *event, json_t *sent)
+{
+    bool is_same = event->id.ordinal == 0;
+    for (uint32_t i = machine_version(event->machine) - versions->first;
+         i < versions->count && !is_same; i++) {
+        is_same = event->id.check ==
+                  row_id_check(versions->list[i], event->machine, (uint16_t)event->event, sent);
+    }
+    return is_same;
+}
+
+static enum difference
+compare_values(const struct matching *matching, const struct candidate *candidate,
+               const struct past_event *event)
+{
+    const struct versions *versions = &matching->sending->versions;
+    const struct machine *machine = event->machine;
+    if (candidate->attributes == NULL || event->event < 0 || event->to != candidate->row->state ||
+        !sending_allows(matching->sending, machine_event_name(machine, (uint16_t)event->event))) {
+        return DIFFERENCE_OTHER;
+    }
+    json_t *sent = versions_translate(versions, machine, candidate->attributes);
+    json_t *all_stored = json_object_get(event->json, "attributes");
+    enum difference found =
+        has_same_check(versions, event, sent) ? DIFFERENCE_NONE : DIFFERENCE_OTHER;
+    for (uint16_t i = 0; i < machine_attribute_count(machine) && found != DIFFERENCE_OTHER; i++) {
+        struct bytes name = machine_attribute_name(machine, i);
+        json_t *stored = json_object_getn(all_stored, (const char *)name.data, name.size);
+        json_t *value = json_object_getn(sent, (const char *)name.data, name.size);
+        if (is_same_value(versions, machine, name, stored, value) ||
+            machine_event_sets(machine, (uint16_t)event->event, i) ||
+            lineage_find(versions->latest, LINEAGE_ATTRIBUTE, versions->latest, name) < 0) {
+            continue;
+        }
+        if (!lineage_is_personal(versions->latest, name)) {
+            found = DIFFERENCE_OTHER;
+        } else if (stored != NULL || !matching->is_erased) {
+            found = DIFFERENCE_PERSONAL;
+        }
+    }
+    json_decref(sent);
+    return found;
+}
+
+/* -- Claims ---------------------------------------------------------------------------------- */
+
+/* A row without a run is compared with all runs, in case the user has forgotten the option. A dated
+ * row that was sent without a run is still the same row when the user adds one. */
+static bool
+shares_run(const struct row *row, const struct past_event *event)
+{
+    return event->id.ordinal != 0 && (row->id.run == event->id.run || row->id.run == 0 ||
+                                      (event->id.run == 0 && row->id.time_us != 0));
+}
+
+static bool
+has_same_number(const struct row *row, const struct past_event *event)
+{
+    return row->id.origin == event->id.origin && row->id.ordinal == event->id.ordinal;
+}
+
+static bool
+is_equal_row(const struct matching *matching, const struct candidate *candidate,
+             const struct past_event *event)
+{
+    return candidate->row->id.time_us == event->id.time_us && shares_run(candidate->row, event) &&
+           compare_values(matching, candidate, event) == DIFFERENCE_NONE;
+}
+
+static bool
+is_same_row(const struct matching *matching, const struct candidate *candidate,
+            const struct past_event *event)
+{
+    return has_same_number(candidate->row, event) && is_equal_row(matching, candidate, event);
+}
+
+static bool
+is_moved_row(const struct matching *matching, const struct candidate *candidate,
+             const struct past_event *event)
+{
+    return !candidate->row->is_carried && is_equal_row(matching, candidate, event);
+}
+
+static bool
+is_changed_row(const struct matching *matching, const struct candidate *candidate,
+               const struct past_event *event)
+{
+    const struct row *row = candidate->row;
+    int64_t time_us = event->id.time_us;
+    if (event->id.ordinal == 0 || (row->id.run != event->id.run && row->id.run != 0)) {
+        return false;
+    }
+    if (row->is_carried) {
+        return has_same_number(row, event);
+    }
+    if (!row_is_distinct(row) && candidate->attributes != NULL) {
+        return time_us == 0 && compare_values(matching, candidate, event) == DIFFERENCE_PERSONAL;
+    }
+    /* Spreadsheets drop the seconds when they save a file. */
+    bool has_time = row->id.time_us == time_us || row->id.time_us == time_us - time_us % MINUTE_US;
+    return row->id.origin == event->id.origin ||
+           (has_time && (event->to == row->state || event->to < 0));
+}
+
+static void
+set_match(struct row *row, enum row_match match, const struct past_event *event)
+{
+    row->match = match;
+    row->version = (uint64_t)json_integer_at(event->json, "version");
+}
+
+static void
+claim_events(struct matching *matching, enum row_match match,
+             bool (*fits)(const struct matching *, const struct candidate *,
+                          const struct past_event *))
+{
+    for (struct candidate *one = matching->rows; one < matching->rows_end; one++) {
+        for (struct past_event *event = matching->events;
+             event < matching->events_end && one->claimed == NULL; event++) {
+            if (!event->is_claimed && fits(matching, one, event)) {
+                event->is_claimed = true;
+                one->claimed = event;
+                one->row->id.origin = event->id.origin;
+                one->row->id.ordinal = event->id.ordinal;
+                set_match(one->row, match, event);
+            }
+        }
+    }
+}
+
+/* -- Ordinals -------------------------------------------------------------------------------- */
+
+/* Returns the JSON integer that `counters` has for an origin and an ordinal. It starts at 0. */
+static json_t *
+find_counter(json_t *counters, uint32_t origin, uint32_t ordinal)
+{
+    char key[sizeof "ffffffff-ffffffff"];
+    (void)snprintf(key, sizeof key, "%x-%x", origin, ordinal);
+    if (json_object_get(counters, key) == NULL) {
+        json_set(counters, key, json_integer(0));
+    }
+    return json_object_get(counters, key);
+}
+
+static uint32_t
+count_up(json_t *counters, uint32_t origin, uint32_t ordinal)
+{
+    json_t *counter = find_counter(counters, origin, ordinal);
+    (void)json_integer_set(counter, json_integer_value(counter) + 1);
+    return (uint32_t)json_integer_value(counter);
+}
+
+/* Gives each row the ordinal that it gets if the order has no history. */
+static void
+number_by_position(struct row *first)
+{
+    json_t *counters = json_object();
+    for (struct row *row = first; row != NULL; row = row->next) {
+        row->id.ordinal = row->is_carried ? row->id.ordinal : count_up(counters, row->id.origin, 0);
+    }
+    for (struct row *row = first; row != NULL; row = row->next) {
+        json_int_t count = json_integer_value(find_counter(counters, row->id.origin, 0));
+        row->siblings = row->is_carried ? row->siblings : (uint32_t)count - 1;
+    }
+    json_decref(counters);
+}
+
+/* Gives the new rows the lowest free ordinals, so that a rerun assigns the same ones. */
+static void
+number_new_rows(struct matching *matching)
+{
+    json_t *counters = json_object();
+    struct row *first = matching->rows->row;
+    struct row fresh = {.id.run = row_id_run(matching->sending->ctl->run)};
+    for (const struct past_event *event = matching->events; event < matching->events_end; event++) {
+        fresh.id.time_us = event->id.time_us;
+        if (shares_run(&fresh, event)) {
+            (void)count_up(counters, event->id.origin, event->id.ordinal);
+        }
+    }
+    for (const struct row *row = first; row != NULL; row = row->next) {
+        if (row->is_carried) {
+            (void)count_up(counters, row->id.origin, row->id.ordinal);
+        }
+    }
+    for (struct row *row = first; row != NULL; row = row->next) {
+        for (bool is_taken = row->match == MATCH_NONE && !row->is_carried; is_taken;) {
+            row->id.ordinal = count_up(counters, row->id.origin, 0);
+            is_taken = count_up(counters, row->id.origin, row->id.ordinal) > 1;
+        }
+    }
+    json_decref(counters);
+}
+
+/* -- Rows without an event ------------------------------------------------------------------- */
+
+/* Reports whether at most `steps` events can lead from one state to another. */
+static bool
+can_reach(const struct machine *machine, int32_t from, int32_t to, uint32_t steps)
+{
+    uint32_t rounds[QO_STATES_MAX] = {0}; /* One more than the distance, or 0. */
+    bool has_grown = true;
+    if (from < 0 || to < 0) {
+        return true;
+    }
+    rounds[from] = 1;
+    for (uint32_t round = 1; round <= steps && has_grown; round++) {
+        has_grown = false;
+        for (uint32_t i = 0; i < machine_ways_count(machine); i++) {
+            struct machine_way way = machine_way(machine, i);
+            if (rounds[way.from] == round && rounds[way.to] == 0) {
+                rounds[way.to] = round + 1;
+                has_grown = true;
+            }
+        }
+    }
+    return rounds[to] != 0;
+}
+
+static bool
+has_entered(const struct matching *matching, int32_t state, const struct past_event *end)
+{
+    for (const struct past_event *event = matching->events; event < end; event++) {
+        if (event->to == state) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Reports whether the order was in or past the row's state before `next`, the event of a later row.
+ * A skipped row leaves no event, but must not be sent now that the order has moved on. */
+static bool
+was_skipped(const struct matching *matching, const struct row *row, const struct past_event *next)
+{
+    return next != NULL && !row->is_carried && row->id.time_us <= next->id.time_us &&
+           (next->from == row->state ||
+            (has_entered(matching, row->state, next) &&
+             !can_reach(matching->sending->versions.latest, next->from, row->state, 1)));
+}
+
+/* Finds an equal event that may be the row under another id. For a refused row, that is one more
+ * than the rest of its file explains. For a row that the order has overtaken, it is the event of
+ * another client, such as a release without row ids. */
+static const struct past_event *
+find_similar(const struct matching *matching, const struct candidate *candidate)
+{
+    const struct row *row = candidate->row;
+    bool is_overtaken = row->id.run == 0 && row->id.time_us != 0 &&
+                        row->id.time_us <= json_integer_at(matching->order, "entered_at");
+    uint32_t equal = 0;
+    for (const struct past_event *event = matching->events; event < matching->events_end; event++) {
+        equal += row->is_carried && is_equal_row(matching, candidate, event) ? 1 : 0;
+        if (equal > row->siblings ||
+            (is_overtaken && event->id.ordinal == 0 &&
+             json_integer_at(event->json, "at") >= row->id.time_us &&
+             compare_values(matching, candidate, event) == DIFFERENCE_NONE)) {
+            return event;
+        }
+    }
+    return NULL;
+}
+
+/* Returns the time before which retention may have removed events of the order, or 0. */
+static int64_t
+find_removal_time(const struct matching *matching)
+{
+    const struct versions *versions = &matching->sending->versions;
+    json_t *first = matching->events < matching->events_end ? matching->events->json : NULL;
+    int64_t removed = first != NULL ? json_integer_at(first, "version") - 1
+                                    : json_integer_at(matching->order, "version");
+    int64_t kept_us = first != NULL ? json_integer_at(first, "at")
+                                    : json_integer_at(matching->order, "updated_at");
+    int64_t expired_us = 0;
+    for (uint32_t i = 0; i < versions->count && removed > 1; i++) { /* The creation is no row. */
+        struct bytes text;
+        int64_t keep_us = machine_keep(versions->list[i], &text);
+        int64_t limit_us = keep_us != 0 ? clock_wall_us() - keep_us : 0;
+        expired_us = limit_us > expired_us ? limit_us : expired_us;
+    }
+    return kept_us < expired_us ? kept_us : expired_us;
+}
+
+static const char *
+string_at(json_t *object, const char *key)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+    return text != NULL ? text : "";
+}
+
+static void
+judge_unclaimed_rows(struct matching *matching)
+{
+    const struct versions *versions = &matching->sending->versions;
+    const struct past_event *next = NULL;
+    int64_t removed_us = find_removal_time(matching);
+    int32_t state = versions_state(versions, string_at(matching->order, "state"));
+    for (struct candidate *one = matching->rows_end; one > matching->rows;) {
+        struct row *row = (--one)->row;
+        row->has_passed = has_entered(matching, row->state, matching->events_end);
+        next = one->claimed != NULL ? one->claimed : next;
+        if (one->claimed != NULL || one->attributes == NULL) {
+            continue;
+        }
+        const struct past_event *similar = find_similar(matching, one);
+        if (was_skipped(matching, row, next)) {
+            set_match(row, MATCH_SKIPPED, next);
+        } else if (similar != NULL) {
+            set_match(row, MATCH_SIMILAR, similar);
+        }
+        if (removed_us != 0 && row->id.time_us <= removed_us &&
+            (row->match == MATCH_NONE || row->id.run != 0) &&
+            can_reach(versions->latest, row->state, state, QO_STATES_MAX)) {
+            bool precedes_sent_row = next != NULL && row->id.time_us == 0;
+            row->match =
+                precedes_sent_row || row->id.time_us != 0 ? MATCH_REMOVED : MATCH_UNCHECKED;
+        }
+    }
+}
+
+/* -- The order ------------------------------------------------------------------------------- */
+
+static void
+load_events(struct matching *matching, json_t *history)
+{
+    const struct versions *versions = &matching->sending->versions;
+    matching->events = mem_alloc((json_array_size(history) + 1) * sizeof *matching->events);
+    matching->events_end = matching->events;
+    for (size_t i = 0; i < json_array_size(history); i++) {
+        json_t *json = json_array_get(history, i);
+        const char *name = string_at(json, "event"), *request_id = string_at(json, "request_id");
+        struct past_event event = {.json = json,
+                                   .machine = versions_of(versions, json),
+                                   .event = -1,
+                                   .from = versions_state(versions, string_at(json, "from")),
+                                   .to = versions_state(versions, string_at(json, "to"))};
+        if (event.machine != NULL && request_id[0] != '\0') {
+            event.event = machine_event_find(event.machine, bytes_text(name));
+        }
+        (void)row_id_parse(request_id, &event.id);
+        matching->is_erased = matching->is_erased || strcmp(name, "@forget") == 0;
+        *matching->events_end++ = event;
+    }
+}
+
+static void
+load_candidates(struct matching *matching, struct row *first)
+{
+    size_t count = 1;
+    for (const struct row *row = first->next; row != NULL; row = row->next) {
+        count++;
+    }
+    matching->rows = matching->rows_end = mem_alloc(count * sizeof *matching->rows);
+    for (struct row *row = first; row != NULL; row = row->next) {
+        struct record record = rows_record(&matching->sending->rows, row);
+        bool is_valid =
+            record.problem == NULL &&
+            record_convert_money(&record, json_object_get(matching->order, "attributes"));
+        row->match = MATCH_NONE;
+        *matching->rows_end++ = (struct candidate){
+            .row = row, .attributes = is_valid ? json_incref(record.attributes) : NULL};
+        record_release(&record);
+    }
+}
+
+void
+repeats_find(struct sending *sending, struct row *first, json_t *order, json_t *history)
+{
+    struct matching matching = {.sending = sending, .order = order};
+    load_events(&matching, history);
+    load_candidates(&matching, first);
+    number_by_position(first);
+    claim_events(&matching, MATCH_APPLIED, is_same_row);
+    claim_events(&matching, MATCH_APPLIED, is_moved_row);
+    claim_events(&matching, MATCH_DIFFERENT, is_changed_row);
+    number_new_rows(&matching);
+    judge_unclaimed_rows(&matching);
+    for (struct candidate *one = matching.rows; one < matching.rows_end; one++) {
+        json_decref(one->attributes);
+    }
+    mem_free(matching.rows);
+    mem_free(matching.events);
+}

@@ -1,0 +1,69 @@
+/*
+ * rows: holds all rows of a file for `order send`, and links the rows of each order. The command
+ * needs them together, even if they are far apart in the file.
+ *
+ * Thread: main. Memory: a struct row and the compact text of each row.
+ */
+#ifndef CTL_SEND_ROWS_H
+#define CTL_SEND_ROWS_H
+
+#include "send/row_id.h"
+#include "tables/seen.h"
+
+/* The result of comparing a row with its order's history (repeats.h). */
+enum row_match {
+    MATCH_UNKNOWN,   /* Not compared yet. */
+    MATCH_NONE,      /* The row is new. */
+    MATCH_APPLIED,   /* An earlier command has sent an equal row. */
+    MATCH_DIFFERENT, /* An earlier command has sent this row with other values. */
+    MATCH_SKIPPED,   /* An earlier command has skipped the row, and sent a later one. */
+    MATCH_SIMILAR,   /* An event with another request id may be this row. */
+    MATCH_REMOVED,   /* Retention may have removed the row's event. */
+    MATCH_UNCHECKED, /* Retention has removed events, and the row has no time to compare. */
+    MATCH_BLOCKED,   /* An earlier row of the order was reported as a possible repeat. */
+};
+
+struct row {
+    struct row_id id; /* Unless `is_carried`, repeats.h sets the ordinal. */
+    struct row *next; /* The next row of the same order, or NULL. */
+    uint64_t line;
+    uint64_t version;  /* The order's event that `match` refers to. */
+    size_t offset;     /* In `rows->text`. */
+    uint32_t size;     /* The size of the attributes as JSON. */
+    uint32_t siblings; /* The number of other rows with this origin in the original file. */
+    int32_t state;
+    enum row_match match;
+    bool is_carried; /* The id comes from a file of refused rows. */
+    bool is_valid;
+    bool has_passed; /* The order has been in the row's state. */
+    bool is_done;
+};
+
+struct rows {
+    const struct machine *machine;
+    struct row *list;
+    size_t count;
+    struct buf text;
+    struct seen carried;           /* The ids from a file of refused rows. */
+    bool has_created, has_entered; /* A row has this time. */
+};
+
+/* Reads the rest of `records`. `run` may be NULL. A file of refused rows needs `keeps_source`. */
+void rows_read(struct rows *rows, struct records *records, const char *run, bool keeps_source);
+void rows_free(struct rows *rows);
+
+/* Returns the id of the row's order, or "". */
+const char *rows_order(const struct rows *rows, const struct row *row);
+/* Returns a copy of the row's record, which the caller releases. */
+struct record rows_record(const struct rows *rows, const struct row *row);
+/* Stores the row's id in its record, for the file of refused rows. */
+void row_carry_id(const struct row *row, struct record *record);
+
+/* Reports whether a time or a run tells the row from an equal one in a later file. */
+static inline bool
+row_is_distinct(const struct row *row)
+{
+    return row->id.run != 0 || row->id.time_us != 0;
+}
+
+#endif

@@ -1,0 +1,222 @@
+/*
+ * The command `order send`. It moves existing orders to the states that are listed in a user's
+ * file, such as a carrier's list of shipments or a bank's list of payments.
+ *
+ * The command reads the whole file (rows.h), finds the rows that were sent before (repeats.h),
+ * chooses an event for each other row (steps.c), and sends these events (batches.c). A dry run
+ * passes them to a local simulation (files/forecast.h) instead of the cluster.
+ *
+ * Thread: main.
+ */
+#include <stdio.h>
+
+#include "bulk/window.h"
+#include "calls.h"
+#include "cli/failures.h"
+#include "cli/output.h"
+#include "commands.h"
+#include "common/assert.h"
+#include "common/level.h"
+#include "send/sending.h"
+#include "tools/json.h"
+#include "tools/results.h"
+
+static int64_t
+cluster_level(struct ctl *ctl)
+{
+    struct qo_request request = {.method = QO_METHOD_STATUS};
+    struct qo_result *result = ctl_look_up(ctl, &request);
+    int64_t level = result != NULL ? ctl_confirm_level(ctl, result) : LEVEL_NEWEST;
+    qo_result_free(result);
+    return level;
+}
+
+/* Prints the times of the file that have not been stored. */
+static void
+report_times(struct sending *sending)
+{
+    if (sending->rows.has_created) {
+        fprintf(stderr, "Ignoring `created_at`, which an event cannot change.\n");
+    }
+    if (sending->rows.has_entered && sending->level < FEATURE_IMPORTED_TIMES) {
+        fprintf(stderr, "Ignoring `entered_at`: this cluster accepts it only after `quorderctl "
+                        "cluster upgrade`.\n");
+    }
+    if (sending->early > 0) {
+        fprintf(stderr,
+                "In %llu row%s, `entered_at` is before the order entered its previous state, whose "
+                "time is stored instead.\n",
+                (unsigned long long)sending->early, sending->early == 1 ? "" : "s");
+    }
+}
+
+static void
+print_sums(const struct sending *sending)
+{
+    const struct ctl *ctl = sending->ctl;
+    if (ctl->format != FORMAT_TABLE) {
+        json_t *sums = json_object();
+        json_set(sums, "rows", json_natural(sending->rows.count));
+        json_set(sums, "moved", json_natural(sending->moved));
+        json_set(sums, "unchanged", json_natural(sending->unchanged));
+        json_set(sums, "refused", json_natural(sending->refused.skips.count));
+        json_set(sums, "events", json_incref(sending->events));
+        json_set(sums, "dry_run", json_boolean(ctl->dry_run));
+        ctl_print_json(ctl, sums);
+        json_decref(sums);
+        return;
+    }
+    printf("%llu row%s: %llu %s, %llu in or past that state already, %llu refused\n",
+           (unsigned long long)sending->rows.count, sending->rows.count == 1 ? "" : "s",
+           (unsigned long long)sending->moved, ctl->dry_run ? "can be moved" : "moved",
+           (unsigned long long)sending->unchanged,
+           (unsigned long long)sending->refused.skips.count);
+    const char *event = NULL;
+    json_t *count = NULL;
+    json_object_foreach(sending->events, event, count)
+    {
+        printf("  %lld by the event `%s`\n", (long long)json_integer_value(count), event);
+    }
+}
+
+/* Finds the machine of the order in the first row. `out` gets its name, or "" if there is no such
+ * order. Returns an exit status. */
+static int
+find_machine_name(struct sending *sending, char out[QO_NAME_MAX + 1])
+{
+    char id[QO_ID_MAX + 1];
+    const char *const ids[] = {id};
+    struct qo_request request = {.method = QO_METHOD_GET_MANY, .ids = ids, .ids_count = 1};
+    size_t count = 0;
+    records_first_id(sending->records, id);
+    out[0] = '\0';
+    if (id[0] == '\0') {
+        return EXIT_OK;
+    }
+    struct qo_result *result = ctl_call(sending->ctl, &request);
+    int status = ctl_check_result(sending->ctl, result);
+    const struct qo_order *orders = status == EXIT_OK ? qo_result_orders(result, &count) : NULL;
+    bool is_found = orders != NULL && count > 0 && orders[0].id != NULL;
+    (void)snprintf(out, QO_NAME_MAX + 1, "%s", is_found ? orders[0].machine : "");
+    qo_result_free(result);
+    return status;
+}
+
+static int
+open_rows(struct sending *sending, const struct record_options *options)
+{
+    struct ctl *ctl = sending->ctl;
+    char found[QO_NAME_MAX + 1];
+    sending->records = records_open(options);
+    if (sending->records == NULL) {
+        return EXIT_ERROR;
+    }
+    const char *name =
+        ctl->machines_count > 0 ? ctl->machines[0] : records_machine_name(sending->records);
+    int status = EXIT_OK;
+    if (name[0] == '\0') {
+        status = find_machine_name(sending, found);
+        if (status != EXIT_OK) {
+            return status;
+        }
+        name = found;
+    }
+    if (name[0] == '\0') {
+        fprintf(stderr,
+                "quorderctl: '%s' does not name the machine of its orders, and the first one does "
+                "not exist; add --machine NAME.\n",
+                options->path);
+        return EXIT_USAGE;
+    }
+    status = versions_fetch(&sending->versions, ctl, name);
+    status = status == EXIT_OK ? records_begin(sending->records, sending->versions.latest) : status;
+    return status == EXIT_OK &&
+                   !refused_open(&sending->refused, ctl, sending->records, options->path)
+               ? EXIT_ERROR
+               : status;
+}
+
+/* Like a node, uses the principal if the user has not given an actor. Returns an exit status. */
+static int
+find_actor(struct sending *sending)
+{
+    if (sending->ctl->actor != NULL) {
+        sending->actor = json_text(sending->ctl->actor);
+        return EXIT_OK;
+    }
+    struct qo_request request = {.method = QO_METHOD_HELLO};
+    struct qo_result *hello = ctl_call(sending->ctl, &request);
+    int status = ctl_check_result(sending->ctl, hello);
+    sending->actor = status == EXIT_OK ? json_of_key(hello, "principal") : NULL;
+    qo_result_free(hello);
+    return status;
+}
+
+/* Returns an exit status. */
+static int
+send_file(struct sending *sending)
+{
+    struct ctl *ctl = sending->ctl;
+    ctl->timeout_ms = ctl->has_timeout ? ctl->timeout_ms : bulk_deadline_ms(ctl);
+    rows_read(&sending->rows, sending->records, ctl->run, sending->refused.skips.file != NULL);
+    sending->level = ctl->dry_run || sending->rows.has_entered ? cluster_level(ctl) : 0;
+    sending->forecast = ctl->dry_run ? forecast_open(ctl, sending->level) : NULL;
+    int status = sending_run(sending);
+    const char *failure = records_failure(sending->records);
+    if (failure != NULL) {
+        fprintf(stderr, "quorderctl: '%s' %s.\n", ctl->arguments[0], failure);
+    }
+    if (ctl->dry_run) {
+        forecast_print_gaps(sending->forecast);
+        forecast_close(sending->forecast);
+    } else if (sending->advises_run && sending->moved > 0) {
+        fprintf(stderr, "Use --run only for the refused rows: it would send the other undated rows "
+                        "of this file again.\n");
+    }
+    return status == EXIT_OK && failure != NULL ? EXIT_ERROR : status;
+}
+
+int
+run_order_send(struct ctl *ctl)
+{
+    if (ctl->run != NULL && ctl->run[0] == '\0') {
+        fprintf(stderr, "quorderctl: --run needs a name, such as 2026-03.\n");
+        return EXIT_USAGE;
+    }
+    struct sending *sending = mem_zalloc(sizeof *sending);
+    const struct record_options options = {.program = "quorderctl",
+                                           .path = ctl->arguments[0],
+                                           .encoding = ctl->encoding,
+                                           .decimal_mark = ctl->decimal_mark,
+                                           .date_order = (enum date_order)ctl->date_order,
+                                           .maps = ctl->maps,
+                                           .states = ctl->states,
+                                           .maps_count = ctl->maps_count,
+                                           .states_count = ctl->states_count,
+                                           .rows_are_steps = true,
+                                           .has_request_ids = true};
+    if (ctl->dry_run) {
+        forecast_limit_log();
+    }
+    sending->ctl = ctl;
+    sending->events = json_object();
+    int status = open_rows(sending, &options);
+    status = status == EXIT_OK ? find_actor(sending) : status;
+    if (status == EXIT_OK) {
+        status = send_file(sending);
+        report_times(sending);
+        print_sums(sending);
+    }
+    if (!refused_close(&sending->refused) && status == EXIT_OK) {
+        status = EXIT_ERROR;
+    }
+    status = status == EXIT_OK && sending->refused.skips.count > 0 ? EXIT_ERROR : status;
+    records_close(sending->records);
+    json_decref(sending->actor);
+    json_decref(sending->events);
+    seen_free(&sending->warnings);
+    rows_free(&sending->rows);
+    versions_free(&sending->versions);
+    mem_free(sending);
+    return status;
+}

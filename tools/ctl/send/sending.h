@@ -1,0 +1,71 @@
+/*
+ * sending: the state of one `order send`, and the functions that its files share.
+ *
+ * Thread: main.
+ */
+#ifndef CTL_SEND_SENDING_H
+#define CTL_SEND_SENDING_H
+
+#include "files/forecast.h"
+#include "files/refused.h"
+#include "send/rows.h"
+#include "send/versions.h"
+#include "tables/seen.h"
+
+struct sending {
+    struct ctl *ctl;
+    struct versions versions;
+    struct records *records;
+    struct rows rows;
+    json_t *actor; /* The actor that the conditions of events see; a string or null. */
+    struct refused_rows refused;
+    struct forecast *forecast; /* NULL unless this is a dry run. */
+    struct seen warnings;      /* The warnings that have been printed. */
+    json_t *events;            /* The number of moved rows, by event. */
+    uint64_t moved, unchanged;
+    uint64_t early;   /* Moved rows with `is_early`. */
+    int64_t level;    /* The cluster's feature level, or 0 if it is not needed. */
+    bool advises_run; /* A row was refused that --run would send. */
+};
+
+/* The plan for one row. The row is refused if its record has a problem. */
+struct step {
+    struct row *row;
+    struct record record;
+    struct qo_attributes *attributes; /* NULL if no event is sent. */
+    char event[QO_NAME_MAX + 1];
+    char from[QO_NAME_MAX + 1]; /* In another state, the event could lead somewhere else. */
+    char request_id[QO_REQUEST_ID_MAX + 1];
+    uint64_t expect_version; /* Not 0 if the plan depends on the previous step. */
+    int64_t since_us;        /* When the order entered the state of the row, or 0 for now. */
+    bool is_early;           /* `since_us` is before the order entered its present state. */
+    bool has_passed;         /* The order is known to have been in the state of the row. */
+    bool blocks_order;       /* The row may be a repeat, so the later rows are in doubt too. */
+};
+
+/* -- steps.c -- */
+
+/* Reports whether --event allows the event. */
+bool sending_allows(const struct sending *sending, struct bytes event);
+/* Prints a warning, unless it was printed for an earlier line. */
+void sending_warn(struct sending *sending, uint64_t line, const char *text);
+/* Decides whether the row is sent, skipped or refused. `order` is null if it does not exist. */
+void step_plan(struct sending *sending, struct step *step, json_t *order);
+/* Changes `order` as the step's event will. Returns whether it then has a timeout that may fire
+ * before the command ends. */
+bool step_predict(const struct sending *sending, const struct step *step, json_t *order);
+
+/* -- reads.c; both functions return an exit status -- */
+
+/* Appends the orders of up to QO_IDS_MAX rows to `orders`, with null for each missing one. */
+int sending_read_orders(struct sending *sending, struct row *const *rows, uint32_t count,
+                        json_t *orders);
+/* Calls repeats_find() for the next QO_IDS_MAX orders that need it, from the row `first` on. */
+int sending_look_up(struct sending *sending, struct row *first);
+
+/* -- batches.c -- */
+
+/* Sends all rows, or predicts their results. Returns an exit status. */
+int sending_run(struct sending *sending);
+
+#endif

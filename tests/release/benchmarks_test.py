@@ -38,6 +38,7 @@ TINY = {
     "migration": "2000",
     "owners-speed": "1 1",
     "postgres-speed": "--short",
+    "overview": "--orders 2000 --tabs 2 --seconds 1",
     "queues": "--scale 0.01 --rounds 1 --baseline {build} --only throughput backlog stock idle failures",
     "relay-speed": "--short",
     "reservations": "1",

@@ -1,8 +1,9 @@
 # Generates builtin.h, which has the web page and schemas.json as NUL-terminated C arrays. The style and the script are
 # inserted into the page. The script is the concatenation of the files in the list below, in that order.
 set(script "")
-foreach(part common money session address cluster machines orders totals values order maps items fields changes
-        preview send forget events refusals resources stock consumers audit start)
+foreach(part common money session address cluster machines states reasons failing overview orders selection totals
+        values order maps items fields changes preview send bulk bulk_report bulk_dialog
+        forget events refusals resources stock consumers audit start)
     set(file page/script/${part}.js)
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${file})
     file(READ ${file} hex HEX)

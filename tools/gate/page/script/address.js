@@ -1,14 +1,15 @@
 // Keeps track of the machine, state, order and filters that the user has selected. The selection is stored in the URL,
 // so that links and the back button work:
-// #MACHINE/STATE/ORDER?match=ATTRIBUTE=VALUE&sort=oldest&time=24h&show=consumers
+// #MACHINE/STATE/ORDER?match=ATTRIBUTE=VALUE&sort=oldest&time=24h&failing=true&show=consumers
 
-const FILTERS = ['match', 'sort', 'time', 'show'];
-const chosen = { machine: null, state: null, order: null, match: null, sort: null, time: null, show: null };
+const FILTERS = ['match', 'sort', 'time', 'failing', 'show'];
+const chosen = { machine: null, state: null, order: null, match: null, sort: null, time: null, failing: null, show: null };
 
 /* Returns the URL fragment for the current selection with the fields of `change` replaced. */
 function addressOf(change) {
   const next = { ...chosen, ...change };
   if (next.machine !== chosen.machine && !('match' in change)) next.match = null; // The filter names an attribute of the old machine.
+  if (next.machine !== chosen.machine && !('failing' in change)) next.failing = null;
   const parts = [next.machine, next.state, next.order].map((part) => encodeURIComponent(part || ''));
   const filters = new URLSearchParams(FILTERS.filter((name) => next[name]).map((name) => [name, next[name]]));
   return `#${parts.join('/').replace(/\/+$/, '')}${filters.size ? `?${filters}` : ''}`;
@@ -41,7 +42,7 @@ function readAddress() {
   for (const name of FILTERS) chosen[name] = new URLSearchParams(filters).get(name);
   const differs = (...names) => names.some((name) => chosen[name] !== before[name]);
   if (differs('machine')) drawMachine().catch(showError);
-  if (differs('machine', 'state', 'match', 'sort', 'time')) listOrders().catch(showError);
+  if (differs('machine', 'state', 'match', 'sort', 'time', 'failing') || revealsList) listOrders().catch(showError);
   if (differs('machine', 'match', 'time')) countFiltered().catch(showError);
   if (differs('order')) {
     drawOrder().then(() => {

@@ -2,6 +2,9 @@
 'use strict';
 
 const ID_BYTES_MAX = 128; // The longest id of an order.
+const WINDOW = 4;         // Concurrent requests about many orders. A browser has only six connections.
+const PROGRESS_MS = 250;  // The pause between two displays of their progress.
+const RATE_RETRY_MS = [1000, 1000, 2000, 4000]; // The backoff at the gateway's rate limit.
 
 const $ = (selector) => document.querySelector(selector);
 
@@ -49,9 +52,31 @@ async function sendRequest(path, options) {
   return body;
 }
 
-/* Status 401 means that nothing was executed, so the request is safe to repeat with a renewed session. */
-const callGateway = (path, options) => sendRequest(path, options)
-  .catch((error) => renewAndRepeat(error, () => sendRequest(path, options)));
+const sleep = (ms) => new Promise((resolve) => { setTimeout(resolve, ms); });
+
+/* Statuses 401 and 429 mean that nothing was executed, so the request is safe to retry, with a renewed session or later. */
+function callGateway(path, options, retries = 0) {
+  return sendRequest(path, options).catch((error) => (error.status === 429 && error.body.applied === false && retries < RATE_RETRY_MS.length
+    ? sleep(RATE_RETRY_MS[retries]).then(() => callGateway(path, options, retries + 1))
+    : renewAndRepeat(error, () => sendRequest(path, options))));
+}
+
+/* Calls `action` for each item, WINDOW at a time, while `isWanted()`. After an error, it awaits the running calls and throws. */
+async function forEachInWindow(items, action, isWanted) {
+  const errors = [];
+  let next = 0;
+  await Promise.all(Array.from({ length: WINDOW }, async () => {
+    while (next < items.length && errors.length === 0 && isWanted()) await action(items[next++]).catch((error) => errors.push(error));
+  }));
+  if (errors.length > 0) throw errors[0];
+}
+
+/* Returns pairs of a key and its items, largest group first. */
+function groupBy(items, keyOf) {
+  const groups = new Map(items.map((item) => [keyOf(item), []]));
+  for (const item of items) groups.get(keyOf(item)).push(item);
+  return [...groups].sort(([, a], [, b]) => b.length - a.length);
+}
 
 const number = (value) => value.toLocaleString('en');
 const count = (value, one) => `${number(value)} ${one}${value === 1 ? '' : 's'}`;
@@ -157,20 +182,23 @@ const closeButtons = (...others) => element('div', { className: 'buttons' },
 // -- Keyboard: the tab key stops once per list, arrow keys move inside it -----------------------
 
 /* Returns the visible items of a list. Each item has a `data-key`, which identifies it when the list is drawn again. */
-const itemsOf = (list) => [...list.querySelectorAll('[data-key]')].filter((one) => !one.hidden);
+const itemsOf = (list) => [...list.querySelectorAll('[data-key]')].filter((one) => !one.hidden && !one.matches('.folded .figure:not(.trouble)'));
 
 function setTabStop(list) {
   const items = itemsOf(list);
   const selected = '[aria-current=true], [aria-pressed=true], [aria-selected=true], .here, .chosen';
   const stop = items.find((one) => one === document.activeElement) || items.find((one) => one.matches(selected)) || items[0];
-  for (const one of items) one.setAttribute('tabindex', one === stop ? '0' : '-1');
+  for (const one of items) {
+    one.setAttribute('tabindex', one === stop ? '0' : '-1');
+    if (one.previousSibling?.type === 'checkbox') one.previousSibling.tabIndex = one.tabIndex;
+  }
 }
 
 /* Replaces the content of a part of the page. The focus stays on the link or button that had it. */
 function replaceContent(part, ...content) {
-  const nameOf = (one) => one.dataset.key || one.getAttribute('href') || one.textContent;
+  const nameOf = (one) => one.dataset.key || one.getAttribute('href') || one.textContent || one.ariaLabel;
   const focus = part.contains(document.activeElement) && document.activeElement;
-  const alike = () => [...part.querySelectorAll('a, button, [data-key]')].filter((one) => nameOf(one) === name);
+  const alike = () => [...part.querySelectorAll('a, button, input, [data-key]')].filter((one) => nameOf(one) === name);
   const name = focus && nameOf(focus);
   const place = focus && alike().indexOf(focus);
   part.replaceChildren(...content.filter(Boolean));

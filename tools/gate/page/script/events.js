@@ -30,9 +30,10 @@ function receiveEvent(event) {
   if (event.id === chosen.order) redraw();
 }
 
-/* After a restore, the version of a machine may have another definition. */
+/* After a restore, the version of a machine may have another definition, and a seq another event. */
 function forgetOutlines() {
   outlines.clear();
+  diagnoses.clear();
   for (const [name, machine] of machines) if (name !== chosen.machine) delete machine.outline;
   drawMachine().catch(showError);
 }

@@ -33,7 +33,7 @@ async function countOrders(name) {
   machines.get(name).counts = await callGateway(`/machines/${path(name)}/counts`).catch((error) => {
     if (error.body.reason !== 'level') throw error;
     // The cluster's feature level is too low to count orders, as during a rolling update.
-    return { states: {}, total: 0, applied_seq: 0 };
+    return { states: {}, total: 0, applied_seq: 0, isUnknown: true };
   });
 }
 
@@ -109,6 +109,7 @@ async function drawMachine() {
   const svg = document.importNode(new DOMParser().parseFromString(plain, 'image/svg+xml').documentElement, true);
   for (const state of svg.querySelectorAll('.state')) {
     state.dataset.key = state.dataset.state;
+    state.dataset.tone = toneOf({ state: state.dataset.state, final: state.classList.contains('final') });
     state.setAttribute('role', 'button');
     const pick = () => choose({ state: state.dataset.state, order: null });
     state.addEventListener('click', pick);

@@ -114,16 +114,16 @@ function referringItem(one) {
  * change. */
 function drawPlace() {
   const { deadline } = order;
-  const sentence = element('p', {}, 'In ', element('b', {}, order.state), ' for ', timeElement(order.entered_at, true),
+  const sentence = element('p', {}, 'In ', stateBadge(order), ' for ', timeElement(order.entered_at, true),
     order.final ? ' (final state).' : '.', deadline && ' ',
     deadline && element('span', { className: 'soft' }, `“${deadline.event}” follows automatically `, timeElement(deadline.at), '.'));
   if (sentence.textContent !== $('#place').textContent) $('#place').replaceChildren(...sentence.childNodes);
 }
 
 /* Returns the events that the order's state accepts and that the user may send. */
-function eventsToSend(outline) {
-  const ways = (event) => (outline?.ways || []).filter((way) => way.from === order.state && way.event === event);
-  return can('write') ? order.allowed.filter((event) => ways(event).length === 0 || ways(event).some(hasRole)) : [];
+function eventsToSend({ state, allowed }, outline) {
+  const ways = (event) => (outline?.ways || []).filter((way) => way.from === state && way.event === event);
+  return can('write') ? allowed.filter((event) => ways(event).length === 0 || ways(event).some(hasRole)) : [];
 }
 
 function showMessage(title, text) {
@@ -140,7 +140,7 @@ function drawDetail(history, outline) {
   const { mentioned, referring } = related.id === order.id ? related : { mentioned: new Map(), referring: [] };
   const isTable = ([name, value]) => tabulate(value, typeOf(outline, name)) !== null;
   const attributes = Object.entries(order.attributes).sort((a, b) => isTable(a) - isTable(b));
-  const events = eventsToSend(outline);
+  const events = eventsToSend(order, outline);
   $('#order-title').textContent = order.id;
   $('#correct').hidden = !can('amend') || !outline;
   $('#correct').onclick = () => confirmCorrection(outline);

@@ -1,16 +1,18 @@
 // The list of orders, with its filters and its export.
 
 const ROWS = 50;              // Orders per page.
+const HISTORY_PAUSE_MS = 100; // Each history that a refresh of the list has read delays the next refresh this long.
 const EXPORT_PAGE = 1000;     // Orders per request of an export.
 const EXPORT_ROWS_MAX = 100000;
 
 // -- Filters ------------------------------------------------------------------------------------
 
-/* Converts a time filter (`1h`, `24h`, `7d` or `FROM/TO`) to the query's `entered_after` and `entered_before`. In the
+/* Converts a time filter (`24h`, `older-15m` or `FROM/TO`) to the query's `entered_after` and `entered_before`. In the
  * result, an empty string means no bound. */
 function timeRange(time) {
-  const [, amount, unit] = /^(\d+)([hd])$/.exec(time || '') || [];
-  if (amount) return [(Date.now() - amount * (unit === 'h' ? 3600000 : 86400000)) * 1000, ''];
+  const [, older, amount, unit] = /^(older-)?(\d+)([mhd])$/.exec(time || '') || [];
+  const bound = (Date.now() - amount * { m: 60000, h: 3600000, d: 86400000 }[unit]) * 1000;
+  if (amount) return older ? ['', bound] : [bound, ''];
   return (time || '/').split('/');
 }
 
@@ -32,6 +34,7 @@ function drawFilters() {
   time.value = isRange ? '/' : chosen.time || '';
   $('#range').hidden = !isRange;
   if (isRange) [$('#range [name=after]').value, $('#range [name=before]').value] = chosen.time.split('/').map((end) => toLocal(end));
+  $('#only-failing').hidden = !chosen.failing;
   $('#matched').hidden = !chosen.match;
   $('#matched').replaceChildren(...(chosen.match ? [element('span', { className: 'cut' }, chosen.match.replace('=', ': ')), '×'] : []));
   $('#matched').setAttribute('aria-label', `Remove the filter ${chosen.match}`);
@@ -45,6 +48,7 @@ function useFilters() {
   $('#filters [name=sort]').onchange = ({ target }) => choose({ sort: target.value });
   $('#filters [name=time]').onchange = ({ target }) => choose({ time: target.value });
   for (const field of [after, before]) field.onchange = () => choose({ time: `${toUtc(after.value)}/${toUtc(before.value)}` });
+  $('#only-failing').onclick = () => choose({ failing: null });
   $('#matched').onclick = () => {
     choose({ match: null });
     $('#find input').focus();
@@ -89,9 +93,9 @@ async function findOrders(text) {
   const outlines = await findOutlines();
   const names = [...outlines.keys()].filter(total).sort((a, b) => (b === chosen.machine) - (a === chosen.machine));
   const matches = (await Promise.all(names.map((name) => findMatches(name, outlines.get(name), text)))).flat();
-  if (matches.length > 0) choose({ ...matches[0], state: null, order: null });
+  if (matches.length > 0) choose({ ...matches[0], failing: null, state: null, order: null });
   if (matches.length === 1) return;
-  const others = matches.slice(1).map((match) => element('a', { className: 'link', href: addressOf({ ...match, state: null, order: null }) },
+  const others = matches.slice(1).map((match) => element('a', { className: 'link', href: addressOf({ ...match, failing: null, state: null, order: null }) },
     `${match.match.split('=')[0]} of ${match.machine}`));
   missed.hidden = false;
   missed.replaceChildren(...(matches.length === 0
@@ -103,6 +107,10 @@ async function findOrders(text) {
 
 let listed = null; // The query of the list.
 let cursor = null;
+let loaded = [];         // The orders of the list, each with its `outline`.
+let isLoading = false;
+let isPartial = false;   // There may be more failing jobs than the list has.
+let revealsList = false; // The page scrolls to the list when it has loaded.
 
 /* Sorts attributes for the one-line summary of an order. Searchable attributes come first, and lists and maps last. */
 function sortAttributes({ machine, attributes }) {
@@ -122,18 +130,18 @@ function totalAttribute({ attributes }, outline) {
   return found && Object.hasOwn(attributes, found.name) ? found : null;
 }
 
-function listItem(one, outline) {
+function orderButton(one, outline, why) {
   const sum = totalAttribute(one, outline);
   const describe = (name) => describeAttribute(attributeOf(outline, name), one.attributes[name], one.attributes);
   const others = sortAttributes(one).filter(([name]) => name !== sum?.name && name !== sum?.money?.attribute)
     .map(([name]) => element('span', { className: 'cut' }, `${name} ${describe(name)}`));
-  return element('li', {}, element('button', { type: 'button', 'data-key': one.id,
+  return element('button', { type: 'button', 'data-key': one.id,
     onclick: () => choose({ order: one.id }) },
   element('span', { className: 'pair' }, element('b', { className: 'cut' }, one.id),
     sum && element('span', { className: 'number', title: sum.name },
       !(currencyOf(sum, one.attributes) && TOTAL_NAME.test(sum.name)) && element('span', { className: 'soft small' }, `${sum.name} `), describe(sum.name))),
-  element('span', { className: 'pair small soft' }, element('span', { className: 'some' }, ...others),
-    element('span', {}, !chosen.state && `${one.state} · `, timeElement(one.entered_at)))));
+  element('span', { className: 'pair small' }, element('span', { className: 'why cut', title: why }, why), stateBadge(one)),
+  element('span', { className: 'pair small soft' }, element('span', { className: 'some' }, ...others), timeElement(one.entered_at)));
 }
 
 /* Highlights the selected order. If the order belongs in the list but is not among the loaded rows, it is shown above
@@ -145,9 +153,9 @@ function markRows() {
     row.setAttribute('aria-current', String(here));
     found ||= here;
   }
-  const fits = order?.id === chosen.order && order?.machine === chosen.machine && !chosen.match && !chosen.time &&
+  const fits = order?.id === chosen.order && order?.machine === chosen.machine && !chosen.match && !chosen.time && !chosen.failing &&
     (!chosen.state || order?.state === chosen.state);
-  $('#apart').replaceChildren(...(order && fits && !found ? listItem(order, orderOutline).children : []));
+  $('#apart').replaceChildren(...(order && fits && !found ? [orderButton(order, orderOutline, eventNames.get(order.seq) ?? '')] : []));
   $('#apart button')?.setAttribute('aria-current', 'true');
   setTabStop($('#orders ul'));
 }
@@ -168,35 +176,105 @@ async function readOrders(query, from, limit) {
 function describeList(isEmpty) {
   const { machine, state, match, time } = chosen;
   if (!machines.has(machine)) return '';
-  if (isEmpty) return match || time ? 'No orders match these filters.' : state ? 'There are no orders in this state.' : 'This machine has no orders yet.';
+  if (isPartial) return `Only the oldest and the newest ${SELECTION_MAX / 2} orders of each state were examined. Filter by time to examine others.`;
+  if (isEmpty) return match || time || chosen.failing ? 'No orders match these filters.' : state ? 'There are no orders in this state.' : 'This machine has no orders yet.';
   if (cursor === null) return '';
   return match ? 'Sorted by the time of creation.' : 'Sorted by the time of entering the state. Imported orders count from their import.';
 }
 
-async function listOrders(more) {
-  const { machine, state } = chosen;
-  if (!machine) return;
-  const query = more ? listed : listQuery();
-  listed = query;
-  const page = await machineExists(machine) ? await readOrders(query, more ? cursor : null, ROWS) : { orders: [], cursor: null };
-  const rows = await Promise.all(page.orders.map(async (one) => listItem(one, await outlineOf(one))));
-  if (query !== listed) return;
-  cursor = page.cursor;
-  const list = $('#orders ul');
-  if (more) list.append(...rows); else replaceItems(list, ...rows);
-  $('#orders-title').textContent = state ? `Orders in ${state}` : 'Orders';
-  $('#orders > p.soft').textContent = describeList(list.children.length === 0);
+// A long list and the search for failing jobs are too expensive to repeat after each event.
+const isLive = () => loaded.length <= ROWS && !chosen.failing;
+
+function drawList() {
+  if (!loaded.some((one) => reasonOf(one) === shownReason)) shownReason = null;
+  replaceItems($('#orders ul'), ...shownOrders().map((one) =>
+    element('li', {}, selectionBox([one], `Select ${one.id}`), orderButton(one, one.outline, describeLastEvent(one)))));
+  $('#orders-title').textContent = `${chosen.failing ? 'Failing jobs' : 'Orders'}${chosen.state ? ` in ${chosen.state}` : ''}`;
+  $('#orders > p.soft').textContent = isLoading ? 'Loading…' : describeList(loaded.length === 0);
   $('#more').hidden = cursor === null;
-  $('#export').hidden = list.children.length === 0;
+  $('#export').hidden = loaded.length === 0;
+  $('#reload').hidden = isLive();
+  drawGroups();
+  drawSelection();
+  drawCounts();
   markRows();
 }
 
-let outdated = false; // The list was not drawn again because the mouse is over it.
-const relist = throttle(async () => {
-  const list = $('#orders ul');
-  outdated = matchMedia('(hover: hover)').matches && list.matches(':hover'); // A row that moves is hard to click.
-  if (!outdated && list.children.length <= ROWS) await listOrders();
-}, 1000);
+async function readPage(query, from, limit, isWanted) {
+  if (!await machineExists(query.get('machine'))) return { orders: [], cursor: null };
+  const page = await (chosen.failing ? readFailing(query, isWanted) : readOrders(query, from, limit));
+  return { ...page, orders: await Promise.all(page.orders.map(async (one) => ({ ...one, outline: await outlineOf(one) }))) };
+}
+
+/* Shows `page` after the orders in `before`, and then adds the missing reasons. */
+async function showPage(before, page) {
+  const ids = new Set(before.map(({ id }) => id));
+  const orders = [...before, ...page.orders.filter(({ id }) => !ids.has(id))];
+  [loaded, cursor, isPartial, isLoading] = [orders, page.cursor, Boolean(page.isPartial), false];
+  drawList();
+  if (revealsList) $('#orders').scrollIntoView();
+  revealsList = false;
+  if (orders.every(reasonOf)) return;
+  await forEachInWindow(orders, diagnose, () => loaded === orders);
+  if (loaded === orders) drawList();
+}
+
+/* Runs `load`, and shows a button if it fails. */
+async function offerReload(load) {
+  await load().catch((error) => {
+    $('#reload').hidden = false;
+    $('#orders > p.soft').textContent = 'The list is incomplete, because a request has failed. Press “Refresh”.';
+    throw error;
+  });
+}
+
+/* Starts the list again. The old rows go first, so that they cannot be selected under the new filters. */
+async function listOrders() {
+  if (!chosen.machine) return;
+  const query = listQuery();
+  [listed, loaded, cursor, isLoading, outdated] = [query, [], null, true, false];
+  selection.clear();
+  drawList();
+  await offerReload(async () => {
+    const page = await readPage(query, null, ROWS, () => query === listed);
+    if (query === listed) await showPage([], page);
+  });
+}
+
+async function loadMore(limit) {
+  const [query, before] = [listed, loaded];
+  await offerReload(async () => {
+    const page = await readPage(query, cursor, limit);
+    if (query === listed && (before === loaded || isLive())) await showPage(before, page);
+  });
+}
+
+let outdated = false; // A refresh was postponed because the user is working with the list.
+let isRefreshing = false;
+
+/* Reads the first page again. */
+async function refreshList() {
+  const query = listed;
+  // A row that moves is hard to click.
+  const isInUse = () => selection.size > 0 || (matchMedia('(hover: hover)').matches && $('#listing').matches(':hover'));
+  outdated = isInUse() || isRefreshing;
+  if (outdated || !isLive()) return;
+  isRefreshing = true;
+  try {
+    const page = await readPage(listQuery(), null, ROWS);
+    const unread = page.orders.filter((one) => !reasonOf(one));
+    await forEachInWindow(unread, diagnose, () => query === listed);
+    if (isInUse()) outdated = true;
+    else if (query === listed && isLive()) await showPage([], page);
+    refreshPause = sleep(unread.length * HISTORY_PAUSE_MS);
+  } finally {
+    isRefreshing = false;
+  }
+  if (outdated) relist();
+}
+
+let refreshPause = Promise.resolve();
+const relist = throttle(() => refreshPause.then(refreshList), 1000);
 
 // -- Export: the whole list as a table, in the form that `quorderctl order import` reads --------
 
@@ -254,9 +332,10 @@ async function exportOrders() {
   const found = new Map();
   button.disabled = true;
   try {
-    const isComplete = await collectOrders(query, found);
+    const isLoadedOnly = Boolean(chosen.failing) || shownReason !== null; // The cluster has neither filter.
+    const isComplete = isLoadedOnly || await collectOrders(query, found);
     if (isComplete) await collectMoved(query, found);
-    const orders = [...found.values()];
+    const orders = isLoadedOnly ? shownOrders() : [...found.values()];
     const name = [machine, state, new Date().toISOString().slice(0, 10)].filter(Boolean).join('-').replace(/[^\w.-]/g, '_');
     saveFile(`${name}.csv`, 'text/csv', `\ufeff${makeTable(orders, machines.get(machine)?.outline)}`);
     if (!isComplete) $('#orders > p.soft').textContent = `The file has the first ${number(orders.length)} orders of this list. \`quorderctl order export\` writes all.`;

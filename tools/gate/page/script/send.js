@@ -28,6 +28,12 @@ function describeTarget(target, outline) {
   return `In ${target.state}${sum ? ` · ${sum.name} ${describeAttribute(sum, target.attributes[sum.name], target.attributes)}` : ''}`;
 }
 
+/* Sends an event, or its dry run, unless the order has changed since it was read. */
+function postEvent({ id, version }, event, body, headers) {
+  return callGateway(`/orders/${path(id)}/events/${path(event)}`,
+    { method: 'POST', headers: { ...changeHeaders(), 'If-Match': `"${version}"`, ...headers }, body });
+}
+
 class EventDialog {
   previewed = null;  // { attributes, key } of the event that the button will send.
   isUnknown = false; // An attempt to send the event may have succeeded, so it can only be repeated.
@@ -83,15 +89,9 @@ class EventDialog {
     if (error) this.showFailure(error);
   }
 
-  post(body, headers) {
-    const { id, version } = this.target;
-    return callGateway(`/orders/${path(id)}/events/${path(this.event)}`,
-      { method: 'POST', headers: { ...changeHeaders(), 'If-Match': `"${version}"`, ...headers }, body });
-  }
-
   async describeDryRun(attributes) {
     try {
-      const { preview } = await this.post(`{"dry_run":true,"attributes":${attributes}}`);
+      const { preview } = await postEvent(this.target, this.event, `{"dry_run":true,"attributes":${attributes}}`);
       const omitted = element('p', { className: 'warn' }, `Also changes ${count(preview.omitted, 'order')} that cannot be shown to you.`);
       return [...await describePreview(preview.events, this.target), ...(preview.omitted > 0 ? [omitted] : [])];
     } catch (error) {
@@ -121,7 +121,7 @@ class EventDialog {
     const { attributes, key } = this.previewed;
     const reason = this.reason.value.trim();
     this.inputs.disabled = true;
-    await this.post(`{${reason && `"reason":${JSON.stringify(reason)},`}"attributes":${attributes}}`, { 'Idempotency-Key': key });
+    await postEvent(this.target, this.event, `{${reason && `"reason":${JSON.stringify(reason)},`}"attributes":${attributes}}`, { 'Idempotency-Key': key });
     if (this.button.isConnected) $('#ask').close();
     redraw();
   }

@@ -23,10 +23,12 @@ async function start() {
     $('#view-audit').hidden = !can('admin');
     document.body.classList.toggle('operator', can('operate'));
     await findMachines();
+    if (!chosen.machine) foldOverview(!can('operate') || matchMedia('(max-width: 680px)').matches);
+    survey();
     // During a rolling update, the cluster may not support the search for the newest order yet. In that case, no order
     // is selected.
     if (!chosen.machine && !location.hash) newest = await findNewest().catch(() => null);
-    if (chosen.machine) await Promise.all([listOrders(), drawOrder(), countFiltered()]);
+    if (chosen.machine) await Promise.all([refreshList(), drawOrder(), countFiltered()]);
     else readAddress();
     if (!chosen.order) await drawOrder();
     await findViews();
@@ -94,9 +96,13 @@ $('#unfold').onclick = ({ target }) => {
   target.setAttribute('aria-expanded', String($('#map').classList.toggle('unfolded')));
   scrollToOrder();
 };
-$('#more').onclick = () => listOrders(true).catch(showError);
+$('#more').onclick = () => loadMore(ROWS).catch(showError);
+$('#load-all').onclick = () => loadMore(SELECTION_MAX - loaded.length).catch(showError);
+$('#reload').onclick = () => listOrders().catch(showError);
+$('#selection .quiet').onclick = clearSelection;
+$('#all-states').onclick = () => foldOverview(!$('#overview').classList.contains('folded'));
 $('#export').onclick = () => exportOrders().catch(showError);
-$('#orders ul').onmouseleave = () => outdated && relist();
+$('#listing').onmouseleave = () => outdated && relist();
 $('#find').onsubmit = (event) => {
   event.preventDefault();
   const text = event.target.elements.text.value.trim();
@@ -118,7 +124,7 @@ $('#resources form').onsubmit = (event) => {
   drawView();
 };
 $('#resources .more').onclick = () => drawResources(true).catch(showError);
-for (const list of ['#machines', '#picture', '#orders ul', '#views', '#resources ul', '#consumers ul']) useArrowKeys($(list));
+for (const list of ['#overview ul', '#machines', '#picture', '#reasons', '#orders ul', '#views', '#resources ul', '#consumers ul']) useArrowKeys($(list));
 useFilters();
 
 /* Repeats an action while the page is visible. */
@@ -128,6 +134,7 @@ function repeat(action, pauseMs) {
 }
 
 readLogin().catch(showError).then(() => repeat(drawCluster, 2000)); // A 401 needs to know how to log in.
+repeat(survey, SURVEY_PAUSE_MS);
 setInterval(() => document.hidden || drawView(), 5000);
 setInterval(() => document.hidden || findViews().catch(showError), 30000);
 setInterval(() => $('#view-consumers').hidden || refreshFailures(), 10000); // A failure is not an event of the feed.

@@ -49,8 +49,19 @@ function drawStates() {
   if (select.value !== (chosen.state ?? '')) select.value = chosen.state ?? '';
 }
 
+function describeTotal() {
+  const counted = describeCount(chosen.state);
+  if (chosen.failing) return isLoading ? '…' : `${number(loaded.length)}${isPartial ? '+' : ''} found`;
+  // The count by time covers all states, so it may have stopped before the orders of this one.
+  const isListBetter = !isLoading && chosen.time && counted.endsWith('+') && (cursor === null || loaded.length > parseInt(counted.replaceAll(',', ''), 10));
+  return `${isListBetter ? `${number(loaded.length)}${cursor === null ? '' : '+'}` : counted} ${isFiltered() ? 'found' : 'in total'}`;
+}
+
 function drawCounts() {
-  $('#total').textContent = machines.has(chosen.machine) ? `${describeCount(chosen.state)} ${isFiltered() ? 'found' : 'in total'}` : '';
+  const fits = Number(describeCount(chosen.state).replaceAll(',', '')) <= SELECTION_MAX;
+  $('#total').textContent = machines.has(chosen.machine) ? describeTotal() : '';
+  $('#load-all').textContent = fits ? `Load all ${describeCount(chosen.state)}` : `Load up to ${number(SELECTION_MAX)}`;
+  drawOverview();
   drawStates();
   markPicture();
   drawTabs();

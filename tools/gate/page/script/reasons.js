@@ -1,0 +1,46 @@
+// Finds out why an order is in its state, from the end of its history. The result is a diagnosis:
+//   last        { event, reason } of the last event, or null if retention has removed it
+//   failure     the same for the last failure, if the order is a failing job (failing.js)
+//   bulkEvents  the names of the recent events that a bulk send has caused
+
+const RECENT_EVENTS = 12;
+const DIAGNOSES_MAX = 20000;
+
+const diagnoses = new Map(); // By the order's `seq`, which every event and every erasure changes.
+
+async function readRecentEvents({ id, version }) {
+  const query = new URLSearchParams({ from_version: version, descending: true, limit: RECENT_EVENTS });
+  try {
+    return (await callGateway(`/orders/${path(id)}/history?${query}`)).events;
+  } catch (error) {
+    if (error.status !== 404) throw error;
+    return []; // Retention has removed the order since it was listed.
+  }
+}
+
+async function diagnose(one) {
+  if (diagnoses.has(one.seq)) return diagnoses.get(one.seq);
+  // A migration would give all orders the same last event.
+  const events = (await readRecentEvents(one)).filter(({ migration }) => !migration);
+  const summarize = (event) => (event ? { event: eventLabel(event), reason: event.reason || (isTimeout(event) ? 'timeout' : null) } : null);
+  const failure = summarize(one.final || isDeadLetter(one) ? null : await findFailure(events));
+  const last = summarize(events[0]);
+  // The end of a backoff and the next take have no reason of their own.
+  if (failure && !events[0].reason) last.reason = failure.reason;
+  if (diagnoses.size >= DIAGNOSES_MAX) diagnoses.delete(diagnoses.keys().next().value);
+  diagnoses.set(one.seq, { last, failure, bulkEvents: events.filter(isBulkEvent).map(({ event }) => event) });
+  return diagnoses.get(one.seq);
+}
+
+/* Returns the title of an order's group, or null until its diagnosis has arrived. */
+function reasonOf(one) {
+  if (!diagnoses.has(one.seq)) return null;
+  const { last } = diagnoses.get(one.seq);
+  return !last ? 'History not available' : last.reason ? `“${last.reason}”` : `${last.event}, without a reason`;
+}
+
+function describeLastEvent(one) {
+  const last = diagnoses.get(one.seq)?.last;
+  if (!last) return reasonOf(one) ?? '…';
+  return last.reason ? `${last.event} · “${last.reason}”` : last.event;
+}

@@ -197,7 +197,7 @@ class Jobs(IncidentTest):
 
     def open(self, view="", **screen):
         self.browser.look_at(f"{self.url}#{self.machine}{view}", **screen)
-        eventually(lambda: self.text("#loaded label").endswith("loaded"))
+        eventually(lambda: self.text("#loaded label:not([hidden])").endswith("loaded"))
         self.see("Version", "#definition")  # It and the overview move the list down.
         self.browser.run("survey()")
 

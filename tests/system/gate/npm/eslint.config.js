@@ -5,7 +5,7 @@ import js from '@eslint/js';
 // those would hide a variable of the same name that the script forgets to declare.
 const browser = ['document', 'window', 'location', 'fetch', 'setTimeout', 'setInterval', 'addEventListener',
   'WebSocket', 'clearTimeout',
-  'matchMedia', 'EventSource', 'URLSearchParams', 'DOMParser', 'crypto', 'AbortSignal', 'localStorage', 'Blob', 'URL',
+  'matchMedia', 'EventSource', 'URLSearchParams', 'DOMParser', 'crypto', 'AbortController', 'AbortSignal', 'localStorage', 'Blob', 'URL',
   'TextEncoder', 'sessionStorage', 'navigator'];
 
 export default [

@@ -13,6 +13,7 @@ class BulkDialog {
   phase = 'editing'; // Then `previewed`, and `sending`, from which on the inputs are fixed.
   isBusy = false;
   redraw = throttle(async () => this.draw(), PROGRESS_MS);
+  targets = element('div', { id: 'targets' });
   reason = element('input', { name: 'reason for the event', autocomplete: 'off', maxLength: REASON_BYTES_MAX });
   repeats = element('input', { type: 'checkbox', name: 'repeat the event' });
   repeatsLabel = element('label', { hidden: true }, this.repeats, ' Send it again to orders that have already received it');
@@ -39,14 +40,15 @@ class BulkDialog {
     const oninput = () => this.dropPreview();
     this.values = element('fieldset', { className: 'plain', oninput }, this.editor.node, this.repeatsLabel);
     this.form = showDialog(`Send “${this.event}” to ${count(this.orders.length, 'order')}?`, element('div', { id: 'bulk', onkeydown },
-      element('div', { id: 'targets' }, ...tally(this.orders.map((target) => ({ target })), ({ target }) => `${target.state} · ${reasonOf(target) ?? '…'}`)),
-      this.values, element('label', {}, element('span', {}, 'Reason for the history'), this.reason),
+      this.targets, this.values, element('label', {}, element('span', {}, 'Reason for the history'), this.reason),
       this.progress, this.report, this.problem), element('div', { className: 'buttons', onkeydown }, this.closer, this.button));
     this.form.onsubmit = (event) => {
       event.preventDefault();
       this.advance();
     };
+    this.reason.oninput = () => { this.problem.hidden ||= this.phase === 'previewed'; };
     this.watchClosing();
+    this.drawTargets();
     this.draw();
     this.reason.focus();
     if (!this.fields.some(({ needed }) => needed)) this.advance();
@@ -83,6 +85,10 @@ class BulkDialog {
     this.draw();
   }
 
+  drawTargets() {
+    this.targets.replaceChildren(...tally(this.orders.map((target) => ({ target })), ({ target }) => `${target.state} · ${reasonOf(target) ?? '…'}`));
+  }
+
   draw() {
     const { phase, isBusy, orders } = this;
     const left = this.bulk?.having(...(phase === 'editing' ? ['new'] : ['ready', 'unknown'])).length ?? orders.length;
@@ -115,6 +121,7 @@ class BulkDialog {
     const content = await describeBulkPreview(bulk);
     if (bulk.isStopped) return;
     this.phase = 'previewed';
+    this.drawTargets(); // The preview has read any missing reasons.
     this.repeatsLabel.hidden = !bulk.items.some(({ isRepeat }) => isRepeat);
     replaceContent(this.report, ...content);
     this.report.scrollIntoView({ block: 'nearest' });

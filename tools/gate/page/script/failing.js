@@ -37,10 +37,10 @@ function retryStates(outline) {
 function isFailure(outline, take, exit) {
   const way = !isTimeout(take) && !take.cause && !take.event.startsWith('@') && retryWays(outline, take).find(({ event }) => event === exit.event);
   if (!way) return false;
-  // Clients give every transition a request id, but a take has none. This excludes the timeouts of ordinary flows.
-  if (isTimeout(exit)) return take.request_id === null;
   // Workers send their error as the reason, which distinguishes a failure from the success of a cyclic job.
-  return isTimed(way) || Boolean(exit.reason);
+  if (exit.reason && !isTimeout(exit)) return true;
+  // Clients give every transition a request id, but a take has none. This excludes the timeout events of ordinary flows.
+  return isTimed(way) && take.request_id === null;
 }
 
 /* Returns the failure that has ended the latest finished attempt, or null. `events` are newest first. */
@@ -84,7 +84,7 @@ async function readBothEnds(filters, size) {
 const distinct = (orders) => [...new Map(orders.map((one) => [one.id, one])).values()];
 
 const mayHaveFailed = ({ version, final }) => !final && version >= 3; // The creation, a take and its failure.
-const isFailing = ({ seq }) => Boolean(diagnoses.get(seq)?.failure);
+const isFailing = (one) => Boolean(diagnosisOf(one)?.failure);
 
 /* Returns the list's only page of failing jobs. Stops early when `isWanted()` becomes false. */
 async function readFailing(query, isWanted) {

@@ -40,7 +40,7 @@ async function surveyMachine(name) {
 /* Returns the next orders to diagnose. Both ends of all states take turns, so that a busy queue cannot hide another. */
 function nextSuspects() {
   const queues = [...surveys.values()].flatMap((samples) => [...samples.values()])
-    .map(({ suspects }) => suspects.filter(({ seq }) => !diagnoses.has(seq)));
+    .map(({ suspects }) => suspects.filter((one) => !diagnosisOf(one)));
   const turns = queues.flatMap((queue) => queue.map((one, place) => ({ one, turn: Math.min(place, queue.length - 1 - place) })));
   return turns.sort((a, b) => a.turn - b.turn).slice(0, SURVEY_HISTORIES_MAX).map(({ one }) => one);
 }
@@ -90,7 +90,7 @@ function stateFigure(machine, state, sample) {
 function failingFigure(machine, samples) {
   const suspects = distinct(samples.flatMap((sample) => sample.suspects));
   const failing = suspects.filter(isFailing).length;
-  const isExact = samples.every(({ isComplete }) => isComplete) && suspects.every(({ seq }) => diagnoses.has(seq));
+  const isExact = samples.every(({ isComplete }) => isComplete) && suspects.every(diagnosisOf);
   const view = { machine, failing: 'true' };
   if (failing > 0) return figureLink(view, 'trouble warn', element('b', { className: 'number' }, `${number(failing)}${isExact ? '' : '+'} failing`));
   return !isExact && figureLink(view, 'soft small', 'no failing job in a sample');

@@ -8,6 +8,9 @@ const DIAGNOSES_MAX = 20000;
 
 const diagnoses = new Map(); // By the order's `seq`, which every event and every erasure changes.
 
+// The order keeps its diagnosis, so that a list that stays open survives evictions from the cache.
+const diagnosisOf = (one) => (one.diagnosis ??= diagnoses.get(one.seq));
+
 async function readRecentEvents({ id, version }) {
   const query = new URLSearchParams({ from_version: version, descending: true, limit: RECENT_EVENTS });
   try {
@@ -19,7 +22,7 @@ async function readRecentEvents({ id, version }) {
 }
 
 async function diagnose(one) {
-  if (diagnoses.has(one.seq)) return diagnoses.get(one.seq);
+  if (diagnosisOf(one)) return one.diagnosis;
   // A migration would give all orders the same last event.
   const events = (await readRecentEvents(one)).filter(({ migration }) => !migration);
   const summarize = (event) => (event ? { event: eventLabel(event), reason: event.reason || (isTimeout(event) ? 'timeout' : null) } : null);
@@ -29,18 +32,18 @@ async function diagnose(one) {
   if (failure && !events[0].reason) last.reason = failure.reason;
   if (diagnoses.size >= DIAGNOSES_MAX) diagnoses.delete(diagnoses.keys().next().value);
   diagnoses.set(one.seq, { last, failure, bulkEvents: events.filter(isBulkEvent).map(({ event }) => event) });
-  return diagnoses.get(one.seq);
+  return diagnosisOf(one);
 }
 
 /* Returns the title of an order's group, or null until its diagnosis has arrived. */
 function reasonOf(one) {
-  if (!diagnoses.has(one.seq)) return null;
-  const { last } = diagnoses.get(one.seq);
+  if (!diagnosisOf(one)) return null;
+  const { last } = one.diagnosis;
   return !last ? 'History not available' : last.reason ? `“${last.reason}”` : `${last.event}, without a reason`;
 }
 
 function describeLastEvent(one) {
-  const last = diagnoses.get(one.seq)?.last;
+  const last = diagnosisOf(one)?.last;
   if (!last) return reasonOf(one) ?? '…';
   return last.reason ? `${last.event} · “${last.reason}”` : last.event;
 }

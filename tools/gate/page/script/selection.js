@@ -39,7 +39,7 @@ function drawGroups() {
   const groups = groupBy(loaded.filter(reasonOf), reasonOf);
   const isReading = !loaded.every(reasonOf);
   const rows = shownOrders();
-  $('#reasons').hidden = shownReason === null && !loaded.some(({ seq }) => diagnoses.get(seq)?.last?.reason);
+  $('#reasons').hidden = shownReason === null && !loaded.some((one) => diagnosisOf(one)?.last?.reason);
   $('#reasons').inert = isReading; // An incomplete group must not be selected as if it were whole.
   replaceItems($('#reasons'), ...groups.map(groupItem));
   $('#loaded label').hidden = loaded.length === 0;

@@ -158,6 +158,15 @@ class OneNode(Incident):
         self.assertEqual(self.order("transition", "--selection", self.file, "retry", "--reason", "once more",
                                     "--request-id", "incident-8")["sent"], 1)
 
+    def test_each_event_can_be_undone_alone(self) -> None:
+        self.create("wrong", 50)
+        self.select()
+        self.send("park", "--actor", "tired")
+        self.order("transition", "wrong-25", "credit")
+        sums = self.order("undo", "--since", "2026-01-01 00:00", "--actor", "tired", "--reason", "mistake",
+                          "--machine", self.machine, status=1)
+        self.assertEqual((sums["undone"], sums["skipped"]), (49, 1))
+
     def test_preview_shows_effects(self) -> None:
         self.create("previewed", 2)
         self.select()
@@ -174,6 +183,7 @@ class OneNode(Incident):
                 ([self.file, "retry", *RUN[:2]], 2, "--request-id"),
                 ([self.file, "kept-0", "retry", *RUN], 2, "only argument"),
                 ([self.file, "retry", *RUN, "--refused", self.file], 1, "input file"),
+                ([self.file, "retry", *RUN[:3], "x" * 56], 2, "55 bytes"),
                 ([damaged, "retry", *RUN], 1, "line 2"),
                 (["-", "retry", *RUN], 1, "regular file")):
             done = self.ctl("order", "transition", "--selection", *words, status=status)

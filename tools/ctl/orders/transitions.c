@@ -11,9 +11,12 @@
 #include "cli/attributes.h"
 #include "cli/failures.h"
 #include "cli/output.h"
+#include "common/hash.h"
 #include "orders/preview.h"
 #include "tools/json.h"
 #include "tools/results.h"
+
+enum { SUFFIX_BYTES = 4, RUN_ID_MAX = (int)QO_REQUEST_ID_MAX - 1 - 2 * SUFFIX_BYTES };
 
 static const struct table_column columns[] = {
     {"ORDERS", "orders", TABLE_PLAIN}, {"MACHINE", "machine", TABLE_PLAIN},
@@ -33,6 +36,18 @@ struct transitions {
     int64_t progress_us;
     int status; /* Nothing more is sent unless it is EXIT_OK. */
 };
+
+/* Appends a hash of the order's id to --request-id. Otherwise, `order undo` would take neighbouring
+ * events for one atomic batch. */
+static void
+make_transition_id(const struct ctl *ctl, const char *order, char out[QO_REQUEST_ID_MAX + 1])
+{
+    char suffix[2 * SUFFIX_BYTES + 1];
+    const struct bytes id = bytes_text(order);
+    struct sha256 hash = hash_sha256_parts(&id, 1);
+    hash_hex(bytes_make(hash.bytes, SUFFIX_BYTES), suffix);
+    (void)snprintf(out, QO_REQUEST_ID_MAX + 1, "%s-%s", ctl->request_id, suffix);
+}
 
 /* -- Results --------------------------------------------------------------------------------- */
 
@@ -93,10 +108,12 @@ predict_repeat(struct transitions *all, const struct selected_order *order)
     if (qo_result_code(result) != QO_CODE_NOT_FOUND) {
         all->status = ctl_check_result(ctl, result);
     }
+    char request_id[QO_REQUEST_ID_MAX + 1];
+    make_transition_id(ctl, order->id, request_id);
     size_t count = 0;
     const struct qo_event *events = qo_result_events(result, &count), *earlier = NULL;
     for (size_t i = 0; i < count; i++) {
-        if (events[i].request_id != NULL && strcmp(events[i].request_id, ctl->request_id) == 0) {
+        if (events[i].request_id != NULL && strcmp(events[i].request_id, request_id) == 0) {
             earlier = &events[i];
         }
     }
@@ -136,8 +153,9 @@ count_outcome(struct transitions *all, const struct selected_order *order,
         count_receipt(all, result);
     } else if (concerns_one_order(result)) {
         skip_order(all, order, qo_result_failure(result));
-    } else if (all->status == EXIT_OK) {
-        all->status = ctl_check_result(ctl, result);
+    } else if (all->status == EXIT_OK) { /* A rerun needs the user's id, without the suffix. */
+        all->status = ctl_report_failure(ctl, qo_result_outcome(result), qo_result_failure(result),
+                                         ctl->request_id);
     }
 }
 
@@ -222,6 +240,8 @@ send_transition(struct transitions *all, const struct selected_order *order)
         qo_request_free(request);
         return;
     }
+    char request_id[QO_REQUEST_ID_MAX + 1];
+    make_transition_id(ctl, order->id, request_id);
     struct qo_request request = {.method = QO_METHOD_TRANSITION,
                                  .id = order->id,
                                  .event = ctl->arguments[0],
@@ -230,7 +250,7 @@ send_transition(struct transitions *all, const struct selected_order *order)
                                  .attributes = all->attributes,
                                  .actor = ctl->actor,
                                  .reason = ctl->reason,
-                                 .request_id = ctl->request_id,
+                                 .request_id = request_id,
                                  .trace = ctl->trace};
     bulk_send(&all->window, &request, copy);
 }
@@ -241,6 +261,12 @@ check_selection_options(const struct ctl *ctl)
     if (ctl->expect_version != 0) {
         fprintf(stderr,
                 "quorderctl: --selection has each order's version; remove --expect-version.\n");
+        return false;
+    }
+    if (ctl->request_id != NULL &&
+        (ctl->request_id[0] == '\0' || strlen(ctl->request_id) > RUN_ID_MAX)) {
+        fprintf(stderr, "quorderctl: with --selection, --request-id must have 1 to %d bytes.\n",
+                RUN_ID_MAX);
         return false;
     }
     if (!ctl->dry_run && (ctl->reason == NULL || ctl->request_id == NULL)) {

@@ -2,9 +2,8 @@
  * transitions: `order transition --selection`, which sends one event to many orders.
  *
  * Each request expects the version in the file, so an order that has changed since is skipped.
- * Request ids are scoped to their order, so all requests share the user's id. It does not depend on
- * the version: an order that has failed back into its state and is listed again gets no second
- * event.
+ * The request id does not depend on that version, so an order that has failed back into its state
+ * and is listed again gets no second event.
  *
  * Thread: main.
  */

@@ -97,6 +97,8 @@ class Failing(harness.Test):
         self.create("cycling", "TAKE fail TAKE rest")
         self.create("redriven", "TAKE fail redrive", "park")
         self.create("reserved", "take")  # It times out, but no worker has taken it.
+        self.create("released", "take")
+        self.client.call("order.transition", id="released", event="fail")
         self.create("corrected", "TAKE fail")
         self.client.call("order.amend", id="corrected", state="BUSY", reason="by hand")
         self.assertEqual(self.attempts(), {})
@@ -131,6 +133,9 @@ class Failing(harness.Test):
         self.assertIn("did you mean `BUSY`", self.output("--state", "BUSI", status=1))
         self.assertIn("absent", self.ctl("order", "list", "absent", "--failing", status=1).output)
         self.ctl("order", "list", self.machine, "--failed", "fail", status=2)
+        self.machine = "without_version_1"
+        self.client.call("machine.put", source=JOB.replace("NAME\nversion: 1", f"{self.machine}\nversion: 2"))
+        self.assertIn("did you mean `BUSY`", self.output("--state", "BUSI", status=1))
 
     def test_filters_and_pages(self) -> None:
         jobs = [f"bad-{number}" for number in range(5)]

@@ -193,8 +193,10 @@ count_failure(struct attempts *attempts, const struct qo_event *entry)
         attempts->last_failure = attempts->exit;
     }
     attempts->first_failure_us = attempts->exit.at_us;
+    bool is_reported = !attempts->exit.is_timeout &&
+                       (attempts->exit.reason[0] != '\0' || attempts->failed != NULL);
     /* The client libraries give every transition a request id, but a take has none. */
-    attempts->is_failing |= !attempts->exit.is_timeout || entry->request_id == NULL;
+    attempts->is_failing |= is_reported || entry->request_id == NULL;
     attempts->has_exit = false;
 }
 

@@ -11,7 +11,7 @@
  *
  * Definitions do not mark queues, so two rules exclude the timeouts of ordinary flows. A failure
  * must be able to lead back to the queue, unless the user has named its event. And a series of
- * timeouts alone counts only if `order.take` has started one of the attempts.
+ * timeout events without a client's reason counts only if `order.take` has started an attempt.
  *
  * Thread: main.
  */

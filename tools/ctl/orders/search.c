@@ -266,13 +266,20 @@ check_names(struct ctl *ctl, const struct machine *latest)
 {
     struct qo_failure failure = {
         .code = QO_CODE_NOT_FOUND, .what = "machine", .message = "There is no such machine."};
+    bool has_event = false, has_state = ctl->states_count != 1; /* The node checks several. */
     for (const struct machine *version = latest; version != NULL;
          version = lineage_before(version)) {
-        if (ctl->failed == NULL || machine_event_find(version, bytes_text(ctl->failed)) >= 0) {
-            return filters_check_state(ctl);
-        }
+        has_event |=
+            ctl->failed == NULL || machine_event_find(version, bytes_text(ctl->failed)) >= 0;
+        has_state = has_state || machine_state_find(version, bytes_text(ctl->states[0])) >= 0;
     }
-    if (latest != NULL) {
+    if (has_event && has_state) {
+        return EXIT_OK;
+    }
+    if (has_event) {
+        failure.what = "state";
+        failure.message = "The machine has no such state.";
+    } else if (latest != NULL) {
         failure.what = "event";
         failure.message = "The machine has no such event.";
         ctl->subject_event = ctl->failed;

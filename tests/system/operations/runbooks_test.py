@@ -5,6 +5,7 @@ namespace. Create the situation of each page, and run all its commands on the ho
 names.
 """
 
+import json
 import re
 import secrets
 import shlex
@@ -177,13 +178,41 @@ class Runbooks(Hosts):
         harness.eventually(self.is_healthy, what="a healthy cluster")
         run(finish)
 
+    def put_shipped(self, folder):
+        self.run_on(4, f"{self.export} quorderctl machine put {harness.ROOT}/cluster/definitions/{folder}/*.yaml")
+
+    def cancel_purchases(self):
+        self.put_shipped("shop")
+        self.run_on(4, self.export + """quorderctl resource put stock/mug 2
+            for id in o-17 o-18; do
+                quorderctl order create $id purchase -a customer_id=c-7 -a goods=mug=1 -a total_cents:=950
+                quorderctl order transition $id pay -a payment_id=$id
+                quorderctl order transition $id cancel --actor cleanup
+            done""")
+
+    def states(self, machine):
+        return json.loads(self.anywhere(f"quorderctl order count {machine} -o json")[1])["states"]
+
     def test_undo_recover_or_restore(self):
-        (self.host(4) / "home" / "order.yaml").write_text(
-            EXPIRING.replace("NEW", "PAID").replace("after: 1s", "after: 1h"))
-        self.run_on(4, f"{self.export} quorderctl machine put order.yaml; "
-                       "quorderctl order create o-17 order; quorderctl order transition o-17 cancel")
+        self.cancel_purchases()
         self.follow("undo-recover-or-restore.md")
-        self.assertRegex(self.anywhere("quorderctl order get o-17")[1], r"state +PAID")
+        self.assertEqual((self.states("purchase"), self.states("refund")), ({"PAID": 2}, {"DUE": 1, "VOID": 1}))
+
+    def test_incidents(self):
+        self.cancel_purchases()
+        self.put_shipped("meals")
+        self.run_on(4, self.export + """quorderctl order create card provider
+            for id in 503 fraud; do
+                quorderctl order create $id charge -a provider=card -a cents:=900
+                quorderctl order amend $id -a tries:=4 --reason 'skips four attempts'
+                quorderctl order transition $id call
+                quorderctl order transition $id failed --reason "bank: $id"
+            done""")
+        self.export += f"cd {self.directory}\n"  # The page writes files.
+        output = self.follow("incidents.md")
+        self.assertRegex(output[0], r"(?s)charge +REVIEW +2 +\S+s +2 +0\n.*1 +REVIEW +failed +bank: 503")
+        self.assertEqual([self.states(machine) for machine in ("charge", "purchase", "refund")],
+                         [{"DUE": 1, "REVIEW": 1}, {"PAID": 2}, {"VOID": 2}])
 
     def restart_ended_nodes(self):
         """Does the work of `Restart=always`."""

@@ -4,11 +4,11 @@ import collections
 
 from production import journal
 from production.journal import Rule
-from production.shop.business import PRICES
 from production.shop.companies import cents
 
 KEEP_DAYS = 3  # The `keep` in sale.yaml ends in the third night.
 DIFFERENCES_SHOWN = 3
+CHARGED = ("SHIPPED", "WITHDRAWN")
 
 
 def read_orders(q, machine="sale"):
@@ -31,6 +31,8 @@ class Audit:
         self.orders = self.recent(read_orders(q))
         self.invoices = self.recent({key.removeprefix("invoice-"): order.attributes["cents"]
                                      for key, order in read_orders(q, "invoice").items()})
+        self.refunds = self.recent(collections.Counter(
+            order.attributes["sale"] for order in q.orders("refund") if order.state != "VOID"))
         self.stock = list(q.resources("stock"))
         for sale in self.sales.values():
             if sale.may_lose_writes:
@@ -41,8 +43,8 @@ class Audit:
         """Omits the sales that retention may have removed."""
         return {key: value for key, value in list(by_sale.items()) if key >= self.first}
 
-    def with_outcome(self, outcome):
-        return [sale for sale in self.sales.values() if sale.outcome == outcome]
+    def with_outcome(self, *outcomes):
+        return [sale for sale in self.sales.values() if sale.outcome in outcomes]
 
     def check_orders(self):
         def state(order):
@@ -53,7 +55,9 @@ class Audit:
                            {one.id: (one.outcome, one.cents) for one in self.sales.values() if one.outcome},
                            {one.id: (state(one), cents(one.attributes)) for one in self.orders.values()})
         yield from compare("the invoices differ from the payments",
-                           {sale.id: sale.cents for sale in self.with_outcome("SHIPPED")}, self.invoices)
+                           {sale.id: sale.cents for sale in self.with_outcome(*CHARGED)}, self.invoices)
+        yield from compare("the refunds differ from the withdrawn sales",
+                           {sale.id: 1 for sale in self.with_outcome("WITHDRAWN")}, self.refunds)
 
     def check_stock(self):
         shelf, reserved = collections.Counter(), collections.Counter()
@@ -65,18 +69,18 @@ class Audit:
             elif sale.id in self.orders and not self.orders[sale.id].final:
                 reserved.update(sale.goods)
         yield from compare("the stock differs from the shelf",
-                           {name: (shelf[name], reserved[name]) for name in PRICES},
+                           {name: (shelf[name], reserved[name]) for name in shelf},
                            {one.name: (one.capacity, one.held) for one in self.stock})
 
     def check_companies(self):
         def certain(by_sale):
             return {key: value for key, value in by_sale.items() if not self.sales[key].may_lose_writes}
 
-        for name, outcome, field in (("billing", "SHIPPED", "cents"), ("packing", "SHIPPED", "goods"),
-                                     ("webhook", "SHIPPED", "outcome"), ("mail", "CANCELLED", "outcome")):
+        for name, ends, field in (("billing", CHARGED, "cents"), ("packing", ["SHIPPED"], "goods"),
+                                  ("webhook", ["SHIPPED"], "outcome"), ("mail", ["CANCELLED"], "outcome")):
             records = self.recent(self.shop.companies.records[name])
             yield from compare(f"the records of {name} differ from the sales",
-                               certain({one.id: [getattr(one, field)] for one in self.with_outcome(outcome)}),
+                               certain({one.id: [getattr(one, field)] for one in self.with_outcome(*ends)}),
                                certain({key: list(one.values()) for key, one in records.items()}))
 
     def check_readers(self):

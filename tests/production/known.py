@@ -5,3 +5,4 @@ OPEN: dict[str, str] = {}
 
 # Faults of 0.5.0, which count until the step `update`.
 LAST_RELEASE = dict.fromkeys(("restore", "recover", "test_restore"), "it has no --closed")
+LAST_RELEASE["bad_deployment"] = "it has no undo"

@@ -19,7 +19,8 @@ from production.shop.companies import Companies
 from production.shop.customers import Customer
 
 HERE = pathlib.Path(__file__).parent
-PRICES = {"mug": 1400, "bowl": 1900, "vase": 6800}
+PRICES = {"mug": 1400, "bowl": 1900, "vase": 6800, "lamp": 9900}
+*ALWAYS_IN_STOCK, LIMITED = PRICES
 OUTCOMES = {"SHIPPED": 6, "CANCELLED": 3, "EXPIRED": 1}  # With their weights.
 SALES_PER_SECOND, CARTS_PER_SECOND, CUSTOMERS = 5, 20, 4
 TASKS_MAX = 32
@@ -37,7 +38,7 @@ class Sale:
     customer: Customer
     goods: dict
     day: int
-    outcome: str  # The state in which it must end. None if a restore or a recovery has lost it.
+    outcome: str  # Its final state. None if it was sold out, or lost in a restore or a recovery.
     address: str = dataclasses.field(default_factory=lambda: secrets.token_urlsafe(15))
     is_placed: bool = False
     may_lose_writes: bool = False
@@ -129,21 +130,27 @@ class Shop:
     def next_id(self):
         return f"sale-{len(self.sales):06}"
 
-    def admit_customer(self):
-        if self.begin_task():
-            goods = {article: self.rng.randint(1, 3) for article in self.rng.sample(list(PRICES), 2)}
-            (outcome,) = self.rng.choices(list(OUTCOMES), OUTCOMES.values())
+    def add_sale(self, goods, outcome):
+        with self.lock:
             customer = self.customers[len(self.sales) % CUSTOMERS]
             self.sales.append(Sale(self.next_id(), customer, goods, self.site.clock.day, outcome))
-            journal.spawn(self.serve, self.sales[-1], self.version)
+            return self.sales[-1]
+
+    def admit_customer(self):
+        if self.begin_task():
+            goods = {article: self.rng.randint(1, 3) for article in self.rng.sample(ALWAYS_IN_STOCK, 2)}
+            (outcome,) = self.rng.choices(list(OUTCOMES), OUTCOMES.values())
+            journal.spawn(self.serve, self.add_sale(goods, outcome), self.version)
+
+    def check_out(self, sale, version, **attributes):
+        attributes |= {"customer_id": sale.customer.name, "address": sale.address, "goods": sale.goods,
+                       f"cents_{version}": sale.cents, "invoice": f"invoice-{sale.id}"}
+        self.q.create(sale.id, "sale", attributes, machine_version=version, request_id=sale.id)
+        sale.is_placed = True
 
     def serve(self, sale, version):
         began = journal.now()
-        attributes = {"customer_id": sale.customer.name, "address": sale.address, "goods": sale.goods,
-                      f"cents_{version}": sale.cents, "invoice": f"invoice-{sale.id}"}
-        persist("a checkout", lambda: self.q.create(sale.id, "sale", attributes, machine_version=version,
-                                                    request_id=sale.id))
-        sale.is_placed = True
+        persist("a checkout", lambda: self.check_out(sale, version))
         harness.pause(PAYMENT_SECONDS)  # The customer decides.
         if sale.outcome == "SHIPPED":
             is_in_time = journal.now() - began < DEADLINE_SECONDS / 2
@@ -183,9 +190,10 @@ class Shop:
         with self.desk:
             persist("a booking", lambda: self.staff.ask(self.site.token("erp"), "/orders", body, delivery))
 
-    def receive_goods(self, count):
-        delivery = f"delivery-{len(self.deliveries)}"
-        self.deliveries[delivery] = dict.fromkeys(PRICES, count)
+    def receive_goods(self, count, articles=ALWAYS_IN_STOCK):
+        with self.lock:
+            delivery = f"delivery-{len(self.deliveries)}"
+            self.deliveries[delivery] = dict.fromkeys(articles, count)
         self.book(delivery)
 
     def work_at_desk(self):

@@ -50,6 +50,7 @@ TINY = {
     "tls": "1",
     "tls-burst": "20",
     "transitions": "HEAD",
+    "undo": "1000",
     "volume": "find 2000, queue 20000, keep 2000",
     "webhook-speed": "300",
 }

@@ -1,5 +1,6 @@
 """Times batched writes, and the bulk commands of quorderctl that benchmarks compare with them."""
 
+import contextlib
 import itertools
 import pathlib
 import re
@@ -49,6 +50,7 @@ def run_ctl(cluster: Cluster, *words: object) -> tuple[float, float]:
                                stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     while process.poll() is None:
         mib = max(mib, peak_mib(process.pid))
-        time.sleep(0.02)
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            process.wait(0.02)
     assert process.returncode == 0, words
     return time.monotonic() - start, mib

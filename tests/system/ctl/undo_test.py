@@ -6,6 +6,8 @@ import json
 import subprocess
 import unittest
 
+import pytest
+
 import harness
 from system.storage.closed import Restoring, digest
 
@@ -21,6 +23,16 @@ states: {OPEN: {timeout: {at: due, event: close}}, CLOSED: {final: true}}
 events:
   add: {from: OPEN, set: {total: total + 1}}
   close: {from: OPEN, to: CLOSED}
+"""
+LINK = """
+machine: link
+version: 1
+initial: NEW
+attributes: {peer: {type: string}, tab: {type: string}}
+states: {NEW: {}, DONE: {final: true}}
+events:
+  forward: {from: NEW, to: DONE, then: [{order: peer, event: open, with: [tab]}]}
+  open: {from: NEW, to: DONE, accepts: [tab], then: [{create: tab, id: tab}]}
 """
 UNDO = ("order", "undo", "--since=2020-01-01", "--reason=incident")
 CANCELS = ("--event=cancel", "--actor=cleanup", "--end=refund=VOID")
@@ -126,6 +138,31 @@ class Rules(unittest.TestCase):
         self.assertEqual(self.undo("--event=add"), (1, {}))
         self.assertEqual([self.call("order.get", id=one)["attributes"] for one in "ab"], [{"total": 7}] * 2)
 
+    @pytest.mark.long
+    def test_undos_do_not_push_steps_out_of_reach(self):
+        self.call("order.create", id="a", machine="tab", attributes={"total": 7})
+        for part in range(73):  # One step more than the limit.
+            self.send(*(transition("a", "add", request_id=f"{part}-{n}") for n in range(137)))
+        self.assertEqual(self.undo("--event=add"), (10000, {"a": "moved_on"}))
+        self.assertEqual(self.call("order.get", id="a")["attributes"], {"total": 8})
+        self.assertEqual((self.undo("--event=add")[0], self.sums["already_undone"]), (0, 10000))
+
+    def test_a_step_that_another_client_has_partly_undone(self):
+        self.send(*purchase("a", "cancel"), amendment("a", state="PAID", undoes=3))
+        self.assertEqual(self.undo(*CANCELS), (0, {"a": "partly_undone"}))
+        self.send(amendment("a.refund.3", state="VOID", undoes=4))
+        self.assertEqual((self.undo(*CANCELS), self.sums["already_undone"]), ((0, {}), 1))
+
+    def test_an_id_that_an_effect_has_passed_on(self):
+        self.call("machine.put", source=LINK)
+        for order, attributes in ("named", {"tab": "t"}), ("generated", {}):
+            self.call("order.create", id=f"{order}-2", machine="link")
+            self.call("order.create", id=order, machine="link",
+                      attributes={"peer": f"{order}-2", **attributes})
+            self.send(transition(order, "forward", request_id=order))
+        self.assertEqual(self.undo("--event=forward", "--end=tab=CLOSED"), (1, {"named": "id_in_use"}))
+        self.send(transition("generated", "forward"))
+
     def test_orders_that_need_several_responses(self):
         for n in range(80):
             self.call("order.create", id=f"t-{n}", machine="tab", request_id=f"r-{n}",
@@ -151,6 +188,7 @@ class Rules(unittest.TestCase):
         self.send(*purchase("a", "cancel"))
         for words in [], ["--actor="], ["--id=a", "--end=refund"], ["--id=a", "--end=refund=DUE"]:
             self.node.ctl(*UNDO, *words, status=2)
+        self.assertIn("purchse", self.node.ctl(*UNDO, *CANCELS, "--machine=purchse", status=1).stderr)
         for words in ["--dry-run"], []:
             done = self.node.ctl("order", "amend", "a", "--state=PAID", "--reason=test", *words)
             self.assertIn("it created refund 'a.refund.3'", done.stderr)

@@ -9,23 +9,41 @@
 #include "undo/ledger.h"
 #include "wire/writer.h"
 
+#define REQUEST_ID_PREFIX "undo-"
+
 /* -- Later events ----------------------------------------------------------------------------- */
 
 static bool
 skip_removed(struct step *step, const struct timeline *timeline)
 {
-    return timeline->count >= TIMELINE_EVENTS_MAX
+    return timeline->count >= EARLIER_EVENTS_MAX
                ? step_skip(step, "too_large", "the history of '%s' is too long", timeline->id)
                : step_skip(step, "removed", "retention has removed events of '%s'", timeline->id);
 }
 
-/* Finds the order's events in its timeline, and checks that they are neither undone nor erased. */
+static bool
+skip_out_of_reach(struct step *step, const struct timeline *timeline)
+{
+    return step_skip(step, "moved_on", "'%s' has thousands of later events", timeline->id);
+}
+
+/* Reports whether `order undo` has sent the amendment, whose batch then covers the whole step. */
+static bool
+is_own_undo(const struct wire_event *event)
+{
+    const struct bytes prefix = bytes_text(REQUEST_ID_PREFIX);
+    return event->request_id.size > prefix.size &&
+           bytes_equal(bytes_make(event->request_id.data, prefix.size), prefix);
+}
+
+/* Finds the order's events in its timeline, and checks whether they are undone or erased. */
 static bool
 locate_events(struct planner *planner, struct step *step, struct reversal *reversal)
 {
     struct timeline *timeline = reversal->timeline;
-    if (timeline->loaded_version >= reversal->first->version + TIMELINE_EVENTS_MAX) {
-        return step_skip(step, "moved_on", "'%s' has thousands of later events", timeline->id);
+    /* Each event may have an undo. */
+    if (timeline->loaded_version >= reversal->first->version + UINT64_C(2) * LATER_EVENTS_MAX) {
+        return skip_out_of_reach(step, timeline);
     }
     const uint64_t index = timeline->loaded_version - reversal->first->version;
     const struct wire_event *first = timeline_event(planner->timelines, timeline, index);
@@ -35,16 +53,42 @@ locate_events(struct planner *planner, struct step *step, struct reversal *rever
     reversal->first_index = (uint32_t)index;
     reversal->last_index = (uint32_t)(timeline->loaded_version - reversal->last->version);
     bool is_erased = false;
+    uint32_t undos = 0;
     for (const struct wire_event *event = timeline->events; event <= first; event++) {
-        if (event->undoes == step->events->seq) {
+        if (event->undoes == step->events->seq && is_own_undo(event)) {
             step->status = STEP_ALREADY_UNDONE;
             return false;
         }
+        if (event->undoes == first->seq) {
+            reversal->is_undone = true;
+            return true;
+        }
         is_erased = is_erased || event_is_erasure(event);
+        undos += event->undoes != 0;
+    }
+    if (index >= LATER_EVENTS_MAX + undos) {
+        return skip_out_of_reach(step, timeline);
     }
     return !is_erased ||
            step_skip(step, "erased", "the personal data of '%s' has been erased%s", timeline->id,
                      step->has_no_actor ? ", so the actor is unknown" : "");
+}
+
+/* Any client can set `undoes`, and may have reverted only some orders of the step. */
+static bool
+check_other_undos(const struct undo_plan *plan)
+{
+    const char *undone = NULL, *remaining = NULL;
+    for (uint32_t i = 0; i < plan->count; i++) {
+        *(plan->reversals[i].is_undone ? &undone : &remaining) = plan->reversals[i].timeline->id;
+    }
+    if (remaining == NULL) {
+        plan->step->status = STEP_ALREADY_UNDONE;
+        return false;
+    }
+    return undone == NULL ||
+           step_skip(plan->step, "partly_undone", "another client has reverted '%s', but not '%s'",
+                     undone, remaining);
 }
 
 /* Moves `top` past the events that are undone, up to `limit`. */
@@ -235,14 +279,28 @@ check_timeouts(const struct planner *planner, struct step *step, const struct re
                      BYTES_FORMAT(name));
 }
 
-/* An effect takes the id of a new order from an attribute. If that keeps its value, the event could
- * never be sent again. */
+/* Reports whether an event of the order has caused `effect`, directly or through other effects. */
+static bool
+is_caused_by(const struct step *step, const struct wire_event *effect, struct bytes id)
+{
+    const uint64_t first_seq = step->events->seq;
+    while (effect->cause_seq >= first_seq && effect->cause_seq < effect->seq) {
+        effect = &step->events[effect->cause_seq - first_seq];
+        if (bytes_equal(effect->id, id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* An effect takes the id of a new order from an attribute, which earlier effects may have passed
+ * on. If that keeps its value, the event could never be sent again. */
 static bool
 check_created_ids(struct step *step, const struct reversal *reversal)
 {
     for (uint32_t i = 0; i < step->count && reversal->first->version > 1; i++) {
         const struct wire_event *created = &step->events[i];
-        if (created->version > 1 || !bytes_equal(created->cause_id, reversal->first->id)) {
+        if (created->version > 1 || !is_caused_by(step, created, reversal->first->id)) {
             continue;
         }
         struct attributes_iterator iterator = attributes_begin(reversal->target.attributes);
@@ -331,6 +389,7 @@ undo_plan_step(struct planner *planner, struct step *step)
             bytes_equal(step->code, bytes_text("erased")) ? STEP_SKIPPED : STEP_WITHOUT_ACTOR;
         return NULL;
     }
+    is_possible = is_possible && check_other_undos(plan);
     for (uint32_t i = 0; i < plan->count && is_possible; i++) {
         is_possible = check_later_events(planner, step, &plan->reversals[i]);
     }
@@ -371,8 +430,8 @@ undo_plan_request(const struct undo_plan *plan, const char *reason)
 {
     char id[QO_REQUEST_ID_MAX];
     struct buf operations = {0};
-    (void)snprintf(id, sizeof id, "undo-%" PRIu64 "-%" PRIu64, plan->step->events->epoch,
-                   plan->step->events->seq);
+    (void)snprintf(id, sizeof id, REQUEST_ID_PREFIX "%" PRIu64 "-%" PRIu64,
+                   plan->step->events->epoch, plan->step->events->seq);
     wire_put_array(&operations, plan->count);
     for (uint32_t i = 0; i < plan->count; i++) {
         put_amendment(&operations, &plan->reversals[i], reason);

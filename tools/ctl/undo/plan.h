@@ -17,6 +17,7 @@ struct reversal {
     struct timeline *timeline;
     const struct wire_event *first, *last;
     uint32_t first_index, last_index; /* Their positions in the timeline. */
+    bool is_undone;                   /* Another client has reverted these events. */
     struct order_side present, target;
     struct bytes changes; /* The attributes that differ. */
     struct claims claims;

@@ -106,6 +106,11 @@ undo_preflight(struct ctl *ctl, struct machine_cache *machines)
     }
     int status = check_principal(ctl);
     status = status == EXIT_OK ? check_level(ctl) : status;
+    for (uint32_t i = 0; i < ctl->machines_count && status == EXIT_OK; i++) {
+        if (machine_cache_get(machines, ctl->machines[i], 0) == NULL) {
+            status = ctl_report_machine(ctl, ctl->machines[i], 0);
+        }
+    }
     for (uint32_t i = 0; i < ctl->ends_count && status == EXIT_OK; i++) {
         status = check_end(ctl, machines, ctl->ends[i]);
     }

@@ -64,6 +64,21 @@ history_request(const struct timeline *timeline)
 }
 
 static void
+reserve_events(struct timelines *timelines, struct timeline *timeline, uint32_t count)
+{
+    if (count <= timeline->capacity) {
+        return;
+    }
+    timeline->capacity = count + timeline->count;
+    struct wire_event *events = arena_alloc(&timelines->arena, timeline->capacity * sizeof *events);
+    for (uint32_t i = 0; i < timeline->count; i++) {
+        events[i] = timeline->events[i];
+    }
+    timeline->events = events;
+    timelines->history_bytes += timeline->capacity * sizeof *events;
+}
+
+static void
 add_history(void *context, void *item, const struct qo_result *result)
 {
     struct timelines *timelines = context;
@@ -80,19 +95,17 @@ add_history(void *context, void *item, const struct qo_result *result)
     struct wire_reader reader =
         wire_reader_of(arena_copy(&timelines->arena, bytes_make(list.raw, list.raw_size)));
     const uint32_t added = wire_read_array(&reader), count = timeline->count + added;
-    struct wire_event *events = arena_alloc(&timelines->arena, count * sizeof *events);
-    for (uint32_t i = 0; i < count; i++) {
-        if (i < timeline->count) {
-            events[i] = timeline->events[i];
-        } else if (wire_read_event(&reader, &events[i]) &&
-                   events[i].version == timeline->loaded_version - i) {
+    reserve_events(timelines, timeline, count);
+    struct wire_event *events = timeline->events;
+    for (uint32_t i = timeline->count; i < count; i++) {
+        if (wire_read_event(&reader, &events[i]) &&
+            events[i].version == timeline->loaded_version - i) {
             events[i].attributes = canonical_list(timelines, events[i].attributes);
         } else {
             return; /* Retention has removed the order, and its id is in use again. */
         }
     }
-    timelines->history_bytes += list.raw_size + count * sizeof *events;
-    timeline->events = events;
+    timelines->history_bytes += list.raw_size;
     timeline->count = count;
     timeline->is_exhausted = added == 0 || !qo_result_page(result)->more;
 }
@@ -100,7 +113,7 @@ add_history(void *context, void *item, const struct qo_result *result)
 const struct wire_event *
 timeline_event(struct timelines *timelines, struct timeline *timeline, uint64_t index)
 {
-    if (index >= timeline->loaded_version || index >= TIMELINE_EVENTS_MAX) {
+    if (index >= timeline->loaded_version) {
         return NULL;
     }
     while (index >= timeline->count && !timeline->is_exhausted && timelines->status == EXIT_OK) {
@@ -119,7 +132,8 @@ find_earlier_value(struct timelines *timelines, struct timeline *timeline, uint3
 {
     const struct bytes name = attribute->name;
     for (uint64_t i = (uint64_t)index + 1; i < timeline->loaded_version; i++) {
-        const struct wire_event *event = timeline_event(timelines, timeline, i);
+        const struct wire_event *event =
+            i - index <= EARLIER_EVENTS_MAX ? timeline_event(timelines, timeline, i) : NULL;
         if (event == NULL || attributes_find(event->attributes, name, attribute)) {
             return event != NULL;
         }
@@ -162,7 +176,7 @@ set_order(struct timelines *timelines, struct timeline *timeline, const struct q
     timeline->attributes = canonical_list(timelines, bytes_make(map.raw, map.raw_size));
     timeline->version = timeline->loaded_version = order->version;
     if (order->seq == timeline->newest->seq) {
-        timeline->events = arena_alloc(&timelines->arena, sizeof *timeline->events);
+        reserve_events(timelines, timeline, 1);
         *timeline->events = *timeline->newest;
         timeline->events->attributes = canonical_list(timelines, timeline->newest->attributes);
         timeline->count = 1;

@@ -13,14 +13,17 @@ enum {
     CHUNK_EVENTS = 4096, /* A chunk ends with the step that reaches this number. */
     TIMELINES_MAX = CHUNK_EVENTS + STEP_EVENTS_MAX,
     TIMELINE_SLOTS = 2 * TIMELINES_MAX,
-    TIMELINE_EVENTS_MAX = 10000,
+    /* The reach into a history, counted from the step. Undos do not count as later events, because
+     * a run would otherwise push its own steps out of reach. */
+    LATER_EVENTS_MAX = 10000,
+    EARLIER_EVENTS_MAX = 10000,
 };
 
 struct timeline {
     const char *id;
     uint64_t loaded_version;   /* The version of `events[0]`, or 0 if the order is missing. */
     struct wire_event *events; /* Newest first, with canonical attribute lists. */
-    uint32_t count;
+    uint32_t count, capacity;
     bool is_exhausted;               /* No older event exists. */
     const struct wire_event *newest; /* The order's newest event in the chunk. */
 
@@ -48,8 +51,8 @@ int timelines_load(struct timelines *timelines, struct step *const *steps, uint3
 struct timeline *timelines_get(struct timelines *timelines, struct bytes id);
 void timelines_free(struct timelines *timelines);
 
-/* Returns `events[index]`, and reads it if necessary. Returns NULL if it does not exist or is
- * beyond TIMELINE_EVENTS_MAX, or with `status`. */
+/* Returns `events[index]`, and reads it if necessary. Returns NULL if it does not exist, or with
+ * `status`. */
 const struct wire_event *timeline_event(struct timelines *timelines, struct timeline *timeline,
                                         uint64_t index);
 /* Replaces the attributes after `events[index]` by those before it. Returns false if an earlier

@@ -3,7 +3,7 @@
  * Scarce stock must go to the oldest step, but the steps of one order must be undone from the
  * newest on. So the first pass runs from old to new, and defers each step that another one may
  * unblock. Further passes retry the deferred steps, until one achieves nothing. After
- * FORWARD_PASSES, they alternate their direction, which undoes a chain of any length in one pass.
+ * FORWARD_PASSES, they alternate their direction, which undoes a long chain in one pass.
  */
 #include <inttypes.h>
 

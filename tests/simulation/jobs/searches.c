@@ -57,7 +57,9 @@ __wrap_search_run(struct search *search, struct store_view *view, struct slice *
         /* Only the takes of queue runs have a trace. */
         if (seeker->result == SEARCH_FOUND && seeker->query.take.trace.size > 0) {
             struct job_take *take = oracle_take_of(seeker->query.take.trace);
-            take->has_overflowed = has_untracked_orders(search, seeker);
+            /* The search's own claim is no excuse unless the cache has really been full. */
+            take->has_overflowed =
+                story->counts.jobs[JOBS_OVERFLOWS] > 0 && has_untracked_orders(search, seeker);
             take->reserved = reserved_by_others(slice, seeker);
             take->candidates = candidates_of(seeker);
             story->counts.jobs[JOBS_FOLLOWER_WAKES] += !member_leads(member_running());

@@ -108,16 +108,22 @@ class Consumers(Restoring):
 class LateOpening(Restoring):
     def test_consumers_start_after_the_erasures(self):
         self.call("consumer.put", name="mail")
-        self.create("erased", "send")
+        self.create("erased")
         self.follow()
         until = self.moment()
+        self.call("order.transition", id="erased", event="send")
         self.forget("erased")
         self.finish_backup()
         self.restore("--closed", "--until", until)
         self.root("cluster", "open", "--without-report")
+        for words in ["--force", "--start-consumers"], []:
+            self.assertIn("Order erased was erased, but is live again", self.open(*words, status=1).stdout)
+        self.assertEqual(self.call("consumer.list")["consumers"][0]["stopped"], "restored")
+        self.call("order.transition", id="erased", event="send")
         self.open("--force", "--start-consumers")
-        methods = [record["method"] for record in self.call("audit.read")["records"]]
-        self.assertLess(methods.index("order.forget"), methods.index("consumer.start"))
+        self.assertFalse(self.has_address("erased"))
+        methods = [record["method"] for record in self.call("audit.read")["records"]][::-1]
+        self.assertGreater(methods.index("order.forget"), methods.index("consumer.start"))
 
 
 class Erasures(Restoring):
@@ -159,7 +165,7 @@ class Erasures(Restoring):
         self.open("--start-consumers", "--recreated")
         self.assertIn("--force", self.open(status=1).stderr)
         self.assertTrue(self.has_address("ended"))
-        self.open("--force")
+        self.open("--force", "--except=live")
         self.assertFalse(self.has_address("ended"))
 
 

@@ -53,7 +53,11 @@ plan_start(struct opening *opening, const char *name, const json_t *consumer)
     if (!is_stopped_by_restore(consumer) || find_change(opening, name) != NULL) {
         return;
     }
-    if (opening_has_option(opening, KEY_START_CONSUMERS)) {
+    if (opening_leaves_erased(opening)) {
+        json_add(
+            opening->notes,
+            json_sprintf("Consumer %s stays stopped, because it could deliver erased data.", name));
+    } else if (opening_has_option(opening, KEY_START_CONSUMERS)) {
         opening_add_step(opening, json_sprintf("start the consumer %s", name), "consumer.start",
                          json_pack("{s:s}", "name", name));
     } else {

@@ -37,12 +37,15 @@ is_live(struct opening *opening, const char *id)
     return lives;
 }
 
-/* The erasure of a live order waits for its end, so the cluster would serve erased values. */
+/* The erasure of a live order waits for its end, so the cluster would serve erased values. That
+ * keeps a cluster closed. In an open one, the other restrictions are too urgent to wait. */
 static void
 check_ended(struct opening *opening, const json_t *item)
 {
     const char *id = opening_text(item, "id"), *state = opening_text(item, "amend_to");
-    if (!json_is_true(json_object_get(item, "live_again")) || !is_live(opening, id)) {
+    bool may_have_ended = json_is_true(json_object_get(item, "live_again")) ||
+                          !json_is_true(json_object_get(item, "restored"));
+    if (!may_have_ended || !is_live(opening, id)) {
         return;
     }
     if (opening->excepts[RESTRICTION_LIVE]) {
@@ -52,12 +55,14 @@ check_ended(struct opening *opening, const json_t *item)
     json_t *command = opening_command(opening, json_pack("[s, s, s, s, s, s, s, s]", "order",
                                                          "amend", "--state", state, "--reason",
                                                          "ended before the restore", "--", id));
-    json_add(opening->obstacles,
+    opening->live_again++;
+    json_add(opening->is_closed ? opening->obstacles : opening->notes,
              json_sprintf(
                  "Order %s was erased, but is live again. With `--except live`, it keeps its data "
                  "until it ends.%s%s%s",
                  id,
-                 opening->ctl->secret_file != NULL
+                 !opening->is_closed ? " Send its lost events."
+                 : opening->ctl->secret_file != NULL
                      ? " With --secret-file, you can send its lost events now."
                      : "",
                  state[0] != '\0' ? " To end it without the effects of its lost events, run: " : "",
@@ -116,6 +121,7 @@ plan_if_present(struct opening *opening, const json_t *item)
     moment_to_text(json_integer_at(order, "created_at"), time);
     (void)snprintf(detail, sizeof detail, " (created at %s)%s", time,
                    json_is_true(json_object_get(order, "final")) ? "" : " once it has ended");
+    check_ended(opening, item);
     plan_erasure(opening, opening_text(item, "id"), detail);
     json_decref(order);
     return true;
@@ -177,6 +183,8 @@ plan_restored(struct opening *opening, const json_t *item, const json_t *forgott
         opening_has_option(opening, KEY_RECREATED) || opening_has_option(opening, KEY_FORCE);
     if (json_is_true(json_object_get(forgotten, id)) ? repeats : opening->reapplies) {
         (void)plan_if_present(opening, item);
+    } else if (json_is_true(json_object_get(forgotten, id)) && opening->reapplies) {
+        check_ended(opening, item);
     }
 }
 

@@ -208,13 +208,21 @@ plan_and_apply(struct opening *opening)
         return opening->status;
     }
     opening_print_result(opening, applies);
-    if (applies && opening->may_miss_erasures) {
-        (void)fflush(stdout);
+    if (!applies) {
+        return opening->ctl->dry_run ? EXIT_OK : EXIT_ERROR;
+    }
+    (void)fflush(stdout);
+    if (opening->may_miss_erasures) {
         fprintf(stderr, "quorderctl: data that was erased before an earlier restore or recovery "
                         "may still be served. Follow the notes of the plan.\n");
-        return opening_has_option(opening, KEY_ACCEPT_LOSS) ? EXIT_OK : EXIT_ERROR;
     }
-    return applies || opening->ctl->dry_run ? EXIT_OK : EXIT_ERROR;
+    if (opening->live_again > 0) {
+        fprintf(stderr,
+                "quorderctl: erased data is still served until its orders end (%zu). End them and "
+                "rerun this command, or add `--except live`.\n",
+                opening->live_again);
+    }
+    return opening_leaves_erased(opening) ? EXIT_ERROR : EXIT_OK;
 }
 
 int

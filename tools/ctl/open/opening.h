@@ -33,6 +33,7 @@ struct opening {
     bool is_closed;
     bool may_miss_erasures; /* --recreated has an incomplete list. */
     bool reapplies;         /* False if the run is only for --recreated or --start-consumers. */
+    size_t live_again; /* Erased orders whose erasure waits for their end, without --except live. */
     json_int_t level, voters, members;
     json_t *steps;     /* Objects with `text`, `method` and `params`. */
     json_t *obstacles; /* Sentences that prevent the opening. */
@@ -46,6 +47,9 @@ struct opening {
 const char *opening_text(const json_t *object, const char *key);
 bool opening_has_option(const struct opening *opening, enum ctl_key key);
 bool opening_applies(const struct opening *opening, enum restriction restriction);
+/* Reports whether the plan leaves erased values in place, and the operator has not accepted that.
+ */
+bool opening_leaves_erased(const struct opening *opening);
 /* Returns a list of the report, or NULL if the restriction is not applied. */
 json_t *opening_items(const struct opening *opening, enum restriction restriction, const char *key);
 

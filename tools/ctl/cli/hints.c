@@ -274,9 +274,9 @@ exists_in_any_version(struct ctl *ctl, const char *name, const char *word,
     const struct machine *machine = machine_cache_get(&cache, name, 0);
     bool exists = machine == NULL;
     uint32_t version = machine != NULL ? machine_version(machine) : 0;
-    while (!exists && version > 0) {
+    while (!exists && version > 0 && machine != NULL) { /* The first version may be above 1. */
         machine = machine_cache_get(&cache, name, version--);
-        exists = machine == NULL || find(machine, bytes_text(word)) >= 0;
+        exists = machine != NULL && find(machine, bytes_text(word)) >= 0;
     }
     machine_cache_free(&cache);
     return exists;

@@ -135,6 +135,41 @@ class Send(Bills):
         self.send(rows, words + " --run 2", refused=1)
         self.assertEqual(self.paid(), 400)
 
+    def test_run_refuses_payments_that_it_cannot_send(self) -> None:
+        self.define(BILL.replace("LATE, PART, WARNED", "LATE, WARNED"), 8)
+        self.create("b")
+        self.assertIn("is already in PART", self.send("id,cents @b,5 @b,5", PAY, moved=1, refused=1))
+        second = self.file.read_text()
+        self.send("id,state,cents @b,PART,9", "--run april", refused=1)
+        self.send("id,state,cents @b,LATE, @b,LATE, @b,PART,7000", "--run may", moved=1, refused=1)
+        self.assertIn("are not stored", self.send("id,state,cents @b,PART,7000"))
+        self.send(second, PAY, moved=1)
+        self.assertEqual(self.paid("b"), 10)
+
+    def test_late_payment_in_the_middle_of_a_cumulative_file(self) -> None:
+        self.create("b")
+        for order, words in ("a", ""), ("b", "--run all"):
+            first, last = f"{DATED} @{order},PART,500,2025-02-01 ", f"@{order},LATE,,2025-03-01 "
+            late = f"@{order},LATE,,2025-02-05 @{order},PART,30,2025-02-09 "
+            self.send(first + last, words, moved=2)
+            self.assertIn("a later one was", self.send(first + late + last, words, refused=1))
+            self.send(first + last + late, words, moved=1)
+            self.assertEqual(self.paid(order), 530)
+
+    def test_refused_row_stays_in_its_run(self) -> None:
+        self.send("id,cents @b,5", PAY, refused=1)
+        self.create("b")
+        self.assertIn("in another run", self.send(self.file.read_text(), PAY + "-fixed", refused=1))
+        self.send(self.file.read_text(), PAY, moved=1)
+        self.send("id,cents @b,5", PAY)
+        self.assertEqual(self.paid("b"), 5)
+
+    def test_changed_amount_is_refused_after_a_run_is_added(self) -> None:
+        self.send(DATED + "@a,PART,5,2025-01-01", moved=1)
+        self.assertIn("with other values", self.send(DATED + "@a,PART,6,2025-01-01", PAY, refused=1))
+        self.send(self.file.read_text(), PAY, refused=1)
+        self.assertEqual(self.paid(), 5)
+
     def test_corrected_rows_keep_their_ids(self) -> None:
         self.create("b")
         objects = "".join(json.dumps({"id": "@b", "cents": cents}) + "\n" for cents in (500, 7000, "x"))

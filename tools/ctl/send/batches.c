@@ -167,6 +167,10 @@ finish_step(struct sending *sending, struct step *step, bool has_moved)
         count_moved(sending, step);
     } else {
         sending->unchanged++;
+        if (step->row->has_values && step->row->match != MATCH_APPLIED) {
+            sending_warn(sending, step->row->line,
+                         "the values of rows whose order is in or past their state are not stored");
+        }
     }
     if (step->blocks_order) {
         block_later_rows(step->row);

@@ -151,7 +151,7 @@ is_changed_row(const struct matching *matching, const struct candidate *candidat
 {
     const struct row *row = candidate->row;
     int64_t time_us = event->id.time_us;
-    if (event->id.ordinal == 0 || (row->id.run != event->id.run && row->id.run != 0)) {
+    if (!shares_run(row, event)) {
         return false;
     }
     if (row->is_carried) {
@@ -382,6 +382,27 @@ judge_unclaimed_rows(struct matching *matching)
     }
 }
 
+/* Finds the rows with values that only seem to have been skipped. A run never skips such a row. And
+ * after a new row in the same cycle, the order would have been in another state. */
+static void
+find_inserted_rows(const struct matching *matching)
+{
+    const struct machine *latest = matching->sending->versions.latest;
+    const struct row *added = NULL;
+    for (const struct candidate *one = matching->rows; one < matching->rows_end; one++) {
+        struct row *row = one->row;
+        if (row->match != MATCH_SKIPPED) {
+            added = one->claimed == NULL && row->is_valid ? row : NULL;
+        } else if (row->has_values &&
+                   (row->id.run != 0 ||
+                    (added != NULL && row->id.time_us != 0 &&
+                     can_reach(latest, row->state, added->state, QO_STATES_MAX) &&
+                     can_reach(latest, added->state, row->state, QO_STATES_MAX)))) {
+            row->match = MATCH_INSERTED;
+        }
+    }
+}
+
 /* -- The order ------------------------------------------------------------------------------- */
 
 static void
@@ -439,6 +460,7 @@ repeats_find(struct sending *sending, struct row *first, json_t *order, json_t *
     claim_events(&matching, MATCH_DIFFERENT, is_changed_row);
     number_new_rows(&matching);
     judge_unclaimed_rows(&matching);
+    find_inserted_rows(&matching);
     for (struct candidate *one = matching.rows; one < matching.rows_end; one++) {
         json_decref(one->attributes);
     }

@@ -41,7 +41,8 @@ unpack_json(const char **at)
     return text[0] != '\0' ? json_loads(text, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL) : NULL;
 }
 
-/* Reads the id that row_carry_id() has written. The row keeps its run unless --run is given. */
+/* Reads the id that row_carry_id() has written. The row keeps its run, because a repeat of the
+ * original file would not find it in another one. */
 static void
 read_carried_id(struct row *row, struct record *record)
 {
@@ -53,7 +54,13 @@ read_carried_id(struct row *row, struct record *record)
         row->is_carried = end > rest + 1 && end[0] == '\0';
     }
     if (row->is_carried) {
-        row->id.run = row->id.run != 0 ? row->id.run : id.run;
+        if (id.run != 0 && row->id.run != 0 && id.run != row->id.run) {
+            (void)record_reject(
+                record,
+                "the row was refused in another run; omit --run, or clear `" RECORD_REFUSED_ID
+                "` if the row is new");
+        }
+        row->id.run = id.run != 0 ? id.run : row->id.run;
         row->id.origin = id.origin;
         row->id.ordinal = id.ordinal;
     } else if (record->request_id[0] != '\0') {
@@ -98,6 +105,7 @@ pack_row(struct rows *rows, struct record *record, uint64_t run, bool keeps_sour
         reject_copied_id(rows, record);
     }
     row.is_valid = record->problem == NULL;
+    row.has_values = json_object_size(record->attributes) > 0;
     /* The user may have no right to read the order of another machine. */
     pack_string(&rows->text, record->is_foreign ? "" : record->id);
     pack_string(&rows->text, record->problem);

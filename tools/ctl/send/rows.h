@@ -17,6 +17,7 @@ enum row_match {
     MATCH_APPLIED,   /* An earlier command has sent an equal row. */
     MATCH_DIFFERENT, /* An earlier command has sent this row with other values. */
     MATCH_SKIPPED,   /* An earlier command has skipped the row, and sent a later one. */
+    MATCH_INSERTED,  /* Like MATCH_SKIPPED, but the row may have been added since. */
     MATCH_SIMILAR,   /* An event with another request id may be this row. */
     MATCH_REMOVED,   /* Retention may have removed the row's event. */
     MATCH_UNCHECKED, /* Retention has removed events, and the row has no time to compare. */
@@ -35,6 +36,7 @@ struct row {
     enum row_match match;
     bool is_carried; /* The id comes from a file of refused rows. */
     bool is_valid;
+    bool has_values; /* The row has an attribute, such as an amount. */
     bool has_passed; /* The order has been in the row's state. */
     bool is_done;
 };

@@ -220,6 +220,24 @@ is_event_required(const struct sending *sending, const struct machine *machine,
     return is_required;
 }
 
+/* Skips or rejects a row whose order is already in its state. */
+static void
+plan_reached_state(struct sending *sending, struct step *step, enum staying staying)
+{
+    const struct row *row = step->row;
+    bool needs_event = row->id.run != 0 && sending->ctl->events_count == 0;
+    if (row->id.run != 0 && row->has_values) {
+        (void)record_reject(&step->record,
+                            "order '%s' is already in %s; name an event that stays there with "
+                            "--event, or delete the row",
+                            step->record.id, step->from);
+    } else if (row->match != MATCH_APPLIED && (staying == STAYS_SOMETIMES || needs_event)) {
+        sending_warn(sending, row->line,
+                     "skipping rows whose order is already in their state; an event that stays "
+                     "there needs both --event and --run");
+    }
+}
+
 static void
 plan_valid_row(struct sending *sending, struct step *step, json_t *order)
 {
@@ -240,15 +258,15 @@ plan_valid_row(struct sending *sending, struct step *step, json_t *order)
                             "the event stays in %.*s, so a repeat looks like a new row; name this "
                             "file with --run NAME",
                             BYTES_FORMAT(wanted));
+    } else if (row->match == MATCH_INSERTED) {
+        (void)record_reject(&step->record,
+                            "the row was not sent, but a later one was (version %llu of order "
+                            "'%s'); if it is new, move it to the end of the file",
+                            (unsigned long long)row->version, step->record.id);
     } else if (bytes_equal(bytes_text(step->from), wanted)) {
-        if (row->match != MATCH_APPLIED &&
-            (staying == STAYS_SOMETIMES || (row->id.run != 0 && sending->ctl->events_count == 0))) {
-            sending_warn(sending, row->line,
-                         "skipping rows whose order is already in their state; an event that stays "
-                         "there needs both --event and --run");
-        }
+        plan_reached_state(sending, step, staying);
     } else if (row->match != MATCH_SKIPPED || !row_is_distinct(row)) {
-        plan_event(sending, step, order, wanted, false);
+        plan_event(sending, step, order, wanted, row->id.run != 0 && row->has_values);
     }
 }
 
@@ -270,8 +288,9 @@ step_plan(struct sending *sending, struct step *step, json_t *order)
         (void)record_reject(
             record,
             "the row was already sent with other values (version %llu of order '%s'); correct that "
-            "with `order amend`, or if the row is new, send it with a new --run",
-            (unsigned long long)row->version, record->id);
+            "with `order amend`, or if the row is new, send it with %s",
+            (unsigned long long)row->version, record->id,
+            row->id.time_us != 0 ? "`order transition`" : "a new --run");
     } else if (row->match == MATCH_BLOCKED) {
         (void)record_reject(record, "an earlier row of order '%s' seems to be a repeat",
                             record->id);

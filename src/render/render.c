@@ -192,6 +192,7 @@ render_event(const struct event_record *event, const struct definition *definiti
         .not_done = event->not_done,
         .principal = event->principal,
         .migration = event->is_migration,
+        .keeps_values = event->keeps_values,
         .has_undoes = event->undoes != 0,
         .undoes = event->undoes,
     };

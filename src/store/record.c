@@ -25,6 +25,8 @@
  * definition, and `left` is the definition that the order had before. The state `from` belongs to
  * that one. With EVENT_FLAG_MOVEMENTS, the place of `resources` has `movements` instead.
  * An undo has format 4, which is format 3 with `undoes:le64` at the end of the body.
+ * A migration with `keeps_values` has format 5, which ends the body with the byte 1 instead, since
+ * `flags` is full and the checksum does not cover the format.
  */
 #include "store/record.h"
 
@@ -44,6 +46,7 @@ enum {
     EVENT_FORMAT_RULES = 2,
     EVENT_FORMAT_AMENDED = 3,
     EVENT_FORMAT_UNDO = 4,
+    EVENT_FORMAT_KEPT_VALUES = 5,
     BODY_FIXED_SIZE = 3 + 2 * 2 + 4 + 4 * 2 + 7 * 8 + 16 + 4,
     CAUSE_FIXED_SIZE = 8 + 1,
     BODY_MAX = BODY_FIXED_SIZE + QO_ID_MAX + QO_REQUEST_ID_MAX + QO_TRACE_MAX + 1 + QO_NAME_MAX +
@@ -64,7 +67,8 @@ event_record_valid(const struct event_record *event)
            event->cause_seq < event->seq && event->entered_seq <= event->seq &&
            event->id.size >= 1 && event->id.size <= QO_ID_MAX &&
            event->request_id.size <= QO_REQUEST_ID_MAX && event->trace.size <= QO_TRACE_MAX &&
-           (event->is_migration ? event->event == RECORD_AMEND : !event->renames_state);
+           (event->is_migration ? event->event == RECORD_AMEND
+                                : !event->renames_state && !event->keeps_values);
 }
 
 /* Returns the lowest format that can represent the event. */
@@ -73,10 +77,12 @@ event_format(const struct event_record *event)
 {
     bool rules = event->cause_id.data != NULL || event->resources.data != NULL ||
                  event->movements.data != NULL || event->not_done.data != NULL;
-    return event->event == RECORD_AMEND
-               ? (event->undoes != 0 ? EVENT_FORMAT_UNDO : EVENT_FORMAT_AMENDED)
-           : rules ? EVENT_FORMAT_RULES
-                   : EVENT_FORMAT;
+    if (event->event != RECORD_AMEND) {
+        return rules ? EVENT_FORMAT_RULES : EVENT_FORMAT;
+    }
+    return event->undoes != 0    ? EVENT_FORMAT_UNDO
+           : event->keeps_values ? EVENT_FORMAT_KEPT_VALUES
+                                 : EVENT_FORMAT_AMENDED;
 }
 
 /* Writes the body, at most BODY_MAX bytes. Returns its end. */
@@ -124,6 +130,9 @@ body_write(const struct event_record *event, uint8_t format, uint8_t *at)
     *at++ = (uint8_t)event->cause_id.size;
     at = step_put(at, event->cause_id.data, event->cause_id.size);
     at = format >= EVENT_FORMAT_AMENDED ? step_put16(at, event->left) : at;
+    if (format == EVENT_FORMAT_KEPT_VALUES) {
+        *at++ = 1;
+    }
     return format == EVENT_FORMAT_UNDO ? step_put64(at, event->undoes) : at;
 }
 
@@ -338,7 +347,7 @@ event_record_append(const struct event_record *event, struct sha256 previous, st
     return event_encode(event, &previous, out);
 }
 
-/* Reads the fields that formats 2 to 4 add to the body. Returns the end of the body, or NULL if it
+/* Reads the fields that formats 2 to 5 add to the body. Returns the end of the body, or NULL if it
  * does not decode. */
 static const uint8_t *
 later_body_read(const uint8_t *at, const uint8_t *end, uint8_t format, struct event_record *event)
@@ -352,6 +361,9 @@ later_body_read(const uint8_t *at, const uint8_t *end, uint8_t format, struct ev
     }
     event->left = step_get16(&at);
     event->undoes = format == EVENT_FORMAT_UNDO ? step_get64(&at) : 0;
+    if (format == EVENT_FORMAT_KEPT_VALUES && at < end) {
+        event->keeps_values = *at++ == 1;
+    }
     return at;
 }
 
@@ -360,13 +372,14 @@ event_record_decode(uint64_t seq, struct bytes encoded, struct event_record *eve
 {
     const uint8_t *end = encoded.data + encoded.size;
     if (encoded.size < CHECKED_FROM || encoded.data[0] < EVENT_FORMAT ||
-        encoded.data[0] > EVENT_FORMAT_UNDO ||
+        encoded.data[0] > EVENT_FORMAT_KEPT_VALUES ||
         get_le32(encoded.data + 1) != event_checksum(seq, encoded.data + CHECKED_FROM, end)) {
         return false;
     }
     uint8_t format = encoded.data[0];
     event->seq = seq;
     event->cause_seq = event->undoes = 0;
+    event->keeps_values = false;
     event->cause_id = event->resources = event->movements = event->not_done = BYTES_NONE;
     const uint8_t *at = body_read(encoded.data + CHECKED_FROM, end, event);
     event->left = event->definition;

@@ -77,6 +77,7 @@ static const struct field event_fields[] = {
     FIELD_IF(wire_event, "shortened", FIELD_BOOLEAN, shortened, shortened, FIELD_OMITTED),
     FIELD_IF(wire_event, "migration", FIELD_BOOLEAN, migration, migration, FIELD_OMITTED),
     FIELD_OR_NONE(wire_event, "renamed_from", FIELD_TEXT, renamed_from),
+    FIELD_IF(wire_event, "keeps_values", FIELD_BOOLEAN, keeps_values, keeps_values, FIELD_OMITTED),
     FIELD_IF(wire_event, "undoes", FIELD_NATURAL, undoes, has_undoes, FIELD_OMITTED),
 };
 #undef F

@@ -29,9 +29,13 @@ class Fallback(Proxied):
         yield
         self.assertEqual(queue.job(2)["attempt"], 1)
         yield from self.expect_breaker(queue, is_open=True)
+        self.migrate(queue, "default: {beats: 1}")
+        self.assertNotIn("keeps_values", queue.history()[-1])
         queue.finish(2)
         yield
-        queue.expect_end(jobs=3)
+        queue.finish(3)  # Without the key, the migration is an edit.
+        yield
+        queue.expect_end(jobs=4)
         self.assertEqual(["retry_ms" in one for one in self.proxy.takes[queue.name][:3]],
                          [True, False, False])
 

@@ -28,7 +28,7 @@ add_library(qo_ctl STATIC
     orders/diagnosis.c orders/feed.c orders/filters.c orders/forget.c orders/lists.c orders/notes.c
     orders/orders.c orders/preview.c orders/refusals.c orders/resources.c
     orders/overview.c orders/search.c orders/transitions.c
-    queue/breaker.c queue/consume.c queue/edits.c queue/job.c queue/lease.c queue/outage.c
+    queue/breaker.c queue/consume.c queue/job.c queue/lease.c queue/outage.c
     queue/printed.c queue/retries.c queue/signals.c queue/skipped.c queue/take.c queue/taker.c
     undo/claims.c undo/ledger.c undo/leftovers.c undo/plan.c undo/preflight.c undo/scan.c undo/spool.c
     undo/step.c undo/summary.c undo/timelines.c undo/undo.c

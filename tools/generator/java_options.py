@@ -50,6 +50,7 @@ SENTENCES = {
     "request_id": "%s The default is random, and covers only the retries of this call.",
     "match": "%s They must be indexed or unique.",
     "ConsumerConfig.match": "%s",
+    "TakeOptions.match": "%s",
     "ConsumerConfig.from_seq": "%s An existing consumer keeps its position.",
     "ConsumerConfig.url": "%s Gateways deliver them as webhooks.",
     "HoldOptions.seq": "%s Orders that ended after it are kept too.",

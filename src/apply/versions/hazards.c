@@ -65,7 +65,7 @@ is_value_kept(const struct attribute *old, const struct attribute *now)
     return bytes_equal(bytes_make(number, sizeof number), now->value);
 }
 
-bool
+uint32_t
 hazards_of_values(struct hazards *hazards, struct order_side before, struct order_side after)
 {
     const struct machine *latest = lineage_newer(before.machine, after.machine);
@@ -85,8 +85,7 @@ hazards_of_values(struct hazards *hazards, struct order_side before, struct orde
             kept++;
         }
     }
-    return kept != attributes_count(before.attributes) ||
-           kept != attributes_count(after.attributes);
+    return kept;
 }
 
 static void

@@ -183,14 +183,18 @@ add_renamed_values(const struct machine *to, const struct migrated_order *order,
     return true;
 }
 
-/* Adds the hazards of the values. Reports whether any value changes or is new. */
-static bool
+/* Adds the hazards of the values. Sets `changes_values` and `keeps_values`. */
+static void
 check_values(const struct migration_input *input, const struct migrated_order *order,
-             struct order_side after, struct hazards *hazards)
+             struct order_side after, struct migration *migration, struct hazards *hazards)
 {
     const struct order_side before = {input->from, input->record->state, order->renamed};
     bool is_renamed = add_renamed_values(input->to, order, hazards);
-    bool is_changed = hazards_of_values(hazards, before, after);
+    uint32_t kept = hazards_of_values(hazards, before, after);
+    bool keeps_all = kept == attributes_count(before.attributes);
+    migration->changes_values =
+        is_renamed || !keeps_all || kept != attributes_count(after.attributes);
+    migration->keeps_values = keeps_all && input->level >= FEATURE_KEPT_VALUES;
     if (input->level >= FEATURE_KEPT_PAST) {
         add_missing_values(before, after, hazards);
         add_early_values(before, after, hazards);
@@ -201,7 +205,6 @@ check_values(const struct migration_input *input, const struct migrated_order *o
                     "again under `migrate`",
                     BYTES_FORMAT(order->read_early));
     }
-    return is_renamed || is_changed;
 }
 
 /* -- The state --------------------------------------------------------------------------------- */
@@ -249,7 +252,7 @@ migration_decide(const struct migration_input *input, struct migration *migratio
     decide_entry(input, &declared, migration_out, hazards);
     schedule_decide(input, migration_out, hazards);
     migration_out->needs = hazards_of_stock(hazards, before, after, input->arena);
-    migration_out->changes_values = check_values(input, &declared, after, hazards);
+    check_values(input, &declared, after, migration_out, hazards);
     migration_out->moved = declared.moved;
     migration_out->renamed = declared.renamed;
     return true;

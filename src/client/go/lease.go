@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -69,7 +68,6 @@ type jobLease struct {
 	stay        stay
 	version     int64 // The last one that is known to belong to the stay.
 	state       string
-	values      Attributes         // The order's last known attributes; a nil value is absent.
 	pending     map[string]purpose // Own events without a final answer, by request id.
 	interval    time.Duration      // Between two heartbeats; 0 until the order has had a deadline.
 	hasDeadline bool
@@ -78,12 +76,11 @@ type jobLease struct {
 func newJobLease(ctx context.Context, w *queueWorker, order Order, taken takeResult) *jobLease {
 	l := &jobLease{
 		worker: w, log: w.log.With("order", order.ID), id: order.ID, epoch: taken.epoch,
-		jobAttempt: int(max(order.Attempt, 1)), queueStates: taken.States, values: Attributes{},
+		jobAttempt: int(max(order.Attempt, 1)), queueStates: taken.States,
 		takenAt: order.UpdatedAt, receivedAt: time.Now(), version: order.Version, state: order.State,
 		turn: make(chan struct{}, 1), stale: make(chan struct{}, 1), edited: make(chan struct{}),
 		beat: time.NewTimer(forever), pending: map[string]purpose{},
 	}
-	_ = order.Attributes.Decode(&l.values) // A deep copy, because the handler may modify its order.
 	l.ctx, l.end = context.WithCancel(context.WithoutCancel(ctx))
 	l.jobCtx, l.endJob = context.WithCancelCause(context.WithoutCancel(ctx))
 	go l.watch(ctx, l.noteDeadline(order.Deadline))
@@ -310,13 +307,8 @@ func (l *jobLease) refresh(ctx context.Context) (order Order, err error) {
 		if e.Version == l.version+1 && l.stay != stayOver {
 			why := l.pending[e.RequestID]
 			l.advanceLocked(why, e.Version, e.Name, e.From, e.To)
-			isEdited = isEdited || why == 0 && isEdit(e, l.values)
-			maps.Copy(l.values, e.Attributes)
+			isEdited = isEdited || why == 0 && len(e.Attributes) > 0 && !e.KeepsValues
 		}
-	}
-	if order.Version == l.version { // Receipts do not show the values that the job's own events have set.
-		clear(l.values)
-		maps.Copy(l.values, order.Attributes)
 	}
 	if order.Version < known || order.Version > l.version {
 		l.loseLocked(stayOver, "its history has a gap")

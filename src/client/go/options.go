@@ -89,7 +89,8 @@ func WithMinSeq(seq int64) Option { return Option{"min_seq", seq} }
 // WithAsOf reads an order as it was at a time.
 func WithAsOf(t time.Time) Option { return Option{"as_of", t} }
 
-// WithMatch selects the orders that have all these values of indexed or unique attributes.
+// WithMatch selects the orders that have all these attributes. Except in a take or a worker, they
+// must be indexed or unique.
 func WithMatch(values Attributes) Option { return Option{"match", values} }
 
 // WithStates selects the orders in these states, or the events that lead to them.

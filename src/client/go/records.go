@@ -134,6 +134,9 @@ type Event struct {
 	// The old name, if the migration has renamed the state. `from` and `to` then both have the new
 	// name.
 	RenamedFrom string `json:"renamed_from,omitempty"`
+	// True if this migration has at most added or renamed values, and has replaced, merged or dropped
+	// none.
+	KeepsValues bool `json:"keeps_values,omitempty"`
 	// If this `@amend` is an undo: the `seq` of the order's earliest event that it reverts.
 	Undoes int64 `json:"undoes,omitempty"`
 }

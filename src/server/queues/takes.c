@@ -149,13 +149,46 @@ has_lost_reign(const struct node *node, const struct taker *taker)
     return !engine_leads(node->engine, true) || taker->reign != node->view->reigns;
 }
 
+/* Calls `done` after a read round, which proves that this node has missed no committed write. */
 static void
-confirm_empty(struct node *node, struct request *request)
+start_round(struct node *node, struct request *request,
+            void (*done)(struct node *, struct read_job *))
 {
     struct read_job *job = read_job_new(node, request, 0);
     if (job != NULL) {
-        job->done = round_has_ended;
+        job->done = done;
         engine_read(node->engine, &job->read);
+    }
+}
+
+/* `failed` is not part of the command, so the log cannot check it like the other names. */
+static bool
+knows_failed_event(const struct node *node, const struct taker *taker)
+{
+    const struct registry *registry = store_registry(node->store);
+    const struct take_query *query = &taker->seeker.query;
+    return query->failed.data == NULL ||
+           registry_has_name(
+               registry, REGISTRY_PUBLISHED,
+               (uint16_t)registry_machine(registry, REGISTRY_PUBLISHED, query->take.machine),
+               query->failed, machine_event_find);
+}
+
+static void
+recheck_failed_event(struct node *node, struct read_job *job)
+{
+    struct request *request = job->request;
+    const struct wire_failure unknown = {
+        .error = QO_NOT_FOUND,
+        .what = bytes_text("event"),
+        .message = bytes_text("No version of the machine has the event that `failed` names.")};
+    read_job_free(node, job);
+    if (!request_awaited(node, request)) {
+        request_release(node, request);
+    } else if (knows_failed_event(node, request->state)) {
+        ask_leader(node, request);
+    } else {
+        request_refuse(node, request, &unknown);
     }
 }
 
@@ -171,11 +204,16 @@ take_searched(struct node *node, struct taker *taker, enum search_result result)
     } else if (taker->needs_proof && has_lost_reign(node, taker)) {
         queue_search_again(taker->queue);
         ask_leader(node, unpark(taker));
+    } else if (taker->needs_proof && !knows_failed_event(node, taker)) {
+        if (taker->is_settled) { /* Until then, a definition with the event may be pending. */
+            queue_search_again(taker->queue);
+            start_round(node, unpark(taker), recheck_failed_event);
+        }
     } else if (result == SEARCH_FOUND) {
         taker->holds = true;
         ask_leader(node, unpark(taker));
     } else if (result == SEARCH_NONE && taker->is_settled) {
-        confirm_empty(node, unpark(taker));
+        start_round(node, unpark(taker), round_has_ended);
     }
 }
 

@@ -44,6 +44,13 @@ class Proxied:
         harness.eventually(lambda: queue.test.call("order.get", id=job["id"])["version"] > job["version"],
                            what=f"the failure of job {number}")
 
+    def migrate(self, queue, steps, **renames):
+        source = queue.source.replace("version: 1", "version: 2")
+        for old, new in renames.items():
+            source = source.replace(old, new)
+        self.call("machine.put", source=f"{source}migrate: {{{steps}}}\n")
+        queue.call("order.amend", machine_version=2, migration=True, reason="a new version")
+
     def assert_starts_apart(self, queue, first, seconds):
         for order, least in enumerate(seconds, first):
             self.assertGreater(queue.history(order + 1)[1]["at"] - queue.history(order)[1]["at"],
@@ -173,25 +180,20 @@ class Retries(Proxied):
         yield
         queue.expect_end(jobs=8)
 
-    def migrate(self, queue, steps, **renames):
-        source = queue.source.replace("version: 1", "version: 2")
-        for old, new in renames.items():
-            source = source.replace(old, new)
-        self.call("machine.put", source=f"{source}migrate: {{{steps}}}\n")
-        queue.call("order.amend", machine_version=2, migration=True, reason="a new version")
-
     @scenario(orders=0)
     def test_only_some_migrations_are_edits(self, first):
         rename, names = "attributes: {note: memo, tray: plate}", {"note": "memo", "tray": "plate"}
         for number, (steps, renames, is_edit) in enumerate((
                 ("default: {beats: 1}", {}, False),
                 (rename, names, False),
+                ("values: {size: {TINY: SMALL}}", {"TINY": "SMALL"}, False),
+                ("values: {size: {TINY: HUGE}}", {"TINY, ": ""}, True),
                 (rename + ", default: {beats: 1}", names, False),
                 (rename + """, set: {memo: '"cold"'}""", names, True),
                 ("""set: {note: '"cold"'}""", {}, True),
                 ("drop: [note], default: {beats: 1}", {"note": "memo"}, True))):
             queue = Queue(self, first.client, f"migration{number}", LONG, orders=1)
-            queue.work(attributes={"note": "hot"}, failed="decline")
+            queue.work(attributes={"note": "hot", "size": "TINY"}, failed="decline")
             yield
             queue.job()
             self.migrate(queue, steps, **renames)

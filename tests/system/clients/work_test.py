@@ -27,6 +27,7 @@ attributes:
   tray:    {type: string}
   note:    {type: string}
   beats:   {type: integer}
+  size:    {type: enum, values: [TINY, HUGE]}
 states:
   PLACED:   {}
   COOKING:  {TIMEOUT}
@@ -34,7 +35,7 @@ states:
   SERVED:   {final: true}
   DECLINED: {final: true}
 events:
-  cook:      {from: PLACED, to: COOKING, accepts: [note]}
+  cook:      {from: PLACED, to: COOKING, accepts: [note, size]}
   alive:     {from: COOKING, restart: true, set: {beats: beats + 1}}
   remind:    {from: COOKING}
   edit:      {from: COOKING, accepts: [note]}

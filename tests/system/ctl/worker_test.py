@@ -318,7 +318,7 @@ JOB = """
 machine: NAME
 version: 3
 initial: NEW
-attributes: {note: {type: string}, beats: {type: integer}}
+attributes: {note: {type: string}, beats: {type: integer}, size: {type: enum, values: [TINY]}}
 states: {NEW: {}, TAKEN: {TIMEOUT}, LATE: {}, DONE: {final: true}}
 events:
   take:      {from: NEW, to: TAKEN}
@@ -350,7 +350,7 @@ class Leases(harness.Test):
         source = self.program.with_suffix(".yaml")
         source.write_text(JOB.replace("NAME", name).replace("TIMEOUT", timeout))
         self.root("machine", "put", source)
-        self.root("order", "create", name, name, "-a", "note=old")
+        self.root("order", "create", name, name, "-a", "note=old", "-a", "size=TINY")
 
     def start(self, *words):
         line = [CTL, "order", "take", self.name, "NEW", "take", "--exec", self.program, "--done", "finish",
@@ -401,9 +401,9 @@ class Leases(harness.Test):
         self.expect(4, "take", "edit")
         self.wait_for("The result of the program is ignored")
 
-    def migrate(self, rules, attribute):
+    def migrate(self, rules, attribute, size="TINY"):
         source = self.program.with_suffix(".yaml")
-        source.write_text(source.read_text().replace("note", attribute)
+        source.write_text(source.read_text().replace("note", attribute).replace("TINY", size)
                           .replace("version: 3", f"version: 4\nmigrate: {{{rules}}}"))
         self.root("machine", "put", source)
         self.root("machine", "migrate", self.name, "--accept", "values")
@@ -411,7 +411,8 @@ class Leases(harness.Test):
     def test_a_migration_that_adds_and_renames_keeps_the_lease(self):
         self.create("extended")
         self.start()
-        self.migrate("attributes: {note: remark}, default: {beats: 1}", "remark")
+        self.migrate("attributes: {note: remark}, default: {beats: 1}, values: {size: {TINY: S}}",
+                     "remark", size="S")
         self.end_program()
         self.expect(0, "take", "@amend", "finish")
 

@@ -71,7 +71,7 @@ class Command(unittest.TestCase):
             done = self.call(*(HERE / name for name in names), "--language", "python", "--out", self.out)
             self.assertEqual("version 2 of 'till' is missing" in done.stderr, is_noted)
             text = (self.out / "till.py").read_text()
-            self.assertEqual(re.findall(r'\(\d, \d, "(?!size)\w+", "\w+"', text), rows)
+            self.assertEqual(re.findall(r'\(\d, \d, "(?!size)\w+", "\w+"', text), rows * 2)  # Read and sent.
 
     def test_check(self):
         self.assertEqual(self.generate(PARCEL, "--check", status=1), {"parcel.py": "missing"})

@@ -23,7 +23,8 @@ from system.generate import awkward
 
 HERE = pathlib.Path(__file__).resolve().parent
 CLIENTS = ROOT / "src" / "client"
-RENAMES = {"dish": "course", "tray": "plate", "note": "remark", "placed": "waiting", "cooking": "boiling"}
+RENAMES = {"dish": "course", "tray": "plate", "note": "remark", "placed": "waiting", "cooking": "boiling",
+           "mild": "gentle"}
 
 pytestmark = pytest.mark.step("types")
 
@@ -66,7 +67,7 @@ class Project(unittest.TestCase):
 
     def rename(self, program, stale, fixed):
         """Writes two copies of a program that use the types of meal@2.yaml. Only `fixed` has the new names.
-        It still works on orders of version 1, so the lines that are marked `stored` keep the old names."""
+        It runs before version 2 is uploaded, so the lines that are marked `stored` keep the old names."""
         def fix(line):
             for old, new in RENAMES.items():
                 for case in str.lower, str.title, str.upper:
@@ -169,5 +170,5 @@ class Python(Project):
                                           for path in self.folder.glob("*/*.py")))
         (self.folder / "pytest.ini").write_text(
             "[pytest]\nquorder_machines = parcel.yaml parcel@2.yaml awkward.yaml\n"
-            "  till.yaml till@2.yaml till@3.yaml meal.yaml meal@2.yaml\n")
+            "  till.yaml till@2.yaml till@3.yaml meal.yaml\n")
         self.assertIn("6 passed", self.call(python, "-m", "pytest", "parcel_checks.py", "fixed.py"))

@@ -8,6 +8,7 @@ attributes:
   tray:  {type: string}
   note:  {type: string}
   cents: {type: integer}
+  heat:  {type: enum, values: [MILD, WARM, FIERY]}
 owners: {customer: {is: guest, sees: [dish, cents]}}
 states:
   PLACED:  {}
@@ -16,5 +17,5 @@ states:
 events:
   edit:      {from: [PLACED, COOKING], accepts: [note], roles: [customer]}
   cook:      {from: PLACED, to: COOKING}
-  serve:     {from: COOKING, to: SERVED, requires: [tray], accepts: [note, cents]}
+  serve:     {from: COOKING, to: SERVED, requires: [tray], accepts: [note, cents, heat]}
   give_back: {from: COOKING, to: PLACED}

@@ -147,6 +147,21 @@ class Backlog(harness.Test):
                     {"op": "create", "id": f"b-{n}", "machine": "job", "attributes": {"goods": {"toy": 1}}}
                     for n in range(first, first + 1000)])
 
+    def test_failed_must_be_an_event_of_some_version(self):
+        source, take = JOB.replace("job", "task"), {**WORKER, "machine": "task", "failed": "flop"}
+        with self.cluster.connect(self.cluster.leader(), harness.HANG) as leader:
+            leader.call("machine.put", source=source)
+            leader.call("order.create", id="t", machine="task")
+            for node, state in (1, "READY"), (2, "READY"), (3, "READY"), (1, "LATER"):
+                with self.cluster.connect(node, harness.HANG) as worker:
+                    with self.assertRaises(harness.Refused) as caught:
+                        worker.call("order.take", **{**take, "state": state}, wait_ms=60000)
+                self.assertEqual((caught.exception.code, caught.exception.details["what"]),
+                                 ("not_found", "event"))
+            leader.call("machine.put", source=source.replace("fail", "flop").replace(": 1\n", ": 2\n"))
+            self.assertEqual(attempts(leader.call("order.take", **take)), {"t": 1})
+            self.assertEqual(leader.call("order.take", **{**take, "failed": "fail"})["orders"], [])
+
     def test_a_follower_wakes_its_take_for_new_stock(self):
         follower = self.cluster.leader() % 3 + 1
         with self.cluster.client() as client, self.cluster.connect(follower, harness.HANG) as worker:

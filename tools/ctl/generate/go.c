@@ -31,7 +31,7 @@ static const char *const types[] = {
 };
 
 static const char shared[] =
-    "import (\n\t\"errors\"\n\t\"slices\"\n\n\t\"quorder.example/quorder\"\n)\n"
+    "import (\n\t\"errors\"\n\t\"fmt\"\n\t\"slices\"\n\n\t\"quorder.example/quorder\"\n)\n"
     "\nvar errOrderDoesNotFit = errors.New(\"the order does not fit the generated types\")\n"
     "\n// Ptr returns a pointer to a value, for an optional attribute.\n"
     "func Ptr[T any](value T) *T { return &value }\n"
@@ -66,7 +66,28 @@ static const char translating[] =
     "\t\t\tvalue = one.values[text]\n\t\t}\n"
     "\t\tif value != nil && version >= one.first && version <= one.last {\n"
     "\t\t\torder.Attributes[one.name] = value\n\t\t}\n\t}\n"
-    "\treturn order\n}\n";
+    "\treturn order\n}\n"
+    "\n// withOldNames gives attributes the names and enum values of an order's version, in "
+    "place.\n"
+    "func withOldNames(raw quorder.Order, attributes quorder.Attributes, renames []rename) "
+    "quorder.Attributes {\n"
+    "\tversion := int64(raw.MachineVersion)\n"
+    "\tfor _, one := range renames {\n"
+    "\t\tif value, ok := attributes[one.name]; ok && version >= one.first && version <= one.last "
+    "{\n"
+    "\t\t\tif len(one.values) > 0 && one.values[fmt.Sprint(value)] != \"\" {\n"
+    "\t\t\t\tvalue = one.values[fmt.Sprint(value)]\n"
+    "\t\t\t}\n"
+    "\t\t\tdelete(attributes, one.name)\n"
+    "\t\t\tattributes[one.old] = value\n"
+    "\t\t}\n"
+    "\t}\n"
+    "\treturn attributes\n"
+    "}\n"
+    "\nfunc isUnknownState(err error) bool {\n"
+    "\tvar failure *quorder.Error\n"
+    "\treturn errors.As(err, &failure) && failure.What == \"state\"\n"
+    "}\n";
 
 /* $0: the job, $1: the interface of events, $2: the order, $3: the client, $4: the machine. */
 static const char jobs[] =
@@ -83,7 +104,7 @@ static const char jobs[] =
     "func (j *$0) Send(ctx context.Context, event $1, options ...quorder.Option) (quorder.Receipt, "
     "error) {\n"
     "\tname, attributes := event.for$2()\n"
-    "\treturn j.Job.Send(ctx, name, attributes, options...)\n"
+    "\treturn j.Job.Send(ctx, name, sentBy$0(j.Job, attributes), options...)\n"
     "}\n"
     "\nfunc workOn$3[E $1](ctx context.Context, c $3, state, event string, handler "
     "func(context.Context, *$0) (E, error), options []quorder.Option) error {\n"
@@ -94,12 +115,17 @@ static const char jobs[] =
     "\t\t}\n"
     "\t\tresult, err := handler(ctx, &$0{job, order})\n"
     "\t\t_, attributes := result.for$2()\n"
-    "\t\treturn attributes, err\n"
+    "\t\treturn sentBy$0(job, attributes), err\n"
     "\t}\n"
     "\tvar result E\n"
     "\tdone, _ := result.for$2()\n"
     "\toptions = append(append([]quorder.Option{}, options...), quorder.WithDone(done))\n"
-    "\treturn c.client.Work(ctx, $4, state, event, handle, options...)\n"
+    "\terr := c.client.Work(ctx, $4, state, event, handle, options...)\n"
+    "\t// The cluster may not have this version yet.\n"
+    "\tif previous, ok := previousStatesOf$2[state]; ok && isUnknownState(err) {\n"
+    "\t\treturn c.client.Work(ctx, $4, previous, event, handle, options...)\n"
+    "\t}\n"
+    "\treturn err\n"
     "}\n"
     "\nfunc (c $3) parseTaken(raw quorder.Order) $2 {\n"
     "\trenamed, oldStates := raw, map[string]string{";
@@ -342,18 +368,24 @@ emit_methods(struct unit *unit)
 
 /* Writes the statement that declares `held`. */
 static void
-emit_renames(struct writer *writer, const struct model *model)
+emit_rename_rows(struct writer *writer, const struct model_rename *rows, uint32_t count)
 {
-    emit(writer, "\theld := withNewNames(raw, map[string]string{");
-    emit_mappings(writer, model->final_states, "\"", "\": \"", "\"");
-    emit(writer, "}, []rename{%s", model->renames_count > 0 ? "\n" : "");
-    for (uint32_t i = 0; i < model->renames_count; i++) {
-        const struct model_rename *one = &model->renames[i];
+    for (uint32_t i = 0; i < count; i++) {
+        const struct model_rename *one = &rows[i];
         emit(writer, "\t\t{%u, %u, \"%s\", \"%s\", map[string]string{", one->first, one->last,
              one->old, one->name);
         emit_mappings(writer, one->values, "\"", "\": \"", "\"");
         emit(writer, "}},\n");
     }
+}
+
+static void
+emit_renames(struct writer *writer, const struct model *model)
+{
+    emit(writer, "\theld := withNewNames(raw, map[string]string{");
+    emit_mappings(writer, model->final_states, "\"", "\": \"", "\"");
+    emit(writer, "}, []rename{%s", model->renames_count > 0 ? "\n" : "");
+    emit_rename_rows(writer, model->renames, model->renames_count);
     emit(writer, "%s})\n", model->renames_count > 0 ? "\t" : "");
 }
 
@@ -402,6 +434,23 @@ emit_reading(const struct unit *unit)
 }
 
 static void
+emit_old_names(const struct unit *unit, const char *job)
+{
+    struct writer *writer = unit->writer;
+    const struct model *model = unit->model;
+    bool has_rows = model->sent_renames_count > 0;
+    emit(writer,
+         "\nfunc sentBy%s(job *quorder.Job, attributes quorder.Attributes) quorder.Attributes {\n"
+         "\treturn withOldNames(job.Order, attributes, []rename{%s",
+         job, has_rows ? "\n" : "");
+    emit_rename_rows(writer, model->sent_renames, model->sent_renames_count);
+    emit(writer, "%s})\n}\n\nvar previousStatesOf%s = map[string]string{", has_rows ? "\t" : "",
+         unit->order);
+    emit_mappings(writer, model->previous_states, "\"", "\": \"", "\"");
+    emit(writer, "}\n");
+}
+
+static void
 emit_workers(struct unit *unit)
 {
     struct writer *writer = unit->writer;
@@ -419,6 +468,7 @@ emit_workers(struct unit *unit)
     emit_template(writer, jobs, words);
     emit_mappings(writer, model->old_states, "\"", "\": \"", "\"");
     emit_template(writer, jobs_end, &unit->parse);
+    emit_old_names(unit, job);
     for (uint32_t i = events[0] == NULL; i < model->functions_count; i++) {
         const struct model_function function = model_all_optional(&model->functions[i]);
         emit(writer, "\n// %s is the event %s of a job; nil is not sent.\n", results[i], events[i]);
@@ -488,9 +538,7 @@ write_go(struct writer *writer)
     const char **orders = scope_add_all(&package, (struct name_form){.style = STYLE_GO_PASCAL},
                                         writer->machine_names, writer->models_count);
     struct unit *units = arena_zalloc(&writer->arena, writer->models_count * sizeof *units);
-    bool has_renames = false;
     for (uint32_t i = 0; i < writer->models_count; i++) {
-        has_renames = has_renames || model_has_renames(&writer->models[i]);
         units[i] = (struct unit){
             .writer = writer, .model = &writer->models[i], .package = &package, .order = orders[i]};
         writer_start_file(writer, stems[i]);
@@ -504,7 +552,7 @@ write_go(struct writer *writer)
         }
     }
     writer_start_file(writer, "quorder");
-    emit(writer, "\npackage %s\n\n%s%s", writer->package, shared, has_renames ? translating : "");
+    emit(writer, "\npackage %s\n\n%s%s", writer->package, shared, translating);
 }
 
 static bool

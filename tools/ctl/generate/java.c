@@ -164,7 +164,7 @@ static const char jobs[] =
     "      return send(event, new WriteOptions());\n"
     "    }\n"
     "\n    public Receipt send($1 event, WriteOptions options) {\n"
-    "      return raw.send(event.name, event.attributes, options);\n"
+    "      return raw.send(event.name, withOldNames(raw, event), options);\n"
     "    }\n"
     "\n    private static Map<String, ?> run(io.quorder.Job job, $2<?> handler) throws "
     "java.lang.Exception {\n"
@@ -175,8 +175,39 @@ static const char jobs[] =
     "VERSION);\n"
     "      }\n"
     "      $1 result = handler.handle(new $0(order, job));\n"
-    "      return result == null ? null : result.attributes;\n"
+    "      return result == null ? null : withOldNames(job, result);\n"
     "    }\n"
+    "\n    private static void work(\n"
+    "        QuorderClient client, String state, String event, $2<?> handler, "
+    "io.quorder.WorkOptions options) {\n"
+    "      try {\n"
+    "        client.work(MACHINE, state, event, job -> run(job, handler), options);\n"
+    "      } catch (io.quorder.NotFoundException error) {\n"
+    "        String previous = PREVIOUS_STATES.get(state); // The cluster may not have this "
+    "version yet.\n"
+    "        if (previous == null || !\"state\".equals(error.what())) {\n"
+    "          throw error;\n"
+    "        }\n"
+    "        client.work(MACHINE, previous, event, job -> run(job, handler), options);\n"
+    "      }\n"
+    "    }\n"
+    "\n    /** Returns the event's attributes with the names and enum values of the taken order's "
+    "version. */\n"
+    "    private static Map<String, ?> withOldNames(io.quorder.Job job, $1 event) {\n"
+    "      Map<String, Object> sent = new HashMap<>(event.attributes);\n"
+    "      long version = job.order().machineVersion();\n"
+    "      for (Rename one : RENAMES) {\n"
+    "        if (version >= one.first() && version <= one.last() && sent.containsKey(one.name())) "
+    "{\n"
+    "          Object value = sent.remove(one.name());\n"
+    "          sent.put(one.old(), value instanceof String text ? one.values().getOrDefault(text, "
+    "text) : value);\n"
+    "        }\n"
+    "      }\n"
+    "      return sent;\n"
+    "    }\n"
+    "\n    private record Rename(long first, long last, String old, String name, Map<String, "
+    "String> values) {}\n"
     "\n    private static final Map<String, String> OLD_STATES = Map.ofEntries(";
 
 /* $0: the method, $1: the event, $2: TypedHandler, $3: the result, $4: TypedJob. The caller sets
@@ -189,8 +220,7 @@ static const char worker[] =
     "      java.util.function.Consumer<io.quorder.WorkOptions> configure) {\n"
     "    var options = new io.quorder.WorkOptions();\n"
     "    configure.accept(options);\n"
-    "    client.work(MACHINE, state.value(), event, job -> $4.run(job, handler), "
-    "options.done(\"$1\"));\n"
+    "    $4.work(client, state.value(), event, handler, options.done(\"$1\"));\n"
     "  }\n";
 
 /* The identifiers of one machine. */
@@ -457,6 +487,18 @@ emit_overloads(const struct unit *unit, const struct overloads *of)
 }
 
 static void
+emit_rename_rows(struct writer *writer, const struct model_rename *rows, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        const struct model_rename *one = &rows[i];
+        emit(writer, "      new Rename(%uL, %uL, \"%s\", \"%s\", Map.ofEntries(", one->first,
+             one->last, one->old, one->name);
+        emit_mappings(writer, one->values, "Map.entry(\"", "\", \"", "\")");
+        emit(writer, ")),\n");
+    }
+}
+
+static void
 emit_workers(struct unit *unit, struct scope *methods)
 {
     struct writer *writer = unit->writer;
@@ -471,7 +513,12 @@ emit_workers(struct unit *unit, struct scope *methods)
     const char **workers = scope_add_all(methods, worker_form, events, model->functions_count);
     emit_template(writer, jobs, (const char *[]){job, base, handler});
     emit_mappings(writer, model->old_states, "Map.entry(\"", "\", \"", "\")");
-    emit(writer, ");\n  }\n");
+    emit(writer,
+         ");\n    private static final Map<String, String> PREVIOUS_STATES = Map.ofEntries(");
+    emit_mappings(writer, model->previous_states, "Map.entry(\"", "\", \"", "\")");
+    emit(writer, ");\n    private static final Rename[] RENAMES = {\n");
+    emit_rename_rows(writer, model->sent_renames, model->sent_renames_count);
+    emit(writer, "    };\n  }\n");
     for (uint32_t i = events[0] == NULL; i < model->functions_count; i++) {
         const struct model_function function = model_all_optional(&model->functions[i]);
         emit(writer,
@@ -531,13 +578,7 @@ static void
 emit_renames(struct writer *writer, const struct model *model)
 {
     emit(writer, "%s", translating);
-    for (uint32_t i = 0; i < model->renames_count; i++) {
-        const struct model_rename *one = &model->renames[i];
-        emit(writer, "      new Rename(%uL, %uL, \"%s\", \"%s\", Map.ofEntries(", one->first,
-             one->last, one->old, one->name);
-        emit_mappings(writer, one->values, "Map.entry(\"", "\", \"", "\")");
-        emit(writer, ")),\n");
-    }
+    emit_rename_rows(writer, model->renames, model->renames_count);
     emit(writer,
          "    };\n\n    private static final Map<String, String> FINAL_STATES = Map.ofEntries(");
     emit_mappings(writer, model->final_states, "Map.entry(\"", "\", \"", "\")");

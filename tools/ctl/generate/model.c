@@ -186,6 +186,97 @@ add_renames(struct arena *arena, struct model_versions versions, struct model *m
     json_decref(table);
 }
 
+static const struct machine *
+find_version(struct model_versions versions, uint32_t number)
+{
+    for (uint32_t i = 0; i < versions.count; i++) {
+        if (machine_version(versions.items[i]) == number) {
+            return versions.items[i];
+        }
+    }
+    return NULL;
+}
+
+/* Maps present enum values to those of `version`, which may be NULL. A merged value is omitted,
+ * because it has no single old name. */
+static struct model_mappings
+invert_values(struct arena *arena, const struct model_rename *rename, const struct machine *version)
+{
+    const struct model_mappings *values = &rename->values;
+    int32_t attribute =
+        version != NULL ? machine_attribute_find(version, bytes_text(rename->old)) : -1;
+    json_t *inverse = json_object(), *seen = json_object();
+    for (uint32_t i = 0; attribute >= 0 && i < machine_enum_count(version, (uint16_t)attribute);
+         i++) {
+        const char *old = copy_name(arena, machine_enum_value(version, (uint16_t)attribute, i));
+        const char *present = old;
+        for (uint32_t k = 0; k < values->count; k++) {
+            present = strcmp(values->olds[k], old) == 0 ? values->news[k] : present;
+        }
+        if (json_object_get(seen, present) != NULL) {
+            (void)json_object_del(inverse, present);
+        } else if (strcmp(present, old) != 0) {
+            json_set(inverse, present, json_text(old));
+        }
+        json_set(seen, present, json_true());
+    }
+    struct model_mappings mappings = copy_mappings(arena, inverse);
+    json_decref(inverse);
+    json_decref(seen);
+    return mappings;
+}
+
+/* An enum with renamed values gets a row for each version, since their values can differ. */
+static void
+add_sent_renames(struct arena *arena, struct model_versions versions, struct model *model)
+{
+    model->sent_renames = arena_zalloc(arena, (size_t)model->renames_count * (versions.count + 1) *
+                                                  sizeof *model->sent_renames);
+    for (uint32_t i = 0; i < model->renames_count; i++) {
+        const struct model_rename *rename = &model->renames[i];
+        for (struct model_rename row = *rename; row.first <= rename->last;
+             row.first = row.last + 1) {
+            row.last = rename->values.count > 0 ? row.first : rename->last;
+            row.values = invert_values(arena, rename, find_version(versions, row.first));
+            model->sent_renames[model->sent_renames_count++] = row;
+        }
+    }
+}
+
+/* Returns the name that a state had before its last rename, or no data. A merge is no rename. */
+static struct bytes
+find_previous_state(struct model_versions versions, struct bytes state)
+{
+    const struct machine *step = versions.items[versions.count - 1], *before;
+    while ((before = find_version(versions, machine_version(step) - 1)) != NULL &&
+           machine_state_find(before, state) >= 0) {
+        step = before;
+    }
+    struct bytes old, name, found = BYTES_NONE;
+    uint32_t sources = 0;
+    for (uint32_t i = 0; (old = holder_old_state(step, i, &name)).data != NULL; i++) {
+        if (bytes_equal(name, state)) {
+            found = old;
+            sources++;
+        }
+    }
+    return sources == 1 && machine_state_find(step, found) < 0 ? found : BYTES_NONE;
+}
+
+static void
+add_previous_states(struct arena *arena, struct model_versions versions, struct model *model)
+{
+    json_t *found = json_object();
+    for (uint32_t i = 0; i < model->states_count; i++) {
+        struct bytes old = find_previous_state(versions, bytes_text(model->state_names[i]));
+        if (old.data != NULL) {
+            json_set(found, model->state_names[i], json_bytes(old));
+        }
+    }
+    model->previous_states = copy_mappings(arena, found);
+    json_decref(found);
+}
+
 /* Maps the states that the latest version no longer has to those that migrations lead them to. */
 static struct model_mappings
 find_old_states(struct arena *arena, struct model_versions versions, bool only_final)
@@ -231,6 +322,8 @@ model_of(struct arena *arena, struct model_versions versions)
     add_states(arena, machine, &model);
     add_attributes(arena, machine, &model);
     add_renames(arena, versions, &model);
+    add_sent_renames(arena, versions, &model);
+    add_previous_states(arena, versions, &model);
     model.final_states = find_old_states(arena, versions, true);
     model.old_states = find_old_states(arena, versions, false);
     add_creation(machine, &model);

@@ -69,9 +69,13 @@ struct model {
     const char **enum_names; /* Like `attribute_names`, but NULL for other types than enum. */
     struct model_rename *renames;
     uint32_t renames_count;
-    struct model_mappings final_states; /* They apply only to orders that have ended. */
-    struct model_mappings old_states;   /* All renamed states, latest rename first. */
-    const char **event_names;           /* Like `function_names`, but NULL for the creation. */
+    /* Like `renames`, for the events of jobs: `values` leads from present names to old ones. */
+    struct model_rename *sent_renames;
+    uint32_t sent_renames_count;
+    struct model_mappings previous_states; /* From renamed states to the names they had last. */
+    struct model_mappings final_states;    /* They apply only to orders that have ended. */
+    struct model_mappings old_states;      /* All renamed states, latest rename first. */
+    const char **event_names;              /* Like `function_names`, but NULL for the creation. */
     bool has_events, has_owners;
     uint32_t oldest_version; /* `renames` is missing the versions before this one. */
 };

@@ -182,28 +182,58 @@ static const char jobs[] =
     "    def lost(self) -> bool:\n"
     "        return bool(self._job.lost)\n"
     "\n    def send(self, event: _Event, /, **options: Any) -> _Result:\n"
-    "        return _typing.cast(_Result, self._job.send(event.name, event.attributes, "
-    "**options))\n"
+    "        attributes = _for_job(self._job, event)\n"
+    "        return _typing.cast(_Result, self._job.send(event.name, attributes, **options))\n"
     "\n\n$0 = _Job[quorder.Receipt]\n"
     "$1 = _Job[_typing.Coroutine[Any, Any, quorder.Receipt]]\n"
     "_Handler = Callable[[_Job[_Result]], Union[_Sent, None, _typing.Awaitable[Optional[_Sent]]]]\n"
     "\n\ndef _adapt(handler: Any, done: str) -> Any:\n"
     "    \"\"\"Returns a handler for the client, which runs only async functions on its event "
     "loop.\"\"\"\n"
-    "    def unwrap(result: Any) -> Any:\n"
+    "    def unwrap(job: Any, result: Any) -> Any:\n"
     "        if result is not None and not (isinstance(result, _Event) and result.name == done):\n"
     "            raise ValueError(f\"the handler must return the event `{done}`\")\n"
-    "        return result and result.attributes\n"
-    "\n    async def unwrap_later(result: Any) -> Any:\n"
-    "        return unwrap(await result)\n"
+    "        return result and _for_job(job, result)\n"
+    "\n    async def unwrap_later(job: Any, result: Any) -> Any:\n"
+    "        return unwrap(job, await result)\n"
     "\n    def call(job: Any) -> Any:\n"
     "        result = handler(_Job(job))\n"
-    "        return unwrap_later(result) if _inspect.isawaitable(result) else unwrap(result)\n"
+    "        return unwrap_later(job, result) if _inspect.isawaitable(result) else unwrap(job, "
+    "result)\n"
     "\n    async def call_async(job: Any) -> Any:\n"
     "        return await call(job)\n"
     "\n    is_async = _inspect.iscoroutinefunction(handler) or "
     "_inspect.iscoroutinefunction(handler.__call__)\n"
     "    return call_async if is_async else call\n";
+
+static const char old_names[] =
+    "\n\ndef _for_job(job: Any, event: _Event) -> Dict[str, Any]:\n"
+    "    \"\"\"Returns the event's attributes with the names and enum values of the taken order's "
+    "version.\"\"\"\n"
+    "    sent = dict(event.attributes)\n"
+    "    for first, last, old, name, values in _SENT_RENAMES:\n"
+    "        if first <= job.order.machine_version <= last and name in sent:\n"
+    "            value = sent.pop(name)\n"
+    "            sent[old] = values.get(value, value) if isinstance(value, str) else value\n"
+    "    return sent\n"
+    "\n\ndef _work(client: _Worker[_Result, _End], state: str, *arguments: Any, **options: Any) -> "
+    "_End:\n"
+    "    \"\"\"Uses the state's previous name if the cluster does not have this version "
+    "yet.\"\"\"\n"
+    "    def fall_back(error: quorder.NotFound) -> Any:\n"
+    "        if error.what != \"state\" or state not in _PREVIOUS_STATES:\n"
+    "            raise error\n"
+    "        return client.work(MACHINE, _PREVIOUS_STATES[state], *arguments, **options)\n"
+    "\n    async def finish(running: Any) -> Any:\n"
+    "        try:\n"
+    "            return await running\n"
+    "        except quorder.NotFound as error:\n"
+    "            return await fall_back(error)\n"
+    "\n    try:\n"
+    "        end: Any = client.work(MACHINE, state, *arguments, **options)\n"
+    "    except quorder.NotFound as error:\n"
+    "        end = fall_back(error)\n"
+    "    return _typing.cast(_End, finish(end) if _inspect.isawaitable(end) else end)\n";
 
 /* $0: the function, $1: the handler's result, $2: the event. */
 static const char worker[] =
@@ -220,8 +250,8 @@ static const char worker[] =
     ") -> _End:\n"
     "    \"\"\"Calls the client's work() with a typed handler, and with the event $2 as "
     "`done`.\"\"\"\n"
-    "    return client.work(MACHINE, state, event, _adapt(handler, \"$2\"),\n"
-    "                       done=\"$2\", failed=failed, heartbeat=heartbeat, **options)\n";
+    "    return _work(client, state, event, _adapt(handler, \"$2\"),\n"
+    "                 done=\"$2\", failed=failed, heartbeat=heartbeat, **options)\n";
 
 struct module {
     struct writer *writer;
@@ -368,15 +398,21 @@ emit_function(const struct module *module, const struct model_function *function
 }
 
 static void
-emit_renames(struct writer *writer, const struct model *model)
+emit_rename_rows(struct writer *writer, const struct model_rename *rows, uint32_t count)
 {
-    emit(writer, "%s", translating);
-    for (uint32_t i = 0; i < model->renames_count; i++) {
-        const struct model_rename *one = &model->renames[i];
+    for (uint32_t i = 0; i < count; i++) {
+        const struct model_rename *one = &rows[i];
         emit(writer, "    (%u, %u, \"%s\", \"%s\", {", one->first, one->last, one->old, one->name);
         emit_mappings(writer, one->values, "\"", "\": \"", "\"");
         emit(writer, "}),\n");
     }
+}
+
+static void
+emit_renames(struct writer *writer, const struct model *model)
+{
+    emit(writer, "%s", translating);
+    emit_rename_rows(writer, model->renames, model->renames_count);
     emit(writer, "]\n_FINAL_STATES: Dict[str, str] = {");
     emit_mappings(writer, model->final_states, "\"", "\": \"", "\"");
     emit(writer, "}\n");
@@ -448,8 +484,14 @@ emit_workers(const struct module *module, struct scope *type_scope, struct scope
     emit(writer, "_OLD_STATES: Dict[str, str] = {");
     emit_mappings(writer, model->old_states, "\"", "\": \"", "\"");
     emit(writer, "}\n");
+    emit(writer, "_PREVIOUS_STATES: Dict[str, str] = {");
+    emit_mappings(writer, model->previous_states, "\"", "\": \"", "\"");
+    emit(writer, "}\n_SENT_RENAMES: List[Tuple[int, int, str, str, Dict[str, str]]] = [\n");
+    emit_rename_rows(writer, model->sent_renames, model->sent_renames_count);
+    emit(writer, "]\n");
     emit_literal(writer, "_EventName", events + first, count - first);
     emit_template(writer, jobs, words);
+    emit(writer, "%s", old_names);
     for (uint32_t i = first; i < count; i++) {
         emit_event_class(module, &model->functions[i], results[i]);
         emit_template(writer, worker, (const char *[]){workers[i], results[i], events[i]});

@@ -95,7 +95,8 @@ static const char translating[] =
  * $0: Events, $1: Job. */
 static const char jobs[] =
     "\n/** A job whose order was taken with the event `Take`. */\n"
-    "export interface $1<Take extends keyof $0 = keyof $0> extends Omit<quorder.Job, 'order' | "
+    "export interface $1<Take extends keyof $0 = keyof $0> extends Omit<quorder.TakenJob, 'order' "
+    "| "
     "'send'> {\n"
     "  readonly order: _Targets[Take];\n"
     "  readonly send: <Name extends keyof $0>(\n"
@@ -126,19 +127,41 @@ static const char jobs[] =
     ") => Promise<void>;\n"
     "\nfunction _worker<Done extends keyof $0>(done: Done): _Worker<Done> {\n"
     "  return (client, state, event, handler, options) => {\n"
-    "    const handle = (job: quorder.Job): unknown => {\n"
+    "    const handle = async (job: quorder.TakenJob) => {\n"
     "      const raw = job.order;\n"
     "      const order = { ...parseOrder({ ...raw, state: _OLD_STATES.get(raw.state) ?? raw.state "
     "}), raw };\n"
     "      if (!_TARGETS.get(event)?.includes(order.state)) {\n"
     "        throw new Error(`the order does not fit the types of version ${VERSION}`);\n"
     "      }\n"
-    "      return handler({ ...job, order } as never);\n"
+    "      const send: quorder.Job['send'] = (name, sent, more) => job.send(name, _forOrder(raw, "
+    "sent), more);\n"
+    "      return _forOrder(raw, await handler({ ...job, order, send } as never));\n"
     "    };\n"
-    "    return client.work(MACHINE, state, event, handle as quorder.JobHandler, { ...options, "
+    "    const work = (queue: string) => client.work(MACHINE, queue, event, handle, { ...options, "
     "done });\n"
+    "    return work(state).catch((error: quorder.NotFound) => {\n"
+    "      const previous = _PREVIOUS_STATES.get(state); // The cluster may not have this version "
+    "yet.\n"
+    "      if (error.what !== 'state' || previous === undefined) throw error;\n"
+    "      return work(previous);\n"
+    "    });\n"
     "  };\n"
-    "}\n";
+    "}\n"
+    "\n/** Returns attributes with the names and enum values of the order's version. */\n"
+    "function _forOrder(raw: quorder.Order, attributes: unknown): quorder.Attributes {\n"
+    "  let sent = attributes as quorder.Attributes;\n"
+    "  for (const [first, last, old, name, values] of _SENT_RENAMES) {\n"
+    "    if (raw.machineVersion >= first && raw.machineVersion <= last && Object.keys(sent ?? "
+    "{}).includes(name)) {\n"
+    "      const { [name]: value, ...others } = sent;\n"
+    "      sent = { ...others, [old]: values.find((pair) => pair[0] === value)?.[1] ?? value } as "
+    "quorder.Attributes;\n"
+    "    }\n"
+    "  }\n"
+    "  return sent;\n"
+    "}\n"
+    "\nconst _SENT_RENAMES: [number, number, string, string, [string, string][]][] = [\n";
 
 static const char sending[] = "\ntype _Arguments<Sent, Options> = {} extends Sent\n"
                               "  ? [attributes?: Sent | null, options?: Options]\n"
@@ -424,18 +447,24 @@ emit_reading(struct writer *writer, const char *translate)
 }
 
 static void
+emit_rename_rows(struct writer *writer, const struct model_rename *rows, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        const struct model_rename *one = &rows[i];
+        emit(writer, "  [%u, %u, '%s', '%s', [", one->first, one->last, one->old, one->name);
+        emit_mappings(writer, one->values, "['", "', '", "']");
+        emit(writer, "]],\n");
+    }
+}
+
+static void
 emit_renames(struct writer *writer, const struct model *model, const char *translate)
 {
     emit(writer,
          "\n/** Returns the order with the names of this version. */\n"
          "function %s(raw: quorder.Order): quorder.Order {\n%s",
          translate, translating);
-    for (uint32_t i = 0; i < model->renames_count; i++) {
-        const struct model_rename *one = &model->renames[i];
-        emit(writer, "  [%u, %u, '%s', '%s', [", one->first, one->last, one->old, one->name);
-        emit_mappings(writer, one->values, "['", "', '", "']");
-        emit(writer, "]],\n");
-    }
+    emit_rename_rows(writer, model->renames, model->renames_count);
     emit(writer, "];\n\nconst FINAL_STATES = new Map<string, string>([");
     emit_mappings(writer, model->final_states, "['", "', '", "']");
     emit(writer, "]);\n");
@@ -503,6 +532,10 @@ emit_workers(const struct module *module, struct scope *type_scope, struct scope
     emit_targets(module, false);
     emit(writer, "]);\n");
     emit_template(writer, jobs, words);
+    emit_rename_rows(writer, model->sent_renames, model->sent_renames_count);
+    emit(writer, "];\n\nconst _PREVIOUS_STATES = new Map<string, string>([");
+    emit_mappings(writer, model->previous_states, "['", "', '", "']");
+    emit(writer, "]);\n");
     for (uint32_t i = 0; i < model->functions_count; i++) {
         if (names[i] != NULL) {
             emit(writer,

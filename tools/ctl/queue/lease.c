@@ -8,10 +8,8 @@
 #include "client/guide.h"
 #include "common/clock.h"
 #include "common/entropy.h"
-#include "queue/edits.h"
 #include "queue/outage.h"
 #include "queue/signals.h"
-#include "tools/results.h"
 
 #define NEVER INT64_MAX
 
@@ -98,15 +96,8 @@ lease_begin(struct lease *lease, struct ctl *ctl, const struct qo_order *order, 
                             .job = job,
                             .epoch = find_epoch(ctl),
                             .version = order->version,
-                            .attributes = json_of_attributes(order),
                             .taken_us = taken_us};
     note_order(lease, order);
-}
-
-void
-lease_free(struct lease *lease)
-{
-    json_decref(lease->attributes);
 }
 
 /* -- Calls ----------------------------------------------------------------------------------- */
@@ -205,13 +196,15 @@ read_until(struct lease *lease, struct qo_request *request, int64_t end_us)
 static bool
 follow_event(struct lease *lease, const struct qo_event *event)
 {
+    struct qo_value keeps_values = {0};
+    (void)qo_event_value(event, "keeps_values", &keeps_values);
     if (event->version != lease->version + 1) {
         lose_lease(lease, "the history of the order is incomplete");
     } else if (event->request_id != NULL && strcmp(event->request_id, lease->request_id) == 0) {
         return false; /* Its answer was lost. The next repeat gets the receipt. */
     } else if (event->from == NULL || strcmp(event->from, event->to) != 0) {
         lose_lease(lease, "the order has left the state");
-    } else if (edits_apply(lease->attributes, event)) {
+    } else if (event->attributes_count > 0 && !keeps_values.boolean) {
         lose_lease(lease, "the order was edited");
     } else {
         lease->version++;
@@ -259,10 +252,6 @@ refresh_lease(struct lease *lease)
     const struct qo_order *order = qo_result_orders(result, &count);
     note_order(lease, order);
     follow_history(lease, order->version, end_us);
-    if (lease->version == order->version) { /* A heartbeat may have set attributes. */
-        json_decref(lease->attributes);
-        lease->attributes = json_of_attributes(order);
-    }
     qo_result_free(result);
 }
 

@@ -1,7 +1,7 @@
 /*
  * lease: the stay of an order in the state that `order take --exec` has moved it to. The lease
- * survives the heartbeat, and events of other clients that neither change the state nor are
- * edits (edits.h). Each event of the worker expects the last version that is known to belong to the
+ * survives the heartbeat, and events of other clients that neither change the state nor edit
+ * an attribute. Each event of the worker expects the last version that is known to belong to the
  * stay. After a conflict, the history shows whether the stay lasts.
  *
  * Thread: main.
@@ -21,7 +21,6 @@ struct lease {
      * worker. 0 until a restored cluster has named its epoch. */
     uint64_t epoch;
     uint64_t version;
-    json_t *attributes; /* The order's attributes at `version`. */
     /* The order as it was last read, for the report of a loss. */
     uint64_t seen_version;
     char seen_state[QO_NAME_MAX + 1];
@@ -36,7 +35,6 @@ struct lease {
 /* Call this right after the take. `order` and `job` must outlive the lease. */
 void lease_begin(struct lease *lease, struct ctl *ctl, const struct qo_order *order,
                  struct job *job);
-void lease_free(struct lease *lease);
 
 /* Sends the heartbeats and watches the deadline, until the program ends or the lease is lost. */
 void lease_keep(struct lease *lease);

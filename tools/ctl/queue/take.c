@@ -193,7 +193,6 @@ process_order(struct worker *worker, const struct qo_order *order)
                         is_done ? JOB_SUCCEEDED : classify_failure(worker, &lease))) {
         fprintf(stderr, "quorderctl: jobs keep failing; slowing down until one succeeds.\n");
     }
-    lease_free(&lease);
     job_free(&job);
     return job.has_run;
 }

@@ -61,8 +61,9 @@ struct order_side {
     struct bytes attributes;
 };
 
-/* Adds the values that are dropped or replaced. Returns whether any value changes or is new. */
-bool hazards_of_values(struct hazards *hazards, struct order_side before, struct order_side after);
+/* Adds the values that are dropped or replaced. Returns the number of those that are kept. */
+uint32_t hazards_of_values(struct hazards *hazards, struct order_side before,
+                           struct order_side after);
 
 /* Adds the resources that are released or newly held. Returns the units that the order needs in
  * addition, in `scratch`. */

@@ -34,6 +34,7 @@ struct migration {
     struct machine_step step; /* `stays` is also set if the state only gets another name. */
     bool renames_state;
     bool changes_values;
+    bool keeps_values;           /* See struct event_record. */
     struct bytes moved, renamed; /* The old values, as in struct migrated_order. */
     struct order_timeout timeouts[RECORD_TIMEOUTS_MAX]; /* One for each timeout of the new state. */
     struct machine_uses needs; /* The units of resources that the order does not hold yet. */

@@ -6,7 +6,6 @@
 'use strict';
 
 const { onAbort } = require('./abort.js');
-const { KnownValues } = require('./edits.js');
 const {
   AbortError, Closed, NotFound, RequestIdReused, Timeout, VersionConflict, WrongCluster,
 } = require('./errors.js');
@@ -57,7 +56,6 @@ class Lease {
   #receivedAt = monotonic(); // The same moment on the local clock.
   #version = 0; // The last version that is known to belong to the stay.
   #state;
-  #values;
   /**
    * edited: the job has lost the lease, but the stay continues, so the worker can still send `failed`.
    * @type {'held' | 'edited' | 'over'}
@@ -95,7 +93,6 @@ class Lease {
     this.#takenAt = order.updatedAt;
     this.#version = order.version;
     this.#state = order.state;
-    this.#values = new KnownValues(order.attributes);
     this.#watch(order);
   }
 
@@ -290,8 +287,6 @@ class Lease {
       const order = await this.#ask('order.get', {});
       if (order.version > this.#version) await this.#catchUp();
       if (order.version < known || order.version > this.#version) this.lose('its history has a gap');
-      // Receipts do not show the values that the job's own events have set.
-      if (order.version === this.#version) this.#values = new KnownValues(order.attributes);
       this.#watch(order);
     } catch (error) {
       this.lose(`the order cannot be read: ${textOf(error)}`);
@@ -302,7 +297,7 @@ class Lease {
   async #catchUp() {
     let isEdited = false;
     const events = await this.#history(this.#version + 1);
-    for (const { version, event, from, to, attributes, migration, requestId } of events) {
+    for (const { version, event, from, to, attributes, keepsValues, requestId } of events) {
       if (version <= this.#version) continue; // A receipt or another read was faster.
       if (version > this.#version + 1) return this.lose('its history has a gap');
       const isOwn = this.#pending.has(requestId);
@@ -315,8 +310,7 @@ class Lease {
         this.#onRelease({ id: this.#id, event, to });
         return this.#leave();
       }
-      isEdited ||= !isOwn && this.#values.isEdit({ attributes, migration });
-      this.#values.update(attributes);
+      isEdited ||= !isOwn && !keepsValues && Object.keys(attributes).length > 0;
     }
     if (isEdited && this.isHeld) this.#giveBack();
   }

@@ -33,7 +33,7 @@ Attributes = Optional[Mapping[str, Any]]
 FirstOf = Optional[Mapping[str, Union[Sequence[str], Sequence[Sequence[str]], Sequence[Mapping[str, int]]]]]
 Endpoints = Union[str, Iterable[str], None]  # "host:port,host:port", or a list of them.
 Time = Union[int, datetime]  # Microseconds since 1970, or a datetime with a time zone.
-Match = Optional[Mapping[str, Any]]  # Values of indexed or unique attributes, all of which must match.
+Match = Optional[Mapping[str, Any]]  # All must match. Except in a take, they must be indexed or unique.
 
 
 class _Default(str):

@@ -7,14 +7,12 @@ is known to hold. After a conflict, the order's history shows whether the events
 import asyncio
 import contextlib
 import logging
-from copy import deepcopy
 from functools import partial
 from typing import Any, Callable, Dict, Optional
 
 from . import clock
 from .changes import Changes
 from .core import FOREVER, Fence, Restored
-from .edits import is_edit
 from .errors import (Closed, NotFound, QuorderError, Refused, RequestIdReused, Unauthorized, UnknownOutcome,
                      VersionConflict, WrongCluster)
 from .methods import new_request_id
@@ -50,7 +48,6 @@ class Lease:
         self.keeps_result: Callable[[], bool] = lambda: False  # Whether an outage may outlast the deadline.
         self.is_lost = self.is_over = False
         self.version, self.state = order.version, order.state  # After the last event that was examined.
-        self.values = deepcopy(order.attributes)  # The handler may modify its order.
         self.prefix = new_request_id()[:24]  # Marks the job's own events in the history.
         self.expected: Dict[str, int] = {}  # For each request id from the handler: its `expect_version`.
         self.taken = clock.now()
@@ -179,9 +176,8 @@ class Lease:
             self.on_release(event["event"], event["to"])
         elif event["from"] != event["to"]:
             self.lose(f"`{event['event']}` has moved the order to {event['to']}")
-        elif not is_own and is_edit(event, self.values):
+        elif not is_own and event["attributes"] and not event.get("keeps_values"):
             self.lose(f"`{event['event']}` has edited the order", is_over=False)
-        self.values.update(event.get("attributes", {}))
         self.changes.notify()
 
     async def catch_up(self, version: int) -> None:
@@ -223,8 +219,6 @@ class Lease:
             self.lose("the order was removed and created again")
         await self.catch_up(order.version)
         self.deadline, self.is_stale = self.deadline_of(order), order.version < self.version
-        if not self.is_stale:  # Receipts do not show the values that the job's own events have set.
-            self.values = order.attributes
         self.changes.notify()
         return order
 

@@ -108,10 +108,13 @@ class Event(Record):
     migration: Optional[bool]  # True if this `@amend` is a migration.
     # The old name, if the migration has renamed the state. `from` and `to` then both have the new name.
     renamed_from: Optional[str]
+    # True if this migration has at most added or renamed values, and has replaced, merged or dropped none.
+    keeps_values: Optional[bool]
     # If this `@amend` is an undo: the `seq` of the order's earliest event that it reverts.
     undoes: Optional[int]
     may_lack = frozenset({"cause", "resources", "levels", "not_done", "principal", "attempt", "order",
-                          "former_owners", "shortened", "migration", "renamed_from", "undoes"})
+                          "former_owners", "shortened", "migration", "renamed_from", "keeps_values",
+                          "undoes"})
 
 
 class Counts(Record):

@@ -129,6 +129,7 @@
 #define FEATURE_CANDIDATES LEVEL_10
 /* A client's event follows the renames of the attributes that it sends. */
 #define FEATURE_TRANSLATED_EVENTS LEVEL_10
+#define FEATURE_KEPT_VALUES LEVEL_10 /* A migration's event can have `keeps_values`. */
 #define FEATURE_UNDO LEVEL_10 /* `order.batch` accepts amendments, which can have `undoes`. */
 
 #endif

@@ -94,6 +94,7 @@ struct event_record {
     uint16_t left;
     /* LEVEL_8: the amendment is a migration; and `to` is only a new name of the state `from`. */
     bool is_migration, renames_state;
+    bool keeps_values; /* LEVEL_10: the migration has at most added or renamed values. */
     /* LEVEL_10: the amendment reverts the order's events from this seq on; 0 if it is no undo. */
     uint64_t undoes;
     uint8_t shard;

@@ -90,7 +90,7 @@ struct wire_event {
     uint64_t cause_seq;
     struct bytes resources, levels, not_done;
     bool shortened; /* Some of these three were omitted for their size. */
-    bool migration;
+    bool migration, keeps_values;
     struct bytes renamed_from;
     bool has_undoes;
     uint64_t undoes;

@@ -17,17 +17,19 @@ final class Kitchen {
       throw new IllegalStateException("burnt");
     }
     job.send(new MealMachine.EditResult().note("hot")); // renamed
-    return new MealMachine.ServeResult().tray(food).cents(job.attempt()); // renamed
+    var heat = MealMachine.Heat.MILD; // renamed
+    return new MealMachine.ServeResult().tray(food).heat(heat).cents(job.attempt()); // renamed
   }
 
   public static void main(String[] arguments) {
-    try (TestNode node = TestNode.start("meal.yaml", "meal@2.yaml")) {
+    try (TestNode node = TestNode.start("meal.yaml")) {
       QuorderClient client = node.client();
       client.create("m-1", "meal", Map.of("dish", "soup"), new WriteOptions().machineVersion(1)); // stored
       MealMachine.workThenServe(client, MealMachine.State.PLACED, "cook", Kitchen::cook, // renamed
           options -> options.failed("give_back").retry(Duration.ofMillis(1)).idleTimeout(Duration.ZERO));
       var found = client.get("m-1").attributes();
-      assert found.equals(Map.of("dish", "soup", "tray", "soup", "note", "hot", "cents", 2L)) : found; // stored
+      assert found.equals(
+          Map.of("dish", "soup", "tray", "soup", "note", "hot", "cents", 2L, "heat", "MILD")) : found; // stored
     }
   }
 }

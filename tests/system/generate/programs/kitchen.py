@@ -1,6 +1,7 @@
 """A worker with typed handlers, for both clients."""
 
 import asyncio
+import pathlib
 
 import quorder
 from quorder.testing import Node
@@ -18,12 +19,12 @@ def cook(job: meal.Job) -> meal.ServeResult:
         raise ValueError("burnt")
     print(job.order.state == "COOKING")  # renamed
     assert job.send(meal.EditResult(note="hot")).event == "edit"  # renamed
-    return meal.ServeResult(tray=food, cents=job.attempt)  # renamed
+    return meal.ServeResult(tray=food, cents=job.attempt, heat="MILD")  # renamed
 
 
 async def cook_async(job: meal.AsyncJob) -> meal.ServeResult:
     await job.send(meal.EditResult(note="hot"))  # renamed
-    return meal.ServeResult(tray="soup", cents=2)  # renamed
+    return meal.ServeResult(tray="soup", cents=2, heat="FIERY")  # renamed
 
 
 def test_workers(quorder_node: Node) -> None:
@@ -38,5 +39,12 @@ def test_workers(quorder_node: Node) -> None:
     meal.work_then_serve(client, queue, "cook", cook, failed="give_back", retry=[0.001], wait=0)
     client.create("m-2", "meal", dish="soup", machine_version=1)  # stored
     asyncio.run(work())
-    for order in "m-1", "m-2":
-        assert client.get(order).attributes == dict(dish="soup", tray="soup", note="hot", cents=2)  # stored
+    client.put_machine(pathlib.Path("meal@2.yaml").read_text())
+    client.create("m-3", "meal", dish="soup", machine_version=1)  # stored
+    client.create("m-4", "meal", course="soup")
+    meal.work_then_serve(client, queue, "cook", cook, failed="give_back", retry=[0.001], wait=0)
+    served = dict(dish="soup", tray="soup", note="hot", cents=2)  # stored
+    # Version 2 merges WARM into FIERY, which must not be sent as WARM.
+    for order, heat in ("m-1", "MILD"), ("m-2", "FIERY"), ("m-3", "MILD"):  # stored
+        assert client.get(order).attributes == dict(served, heat=heat)
+    assert client.get("m-4").attributes["heat"] == "GENTLE"

@@ -140,6 +140,15 @@ public record Event(
   }
 
   /**
+   * True if this migration has at most added or renamed values, and has replaced, merged or dropped
+   * none.
+   */
+  public boolean keepsValues() {
+    Fields from = new Fields(fields);
+    return from.bool("keeps_values");
+  }
+
+  /**
    * If this "@amend" is an undo: the {@code seq} of the order's earliest event that it reverts. If
    * it is missing: 0.
    */

@@ -61,9 +61,6 @@ final class JobLease {
 
   private long version;
 
-  /** The order's last known attributes; a null value is absent. */
-  private Map<String, Object> values;
-
   /** Whether the handler has finished, and its result may still wait for the cluster. */
   private volatile BooleanSupplier keepsResult = () -> false;
 
@@ -89,7 +86,6 @@ final class JobLease {
     this.epoch = epoch;
     this.retries = retries;
     this.queueStates = queueStates;
-    values = new HashMap<>(order.attributes());
     version = order.version();
     noteDeadline(order);
   }
@@ -372,8 +368,6 @@ final class JobLease {
         lose(State.LOST, INCOMPLETE);
       }
     }
-    // Receipts do not show the values that the job's own events have set.
-    values = new HashMap<>(present.attributes());
   }
 
   private long graceEnd() {
@@ -421,13 +415,12 @@ final class JobLease {
       lose(State.LOST, INCOMPLETE);
     } else if (!stays && !(isOwn && state.compareAndSet(State.HELD, State.RELEASED))) {
       lose(State.LOST, event.event() + " has moved the order to " + event.to());
-    } else if (!isOwn && Edits.isEdit(event, values)) {
+    } else if (!isOwn && !event.attributes().isEmpty() && !event.keepsValues()) {
       lose(State.EDITED, event.event() + " has edited the order");
     }
     if (isOwn) {
       noteOwnEvent(event.event(), event.from(), event.to());
     }
-    values.putAll(event.attributes());
     version = event.version();
   }
 

@@ -13,7 +13,7 @@ public final class TakeOptions extends Options<TakeOptions> {
     return param("attributes", attributes);
   }
 
-  /** Only orders with all these attributes. They must be indexed or unique. */
+  /** Only orders with all these attributes. */
   public TakeOptions match(Map<String, ?> match) {
     return param("match", match);
   }

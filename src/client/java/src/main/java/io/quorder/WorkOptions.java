@@ -74,7 +74,7 @@ public final class WorkOptions extends Options<WorkOptions> {
     return this;
   }
 
-  /** Takes only orders with all these attributes. They must be indexed or unique. */
+  /** Takes only orders with all these attributes. */
   public WorkOptions match(Map<String, ?> match) {
     return param("match", match);
   }

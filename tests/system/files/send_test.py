@@ -156,6 +156,17 @@ class Send(Bills):
             self.send(first + last + late, words, moved=1)
             self.assertEqual(self.paid(order), 530)
 
+    def test_undone_rows_are_reported(self) -> None:
+        self.create("b")
+        rows = DATED + "@a,PART,5,2025-02-01 @b,PART,7,2025-02-01"
+        self.send(rows, moved=2)
+        self.ctl("order", "undo", "--since=1h ago", "--event=pay", "--id", self.name + "a", "--reason=r")
+        self.assertIn("sent and then undone", self.send(rows, refused=1))
+        undone = self.file.read_text()
+        self.send(undone, "--run again", moved=1)
+        self.send(undone, "--run again")
+        self.assertEqual((self.paid("a"), self.paid("b")), (5, 7))
+
     def test_refused_row_stays_in_its_run(self) -> None:
         self.send("id,cents @b,5", PAY, refused=1)
         self.create("b")

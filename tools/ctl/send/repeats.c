@@ -17,7 +17,7 @@ struct past_event {
     struct row_id id; /* Zero unless `order send` has given the event a row's id. */
     int32_t event;    /* -1 unless a client has sent an event of `machine`. */
     int32_t from, to; /* States of the latest version, or -1. */
-    bool is_claimed;
+    bool is_claimed, is_undone;
 };
 
 struct candidate {
@@ -109,12 +109,14 @@ compare_values(const struct matching *matching, const struct candidate *candidat
 /* -- Claims ---------------------------------------------------------------------------------- */
 
 /* A row without a run is compared with all runs, in case the user has forgotten the option. A dated
- * row that was sent without a run is still the same row when the user adds one. */
+ * row that was sent without a run is still the same row when the user adds one, unless it was
+ * undone. */
 static bool
 shares_run(const struct row *row, const struct past_event *event)
 {
-    return event->id.ordinal != 0 && (row->id.run == event->id.run || row->id.run == 0 ||
-                                      (event->id.run == 0 && row->id.time_us != 0));
+    return event->id.ordinal != 0 &&
+           (row->id.run == event->id.run || row->id.run == 0 ||
+            (event->id.run == 0 && row->id.time_us != 0 && !event->is_undone));
 }
 
 static bool
@@ -186,7 +188,7 @@ claim_events(struct matching *matching, enum row_match match,
                 one->claimed = event;
                 one->row->id.origin = event->id.origin;
                 one->row->id.ordinal = event->id.ordinal;
-                set_match(one->row, match, event);
+                set_match(one->row, event->is_undone ? MATCH_UNDONE : match, event);
             }
         }
     }
@@ -405,6 +407,16 @@ find_inserted_rows(const struct matching *matching)
 
 /* -- The order ------------------------------------------------------------------------------- */
 
+/* Marks the loaded events from this seq on. 0 marks none. */
+static void
+mark_undone(const struct matching *matching, json_int_t seq)
+{
+    for (struct past_event *end = matching->events_end;
+         seq != 0 && end > matching->events && json_integer_at(end[-1].json, "seq") >= seq; end--) {
+        end[-1].is_undone = true;
+    }
+}
+
 static void
 load_events(struct matching *matching, json_t *history)
 {
@@ -424,6 +436,7 @@ load_events(struct matching *matching, json_t *history)
         }
         (void)row_id_parse(request_id, &event.id);
         matching->is_erased = matching->is_erased || strcmp(name, "@forget") == 0;
+        mark_undone(matching, json_integer_at(json, "undoes"));
         *matching->events_end++ = event;
     }
 }

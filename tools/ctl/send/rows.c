@@ -86,7 +86,7 @@ void
 row_carry_id(const struct row *row, struct record *record)
 {
     char id[QO_REQUEST_ID_MAX + 1];
-    if (record->request_id[0] == '\0') {
+    if (record->request_id[0] == '\0' && row->match != MATCH_UNDONE) { /* That needs a new run. */
         row_id_format(&row->id, id);
         (void)snprintf(record->request_id, sizeof record->request_id, "%s+%u", id, row->siblings);
     }

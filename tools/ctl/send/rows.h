@@ -16,6 +16,7 @@ enum row_match {
     MATCH_NONE,      /* The row is new. */
     MATCH_APPLIED,   /* An earlier command has sent an equal row. */
     MATCH_DIFFERENT, /* An earlier command has sent this row with other values. */
+    MATCH_UNDONE,    /* An earlier command has sent this row, and `order undo` has reverted it. */
     MATCH_SKIPPED,   /* An earlier command has skipped the row, and sent a later one. */
     MATCH_INSERTED,  /* Like MATCH_SKIPPED, but the row may have been added since. */
     MATCH_SIMILAR,   /* An event with another request id may be this row. */

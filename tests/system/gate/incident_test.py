@@ -163,9 +163,11 @@ class BankOutage(IncidentTest):
         self.tap("#ask button", "Close")
         self.see("REVIEW 51", "#overview")
         self.assertLessEqual(self.clicks, 10)
-        retries = [(event["id"], event["reason"]) for event in
-                   self.cluster.feed(self.cluster.leader(followers)) if event["event"] == "retry"]
-        self.assertCountEqual(retries, [(one, "the bank is back") for one in reasons if reasons[one] == BANK])
+        feed = self.cluster.feed(self.cluster.leader(followers))
+        retries = [one for one in feed if one["event"] == "retry"]
+        self.assertCountEqual([(one["id"], one["reason"]) for one in retries],
+                              [(one, "the bank is back") for one in reasons if reasons[one] == BANK])
+        self.assertEqual(len({one["request_id"] for one in retries}), 200)
 
 
 @pytest.mark.slow

@@ -4,8 +4,9 @@
 const BULK_RETRY_MS = [250, 1000, 3000]; // The gateway retries too, so these mainly bridge a lost connection to it.
 const CHANGED = 'The order has changed since it was listed';
 
-const bulkRequestId = ({ version }) => `bulk-v${version}`;
-const isBulkEvent = (event) => event.request_id === bulkRequestId({ version: event.version - 1 });
+// Each order needs its own id, or `quorderctl order undo` would take simultaneous events for one atomic batch.
+const bulkRequestId = ({ version, seq }) => `bulk-v${version}-${seq}`;
+const isBulkEvent = (event) => event.request_id?.startsWith(`bulk-v${event.version - 1}-`);
 
 /* Reports whether the cluster has decided about this order, so that a retry would not help. */
 const isRefusal = ({ status, body }) => body?.applied === false && [403, 404, 409, 412, 422].includes(status);

@@ -168,6 +168,9 @@ compare_machine(struct pair pair, json_t *report)
                              number_of(pair.after, "keep"), "forget_us",
                              number_of(pair.after, "forget")));
     }
+    if (number_of(pair.after, "first_kept") > number_of(pair.before, "first_kept")) {
+        report_add(report, "removals", json_string(pair.name));
+    }
     if (has_more(pair.after, pair.before, "personal")) {
         report_add(report, "personal",
                    json_pack("{s:s, s:o}", "machine", pair.name, "attributes",

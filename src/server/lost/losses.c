@@ -141,9 +141,9 @@ note_erasure(struct losses *losses, struct store_view *view, const struct erasur
         (is_same || is_twin) && has_ended && !machine_state_final(old_machine, old.state);
     put_item(
         losses, losses->erasures, bytes_text(key),
-        json_pack("{s:o, s:o, s:b, s:b, s:b, s:o, s:b, s:o}", "id", report_text(erasure->id),
+        json_pack("{s:o, s:o, s:b, s:b, s:b, s:b, s:o, s:b, s:o}", "id", report_text(erasure->id),
                   "machine", report_text(machine), "scheduled", is_scheduled, "restored",
-                  is_same || is_twin, "recreated", is_twin, "created_at",
+                  is_same || is_twin, "recreated", is_twin, "completed", has_ended, "created_at",
                   exists ? json_integer(old.created_at) : json_null(), "live_again", is_revived,
                   "amend_to",
                   report_text(is_revived && can_amend(old_machine, erasure->state) ? erasure->state

@@ -240,15 +240,18 @@ list_marks(const struct machine *machine)
 }
 
 static json_t *
-read_machines(const struct registry *registry)
+read_machines(struct store *store)
 {
+    const struct registry *registry = store_registry(store);
     json_t *machines = json_object();
     for (uint32_t i = 0; i < registry_machines_count(registry, REGISTRY_PUBLISHED); i++) {
         struct bytes text;
         const struct machine *latest = latest_of(registry, (uint16_t)i);
         set_named(machines, machine_name(latest),
-                  json_pack("{s:I, s:I, s:o}", "keep", (json_int_t)machine_keep(latest, &text),
-                            "forget", (json_int_t)machine_forget(latest, &text), "personal",
+                  json_pack("{s:I, s:I, s:I, s:o}", "first_kept",
+                            (json_int_t)store_first_kept(store, (uint16_t)i), "keep",
+                            (json_int_t)machine_keep(latest, &text), "forget",
+                            (json_int_t)machine_forget(latest, &text), "personal",
                             list_marks(latest)));
     }
     return machines;
@@ -295,5 +298,5 @@ policy_read(struct store *store)
     return json_pack("{s:i, s:b, s:o, s:o, s:o, s:o, s:o}", "level", store_applied(store)->level,
                      "access_on", store_access_on(store), "principals", read_principals(store),
                      "holds", read_holds(store), "consumers", read_consumers(store), "machines",
-                     read_machines(registry), "definitions", read_definitions(registry));
+                     read_machines(store), "definitions", read_definitions(registry));
 }

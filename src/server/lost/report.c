@@ -19,10 +19,10 @@ enum { FORMAT = 1, PATH_BYTES = QO_PATH_MAX + 32 };
 json_t *
 report_new(void)
 {
-    static const char *const lists[] = {"unread",         "holds",    "principals",  "consumers",
-                                        "periods",        "personal", "definitions", "commands",
-                                        "erasures",       "taken",    "orders",      "superseded",
-                                        "unknown_earlier"};
+    static const char *const lists[] = {"unread",          "holds",    "principals",  "consumers",
+                                        "periods",         "personal", "definitions", "commands",
+                                        "erasures",        "taken",    "orders",      "superseded",
+                                        "unknown_earlier", "removals"};
     json_set_alloc_funcs(mem_alloc, mem_free);
     json_t *report = json_pack("{s:i, s:n, s:n, s:i, s:i, s:b}", "format", FORMAT, "closure",
                                "known_until", "events", 0, "scheduled_erasures", 0, "access_on", 0);

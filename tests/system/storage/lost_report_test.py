@@ -116,7 +116,7 @@ class LateOpening(Restoring):
         self.finish_backup()
         self.restore("--closed", "--until", until)
         self.root("cluster", "open", "--without-report")
-        for words in ["--force", "--start-consumers"], []:
+        for words in ["--force", "--start-consumers"], [], ["--start-consumers"]:
             self.assertIn("Order erased was erased, but is live again", self.open(*words, status=1).stdout)
         self.assertEqual(self.call("consumer.list")["consumers"][0]["stopped"], "restored")
         self.call("order.transition", id="erased", event="send")
@@ -183,7 +183,7 @@ class RemovedOrders(Restoring):
         self.forget("reused")
         self.finish_backup()
         self.restore("--closed", "--until", until)
-        self.open("--accept-loss")
+        self.assertIn("Orders of parcel that retention had removed", self.open("--accept-loss").stdout)
         self.open("--recreated")
         self.assertEqual((self.has_address("removed"), self.has_address("reused")), (False, True))
 

@@ -43,9 +43,9 @@ static void
 check_ended(struct opening *opening, const json_t *item)
 {
     const char *id = opening_text(item, "id"), *state = opening_text(item, "amend_to");
-    bool may_have_ended = json_is_true(json_object_get(item, "live_again")) ||
-                          !json_is_true(json_object_get(item, "restored"));
-    if (!may_have_ended || !is_live(opening, id)) {
+    bool had_ended = json_is_true(json_object_get(
+        item, json_is_true(json_object_get(item, "restored")) ? "live_again" : "completed"));
+    if (!had_ended || !is_live(opening, id)) {
         return;
     }
     if (opening->excepts[RESTRICTION_LIVE]) {
@@ -183,7 +183,7 @@ plan_restored(struct opening *opening, const json_t *item, const json_t *forgott
         opening_has_option(opening, KEY_RECREATED) || opening_has_option(opening, KEY_FORCE);
     if (json_is_true(json_object_get(forgotten, id)) ? repeats : opening->reapplies) {
         (void)plan_if_present(opening, item);
-    } else if (json_is_true(json_object_get(forgotten, id)) && opening->reapplies) {
+    } else if (json_is_true(json_object_get(forgotten, id))) {
         check_ended(opening, item);
     }
 }
@@ -235,6 +235,9 @@ opening_plan_erasures(struct opening *opening)
         const json_t *item = json_array_get(items, i);
         if (json_is_true(json_object_get(item, "restored"))) {
             plan_restored(opening, item, forgotten);
+        } else if (!has_recreated &&
+                   json_is_true(json_object_get(forgotten, opening_text(item, "id")))) {
+            check_ended(opening, item);
         } else if (!has_recreated || !plan_if_present(opening, item)) {
             missing++;
         }

@@ -24,7 +24,7 @@ static const char shape_text[] =
     " \"erasures\": [{\"id\": \"\", \"machine\": \"\", \"restored\": true, \"created_at\": null,"
     "                 \"scheduled\": true, \"recreated\": true, \"live_again\": true, "
     "\"amend_to\": null}],"
-    " \"unknown_earlier\": [\"\"], \"superseded\": [[\"\"]],"
+    " \"unknown_earlier\": [\"\"], \"removals\": [\"\"], \"superseded\": [[\"\"]],"
     " \"commands\": [[\"\"]], \"taken\": [\"\"], \"orders\": [\"\"]}";
 
 static bool

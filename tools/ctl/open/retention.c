@@ -161,6 +161,21 @@ plan_holds(struct opening *opening, json_t *existing, json_t *wanted)
     }
 }
 
+/* A removal is not repeated here, because it may be the reason for the restore. */
+static void
+note_removals(struct opening *opening)
+{
+    const json_t *machines = json_object_get(opening->report, "removals");
+    for (size_t i = 0; i < json_array_size(machines); i++) {
+        json_add(opening->notes,
+                 json_sprintf("Orders of %s that retention had removed may be back, with their "
+                              "personal data. They are removed again after `timeouts resume`, "
+                              "unless a hold or a longer `keep` now covers them. In that case, "
+                              "repeat the erasure requests that had found no order.",
+                              json_string_value(json_array_get(machines, i))));
+    }
+}
+
 void
 opening_plan_retention(struct opening *opening)
 {
@@ -173,6 +188,7 @@ opening_plan_retention(struct opening *opening)
         json_t *existing = opening_list(opening, "keep.status", json_object(), "holds");
         json_t *wanted = list_wanted(opening, &cache, existing);
         plan_holds(opening, existing, wanted);
+        note_removals(opening);
         json_decref(wanted);
         json_decref(existing);
     }

@@ -156,17 +156,6 @@ class Send(Bills):
             self.send(first + last + late, words, moved=1)
             self.assertEqual(self.paid(order), 530)
 
-    def test_undone_rows_are_reported(self) -> None:
-        self.create("b")
-        rows = DATED + "@a,PART,5,2025-02-01 @b,PART,7,2025-02-01"
-        self.send(rows, moved=2)
-        self.ctl("order", "undo", "--since=1h ago", "--event=pay", "--id", self.name + "a", "--reason=r")
-        self.assertIn("sent and then undone", self.send(rows, refused=1))
-        undone = self.file.read_text()
-        self.send(undone, "--run again", moved=1)
-        self.send(undone, "--run again")
-        self.assertEqual((self.paid("a"), self.paid("b")), (5, 7))
-
     def test_refused_row_stays_in_its_run(self) -> None:
         self.send("id,cents @b,5", PAY, refused=1)
         self.create("b")
@@ -271,6 +260,44 @@ class Send(Bills):
             {"op": "transition", "id": self.name + "a", "event": "pay", "attributes": {"cents": 1}}])
         self.send("id,cents @a,1", PAY, moved=1)
         self.send("id,cents @a,1", PAY)
+
+
+class Undone(Bills):
+    """Has its own node, because the `keep` of another test would limit the reach of `order undo`."""
+
+    nodes = 1
+
+    def test_undone_rows_are_reported(self) -> None:
+        self.create("b")
+        rows = DATED + "@a,PART,5,2025-02-01 @b,PART,7,2025-02-01"
+        self.send(rows, moved=2)
+        self.ctl("order", "undo", "--since=1h ago", "--event=pay", "--id", self.name + "a", "--reason=r")
+        self.assertIn("sent and then undone", self.send(rows, refused=1))
+        undone = self.file.read_text()
+        self.send(undone, "--run again", moved=1)
+        self.send(undone, "--run again")
+        self.assertEqual((self.paid("a"), self.paid("b")), (5, 7))
+
+    def test_undone_instalment_is_sent_again_only_once(self) -> None:
+        self.create("b")
+        rows = "@a,PART,5,2025-02-01 @b,PART,5, "
+        self.send(DATED + rows, PAY, moved=2)
+        self.send(DATED + 2 * rows, PAY + " --actor second", moved=2)
+        self.ctl("order", "undo", "--since=1h ago", "--actor=second", "--machine", self.name, "--reason=r")
+        self.send(DATED + 2 * rows, PAY, refused=2)
+        self.send(self.file.read_text(), PAY, refused=2)
+        self.send(self.file.read_text(), PAY + "-2", moved=2)
+        self.assertIn("is an equal event", self.send(DATED + 2 * rows, PAY, refused=1))
+        self.send(self.file.read_text(), PAY + "-3", refused=1)
+        self.assertEqual((self.paid("a"), self.paid("b")), (10, 10))
+
+    def test_order_is_not_past_an_undone_state(self) -> None:
+        self.event("remind")
+        self.event("pay", attributes={"cents": 5})
+        self.event("close")
+        self.ctl("order", "undo", "--since=1h ago", "--event=pay", "--event=close", "--id", self.name + "a",
+                 "--reason=r")
+        self.send("id,state,cents @a,OPEN, @a,PART,7000 @a,CLOSED,", refused=2)
 
 
 class Interrupted(Bills):

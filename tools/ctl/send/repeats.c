@@ -194,6 +194,25 @@ claim_events(struct matching *matching, enum row_match match,
     }
 }
 
+/* Finds the undone rows that another run has sent again. Without a time, that run's event may also
+ * be the next instalment. */
+static void
+claim_resent_events(struct matching *matching)
+{
+    for (struct candidate *one = matching->rows; one < matching->rows_end; one++) {
+        struct row *row = one->row;
+        for (struct past_event *event = matching->events;
+             event < matching->events_end && row->match == MATCH_UNDONE; event++) {
+            if (event > one->claimed && !event->is_claimed && !event->is_undone &&
+                event->id.ordinal != 0 && event->id.time_us == row->id.time_us &&
+                compare_values(matching, one, event) == DIFFERENCE_NONE) {
+                event->is_claimed = true;
+                set_match(row, row->id.time_us != 0 ? MATCH_APPLIED : MATCH_SIMILAR, event);
+            }
+        }
+    }
+}
+
 /* -- Ordinals -------------------------------------------------------------------------------- */
 
 /* Returns the JSON integer that `counters` has for an origin and an ordinal. It starts at 0. */
@@ -287,7 +306,7 @@ static bool
 has_entered(const struct matching *matching, int32_t state, const struct past_event *end)
 {
     for (const struct past_event *event = matching->events; event < end; event++) {
-        if (event->to == state) {
+        if (event->to == state && !event->is_undone) {
             return true;
         }
     }
@@ -471,6 +490,7 @@ repeats_find(struct sending *sending, struct row *first, json_t *order, json_t *
     claim_events(&matching, MATCH_APPLIED, is_same_row);
     claim_events(&matching, MATCH_APPLIED, is_moved_row);
     claim_events(&matching, MATCH_DIFFERENT, is_changed_row);
+    claim_resent_events(&matching);
     number_new_rows(&matching);
     judge_unclaimed_rows(&matching);
     find_inserted_rows(&matching);

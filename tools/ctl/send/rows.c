@@ -86,8 +86,10 @@ void
 row_carry_id(const struct row *row, struct record *record)
 {
     char id[QO_REQUEST_ID_MAX + 1];
-    if (record->request_id[0] == '\0' && row->match != MATCH_UNDONE) { /* That needs a new run. */
-        row_id_format(&row->id, id);
+    if (record->request_id[0] == '\0') {
+        struct row_id carried = row->id;
+        carried.run = row->match != MATCH_UNDONE ? carried.run : 0; /* It needs a new run. */
+        row_id_format(&carried, id);
         (void)snprintf(record->request_id, sizeof record->request_id, "%s+%u", id, row->siblings);
     }
 }

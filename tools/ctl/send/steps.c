@@ -49,8 +49,14 @@ has_passed(const struct sending *sending, const struct step *step)
     size_t count = 0;
     const struct qo_event *events = result != NULL ? qo_result_events(result, &count) : NULL;
     bool passed = false;
+    uint64_t undone_seq = 0; /* The events from this seq on are undone. */
     for (size_t i = 0; i < count && !passed; i++) {
-        passed = versions_state(&sending->versions, events[i].to) == step->row->state;
+        if (undone_seq == 0 || events[i].seq < undone_seq) {
+            struct qo_value undoes = {0};
+            (void)qo_event_value(&events[i], "undoes", &undoes);
+            undone_seq = (uint64_t)undoes.integer;
+            passed = versions_state(&sending->versions, events[i].to) == step->row->state;
+        }
     }
     qo_result_free(result);
     return passed;

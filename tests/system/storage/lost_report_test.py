@@ -116,11 +116,12 @@ class LateOpening(Restoring):
         self.finish_backup()
         self.restore("--closed", "--until", until)
         self.root("cluster", "open", "--without-report")
+        self.assertIn("no consumer was started", self.open("--start-consumers", status=1).stderr)
         for words in ["--force", "--start-consumers"], [], ["--start-consumers"]:
             self.assertIn("Order erased was erased, but is live again", self.open(*words, status=1).stdout)
         self.assertEqual(self.call("consumer.list")["consumers"][0]["stopped"], "restored")
         self.call("order.transition", id="erased", event="send")
-        self.open("--force", "--start-consumers")
+        self.open("--start-consumers")
         self.assertFalse(self.has_address("erased"))
         methods = [record["method"] for record in self.call("audit.read")["records"]][::-1]
         self.assertGreater(methods.index("order.forget"), methods.index("consumer.start"))
@@ -162,7 +163,7 @@ class Erasures(Restoring):
 
         self.restore("--closed", "--until", until)
         self.open("--accept-loss", "--except", "holds,erasures")
-        self.open("--start-consumers", "--recreated")
+        self.open("--recreated")
         self.assertIn("--force", self.open(status=1).stderr)
         self.assertTrue(self.has_address("ended"))
         self.open("--force", "--except=live")

@@ -148,6 +148,25 @@ plan_omitted(struct opening *opening, const json_t *item)
     json_decref(order);
 }
 
+/* Checks an erasure that this run was not asked to apply to an open cluster. */
+static void
+check_unplanned(struct opening *opening, const json_t *item, const json_t *forgotten)
+{
+    bool is_requested = json_is_true(json_object_get(forgotten, opening_text(item, "id")));
+    if (!opening_has_option(opening, KEY_START_CONSUMERS)) {
+        if (is_requested) {
+            check_ended(opening, item);
+        }
+    } else if (is_requested) {
+        /* An order that has just ended is otherwise erased only by the leader's next scan. */
+        (void)plan_if_present(opening, item);
+    } else {
+        json_t *order = find_erased(opening, item);
+        opening->unapplied += order != NULL;
+        json_decref(order);
+    }
+}
+
 static void
 plan_restored(struct opening *opening, const json_t *item, const json_t *forgotten)
 {
@@ -183,8 +202,8 @@ plan_restored(struct opening *opening, const json_t *item, const json_t *forgott
         opening_has_option(opening, KEY_RECREATED) || opening_has_option(opening, KEY_FORCE);
     if (json_is_true(json_object_get(forgotten, id)) ? repeats : opening->reapplies) {
         (void)plan_if_present(opening, item);
-    } else if (json_is_true(json_object_get(forgotten, id))) {
-        check_ended(opening, item);
+    } else {
+        check_unplanned(opening, item, forgotten);
     }
 }
 
@@ -235,9 +254,9 @@ opening_plan_erasures(struct opening *opening)
         const json_t *item = json_array_get(items, i);
         if (json_is_true(json_object_get(item, "restored"))) {
             plan_restored(opening, item, forgotten);
-        } else if (!has_recreated &&
-                   json_is_true(json_object_get(forgotten, opening_text(item, "id")))) {
-            check_ended(opening, item);
+        } else if (!has_recreated && !opening->is_closed) {
+            check_unplanned(opening, item, forgotten);
+            missing += !json_is_true(json_object_get(forgotten, opening_text(item, "id")));
         } else if (!has_recreated || !plan_if_present(opening, item)) {
             missing++;
         }

@@ -222,6 +222,13 @@ plan_and_apply(struct opening *opening)
                 "rerun this command, or add `--except live`.\n",
                 opening->live_again);
     }
+    if (opening->unapplied > 0) {
+        fprintf(stderr,
+                "quorderctl: no consumer was started, because erasures of the report are not "
+                "applied (%zu). Add --force for restored orders, --recreated for those that were "
+                "sent again, or `--except erasures` if that is intended.\n",
+                opening->unapplied);
+    }
     return opening_leaves_erased(opening) ? EXIT_ERROR : EXIT_OK;
 }
 

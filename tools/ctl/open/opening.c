@@ -28,7 +28,7 @@ opening_has_option(const struct opening *opening, enum ctl_key key)
 bool
 opening_leaves_erased(const struct opening *opening)
 {
-    return opening->live_again > 0 ||
+    return opening->live_again > 0 || opening->unapplied > 0 ||
            (opening->may_miss_erasures && !opening_has_option(opening, KEY_ACCEPT_LOSS));
 }
 

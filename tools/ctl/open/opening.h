@@ -34,6 +34,7 @@ struct opening {
     bool may_miss_erasures; /* --recreated has an incomplete list. */
     bool reapplies;         /* False if the run is only for --recreated or --start-consumers. */
     size_t live_again; /* Erased orders whose erasure waits for their end, without --except live. */
+    size_t unapplied;  /* With --start-consumers: erased orders that exist, and have no erasure. */
     json_int_t level, voters, members;
     json_t *steps;     /* Objects with `text`, `method` and `params`. */
     json_t *obstacles; /* Sentences that prevent the opening. */

@@ -167,12 +167,13 @@ note_removals(struct opening *opening)
 {
     const json_t *machines = json_object_get(opening->report, "removals");
     for (size_t i = 0; i < json_array_size(machines); i++) {
-        json_add(opening->notes,
-                 json_sprintf("Orders of %s that retention had removed may be back, with their "
-                              "personal data. They are removed again after `timeouts resume`, "
-                              "unless a hold or a longer `keep` now covers them. In that case, "
-                              "repeat the erasure requests that had found no order.",
-                              json_string_value(json_array_get(machines, i))));
+        json_add(
+            opening->notes,
+            json_sprintf("Orders of %s that retention had removed may be back, with their personal "
+                         "data. They are removed again after `timeouts resume`, unless they are "
+                         "live again, or a hold or a longer `keep` covers them. For those, repeat "
+                         "the erasure requests that had found no order.",
+                         json_string_value(json_array_get(machines, i))));
     }
 }
 

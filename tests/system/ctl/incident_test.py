@@ -28,6 +28,7 @@ events:
   park: {from: DUE, to: REVIEW}
   retry: {from: REVIEW, to: DUE}
   credit: {from: [DUE, REVIEW], set: {credits: credits + 1}}
+  wake: {from: DUE, then: [{order: copy, event: retry, optional: true}]}
   close:
     - {from: DUE, to: DONE, then: [{create: NAME, id: copy}]}
     - {from: REVIEW, to: DONE, roles: [support]}
@@ -167,6 +168,29 @@ class OneNode(Incident):
                           "--machine", self.machine, status=1)
         self.assertEqual((sums["undone"], sums["skipped"]), (49, 1))
 
+    def test_after_an_undo(self) -> None:
+        self.create("retried", 2, "park", "bank: 503")
+        self.create("stolen", 1, "park", "fraud")
+        self.select()
+        before = self.groups()
+        self.send("retry", "--actor", "hasty")
+        self.order("undo", "--since", "2026-01-01 00:00", "--actor", "hasty", "--reason", "mistake")
+        self.assertEqual(self.groups(), before)
+        self.assertEqual(self.send("retry", status=1), (0, 0, 3))
+
+    def test_age_of_an_import(self) -> None:
+        self.create("recent", 1)
+        since = self.client.call("ping")["at"] - 3600_000_000
+        self.client.call("order.create", id="imported", machine=self.machine, since=since)
+        self.assertEqual(self.overview(), ["DUE 2 3600s 0 0"])
+
+    def test_preview_shows_refused_effects(self) -> None:
+        self.create("idle", 1)
+        self.order("create", "waker", self.machine, "-a", "copy=idle-0")
+        self.file.write_text('{"id": "waker", "version": 1}')
+        preview = self.ctl("order", "transition", "--selection", self.file, "wake", "--dry-run")
+        self.assertIn("`retry` that will not happen (invalid_transition): 1.", preview.stderr)
+
     def test_preview_shows_effects(self) -> None:
         self.create("previewed", 2)
         self.select()
@@ -189,6 +213,21 @@ class OneNode(Incident):
             done = self.ctl("order", "transition", "--selection", *words, status=status)
             self.assertIn(message, done.stderr)
         self.assertEqual(self.send("retry"), (1, 0, 0))
+
+
+class Retention(Incident):
+    make_cluster = harness.TemporaryNode
+    nodes = 1
+
+    def test_a_reused_id_is_not_selected(self) -> None:
+        self.client.call("machine.put", source=self.source.replace("version: 1", "version: 2\nkeep: 1d"))
+        self.create("reused", 1, "park", "bank: 503")
+        self.select()
+        self.order("transition", "reused-0", "close")
+        self.cluster.advance(2 * 86400)
+        harness.eventually(lambda: not self.order("list", self.machine)["orders"])
+        self.create("reused", 1, "park", "fraud")
+        self.assertEqual(self.send("retry", status=1), (0, 0, 1))
 
 
 class Secured(Incident):

@@ -30,6 +30,7 @@ states:
 events:
   run: {from: DUE, to: RUNNING}
   finish: {from: RUNNING, to: DONE}
+  alive: {from: RUNNING, restart: true}
   poll_again: {from: RUNNING, to: DUE}
   give_back:
     - {from: RUNNING, to: DEAD, when: failures >= 1}
@@ -264,6 +265,51 @@ class Jobs(IncidentTest):
         self.open("?failing=true")
         self.listed(0)
         self.see("give_back · “timeout”", "#orders ul")
+
+    def test_heartbeats_hide_no_failure(self):
+        self.define("video")
+        attempt = ["run", *["alive"] * 15]
+        self.create([0], *attempt, "give_back")
+        self.create([1], *attempt, "give_back", *attempt)
+        self.create([2], *attempt)
+        self.open()
+        self.see("2 failing", "#overview")
+
+    def test_load_all_includes_orders_that_have_aged(self):
+        self.define("aging")
+        self.create(range(55), since=int((time.time() - 7200) * 1e6))
+        self.create([55], since=int((time.time() - 1800) * 1e6))
+        self.open("?time=older-1h&sort=oldest")
+        self.browser.run("{ const { now } = Date; Date.now = () => now() + 1800000; } countFiltered()")
+        self.tap("#load-all", "Load all 56")
+        self.see("56 loaded", "#loaded")
+
+    def test_an_undo_restores_the_reasons(self):
+        self.define("haste")
+        self.create([0, 1], *DEATH)
+        self.create([2], *DEATH, reason=FRAUD)
+        self.open()
+        self.start_send("redrive")
+        self.tap("#ask .main", "Send to 3")
+        self.see("Sent to 3 of 3", "#preview")
+        since = self.ask("GET", "/orders/haste-2")["created_at"]
+        self.company.ctl("order", "undo", "--since", since, "--actor", "haste", "--reason", "mistake")
+        self.open()
+        self.assertEqual(self.texts("#reasons button"), [f"“{BANK}”2", f"“{FRAUD}”1"])
+        self.start_send("redrive")
+        self.see("3 × DEAD → DUE", "#preview")
+
+    def test_a_reused_id_is_not_selected(self):
+        self.define("brief")
+        self.ask("PUT", "/machines", JOB.replace("NAME", "brief").replace(": 1\n", ": 2\nkeep: 1s\n"))
+        self.create([0], "run")
+        self.open()
+        self.tap("#loaded input")
+        self.ask("POST", "/orders/brief-0/events/finish", {})
+        eventually(lambda: not self.ask("GET", "/orders?machine=brief")["orders"])
+        self.create([0], "run")
+        self.tap("#selection button", "finish")
+        self.see("1 × The order has changed", "#preview")
 
     def test_skips_changed_orders_and_reports_why(self):
         self.define("label")

@@ -20,6 +20,7 @@ parse_order(const char *text, struct selected_order *order_out)
     if (is_valid) {
         memcpy(order_out->id, json_string_value(id), size + 1);
         order_out->version = (uint64_t)version;
+        order_out->created_at_us = json_integer_at(row, "created_at");
     }
     json_decref(row);
     return is_valid;

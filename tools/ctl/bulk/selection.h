@@ -14,6 +14,7 @@
 struct selected_order {
     char id[QO_ID_MAX + 1];
     uint64_t version;
+    int64_t created_at_us; /* 0 if the line omits it. */
 };
 
 struct selection {

@@ -11,11 +11,25 @@ enum {
     BATCH_EVENTS = 250,
 };
 
+bool
+diagnosis_is_undone(const struct qo_event *event, uint64_t *undone_seq)
+{
+    struct qo_value undoes;
+    if (qo_event_value(event, "undoes", &undoes) &&
+        (*undone_seq == 0 || (uint64_t)undoes.integer < *undone_seq)) {
+        *undone_seq = (uint64_t)undoes.integer;
+    }
+    return *undone_seq != 0 && event->seq >= *undone_seq;
+}
+
 /* Returns whether older events are needed. */
 static bool
 add_event(struct diagnosis *diagnosis, const struct qo_event *event)
 {
     struct qo_value migration;
+    if (diagnosis_is_undone(event, &diagnosis->undone_seq)) {
+        return true; /* Otherwise, all orders would have the reason of the undo. */
+    }
     if (diagnosis->event[0] == '\0' && !qo_event_value(event, "migration", &migration)) {
         (void)snprintf(diagnosis->event, sizeof diagnosis->event, "%s", event->event);
         (void)snprintf(diagnosis->reason, sizeof diagnosis->reason, "%s",

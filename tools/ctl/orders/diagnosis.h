@@ -11,13 +11,18 @@
 
 struct diagnosis {
     struct attempts attempts;
-    /* The last event that is not a migration, or "" if retention has removed it. If it has no
-     * reason and the order is failing, the reason is that of the last failure. */
+    /* The last event except migrations and undone ones, or "" if retention has removed it. If it
+     * has no reason and the order is failing, the reason is that of the last failure. */
     char event[QO_NAME_MAX + 1], reason[QO_REASON_MAX + 1];
+    uint64_t undone_seq;
 };
 
 /* `latest` is the order's machine, linked to its earlier versions. Returns an exit status. */
 int diagnosis_read(struct ctl *ctl, const struct machine *latest, const struct qo_order *order,
                    struct diagnosis *out);
+
+/* Reports whether the event is an undo, or was undone. Call it for each event of an order, newest
+ * first, with an `undone_seq` that starts at 0. */
+bool diagnosis_is_undone(const struct qo_event *event, uint64_t *undone_seq);
 
 #endif

@@ -95,14 +95,18 @@ sample_state(struct ctl *ctl, struct live_state *state, bool newest)
 {
     struct qo_request *request = make_read(ctl, "order.list", state->latest);
     (void)qo_request_set_text(request, "state", state->name);
-    (void)qo_request_set_integer(request, "limit", state->has_retries ? SAMPLE_ORDERS : 1);
+    (void)qo_request_set_integer(request, "limit", SAMPLE_ORDERS);
     (void)qo_request_set_boolean(request, "descending", newest);
     struct qo_result *result = ctl_call(ctl, request);
     int status = ctl_check_result(ctl, result);
     size_t count = 0;
     const struct qo_order *orders = qo_result_orders(result, &count);
+    for (size_t i = 0; i < count; i++) { /* Imported orders are not listed by age. */
+        if (state->oldest_us == 0 || orders[i].entered_at_us < state->oldest_us) {
+            state->oldest_us = orders[i].entered_at_us;
+        }
+    }
     if (count > 0 && !newest) {
-        state->oldest_us = orders[0].entered_at_us;
         state->is_truncated = state->has_retries && qo_result_page(result)->cursor != NULL;
     }
     for (size_t i = 0; i < count && state->has_retries && status == EXIT_OK; i++) {

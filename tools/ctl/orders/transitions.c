@@ -12,6 +12,7 @@
 #include "cli/failures.h"
 #include "cli/output.h"
 #include "common/hash.h"
+#include "orders/diagnosis.h"
 #include "orders/preview.h"
 #include "tools/json.h"
 #include "tools/results.h"
@@ -24,13 +25,18 @@ static const struct table_column columns[] = {
     {"TO", "to", TABLE_PLAIN},
 };
 
+static const struct qo_failure undone = {
+    .code = QO_CODE_REQUEST_ID_REUSED,
+    .message = "The event was undone; to repeat it, use a new list and a new --request-id."};
+
 struct transitions {
     struct ctl *ctl;
     struct qo_attributes *attributes;
     struct selection selection;
-    struct bulk_window window;
+    struct bulk_window reads, window; /* Each order is read, and then gets the event. */
     struct bulk_skips skips;
-    struct tally events; /* Only a dry run includes effects. */
+    struct tally events;   /* Only a dry run includes effects. */
+    struct tally not_done; /* Optional effects that a dry run has found to be refused. */
     uint64_t sent, already_sent;
     int64_t omitted; /* Effects that previews did not show. */
     int64_t progress_us;
@@ -58,7 +64,7 @@ skip_order(struct transitions *all, const struct selected_order *order,
     const char *message = failure->message;
     if (failure->code == QO_CODE_VERSION_CONFLICT) {
         message = "The order has changed since it was listed.";
-    } else if (failure->code == QO_CODE_REQUEST_ID_REUSED) {
+    } else if (failure->code == QO_CODE_REQUEST_ID_REUSED && failure != &undone) {
         message = "An earlier event has this --request-id; to send a further one, use a new id.";
     }
     json_t *row =
@@ -76,6 +82,12 @@ count_event(struct transitions *all, json_t *event)
         (void)json_object_set(row, keys[i], json_object_get(event, keys[i]));
     }
     tally_add(&all->events, row);
+    json_t *effects = json_object_get(event, "not_done");
+    for (size_t i = 0; i < json_array_size(effects); i++) {
+        json_t *effect = json_array_get(effects, i);
+        tally_add(&all->not_done, json_pack("{s:O,s:O}", "event", json_object_get(effect, "event"),
+                                            "code", json_object_get(effect, "code")));
+    }
 }
 
 static void
@@ -96,10 +108,11 @@ count_receipt(struct transitions *all, const struct qo_result *result)
     json_decref(receipt);
 }
 
-/* A node ignores the request id of a dry run, so this looks for it in the order's newest events.
- * Returns true if it has found the id, and has counted the order. */
+/* Looks for the request id in the order's newest events, because a node ignores it in a dry run,
+ * and replays a receipt even after an undo. Returns true if it has found the id, and has counted
+ * the order. */
 static bool
-predict_repeat(struct transitions *all, const struct selected_order *order)
+count_repeat(struct transitions *all, const struct selected_order *order)
 {
     struct ctl *ctl = all->ctl;
     struct qo_request request = {
@@ -112,14 +125,19 @@ predict_repeat(struct transitions *all, const struct selected_order *order)
     make_transition_id(ctl, order->id, request_id);
     size_t count = 0;
     const struct qo_event *events = qo_result_events(result, &count), *earlier = NULL;
-    for (size_t i = 0; i < count; i++) {
+    uint64_t undone_seq = 0;
+    bool is_undone = false;
+    for (size_t i = 0; i < count && earlier == NULL; i++) {
+        is_undone = diagnosis_is_undone(&events[i], &undone_seq);
         if (events[i].request_id != NULL && strcmp(events[i].request_id, request_id) == 0) {
             earlier = &events[i];
         }
     }
     bool is_found = earlier != NULL;
-    if (is_found && earlier->version == order->version + 1 &&
-        strcmp(earlier->event, ctl->arguments[0]) == 0) {
+    if (is_found && is_undone) {
+        skip_order(all, order, &undone);
+    } else if (is_found && earlier->version == order->version + 1 &&
+               strcmp(earlier->event, ctl->arguments[0]) == 0) {
         all->already_sent++;
     } else if (is_found) {
         skip_order(all, order, &(struct qo_failure){.code = QO_CODE_REQUEST_ID_REUSED});
@@ -145,8 +163,9 @@ count_outcome(struct transitions *all, const struct selected_order *order,
               const struct qo_result *result)
 {
     struct ctl *ctl = all->ctl;
-    if (ctl->dry_run && ctl->request_id != NULL && all->status == EXIT_OK &&
-        predict_repeat(all, order)) {
+    const struct qo_receipt *receipt = qo_result_receipt(result);
+    bool may_repeat = ctl->dry_run ? ctl->request_id != NULL : receipt != NULL && receipt->replayed;
+    if (may_repeat && all->status == EXIT_OK && count_repeat(all, order)) {
         return;
     }
     if (qo_result_outcome(result) == QO_OUTCOME_OK) {
@@ -190,10 +209,22 @@ print_totals(const struct transitions *all, FILE *out)
 }
 
 static void
+print_not_done(const json_t *groups)
+{
+    for (size_t i = 0; i < json_array_size(groups); i++) {
+        json_t *group = json_array_get(groups, i);
+        fprintf(stderr, "Optional effects `%s` that will not happen (%s): %lld.\n",
+                json_string_value(json_object_get(group, "event")),
+                json_string_value(json_object_get(group, "code")),
+                (long long)json_integer_at(group, "orders"));
+    }
+}
+
+static void
 print_summary(struct transitions *all)
 {
     const struct ctl *ctl = all->ctl;
-    json_t *events = tally_finish(&all->events);
+    json_t *events = tally_finish(&all->events), *not_done = tally_finish(&all->not_done);
     if (all->status != EXIT_OK) {
         print_totals(all, stderr);
         fprintf(
@@ -215,13 +246,15 @@ print_summary(struct transitions *all)
         ctl_print_json(ctl, sums);
         json_decref(sums);
     }
-    if (ctl->dry_run && ctl->format == FORMAT_TABLE) {
+    print_not_done(not_done);
+    if (ctl->dry_run) {
         preview_print_end(all->omitted);
     }
     if (ctl->dry_run && all->sent > 1) {
         fprintf(stderr,
                 "Each order was tried alone. If they compete, as for stock, fewer may succeed.\n");
     }
+    json_decref(not_done);
     json_decref(events);
 }
 
@@ -253,6 +286,33 @@ send_transition(struct transitions *all, const struct selected_order *order)
                                  .request_id = request_id,
                                  .trace = ctl->trace};
     bulk_send(&all->window, &request, copy);
+}
+
+/* After retention has removed an order, a new one can have its id and its version. */
+static void
+send_unless_replaced(void *context, void *item, const struct qo_result *result)
+{
+    struct transitions *all = context;
+    struct selected_order *order = item;
+    size_t count = 0;
+    const struct qo_order *current = qo_result_orders(result, &count);
+    if (all->status == EXIT_OK && qo_result_code(result) != QO_CODE_NOT_FOUND) {
+        all->status = ctl_check_result(all->ctl, result);
+    }
+    if (count > 0 && order->created_at_us != 0 && current->created_at_us != order->created_at_us) {
+        skip_order(all, order, &(struct qo_failure){.code = QO_CODE_VERSION_CONFLICT});
+    } else if (all->status == EXIT_OK) {
+        send_transition(all, order);
+    }
+    mem_free(order);
+}
+
+static void
+read_selected(struct transitions *all, const struct selected_order *order)
+{
+    struct selected_order *copy = mem_alloc(sizeof *copy);
+    *copy = *order;
+    bulk_send(&all->reads, &(struct qo_request){.method = QO_METHOD_GET, .id = order->id}, copy);
 }
 
 static bool
@@ -306,14 +366,17 @@ transitions_run(struct ctl *ctl)
         return EXIT_USAGE;
     }
     struct transitions *all = mem_alloc(sizeof *all);
-    *all = (struct transitions){
-        .ctl = ctl, .window = {.ctl = ctl, .finish = finish_transition, .context = all}};
+    *all =
+        (struct transitions){.ctl = ctl,
+                             .reads = {.ctl = ctl, .finish = send_unless_replaced, .context = all},
+                             .window = {.ctl = ctl, .finish = finish_transition, .context = all}};
     all->status = open_transitions(all);
     if (all->status == EXIT_OK) {
         struct selected_order order;
         while (all->status == EXIT_OK && selection_next(&all->selection, &order)) {
-            send_transition(all, &order);
+            read_selected(all, &order);
         }
+        bulk_drain(&all->reads);
         bulk_drain(&all->window);
         if (all->status == EXIT_OK && count_finished(all) != all->selection.count) {
             fprintf(stderr, "--selection: '%s' has changed during the run.\n", ctl->selection);

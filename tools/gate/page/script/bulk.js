@@ -32,6 +32,12 @@ class BulkSend {
   }
 
   async previewItem(item) {
+    // After retention has removed an order, a new one can have its id and its version.
+    const current = await callGateway(`/orders/${path(item.target.id)}`).catch((error) => (error.status === 404 ? null : Promise.reject(error)));
+    if (current && current.created_at !== item.target.created_at) {
+      Object.assign(item, { status: 'skipped', why: CHANGED });
+      return;
+    }
     // If the event stays in its state, the orders of an interrupted send are listed again, with new versions.
     item.isRepeat = (await diagnose(item.target)).bulkEvents.includes(this.event);
     if (item.isRepeat && !this.repeats) {

@@ -3,6 +3,9 @@
 // Definitions do not mark queues, so this file looks for retry loops: an event leads from a queue to a working state,
 // whose timeout leads back. No index has the failing jobs, so the page examines a sample of each state.
 
+const ATTEMPT_CHANGES = 4; // A take, its failure, the end of a backoff, and the next take.
+
+const stateChanges = (events) => events.filter(({ from, to }) => from !== null && from !== to);
 const isTimeout = ({ actor }) => actor === 'timer';
 const isTimed = ({ after, at }) => Boolean(after || at);
 const exitsOf = (outline, state) => outline.ways.filter(({ from, to }) => from === state && to !== state);
@@ -45,7 +48,7 @@ function isFailure(outline, take, exit) {
 
 /* Returns the failure that has ended the latest finished attempt, or null. `events` are newest first. */
 async function findFailure(events) {
-  const changes = events.filter(({ from, to }) => from !== null && from !== to);
+  const changes = stateChanges(events);
   for (const [place, change] of changes.slice(0, -1).entries()) {
     const outline = await readOutline(change.machine, change.machine_version);
     if (isFailure(outline, changes[place + 1], change)) return change;

@@ -244,7 +244,7 @@ async function listOrders() {
 async function loadMore(limit) {
   const [query, before] = [listed, loaded];
   await offerReload(async () => {
-    const page = await readPage(query, cursor, limit);
+    const page = await readPage(listQuery(), cursor, limit); // The bound of “older than” has moved since `query`.
     if (query === listed && (before === loaded || isLive())) await showPage(before, page);
   });
 }

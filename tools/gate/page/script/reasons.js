@@ -4,6 +4,7 @@
 //   bulkEvents  the names of the recent events that a bulk send has caused
 
 const RECENT_EVENTS = 12;
+const EVENTS_MAX = 250; // Read only if heartbeats or undone events fill the recent ones.
 const DIAGNOSES_MAX = 20000;
 
 const diagnoses = new Map(); // By the order's `seq`, which every event and every erasure changes.
@@ -11,8 +12,8 @@ const diagnoses = new Map(); // By the order's `seq`, which every event and ever
 // The order keeps its diagnosis, so that a list that stays open survives evictions from the cache.
 const diagnosisOf = (one) => (one.diagnosis ??= diagnoses.get(one.seq));
 
-async function readRecentEvents({ id, version }) {
-  const query = new URLSearchParams({ from_version: version, descending: true, limit: RECENT_EVENTS });
+async function readRecentEvents({ id, version }, limit) {
+  const query = new URLSearchParams({ from_version: version, descending: true, limit });
   try {
     return (await callGateway(`/orders/${path(id)}/history?${query}`)).events;
   } catch (error) {
@@ -21,17 +22,34 @@ async function readRecentEvents({ id, version }) {
   }
 }
 
+/* Omits migrations, undos and undone events, which would give all orders the same reason. */
+function effectiveEvents(events) {
+  let undoneFrom = Infinity;
+  return events.filter(({ seq, undoes = Infinity, migration }) => {
+    undoneFrom = Math.min(undoneFrom, undoes);
+    return seq < undoneFrom && !migration;
+  });
+}
+
+async function readEffectiveEvents(one) {
+  const recent = await readRecentEvents(one, RECENT_EVENTS);
+  const events = effectiveEvents(recent);
+  if (recent.length < RECENT_EVENTS) return events;
+  const mayHideFailure = !one.final && !isDeadLetter(one) && stateChanges(events).length < ATTEMPT_CHANGES &&
+    retryStates(await outlineOf(one)).has(one.state);
+  return events.length === 0 || mayHideFailure ? effectiveEvents(await readRecentEvents(one, EVENTS_MAX)) : events;
+}
+
 async function diagnose(one) {
   if (diagnosisOf(one)) return one.diagnosis;
-  // A migration would give all orders the same last event.
-  const events = (await readRecentEvents(one)).filter(({ migration }) => !migration);
+  const events = await readEffectiveEvents(one);
   const summarize = (event) => (event ? { event: eventLabel(event), reason: event.reason || (isTimeout(event) ? 'timeout' : null) } : null);
   const failure = summarize(one.final || isDeadLetter(one) ? null : await findFailure(events));
   const last = summarize(events[0]);
   // The end of a backoff and the next take have no reason of their own.
   if (failure && !events[0].reason) last.reason = failure.reason;
   if (diagnoses.size >= DIAGNOSES_MAX) diagnoses.delete(diagnoses.keys().next().value);
-  diagnoses.set(one.seq, { last, failure, bulkEvents: events.filter(isBulkEvent).map(({ event }) => event) });
+  diagnoses.set(one.seq, { last, failure, bulkEvents: events.slice(0, RECENT_EVENTS).filter(isBulkEvent).map(({ event }) => event) });
   return diagnosisOf(one);
 }
 

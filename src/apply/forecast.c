@@ -116,7 +116,8 @@ blame_resource(struct apply *apply, struct bytes resource, struct prediction *pr
 static void
 blame_order(const struct apply *apply, struct bytes id, struct prediction *prediction)
 {
-    prediction->obstacle = is_assumed(apply, id) ? OBSTACLE_ASSUMPTION : OBSTACLE_ORDER;
+    prediction->obstacle = OBSTACLE_ORDER;
+    prediction->is_assumed = is_assumed(apply, id);
     prediction->name = id;
 }
 
@@ -131,6 +132,37 @@ depends_only_on_target(const struct apply *apply, const struct outcome *outcome)
            apply->orders_read == 1 && !checks_time(outcome->of, outcome->of_event);
 }
 
+static uint64_t
+hash_need(uint64_t kind, struct bytes name, struct bytes value)
+{
+    const uint64_t parts[] = {kind, hash_xxh64(name), hash_xxh64(value)};
+    return hash_xxh64(bytes_make(parts, sizeof parts));
+}
+
+static uint64_t
+need_of_effect(const struct outcome *outcome)
+{
+    bool is_shared = outcome->error == QO_INVALID_TRANSITION && outcome->of_state != RECORD_NONE &&
+                     (outcome->when.data == NULL ||
+                      !machine_conditions_read_sent(outcome->of->machine, outcome->of_event));
+    return is_shared ? hash_need(RECORD_NONE, outcome->order, outcome->event) : 0;
+}
+
+/* The need is the value, because its holder changes with each take. */
+static uint64_t
+need_of_unique(struct apply *apply, const struct outcome *outcome)
+{
+    struct attribute held;
+    if (!order_load(apply, outcome->held_by, &(struct prepared_operation){0}, &apply->record)) {
+        return 0;
+    }
+    const struct definition *definition = order_definition(apply, &apply->record);
+    return indexes_find_value(definition->indexes, apply->record.attributes, outcome->attribute,
+                              &held)
+               ? hash_need(definition->machine_number, outcome->attribute, held.value)
+               : 0;
+}
+
 static void
 find_obstacle(struct apply *apply, const struct outcome *outcome, struct prediction *prediction)
 {
@@ -143,8 +175,10 @@ find_obstacle(struct apply *apply, const struct outcome *outcome, struct predict
         blame_resource(apply, outcome->resource, prediction);
     } else if (outcome->error == QO_NOT_UNIQUE) {
         blame_order(apply, outcome->held_by, prediction);
+        prediction->need = need_of_unique(apply, outcome);
     } else if (is_of_effect) {
         blame_order(apply, outcome->order, prediction);
+        prediction->need = need_of_effect(outcome);
     } else {
         prediction->obstacle = OBSTACLE_ITSELF;
     }

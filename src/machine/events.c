@@ -124,6 +124,22 @@ machine_event_checks_value(const struct machine *machine, uint16_t event,
 }
 
 bool
+machine_conditions_read_sent(const struct machine *machine, uint16_t event)
+{
+    const struct definition *definition = &machine->definition;
+    struct attribute_set read = {{0, 0}}, sent = {{0, 0}};
+    for (uint32_t i = 0; i < definition->edges_count; i++) {
+        const struct definition_rule *rule = &definition->rules[definition->edges[i].rule];
+        if (definition->edges[i].event == event) {
+            sent = set_union(sent, set_union(rule->requires, rule->accepts));
+            read = rule->when.size > 0 ? set_union(read, code_reads(definition, rule->when)) : read;
+        }
+    }
+    const struct attribute_set both = set_without(read, set_without(read, sent));
+    return !set_empty(&both);
+}
+
+bool
 machine_is_timeout_event(const struct machine *machine, uint16_t state, uint16_t event)
 {
     QO_PRE(state < machine->definition.states_count);

@@ -16,27 +16,15 @@ struct edits {
 };
 
 static void
-unblock_order(struct search *search, struct blocker *blocker)
-{
-    if (blocker->rows <= SLICE_ROWS / 4) {
-        skips_unblock(&search->skips, blocker);
-    } else if (blocker->watch != WATCH_TOUCHED) {
-        blocker->valid_index = search->index;
-        blocker_watch(blocker, WATCH_TOUCHED);
-    }
-}
-
-static void
 note_change(struct search *search, enum blocker_kind kind, uint64_t hash)
 {
     LIST_EACH (struct blocker, blocker, skips_bucket(&search->skips, hash), bucket_link) {
         if (blocker->key.kind != kind || blocker->key.hash != hash) {
             continue;
         }
-        if (kind == BLOCKER_ORDER) {
-            unblock_order(search, blocker);
-        } else {
-            blocker_watch(blocker, WATCH_CHANGED);
+        blocker_watch(blocker, WATCH_CHANGED);
+        if (kind == BLOCKER_ORDER && blocker->key.value == 0) {
+            blocker_touch(blocker, search->index);
         }
     }
 }

@@ -213,12 +213,20 @@ skip_untracked(struct scan *scan, struct filter *filter)
     polling_add(&filter->polling, scan->row.range, scan->search->index, &scan->search->skips.quota);
 }
 
-static void
-skip_blocked(struct scan *scan, struct filter *filter, const struct blocker_key *key)
+/* Also ends the examination of the blocker's other orders. Returns NULL if the cache is full. */
+static struct blocker *
+skip_blocked(struct scan *scan, struct filter *filter, const struct blocker_key *key,
+             bool is_assumed)
 {
-    if (skips_block(&scan->search->skips, filter, key, scan->row.range) == NULL) {
+    struct blocker *blocker = skips_block(&scan->search->skips, filter, key, scan->row.range);
+    if (blocker != NULL) {
+        blocker_watch(blocker, is_assumed ? WATCH_CONTENDED : WATCH_NONE);
+    } else if (is_assumed) {
+        keep_row(scan, filter);
+    } else {
         skip_untracked(scan, filter);
     }
+    return blocker;
 }
 
 /* Rounds the time down, as a hierarchical timing wheel does: a distant order shares its blocker
@@ -233,7 +241,7 @@ skip_until(struct scan *scan, struct filter *filter, enum blocker_kind kind, int
     }
     struct blocker_key key = {.kind = kind, .value = due - due % step};
     key.hash = hash_xxh64(bytes_make(&key.value, sizeof key.value)) ^ get_le64(filter->key.bytes);
-    skip_blocked(scan, filter, &key);
+    (void)skip_blocked(scan, filter, &key, false);
 }
 
 static bool
@@ -262,13 +270,25 @@ skip_for_resource(struct scan *scan, struct filter *filter, uint16_t kind, struc
     const struct free_units units = forecast_free_units(scan->forecast, kind, name);
     const struct blocker_key key = {BLOCKER_RESOURCE, kind, name, resource_hash(kind, name),
                                     units.count};
-    struct blocker *blocker = skips_block(&scan->search->skips, filter, &key, scan->row.range);
-    if (blocker != NULL) {
-        blocker_watch(blocker, units.is_assumed ? WATCH_CONTENDED : WATCH_NONE);
-    } else if (units.is_assumed) {
-        keep_row(scan, filter);
-    } else {
-        skip_untracked(scan, filter);
+    (void)skip_blocked(scan, filter, &key, units.is_assumed);
+}
+
+static void
+skip_for_order(struct scan *scan, struct filter *filter, const struct prediction *prediction)
+{
+    const struct blocker_key key = {.kind = BLOCKER_ORDER,
+                                    .hash = hash_xxh64(prediction->name),
+                                    .value = (int64_t)(prediction->need >> 1)};
+    struct blocker *blocker = skip_blocked(scan, filter, &key, prediction->is_assumed);
+    struct blocker *source = filter->source;
+    if (blocker != NULL && key.value == 0 && prediction->is_assumed) {
+        blocker_touch(blocker, 0);
+    }
+    if (blocker != NULL && key.value != 0 && source != NULL && source != blocker &&
+        source->key.kind == BLOCKER_ORDER && source->key.value == key.value) {
+        /* A unique value has a new holder. */
+        ranges_move(&blocker->positions, &source->positions, &scan->search->skips.quota);
+        skips_unblock(&scan->search->skips, source);
     }
 }
 
@@ -281,9 +301,7 @@ skip_refused(struct scan *scan, struct filter *filter, const struct prediction *
     if (prediction->obstacle == OBSTACLE_RESOURCE) {
         skip_for_resource(scan, filter, prediction->resource_kind, prediction->name);
     } else if (prediction->obstacle == OBSTACLE_ORDER) {
-        skip_blocked(
-            scan, filter,
-            &(struct blocker_key){.kind = BLOCKER_ORDER, .hash = hash_xxh64(prediction->name)});
+        skip_for_order(scan, filter, prediction);
     } else if (prediction->obstacle == OBSTACLE_UNKNOWN) {
         skip_untracked(scan, filter);
     }
@@ -352,17 +370,4 @@ examine_row(struct scan *scan, struct filter *filter)
     bool is_kept = offer_order(scan, filter, reserved != NULL);
     scan->search->skips.has_skipped |= !is_kept;
     return is_kept;
-}
-
-bool
-examine_is_blocked(struct scan *scan, const struct blocker *blocker)
-{
-    const struct seeker *seeker = LIST_ITEM(blocker->filter->seekers.first, struct seeker, link);
-    struct prediction prediction = {.obstacle = OBSTACLE_NONE};
-    QO_PRE(seeker != NULL);
-    if (load_row(scan)) {
-        predict(scan, &seeker->query, false, &prediction);
-    }
-    return prediction.obstacle == OBSTACLE_ORDER &&
-           hash_xxh64(prediction.name) == blocker->key.hash;
 }

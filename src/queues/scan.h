@@ -55,7 +55,5 @@ void examine_holders(struct scan *scan);
 /* Gives the current row to the filter's first seeker, or records why it is skipped. The caller has
  * removed its position from the filter. Returns false if it was skipped. */
 bool examine_row(struct scan *scan, struct filter *filter);
-/* Reports whether the order of a BLOCKER_ORDER blocks the current row. */
-bool examine_is_blocked(struct scan *scan, const struct blocker *blocker);
 
 #endif

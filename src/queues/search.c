@@ -49,7 +49,7 @@ next_source(struct scan *scan, struct filter *filter)
     struct blocker *blocker;
     while ((blocker = skips_first_changed(&scan->search->skips, filter)) != NULL &&
            ranges_first(&blocker->positions) < ranges_first(source)) {
-        if (is_lifted(scan, blocker)) {
+        if (blocker->key.kind == BLOCKER_ORDER || is_lifted(scan, blocker)) {
             return &blocker->positions;
         }
     }
@@ -109,6 +109,9 @@ visit_row(struct scan *scan, struct filter *filter, bool exists)
     for (struct ranges *source = next_source(scan, filter); ranges_first(source) <= position;
          source = next_source(scan, filter)) {
         is_due |= ranges_pop_through(source, position);
+        if (source != &filter->unexamined && source != &filter->polling.current.positions) {
+            filter->source = (struct blocker *)(void *)source;
+        }
         is_polled |= source == &filter->polling.current.positions;
         filter->has_examined = true;
     }
@@ -199,14 +202,12 @@ may_postpone(const struct scan *scan, const struct filter *filter, const struct 
             blocker->valid_index >= filter->proof_index);
 }
 
-/* Rescans the orders of touched blockers. That is postponed only while the oldest is still blocked,
- * so that a freed driver or a reopened kitchen serves the orders in their sequence. */
+/* While a rescan is postponed, WATCH_CHANGED still serves the oldest orders. */
 static void
 expire_touched(struct scan *scan, struct filter *filter)
 {
-    LIST_EACH (struct blocker, blocker, &filter->touched, watch_link) {
-        if (may_postpone(scan, filter, blocker) &&
-            move_to(scan, ranges_first(&blocker->positions)) && examine_is_blocked(scan, blocker)) {
+    LIST_EACH (struct blocker, blocker, &filter->touched, touched_link) {
+        if (blocker->rows > SLICE_ROWS / 4 && may_postpone(scan, filter, blocker)) {
             scan->slice->due_us = scan->slice->now_us;
         } else {
             filter->next_rescan_us = scan->slice->now_us + (int64_t)blocker->rows * POLL_ROW_US;
@@ -219,7 +220,7 @@ expire_touched(struct scan *scan, struct filter *filter)
 static bool
 skips_cover(const struct filter *filter, uint64_t index)
 {
-    LIST_EACH (const struct blocker, blocker, &filter->touched, watch_link) {
+    LIST_EACH (const struct blocker, blocker, &filter->touched, touched_link) {
         if (blocker->valid_index < index) {
             return false;
         }
@@ -280,10 +281,11 @@ result_without_orders(const struct scan *scan, const struct filter *filter,
     if (!is_finished) {
         return is_saturated(scan) ? SEARCH_CONTENDED : SEARCH_UNFINISHED;
     }
-    if (seeker->needs_proof && !skips_cover(filter, seeker->since_index)) {
-        return SEARCH_UNFINISHED;
+    if (filter->is_contended) {
+        return SEARCH_CONTENDED;
     }
-    return filter->is_contended ? SEARCH_CONTENDED : SEARCH_NONE;
+    return seeker->needs_proof && !skips_cover(filter, seeker->since_index) ? SEARCH_UNFINISHED
+                                                                            : SEARCH_NONE;
 }
 
 static void
@@ -294,6 +296,7 @@ end_filter(struct scan *scan, struct filter *filter)
     LIST_EACH (struct blocker, blocker, &filter->contended, watch_link) {
         const struct blocker_key *key = &blocker->key;
         filter->is_contended |=
+            key->kind == BLOCKER_ORDER ||
             forecast_stored_units(scan->forecast, key->resource_kind, key->name) > key->value;
         blocker_watch(blocker, WATCH_CHANGED);
     }

@@ -88,6 +88,12 @@ static void
 free_blocker(struct skips *skips, struct blocker *blocker)
 {
     blocker_watch(blocker, WATCH_NONE);
+    if (blocker->is_touched) {
+        list_remove(&blocker->filter->touched, &blocker->touched_link);
+    }
+    if (blocker->filter->source == blocker) {
+        blocker->filter->source = NULL;
+    }
     list_remove(&skips->buckets[blocker->key.hash % skips->buckets_count], &blocker->bucket_link);
     list_remove(&blocker->filter->blockers[blocker->key.kind], &blocker->link);
     ranges_clear(&blocker->positions, &skips->quota);

@@ -7,7 +7,7 @@
  *   skipped for           moves to               and returns when
  *   `match`, a condition  nowhere                it changes, like every order (changes.c)
  *   backoff               a *blocker* for a time that time has come
- *   another order         a blocker for it       that order changes
+ *   another order         a blocker for it       that order changes, until it blocks again
  *   a resource            a blocker for it       more units are free, and only while they are
  *   anything else         polling.h              its pass reaches it
  *
@@ -35,28 +35,31 @@ struct blocker_key {
     /* A hash of the order's id, of the resource, or of the time. A collision only makes orders
      * return early. */
     uint64_t hash;
-    int64_t value; /* The time, or the free units that were not enough. */
+    int64_t
+        value; /* The time, the free units that were not enough, or the `need` of a prediction. */
 };
 
 /* The blockers that may have ended. Each kind has a collection in the filter. */
 enum watch {
     WATCH_NONE,
-    WATCH_CHANGED,   /* A resource may have more free units. */
-    WATCH_CONTENDED, /* During a slice: takes in flight have claimed its units. */
-    WATCH_TOUCHED,   /* An order that blocks many others has had an event. */
+    WATCH_CHANGED,   /* Its orders are examined until one is blocked again. */
+    WATCH_CONTENDED, /* During a slice: it depends on takes in flight. */
 };
 
 struct blocker {
+    struct ranges positions; /* Must be the first field. */
     struct blocker_key key;
     struct filter *filter;
-    struct ranges positions;
     uint64_t rows;                /* About the number of orders that were added. */
     const struct seeker *guarded; /* The last take that got a guard for it, in `guarded_slice`. */
     uint64_t guarded_slice;
     enum watch watch;
-    uint32_t heap_index;  /* For WATCH_CHANGED. */
-    uint64_t valid_index; /* For WATCH_TOUCHED: a log index at which it still blocked all orders. */
-    struct list_link link, watch_link, bucket_link;
+    uint32_t heap_index; /* For WATCH_CHANGED. */
+    /* An order has changed that refuses each waiting order for its own reason, so all need a
+     * rescan. They were still blocked at the log index `valid_index`, unless that is 0. */
+    bool is_touched;
+    uint64_t valid_index;
+    struct list_link link, watch_link, touched_link, bucket_link;
 };
 
 struct filter {
@@ -78,6 +81,7 @@ struct filter {
     struct ranges kept;               /* Returns to `unexamined` after the slice. */
     struct candidate last_competitor; /* The newest reserved one, if `competing_seeker` is set. */
     const struct seeker *competing_seeker;
+    struct blocker *source; /* The last blocker that had a position to examine, or NULL. */
     struct list_link active_link;
 };
 
@@ -105,8 +109,9 @@ struct blocker *skips_block(struct skips *skips, struct filter *filter,
 void skips_unblock(struct skips *skips, struct blocker *blocker);
 /* Returns a list, linked by `bucket_link`, that includes all blockers with this hash. */
 const struct list *skips_bucket(const struct skips *skips, uint64_t hash);
-/* Must also be called after positions were added to the blocker of a resource. */
+/* Must also be called after positions were added to a watched blocker. */
 void blocker_watch(struct blocker *blocker, enum watch watch);
+void blocker_touch(struct blocker *blocker, uint64_t valid_index);
 /* Returns the WATCH_CHANGED blocker with the first position, or NULL. Frees emptied ones. */
 struct blocker *skips_first_changed(struct skips *skips, struct filter *filter);
 

@@ -44,10 +44,16 @@ heap_fill(const struct filter *filter, size_t at, struct watched item)
     heap_set(heap, at, item);
 }
 
-static struct list *
-list_of_watch(struct filter *filter, enum watch watch)
+void
+blocker_touch(struct blocker *blocker, uint64_t valid_index)
 {
-    return watch == WATCH_CONTENDED ? &filter->contended : &filter->touched;
+    if (!blocker->is_touched) {
+        list_append(&blocker->filter->touched, &blocker->touched_link);
+    }
+    if (!blocker->is_touched || valid_index < blocker->valid_index) {
+        blocker->valid_index = valid_index;
+    }
+    blocker->is_touched = true;
 }
 
 void
@@ -60,7 +66,7 @@ blocker_watch(struct blocker *blocker, enum watch watch)
             heap_fill(filter, blocker->heap_index, heap_of(filter)[heap_count(filter)]);
         }
     } else if (blocker->watch != WATCH_NONE) {
-        list_remove(list_of_watch(filter, blocker->watch), &blocker->watch_link);
+        list_remove(&filter->contended, &blocker->watch_link);
     }
     blocker->watch = watch;
     if (watch == WATCH_CHANGED) {
@@ -68,7 +74,7 @@ blocker_watch(struct blocker *blocker, enum watch watch)
         buf_append(&filter->changed, &item, sizeof item);
         heap_fill(filter, heap_count(filter) - 1, item);
     } else if (watch != WATCH_NONE) {
-        list_append(list_of_watch(filter, watch), &blocker->watch_link);
+        list_append(&filter->contended, &blocker->watch_link);
     }
 }
 

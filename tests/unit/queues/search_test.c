@@ -14,12 +14,14 @@
 
 static const char *const gate_source =
     "machine: gate\nversion: 1\ninitial: OPEN\n"
-    "attributes: {used: {type: integer}}\n"
+    "attributes: {size: {type: integer}, used: {type: integer}}\n"
     "states: {OPEN: {}, SHUT: {}, GONE: {final: true}}\n"
     "events:\n"
     "  pass: {from: OPEN, when: used < 2, set: {used: used + 1}}\n"
     "  flip: [{from: OPEN, to: SHUT}, {from: SHUT, to: OPEN, set: {used: 0}}]\n"
-    "  ping: {from: SHUT}\n"
+    "  weigh: {from: OPEN, accepts: [size], when: used + size < 8 and size > 0,\n"
+    "          set: {used: used + size}}\n"
+    "  ping: {from: [OPEN, SHUT]}\n"
     "  end: {from: SHUT, to: GONE}\n";
 static const char *const task_source =
     "machine: task\nversion: 1\ninitial: OPEN\n"
@@ -32,6 +34,7 @@ static const char *const task_source =
     "events:\n"
     "  take: {from: OPEN, to: BUSY, when: size < 5, accepts: [note], set: {lock: key},\n"
     "         then: [{order: gate, event: pass}]}\n"
+    "  weigh: {from: OPEN, to: BUSY, then: [{order: gate, event: weigh, with: {size: size}}]}\n"
     "  timed: {from: OPEN, to: BUSY, when: now >= after}\n"
     "  plain: {from: OPEN, to: BUSY, accepts: [note, tool]}\n"
     "  edit: {from: OPEN, accepts: [after, bench, gate, key, place, size, tool]}\n"
@@ -318,14 +321,43 @@ a_busy_blocker_neither_stalls_nor_reorders_the_queue(void **state)
     fixture_open(&f, SIZE_MAX);
     assert_applied(world_create(&f.world, "g0", "gate", "", NULL));
     assert_applied(world_send(&f.world, "g0", "flip", "", NULL));
-    create_backlog(&f, "gate=g", 1);
+    create_backlog(&f, "gate=g0 size=", 1);
     f.after_slice = ping_gate;
     (void)search_for(&f, 0, take_of(&f, "take", "", 2));
     assert_int_equal(f.seekers[0].result, SEARCH_NONE);
     f.after_slice = open_gate_midway;
-    assert_int_equal(search_for(&f, 0, take_of(&f, "take", "", 2)), 6);
+    assert_int_equal(search_for(&f, 0, take_of(&f, "take", "gate=g0", 2)), 6);
     assert_string_equal(execute(&f, 0), "b0 b1 ");
+
+    f.after_slice = ping_gate;
+    (void)search_for(&f, 0, take_of(&f, "weigh", "", 1));
+    assert_int_equal(f.seekers[0].result, SEARCH_NONE);
     fixture_close(&f);
+}
+
+/* The backlog waits for a gate, or for a unique value. */
+static void
+the_backlog_of_one_blocker_is_not_rescanned(void **state)
+{
+    (void)state;
+    for (int is_unique = 0; is_unique <= 1; is_unique++) {
+        struct fixture f;
+        fixture_open(&f, SIZE_MAX);
+        assert_applied(world_create(&f.world, "g0", "gate", "used=1", NULL));
+        create_backlog(&f, is_unique ? "key=k" : "gate=g", 1);
+        const struct take take = take_of(&f, "take", "", 10);
+        (void)search_for(&f, 0, take);
+        assert_string_equal(execute(&f, 0), "b0 ");
+        (void)search_for(&f, 0, take);
+
+        assert_applied(world_send(&f.world, "b0", "end", "", NULL));
+        assert_applied(world_send(&f.world, "g0", "flip", "", NULL));
+        assert_applied(world_send(&f.world, "g0", "flip", "", NULL));
+        assert_applied(world_create(&f.world, "other", "task", "", NULL));
+        assert_int_equal(search_for(&f, 0, take), 1);
+        assert_string_equal(execute(&f, 0), is_unique ? "b1 other " : "b1 b2 other ");
+        fixture_close(&f);
+    }
 }
 
 static void
@@ -392,7 +424,8 @@ compare_takes(struct fixture *f, struct fixture *oracle, uint64_t *prng)
 {
     uint32_t count = 1 + (uint32_t)seed_below(prng, SEEKERS), served = 0;
     for (uint32_t i = 0; i < count; i++) {
-        const char *event = seed_below(prng, 8) == 0 ? "timed" : "take";
+        static const char *const events[] = {"timed", "weigh", "weigh", "take", "take", "take"};
+        const char *event = events[seed_below(prng, sizeof events / sizeof events[0])];
         const char *match = seed_below(prng, 3) == 0 ? "place=p3" : "";
         (void)search_for(f, i, take_of(f, event, match, 1 + (uint32_t)seed_below(prng, 3)));
     }
@@ -443,6 +476,7 @@ main(void)
         cmocka_unit_test(a_full_cache_forgets_no_order),
         cmocka_unit_test(units_that_arrive_during_a_proposal_go_to_the_older_claim),
         cmocka_unit_test(a_busy_blocker_neither_stalls_nor_reorders_the_queue),
+        cmocka_unit_test(the_backlog_of_one_blocker_is_not_rescanned),
         cmocka_unit_test(a_restock_of_many_resources_costs_one_scan),
         cmocka_unit_test(takes_the_same_orders_as_a_scan),
     };

@@ -30,7 +30,7 @@ enum obstacle {
     OBSTACLE_ITSELF,
     OBSTACLE_RESOURCE,   /* Too few units of the resource `name` are free. */
     OBSTACLE_ORDER,      /* The order `name` refuses an effect, or has a unique value. */
-    OBSTACLE_ASSUMPTION, /* An order that is assumed to be taken. */
+    OBSTACLE_ASSUMPTION, /* An assumed take has changed the order itself. */
     OBSTACLE_UNKNOWN,
 };
 
@@ -41,7 +41,12 @@ struct prediction {
     /* For a refusal. `name` is valid until the next prediction. */
     struct bytes name;
     uint16_t resource_kind;
-    bool may_lapse; /* The time, a third order or a new definition may lift it too. */
+    /* For OBSTACLE_ORDER: a hash of what the order needs, such as one driver's consent to one
+     * event. If an order is refused for a need, so are all others with that need. It is 0 if the
+     * refusal depends on the values that the order sends. */
+    uint64_t need;
+    bool is_assumed; /* An assumed take has changed the order `name`. */
+    bool may_lapse;  /* The time, a third order or a new definition may lift it too. */
     /* For an accepted order. */
     bool competes; /* It has claims or effects, which can make other orders refuse. */
     uint64_t claims[FORECAST_CLAIMS_MAX]; /* resource_hash() of its first resources. */

@@ -18,6 +18,9 @@ bool machine_event_checks_time(const struct machine *machine, uint16_t event);
 bool machine_event_checks_value(const struct machine *machine, uint16_t event,
                                 const struct attribute *sent);
 
+/* Reports whether a condition of the event reads an attribute that the event accepts. */
+bool machine_conditions_read_sent(const struct machine *machine, uint16_t event);
+
 bool machine_is_timeout_event(const struct machine *machine, uint16_t state, uint16_t event);
 
 /* Reports whether an order in the state `from` can reach `to` by the event `first` and then by

@@ -278,6 +278,16 @@ class Undone(Bills):
         self.send(undone, "--run again")
         self.assertEqual((self.paid("a"), self.paid("b")), (5, 7))
 
+    def test_resent_row_is_skipped_when_its_file_gets_a_run(self) -> None:
+        row = "@a,PART,5,2025-02-01 "
+        self.send(DATED + row, moved=1)
+        self.ctl("order", "undo", "--since=1h ago", "--event=pay", "--machine", self.name, "--reason=r")
+        self.send(DATED + row, "--run again", moved=1)
+        self.send(DATED + row, PAY)
+        self.send(DATED + 2 * row, PAY, moved=1)
+        self.send(DATED + 2 * row, PAY)
+        self.assertEqual(self.paid(), 10)
+
     def test_undone_instalment_is_sent_again_only_once(self) -> None:
         self.create("b")
         rows = "@a,PART,5,2025-02-01 @b,PART,5, "

@@ -168,6 +168,24 @@ is_changed_row(const struct matching *matching, const struct candidate *candidat
            (has_time && (event->to == row->state || event->to < 0));
 }
 
+/* A dated row without a run belongs to all runs, even after an undo has forced it into one. */
+static bool
+is_resent_row(const struct matching *matching, const struct candidate *candidate,
+              const struct past_event *event)
+{
+    const struct row *row = candidate->row;
+    if (row->id.time_us == 0 || row->id.time_us != event->id.time_us || event->is_undone ||
+        (row->is_carried && !has_same_number(row, event))) {
+        return false;
+    }
+    for (const struct past_event *first = matching->events; first < event; first++) {
+        if (first->is_undone && first->id.run == 0 && first->id.origin == event->id.origin) {
+            return compare_values(matching, candidate, event) == DIFFERENCE_NONE;
+        }
+    }
+    return false;
+}
+
 static void
 set_match(struct row *row, enum row_match match, const struct past_event *event)
 {
@@ -489,6 +507,7 @@ repeats_find(struct sending *sending, struct row *first, json_t *order, json_t *
     number_by_position(first);
     claim_events(&matching, MATCH_APPLIED, is_same_row);
     claim_events(&matching, MATCH_APPLIED, is_moved_row);
+    claim_events(&matching, MATCH_APPLIED, is_resent_row);
     claim_events(&matching, MATCH_DIFFERENT, is_changed_row);
     claim_resent_events(&matching);
     number_new_rows(&matching);

@@ -161,6 +161,23 @@ check_latest(struct round *round)
     }
 }
 
+/* Returns whether sealed segments lead from the newest full backup to the growing segment. An
+ * abandoned segment does not count, because it never gets off-site. */
+static bool
+is_log_sealed(const struct round *round)
+{
+    const struct scrub *scrub = round->scrub;
+    uint64_t next = scrub->result.state_index + 1;
+    for (uint32_t i = 0; i < round->series.segments_count; i++) {
+        const struct series_segment *segment = &round->series.segments[i];
+        if (segment->epoch == scrub->epoch && segment->last != 0 && segment->first <= next &&
+            segment->contents.next > next) {
+            next = segment->contents.next;
+        }
+    }
+    return next >= scrub->first;
+}
+
 /* -- Pruning ----------------------------------------------------------------------------------- */
 
 static void
@@ -342,7 +359,7 @@ scrub_run(struct scrub *scrub)
     ranges_find(&round.series, &ranges);
     if (ranges.count > 0) {
         const struct range *last = &ranges.items[ranges.count - 1];
-        result->is_restorable = last->epoch == scrub->epoch && last->last + 1 >= scrub->first;
+        result->is_restorable = last->epoch == scrub->epoch && is_log_sealed(&round);
     }
     prune_epochs(&round, &ranges);
     retire_damaged(&round);

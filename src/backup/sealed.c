@@ -34,11 +34,23 @@ struct linking {
     int error;
 };
 
+/* After an interrupted move to another host, a link can be a truncated copy of its original. */
+static void
+unlink_if_truncated(int fd, const char *name, const char *path)
+{
+    struct stat link, original;
+    if (fstatat(fd, name, &link, 0) == 0 && link.st_nlink == 1 && stat(path, &original) == 0 &&
+        link.st_size < original.st_size) {
+        (void)unlinkat(fd, name, 0);
+    }
+}
+
 static void
 link_file(struct linking *linking, const char *name)
 {
     char path[SERIES_PATH_MAX];
     series_path(linking->series, name, path);
+    unlink_if_truncated(linking->fd, name, path);
     if (linkat(AT_FDCWD, path, linking->fd, name, AT_SYMLINK_FOLLOW) == 0) {
         linking->added++;
     } else if (errno != EEXIST && errno != ENOENT) { /* Pruning runs concurrently. */

@@ -57,6 +57,32 @@ class Copies(WithBucket):
             self.ctl("backup", "verify", self.bucket)
         self.assertEqual(self.restored_seq(self.bucket), last)
 
+    def test_a_damaged_directory_leaves_no_gap_in_the_bucket(self):
+        self.copy()
+        for damage in "truncated", "abandoned", "link":
+            with self.follow("--keep", "14d"):
+                self.await_backup()
+                self.write(3)
+                self.await_mark()
+            log = max(self.backups.glob("*.log"))
+            if damage == "truncated":
+                os.truncate(log, log.stat().st_size - 1)
+            else:
+                before = self.counted("copy")
+                with self.follow("--keep", "14d", "--copy", "true"):
+                    harness.eventually(lambda n=before: self.counted("copy") > n, what="sealing")
+                    self.write()
+                    self.await_mark()
+                [link] = self.backups.glob(f"sealed/*/{log.stem}-*.log")
+                link.unlink()
+                if damage == "abandoned":
+                    (self.backups / link.name).rename(log)
+                else:
+                    link.touch()
+            last = self.write()
+            self.copy()
+            self.assertEqual(self.restored_seq(self.bucket), last, damage)
+
     def test_an_interrupted_upload_restores_up_to_the_gap(self):
         seqs = []
         for _ in range(3):

@@ -493,10 +493,7 @@ resume_log(struct follow *follow)
                 "quorderctl: the log in %s is damaged from entry %" PRIu64
                 " on; fetching it again.\n",
                 follow->directory, follow->segment.next);
-        (void)close(follow->segment.fd);
-        segment_place(&follow->segment, follow->directory, follow->cluster_id,
-                      follow->segment.epoch, follow->segment.next);
-        is_resumed = true;
+        is_resumed = segment_end(&follow->segment);
     }
     if (!is_resumed) {
         fprintf(

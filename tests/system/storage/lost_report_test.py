@@ -169,6 +169,11 @@ class Erasures(Restoring):
         self.open("--force", "--except=live")
         self.assertFalse(self.has_address("ended"))
 
+        self.restore("--closed", "--until", until)
+        self.create("lost", "send")
+        opened = self.open("--accept-loss", "--except=live", "--start-consumers", status=1)
+        self.assertIn("no consumer was started", opened.stderr)
+
 
 class RemovedOrders(Restoring):
     has_secret = False

@@ -148,7 +148,7 @@ plan_omitted(struct opening *opening, const json_t *item)
     json_decref(order);
 }
 
-/* Checks an erasure that this run was not asked to apply to an open cluster. */
+/* Checks an erasure that this run was not asked to apply. */
 static void
 check_unplanned(struct opening *opening, const json_t *item, const json_t *forgotten)
 {
@@ -242,8 +242,8 @@ opening_plan_erasures(struct opening *opening)
 {
     const json_t *items = json_object_get(opening->report, "erasures");
     /* Only the secret can create orders in a closed cluster. */
-    bool has_recreated = opening_has_option(opening, KEY_RECREATED) &&
-                         (!opening->is_closed || opening->ctl->secret_file != NULL);
+    bool may_exist = !opening->is_closed || opening->ctl->secret_file != NULL;
+    bool has_recreated = may_exist && opening_has_option(opening, KEY_RECREATED);
     size_t missing = 0;
     note_inherited(opening, items);
     if (opening->excepts[RESTRICTION_ERASURES] || json_array_size(items) == 0) {
@@ -254,7 +254,7 @@ opening_plan_erasures(struct opening *opening)
         const json_t *item = json_array_get(items, i);
         if (json_is_true(json_object_get(item, "restored"))) {
             plan_restored(opening, item, forgotten);
-        } else if (!has_recreated && !opening->is_closed) {
+        } else if (!has_recreated && may_exist) {
             check_unplanned(opening, item, forgotten);
             missing += !json_is_true(json_object_get(forgotten, opening_text(item, "id")));
         } else if (!has_recreated || !plan_if_present(opening, item)) {

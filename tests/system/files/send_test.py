@@ -282,7 +282,8 @@ class Undone(Bills):
         row = "@a,PART,5,2025-02-01 "
         self.send(DATED + row, moved=1)
         self.ctl("order", "undo", "--since=1h ago", "--event=pay", "--machine", self.name, "--reason=r")
-        self.send(DATED + row, "--run again", moved=1)
+        self.assertIn("sent and then undone", self.send(DATED + row, PAY, refused=1))
+        self.send(self.file.read_text(), "--run again", moved=1)
         self.send(DATED + row, PAY)
         self.send(DATED + 2 * row, PAY, moved=1)
         self.send(DATED + 2 * row, PAY)

@@ -186,6 +186,26 @@ is_resent_row(const struct matching *matching, const struct candidate *candidate
     return false;
 }
 
+/* For such a row, a run's name does not show that the user wants to repeat it after an undo. Only a
+ * file of refused rows does. */
+static bool
+is_undone_row(const struct matching *matching, const struct candidate *candidate,
+              const struct past_event *event)
+{
+    const struct row *row = candidate->row;
+    if (row->is_carried || !event->is_undone || event->id.run != 0 || row->id.time_us == 0 ||
+        row->id.time_us != event->id.time_us) {
+        return false;
+    }
+    for (const struct past_event *later = event + 1; later < matching->events_end; later++) {
+        if (later->is_claimed && later->id.origin == event->id.origin &&
+            later->id.ordinal == event->id.ordinal) {
+            return false;
+        }
+    }
+    return compare_values(matching, candidate, event) == DIFFERENCE_NONE;
+}
+
 static void
 set_match(struct row *row, enum row_match match, const struct past_event *event)
 {
@@ -508,6 +528,7 @@ repeats_find(struct sending *sending, struct row *first, json_t *order, json_t *
     claim_events(&matching, MATCH_APPLIED, is_same_row);
     claim_events(&matching, MATCH_APPLIED, is_moved_row);
     claim_events(&matching, MATCH_APPLIED, is_resent_row);
+    claim_events(&matching, MATCH_UNDONE, is_undone_row);
     claim_events(&matching, MATCH_DIFFERENT, is_changed_row);
     claim_resent_events(&matching);
     number_new_rows(&matching);

@@ -1,6 +1,5 @@
 """A mass mistake, which the operator undoes while the shop stays open."""
 
-import datetime
 import json
 import threading
 from concurrent import futures
@@ -27,11 +26,11 @@ def preorder(shop):
     return sale
 
 
-def undo(site, since):
+def undo(site, times):
     """Returns the reason code of each skipped sale."""
-    moment = datetime.datetime.fromtimestamp(since / 1e6, datetime.UTC)
     command = site.manual.block(PAGE, "not-undone.jsonl", {
-        "2026-01-31 18:00": f"{moment:%Y-%m-%dT%H:%M:%S.%fZ}", "cancel": "withdraw", "cleanup": "erp"})
+        "2026-01-31 18:00": str(min(times)), "2026-01-31 18:40": str(max(times)),
+        "cancel": "withdraw", "cleanup": "erp"})
     lines = site.operate(f"{command.strip()} >&2 || [ $? = 1 ]; cat not-undone.jsonl").splitlines()
     return {step["id"]: step["code"] for step in map(json.loads, lines)}
 
@@ -49,21 +48,21 @@ def bad_deployment(world, rng):
     shop.receive_goods(EDITION, [LIMITED])
     victims = [preorder(shop) for _ in range(EDITION)]
     with site.client("erp") as q:
-        since = min(q.send(sale.id, "withdraw").at for sale in victims)
+        times = [q.send(sale.id, "withdraw").at for sale in victims]
     refunded = {sale.id for sale in rng.sample(victims, REFUNDED)}
     for sale in refunded:
         shop.q.send(shop.q.get(sale).attributes["refund"], "pay")
     buyers = [preorder(shop) for _ in range(EARLY_BUYERS)]
     with futures.ThreadPoolExecutor() as pool:
         racing = pool.submit(race, shop, has_ended)
-        skipped = undo(site, since)
+        skipped = undo(site, times)
         has_ended.set()
         buyers = [sale for sale in buyers + racing.result() if sale]
     journal.note(f"  {EDITION - len(skipped)} of {EDITION} undone; other customers bought {len(buyers)}")
     expected = dict.fromkeys(skipped, "insufficient") | dict.fromkeys(refunded, "moved_on")
     journal.expect_effect(skipped == expected, f"to skip only refunded and sold-out sales, not {skipped}")
     journal.expect_effect(len(skipped) == len(buyers), "one owner for each item")
-    journal.expect_effect(undo(site, since) == skipped, "the same result from a rerun")
+    journal.expect_effect(undo(site, times) == skipped, "the same result from a rerun")
 
     # The books follow the command's report, so the audit compares that with the cluster.
     for sale in victims + buyers:

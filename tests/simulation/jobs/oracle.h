@@ -6,8 +6,8 @@
  *   eligible      a taken job is eligible when its entry executes, and not in backoff
  *   not empty     a response is not empty if a job was eligible throughout
  *   oldest first  a take passes over no older job that was eligible throughout
- *   fair stock    nor over an older claim of the same article, even if stock arrives during the
- * take response      it has exactly the taken jobs, each with its `attempt`
+ *   fair stock    nor over an older claim of the same article, even if stock arrives meanwhile
+ *   response      it has exactly the taken jobs, each with its `attempt`
  *
  * A take may pass over a job if the cache has overflowed, or if the job, its article or its gate is
  * reserved for another candidate. The leader only polls jobs with a start time, so these need not

@@ -11,6 +11,7 @@ import secrets
 import shlex
 import shutil
 import subprocess
+import time
 
 import pytest
 
@@ -87,9 +88,9 @@ class Runbooks(Hosts):
         return [int(row[0]) for row in rows if row[2] == "voter"], [
             int(row[0]) for row in rows if row[3] == "leader"]
 
-    def follow(self, name):
+    def follow(self, name, replacement=("", "")):
         """Runs all commands of a page. Returns the output of each block."""
-        page = (PAGES / name).read_text()
+        page = (PAGES / name).read_text().replace(*replacement)
         self.assertLessEqual(len(page.splitlines()), LINES, name)
         output = []
         for n, commands in steps_of(page):
@@ -209,7 +210,7 @@ class Runbooks(Hosts):
                 quorderctl order transition $id failed --reason "bank: $id"
             done""")
         self.export += f"cd {self.directory}\n"  # The page writes files.
-        output = self.follow("incidents.md")
+        output = self.follow("incidents.md", ("2026-01-31 18:40", str(time.time_ns() // 1000)))
         self.assertRegex(output[0], r"(?s)charge +REVIEW +2 +\S+s +2 +0\n.*1 +REVIEW +failed +bank: 503")
         self.assertEqual([self.states(machine) for machine in ("charge", "purchase", "refund")],
                          [{"DUE": 1, "REVIEW": 1}, {"PAID": 2}, {"VOID": 2}])

@@ -289,6 +289,19 @@ class Undone(Bills):
         self.send(DATED + 2 * row, PAY)
         self.assertEqual(self.paid(), 10)
 
+    def test_new_row_of_the_same_day_does_not_hide_an_undo(self) -> None:
+        self.create("b", "c")
+        rows = DATED + "@a,PART,5,2025-02-01 @b,PART,5,2025-02-01 @c,PART,5,2025-02-01 "
+        self.send(rows, moved=3)
+        self.ctl("order", "undo", "--since=1h ago", "--event=pay", "--machine", self.name, "--reason=r")
+        self.send(DATED + "@c,PART,7,2025-02-01", PAY, moved=1)
+        rows += "@a,PART,7,2025-02-01 @b,PART,5,2025-02-01 @c,PART,7,2025-02-01"
+        self.send(rows, PAY, moved=2, refused=3)
+        self.send(rows, PAY, refused=3)
+        self.send(self.file.read_text(), PAY + "-2", moved=3)
+        self.send(rows, PAY)
+        self.assertEqual([self.paid(order) for order in "abc"], [12, 10, 12])
+
     def test_undone_instalment_is_sent_again_only_once(self) -> None:
         self.create("b")
         rows = "@a,PART,5,2025-02-01 @b,PART,5, "

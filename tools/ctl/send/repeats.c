@@ -199,7 +199,8 @@ is_undone_row(const struct matching *matching, const struct candidate *candidate
     }
     for (const struct past_event *later = event + 1; later < matching->events_end; later++) {
         if (later->is_claimed && later->id.origin == event->id.origin &&
-            later->id.ordinal == event->id.ordinal) {
+            later->id.ordinal == event->id.ordinal &&
+            compare_values(matching, candidate, later) == DIFFERENCE_NONE) {
             return false;
         }
     }
@@ -302,7 +303,7 @@ number_new_rows(struct matching *matching)
         }
     }
     for (const struct row *row = first; row != NULL; row = row->next) {
-        if (row->is_carried) {
+        if (row->is_carried || row->match == MATCH_UNDONE) {
             (void)count_up(counters, row->id.origin, row->id.ordinal);
         }
     }

@@ -301,7 +301,7 @@ step_plan(struct sending *sending, struct step *step, json_t *order)
         (void)record_reject(
             record,
             "the row was sent and then undone (version %llu of order '%s'); to "
-            "repeat it, save it with --refused, and send that file with a new --run",
+            "repeat it, send only the undone rows of the --refused file with a new --run",
             (unsigned long long)row->version, record->id);
     } else if (row->match == MATCH_BLOCKED) {
         (void)record_reject(record, "an earlier row of order '%s' seems to be a repeat",

@@ -171,8 +171,11 @@ class Erasures(Restoring):
 
         self.restore("--closed", "--until", until)
         self.create("lost", "send")
-        opened = self.open("--accept-loss", "--except=live", "--start-consumers", status=1)
-        self.assertIn("no consumer was started", opened.stderr)
+        words = "--accept-loss", "--except=live", "--start-consumers"
+        self.assertIn("were sent again (1)", self.open(*words, status=1).stderr)
+        self.assertTrue(self.call("cluster.status")["closed"])
+        self.open(*words, "--recreated")
+        self.assertFalse(self.has_address("lost"))
 
 
 class RemovedOrders(Restoring):

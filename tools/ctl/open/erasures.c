@@ -261,6 +261,11 @@ opening_plan_erasures(struct opening *opening)
             missing++;
         }
     }
+    if (opening->is_closed && opening->unapplied > 0) {
+        json_add(opening->obstacles,
+                 json_sprintf("Erased orders were sent again (%zu); add --recreated.",
+                              opening->unapplied));
+    }
     if (missing > 0) {
         json_add(
             opening->notes,

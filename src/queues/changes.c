@@ -13,6 +13,7 @@ enum { EDITED_RANGES_MAX = 32 * RANGES_MAX };
 struct edits {
     struct ranges positions;
     struct quota quota;
+    uint32_t count;
 };
 
 static void
@@ -22,6 +23,7 @@ note_change(struct search *search, enum blocker_kind kind, uint64_t hash)
         if (blocker->key.kind != kind || blocker->key.hash != hash) {
             continue;
         }
+        blocker->filter->returned_rows += kind == BLOCKER_ORDER;
         blocker_watch(blocker, WATCH_CHANGED);
         if (kind == BLOCKER_ORDER && blocker->key.value == 0) {
             blocker_touch(blocker, search->index);
@@ -81,6 +83,7 @@ note_event(struct scan *scan, uint64_t seq, struct bytes encoded, struct edits *
             search->list) {
         ranges_add(&edits->positions, (struct range){event.entered_seq, event.entered_seq},
                    &edits->quota);
+        edits->count++;
     }
     note_change(search, BLOCKER_ORDER, hash_xxh64(event.id));
     note_movements(scan, &event);
@@ -103,6 +106,7 @@ note_events(struct scan *scan, uint64_t last_seq)
     }
     store_events_end(events);
     LIST_EACH (struct filter, filter, &search->skips.filters, link) {
+        filter->returned_rows += edits.count;
         for (uint32_t i = 0; i < edits.positions.count; i++) {
             ranges_add(&filter->unexamined, edits.positions.items[i], &search->skips.quota);
         }

@@ -136,11 +136,26 @@ may_continue(const struct scan *scan, uint64_t work_before, uint32_t rows)
     return (work < SLICE_WORK || fills) && !is_saturated(scan);
 }
 
+/* Returns how many rows do not count as the slice's work. If those that changes have returned did,
+ * a stream of changes could keep a filter from ever reaching the end of the queue. */
+static uint64_t
+count_extra_rows(struct filter **filters, uint32_t count)
+{
+    uint64_t rows = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        if (filters[i]->is_behind && filters[i]->returned_rows > rows) {
+            rows = filters[i]->returned_rows;
+        }
+    }
+    return rows < SLICE_EVENTS ? rows : SLICE_EVENTS;
+}
+
 /* Walks the queue for these filters, until they have finished or have used up a slice's work. */
 static void
 walk(struct scan *scan, struct filter **filters, uint32_t count)
 {
     uint64_t work_before = scan->work + forecast_cost(scan->forecast);
+    uint64_t extra_rows = count_extra_rows(filters, count);
     for (uint32_t rows = 0; may_continue(scan, work_before, rows); rows++) {
         uint64_t first = POSITION_END;
         for (uint32_t i = 0; i < count; i++) {
@@ -155,6 +170,9 @@ walk(struct scan *scan, struct filter **filters, uint32_t count)
             if (filters[i]->seekers.count > 0) {
                 visit_row(scan, filters[i], exists);
             }
+        }
+        if (rows < extra_rows) {
+            work_before = scan->work + forecast_cost(scan->forecast);
         }
     }
 }
@@ -193,26 +211,36 @@ walk_all(struct scan *scan)
 
 /* -- Orders that block many others ------------------------------------------------------------- */
 
-/* A busy order would otherwise restart the scan again and again, or keep a reader busy. */
+/* A token bucket, which limits rescans to the rate of polling. */
 static bool
-may_postpone(const struct scan *scan, const struct filter *filter, const struct blocker *blocker)
+admit_rescan(struct filter *filter, uint64_t rows, int64_t now_us)
 {
-    return filter->is_behind ||
-           (blocker->rows > SLICE_ROWS_TO_FILL && scan->slice->now_us < filter->next_rescan_us &&
-            blocker->valid_index >= filter->proof_index);
+    int64_t full_us = now_us - (int64_t)SLICE_ROWS_TO_FILL * POLL_ROW_US;
+    if (now_us < filter->next_rescan_us) {
+        return false;
+    }
+    filter->next_rescan_us = filter->next_rescan_us > full_us ? filter->next_rescan_us : full_us;
+    filter->next_rescan_us += (int64_t)rows * POLL_ROW_US;
+    return true;
 }
 
-/* While a rescan is postponed, WATCH_CHANGED still serves the oldest orders. */
+/* Postpones large rescans, because busy orders would restart the scan again and again, or keep a
+ * reader busy. Meanwhile, WATCH_CHANGED still serves the oldest orders. */
 static void
 expire_touched(struct scan *scan, struct filter *filter)
 {
+    uint64_t allowance = SLICE_ROWS / 4;
     LIST_EACH (struct blocker, blocker, &filter->touched, touched_link) {
-        if (blocker->rows > SLICE_ROWS / 4 && may_postpone(scan, filter, blocker)) {
+        if (blocker->rows <= allowance) {
+            allowance -= blocker->rows;
+            filter->returned_rows += blocker->rows;
+        } else if (filter->is_behind ||
+                   (!admit_rescan(filter, blocker->rows, scan->slice->now_us) &&
+                    blocker->valid_index >= filter->proof_index)) {
             scan->slice->due_us = scan->slice->now_us;
-        } else {
-            filter->next_rescan_us = scan->slice->now_us + (int64_t)blocker->rows * POLL_ROW_US;
-            skips_unblock(&scan->search->skips, blocker);
+            continue;
         }
+        skips_unblock(&scan->search->skips, blocker);
     }
 }
 
@@ -309,6 +337,7 @@ end_filter(struct scan *scan, struct filter *filter)
     ranges_move(&filter->unexamined, &filter->kept, &scan->search->skips.quota);
     expire_backoffs(scan, filter);
     polling_end_slice(&filter->polling, scan->slice);
+    filter->returned_rows = 0;
     filter->is_active = false;
 }
 

@@ -35,8 +35,8 @@ struct blocker_key {
     /* A hash of the order's id, of the resource, or of the time. A collision only makes orders
      * return early. */
     uint64_t hash;
-    int64_t
-        value; /* The time, the free units that were not enough, or the `need` of a prediction. */
+    /* The time, the free units that were not enough, or the `need` of a prediction. */
+    int64_t value;
 };
 
 /* The blockers that may have ended. Each kind has a collection in the filter. */
@@ -70,7 +70,8 @@ struct filter {
     struct list contended, touched;
     struct polling polling;
     bool is_behind;         /* It has used up a slice, and has not finished since. */
-    int64_t next_rescan_us; /* See may_postpone() in search.c. */
+    int64_t next_rescan_us; /* See admit_rescan() in search.c. */
+    uint64_t returned_rows; /* Skipped orders to examine again, since the filter's last slice. */
     int64_t used_us;
     struct list_link link, bucket_link;
 

@@ -335,6 +335,35 @@ a_busy_blocker_neither_stalls_nor_reorders_the_queue(void **state)
     fixture_close(&f);
 }
 
+/* Changes more gates and waiting orders than a slice has rows. */
+static void
+change_many(struct fixture *f, uint32_t slices)
+{
+    for (int i = 0; i < SLICE_ROWS; i++) {
+        char gate[16], task[16];
+        (void)snprintf(gate, sizeof gate, "g%d", i);
+        (void)snprintf(task, sizeof task, "b%d", SLICE_ROWS + i);
+        assert_applied(slices == 0 ? world_create(&f->world, gate, "gate", "", NULL)
+                                   : world_send(&f->world, gate, "ping", "", NULL));
+        assert_applied(world_send(&f->world, task, "edit", "", NULL));
+    }
+}
+
+static void
+a_stream_of_changes_starves_no_order(void **state)
+{
+    (void)state;
+    struct fixture f;
+    fixture_open(&f, SIZE_MAX);
+    create_backlog(&f, "gate=g", SLICE_ROWS);
+    change_many(&f, 0);
+    assert_applied(world_create(&f.world, "last", "task", "", NULL));
+    f.after_slice = change_many;
+    (void)search_for(&f, 0, take_of(&f, "weigh", "", 1));
+    assert_string_equal(execute(&f, 0), "last ");
+    fixture_close(&f);
+}
+
 /* The backlog waits for a gate, or for a unique value. */
 static void
 the_backlog_of_one_blocker_is_not_rescanned(void **state)
@@ -476,6 +505,7 @@ main(void)
         cmocka_unit_test(a_full_cache_forgets_no_order),
         cmocka_unit_test(units_that_arrive_during_a_proposal_go_to_the_older_claim),
         cmocka_unit_test(a_busy_blocker_neither_stalls_nor_reorders_the_queue),
+        cmocka_unit_test(a_stream_of_changes_starves_no_order),
         cmocka_unit_test(the_backlog_of_one_blocker_is_not_rescanned),
         cmocka_unit_test(a_restock_of_many_resources_costs_one_scan),
         cmocka_unit_test(takes_the_same_orders_as_a_scan),

@@ -35,10 +35,13 @@ class Start(harness.Test):
     machines = (PARCEL,)
 
     def test_work_that_writes_nothing_is_not_repeated(self):
-        def is_flushed_after_takes():
+        # The last operation of this batch is refused.
+        picks = [{"op": "transition", "id": f"p-0-{n % 999}", "event": "pick"} for n in range(1000)]
+
+        def is_flushed_after_refusals():
             for _ in range(20):
-                taken = client.call("order.take", machine="parcel", state="READY", event="pick")
-                self.assertEqual(taken["orders"], [])
+                with self.assertRaisesRegex(harness.Refused, "invalid_transition"):
+                    client.call("order.batch", atomic=True, operations=picks)
             return flushed_bytes() > before
 
         def flushed_bytes():
@@ -46,9 +49,10 @@ class Start(harness.Test):
             return self.cluster.status(1)["store"]["sst_orders"]
 
         with self.cluster.client() as client:
-            create_parcels(client, 5, 1000, goods={"mug": 1})
+            client.call("resource.put", kind="stock", name="mug", capacity=1000)
+            create_parcels(client, 1, 1000, goods={"mug": 1})
             created, before = self.cluster.digests()[0], flushed_bytes()
-            eventually(is_flushed_after_takes, within=harness.HANG / 2, what="a flush")
+            eventually(is_flushed_after_refusals, within=harness.HANG / 2, what="a flush")
         self.cluster.kill(1)
         self.cluster.restart(1)
         stored = re.findall(r"store_opened .*applied_index=(\d+)", self.cluster.log(1).read_text())[-1]

@@ -122,6 +122,15 @@ class Send(Bills):
         self.assertEqual(self.paid(), 2037)
         self.ctl("order", "send", "-", "--run", "", input="", status=2)
 
+    def test_dated_files_overlap_under_different_names(self) -> None:
+        row = "@a,PART,5,2025-02-01T10:20:30Z "
+        self.send(DATED + row, PAY, moved=1)
+        for moved in 1, 0:
+            self.assertIn("is an equal event", self.send(DATED + 2 * row, PAY + "-2", moved, refused=1))
+        self.send(self.file.read_text(), PAY + "-2", refused=1)
+        self.send(DATED + row.replace(":30", ":00"), PAY + "-3", refused=1)
+        self.assertEqual(self.paid(), 10)
+
     def test_event_that_can_only_stay(self) -> None:
         self.event("pay", attributes={"cents": 500})
         rows, words = "id,state,cents @a,PART,100", "--event refund"

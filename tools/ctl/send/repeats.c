@@ -125,6 +125,14 @@ has_same_number(const struct row *row, const struct past_event *event)
     return row->id.origin == event->id.origin && row->id.ordinal == event->id.ordinal;
 }
 
+/* Spreadsheets drop the seconds when they save a file. */
+static bool
+has_same_time(const struct row *row, const struct past_event *event)
+{
+    int64_t time_us = event->id.time_us;
+    return row->id.time_us == time_us || row->id.time_us == time_us - time_us % MINUTE_US;
+}
+
 static bool
 is_equal_row(const struct matching *matching, const struct candidate *candidate,
              const struct past_event *event)
@@ -152,7 +160,6 @@ is_changed_row(const struct matching *matching, const struct candidate *candidat
                const struct past_event *event)
 {
     const struct row *row = candidate->row;
-    int64_t time_us = event->id.time_us;
     if (!shares_run(row, event)) {
         return false;
     }
@@ -160,12 +167,11 @@ is_changed_row(const struct matching *matching, const struct candidate *candidat
         return has_same_number(row, event);
     }
     if (!row_is_distinct(row) && candidate->attributes != NULL) {
-        return time_us == 0 && compare_values(matching, candidate, event) == DIFFERENCE_PERSONAL;
+        return event->id.time_us == 0 &&
+               compare_values(matching, candidate, event) == DIFFERENCE_PERSONAL;
     }
-    /* Spreadsheets drop the seconds when they save a file. */
-    bool has_time = row->id.time_us == time_us || row->id.time_us == time_us - time_us % MINUTE_US;
     return row->id.origin == event->id.origin ||
-           (has_time && (event->to == row->state || event->to < 0));
+           (has_same_time(row, event) && (event->to == row->state || event->to < 0));
 }
 
 /* A dated row without a run belongs to all runs, even after an undo has forced it into one. */
@@ -205,6 +211,18 @@ is_undone_row(const struct matching *matching, const struct candidate *candidate
         }
     }
     return compare_values(matching, candidate, event) == DIFFERENCE_NONE;
+}
+
+/* Files with different runs can overlap by mistake. With a time, that is more likely than a second
+ * payment of the same amount. */
+static bool
+is_row_of_other_run(const struct matching *matching, const struct candidate *candidate,
+                    const struct past_event *event)
+{
+    const struct row *row = candidate->row;
+    return row->id.time_us != 0 && has_same_time(row, event) && !event->is_undone &&
+           !shares_run(row, event) && (!row->is_carried || has_same_number(row, event)) &&
+           compare_values(matching, candidate, event) == DIFFERENCE_NONE;
 }
 
 static void
@@ -303,7 +321,7 @@ number_new_rows(struct matching *matching)
         }
     }
     for (const struct row *row = first; row != NULL; row = row->next) {
-        if (row->is_carried || row->match == MATCH_UNDONE) {
+        if (row->is_carried || row->match != MATCH_NONE) {
             (void)count_up(counters, row->id.origin, row->id.ordinal);
         }
     }
@@ -532,6 +550,7 @@ repeats_find(struct sending *sending, struct row *first, json_t *order, json_t *
     claim_events(&matching, MATCH_UNDONE, is_undone_row);
     claim_events(&matching, MATCH_DIFFERENT, is_changed_row);
     claim_resent_events(&matching);
+    claim_events(&matching, MATCH_SIMILAR, is_row_of_other_run);
     number_new_rows(&matching);
     judge_unclaimed_rows(&matching);
     find_inserted_rows(&matching);

@@ -481,6 +481,57 @@ find_inserted_rows(const struct matching *matching)
     }
 }
 
+/* -- Outdated files of refused rows ---------------------------------------------------------- */
+
+static bool
+are_equal_rows(const struct candidate *a, const struct candidate *b)
+{
+    return a->row->id.origin == b->row->id.origin && json_equal(a->attributes, b->attributes);
+}
+
+static void
+count_equal_siblings(const struct matching *matching, const struct candidate *one)
+{
+    one->row->siblings = 0;
+    for (const struct candidate *other = matching->rows; other < matching->rows_end; other++) {
+        one->row->siblings += other != one && are_equal_rows(one, other);
+    }
+}
+
+static void
+check_for_surplus(const struct matching *matching, const struct candidate *one)
+{
+    uint32_t equal = 0;
+    for (const struct candidate *earlier = matching->rows; earlier < one; earlier++) {
+        equal += earlier->row->match == MATCH_NONE && are_equal_rows(one, earlier);
+    }
+    for (const struct past_event *event = matching->events; event < matching->events_end; event++) {
+        if (!event->is_undone && has_same_time(one->row, event) &&
+            compare_values(matching, one, event) == DIFFERENCE_NONE &&
+            ++equal > one->row->siblings) {
+            set_match(one->row, MATCH_SIMILAR, event);
+        }
+    }
+}
+
+/* Whatever other runs have sent in the meantime, a dated refused row must not give its order more
+ * equal events than its original file had rows. */
+static void
+limit_dated_rows(const struct matching *matching)
+{
+    for (const struct candidate *one = matching->rows; one < matching->rows_end; one++) {
+        const struct row *row = one->row;
+        if (row->id.time_us == 0) {
+            continue;
+        }
+        if (row->is_carried && row->match == MATCH_NONE) {
+            check_for_surplus(matching, one);
+        } else if (!row->is_carried && row->match != MATCH_NONE && row->match != MATCH_APPLIED) {
+            count_equal_siblings(matching, one);
+        }
+    }
+}
+
 /* -- The order ------------------------------------------------------------------------------- */
 
 /* Marks the loaded events from this seq on. 0 marks none. */
@@ -554,6 +605,7 @@ repeats_find(struct sending *sending, struct row *first, json_t *order, json_t *
     number_new_rows(&matching);
     judge_unclaimed_rows(&matching);
     find_inserted_rows(&matching);
+    limit_dated_rows(&matching);
     for (struct candidate *one = matching.rows; one < matching.rows_end; one++) {
         json_decref(one->attributes);
     }

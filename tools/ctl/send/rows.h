@@ -32,7 +32,7 @@ struct row {
     uint64_t version;  /* The order's event that `match` refers to. */
     size_t offset;     /* In `rows->text`. */
     uint32_t size;     /* The size of the attributes as JSON. */
-    uint32_t siblings; /* The number of other rows with this origin in the original file. */
+    uint32_t siblings; /* The other rows of the original file that may equal this one. */
     int32_t state;
     enum row_match match;
     bool is_carried; /* The id comes from a file of refused rows. */

@@ -33,6 +33,7 @@ enum {
     WORK_OF_MATCH = 64,
     SLICE_WORK = SLICE_ROWS * WORK_OF_READ,
     RESERVED_MAX = 4096,        /* Candidates in flight. Further takes wait for their results. */
+    RECHECKED_ROWS_MIN = 5000,  /* Beyond the queue's length, before changes are deferred. */
     HISTORY_CHANGES_MAX = 200,  /* State changes that are read to count an order's attempts. */
     BACKOFF_MIN_US = 1000000,   /* A near deadline shortens a backoff to no less than this. */
     POLL_INTERVAL_US = 1000000, /* Between the starts of two passes over the polled orders. */

@@ -131,7 +131,8 @@ guard_blocker(const struct scan *scan, struct seeker *seeker, struct blocker *bl
 {
     const struct blocker_key *key = &blocker->key;
     bool is_guarded = blocker->guarded == seeker && blocker->guarded_slice == scan->search->slices;
-    if (!is_guarded && ranges_first(&blocker->positions) < scan->row.range.last) {
+    if (!is_guarded && blocker->watch != WATCH_DEFERRED &&
+        ranges_first(&blocker->positions) < scan->row.range.last) {
         blocker->guarded = seeker;
         blocker->guarded_slice = scan->search->slices;
         put_guard(seeker, &(struct take_item){TAKE_UNLESS_FREE, key->name, (uint64_t)key->value,

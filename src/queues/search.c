@@ -111,6 +111,7 @@ visit_row(struct scan *scan, struct filter *filter, bool exists)
         is_due |= ranges_pop_through(source, position);
         if (source != &filter->unexamined && source != &filter->polling.current.positions) {
             filter->source = (struct blocker *)(void *)source;
+            filter->rechecked_rows++;
         }
         is_polled |= source == &filter->polling.current.positions;
         filter->has_examined = true;
@@ -244,6 +245,29 @@ expire_touched(struct scan *scan, struct filter *filter)
     }
 }
 
+/* Orders can move between two blockers faster than the walk, which would then never get past them.
+ * So once a filter has rechecked more orders than the queue has, without serving its takes, it
+ * defers further changes until it has reached the end. The time limit is for a queue that never
+ * runs empty. */
+static void
+update_deferral(struct scan *scan, struct filter *filter)
+{
+    const struct slice *slice = scan->slice;
+    uint64_t rows_max = slice->orders + RECHECKED_ROWS_MIN;
+    bool is_at_end = filter->seekers.count > 0 && next_position(scan, filter) == POSITION_END;
+    if (is_at_end || (filter->defers_until_us != 0 && slice->now_us >= filter->defers_until_us)) {
+        filter->defers_until_us = 0;
+        filter->rechecked_rows = 0;
+        LIST_EACH (struct blocker, blocker, &filter->deferred, watch_link) {
+            blocker_watch(blocker, WATCH_CHANGED);
+        }
+    } else if (!filter->is_behind) {
+        filter->rechecked_rows = 0;
+    } else if (filter->defers_until_us == 0 && filter->rechecked_rows > rows_max) {
+        filter->defers_until_us = slice->now_us + (int64_t)rows_max * POLL_ROW_US;
+    }
+}
+
 /* Reports whether each skip of the filter has held at this log index or a later one. */
 static bool
 skips_cover(const struct filter *filter, uint64_t index)
@@ -319,6 +343,7 @@ result_without_orders(const struct scan *scan, const struct filter *filter,
 static void
 end_filter(struct scan *scan, struct filter *filter)
 {
+    update_deferral(scan, filter);
     bool is_finished = next_position(scan, filter) == POSITION_END;
     filter->is_behind = !is_finished && (filter->is_behind || filter->has_examined);
     LIST_EACH (struct blocker, blocker, &filter->contended, watch_link) {

@@ -44,6 +44,7 @@ enum watch {
     WATCH_NONE,
     WATCH_CHANGED,   /* Its orders are examined until one is blocked again. */
     WATCH_CONTENDED, /* During a slice: it depends on takes in flight. */
+    WATCH_DEFERRED,  /* It has changed while its filter defers changes. */
 };
 
 struct blocker {
@@ -67,11 +68,13 @@ struct filter {
     struct ranges unexamined; /* Includes eligible orders, until they leave the queue. */
     struct list blockers[BLOCKER_KINDS];
     struct buf changed;
-    struct list contended, touched;
+    struct list contended, deferred, touched;
     struct polling polling;
-    bool is_behind;         /* It has used up a slice, and has not finished since. */
-    int64_t next_rescan_us; /* See admit_rescan() in search.c. */
-    uint64_t returned_rows; /* Skipped orders to examine again, since the filter's last slice. */
+    bool is_behind;          /* It has used up a slice, and has not finished since. */
+    int64_t next_rescan_us;  /* See admit_rescan() in search.c. */
+    uint64_t returned_rows;  /* Skipped orders to examine again, since the filter's last slice. */
+    uint64_t rechecked_rows; /* Orders taken from blockers while `is_behind`. */
+    int64_t defers_until_us; /* 0 unless it defers changes: see update_deferral() in search.c. */
     int64_t used_us;
     struct list_link link, bucket_link;
 

@@ -56,17 +56,27 @@ blocker_touch(struct blocker *blocker, uint64_t valid_index)
     blocker->is_touched = true;
 }
 
+static struct list *
+watch_list(struct filter *filter, enum watch watch)
+{
+    return watch == WATCH_DEFERRED ? &filter->deferred : &filter->contended;
+}
+
 void
 blocker_watch(struct blocker *blocker, enum watch watch)
 {
     struct filter *filter = blocker->filter;
+    if (watch == WATCH_CHANGED && filter->defers_until_us != 0 &&
+        (blocker->watch == WATCH_NONE || blocker->watch == WATCH_DEFERRED)) {
+        watch = WATCH_DEFERRED;
+    }
     if (blocker->watch == WATCH_CHANGED) {
         filter->changed.size -= sizeof(struct watched);
         if (blocker->heap_index < heap_count(filter)) {
             heap_fill(filter, blocker->heap_index, heap_of(filter)[heap_count(filter)]);
         }
     } else if (blocker->watch != WATCH_NONE) {
-        list_remove(&filter->contended, &blocker->watch_link);
+        list_remove(watch_list(filter, blocker->watch), &blocker->watch_link);
     }
     blocker->watch = watch;
     if (watch == WATCH_CHANGED) {
@@ -74,7 +84,7 @@ blocker_watch(struct blocker *blocker, enum watch watch)
         buf_append(&filter->changed, &item, sizeof item);
         heap_fill(filter, heap_count(filter) - 1, item);
     } else if (watch != WATCH_NONE) {
-        list_append(&filter->contended, &blocker->watch_link);
+        list_append(watch_list(filter, watch), &blocker->watch_link);
     }
 }
 

@@ -364,6 +364,35 @@ a_stream_of_changes_starves_no_order(void **state)
     fixture_close(&f);
 }
 
+static void
+alternate_resources(struct fixture *f, uint32_t slices)
+{
+    put_capacity(f, "bench", "oak", slices % 2);
+    put_capacity(f, "tool", "t0", 1 - slices % 2);
+}
+
+static void
+alternating_blockers_starve_no_order(void **state)
+{
+    (void)state;
+    struct fixture f;
+    fixture_open(&f, SIZE_MAX);
+    alternate_resources(&f, 0);
+    create_backlog(&f, "bench=oak tool=t", 1);
+    assert_applied(world_create(&f.world, "last", "task", "tool=saw", NULL));
+    f.after_slice = alternate_resources;
+    (void)search_for(&f, 0, take_of(&f, "take", "", 1));
+    f.after_slice = NULL;
+    put_capacity(&f, "bench", "oak", 0);
+    put_capacity(&f, "tool", "t0", 0);
+    assert_string_equal(execute(&f, 0), "last ");
+    put_capacity(&f, "bench", "oak", 1);
+    put_capacity(&f, "tool", "t0", 1);
+    (void)search_for(&f, 0, take_of(&f, "take", "", 1));
+    assert_string_equal(execute(&f, 0), "b0 ");
+    fixture_close(&f);
+}
+
 /* The backlog waits for a gate, or for a unique value. */
 static void
 the_backlog_of_one_blocker_is_not_rescanned(void **state)
@@ -506,6 +535,7 @@ main(void)
         cmocka_unit_test(units_that_arrive_during_a_proposal_go_to_the_older_claim),
         cmocka_unit_test(a_busy_blocker_neither_stalls_nor_reorders_the_queue),
         cmocka_unit_test(a_stream_of_changes_starves_no_order),
+        cmocka_unit_test(alternating_blockers_starve_no_order),
         cmocka_unit_test(the_backlog_of_one_blocker_is_not_rescanned),
         cmocka_unit_test(a_restock_of_many_resources_costs_one_scan),
         cmocka_unit_test(takes_the_same_orders_as_a_scan),

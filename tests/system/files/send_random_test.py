@@ -1,7 +1,7 @@
 """
 Goal: no sequence of files, runs and undos books a dated payment twice, or omits one with status 0.
-Method: a bank's cumulative file grows. A careless operator sends it, or any earlier file of refused rows,
-under random runs, and undoes the newest payments.
+Method: a bank's cumulative file grows, and changes its sequence. A careless operator sends it, or any earlier
+file of refused rows, under random runs, and undoes the newest payments.
 """
 
 import collections
@@ -34,6 +34,7 @@ class Mistakes(Bills):
                 self.ctl("order", "undo", "--since", since, "--id", self.name + order, "--reason=r")
                 story.append(f"undo all but {len(self.booked(order))}")
             amounts += rng.choice([[], [], [5], [7]])
+            rng.shuffle(amounts)
             whole = self.table(DATED + " ".join(f"@{order},PART,{cents},2025-02-01" for cents in amounts))
             rows = rng.choice(refused) if refused and rng.random() < 0.5 else whole
             run = rng.choice([[], ["--run=a"], ["--run=a"], ["--run=b"], [f"--run={len(story)}"]])

@@ -237,6 +237,15 @@ class Send(Bills):
         self.event("pay", attributes={"cents": 500}, since=1739059200 * 10**6)
         self.event("remind")
         self.assertIn("is an equal event", self.send(CYCLE, refused=1))
+        self.send(DATED + "@a,PART,500,2025-02-09 @a,PART,300,2025-02-09", PAY, moved=1, refused=1)
+
+    def test_outdated_file_of_refused_rows(self) -> None:
+        self.send(DATED + "@b,PART,5,2025-02-01 " + 2 * "@b,PART,7,2025-02-01 ", PAY, refused=3)
+        outdated = self.file.read_text()
+        self.create("b")
+        self.send(DATED + "@b,PART,7,2025-02-01", PAY + "-2", moved=1)
+        self.send(outdated, PAY, moved=2, refused=1)
+        self.assertEqual(self.paid("b"), 19)
 
     def test_retention(self) -> None:
         self.send(CYCLE, moved=2)
@@ -323,6 +332,14 @@ class Undone(Bills):
         self.assertIn("is an equal event", self.send(DATED + 2 * rows, PAY, refused=1))
         self.send(self.file.read_text(), PAY + "-3", refused=1)
         self.assertEqual((self.paid("a"), self.paid("b")), (10, 10))
+
+    def test_overlapping_file_repeats_no_undone_row(self) -> None:
+        rows = DATED + "@a,PART,5,2025-02-01 "
+        self.send(rows, PAY, moved=1)
+        self.ctl("order", "undo", "--since=1h ago", "--event=pay", "--machine", self.name, "--reason=r")
+        self.send(rows + "@a,PART,7,2025-02-01", PAY + "-2", moved=1, refused=1)
+        self.send(self.file.read_text(), PAY + "-3", moved=1)
+        self.assertEqual(self.paid(), 12)
 
     def test_order_is_not_past_an_undone_state(self) -> None:
         self.event("remind")

@@ -192,15 +192,15 @@ is_resent_row(const struct matching *matching, const struct candidate *candidate
     return false;
 }
 
-/* For such a row, a run's name does not show that the user wants to repeat it after an undo. Only a
- * file of refused rows does. */
+/* For a dated row, a run's name does not show that the user wants to repeat it after an undo. Only
+ * a file of refused rows does. */
 static bool
 is_undone_row(const struct matching *matching, const struct candidate *candidate,
               const struct past_event *event)
 {
     const struct row *row = candidate->row;
-    if (row->is_carried || !event->is_undone || event->id.run != 0 || row->id.time_us == 0 ||
-        row->id.time_us != event->id.time_us) {
+    if (row->is_carried || !event->is_undone || row->id.time_us == 0 ||
+        !has_same_time(row, event)) {
         return false;
     }
     for (const struct past_event *later = event + 1; later < matching->events_end; later++) {
@@ -388,13 +388,13 @@ static const struct past_event *
 find_similar(const struct matching *matching, const struct candidate *candidate)
 {
     const struct row *row = candidate->row;
-    bool is_overtaken = row->id.run == 0 && row->id.time_us != 0 &&
-                        row->id.time_us <= json_integer_at(matching->order, "entered_at");
+    bool is_overtaken =
+        row->id.time_us != 0 && row->id.time_us <= json_integer_at(matching->order, "entered_at");
     uint32_t equal = 0;
     for (const struct past_event *event = matching->events; event < matching->events_end; event++) {
         equal += row->is_carried && is_equal_row(matching, candidate, event) ? 1 : 0;
         if (equal > row->siblings ||
-            (is_overtaken && event->id.ordinal == 0 &&
+            (is_overtaken && event->id.ordinal == 0 && !event->is_undone &&
              json_integer_at(event->json, "at") >= row->id.time_us &&
              compare_values(matching, candidate, event) == DIFFERENCE_NONE)) {
             return event;
@@ -526,7 +526,7 @@ limit_dated_rows(const struct matching *matching)
         }
         if (row->is_carried && row->match == MATCH_NONE) {
             check_for_surplus(matching, one);
-        } else if (!row->is_carried && row->match != MATCH_NONE && row->match != MATCH_APPLIED) {
+        } else if (!row->is_carried && row->match != MATCH_APPLIED) {
             count_equal_siblings(matching, one);
         }
     }

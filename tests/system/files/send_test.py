@@ -338,8 +338,16 @@ class Undone(Bills):
         self.send(rows, PAY, moved=1)
         self.ctl("order", "undo", "--since=1h ago", "--event=pay", "--machine", self.name, "--reason=r")
         self.send(rows + "@a,PART,7,2025-02-01", PAY + "-2", moved=1, refused=1)
+        for words in PAY + "-2", "", PAY + "-2":
+            self.assertIn("sent and then undone", self.send(self.file.read_text(), words, refused=1))
         self.send(self.file.read_text(), PAY + "-3", moved=1)
         self.assertEqual(self.paid(), 12)
+
+    def test_row_that_was_sent_without_an_id(self) -> None:
+        self.event("pay", attributes={"cents": 500}, since=1739059200 * 10**6)
+        self.ctl("order", "undo", "--since=1h ago", "--event=pay", "--machine", self.name, "--reason=r")
+        for words in "", PAY:
+            self.send(DATED + "@a,PART,500,2025-02-09", words, refused=1)
 
     def test_order_is_not_past_an_undone_state(self) -> None:
         self.event("remind")

@@ -394,7 +394,7 @@ find_similar(const struct matching *matching, const struct candidate *candidate)
     for (const struct past_event *event = matching->events; event < matching->events_end; event++) {
         equal += row->is_carried && is_equal_row(matching, candidate, event) ? 1 : 0;
         if (equal > row->siblings ||
-            (is_overtaken && event->id.ordinal == 0 && !event->is_undone &&
+            (is_overtaken && event->id.ordinal == 0 &&
              json_integer_at(event->json, "at") >= row->id.time_us &&
              compare_values(matching, candidate, event) == DIFFERENCE_NONE)) {
             return event;

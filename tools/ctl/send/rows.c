@@ -41,8 +41,11 @@ unpack_json(const char **at)
     return text[0] != '\0' ? json_loads(text, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL) : NULL;
 }
 
+#define UNDONE_SUFFIX "u"
+
 /* Reads the id that row_carry_id() has written. The row keeps its run, because a repeat of the
- * original file would not find it in another one. */
+ * original file would not find it in another one. But an undone row needs another run, so that it
+ * is not repeated along with the corrected rows of its file. */
 static void
 read_carried_id(struct row *row, struct record *record)
 {
@@ -51,10 +54,16 @@ read_carried_id(struct row *row, struct record *record)
     const char *rest = row_id_parse(record->request_id, &id);
     if (rest != NULL && rest[0] == '+') {
         row->siblings = (uint32_t)strtoul(rest + 1, &end, 10);
-        row->is_carried = end > rest + 1 && end[0] == '\0';
+        row->is_carried = end > rest + 1 && (end[0] == '\0' || strcmp(end, UNDONE_SUFFIX) == 0);
     }
     if (row->is_carried) {
-        if (id.run != 0 && row->id.run != 0 && id.run != row->id.run) {
+        row->stays_undone = end[0] != '\0' && (row->id.run == 0 || row->id.run == id.run);
+        if (row->stays_undone) {
+            (void)record_reject(record,
+                                "the row was sent and then undone; to repeat it, use a new --run");
+        } else if (end[0] != '\0') {
+            id.run = row->id.run;
+        } else if (id.run != 0 && row->id.run != 0 && id.run != row->id.run) {
             (void)record_reject(
                 record,
                 "the row was refused in another run; omit --run, or clear `" RECORD_REFUSED_ID
@@ -87,10 +96,9 @@ row_carry_id(const struct row *row, struct record *record)
 {
     char id[QO_REQUEST_ID_MAX + 1];
     if (record->request_id[0] == '\0') {
-        struct row_id carried = row->id;
-        carried.run = row->match != MATCH_UNDONE ? carried.run : 0; /* It needs a new run. */
-        row_id_format(&carried, id);
-        (void)snprintf(record->request_id, sizeof record->request_id, "%s+%u", id, row->siblings);
+        row_id_format(&row->id, id);
+        (void)snprintf(record->request_id, sizeof record->request_id, "%s+%u%s", id, row->siblings,
+                       row->match == MATCH_UNDONE || row->stays_undone ? UNDONE_SUFFIX : "");
     }
 }
 

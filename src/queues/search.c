@@ -265,6 +265,7 @@ update_deferral(struct scan *scan, struct filter *filter)
         filter->rechecked_rows = 0;
     } else if (filter->defers_until_us == 0 && filter->rechecked_rows > rows_max) {
         filter->defers_until_us = slice->now_us + (int64_t)rows_max * POLL_ROW_US;
+        filter->deferred_index = scan->search->index;
     }
 }
 
@@ -343,6 +344,7 @@ result_without_orders(const struct scan *scan, const struct filter *filter,
 static void
 end_filter(struct scan *scan, struct filter *filter)
 {
+    bool has_reached_end = next_position(scan, filter) == POSITION_END;
     update_deferral(scan, filter);
     bool is_finished = next_position(scan, filter) == POSITION_END;
     filter->is_behind = !is_finished && (filter->is_behind || filter->has_examined);
@@ -355,7 +357,10 @@ end_filter(struct scan *scan, struct filter *filter)
     }
     LIST_EACH (struct seeker, seeker, &filter->seekers, link) {
         if (seeker->result != SEARCH_FOUND) {
-            seeker->result = result_without_orders(scan, filter, seeker, is_finished);
+            /* Despite deferred changes, no order was eligible throughout this take. */
+            bool has_proof = has_reached_end && seeker->needs_proof &&
+                             seeker->since_index <= filter->deferred_index;
+            seeker->result = result_without_orders(scan, filter, seeker, is_finished || has_proof);
             scan->slice->is_unfinished |= seeker->result == SEARCH_UNFINISHED;
         }
     }

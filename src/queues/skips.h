@@ -75,6 +75,7 @@ struct filter {
     uint64_t returned_rows;  /* Skipped orders to examine again, since the filter's last slice. */
     uint64_t rechecked_rows; /* Orders taken from blockers while `is_behind`. */
     int64_t defers_until_us; /* 0 unless it defers changes: see update_deferral() in search.c. */
+    uint64_t deferred_index; /* Each deferred blocker still held at this log index, or later. */
     int64_t used_us;
     struct list_link link, bucket_link;
 

@@ -379,8 +379,10 @@ alternating_blockers_starve_no_order(void **state)
     fixture_open(&f, SIZE_MAX);
     alternate_resources(&f, 0);
     create_backlog(&f, "bench=oak tool=t", 1);
-    assert_applied(world_create(&f.world, "last", "task", "tool=saw", NULL));
     f.after_slice = alternate_resources;
+    (void)search_for(&f, 0, take_of(&f, "take", "", 1));
+    assert_int_equal(f.seekers[0].result, SEARCH_NONE);
+    assert_applied(world_create(&f.world, "last", "task", "tool=saw", NULL));
     (void)search_for(&f, 0, take_of(&f, "take", "", 1));
     f.after_slice = NULL;
     put_capacity(&f, "bench", "oak", 0);

@@ -343,6 +343,18 @@ class Undone(Bills):
         self.send(self.file.read_text(), PAY + "-3", moved=1)
         self.assertEqual(self.paid(), 12)
 
+    def test_file_of_undated_undone_rows_counts_once(self) -> None:
+        self.send("id,cents @a,5", PAY + "-0", moved=1)
+        self.send("id,cents @a,5", PAY + " --actor wrong", moved=1)
+        self.ctl("order", "undo", "--since=1h ago", "--actor=wrong", "--machine", self.name, "--reason=r")
+        self.send("id,cents @a,5", PAY, refused=1)
+        undone = self.file.read_text()
+        self.send(undone, PAY + "-2", moved=1)
+        self.assertIn("is an equal event", self.send(undone, PAY + "-3", refused=1))
+        for run in "-3", "-4":
+            self.send(self.file.read_text(), PAY + run, refused=1)
+        self.assertEqual(self.paid(), 10)
+
     def test_row_that_was_sent_without_an_id(self) -> None:
         self.event("pay", attributes={"cents": 500}, since=1739059200 * 10**6)
         self.ctl("order", "undo", "--since=1h ago", "--event=pay", "--machine", self.name, "--reason=r")

@@ -225,6 +225,23 @@ is_row_of_other_run(const struct matching *matching, const struct candidate *can
            compare_values(matching, candidate, event) == DIFFERENCE_NONE;
 }
 
+/* A file of undone rows stays around after it has been sent, and any new run would repeat it. */
+static bool
+is_repeat_of_undone_row(const struct matching *matching, const struct candidate *candidate,
+                        const struct past_event *event)
+{
+    const struct row *row = candidate->row;
+    if (!row->was_undone || event->is_undone || !has_same_number(row, event)) {
+        return false;
+    }
+    for (const struct past_event *first = matching->events; first < event; first++) {
+        if (first->is_undone && has_same_number(row, first)) {
+            return compare_values(matching, candidate, event) == DIFFERENCE_NONE;
+        }
+    }
+    return false;
+}
+
 static void
 set_match(struct row *row, enum row_match match, const struct past_event *event)
 {
@@ -602,6 +619,7 @@ repeats_find(struct sending *sending, struct row *first, json_t *order, json_t *
     claim_events(&matching, MATCH_DIFFERENT, is_changed_row);
     claim_resent_events(&matching);
     claim_events(&matching, MATCH_SIMILAR, is_row_of_other_run);
+    claim_events(&matching, MATCH_SIMILAR, is_repeat_of_undone_row);
     number_new_rows(&matching);
     judge_unclaimed_rows(&matching);
     find_inserted_rows(&matching);

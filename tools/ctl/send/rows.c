@@ -57,11 +57,11 @@ read_carried_id(struct row *row, struct record *record)
         row->is_carried = end > rest + 1 && (end[0] == '\0' || strcmp(end, UNDONE_SUFFIX) == 0);
     }
     if (row->is_carried) {
-        row->stays_undone = end[0] != '\0' && (row->id.run == 0 || row->id.run == id.run);
-        if (row->stays_undone) {
+        row->was_undone = end[0] != '\0';
+        if (row->was_undone && (row->id.run == 0 || row->id.run == id.run)) {
             (void)record_reject(record,
                                 "the row was sent and then undone; to repeat it, use a new --run");
-        } else if (end[0] != '\0') {
+        } else if (row->was_undone) {
             id.run = row->id.run;
         } else if (id.run != 0 && row->id.run != 0 && id.run != row->id.run) {
             (void)record_reject(
@@ -98,7 +98,7 @@ row_carry_id(const struct row *row, struct record *record)
     if (record->request_id[0] == '\0') {
         row_id_format(&row->id, id);
         (void)snprintf(record->request_id, sizeof record->request_id, "%s+%u%s", id, row->siblings,
-                       row->match == MATCH_UNDONE || row->stays_undone ? UNDONE_SUFFIX : "");
+                       row->match == MATCH_UNDONE || row->was_undone ? UNDONE_SUFFIX : "");
     }
 }
 

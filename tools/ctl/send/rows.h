@@ -35,8 +35,8 @@ struct row {
     uint32_t siblings; /* The other rows of the original file that may equal this one. */
     int32_t state;
     enum row_match match;
-    bool is_carried;   /* The id comes from a file of refused rows. */
-    bool stays_undone; /* That file marks the row as undone, and the run is not new. */
+    bool is_carried; /* The id comes from a file of refused rows. */
+    bool was_undone; /* According to that file. */
     bool is_valid;
     bool has_values; /* The row has an attribute, such as an amount. */
     bool has_passed; /* The order has been in the row's state. */

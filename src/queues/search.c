@@ -357,7 +357,7 @@ end_filter(struct scan *scan, struct filter *filter)
     }
     LIST_EACH (struct seeker, seeker, &filter->seekers, link) {
         if (seeker->result != SEARCH_FOUND) {
-            /* Despite deferred changes, no order was eligible throughout this take. */
+            /* Despite deferred changes, each order was blocked at some time during this take. */
             bool has_proof = has_reached_end && seeker->needs_proof &&
                              seeker->since_index <= filter->deferred_index;
             seeker->result = result_without_orders(scan, filter, seeker, is_finished || has_proof);

@@ -355,6 +355,19 @@ class Undone(Bills):
             self.send(self.file.read_text(), PAY + run, refused=1)
         self.assertEqual(self.paid(), 10)
 
+    def test_undone_rows_of_two_runs_stay_distinct(self) -> None:
+        files = []
+        for run in "-1", "-2":
+            self.send("id,cents @a,5", PAY + run, moved=1)
+            self.ctl("order", "undo", "--since=1h ago", "--event=pay", "--machine", self.name, "--reason=r")
+            self.send("id,cents @a,5", PAY + run, refused=1)
+            files.append(self.file.read_text())
+        self.send(files[0], PAY, moved=1)
+        self.send(files[1], PAY, refused=1)
+        self.send(files[1].replace(",5,", ",4,"), PAY + "-3", moved=1)
+        self.send(files[1], PAY + "-4", refused=1)
+        self.assertEqual(self.paid(), 9)
+
     def test_row_that_was_sent_without_an_id(self) -> None:
         self.event("pay", attributes={"cents": 500}, since=1739059200 * 10**6)
         self.ctl("order", "undo", "--since=1h ago", "--event=pay", "--machine", self.name, "--reason=r")

@@ -231,11 +231,15 @@ is_repeat_of_undone_row(const struct matching *matching, const struct candidate 
                         const struct past_event *event)
 {
     const struct row *row = candidate->row;
-    if (!row->was_undone || event->is_undone || !has_same_number(row, event)) {
+    if (!row->was_undone || event->is_undone || row->id.ordinal != event->id.ordinal) {
         return false;
     }
+    if (row->id.time_us == 0 && has_same_number(row, event)) {
+        return true; /* Even with other values: see row_carry_id(). */
+    }
     for (const struct past_event *first = matching->events; first < event; first++) {
-        if (first->is_undone && has_same_number(row, first)) {
+        if (first->is_undone && first->id.origin == event->id.origin &&
+            first->id.time_us == row->id.time_us) {
             return compare_values(matching, candidate, event) == DIFFERENCE_NONE;
         }
     }

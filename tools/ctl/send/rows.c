@@ -96,7 +96,12 @@ row_carry_id(const struct row *row, struct record *record)
 {
     char id[QO_REQUEST_ID_MAX + 1];
     if (record->request_id[0] == '\0') {
-        row_id_format(&row->id, id);
+        struct row_id carried = row->id;
+        if (row->match == MATCH_UNDONE && !row->was_undone && row->id.time_us == 0) {
+            /* Only their runs told such rows apart, and their repeats may share one. */
+            carried.origin += (uint32_t)row->version;
+        }
+        row_id_format(&carried, id);
         (void)snprintf(record->request_id, sizeof record->request_id, "%s+%u%s", id, row->siblings,
                        row->match == MATCH_UNDONE || row->was_undone ? UNDONE_SUFFIX : "");
     }

@@ -32,6 +32,8 @@ enum {
     WORK_OF_READ = 4096,
     WORK_OF_MATCH = 64,
     SLICE_WORK = SLICE_ROWS * WORK_OF_READ,
+    /* A long scan reads uncached orders, and a write may wait for the core that it occupies. */
+    LONG_SCAN_WORK = SLICE_WORK / 4,
     RESERVED_MAX = 4096,        /* Candidates in flight. Further takes wait for their results. */
     RECHECKED_ROWS_MIN = 5000,  /* Beyond the queue's length, before changes are deferred. */
     HISTORY_CHANGES_MAX = 200,  /* State changes that are read to count an order's attempts. */

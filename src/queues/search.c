@@ -129,12 +129,12 @@ is_saturated(const struct scan *scan)
 }
 
 static bool
-may_continue(const struct scan *scan, uint64_t work_before, uint32_t rows)
+may_continue(const struct scan *scan, uint64_t work_before, uint64_t work_max, uint32_t rows)
 {
     uint64_t work = scan->work + forecast_cost(scan->forecast) - work_before;
     bool fills =
         scan->partly_served > 0 && rows < SLICE_ROWS_TO_FILL && work < QO_TAKE_SKIPPED_COST_MAX;
-    return (work < SLICE_WORK || fills) && !is_saturated(scan);
+    return (work < work_max || fills) && !is_saturated(scan);
 }
 
 /* Returns how many rows do not count as the slice's work. If those that changes have returned did,
@@ -153,11 +153,11 @@ count_extra_rows(struct filter **filters, uint32_t count)
 
 /* Walks the queue for these filters, until they have finished or have used up a slice's work. */
 static void
-walk(struct scan *scan, struct filter **filters, uint32_t count)
+walk(struct scan *scan, struct filter **filters, uint32_t count, uint64_t work_max)
 {
     uint64_t work_before = scan->work + forecast_cost(scan->forecast);
     uint64_t extra_rows = count_extra_rows(filters, count);
-    for (uint32_t rows = 0; may_continue(scan, work_before, rows); rows++) {
+    for (uint32_t rows = 0; may_continue(scan, work_before, work_max, rows); rows++) {
         uint64_t first = POSITION_END;
         for (uint32_t i = 0; i < count; i++) {
             uint64_t position = next_position(scan, filters[i]);
@@ -205,7 +205,7 @@ walk_all(struct scan *scan)
                 group[count++] = filter;
             }
         }
-        walk(scan, group, count);
+        walk(scan, group, count, behind ? LONG_SCAN_WORK : SLICE_WORK);
     }
     mem_free(group);
 }

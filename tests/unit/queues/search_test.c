@@ -116,7 +116,7 @@ search_for(struct fixture *f, uint32_t number, struct take take)
         search_run(f->search, view, &slice);
         store_view_end(view);
         f->bytes = slice.bytes;
-        assert_true(++slices < 1000);
+        assert_true(++slices < 4000);
         if (f->after_slice != NULL) {
             f->after_slice(f, slices);
         }

@@ -316,9 +316,10 @@ class Undone(Bills):
         rows += "@a,PART,7,2025-02-01 @b,PART,5,2025-02-01 @c,PART,7,2025-02-01"
         self.send(rows, PAY, moved=2, refused=3)
         self.send(rows, PAY, refused=3)
-        self.send(self.file.read_text(), PAY + "-2", moved=3)
-        self.send(rows, PAY)
-        self.assertEqual([self.paid(order) for order in "abc"], [12, 10, 12])
+        # The 7 of c came alone, so it may have been a correction.
+        self.assertIn("may have replaced", self.send(self.file.read_text(), PAY + "-2", moved=2, refused=1))
+        self.send(rows, PAY, refused=1)
+        self.assertEqual([self.paid(order) for order in "abc"], [12, 10, 7])
 
     def test_undone_instalment_is_sent_again_only_once(self) -> None:
         self.create("b")
@@ -367,6 +368,17 @@ class Undone(Bills):
         self.send(files[1].replace(",5,", ",4,"), PAY + "-3", moved=1)
         self.send(files[1], PAY + "-4", refused=1)
         self.assertEqual(self.paid(), 9)
+
+    def test_a_correction_replaces_its_undone_row(self) -> None:
+        self.create("b")
+        rows = DATED + "@a,PART,500,2025-02-01 @b,PART,500,"
+        self.send(rows, PAY, moved=2)
+        self.ctl("order", "undo", "--since=1h ago", "--event=pay", "--machine", self.name, "--reason=r")
+        self.send(rows, PAY, refused=2)
+        undone = self.file.read_text()
+        self.send(rows.replace("500", "50"), PAY + "-2", moved=2)
+        for run in "-2", "-3":
+            self.send(undone, PAY + run, refused=2)
 
     def test_row_that_was_sent_without_an_id(self) -> None:
         self.event("pay", attributes={"cents": 500}, since=1739059200 * 10**6)

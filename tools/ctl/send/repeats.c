@@ -225,7 +225,8 @@ is_row_of_other_run(const struct matching *matching, const struct candidate *can
            compare_values(matching, candidate, event) == DIFFERENCE_NONE;
 }
 
-/* A file of undone rows stays around after it has been sent, and any new run would repeat it. */
+/* A file of undone rows stays around after it has been sent, and any new run would repeat it.
+ * Values are ignored, because the repeat may have corrected them. */
 static bool
 is_repeat_of_undone_row(const struct matching *matching, const struct candidate *candidate,
                         const struct past_event *event)
@@ -235,12 +236,12 @@ is_repeat_of_undone_row(const struct matching *matching, const struct candidate 
         return false;
     }
     if (row->id.time_us == 0 && has_same_number(row, event)) {
-        return true; /* Even with other values: see row_carry_id(). */
+        return true; /* See row_carry_id(). */
     }
     for (const struct past_event *first = matching->events; first < event; first++) {
         if (first->is_undone && first->id.origin == event->id.origin &&
             first->id.time_us == row->id.time_us) {
-            return compare_values(matching, candidate, event) == DIFFERENCE_NONE;
+            return true;
         }
     }
     return false;

@@ -147,6 +147,11 @@ reject_possible_repeat(struct sending *sending, struct step *step)
                             "the row seems to repeat an earlier file (see version %llu of order "
                             "'%s'); if it is new, send it with --run NAME",
                             (unsigned long long)row->version, step->record.id);
+    } else if (row->match == MATCH_SIMILAR && row->was_undone) {
+        (void)record_reject(&step->record,
+                            "version %llu of order '%s' is an equal event, or may have replaced "
+                            "this undone row; if not, send it with `order transition`",
+                            (unsigned long long)row->version, step->record.id);
     } else if (row->match == MATCH_SIMILAR) {
         (void)record_reject(&step->record,
                             "version %llu of order '%s' is an equal event; if the row is new, send "

@@ -33,6 +33,14 @@
 uint64_t bucket_hash(uint64_t prefix);
 uint64_t bucket_prefix(uint64_t hash);
 
+/* Creates a prefix extractor. Before version 11, RocksDB takes one more callback, `in_range`, but
+ * never calls it. */
+#if QO_ROCKSDB_MAJOR < 11
+#define EXTRACTOR_CREATE(state, destroy, extract, in_domain, name) rocksdb_slicetransform_create(state, destroy, extract, in_domain, in_domain, name)
+#else
+#define EXTRACTOR_CREATE rocksdb_slicetransform_create
+#endif
+
 /* Creates the prefix extractor for the family `orders`, whose keys begin with a shard below
  * `shards`. RocksDB owns the extractor once it is set as an option. */
 rocksdb_slicetransform_t *bucket_extractor(uint32_t shards);

@@ -4,8 +4,9 @@
  * The watchdog works around a lost wake-up in RocksDB (its issue 11742). Of the threads that wait
  * for bytes, only one has a timer. If another thread grants the request of this one, it leaves
  * without waking the rest. They then wait for the next request, which may never come: writes stop,
- * or closing the database hangs. So while the limiter grants nothing, the watchdog makes a request
- * every LIMITER_WATCH_MS. Builds with RocksDB 9 or later have no watchdog.
+ * or closing the database hangs. So the watchdog makes a request every LIMITER_WATCH_MS, which
+ * takes 2 % of the rate. This request can miss its wake-up too, so two threads take turns. Builds
+ * with RocksDB 9 or later have no watchdog.
  *
  * Thread: any. The watchdog has its own.
  */

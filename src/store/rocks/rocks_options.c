@@ -104,13 +104,6 @@ whole_key(void *state, const char *key, size_t size, size_t *size_out)
     return prefix.returned;
 }
 
-static unsigned char
-is_in_range(void *state, const char *key, size_t size)
-{
-    (void)state, (void)key, (void)size;
-    return 1;
-}
-
 static const char *
 index_extractor_name(void *state)
 {
@@ -236,8 +229,8 @@ options_of_family(rocksdb_options_t *options, enum family family, const struct r
          * usually does not exist. The memtable's Bloom filter makes such lookups fast. */
         rocksdb_options_set_memtable_prefix_bloom_size_ratio(options, memtable_bloom_ratio);
         rocksdb_options_set_prefix_extractor(
-            options, rocksdb_slicetransform_create(NULL, no_state, whole_key, is_got_by_key,
-                                                   is_in_range, index_extractor_name));
+            options, EXTRACTOR_CREATE(NULL, no_state, whole_key, is_got_by_key,
+                                                   index_extractor_name));
     }
     if (family == FAMILY_ORDERS) {
         uint64_t buckets = memtable_bytes / BYTES_PER_BUCKET;
@@ -293,8 +286,7 @@ pin_formats(rocksdb_options_t **options)
                                          "track_and_verify_wals_in_manifest=false;"
                                          "write_dbid_to_manifest=false");
     QO_ASSERT(is_known);
-    /* From 10.9 on, MANIFEST_BYTES is only a lower bound unless this option is 0. CMake rejects
-     * these versions, but a system can replace the shared library after the build. */
+    /* From 10.9 on, MANIFEST_BYTES is only a lower bound unless this option is 0. Earlier versions do not have it. */
     (void)set_by_name(options, "max_manifest_space_amp_pct=0");
 }
 

@@ -13,6 +13,8 @@ qo_unit_test(store/stalls LINKS qo_machine PkgConfig::ROCKSDB Threads::Threads)
 qo_unit_test(store/rocks LINKS qo_machine PkgConfig::ROCKSDB Threads::Threads)
 if(rocksdb_major LESS 9)
     qo_unit_test(store/limiter LINKS PkgConfig::ROCKSDB Threads::Threads)
+    target_link_options(store_limiter_test PRIVATE
+        -Wl,--wrap=_ZN7rocksdb18GenericRateLimiter7RequestElNS_3Env10IOPriorityEPNS_10StatisticsE)
 endif()
 qo_unit_test(store/formats LINKS qo_machine PkgConfig::ROCKSDB Threads::Threads)
 qo_unit_test(store/fetchers LINKS qo_machine PkgConfig::ROCKSDB Threads::Threads)

@@ -13,9 +13,15 @@ jobs:
       name: release
       command: .ci/run --release
 
+  jepsen:
+    uses: ./.github/workflows/debian.yml
+    with:
+      name: jepsen
+      command: .ci/nightly jepsen
+
   # Only this job may write, and it runs no code of the repository. A maintainer publishes the draft.
   draft:
-    needs: build
+    needs: [build, jepsen]
     runs-on: ubuntu-24.04
     permissions:
       contents: write

@@ -1,5 +1,5 @@
 """
-Goal: workers that call work() follow the rules of docs/build/queues.md in every language.
+Goal: workers that call work() follow docs/reference/queue-workers.md in every language.
 Method: the test controls the handlers of one player for each client (src/client/scenarios.md), and reads the
 histories of their orders. To save time, all clients play each scenario together, on separate machines.
 """

@@ -5,7 +5,7 @@
  *
  *     #> o-1 ship {parcel_id: p-7} by eva -> SHIPPED
  *
- * docs/build/testing.md lists all forms. A step is converted to the request that a client would
+ * docs/reference/flows.md lists all forms. A step is converted to the request that a client would
  * send.
  *
  * Thread: any.

@@ -6,6 +6,7 @@ import copy
 import pathlib
 from typing import Any
 
+import feedback
 import java_options
 import openapi
 import time_keys
@@ -28,6 +29,7 @@ def for_clients(description: Description) -> Description:
 
 def files(description: Description, tables: dict[str, Any]) -> dict[pathlib.Path, str]:
     description.check_errors(tables["errors"])
+    feedback.check(description, tables["methods"])
     with_gateway = Description(RESULTS, openapi.GATE / "schemas.txt")
     found = {openapi.GATE / "schemas.json": openapi.schemas(with_gateway),
              time_keys.PATH: time_keys.source(with_gateway), **java_options.files(tables)}

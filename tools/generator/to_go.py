@@ -64,7 +64,7 @@ STRUCTS = {
     "ConsumerPut": Struct("ConsumerChange", toggled="warnings"),
     "Consumer": Struct("Consumer", embeds="ConsumerConfig", ints="lag parked dead lost",
                        first="stopped blocked lag oldest_at parked dead lost waiting",
-                       types={"stopped": "*string"}),
+                       names={"from_seq": "StartSeq"}, types={"stopped": "*string"}),
     "Lease": Struct("Lease", first="lease", ints="shard", names={"lease": "ID"}),
     "ParkedEvent": Struct("FailedEvent", ints="attempts"),
     "Status": Struct("Status", first="cluster_id node_id leader term epoch shards level",
@@ -104,7 +104,8 @@ class Package:
     def keys(self, record: str) -> list[Key]:
         struct, keys = self.structs[record], {key.name: key for key in self.merged(record).keys}
         for name in struct.skipped.split() + (keys_of(struct.embeds) if struct.embeds else []):
-            keys.pop(name, None)
+            if name not in struct.names:  # A field of its own receives the key instead of the embedded one.
+                keys.pop(name, None)
         return [keys.pop(name) for name in struct.first.split()] + list(keys.values())
 
     def go_type(self, kind: Type, indent: str, may_be_nil: bool = False) -> str:

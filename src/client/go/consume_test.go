@@ -144,3 +144,20 @@ func TestLoopsStartDuringAnOutage(t *testing.T) {
 	is(t, <-ended, context.Canceled)
 	is(t, <-ended, context.Canceled)
 }
+
+func TestACopiedConsumerStartsAtTheNextEvent(t *testing.T) {
+	_, q := start(t)
+	id := sameShard(q, 1)[0]
+	must(q.PutConsumer(ctx, quorder.ConsumerConfig{Name: "original"}))
+	old := must(q.Send(ctx, id, "scan", nil)).Seq
+	listed := must(q.GetConsumer(ctx, "original"))
+	equal(t, listed.StartSeq, old)
+
+	listed.Name = "copy"
+	must(q.PutConsumer(ctx, listed.ConsumerConfig))
+	equal(t, must(q.GetConsumer(ctx, "copy")).Lag, 0)
+
+	listed.Name, listed.FromSeq = "replay", listed.StartSeq
+	must(q.PutConsumer(ctx, listed.ConsumerConfig))
+	equal(t, must(q.GetConsumer(ctx, "replay")).Lag, 1)
+}

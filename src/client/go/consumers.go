@@ -18,7 +18,8 @@ type ConsumerConfig struct {
 	SkipImported bool       `msgpack:"skip_imported,omitempty"` // Omit the events @import.
 	// Resources selects the events with levels of these kinds or resources, such as "stock/mug".
 	Resources []string `msgpack:"resources,omitempty"`
-	// FromSeq is the first event of a new consumer: 1 is the oldest, and 0 the next one.
+	// FromSeq is the first event of a new consumer: 1 is the oldest, and 0 the next one. It is 0
+	// in a listed [Consumer], so a copy replays no events; see [Consumer.StartSeq].
 	FromSeq int64 `msgpack:"from_seq,omitempty"`
 	// Include names the attributes in [Delivery.Order]; "*" selects all.
 	Include []string `msgpack:"include,omitempty"`

@@ -403,6 +403,8 @@ type Consumer struct {
 	Leases []Lease `msgpack:"leases"`
 	// The end of the pause that a worker has requested.
 	PausedUntil time.Time `msgpack:"paused_until"`
+	// The `seq` at which it began, after its creation or its last reset.
+	StartSeq int64 `msgpack:"from_seq,omitempty"`
 }
 
 // Lease is the right of one worker to the events of a shard.

@@ -444,6 +444,7 @@ engine_turn(struct engine *engine)
     reads_progress(engine);
     writes_flush(engine);
     reads_flush(engine);
+    outages_turn(engine);
     forward_flush(engine);
     return moved;
 }
@@ -492,6 +493,7 @@ engine_tick(struct engine *engine)
     writes_expire(engine);
     forward_tick(engine);
     report_time_ahead(engine);
+    outages_tick(engine);
     timers_tick(engine);
     forgets_tick(engine);
     keeping_tick(engine);
@@ -546,6 +548,7 @@ engine_open(struct engine *engine, struct consensus *consensus, struct store *st
     engine->executor = executor_open(&executor_options);
     engine->writes = writes_open(engine);
     engine->timers = timers_open(&options->paused);
+    engine->outages = outages_open(engine);
     engine->forgets = forgets_open();
     engine->keeping = keeping_open();
     engine->forward = forward_open(engine);

@@ -496,9 +496,7 @@ link_changed(void *context, uint32_t member, bool up)
     follower->unlinked = !up;
     if (up) {
         forward->next_offer_us = 0;
-        if (engine->client.linked != NULL) {
-            engine->client.linked(engine->client.context, member);
-        }
+        outages_send(engine, member);
         return;
     }
     buf_clear(&follower->parcel);
@@ -530,6 +528,9 @@ receive_forwarded(void *context, uint32_t from, uint8_t kind, struct bytes parce
         break;
     case PARCEL_FORWARD_CANCELS:
         receive_cancels(engine, from, parcel);
+        break;
+    case PARCEL_OUTAGE:
+        outages_receive(engine, parcel);
         break;
     default:
         engine->client.parcel(engine->client.context, from, kind, parcel);

@@ -8,6 +8,7 @@
 #include "forgets.h"
 #include "forward.h"
 #include "keeping.h"
+#include "outages.h"
 #include "reads.h"
 #include "stays.h"
 #include "timers.h"
@@ -26,6 +27,7 @@ struct engine {
     struct writes *writes;
     struct reads reads;
     struct timers *timers;
+    struct outages *outages;
     struct forgets *forgets;
     struct keeping *keeping;
     struct forward *forward;

@@ -8,13 +8,13 @@
 #include "pauses.h"
 
 struct timers {
-    int64_t next_us;          /* When the next scan starts. */
+    bool wants_scan;
+    int64_t horizon;          /* See timers_allow(). */
     uint64_t reign;           /* Counts the changes of leadership. */
     uint64_t inherited_index; /* Index of the last entry that earlier leaders have proposed. */
     /* Where the next scan starts. Reset when the leadership changes. */
     struct deadline_place place;
     struct pauses pauses;
-    bool delayed; /* See engine_delay_timeouts(). */
 
     /* `busy` is true during a scan, and until the timers that it has found are executed. The fields
      * below are valid during this time. */
@@ -48,19 +48,18 @@ timers_leadership(struct engine *engine)
     timers->reign++;
     timers->inherited_index = consensus_delivered(engine->consensus);
     timers->place = (struct deadline_place){0};
-    timers->next_us = 0;
-}
-
-void
-engine_delay_timeouts(struct engine *engine, bool delayed)
-{
-    engine->timers->delayed = delayed;
+    timers->wants_scan = false;
+    timers->horizon = 0;
 }
 
 static bool
 must_wait(const struct engine *engine)
 {
-    return engine->view.timeouts_paused || engine->timers->delayed || engine->disk_low;
+#if defined(QO_MUTANT_PAUSE_IGNORED)
+    return engine->disk_low;
+#else
+    return engine->view.timeouts_paused || engine->disk_low;
+#endif
 }
 
 /* -- Scans ------------------------------------------------------------------------------------ */
@@ -136,7 +135,7 @@ timers_executed(struct engine *engine, bool executed)
                           engine->view.time - timers->rows[i].deadline);
         }
         advance_place(timers);
-        timers->next_us = 0; /* More may be due. */
+        timers->wants_scan = true; /* More may be due. */
     }
 }
 
@@ -155,6 +154,8 @@ scan_done(struct host_work *work)
         timers->busy = false;
         if (count == 0) {
             advance_place(timers);
+            /* Stale rows may have ended the scan early, and probes are slow under load. */
+            timers->wants_scan |= timers->until != 0 && timers->next.deadline <= timers->until;
         }
         return;
     }
@@ -178,22 +179,29 @@ void
 timers_tick(struct engine *engine)
 {
     struct timers *timers = engine->timers;
-    int64_t now_us = engine_now_us(engine);
     if (!engine->view.ready || engine_applied_index(engine) < timers->inherited_index ||
-        timers->busy || now_us < timers->next_us || must_wait(engine)) {
+        timers->busy || !timers->wants_scan || must_wait(engine)) {
         return;
     }
     timers->busy = true;
     timers->busy_reign = timers->reign;
-    timers->next_us = now_us + (int64_t)QO_TIMER_SCAN_MS * 1000;
+    timers->wants_scan = false;
     timers->from = timers->place;
     timers->epoch = engine->view.epoch;
     timers->floor = writes_time_floor(engine);
     /* A manual clock stays at `floor`, where stale rows could otherwise fill every scan. */
     timers->floor_index = engine->manual_clock != NULL ? engine->view.index : 0;
-    timers->until = writes_time(engine);
+    timers->until = engine->manual_clock != NULL ? writes_time(engine) : timers->horizon;
     timers->work = (struct host_work){.run = run_scan, .done = scan_done, .owner = engine};
     engine->host->work(engine->host->context, &timers->work);
+}
+
+void
+timers_allow(struct engine *engine, int64_t horizon)
+{
+    engine->timers->horizon = horizon;
+    engine->timers->wants_scan = true;
+    timers_tick(engine);
 }
 
 /* -- For the manual clock ---------------------------------------------------------------------- */
@@ -207,7 +215,7 @@ timers_are_busy(const struct engine *engine)
 static void
 scan_now(struct engine *engine)
 {
-    engine->timers->next_us = 0;
+    engine->timers->wants_scan = true;
     timers_tick(engine);
 }
 

@@ -2,7 +2,7 @@
  * timers: the leader finds orders whose time-out is due, and proposes a command for each. A *timer*
  * is such a command (COMMAND_TIMER). When it is executed, the time-out is checked again.
  *
- * Every QO_TIMER_SCAN_MS, a background thread (consensus/host.h) scans the deadlines in the store.
+ * After each successful probe (outages.h), a background thread scans the deadlines in the store.
  * The scan does not run on the reader threads, so that reads by clients never delay a timer. A scan
  * normally starts where the last one ended, because before that position RocksDB would have to skip
  * the tombstones of fired deadlines. A scan finds at most QO_TIMERS_PER_ENTRY_MAX timers, so that
@@ -29,6 +29,8 @@
 /* `paused` is borrowed until the process ends. */
 struct timers *timers_open(const struct engine_paused *paused);
 void timers_tick(struct engine *engine);
+/* Fires the timeouts whose deadline is not after `horizon`, a time of writes_time(). */
+void timers_allow(struct engine *engine, int64_t horizon);
 /* Called when a reign begins or ends. When a reign begins, the engine must already have received
  * all entries of earlier leaders, although it may not have executed them yet. */
 void timers_leadership(struct engine *engine);

@@ -53,7 +53,7 @@
 #include "store/keep.h"
 #include "store/room.h"
 #include "testing/testing.h"
-#include "timeouts/outages.h"
+#include "timeouts/grace_file.h"
 
 static const struct handler *const handlers[WIRE_METHODS_COUNT] = {
 #define X(method, ...) [method] = &method##_HANDLER,
@@ -100,10 +100,10 @@ on_flush(void *context)
 }
 
 static void
-on_linked(void *context, uint32_t member)
+on_save_grace(void *context, const struct engine_grace_record *record)
 {
     (void)context;
-    outages_tell(&node, member);
+    grace_file_save(&node, record);
 }
 
 static void
@@ -128,9 +128,6 @@ on_parcel(void *context, uint32_t from, uint8_t kind, struct bytes body)
         break;
     case PARCEL_CLEAN:
         cleans_parcel(&node, from, body);
-        break;
-    case PARCEL_OUTAGE:
-        outages_parcel(&node, body);
         break;
     default: /* Ignores kinds of messages that a later release has added. */
         break;
@@ -276,7 +273,6 @@ on_tick(uv_timer_t *timer)
 {
     int64_t now_us = node_now_us(&node);
     (void)timer;
-    outages_tick(&node, now_us);
     engine_tick(node.engine);
     wait_tick(&node, now_us);
     readers_expire(&node);
@@ -422,11 +418,12 @@ open_consensus(void)
         .cache_bytes = node.options.cache_bytes,
         .queue_bytes = node.options.queue_bytes,
         .paused = node.options.paused,
+        .timeout_grace_ms = node.options.timeout_grace_ms,
     };
     engine_options.client.behind = on_behind;
     engine_options.client.flush = on_flush;
     engine_options.client.parcel = on_parcel;
-    engine_options.client.linked = on_linked;
+    engine_options.client.save_grace = on_save_grace;
     node.engine = engine_make(&engine_options);
     node.view = engine_view(node.engine);
     const struct consensus_options options = {
@@ -496,7 +493,7 @@ open_store(void)
     node.reports = reports_open(&node);
     node.backups = backups_open(&node);
     node.cleans = cleans_open(&node);
-    node.outages = outages_open(&node);
+    node.grace_file = grace_file_open(&node);
 }
 
 void

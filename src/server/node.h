@@ -79,7 +79,7 @@ struct node {
     struct reports *reports;
     struct backups *backups;
     struct cleans *cleans;
-    struct outages *outages;
+    struct grace_file *grace_file;
     const struct engine_view *view;
     const struct handler *const *handlers; /* Indexed by enum wire_method. */
     struct readers *readers;

@@ -54,6 +54,7 @@ add_library(qo_simulation OBJECT
     jobs/writes.c
     media/disk.c media/media.c media/media_care.c media/media_files.c
     node/connections.c node/real_node.c
+    outages/faults.c outages/scenarios.c outages/shop.c
     users/listeners.c users/takers.c users/user.c users/users.c users/workers.c)
 # Private headers of consensus and store.
 target_include_directories(qo_simulation PUBLIC
@@ -94,6 +95,10 @@ simulation_campaign(queues --queues --first 1 --seeds 30)
 simulation_campaign(queues_commit_seeds --of-commit --queues --seeds 300 CONFIGURATIONS thorough)
 set_tests_properties(simulation/queues_commit_seeds PROPERTIES LABELS "simulation;thorough" COST 100)
 qo_long_tests(1200 simulation/queues_commit_seeds)
+simulation_campaign(outages --outages --first 0 --seeds 108)
+simulation_campaign(outages_commit_seeds --of-commit --outages --seeds 1080 CONFIGURATIONS thorough)
+set_tests_properties(simulation/outages_commit_seeds PROPERTIES LABELS "simulation;thorough" COST 100)
+qo_long_tests(1200 simulation/outages_commit_seeds)
 simulation_test(failed_seeds "${CMAKE_CURRENT_SOURCE_DIR}/campaign" --report)
 simulation_test(replays "${CMAKE_CURRENT_SOURCE_DIR}/replays" $<TARGET_FILE:quorder_simulation>)
 
@@ -182,10 +187,12 @@ simulation_finds_without(believe_refusals 2000 LONG) # a member that stays behin
 # files. Only the target `mutants` builds these executables.
 function(simulation_finds_mistake mistake seeds)
     string(TOLOWER "${mistake}" name)
-    cmake_parse_arguments(PARSE_ARGV 2 arg QUEUES CASE "")
+    cmake_parse_arguments(PARSE_ARGV 2 arg "QUEUES;OUTAGES" CASE "")
     set(case)
     if(arg_CASE) # The mistake shows in this case of distance/, instead of the runs with faults.
         set(case --round-trips ${arg_CASE})
+    elseif(arg_OUTAGES)
+        set(case --outages)
     elseif(arg_QUEUES)
         set(case --queues)
     endif()
@@ -210,6 +217,10 @@ simulation_finds_mistake(PROPOSED_TOO_LATE 200 engine/writes.c)
 simulation_finds_mistake(FORWARDED_TWICE 1000 engine/forward.c)
 simulation_finds_mistake(LOST_IS_REFUSED 100 engine/forward.c)
 simulation_finds_mistake(TIMER_TWICE 100 engine/timers.c)
+simulation_finds_mistake(PAUSE_IGNORED 36 engine/timers.c OUTAGES)
+simulation_finds_mistake(OUTAGE_DATED_ON_ARRIVAL 1080 engine/grace_format.c OUTAGES)
+simulation_finds_mistake(PROBE_IGNORES_LOG 360 engine/outages.c OUTAGES)
+simulation_finds_mistake(PROBE_WITHOUT_MAJORITY 1080 engine/outages.c OUTAGES)
 simulation_finds_mistake(REQUEST_ID_NOT_LOOKED_UP 20 apply/request_ids/request_ids.c)
 simulation_finds_mistake(TIMER_WITHOUT_VERSION 200 apply/orders/timer.c)
 simulation_finds_mistake(UNIQUE_STORE_ONLY 100 apply/orders/uniques.c)

@@ -20,6 +20,7 @@
 #include "common/clock.h"
 #include "common/log.h"
 #include "distance/cases.h"
+#include "outages/scenarios.h"
 #include "run.h"
 #include "story.h"
 
@@ -44,6 +45,7 @@ struct campaign {
     uint64_t members;    /* The number of members, or 0 if each seed determines it. */
     enum run_changes changes;
     const char *round_trips; /* The argument of --round-trips, or NULL for runs with faults. */
+    bool outages;
     char directory[64];
     /* The results so far. */
     int64_t begun_us;
@@ -90,6 +92,10 @@ run_in_child(const struct campaign *campaign, uint64_t seed)
     (void)alarm(SEED_SECONDS_MAX);
     if (campaign->round_trips != NULL) {
         distance_run_case(campaign->round_trips, seed, &campaign->rules);
+        _exit(0);
+    }
+    if (campaign->outages) {
+        outage_run_seed(seed, &campaign->rules);
         _exit(0);
     }
     run_seed(seed, &(struct run_options){
@@ -175,6 +181,9 @@ show_failure(const struct campaign *campaign, uint64_t seed)
                  campaign->without != NULL ? campaign->without : "");
     if (campaign->changes != RUN_CHANGES_DRAWN) {
         (void)printf(campaign->changes == RUN_CHANGES ? " --changes" : " --no-changes");
+    }
+    if (campaign->outages) {
+        (void)printf(" --outages");
     }
     if (campaign->round_trips != NULL) {
         (void)printf(" --round-trips %s", campaign->round_trips);
@@ -287,6 +296,7 @@ show_usage(void)
                   "  --without RULE   turn off this rule of the shim, the log or read rounds\n"
                   "  --queues         compare takes with a naive model of their queue\n"
                   "  --round-trips C  inject no faults, and count the round trips of case C\n"
+                  "  --outages        check the grace period and the pause of timeouts\n"
                   "  --expect-finding exit 0 at the first finding, and 1 without one\n",
                   program, program);
     return 2;
@@ -301,6 +311,10 @@ read_options(struct campaign *campaign, int count, char **words)
         char *end = NULL;
         uint64_t number = value != NULL ? strtoull(value, &end, 10) : 0;
         bool is_number = value != NULL && *value >= '0' && *value <= '9' && *end == '\0';
+        if (strcmp(words[i], "--outages") == 0) {
+            campaign->outages = true;
+            continue;
+        }
         if (strcmp(words[i], "--expect-finding") == 0) {
             campaign->expect_finding = true;
             continue;

@@ -36,6 +36,7 @@ struct members_options {
     uint32_t queue_max;     /* The most committed entries that may wait for execution. */
     uint32_t segment_bytes; /* The size of a file of the log. */
     uint64_t keep_bytes;    /* The log keeps old segments while it is not larger than this. */
+    uint32_t timeout_grace_ms;
     /* The cluster behaves as if an old release had created it, before clusters had feature
      * levels. */
     bool old;

@@ -309,6 +309,8 @@ run_seed(uint64_t seed, const struct run_options *given)
     members->old = chance_permille(300);
     members->real_nodes = given->queues || model_has_users(seed);
     members->rules = given->rules;
+    /* outages/ checks the grace period. Here it must only end, whatever the faults were. */
+    members->timeout_grace_ms = members->real_nodes ? 0 : 1000;
     story_add(
         0,
         "%u members (%u at first, %u vote), %u clients, log of %llu bytes, queue of %u, faults %x "

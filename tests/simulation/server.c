@@ -61,6 +61,7 @@ struct reply {
 static struct server *servers[MEMBERS_MAX + 1];
 static int64_t state_us_min[MEMBERS_MAX + 1], state_us_max[MEMBERS_MAX + 1];
 static uint32_t copies_count;
+static struct engine_grace_record grace_files[MEMBERS_MAX + 1];
 
 struct server *
 server_of(unsigned id)
@@ -556,6 +557,13 @@ restart_with_state(void *context)
     member_die("it has fetched a state and restarts");
 }
 
+static void
+save_grace(void *context, const struct engine_grace_record *record)
+{
+    const struct server *server = context;
+    grace_files[server->id] = *record;
+}
+
 struct server *
 server_make(unsigned id)
 {
@@ -572,11 +580,13 @@ server_make(unsigned id)
                    .flush = flush_answers,
                    .relayed = relayed,
                    .forwarded = forwarded,
-                   .parcel = parcel},
+                   .parcel = parcel,
+                   .save_grace = save_grace},
         .worker = {.context = server, .wake = wake_state, .wake_loop = wake_loop},
         .cache_bytes = 64 * 1024,
         .entries_in_flight = members_options()->in_flight_max,
         .queue_entries = members_options()->queue_max,
+        .timeout_grace_ms = members_options()->timeout_grace_ms,
     };
     server->id = id;
     server->engine = engine_make(&options);
@@ -599,6 +609,7 @@ server_open(struct server *server, struct consensus *consensus, struct store *st
                                             .store = store,
                                             .ready = restart_with_state};
     engine_open(server->engine, consensus, store);
+    engine_load_grace(server->engine, &grace_files[server->id]);
     server->rebuild = rebuild_open(&rebuild);
     if (members_options()->real_nodes) {
         server->node = real_node_open(server->engine, consensus, store);

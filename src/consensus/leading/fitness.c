@@ -22,14 +22,14 @@ median_of(uint32_t *values, uint32_t count)
 }
 
 /* Returns the median duration of this member's recent appends, in milliseconds. If an append has
- * stalled and has already taken longer than the median, returns its duration so far. Returns 0
- * until there have been enough appends. */
+ * stalled and has already taken longer than the median, returns its duration so far. The median
+ * counts as 0 until there have been enough appends. */
 static uint32_t
 own_duration(const struct fitness *fitness)
 {
     uint32_t sorted[QO_FITNESS_APPENDS];
     if (fitness->appends_count < QO_FITNESS_APPENDS) {
-        return 0;
+        return fitness->stall_ms;
     }
     memcpy(sorted, fitness->appends_ms, sizeof sorted);
     uint32_t median = median_of(sorted, QO_FITNESS_APPENDS);

@@ -11,7 +11,7 @@
  *                 also the incarnation of this directory
  *
  * Other parts of consensus/ add these files and directories: `members` (address_book.h), `reported`
- * (members/news.c), `committed` (committed.h), `writable` (server/timeouts/outages.h), `silent`
+ * (members/news.c), `committed` (committed.h), `writable` (server/timeouts/grace_file.h), `silent`
  * (abstention.h), `removed` (roster.c), `formers` (formers.h), `drill` (drill.h), `recovering`
  * (recover.c), `incoming` and `reborn` (fetched_state.h), and `store.damaged` (discarded_state.h).
  * Orders and all other executed state are in `store` (store/store.h).

@@ -809,7 +809,8 @@ model_execute(uint64_t index, struct bytes entry, uint32_t count)
             case COMMAND_TAKE:
                 take_oldest(command.take, events_before, result);
                 break;
-            case COMMAND_PAUSE:
+            case COMMAND_PAUSE: /* It changes no order. outages/ checks its effect. */
+                break;
             case COMMAND_MEMBER: /* Clients of the simulator do not send these. */
             case COMMAND_RESOURCE:
                 QO_ASSERT(false);

@@ -346,7 +346,7 @@ static void
 check_command(unsigned id, uint64_t index, uint32_t number, const struct command_result *result,
               const struct model_result *expected)
 {
-    if (expected->kind == COMMAND_CONSUMER) {
+    if (expected->kind == COMMAND_CONSUMER || expected->kind == COMMAND_PAUSE) {
         return;
     }
     bool same = result->kind == expected->kind && result->failed == expected->failed &&

@@ -66,7 +66,8 @@ unsigned
 distance_leader(void)
 {
     for (unsigned id = 1; id <= members_count(); id++) {
-        if (member_leads(id) && consensus_is_ready(member_consensus(id))) {
+        bool is_frozen = member_stopped_until_us(id) > events_now_us();
+        if (!is_frozen && member_leads(id) && consensus_is_ready(member_consensus(id))) {
             return id;
         }
     }

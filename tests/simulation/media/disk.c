@@ -19,6 +19,13 @@ fail_next_write(struct disk *disk)
     story_add(disk->id, "a write to its disk fails");
 }
 
+static int64_t
+draw_duration_us(const struct disk *disk)
+{
+    int64_t stall_us = disk->stalled_until_us - events_now_us();
+    return (stall_us > 0 ? stall_us : 0) + chance_between(disk->sync_us_min, disk->sync_us_max);
+}
+
 /* -- Blocking operations: creation, opening, term and vote ------------------------------------- */
 
 static int
@@ -37,7 +44,7 @@ write_now(void *context, int file, uint64_t offset, const uint8_t *data, size_t 
         fail_next_write(disk);
     }
     /* The member does nothing else until the write has ended. */
-    member_stop(disk->id, chance_between(disk->sync_us_min, disk->sync_us_max));
+    member_stop(disk->id, draw_duration_us(disk));
     return disk->sim.table.write(&disk->sim, file, offset, data, size);
 }
 
@@ -98,8 +105,7 @@ plan_completion(struct disk *disk, enum log_lane lane)
                                                            [LOG_LANE_SEGMENTS] = segments_done};
     if (disk->sim.counts[lane] > 0 && !disk->planned[lane]) {
         disk->planned[lane] = true;
-        event_plan(chance_between(disk->sync_us_min, disk->sync_us_max), disk->id, done[lane],
-                   disk);
+        event_plan(draw_duration_us(disk), disk->id, done[lane], disk);
     }
 }
 

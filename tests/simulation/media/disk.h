@@ -30,6 +30,7 @@ struct disk {
      * is scheduled that completes its first operation. */
     bool planned[LOG_LANES];
     int64_t sync_us_min, sync_us_max; /* The range for the duration of one operation. */
+    int64_t stalled_until_us;         /* New operations do not begin before this time. */
     struct disk_place last, before; /* The last durable append to the log, and the previous one. */
     /* The next write or creation of a file fails, so the member exits. */
     bool fails;

@@ -83,6 +83,16 @@ class Outage(Sales):
         self.assertGreaterEqual(self.cancelled_at("unpaid"), end + OUTAGE)
 
 
+class FrozenMajority(Sales):
+    def test_old_messages_do_not_erase_the_outage(self):
+        followers = self.cluster.others(self.cluster.leader())
+        self.create("unpaid", now() + OUTAGE)
+        self.cluster.suspend(followers)
+        end = self.last_for(OUTAGE)
+        self.cluster.resume(followers)
+        self.assertGreaterEqual(self.cancelled_at("unpaid"), end + OUTAGE)
+
+
 class NoRoom(Sales):
     nodes = 1
 

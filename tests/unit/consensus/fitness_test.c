@@ -122,6 +122,20 @@ an_append_that_does_not_end_counts(void **state)
 }
 
 static void
+the_first_append_can_stall(void **state)
+{
+    (void)state;
+    fitness_appending(&members[1], QO_FITNESS_STALL_MS);
+    for (unsigned round = 0; round <= QO_FITNESS_SLOW_ROUNDS; round++) {
+        now_ms += QO_FITNESS_TELL_MS;
+        for (uint32_t id = 1; id <= MEMBERS; id++) {
+            fitness_tick(&members[id], now_ms, ids, MEMBERS);
+        }
+    }
+    assert_true(all_agree(1, false) && all_agree(2, true));
+}
+
+static void
 reports_low_disk_space(void **state)
 {
     (void)state;
@@ -186,6 +200,7 @@ main(void)
         cmocka_unit_test_setup(stays_slow_for_a_while, begin),
         cmocka_unit_test_setup(is_not_slow_compared_with_very_fast_disks, begin),
         cmocka_unit_test_setup(an_append_that_does_not_end_counts, begin),
+        cmocka_unit_test_setup(the_first_append_can_stall, begin),
         cmocka_unit_test_setup(reports_low_disk_space, begin),
         cmocka_unit_test_setup(does_not_blame_the_disk_for_a_busy_loop, begin),
         cmocka_unit_test_setup(distrusts_members_without_recent_notes, begin),

@@ -1,5 +1,4 @@
 qo_unit_test(server/address)
-qo_unit_test(server/grace)
 qo_unit_test(server/http)
 qo_unit_test(server/join_role)
 qo_unit_test(server/metrics LINKS PkgConfig::UV qo_wire)

@@ -19,7 +19,7 @@ enum parcel_kind {
     PARCEL_CLEAN = 9,            /* server/retention/cleans.h */
     PARCEL_WAITING = 10,         /* server/consumers/waiting.h */
     PARCEL_CONNECTIONS = 11,     /* server/status/connections.h */
-    PARCEL_OUTAGE = 12,          /* server/timeouts/outages.h */
+    PARCEL_OUTAGE = 12,          /* engine/grace_format.h */
     PARCEL_FORWARD_CANCELS = 13, /* engine/forward.h */
 };
 

@@ -92,6 +92,11 @@ struct engine_failure {
     const char *reason;      /* May be NULL. */
 };
 
+/* The engine's knowledge of outages (engine/outages.h), which must survive a restart. */
+struct engine_grace_record {
+    uint8_t bytes[88];
+};
+
 /* The client's callbacks. They run on the loop, and may call any function of this header. */
 struct engine_client {
     void *context;
@@ -134,8 +139,8 @@ struct engine_client {
     /* Receives a parcel, a message from another member (consensus/parcels.h), that the engine does
      * not handle itself. `body` is valid only during the call. */
     void (*parcel)(void *context, uint32_t from, uint8_t kind, struct bytes body);
-    /* Reports that parcels can now be sent to a member. May be NULL. */
-    void (*linked)(void *context, uint32_t member);
+    /* Saves a record for engine_load_grace(), without waiting for the disk. */
+    void (*save_grace)(void *context, const struct engine_grace_record *record);
 };
 
 /* Callbacks that wake the state thread, which executes entries, and the loop. */
@@ -168,6 +173,7 @@ struct engine_options {
      * 0 selects QO_APPLY_QUEUE_BYTES_MAX and QO_PENDING_BYTES_MAX. */
     uint64_t queue_bytes;
     struct engine_paused paused;
+    uint32_t timeout_grace_ms; /* The longest grace period after an outage (engine/grace.h). */
 };
 
 /* -- Start ------------------------------------------------------------------------------------- */
@@ -178,6 +184,8 @@ struct engine *engine_make(const struct engine_options *options);
 struct consensus_client engine_consensus_client(struct engine *engine);
 /* Borrows `consensus` and `store` until the process ends. */
 void engine_open(struct engine *engine, struct consensus *consensus, struct store *store);
+/* Restores the last saved record, unless it is damaged. */
+void engine_load_grace(struct engine *engine, const struct engine_grace_record *record);
 /* Starts to take part in the cluster. */
 void engine_start(struct engine *engine);
 
@@ -307,8 +315,6 @@ uint32_t engine_level_lacks(const struct engine *engine);
 /* Sets the state of this node's disk. While it is `low`, that is, below the reserve, the engine
  * proposes only remedies and the removal of old data. These stop too once it is `exhausted`. */
 void engine_set_disk_low(struct engine *engine, bool low, bool exhausted);
-/* While `delayed` is true, the engine proposes no timeouts, as if they were paused. */
-void engine_delay_timeouts(struct engine *engine, bool delayed);
 
 /* The writes that would precede a request if it were proposed now: those in the leader's log, and
  * those of its own connection. It is valid for one reign. */

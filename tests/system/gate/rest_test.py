@@ -446,7 +446,7 @@ events:
             asked = other.ask("OPTIONS", "/orders", Origin="https://shop.example")
             self.assertEqual((asked.status, asked.headers["Access-Control-Allow-Origin"]),
                              (204, "https://shop.example"))
-            for name in "Idempotency-Key", "traceparent", "tracestate", "baggage":
+            for name in "Idempotency-Key", "traceparent", "tracestate", "baggage", "sentry-trace":
                 self.assertIn(name, asked.headers["Access-Control-Allow-Headers"].split(", "))
             read = other.ask("GET", "/orders/foreign", Origin="https://shop.example")
             self.assertEqual(read.headers["Access-Control-Allow-Origin"], "https://shop.example")
@@ -476,7 +476,7 @@ events:
             ("POST", "/orders", "[" * 100000, "body"),
             ("POST", "/orders", {}, "machine"), ("POST", "/orders", {"machine": 1}, "machine"),
             ("POST", "/orders", {**order, "colour": 1}, "colour"),
-            ("POST", "/orders", {**order, "attributes": []}, "attributes"),
+            ("POST", "/orders", {**order, "attributes": [1]}, "attributes"),
             ("POST", "/orders", {**order, "id": "x" * 129}, "id"),
             ("POST", "/orders", {**order, "timeout_ms": 60001}, "timeout_ms"),
             ("POST", "/orders", {**order, "attributes": {"items": "x" * 20000}}, "attributes"),

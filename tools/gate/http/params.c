@@ -57,9 +57,9 @@ parse_value(enum json_form form, const char *text)
     case FORM_TIME:
         return url_read_time(text, &us) ? json_integer(us) : parse_number(text);
     case FORM_BOOLEAN:
-        return strcmp(text, "true") == 0    ? json_true()
-               : strcmp(text, "false") == 0 ? json_false()
-                                            : NULL;
+        return strcmp(text, "true") == 0 || strcmp(text, "1") == 0    ? json_true()
+               : strcmp(text, "false") == 0 || strcmp(text, "0") == 0 ? json_false()
+                                                                      : NULL;
     case FORM_ATTRIBUTES:
     case FORM_FIRST_OF:
     case FORM_OPERATIONS:
@@ -224,11 +224,31 @@ find_argument(const struct route *route, const char *name)
     return is_times ? &route_times : is_body ? NULL : param;
 }
 
+/* Returns the list parameter for a name such as `ids[0]` (PHP) or `ids[]` (Ruby), or NULL. The
+ * index is ignored: the keys of a PHP array can have gaps, and do not determine its sequence. */
+static const struct wire_param *
+find_list_argument(const struct route *route, const char *name)
+{
+    char plain[QO_NAME_MAX + 1];
+    const char *bracket = strchr(name, '[');
+    if (bracket == NULL || strcmp(bracket + 1 + strspn(bracket + 1, "0123456789"), "]") != 0) {
+        return NULL;
+    }
+    (void)snprintf(plain, sizeof plain, "%.*s", (int)(bracket - name), name);
+    const struct wire_param *param = find_argument(route, plain);
+    bool is_list = false;
+    if (param != NULL) {
+        (void)param_form(param, false, &is_list);
+    }
+    return is_list ? param : NULL;
+}
+
 /* Reads one `name=value` of the query. */
 static bool
 read_argument(struct exchange *exchange, const char *name, char *text, struct param_error *error)
 {
     const struct wire_param *param = find_argument(exchange->route, name);
+    param = param != NULL ? param : find_list_argument(exchange->route, name);
     bool is_list = false;
     if (param == NULL) {
         return param_fail(error, name, "Unknown parameter `%.64s`.", name);
@@ -399,6 +419,24 @@ read_headers(struct exchange *exchange, struct param_error *error)
 
 /* -- Body ------------------------------------------------------------------------------------ */
 
+/* PHP encodes an empty map as `[]`. */
+static bool
+is_empty_list(const json_t *value)
+{
+    return json_is_array(value) && json_array_size(value) == 0;
+}
+
+static void
+convert_empty_attributes(json_t *operations)
+{
+    for (size_t i = 0; i < json_array_size(operations); i++) {
+        json_t *operation = json_array_get(operations, i);
+        if (is_empty_list(json_object_get(operation, "attributes"))) {
+            json_set(operation, "attributes", json_object());
+        }
+    }
+}
+
 /* Converts a value from the JSON body to the value of a parameter. Returns NULL if it does not have
  * the type that the parameter requires. */
 static json_t *
@@ -407,6 +445,12 @@ convert_member(enum json_form form, bool is_list, json_t *value)
     int64_t us;
     if (form == FORM_TIME && json_is_string(value)) {
         return time_read_iso(bytes_text(json_string_value(value)), &us) ? json_integer(us) : NULL;
+    }
+    if (form == FORM_ATTRIBUTES && is_empty_list(value)) {
+        return json_object();
+    }
+    if (form == FORM_OPERATIONS) {
+        convert_empty_attributes(value);
     }
     return (is_list ? json_is_array(value) : has_form(form, value)) ? json_incref(value) : NULL;
 }
@@ -486,7 +530,7 @@ read_body(struct exchange *exchange, struct param_error *error)
     if (object == NULL) {
         valid = param_fail(error, "body", "The body is not JSON: line %d, column %d: %.120s.",
                            problem.line, problem.column, problem.text);
-    } else if (!json_is_object(object)) {
+    } else if (!json_is_object(object) && !is_empty_list(object)) {
         valid = param_fail(error, "body", "The body must be a JSON object.");
     } else {
         valid = check_opened(exchange->route, object, error) &&

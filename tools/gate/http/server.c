@@ -64,7 +64,7 @@ answer_options(struct exchange *exchange, const char *methods)
         (void)MHD_add_response_header(
             response, "Access-Control-Allow-Headers",
             "Authorization, Content-Type, Idempotency-Key, If-Match, If-None-Match, "
-            "Last-Event-ID, Prefer, Quorder-Actor, traceparent, tracestate, baggage");
+            "Last-Event-ID, Prefer, Quorder-Actor, traceparent, tracestate, baggage, sentry-trace");
         (void)MHD_add_response_header(response, "Access-Control-Max-Age", "600");
     }
     return exchange_respond(exchange, MHD_HTTP_NO_CONTENT, response);

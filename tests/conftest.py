@@ -12,7 +12,7 @@ import uuid
 import pytest
 
 import harness
-from harness import forking, namespaces, needs, processes, settings, threads
+from harness import forking, namespaces, needs, openapi, processes, recordings, settings, threads
 
 failed = []  # The failed tests of this process, which runs one class.
 
@@ -30,6 +30,7 @@ def pytest_configure(config):
                                 "QUORDER_BUILD=build/verified")
     config.pluginmanager.register(forking.ForkPerClass(config.getoption("cpu_file")))
     threads.watch()
+    recordings.Recording.is_enabled = True
     os.environ["QUORDER_BUILD"] = str(harness.BUILD)
     os.environ["PATH"] += ":/usr/sbin:/sbin"  # Only root has these in its PATH.
     os.environ.setdefault("QO_RUN", uuid.uuid4().hex)
@@ -96,7 +97,7 @@ def pytest_runtest_setup(item):
 @pytest.hookimpl(trylast=True)
 def pytest_runtest_call():
     processes.check()
-    processes.fail_with(threads.take_failures())
+    processes.fail_with(threads.take_failures() + openapi.take_violations())
 
 
 @pytest.hookimpl(hookwrapper=True)
@@ -127,7 +128,7 @@ def end_processes():
         unittest.case.doModuleCleanups()  # pytest does not call these.
     finally:
         harness.Cluster.end_all()
-    processes.fail_with(threads.take_failures())
+    processes.fail_with(threads.take_failures() + openapi.take_violations())
 
 
 @pytest.fixture(scope="class", autouse=True)

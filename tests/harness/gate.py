@@ -3,6 +3,7 @@
 The tests use Python's HTTP client, so they only depend on the documented interface.
 """
 
+import contextlib
 import http.client
 import json
 import os
@@ -14,6 +15,7 @@ import time
 
 import harness
 from harness import ROOT, collector
+from harness.recordings import Recording
 
 MACHINES = ROOT / "cluster" / "machines"
 SHOP = {"customer_id": "c-7", "total_cents": 1999, "currency": "EUR"}
@@ -36,9 +38,10 @@ class Answer:
 
 class Gate:
     """One process of quorder-gate. `port` is an offset from the first port of the test's
-    cluster. As in production, it has metrics and exports traces."""
+    cluster. As in production, it has metrics and exports traces. openapi.py validates its responses."""
 
     context = None  # For TLS.
+    recording = None
 
     def __init__(self, cluster, *options, port=10, environment=None, launcher=(), program=None):
         self.cluster = cluster
@@ -57,16 +60,31 @@ class Gate:
     def start(self):
         line = [*self.launcher, self.program, "--listen", self.listen, "--metrics-listen", self.monitor,
                 "--endpoints", ",".join(self.cluster.addresses()), *self.options]
-        self.process = harness.Process(line, log=self.log, server=True, env=self.environment)
+        self.recording = Recording(self.cluster.directory) if Recording.is_enabled else None
+        environment = self.recording.add_to(self.environment) if self.recording else self.environment
+        self.process = harness.Process(line, log=self.log, server=True, env=environment)
         harness.eventually(self.is_up, what="the first response of the gateway")
 
     def is_up(self):
         if self.process.poll() is not None:
             raise AssertionError(f"the gateway stopped: {self.log.read_text()}")
         try:
-            return self.ask("GET", "/openapi.json", traceparent=collector.UNSAMPLED).status == 200
+            answer = self.ask("GET", "/openapi.json", traceparent=collector.UNSAMPLED)
         except OSError:
             return False
+        if self.recording and not self.recording.documents and answer.status == 200:
+            self.recording.documents[""] = answer.text
+            if "--owners" not in self.options:
+                self.recording.documents["iso"] = self.fetch_iso_document()
+        return answer.status == 200
+
+    def fetch_iso_document(self):
+        with contextlib.closing(self.connect()) as connection:
+            connection.source_address = ("127.255.0.1", 0)  # Leaves the test's rate limit untouched.
+            connection.request("GET", "/openapi.json?times=iso")
+            answer = Answer(connection.getresponse())
+        assert answer.status == 200, answer
+        return answer.text
 
     def stop(self):
         """Stops the process like a service manager. Returns its exit status."""

@@ -1,5 +1,5 @@
 # Libraries that the system tests preload, and programs that they run.
-foreach(library lost_writes failing_writes wrong_clock simulated_clock hanging_lookup)
+foreach(library lost_writes failing_writes wrong_clock simulated_clock hanging_lookup record_responses)
     add_library(qo_${library} MODULE ${library}.c)
     target_compile_definitions(qo_${library} PRIVATE _GNU_SOURCE)
     target_link_libraries(qo_${library} PRIVATE qo_flags ${CMAKE_DL_LIBS})
@@ -9,6 +9,8 @@ foreach(library lost_writes failing_writes wrong_clock simulated_clock hanging_l
     set_target_properties(qo_${library} PROPERTIES OUTPUT_NAME ${library} PREFIX "")
 endforeach()
 target_sources(qo_lost_writes PRIVATE lost_writes_back.c)
+target_link_libraries(qo_record_responses PRIVATE PkgConfig::MICROHTTPD)
+add_dependencies(quorder-gate qo_record_responses) # No test can start a gateway without it.
 
 add_executable(qo_other_digest other_digest.c)
 target_link_libraries(qo_other_digest PRIVATE qo_flags qo_store qo_consensus)

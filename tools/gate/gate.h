@@ -95,8 +95,8 @@ struct gate {
     struct watches *watches;
     struct cluster *cluster;
     struct machines *machines;
-    char *openapi;     /* The document of /openapi.json. */
-    char *page_policy; /* The Content-Security-Policy of the web page. */
+    char *openapi, *openapi_iso; /* /openapi.json without and with `times=iso`. */
+    char *page_policy;           /* The Content-Security-Policy of the web page. */
 };
 
 /* Like qo_call_async(), but returns QO_CODE_CLOSED once the gateway has begun to close its

@@ -38,21 +38,15 @@ has_jwt(const struct exchange *exchange)
 }
 
 static bool
-takes_token(const struct route *route)
-{
-    return route->calls != CALLS_NOTHING && !route->ignores_token;
-}
-
-static bool
 uses_token(const struct exchange *exchange)
 {
-    return exchange->token != NULL && takes_token(exchange->route);
+    return exchange->token != NULL && route_takes_token(exchange->route);
 }
 
 static bool
 lacks_owner(const struct exchange *exchange)
 {
-    return exchange->gate->for_owners && takes_token(exchange->route) && !has_jwt(exchange);
+    return exchange->gate->for_owners && route_takes_token(exchange->route) && !has_jwt(exchange);
 }
 
 static void

@@ -643,6 +643,7 @@ free_gate(struct gate *gate)
     rates_free(gate->trace_rates);
     json_decref(gate->public_kinds);
     free(gate->openapi);
+    free(gate->openapi_iso);
     mem_free(gate->page_policy);
 }
 
@@ -673,7 +674,8 @@ serve_until_signal(struct gate *gate, const struct line *line)
         gate->write_rates = rates_new_hourly(kib * (1024 / GATE_OWNER_WRITE_UNIT));
         gate->trace_rates = rates_new(0, GATE_OWNER_TRACES_PER_MINUTE);
     }
-    gate->openapi = openapi_make(gate->routes);
+    gate->openapi = openapi_make(gate->routes, gate->for_owners ? OPENAPI_OWNERS : OPENAPI_DEFAULT);
+    gate->openapi_iso = gate->for_owners ? NULL : openapi_make(gate->routes, OPENAPI_ISO_TIMES);
     gate->page_policy = page_make_policy();
     if (!exporter_start() || !target_identify("quorder-gate", &line->endpoints) ||
         !open_clients(gate, &line->endpoints) || !open_webhooks(gate, line) ||

@@ -56,6 +56,9 @@ class Samples(unittest.TestCase):
             self.fails(name, "a thread failed with AssertionError.*500 != 202")
         self.assertEqual(self.problems["ReadFuture"], [])
 
+    def test_a_response_that_violates_the_openapi_document(self):
+        self.fails("UndescribedResponse", "getLogin, status 200: .*'other' is a required property")
+
     def test_a_restart_hides_no_exit(self):
         self.fails("ExitBeforeRestart", "node 1 ended unexpectedly with status 0")
 

@@ -100,6 +100,13 @@ class GatewayCrash(Sample):
         self.gate.process.wait()
 
 
+class UndescribedResponse(Sample):
+    def test(self):
+        documents = self.gate.recording.documents
+        documents[""] = documents[""].replace('"session"', '"other"')
+        harness.run(["curl", "-sf", "--noproxy", "*", f"http://{self.gate.listen}/login"], check=True)
+
+
 class RequestAfterCrash(GatewayCrash):
     def test(self):
         super().test()

@@ -43,7 +43,7 @@ paths_lead_to_their_routes(void **state)
 static json_t *
 load_document(void)
 {
-    char *text = openapi_make(routes);
+    char *text = openapi_make(routes, OPENAPI_DEFAULT);
     json_t *document = json_loads(text, 0, NULL);
     free(text);
     return document;

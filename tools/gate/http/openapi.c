@@ -10,6 +10,8 @@
 #include "builtin.h"
 #include "common/assert.h"
 #include "gate.h"
+#include "health.h"
+#include "owners/admit.h"
 #include "tools/json.h"
 
 /* Checks a result of json_pack(). With a valid format, json_pack() fails only if it runs out of
@@ -116,9 +118,28 @@ add_path_params(json_t *list, const struct route *route)
     }
 }
 
+/* A schema cannot depend on a parameter, so each document offers only the format of times that its
+ * schemas have. */
+static void
+add_times_param(json_t *list, const struct route *route, enum openapi_variant variant)
+{
+    struct wire_param times = route_times;
+    bool needs_iso = route_answers_json(route) && variant == OPENAPI_ISO_TIMES;
+    if (route->begin == openapi_get) {
+        times.about =
+            "`iso`: describe the requests with `times=iso`, whose responses have strings.";
+    } else if (needs_iso) {
+        times.words = "iso";
+    } else if (route_answers_json(route)) {
+        times.words = "us";
+        times.about = "For times as strings, use /openapi.json?times=iso.";
+    }
+    add_param(list, times.name, "query", &times, schema_of_param(&times, "query"), needs_iso);
+}
+
 /* Returns a list that describes the route's path, query and header parameters. */
 static json_t *
-params_of(const struct route *route)
+params_of(const struct route *route, enum openapi_variant variant)
 {
     json_t *list = json_array();
     const struct wire_param *param = NULL;
@@ -136,9 +157,8 @@ params_of(const struct route *route)
                       false);
         }
     }
-    if (route_has_times(route)) {
-        add_param(list, route_times.name, "query", &route_times,
-                  schema_of_param(&route_times, "query"), false);
+    if (route_has_times(route) || (route->begin == openapi_get && variant != OPENAPI_OWNERS)) {
+        add_times_param(list, route, variant);
     }
     if (route->calls == WIRE_FEED_SUBSCRIBE) {
         json_add(list, packed(json_pack("{s:s, s:s, s:s, s:{s:s}}", "name", "Last-Event-ID", "in",
@@ -203,34 +223,111 @@ schema_of_operation(void)
                             "properties", properties));
 }
 
+/* Adds a response without a body, and returns it. */
+static json_t *
+add_response(json_t *responses, const char *key, const char *about)
+{
+    json_set(responses, key, packed(json_pack("{s:s}", "description", about)));
+    return json_object_get(responses, key);
+}
+
+/* `type` is the name of a schema, or a media type. */
+static void
+add_content(json_t *response, const char *type)
+{
+    bool is_schema = strchr(type, '/') == NULL;
+    const char *media_type = !is_schema                     ? type
+                             : strcmp(type, "Problem") == 0 ? "application/problem+json"
+                                                            : "application/json";
+    const char *json_type = strcmp(type, "application/json") == 0 ? "object" : "string";
+    json_t *schema = is_schema ? json_pack("{s:s+}", "$ref", "#/components/schemas/", type)
+                               : json_pack("{s:s}", "type", json_type);
+    if (json_object_get(response, "content") == NULL) {
+        json_set(response, "content", json_object());
+    }
+    json_set(json_object_get(response, "content"), media_type,
+             packed(json_pack("{s:o}", "schema", schema)));
+}
+
 static json_t *
 responses_of(const struct route *route)
 {
     char status[8];
-    char reference[64];
-    bool is_schema = route_answers_json(route);
     (void)snprintf(status, sizeof status, "%u", route_status(route));
-    (void)snprintf(reference, sizeof reference, "#/components/schemas/%s", route->type);
-    json_t *schema = is_schema ? packed(json_pack("{s:s}", "$ref", reference))
-                     : strcmp(route->type, "application/json") == 0
-                         ? packed(json_pack("{s:s}", "type", "object"))
-                         : packed(json_pack("{s:s}", "type", "string"));
-    json_t *content = packed(
-        json_pack("{s:{s:o}}", is_schema ? "application/json" : route->type, "schema", schema));
-    if (route->can_stream) {
-        json_set(content, "text/event-stream",
-                 packed(json_pack("{s:{s:s}}", "schema", "type", "string")));
+    json_t *responses = json_object();
+    json_t *success = add_response(responses, status, route->about);
+    if (route->status != MHD_HTTP_NO_CONTENT && route->status != MHD_HTTP_FOUND) {
+        add_content(success, route->type);
     }
-    return packed(json_pack(
-        "{s:{s:s, s:o}, s:{s:s, s:{s:{s:{s:s}}}}}", status, "description", route->about, "content",
-        content, "default", "description", "The reason why the request failed.", "content",
-        "application/problem+json", "schema", "$ref", "#/components/schemas/Problem"));
+    if (route->can_stream) {
+        add_content(success, "text/event-stream");
+    }
+    if (route->can_stream || strcmp(route->type, "text/event-stream") == 0) {
+        add_response(responses, "101", "The stream continues as a WebSocket.");
+    }
+    if (route->calls == WIRE_CONSUMER_PUT) {
+        add_content(add_response(responses, "201", "The consumer is new."), route->type);
+    }
+    if (route->calls == WIRE_ORDER_GET) {
+        add_response(responses, "304", "The order still has a version of If-None-Match.");
+    }
+    add_response(responses, "414", "The URL is too long.");
+    add_response(responses, "431", "The URL and the headers are too long.");
+    if (route->begin == health_answer_ready) {
+        json_t *not_ready = add_response(responses, "503", "The reason why it is not ready.");
+        add_content(not_ready, route->type);
+        add_content(not_ready, "Problem");
+    }
+    add_content(add_response(responses, "default", "The reason why the request failed."),
+                "Problem");
+    return responses;
+}
+
+/* Returns the responses to requests that belong to no operation. */
+static json_t *
+other_responses(void)
+{
+    json_t *responses = json_object();
+    add_response(responses, "Options",
+                 "Status 204 for OPTIONS, such as a CORS preflight. Allow lists the methods.");
+    add_content(add_response(responses, "UnknownOperation",
+                             "The error for any other path or method. HEAD is handled like GET."),
+                "Problem");
+    add_response(responses, "UnreadableRequest",
+                 "The error for a request that is not valid HTTP, or whose head is too long. It "
+                 "has no media type; ignore its body.");
+    return responses;
+}
+
+/* -- Security -------------------------------------------------------------------------------- */
+
+/* The web UI's cookie is not a scheme, because programs have no use for it. */
+static json_t *
+security_schemes(bool for_owners)
+{
+    const char *about = for_owners ? "The owner's JWT."
+                                   : "A token of Quorder, or a JWT of the identity provider. "
+                                     "Required if the cluster has access control.";
+    return packed(json_pack("{s:{s:s, s:s, s:s}}", "token", "type", "http", "scheme", "bearer",
+                            "description", about));
+}
+
+/* An empty requirement makes the header optional: access control may be off, and an owner's stream
+ * may have its JWT in the query. */
+static json_t *
+security_of(const struct route *route, bool for_owners)
+{
+    if (!route_takes_token(route)) {
+        return json_array();
+    }
+    bool is_required = for_owners && route_param_named(route, OWNER_TOKEN_PARAM) == NULL;
+    return packed(json_pack(is_required ? "[{s:[]}]" : "[{s:[]}, {}]", "token"));
 }
 
 /* -- The document ---------------------------------------------------------------------------- */
 
 static void
-add_route(json_t *paths, const struct route *route)
+add_route(json_t *paths, const struct route *route, enum openapi_variant variant)
 {
     char method[8] = "";
     json_t *path = json_object_get(paths, route->path);
@@ -242,9 +339,10 @@ add_route(json_t *paths, const struct route *route)
         QO_ASSERT(i < sizeof method - 1);
         method[i] = (char)tolower((unsigned char)route->method[i]);
     }
-    json_t *operation = packed(json_pack("{s:s, s:s, s:o, s:o}", "operationId", route->name,
-                                         "summary", route->about, "parameters", params_of(route),
-                                         "responses", responses_of(route)));
+    json_t *operation = packed(
+        json_pack("{s:s, s:s, s:o, s:o}", "operationId", route->name, "summary", route->about,
+                  "parameters", params_of(route, variant), "responses", responses_of(route)));
+    json_set(operation, "security", security_of(route, variant == OPENAPI_OWNERS));
     if (route_has_json_body(route) || route->yaml) {
         json_set(operation, "requestBody", body_of(route));
     }
@@ -270,26 +368,45 @@ copy_used_schemas(json_t *value, const json_t *all, json_t *used)
     }
 }
 
+/* In schemas.json, `x-iso` has the keywords of a time that differ with `times=iso`. */
+static void
+select_time_format(json_t *value, enum openapi_variant variant)
+{
+    struct json_place place = {.container = value};
+    struct bytes key;
+    json_t *member = NULL;
+    if (variant == OPENAPI_ISO_TIMES && json_object_get(value, "x-iso") != NULL) {
+        (void)json_object_update(value, json_object_get(value, "x-iso"));
+    }
+    (void)json_object_del(value, "x-iso");
+    while ((json_is_object(value) || json_is_array(value)) &&
+           (member = json_next(&place, &key)) != NULL) {
+        select_time_format(member, variant);
+    }
+}
+
 char *
-openapi_make(const struct route *routes)
+openapi_make(const struct route *routes, enum openapi_variant variant)
 {
     json_t *paths = json_object();
     json_t *all_schemas =
         packed(json_loadb((const char *)builtin_schemas, sizeof builtin_schemas - 1, 0, NULL));
     json_set(all_schemas, "Operation", schema_of_operation());
     for (const struct route *route = routes; route->path != NULL; route++) {
-        add_route(paths, route);
+        add_route(paths, route, variant);
     }
     json_t *schemas = json_object();
     copy_used_schemas(paths, all_schemas, schemas);
     json_decref(all_schemas);
+    select_time_format(schemas, variant);
     json_t *document = packed(json_pack(
-        "{s:s, s:{s:s, s:s, s:s, s:{s:s, s:s}}, s:[{s:s}], s:o, s:{s:o}}", "openapi", "3.1.0",
-        "info", "title", "Quorder", "version", QO_TOOLS_VERSION, "description",
-        "Orders over HTTP. Times are microseconds since 1970, in UTC. In a request a time "
+        "{s:s, s:{s:s, s:s, s:s, s:{s:s, s:s}}, s:[{s:s}], s:o, s:{s:o, s:o, s:o}}", "openapi",
+        "3.1.0", "info", "title", "Quorder", "version", QO_TOOLS_VERSION, "description",
+        "Orders over HTTP. Numeric times are microseconds since 1970, in UTC. In a request a time "
         "may also be a string such as 2026-12-24T18:00:00Z.",
         "license", "name", "Apache-2.0", "identifier", "Apache-2.0", "servers", "url", "/", "paths",
-        paths, "components", "schemas", schemas));
+        paths, "components", "schemas", schemas, "responses", other_responses(), "securitySchemes",
+        security_schemes(variant == OPENAPI_OWNERS)));
     char *text = json_dumps(document, JSON_COMPACT);
     QO_ASSERT(text != NULL);
     json_decref(document);
@@ -299,5 +416,6 @@ openapi_make(const struct route *routes)
 enum MHD_Result
 openapi_get(struct exchange *exchange)
 {
-    return exchange_text(exchange, "application/json", NULL, bytes_text(exchange->gate->openapi));
+    const char *text = exchange->iso ? exchange->gate->openapi_iso : exchange->gate->openapi;
+    return exchange_text(exchange, "application/json", NULL, bytes_text(text));
 }

@@ -207,6 +207,12 @@ route_has_times(const struct route *route)
            (route_answers_json(route) || strcmp(route->type, "text/event-stream") == 0);
 }
 
+bool
+route_takes_token(const struct route *route)
+{
+    return route->calls != CALLS_NOTHING && !route->ignores_token;
+}
+
 unsigned
 route_status(const struct route *route)
 {

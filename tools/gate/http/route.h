@@ -76,6 +76,8 @@ bool route_has_json_body(const struct route *route);
 bool route_answers_json(const struct route *route);
 /* Reports whether the response has times, so that `route_times` has an effect. */
 bool route_has_times(const struct route *route);
+/* Reports whether the route calls the cluster with the caller's token. */
+bool route_takes_token(const struct route *route);
 unsigned route_status(const struct route *route);
 
 /* Returns the name of the HTTP header that can also set the parameter, or NULL. */

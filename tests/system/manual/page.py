@@ -4,7 +4,7 @@ import dataclasses
 import re
 
 BLOCK = re.compile(r"^( *)```(\w*)\n(.*?)^\1```$", re.M | re.S)
-FILE_NAME = re.compile(r"(?:#|//|--|<!--) ([\w@./-]+\.\w+|[\w-]+)(?: -->)?\n")
+FILE_NAME = re.compile(r"(?:#|//|<\?php //|--|<!--) ([\w@./-]+\.\w+|[\w-]+)(?: -->)?\n")
 HERE_DOCUMENT = re.compile(r"<<-?\s*['\"]?(\w+)")
 # A time, with the duration that follows it in a history; or a generated request id.
 VARIABLE = re.compile(r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?Z?(?: +\d[\d.]*[a-zµ]\w*\b)?|"

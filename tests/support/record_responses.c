@@ -55,6 +55,7 @@ append_record(int fd, enum record_kind kind, const void *data, size_t size)
 /* -- Requests -------------------------------------------------------------------------------- */
 
 static enum MHD_Result
+/* NOLINTNEXTLINE(readability-function-size): the library dictates the signature. */
 record_request(void *context, struct MHD_Connection *connection, const char *path,
                const char *method, const char *version, const char *data, size_t *size,
                void **state)

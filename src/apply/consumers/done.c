@@ -37,6 +37,9 @@ answer_ended_lease(struct consumer *consumer, uint32_t number,
                    struct command_result *result, struct consumer_result *done)
 {
     if (prepared->command.operations_count > 0) {
+#if defined(QO_MUTANT_ENDED_LEASE_EXECUTES)
+        (void)execute_operations(consumer, number, prepared, command->lease, false, result);
+#endif
         done->replayed =
             execute_operations(consumer, number, prepared, command->lease, true, result);
     } else {

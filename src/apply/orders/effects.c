@@ -331,6 +331,10 @@ run_effects(struct apply *apply, struct changes *changes, struct reach *reach,
             note_refused_effect(apply, reach->root, change, effect, &own);
             continue;
         }
+#if defined(QO_MUTANT_REFUSED_EFFECT_IGNORED)
+        undo_changes(apply, changes, &mark);
+        continue;
+#endif
         if (own.order.data == NULL) { /* If set, it names the order of a nested effect. */
             own.order = refused_id(apply, reach->root, effect->order);
         }

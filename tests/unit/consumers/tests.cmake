@@ -1,5 +1,6 @@
 qo_unit_test(consumers/consumers LINKS qo_store qo_machine)
 qo_unit_finds(consumers/consumers EPOCH_GOES_ON apply/cluster/level.c)
+qo_unit_finds(consumers/consumers ENDED_LEASE_EXECUTES apply/consumers/done.c)
 qo_unit_test(consumers/failures LINKS qo_store qo_machine)
 qo_unit_test(consumers/letters LINKS qo_store qo_machine)
 qo_unit_test(consumers/removal LINKS qo_store qo_machine)

@@ -9,6 +9,7 @@
                     [generator :as gen]
                     [tests :as tests]]
             [jepsen.quorder [append :as append]
+                            [bank :as bank]
                             [db :as db]
                             [feed :as feed]
                             [local :as local]
@@ -29,6 +30,7 @@
 ;;   request, return :ok with the rejection as its value.
 ;; - A node flushes its store only after a megabyte of writes. Until then, it restarts with an empty store and
 ;;   executes the whole log again, which hides mistakes in reading stored data. Add rpc/padding to writes.
+;; - No fixed time is enough for timeouts to fire after an outage. Use wait/until-settled.
 ;; - Writes with an unknown outcome make Knossos's search grow fast: 260 operations on one order, eight of them
 ;;   unknown, took minutes. Use more --orders, `expect_version`, or repeat writes with their request id until
 ;;   the outcome is known (rpc/insist!).
@@ -36,6 +38,7 @@
 ;;   destructure. Read their fields with (:value op) instead.
 (def workloads
   {:append    append/workload
+   :bank      bank/workload
    :feed      feed/workload
    :once      once/workload
    :order-cas order-cas/workload
@@ -47,7 +50,7 @@
 
 (defn quorder-test
   "Returns a test map for the options of the command line."
-  [{:keys [workload nemesis rate time-limit recovery] :as opts}]
+  [{:keys [workload nemesis rate time-limit] :as opts}]
   (let [work    ((workloads workload) opts)
         nemesis (into nemesis (:faults work)) ; Some workloads add a fault.
         opts    (assoc opts :nemesis nemesis)
@@ -69,7 +72,7 @@
                               (gen/time-limit time-limit))
                          (gen/log "Healing")
                          (gen/nemesis (:final-generator package))
-                         (gen/sleep recovery)
+                         (gen/nemesis {:type :info, :f :await-recovery})
                          (gen/log "Final reads")
                          (gen/clients (:final-generator work)))
             :checker   (checker/compose
@@ -108,8 +111,10 @@
     :default 60, :parse-fn parse-double, :validate [pos? "must be positive"]]
    [nil "--interval SECONDS" "Average time between two faults"
     :default 3, :parse-fn parse-double, :validate [pos? "must be positive"]]
-   [nil "--recovery SECONDS" "Time between the last fault and the final reads"
-    :default 5, :parse-fn parse-long]
+   [nil "--recovery SECONDS" "Maximum wait for the nodes to serve reads after the last fault"
+    :default 60, :parse-fn parse-long]
+   [nil "--grace MS" "The nodes' timeout_grace_ms. A grace hides most races between timeouts and faults"
+    :default 0, :parse-fn parse-long, :validate [#(<= 0 % 30000) "must be 0 to 30000"]]
    [nil "--orders N" "Number of orders" :default 20, :parse-fn parse-long]
    [nil "--padding BYTES" "Additional data in writes, so that nodes flush their stores and truncate their logs"
     :default 4000, :parse-fn parse-long]])

@@ -22,7 +22,7 @@
   "Packages for a node that is reached by SSH: the libraries of quorderd, and tools for faults."
   [:libraft2 :libaio1 :libuv1 :librocksdb7.8 :libisal2 :libssl3 :libxxhash0 :libyaml-0-2 :iptables])
 
-(def machines ["jepsen" "jepsen-queue" "jepsen-search" "jepsen-seats" "jepsen-timer"])
+(def machines ["jepsen" "jepsen-account" "jepsen-bank" "jepsen-queue" "jepsen-search" "jepsen-seats" "jepsen-timer"])
 
 (defn- directory [node] (str "/var/tmp/quorder-jepsen/" node))
 (defn- binary    [node] (str (directory node) "/quorderd"))
@@ -340,7 +340,7 @@
   "Returns the Jepsen database. `program` is the path of quorderd on the control node, and `old` is the path of an
   earlier release, for the fault `update`. `libraries` is the directory of the preloaded libraries. `flags` has more
   arguments for quorderd, and `nemesis` has the requested faults."
-  [{:keys [program old libraries flags nemesis]}]
+  [{:keys [program old libraries flags grace nemesis]}]
   (map->Quorder {:program program, :old old, :libraries libraries, :faults nemesis
                  :clocks  (atom {}), :joins (atom {})
-                 :flags   (if (str/blank? flags) [] (str/split flags #"\s+"))}))
+                 :flags   (into [:--timeout-grace-ms grace] (re-seq #"\S+" flags))}))

@@ -6,7 +6,7 @@
 
 (defn brief [event]
   (merge (select-keys event [:seq :id :version :event :from :to :resources])
-         (select-keys (:attributes event) [:held :note :seats :tag])))
+         (select-keys (:attributes event) [:amount :balance :entry :held :note :payee :payer :seats :tag])))
 
 (defn read!
   "Returns all :events up to now, and the :epoch. The events also keep `more-keys`."

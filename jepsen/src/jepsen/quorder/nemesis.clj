@@ -15,7 +15,8 @@
                             [delay :as delay]
                             [db :as db]
                             [members :as members]
-                            [update :as update]]
+                            [update :as update]
+                            [wait :as wait]]
             [jepsen.quorder.models [final :as final]
                                    [node-log :as node-log]]))
 
@@ -150,7 +151,7 @@
 
 (defn- random-faults [{:keys [nemesis] :as opts}]
   (nc/compose-packages
-    (cond-> []
+    (cond-> [{:nemesis (wait/nemesis opts)}]
       (some nemesis [:kill :pause :lost-writes :half-segments :update]) (conj (process-package opts))
       (some nemesis [:partition :one-way :ring])       (conj (cut-package opts))
       (:disk-full nemesis)                       (conj (disk-package opts))
@@ -204,6 +205,7 @@
      :disks-low       (count (logged test #"( disk_low )"))
      :ends-by-disk    (count (logged test (re-pattern (str "(" node-log/ended-by-disk ")"))))
      :log-bytes-lost  (reduce + (map parse-long (logged test node-log/lost-log-bytes)))
+     :graces          (count (logged test #"( timeouts_delayed )"))
      :leaders         (count (logged test #"( leading )"))}))
 
 (def evidence
@@ -211,7 +213,7 @@
   {:kill [:kills :store-restarts], :pause [:pauses], :partition [:cuts], :one-way [:cuts], :ring [:cuts]
    :delay [:delays], :lost-writes [:log-bytes-lost :store-restarts], :damage [:damages]
    :clock [:wrong-clocks], :disk-full [:disks-low], :members [:joins]
-   :restore [:restores], :update [:upgrades], :half-segments [:half-segments]})
+   :restore [:restores], :update [:upgrades], :half-segments [:half-segments], :grace [:graces]})
 
 (defn checker
   "Counts the faults that really happened. The result is unknown if a requested fault did not happen or if
@@ -220,7 +222,8 @@
   (reify checker/Checker
     (check [_ test history _]
       (let [counts (happened test history)
-            missed (filter #(some (comp zero? counts) (evidence %)) nemesis)
+            missed (filter #(some (comp zero? counts) (evidence %))
+                           (cond-> nemesis (pos? (:grace test)) (conj :grace)))
             mixed  (when (:update nemesis) (final/judge-update (:nodes test) history))]
         (assoc (merge counts mixed)
                :missed (vec missed)

@@ -181,13 +181,18 @@
         (recur events)
         events))))
 
+(defn count-deadlines!
+  "Returns the number of these orders that have a pending timeout."
+  [node ids]
+  (count (filter #(:deadline (ask! node "order.get" {:id %})) ids)))
+
 (defn create-orders!
   "Creates the orders with which a workload starts. Every client calls this, and only the first call has an effect."
   [nodes machine ids]
   (try
     (insist! nodes "order.batch"
              {:atomic     true
-              :request_id "setup"
+              :request_id (str "setup-" machine)
               :operations (for [id ids] {:op "create", :id id, :machine machine})}
              30000)
     ;; Only a server that wrongly ignores request ids answers already_exists. The run continues, so that the

@@ -11,7 +11,8 @@
                     [generator :as gen]]
             [jepsen.quorder [judged :as judged]
                             [log :as log]
-                            [rpc :as rpc]]
+                            [rpc :as rpc]
+                            [wait :as wait]]
             [jepsen.quorder.models [final :as final]
                                    [log :as logs]
                                    [seats :as model]])
@@ -56,9 +57,10 @@
     (rpc/complete op (if (= :write f) :write :read)
       (assoc op :type :ok
              :value (case f
-                      :write (assoc value :got (write! nodes (rpc/padding test) value))
-                      :look  {:got (look! (first nodes))}
-                      :log   (log/read! (rand-nth nodes))))))
+                      :write   (assoc value :got (write! nodes (rpc/padding test) value))
+                      :look    {:got (look! (first nodes))}
+                      :pending (rpc/count-deadlines! (rand-nth nodes) (map id (range orders)))
+                      :log     (log/read! (rand-nth nodes))))))
   (teardown! [_ _])
   (close!    [_ _] (run! rpc/close! nodes)))
 
@@ -80,7 +82,7 @@
     {:client          (->Client nil orders)
      :generator       (fn [] (operation (swap! counter inc) orders))
      :final-generator (gen/phases
-                        (gen/sleep 4) ; Longer than the timeout of a seat plus an election.
+                        (wait/until-settled)
                         (final/reads [{:f :look, :final :look}])
                         log/last-read)
      :checker         (judged/by-all {:seats (judged/by (partial model/judge capacity))})}))

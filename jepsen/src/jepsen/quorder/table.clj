@@ -7,10 +7,10 @@
 
 (defn run-of
   "Returns a checker that adds the options of the run to its results."
-  [{:keys [workload nemesis time-limit]}]
+  [{:keys [workload nemesis grace time-limit]}]
   (reify checker/Checker
     (check [_ _ _ _]
-      {:valid? true, :workload workload, :nemesis nemesis, :seconds time-limit})))
+      {:valid? true, :workload workload, :nemesis nemesis, :grace grace, :seconds time-limit})))
 
 (defn- results [directory]
   (edn/read-string {:default (fn [_ value] value)} (slurp (io/file directory "results.edn"))))
@@ -20,7 +20,8 @@
   [{:keys [valid? run]}]
   (let [faults (disj (set (:nemesis run)) :restore)] ; The workload `restore` always adds this fault.
     [(case valid? true "valid", false "invalid", "unknown")
-     (if (seq faults) (str/join ", " (sort (map name faults))) "none")
+     (str (if (seq faults) (str/join ", " (sort (map name faults))) "none")
+          (when (pos? (:grace run)) "; with a grace"))
      (:seconds run)]))
 
 (defn- describe

@@ -11,7 +11,8 @@
                     [generator :as gen]]
             [jepsen.quorder [judged :as judged]
                             [log :as log]
-                            [rpc :as rpc]]
+                            [rpc :as rpc]
+                            [wait :as wait]]
             [jepsen.quorder.models [final :as final]
                                    [log :as logs]
                                    [take :as model]])
@@ -21,7 +22,6 @@
 (def backlog "More than the 5,000 orders that a take examines below cluster level 10." 6000)
 (def backlog-batch 500)
 (def held-ms-max 300)
-(def drain-seconds "Longer than the timeout grace, which can delay the return of an order by 30 s." 60)
 
 ;; The client -------------------------------------------------------------------------------------
 
@@ -77,25 +77,25 @@
            (mapv logs/effect))
       (catch ExceptionInfo _ nil))))
 
-(defrecord Client [nodes unfinished]
+(defrecord Client [nodes]
   client/Client
   (open!     [this test host] (assoc this :nodes (rpc/nodes test host)))
   (setup!    [_ test]
     (when-not (:old test) ; The backlog would block the takes of an earlier release.
       (create-backlog! nodes)))
   (invoke!   [_ test {:keys [f value] :as op}]
-    (rpc/complete op (if (#{:log :count} f) :read f)
+    (rpc/complete op (if (#{:log :pending} f) :read f)
       (assoc op :type :ok
              :value (case f
-                      :log   (log/read! (rand-nth nodes) :at)
-                      :count (reset! unfinished (count (model/left-over (:events (log/read! (rand-nth nodes))))))
-                      :write (let [got (create! nodes (rpc/padding test) value)]
-                               (assoc value :got got, :released (when (:held value)
-                                                                  (release! nodes (:id got)))))
-                      :take  (let [value (assoc value :backoff (and (= "b" (:lane value)) (not (:old test))))
-                                   got   (take! (first nodes) (rpc/padding test) value)]
-                               (assoc value :got got, :finished (when-not (:dies value)
-                                                                  (finish! nodes got))))))))
+                      :log     (log/read! (rand-nth nodes) :at)
+                      :pending (count (model/left-over (:events (log/read! (rand-nth nodes)))))
+                      :write   (let [got (create! nodes (rpc/padding test) value)]
+                                 (assoc value :got got, :released (when (:held value)
+                                                                    (release! nodes (:id got)))))
+                      :take    (let [value (assoc value :backoff (and (= "b" (:lane value)) (not (:old test))))
+                                     got   (take! (first nodes) (rpc/padding test) value)]
+                                 (assoc value :got got, :finished (when-not (:dies value)
+                                                                    (finish! nodes got))))))))
   (teardown! [_ _])
   (close!    [_ _] (run! rpc/close! nodes)))
 
@@ -113,23 +113,12 @@
       {:f :take, :value (assoc value :limit (inc (rand-int 3)), :wait-ms (rand-nth [0 0 100 1000])
                                :dies (< (rand) 0.1))})))
 
-(defn- drain
-  "Returns a generator that takes orders until the client has counted no `unfinished` ones."
-  [next-n unfinished]
-  (->> (fn []
-         (when-not (= 0 @unfinished)
-           [(for [lane lanes]
-              {:f :take, :value {:note (note-of (next-n)), :lane lane, :limit 100, :wait-ms 500}})
-            {:f :count}]))
-       (gen/delay 0.1)
-       (gen/on-threads #{0})
-       (gen/time-limit drain-seconds)))
-
 (defn workload [_]
-  (let [counter    (atom 0)
-        next-n     #(swap! counter inc)
-        unfinished (atom nil)]
-    {:client          (->Client nil unfinished)
+  (let [counter (atom 0)
+        next-n  #(swap! counter inc)
+        drain   #(for [lane lanes]
+                   {:f :take, :value {:note (note-of (next-n)), :lane lane, :limit 100, :wait-ms 500}})]
+    {:client          (->Client nil)
      :generator       (fn [] (operation (next-n)))
-     :final-generator (gen/phases (drain next-n unfinished) log/last-read)
+     :final-generator (gen/phases (wait/until-settled drain) log/last-read)
      :checker         (judged/by-all {:take (judged/by model/judge)})}))

@@ -8,7 +8,8 @@
   (:require [jepsen [client :as client]
                     [generator :as gen]]
             [jepsen.quorder [judged :as judged]
-                            [rpc :as rpc]]
+                            [rpc :as rpc]
+                            [wait :as wait]]
             [jepsen.quorder.models [final :as final]
                                    [timers :as model]]))
 
@@ -29,10 +30,16 @@
   (open!     [this test host] (assoc this :nodes (rpc/nodes test host)))
   (setup!    [_ _] (rpc/create-orders! nodes "jepsen-timer" (map id (range orders))))
   (invoke!   [_ test {:keys [f value] :as op}]
-    (if (= :history f)
+    (case f
+      :pending
+      (rpc/complete op :read
+        (assoc op :type :ok, :value (rpc/count-deadlines! (rand-nth nodes) (map id (range orders)))))
+
+      :history
       (rpc/complete op :read
         (assoc op :type :ok
                :value (assoc value :events (rpc/history! (first nodes) {:id (id (:order value))}))))
+
       (rpc/complete op :write
         (let [{:keys [order note last-moment]} value]
           (when last-moment
@@ -47,7 +54,7 @@
 
 ;; The workload -----------------------------------------------------------------------------------
 
-(defn workload [{:keys [orders nemesis]}]
+(defn workload [{:keys [orders]}]
   (let [notes (atom 0)]
     {:client          (->Client nil orders)
      :generator       (fn [] {:f     (rand-nth [:arm_short :arm_short :arm_short :arm_long
@@ -56,9 +63,7 @@
                                       :note        (str "n" (swap! notes inc))
                                       :last-moment (< (rand) 0.5)}})
      :final-generator (gen/phases
-                        ;; Waits until all timers have fired. This covers the longest timeout, an election, and the
-                        ;; clock skew.
-                        (gen/sleep (if (:clock nemesis) 12 5))
+                        (wait/until-settled)
                         (final/reads (for [k (range orders)]
                                        {:f :history, :value {:order k}, :final k})))
      :checker         (judged/by-all {:timers (judged/by model/judge)})}))

@@ -6,6 +6,7 @@
             [clojure.test :refer [are deftest is testing]]
             [jepsen.quorder.linearizable :as linearizable]
             [jepsen.quorder.models [append :as append]
+                                   [bank :as bank]
                                    [feed :as feed]
                                    [final :as final]
                                    [once :as once]
@@ -19,6 +20,7 @@
   "Maps workloads to their models. Real runs also check `append` with Elle, which is omitted here because it needs
   Jepsen."
   {"append"    append/judge
+   "bank"      bank/judge
    "feed"      feed/judge
    "once"      once/judge
    "order-cas" linearizable/judge
@@ -56,6 +58,41 @@
   (doseq [[workload judge] models]
     (testing workload
       (is (false? (:valid? (judge (history "invalid" workload))))))))
+
+;; The bank ---------------------------------------------------------------------------------------
+
+(deftest recorded-bank-bugs
+  (is (= [:booked-twice] (keys (:faults (bank/judge (history "invalid" "bank"))))))
+  (is (contains? (:faults (bank/judge (history "invalid" "bank-effects"))) :missing-effect)))
+
+(defn- change-first [items match? change]
+  (let [[before [item & after]] (split-with (complement match?) items)]
+    (vec (concat before [(change item)] after))))
+
+(deftest one-wrong-value-invalidates-a-bank-history
+  (let [valid    (history "valid" "bank")
+        response (fn [match? & change]
+                   (change-first valid (comp match? :value) #(apply update % :value change)))
+        event    (fn [match? f & args] (response :events update :events change-first match? #(apply f % args)))
+        newest   (apply max (keep :entry (some (comp :events :value) valid)))
+        stale    [{:process 0, :type :invoke, :f :read, :index (count valid)}
+                  {:process 0, :type :ok, :f :read, :index (inc (count valid))
+                   :value   {:got {:balances bank/opening-balances}}}]]
+    (are [fault changed] (contains? (:faults (bank/judge changed)) fault)
+      :missing-effect         (event :cause assoc :event "close")
+      :unexpected-effect      (event :cause update :balance inc)
+      :wrong-transfer         (event :not_done dissoc :not_done)
+      :wrong-transfer         (event :not_done assoc :event "transfer")
+      :write-and-log-differ   (event :payer dissoc :note)
+      :wrong-read             (response (comp :balances :got) update-in [:got :balances "account-0"] inc)
+      :wrong-read             (into valid stale)
+      :wrong-rejection        (response (comp :refused :got) assoc :amount 0)
+      :not-booked             (event :entry dissoc :entry)
+      :unknown-entry          (event :entry assoc :entry 1)
+      :out-of-sequence        (event :entry assoc :entry newest)
+      :booking-and-log-differ (response :booked dissoc :booked)
+      :booking-and-log-differ (response :retried assoc :retried :not_found))
+    (is (= :unknown (:valid? (bank/judge (remove (comp :lost-lease :value) valid)))))))
 
 ;; Empty takes ------------------------------------------------------------------------------------
 

@@ -47,3 +47,21 @@
                   :info (next found)
                   false)]
       {:fault :write-and-log-differ, :type type, :write value, :events found})))
+
+(defn completions
+  "Returns the completed operations, each with the history index of its invocation as :call."
+  [history]
+  (:done (reduce (fn [sum {:keys [type process index] :as op}]
+                   (if (= :invoke type)
+                     (assoc-in sum [:calls process] index)
+                     (update sum :done conj (assoc op :call (get-in sum [:calls process])))))
+                 {:calls {}, :done []}
+                 history)))
+
+(defn moments
+  "Returns the range of seqs at which an operation may have been linearized. That point is after all writes that
+  completed before the operation was invoked, and before all writes that were invoked after it completed."
+  [writes {:keys [call index]} last-seq]
+  (let [seqs (fn [when?] (keep #(when (when? %) (:seq (:got (:value %)))) writes))]
+    [(reduce max 0 (seqs #(< (:index %) call)))
+     (reduce min last-seq (map dec (seqs #(< index (:call %)))))]))

@@ -28,24 +28,6 @@
                   (not= freed (:seat (:resources event) {})))]
     {:fault :wrong-event, :event event, :left after}))
 
-(defn- under-way
-  "Returns the completed operations, each with the history index of its invocation as :call."
-  [history]
-  (:done (reduce (fn [sum {:keys [type process index] :as op}]
-                   (if (= :invoke type)
-                     (assoc-in sum [:calls process] index)
-                     (update sum :done conj (assoc op :call (get-in sum [:calls process])))))
-                 {:calls {}, :done []}
-                 history)))
-
-(defn- moments
-  "Returns the range of seqs at which an operation may have been linearized. That point is after all writes that
-  completed before the operation was invoked, and before all writes that were invoked after it completed."
-  [writes {:keys [call index]} last-seq]
-  (let [seqs (fn [when?] (keep #(when (when? %) (:seq (:got (:value %)))) writes))]
-    [(reduce max 0 (seqs #(< (:index %) call)))
-     (reduce min last-seq (map dec (seqs #(< index (:call %)))))]))
-
 (defn- right-refusal?
   "Returns whether the order asked for more seats than were available to it: the free seats plus those that it
   already held."
@@ -56,13 +38,13 @@
          (< available (seat seats 0)))))
 
 (defn- wrong-answers [capacity history states]
-  (let [done     (filter #(= :ok (:type %)) (under-way history))
+  (let [done     (filter #(= :ok (:type %)) (log/completions history))
         writes   (filter #(= :write (:f %)) done)
         last-seq (dec (count states))]
     (for [{:keys [f value] :as op} done
           :let  [got         (:got value)
                  refused?    (and (= :write f) (:refused got))
-                 [from upto] (when (or refused? (= :look f)) (moments writes op last-seq))]
+                 [from upto] (when (or refused? (= :look f)) (log/moments writes op last-seq))]
           :when (cond refused?    (not-any? (partial right-refusal? capacity value)
                                             (subvec states from (inc (max from upto))))
                       (= :look f) (not (and (<= from (:seq got) last-seq)

@@ -239,6 +239,7 @@ class Debian(unittest.TestCase):
         self.assertIn("linking exception", self.inside("cat", "/usr/share/doc/quorder/libraft.copyright"))
         pages = self.debian / "usr/share/quorder"
         self.assertTrue((pages / "docs/operate/install.md").exists())
+        self.assertTrue((pages / "definitions/schema.json").exists())
         for page in pages.rglob("*.md"):
             for link in re.findall(r"\]\((\.[^)#:]+)\)", page.read_text()):
                 self.assertTrue((page.parent / link).exists(), f"{page}: {link}")

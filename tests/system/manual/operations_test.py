@@ -80,6 +80,7 @@ class Installed(unittest.TestCase):
             installed = top / "share/quorder" / source.relative_to(ROOT)
             code = [re.findall(r"```.*?```", one.read_text(), re.S) for one in (source, installed)]
             self.assertEqual(*code)
+        self.assertTrue((top / "share/quorder/definitions/schema.json").exists())
         self.assertIn("](../../monitoring/alerts.yml)",
                       (top / "share/quorder/docs/operate/monitoring.md").read_text())
         self.assertEqual(dead_links(top), [])

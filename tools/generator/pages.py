@@ -144,7 +144,7 @@ class Pages:
     def _method(self, name: str, _: str) -> str:
         method, result = self._methods[name], self._description.methods[name]
         facts = [self._link(KINDS[method["kind"]], REFERENCE / "methods.md", "kinds-of-methods"),
-                 f"right `{method['right']}`" if method["right"] else "no right needed",
+                 f"permission `{method['right']}`" if method["right"] else "no permission needed",
                  *[f"from level {method['level']} on"] * (method["level"] > 1),
                  *[REPEATS[method["repeat"]]] * (method["kind"] == "write"),
                  *["leaves an audit record"] * method["recorded"]]
@@ -192,7 +192,7 @@ class Pages:
 
     def _rights(self, *_: str) -> str:
         rights = dict.fromkeys(one["right"] for one in self._methods.values())
-        return table("right, methods", (
+        return table("permission, methods", (
             (f"`{right}`" if right else "none",
              quoted(name for name, one in self._methods.items() if one["right"] == right))
             for right in rights))

@@ -1,39 +1,43 @@
 /*
  * keys: all keys of the store.
  *
- *   family  key                                                     value, after its format byte
- *   orders  shard:u8 hash:7 id                                      a record (order_record.c)
- *   events  seq:be64 of the first event                             a run of events (runs.h)
- *   index   'A' series:u8 serial:be56                               an audit record (apply/audit.h)
- *           'C' kind:be16 name                                      a resource (resources/record.c)
- *           'D' deadline:be64 log index of its entry:be64           a run of orders (runs.h)
- *           'F' number:be64                                         a refusal
- * (apply/orders/refusals.c) 'G' kind:u8 id                                          an order.forget
- * (forget.c) 'J' ~number:be64                                        changed resources (journal.h)
- *           'L' machine:be16 state:be16 first entered_seq:be64      a run of ids (runs.h)
- *           'V' machine:be16 attribute:be16 0 value created_at:be64 id   an index (index.c)
- *           'V' machine:be16 attribute:be16 1 SHA-256(value) created_at:be64 id
- *           'P' shard:u8 id place:u8                                a page
- * (apply/request_ids/pages.h) 'R' shard:u8 id fingerprint:be64                        version:le64
- * each 'S'                                                     access control (principals.c) 'S'
- * name                                                a principal (principals.c) 'U' machine:be16
- * attribute:be16 0 value                 id 'U' machine:be16 attribute:be16 1 SHA-256(value) id
- * (value over 128 bytes) 'W' key                                                 a consumer
- * (store/consumer.h) meta    'A'                                                     the applied
- * point (store.c) 'C'                                                     count:le64 (store.c) 'D'
- * seq:le64 (apply/digest.c) 'E'                                                     seq:le64
- * (rocks/clean.c) 'E' block:be64                                          seq:le64 (rocks/clean.c)
- *           'G' machine:be16                                        the mark of `forget` (forget.c)
- *           'I'                                                     shards:le32 cluster_id
- *           'K'                                                     removed data, holds (keep.c)
- *           'K' machine:be16                                        cleaned events (removal.h)
- *           'M' number:be16                                         a definition (store.c)
- *           'N', 'N' machine:be16                                   numbers of orders (census.h)
- *           'O', 'P', 'Q'                                           the repair (repair.c)
- *           'R'                                                     members (members.c)
- *           'T'                                                     seq:le64 (list.c)
- *           'U'                                                     at:le64 (removal.c)
- *           'X' machine:be16 attribute:be16                         an index being filled (index.c)
+ *   family  key                                                 value, after its format byte
+ *   orders  shard:u8 hash:7 id                                  a record (order_record.c)
+ *   events  seq:be64 of the first event                         a run of events (runs.h)
+ *   index   'A' series:u8 serial:be56                           an audit record (apply/audit.h)
+ *           'C' kind:be16 name                                  a resource (resources/record.c)
+ *           'D' deadline:be64 log index of its entry:be64       a run of orders (runs.h)
+ *           'F' number:be64                                     a refusal (apply/orders/refusals.c)
+ *           'G' kind:u8 id                                      an order.forget (forget.c)
+ *           'J' ~number:be64                                    changed resources (journal.h)
+ *           'L' machine:be16 state:be16 first entered_seq:be64  a run of ids (runs.h)
+ *           'P' shard:u8 id place:u8                            a page (apply/request_ids/pages.h)
+ *           'R' shard:u8 id fingerprint:be64                    version:le64 each
+ *           'S'                                                 access control (principals.c)
+ *           'S' name                                            a principal (principals.c)
+ *           'U' machine:be16 attribute:be16 VALUE               the id that has this unique value
+ *           'V' machine:be16 attribute:be16 VALUE at:be64 id    an index row (index.c)
+ *           'W' key                                             a consumer (store/consumer.h)
+ *   meta    'A'                                                 the applied point (store.c)
+ *           'C'                                                 count:le64 (store.c)
+ *           'D'                                                 seq:le64 (apply/digest.c)
+ *           'E', 'E' block:be64                                 seq:le64 (rocks/clean.c)
+ *           'G' machine:be16                                    the mark of `forget` (forget.c)
+ *           'I'                                                 shards:le32 cluster_id
+ *           'K'                                                 removed data, holds (keep.c)
+ *           'K' machine:be16                                    cleaned events (removal.h)
+ *           'M' number:be16                                     a definition (store.c)
+ *           'N', 'N' machine:be16                               numbers of orders (census.h)
+ *           'O', 'P', 'Q'                                       the repair (repair.c)
+ *           'R'                                                 members (members.c)
+ *           'T'                                                 seq:le64 (list.c)
+ *           'U'                                                 at:le64 (removal.c)
+ *           'W'                                                 the pause of timeouts (store.c)
+ *           'X' machine:be16 attribute:be16                     an index being filled (index.c)
+ *           'Y'                                                 a closed cluster (closure.c)
+ *           'Z'                                                 see store_lineage()
+ *
+ * VALUE is `0 value`, or `1 SHA-256(value)` for a long one. In 'V', `at` is the creation time.
  *
  * A run is a row that contains several small items, such as neighbouring events. A fingerprint is
  * the hash of a request id. A row 'R' of `index` lists those old versions of an order that were

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/assert.h"
+#include "common/hash.h"
 #include "machine/machine.h"
 #include "wire/writer.h"
 
@@ -37,13 +38,21 @@ op_request_id(const struct op_world *world, uint64_t number, char out[OP_REQUEST
 }
 
 static void
-make_note(const struct op_world *world, uint64_t number, char out[OP_NOTE_SIZE])
+make_note(uint64_t seed, uint64_t number, char out[OP_NOTE_SIZE])
 {
-    uint64_t state = world->seed ^ (number << 16);
+    uint64_t state = seed ^ (number << 16);
     put_characters(op_random(&state), 10, out);
     put_characters(op_random(&state), 10, out + 10);
     put_characters(op_random(&state), 10, out + 20);
     put_characters(op_random(&state), 2, out + 30);
+}
+
+/* The shop's ids are as long and as random as UUIDs, because counters would compress too well.
+ * They differ between runs, even with the same seed. */
+static uint64_t
+shop_id_seed(const struct op_world *world)
+{
+    return hash_xxh64(bytes_make(world->nonce, OP_NONCE_SIZE));
 }
 
 static uint32_t
@@ -64,10 +73,14 @@ make_id(const struct op_world *world, const struct op *op, uint32_t part, char o
     size_t size = world->orders->prefix_size;
     memcpy(out, world->orders->prefix, size);
     out[size] = '+';
-    op_request_id(world, (world->shop != NULL ? op->life : op->number) + part, out + size + 1);
+    if (world->shop != NULL) {
+        make_note(shop_id_seed(world), op->life + part, out + size + 1);
+        return bytes_make(out, size + 1 + OP_NOTE_SIZE);
+    }
+    op_request_id(world, op->number + part, out + size + 1);
     return bytes_make(out, size + 1 + OP_REQUEST_ID_SIZE);
 }
-static_assert(PREFIX_MAX + 1 + OP_REQUEST_ID_SIZE <= QO_ID_MAX, "the id of a new order fits");
+static_assert(PREFIX_MAX + 1 + OP_NOTE_SIZE <= QO_ID_MAX, "the id of a new order fits");
 
 /* Appends the beginning of a MessagePack-RPC request: `[0, msgid, method, [{`. The caller appends
  * `pairs` keys and values. */
@@ -107,8 +120,11 @@ put_shop_step(const struct op_world *world, const struct op *op, uint32_t part, 
         wire_put_natural(out, op->step);
     }
     wire_put_key(out, "attributes");
-    make_note(world, op->number + part, note);
+    make_note(world->seed, op->number + part, note);
     shop_put_attributes(world->shop, op->life + part, step, bytes_make(note, sizeof note), out);
+    wire_put_key(out, "request_id");
+    make_note(~shop_id_seed(world), op->number + part, note);
+    wire_put_text(out, bytes_make(note, sizeof note));
 }
 
 /* Appends the parameters of a transition or a creation. */
@@ -122,7 +138,9 @@ put_command(const struct op_world *world, const struct op *op, uint32_t part, st
     wire_put_text(out, make_id(world, op, part, id));
     if (world->shop != NULL) {
         put_shop_step(world, op, part, out);
-    } else if (op->kind == OP_TRANSITION) {
+        return;
+    }
+    if (op->kind == OP_TRANSITION) {
         const struct order *order = &world->orders->items[order_index(world, op, part)];
         wire_put_key(out, "event");
         wire_put_text(out, world->cycle->steps[order->state].event);
@@ -131,7 +149,7 @@ put_command(const struct op_world *world, const struct op *op, uint32_t part, st
         wire_put_key(out, "attributes");
         wire_put_map(out, 1);
         wire_put_key(out, CYCLE_ATTRIBUTE);
-        make_note(world, op->number + part, note);
+        make_note(world->seed, op->number + part, note);
         wire_put_text(out, bytes_make(note, sizeof note));
     } else {
         wire_put_key(out, "machine");

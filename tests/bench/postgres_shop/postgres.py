@@ -129,18 +129,23 @@ class Postgres:
         if self.query("SET enable_seqscan = on; SELECT stock_is_correct()") != "t":
             sys.exit(f"{PROGRAM}: the stock in PostgreSQL does not match its orders")
 
-    def measure_latency(self, seconds, clients, rate):
-        """Returns quantiles of the ms from when an event was due until its answer."""
-        with self.start_pgbench(clients, f"--time={CONNECT_S + seconds}", f"--rate={rate}", "--log",
+    def log_events(self, seconds, clients, *options):
+        """Runs a load. Then yields, for each event, the Unix time when it was due and its latency in ms."""
+        with self.start_pgbench(clients, f"--time={CONNECT_S + seconds}", *options, "--log",
                                 f"--log-prefix={self.directory}/times") as pgbench:
             output = pgbench.stdout.read()
         if pgbench.returncode != 0:
             sys.exit(f"{PROGRAM}: pgbench failed:\n{output}")
         self.check_stock()
-        # A line has: client, number, latency in us, script, and the time of the answer in s and us.
-        rows = [[int(word) for word in line.split()]
-                for line in (self.directory / f"times.{pgbench.pid}").read_text().splitlines()]
-        events = [(row[4] + (row[5] - row[2]) / 1e6, row[2] / 1000) for row in rows]
+        with open(self.directory / f"times.{pgbench.pid}", encoding="ascii") as log:
+            for line in log:
+                # A line has: client, number, latency in us, script, and the time of the answer in s and us.
+                row = [int(word) for word in line.split()]
+                yield row[4] + (row[5] - row[2]) / 1e6, row[2] / 1000
+
+    def measure_latency(self, seconds, clients, rate):
+        """Returns quantiles of the ms from when an event was due until its answer."""
+        events = list(self.log_events(seconds, clients, f"--rate={rate}"))
         start = max(due for due, _ in events) - seconds
         times = sorted(ms for due, ms in events if due >= start)
         return {"rate": len(times) / seconds,

@@ -30,6 +30,9 @@ enum {
      * defaults suit larger memtables: with ours, one long compaction would exceed them. */
     FLUSHED_FILES_SLOWED = 64,
     FLUSHED_FILES_STOPPED = 128,
+    INDEX_FLUSHES_MERGED = 8, /* In one compaction. Until then, an iterator reads each of them. */
+    INDEX_FIRST_LEVEL_MEMTABLES = 4,
+    INDEX_LEVEL_GROWTH = 5,
     INDEX_FILES_PER_MEMTABLE = 4,
     INDEX_FILE_GROWTH = 2, /* From one level to the next. */
     /* One flush and two compactions. Merging all tiers of `orders` can take minutes, which must
@@ -138,6 +141,22 @@ options_of_tiers(rocksdb_options_t *options)
     rocksdb_options_set_bottommost_compression(options, rocksdb_lz4_compression);
 }
 
+/* A flush of `index` is small, but has keys from the whole range, so its compaction rewrites most
+ * of the first level. Therefore many flushes share a compaction, and the levels grow slowly. The
+ * last level has most of the rows, so only that one is compressed. */
+static void
+options_of_index_levels(rocksdb_options_t *options, uint64_t memtable_bytes)
+{
+    rocksdb_options_set_level0_file_num_compaction_trigger(options, INDEX_FLUSHES_MERGED);
+    rocksdb_options_set_max_bytes_for_level_base(options,
+                                                 INDEX_FIRST_LEVEL_MEMTABLES * memtable_bytes);
+    rocksdb_options_set_max_bytes_for_level_multiplier(options, INDEX_LEVEL_GROWTH);
+    rocksdb_options_set_target_file_size_base(options, memtable_bytes / INDEX_FILES_PER_MEMTABLE);
+    rocksdb_options_set_target_file_size_multiplier(options, INDEX_FILE_GROWTH);
+    rocksdb_options_set_compression(options, rocksdb_no_compression);
+    rocksdb_options_set_bottommost_compression(options, rocksdb_lz4_compression);
+}
+
 static void
 options_of_levels(rocksdb_options_t *options, enum family family, uint64_t memtable_bytes)
 {
@@ -146,15 +165,11 @@ options_of_levels(rocksdb_options_t *options, enum family family, uint64_t memta
     rocksdb_options_set_level_compaction_dynamic_level_bytes(options, 1);
     rocksdb_options_set_level0_slowdown_writes_trigger(options, FLUSHED_FILES_SLOWED);
     rocksdb_options_set_level0_stop_writes_trigger(options, FLUSHED_FILES_STOPPED);
-    rocksdb_options_set_compression(options, rocksdb_lz4_compression);
-    rocksdb_options_set_compression_per_level(options, compression, 2);
     if (family == FAMILY_INDEX) {
-        /* A flush of `index` is small, but spans many lists, so its compaction rewrites most of the
-         * first level. Therefore this level is small, and so are its files. */
-        rocksdb_options_set_max_bytes_for_level_base(options, memtable_bytes);
-        rocksdb_options_set_target_file_size_base(options,
-                                                  memtable_bytes / INDEX_FILES_PER_MEMTABLE);
-        rocksdb_options_set_target_file_size_multiplier(options, INDEX_FILE_GROWTH);
+        options_of_index_levels(options, memtable_bytes);
+    } else {
+        rocksdb_options_set_compression(options, rocksdb_lz4_compression);
+        rocksdb_options_set_compression_per_level(options, compression, 2);
     }
 }
 
@@ -229,8 +244,8 @@ options_of_family(rocksdb_options_t *options, enum family family, const struct r
          * usually does not exist. The memtable's Bloom filter makes such lookups fast. */
         rocksdb_options_set_memtable_prefix_bloom_size_ratio(options, memtable_bloom_ratio);
         rocksdb_options_set_prefix_extractor(
-            options, EXTRACTOR_CREATE(NULL, no_state, whole_key, is_got_by_key,
-                                                   index_extractor_name));
+            options,
+            EXTRACTOR_CREATE(NULL, no_state, whole_key, is_got_by_key, index_extractor_name));
     }
     if (family == FAMILY_ORDERS) {
         uint64_t buckets = memtable_bytes / BYTES_PER_BUCKET;
@@ -286,7 +301,8 @@ pin_formats(rocksdb_options_t **options)
                                          "track_and_verify_wals_in_manifest=false;"
                                          "write_dbid_to_manifest=false");
     QO_ASSERT(is_known);
-    /* From 10.9 on, MANIFEST_BYTES is only a lower bound unless this option is 0. Earlier versions do not have it. */
+    /* From 10.9 on, MANIFEST_BYTES is only a lower bound unless this option is 0. Earlier versions
+     * do not have it. */
     (void)set_by_name(options, "max_manifest_space_amp_pct=0");
 }
 

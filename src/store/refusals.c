@@ -24,13 +24,14 @@ find_refusal(struct store *store, const struct rocks_snapshot *snapshot, uint64_
              uint64_t *number_out, struct buf *out)
 {
     QO_PRE(before > 0);
-    const struct rocks_range range = {.family = FAMILY_INDEX, .snapshot = snapshot};
+    const struct key first = key_refusal(0);
+    const struct rocks_range range = {
+        .family = FAMILY_INDEX, .snapshot = snapshot, .begin = &first};
     struct rocks_walk *rows = rocks_walk(store->rocks, &range);
     bool found = false, more = true;
     while (!found && more) {
         struct key key = key_refusal(before - 1);
-        more = rocks_seek_back(rows, &key) && rocks_row(rows).key.size == key.size &&
-               rocks_row(rows).key.data[0] == key.bytes[0];
+        more = rocks_seek_back(rows, &key);
         if (more) {
             struct rocks_row row = rocks_row(rows);
             before = *number_out = get_be64(row.key.data + 1);

@@ -120,8 +120,10 @@ store_matches_begin(struct store_view *view, const struct store_indexed *from, b
     matches->descending = descending;
     matches->first = key_indexed(&first);
     matches->end = key_behind_prefix(&matches->first, matches->first.size - 8);
-    const struct rocks_range range = {
-        .family = FAMILY_INDEX, .snapshot = view->snapshot, .end = &matches->end};
+    const struct rocks_range range = {.family = FAMILY_INDEX,
+                                      .snapshot = view->snapshot,
+                                      .begin = &matches->first,
+                                      .end = &matches->end};
     matches->rows = rocks_walk(view->store->rocks, &range);
     struct key at = from->id.data != NULL ? key_indexed(from)
                     : descending          ? matches->end

@@ -118,11 +118,13 @@ cursor_advance(struct list_cursor *cursor)
 }
 
 static struct rocks_walk *
-walk_runs(struct store_view *view, uint16_t machine, uint16_t state)
+walk_runs(struct store_view *view, uint16_t machine, uint16_t state, uint64_t from_seq)
 {
+    /* A run never spans two blocks. The blocks before this one may be full of deleted rows. */
+    struct key begin = key_list(machine, state, from_seq - from_seq % SWEEP_BLOCK_SEQS);
     struct key end = key_list(machine, state, UINT64_MAX); /* No event has this seq. */
     const struct rocks_range range = {
-        .family = FAMILY_INDEX, .snapshot = view->snapshot, .end = &end};
+        .family = FAMILY_INDEX, .snapshot = view->snapshot, .begin = &begin, .end = &end};
     return rocks_walk(view->store->rocks, &range);
 }
 
@@ -130,9 +132,8 @@ walk_runs(struct store_view *view, uint16_t machine, uint16_t state)
 static bool
 seek_run(struct rocks_walk *runs, uint16_t machine, uint16_t state, uint64_t seq)
 {
-    struct key at = key_list(machine, state, seq), begin = key_list(machine, state, 0);
-    return rocks_seek_back(runs, &at) &&
-           bytes_compare(rocks_row(runs).key, bytes_make(begin.bytes, begin.size)) >= 0;
+    struct key at = key_list(machine, state, seq);
+    return rocks_seek_back(runs, &at);
 }
 
 static void
@@ -143,9 +144,9 @@ cursor_begin(struct list_cursor *cursor, struct store_view *view, uint16_t machi
     if (cursor->ended) {
         return;
     }
-    struct key begin = key_list(machine, state, 0);
+    struct key begin = key_list(machine, state, after_seq + 1);
     cursor->view = view;
-    cursor->runs = walk_runs(view, machine, state);
+    cursor->runs = walk_runs(view, machine, state, after_seq + 1);
     /* The run that contains the first row after `after_seq` may begin with earlier rows. */
     cursor_open_run(cursor, seek_run(cursor->runs, machine, state, after_seq + 1) ||
                                 rocks_seek(cursor->runs, &begin));
@@ -189,7 +190,7 @@ cursor_begin_descending(struct list_cursor *cursor, struct store_view *view, uin
         return;
     }
     cursor->view = view;
-    cursor->runs = walk_runs(view, machine, state);
+    cursor->runs = walk_runs(view, machine, state, 0);
     cursor_open_run(cursor, seek_run(cursor->runs, machine, state, before_seq - 1));
     cursor_retreat(cursor, before_seq);
 }

@@ -269,6 +269,7 @@ struct sweep_run {
      * cluster writes longer runs, so the sweeper's speed rises with the load. */
     uint64_t looks_left;
     uint64_t removed;
+    struct sweep_sample *sample; /* NULL: checks every row. */
 };
 
 static void
@@ -341,6 +342,23 @@ count_look(struct sweep_run *run)
     run->looks_left -= run->looks_left > 0 ? 1 : 0;
 }
 
+/* See `Sample` in sweep.h. */
+static bool
+sample_skips(struct sweep_sample *sample, const struct list_key *row)
+{
+    if (sample->machine != row->machine || sample->state != row->state) {
+        *sample = (struct sweep_sample){.machine = row->machine, .state = row->state};
+    }
+    return sample->gap >= SWEEP_GAP_MIN && sample->skipped++ < sample->gap;
+}
+
+static void
+sample_record(struct sweep_sample *sample, bool is_stale)
+{
+    sample->gap = is_stale ? sample->gap / 2 : sample->gap + (sample->gap < SWEEP_GAP_MAX);
+    sample->skipped = 0;
+}
+
 /* Reads the order's record only if the table of left.h does not have the answer. */
 static bool
 is_row_stale(struct sweep_run *run, const struct list_key *row, struct bytes id)
@@ -354,8 +372,15 @@ is_row_stale(struct sweep_run *run, const struct list_key *row, struct bytes id)
         left_known_valid(&store->left, row->entered_seq, run->view->applied.seq)) {
         return false;
     }
+    if (run->sample != NULL && sample_skips(run->sample, row)) {
+        return false;
+    }
     count_look(run);
-    return !list_row_alive(run->view, row, id, &store->sweeper.record);
+    bool is_stale = !list_row_alive(run->view, row, id, &store->sweeper.record);
+    if (run->sample != NULL) {
+        sample_record(run->sample, is_stale);
+    }
+    return is_stale;
 }
 
 /* `value` is one row of RocksDB that holds several list rows, which runs.h calls a run (unrelated
@@ -465,9 +490,11 @@ continue_walk(struct sweep_run *run)
         backlog->walk = false;
         pthread_mutex_unlock(&backlog->lock);
         sweeper->walk_at = key_list(0, 0, 0);
+        sweeper->sample = (struct sweep_sample){0};
     }
     if (sweeper->walking) {
         struct key bound = key_list(UINT16_MAX, UINT16_MAX, UINT64_MAX);
+        run->sample = &sweeper->sample;
         sweeper->walking = !sweep_rows(run, &sweeper->walk_at, &bound, sweeper->walk_to);
     }
 }

@@ -27,10 +27,14 @@
  * Unknown  For stale rows without a counter, only their total number is known. After the store was
  *          opened, and each time SWEEP_UNKNOWN_MAX such rows have appeared, the sweeper does a
  *          walk: it reads all lists up to the highest seq of these rows.
+ * Sample   Most rows of a large store are valid, so a walk checks only a sample against the orders'
+ *          records. The gap between two checks grows by one row after a valid row, and is halved
+ *          after a stale one. So a walk may keep scattered stale rows, as the counters do, but at
+ *          most 2 * SWEEP_GAP_MAX consecutive ones, and none at the head of a list.
  * Removed  When their retention period is over, ended orders are removed, lowest seq first
  *          (apply/retention/keep.c). If a state is final in all versions of its machine, the rows
- * of removed orders are not counted as stale. Instead, the sweeper deletes all rows below the
- *          machine's first kept seq (store/keep.h) as one range.
+ *          of removed orders are not counted as stale. Instead, the sweeper deletes all rows below
+ *          the machine's first kept seq (store/keep.h) as one range.
  * Limits   The state thread has SWEEP_COUNTERS_MAX counters. If all are in use, it drops a counter
  *          with few stale rows, and these rows then count as unknown. SWEEP_BACKLOG_MAX blocks can
  *          wait for the sweeper. If this backlog is full, the state thread tries again when the
@@ -56,6 +60,9 @@ enum {
     /* A block with this share of stale rows is worth reading row by row. */
     SWEEP_STALE_PERCENT = 90,
     SWEEP_PATIENCE_BLOCKS = 4, /* See `Blocks` above. */
+    /* See `Sample` above. While the gap is below the minimum, every row is checked. */
+    SWEEP_GAP_MIN = 16,
+    SWEEP_GAP_MAX = 256,
 };
 
 struct sweep_counter {
@@ -91,6 +98,11 @@ struct sweep_backlog {
     uint64_t walk_to;
 };
 
+struct sweep_sample {
+    uint16_t machine, state;
+    uint32_t gap, skipped; /* In rows. */
+};
+
 struct sweeper {
     struct sweep_block *blocks; /* From the backlog; `next` to `count` are still to do. */
     uint32_t next, count;
@@ -98,6 +110,7 @@ struct sweeper {
     bool walking;
     uint64_t walk_to;
     struct key walk_at; /* Where the walk continues. */
+    struct sweep_sample sample;
     struct buf record;
     struct buf kept; /* The rows of one run (runs.h) that are not stale. */
     /* The sweeper also deletes the stale rows of past timeouts. It continues at this deadline. */

@@ -364,7 +364,7 @@ rocks_get_orders(struct rocks *rocks, const struct key *keys, uint32_t count, st
 struct rocks_walk {
     rocksdb_readoptions_t *options;
     rocksdb_iterator_t *iterator;
-    struct key end; /* `options` has a pointer to these bytes. */
+    struct key begin, end; /* `options` has pointers to these bytes. */
 };
 
 struct rocks_walk *
@@ -374,6 +374,11 @@ rocks_walk(struct rocks *rocks, const struct rocks_range *range)
     walk->options = rocksdb_readoptions_create();
     if (range->snapshot != NULL) {
         rocksdb_readoptions_set_snapshot(walk->options, range->snapshot->snapshot);
+    }
+    if (range->begin != NULL) {
+        walk->begin = *range->begin;
+        rocksdb_readoptions_set_iterate_lower_bound(walk->options, (const char *)walk->begin.bytes,
+                                                    walk->begin.size);
     }
     if (range->end != NULL) {
         walk->end = *range->end;

@@ -108,8 +108,9 @@ void rocks_get_orders(struct rocks *rocks, const struct key *keys, uint32_t coun
 struct rocks_range {
     enum family family;
     const struct rocks_snapshot *snapshot; /* If NULL, the walk shows the state at its start. */
-    /* The first key after the range, or NULL for no limit. The walk copies the key. */
-    const struct key *end;
+    /* The first key of the range and the first key after it, or NULL for no limit. The walk copies
+     * them. Without a limit, a move steps over all deleted rows until it finds any other row. */
+    const struct key *begin, *end;
     bool passing; /* If set, the blocks that the walk reads are not added to the block cache. */
 };
 struct rocks_walk;

@@ -91,7 +91,7 @@ struct rocks_walk {
     const struct rows *rows;
     struct pin pin;
     bool has_end;
-    struct key end;
+    struct key begin, end;
     uint32_t at; /* The position of `row`. It is valid while `rows->moves` equals `moves`. */
     uint64_t moves;
     const struct row *row;
@@ -677,6 +677,9 @@ rocks_walk(struct rocks *rocks, const struct rocks_range *range)
     struct rocks_walk *walk = mem_zalloc(sizeof *walk);
     walk->rocks = rocks;
     walk->rows = &rocks->media->families[range->family];
+    if (range->begin != NULL) {
+        walk->begin = *range->begin;
+    }
     walk->has_end = range->end != NULL;
     if (walk->has_end) {
         walk->end = *range->end;
@@ -712,6 +715,14 @@ stand_at(struct rocks_walk *walk, uint32_t at)
     return shown;
 }
 
+static uint32_t
+first_position(const struct rocks_walk *walk)
+{
+    return walk->begin.size == 0
+               ? 0
+               : lower_bound(walk->rows, bytes_make(walk->begin.bytes, walk->begin.size));
+}
+
 static bool
 stand_from(struct rocks_walk *walk, uint32_t at)
 {
@@ -728,8 +739,9 @@ stand_from(struct rocks_walk *walk, uint32_t at)
 static bool
 stand_before(struct rocks_walk *walk, uint32_t before)
 {
+    uint32_t first = first_position(walk);
     walk->row = NULL;
-    while (before > 0 && !stand_at(walk, before - 1)) {
+    while (before > first && !stand_at(walk, before - 1)) {
         before--;
     }
     return walk->row != NULL;
@@ -745,7 +757,9 @@ position_of(const struct rocks_walk *walk)
 bool
 rocks_seek(struct rocks_walk *walk, const struct key *key)
 {
-    return stand_from(walk, lower_bound(walk->rows, bytes_make(key->bytes, key->size)));
+    uint32_t at = lower_bound(walk->rows, bytes_make(key->bytes, key->size));
+    uint32_t first = first_position(walk);
+    return stand_from(walk, at > first ? at : first);
 }
 
 bool

@@ -246,9 +246,12 @@ act_on_walk(struct face *face, uint64_t *prng, struct buf *out)
     struct rocks_walk **walk = &face->walks[number];
     bool *stands = &face->stand[number];
     if (*walk == NULL) {
-        struct key end = some_index(prng);
+        struct key begin = some_index(prng), end = some_index(prng);
+        bool is_sorted =
+            bytes_compare(bytes_make(begin.bytes, begin.size), bytes_make(end.bytes, end.size)) < 0;
         const struct rocks_range range = {
             .family = FAMILY_INDEX,
+            .begin = is_sorted ? &begin : NULL,
             .end = seed_below(prng, 2) == 0 ? &end : NULL,
             .snapshot = seed_below(prng, 2) == 0 ? face->snapshots[0] : NULL,
             .passing = seed_below(prng, 2) == 0,

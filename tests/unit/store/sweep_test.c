@@ -11,6 +11,8 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+#include <rocksdb/c.h>
+
 #include "common/assert.h"
 #include "common/log.h"
 #include "lists/runs.h"
@@ -472,6 +474,81 @@ a_walk_deletes_rows_of_removed_orders(void **state)
     world_copy(directory, NULL);
 }
 
+/* -- Cost ---------------------------------------------------------------------------------- */
+
+/* Makes the rows of the orders `from` to `end` - 1 stale. A restart forgets that they are. */
+static void
+leave_rows(struct lists *lists, uint32_t from, uint32_t end)
+{
+    for (uint32_t order = from; order < end; order++) {
+        char text[16];
+        world_put_record(lists->store, order_id(order, text), order, 1, 0);
+    }
+    commit(lists);
+}
+
+static void
+a_walk_samples_valid_rows_and_finds_stale_stretches(void **state)
+{
+    enum { ROWS = 4 * SWEEP_BLOCK_SEQS, HEAD = 100, MIDDLE = 3 * SWEEP_BLOCK_SEQS, STRETCH = 2000 };
+    char directory[256];
+    struct lists lists = {0};
+    uint64_t first_row;
+    (void)state;
+    world_directory(directory);
+    lists_open(&lists, directory);
+    end_orders(&lists, ROWS);
+    leave_rows(&lists, 1, 1 + HEAD);
+    leave_rows(&lists, MIDDLE, MIDDLE + STRETCH);
+    store_close(lists.store);
+
+    lists_open(&lists, directory);
+    uint64_t removed = store_sweep(lists.store, HEAD + STRETCH + ROWS / 50);
+    assert_false(lists.store->sweeper.walking);
+    assert_in_range(removed, HEAD + STRETCH - 2 * SWEEP_GAP_MAX, HEAD + STRETCH);
+    assert_int_equal(count_rows(lists.store, &first_row), ROWS - removed);
+    store_close(lists.store);
+    world_copy(directory, NULL);
+}
+
+/* The journal's rows sort directly before the lists, and a busy store deletes them all the time. */
+static void
+a_list_steps_over_no_deleted_rows_outside_its_range(void **state)
+{
+    enum { DELETED = 1000 };
+    char directory[256];
+    struct lists lists = {0};
+    struct batch batch = {0};
+    (void)state;
+    world_directory(directory);
+    lists_open(&lists, directory);
+    commit(&lists);
+    for (uint64_t i = 1; i <= DELETED; i++) {
+        const struct key journal = key_journal(i), earlier_block = key_list(0, 0, i);
+        batch_delete(&batch, FAMILY_INDEX, &journal);
+        batch_delete(&batch, FAMILY_INDEX, &earlier_block);
+    }
+    rocks_write(lists.store->rocks, &batch);
+    batch_free(&batch);
+
+    struct store_view *view = store_view_begin(lists.store);
+    const struct store_listing newest_first = {
+        .states = &(uint16_t){1}, .states_count = 1, .descending = true, .behind_seq = UINT64_MAX};
+    rocksdb_perfcontext_t *counts = rocksdb_perfcontext_create();
+    rocksdb_set_perf_level(rocksdb_enable_count);
+    rocksdb_perfcontext_reset(counts);
+    store_list_end(store_list_begin(view, 0, 0, SWEEP_BLOCK_SEQS));
+    store_list_end(store_list_open(view, &newest_first));
+    assert_int_equal(rocksdb_perfcontext_metric(counts, rocksdb_internal_delete_skipped_count), 0);
+    store_list_end(store_list_begin(view, 0, 0, 0));
+    assert_in_range(rocksdb_perfcontext_metric(counts, rocksdb_internal_delete_skipped_count),
+                    DELETED, DELETED + 1);
+    rocksdb_perfcontext_destroy(counts);
+    store_view_end(view);
+    store_close(lists.store);
+    world_copy(directory, NULL);
+}
+
 int
 main(void)
 {
@@ -482,6 +559,8 @@ main(void)
         cmocka_unit_test(works_with_more_lists_than_counters),
         cmocka_unit_test(deletes_rows_of_removed_orders_as_ranges),
         cmocka_unit_test(a_walk_deletes_rows_of_removed_orders),
+        cmocka_unit_test(a_walk_samples_valid_rows_and_finds_stale_stretches),
+        cmocka_unit_test(a_list_steps_over_no_deleted_rows_outside_its_range),
     };
     log_set_level(LOG_ERROR);
     return cmocka_run_group_tests_name("store/sweep", tests, NULL, NULL);

@@ -1,6 +1,8 @@
 # Prometheus alerts for a Quorder cluster. The severity "page" means that orders are affected now. The
 # severity "ticket" means that they will be affected if the problem is not solved. Prometheus only
 # evaluates these rules: nobody is notified without an Alertmanager (see prometheus.yml).
+#
+# The label `cluster` separates several clusters. A single cluster does not need it.
 groups:
   - name: quorder
     rules:
@@ -26,8 +28,8 @@ groups:
       # cases of QuorderNoLeader, QuorderMemberNeedsState and QuorderCatchingUp.
       - alert: QuorderMemberCutOff
         expr: >-
-          (up{job="quorder"} == 1 unless on (job, instance) quorder_clock_offset_seconds)
-          or (quorder_ready == 0 and on (job) quorder_leader == 1
+          (up{job="quorder"} == 1 unless on (cluster, job, instance) quorder_clock_offset_seconds)
+          or (quorder_ready == 0 and on (cluster, job) quorder_leader == 1
             unless quorder_needs_rebuild == 1
             unless quorder_committed_index - quorder_applied_index > 1024)
         for: 1m
@@ -37,11 +39,14 @@ groups:
           description: "It does not count for the majority. Other members are down or reject it (different `secret_file`, wrong address), the network is interrupted, or its disk cannot keep up. Its /readyz, and `link_refused` and `link_down` in its log, have the reason."
 
       # Nodes that are down report no metrics, and service discovery may remove them from `up` too.
-      # absent() makes the alert fire even if no node is left.
+      # The second term remembers such nodes for an hour, unless only their labels have changed. absent()
+      # keeps the alert firing after that, if no node of any cluster is left.
       - alert: QuorderNoLeader
         expr: >
-          (count by (job) (up{job="quorder"}) or absent(up{job="quorder"}))
-          unless on (job) (sum by (job) (quorder_leader) > 0)
+          (count by (cluster, job) (up{job="quorder"}
+            or (count_over_time(quorder_leader[1h]) unless on (instance) quorder_leader))
+            or on (job) absent(up{job="quorder"}))
+          unless on (cluster, job) quorder_leader == 1
         for: 30s
         labels: {severity: page}
         annotations:
@@ -49,7 +54,7 @@ groups:
           description: "A majority of the members must run and reach each other. /readyz of each node returns the reason why it is not ready. If Prometheus has no targets for the job `quorder`, all nodes are down or its configuration is wrong."
 
       - alert: QuorderStatesDiffer
-        expr: max by (job) (quorder_digest_differences) > 0
+        expr: max by (cluster, job) (quorder_digest_differences) > 0
         labels: {severity: page}
         annotations:
           summary: "Members have different states, so clients may have received wrong answers"
@@ -58,7 +63,7 @@ groups:
       # The leader remains if the disks of a majority stall. The window keeps a short stall visible until
       # the next evaluation.
       - alert: QuorderWritesStall
-        expr: max by (job) (max_over_time(quorder_commit_stalled_seconds[90s])) > 10
+        expr: max by (cluster, job) (max_over_time(quorder_commit_stalled_seconds[90s])) > 10
         labels: {severity: page}
         annotations:
           summary: "Writes have waited for {{ $value | humanizeDuration }}, and none was committed"
@@ -70,12 +75,12 @@ groups:
       # which clients repeat, so the limit is 10 % instead of 1 % while a node has just started.
       - alert: QuorderWritesFail
         expr: >
-          sum by (job) (rate(quorder_requests_total{code=~"unavailable|unknown_outcome|timeout|overloaded",
+          sum by (cluster, job) (rate(quorder_requests_total{code=~"unavailable|unknown_outcome|timeout|overloaded",
             method=~"order.(create|transition|batch|take|amend|migrate|forget)|consumer.done|resource.put"}[90s]))
-          > sum by (job) (rate(quorder_requests_total{
+          > sum by (cluster, job) (rate(quorder_requests_total{
             method=~"order.(create|transition|batch|take|amend|migrate|forget)|consumer.done|resource.put"}[90s]))
-          * (0.01 + 0.09 * (min by (job) (quorder_uptime_seconds) < bool 120))
-          and on (job) sum by (job) (quorder_leader) > 0
+          * (0.01 + 0.09 * (min by (cluster, job) (quorder_uptime_seconds) < bool 120))
+          and on (cluster, job) sum by (cluster, job) (quorder_leader) > 0
         for: 2m
         labels: {severity: page}
         annotations:
@@ -85,9 +90,9 @@ groups:
       # Names the client whose requests take the most time. A full disk also causes `overloaded`.
       - alert: QuorderClientOverloads
         expr: >-
-          topk by (job) (1, sum by (job, principal, name) (rate(quorder_client_request_seconds_total[5m])))
-          and on (job) rate(quorder_requests_total{code="overloaded"}[90s]) > 0
-          unless on (job) quorder_leader * on (job, instance) quorder_disk_low > 0
+          topk by (cluster, job) (1, sum by (cluster, job, principal, name) (rate(quorder_client_request_seconds_total[5m])))
+          and on (cluster, job) rate(quorder_requests_total{code="overloaded"}[90s]) > 0
+          unless on (cluster, job) quorder_leader * on (cluster, job, instance) quorder_disk_low > 0
         for: 2m
         labels: {severity: ticket}
         annotations:
@@ -105,15 +110,27 @@ groups:
 
       # A rejected client never sends a request, so no other rule sees its failures.
       - alert: QuorderClientRejected
-        expr: sum by (job) (increase(quorder_tls_rejected_certificates_total[10m])) > 0
+        expr: sum by (cluster, job) (increase(quorder_tls_rejected_certificates_total[10m])) > 0
         for: 1m
         labels: {severity: ticket}
         annotations:
           summary: "Nodes reject the TLS certificate of a client, so all its calls fail"
           description: "`connection_refused` and `connection_untrusted` in the nodes' logs have the client's address and the reason, such as an expired certificate. Give the client a new one."
 
+      # Like QuorderNoLeader, this rule remembers removed targets. It leaves an outage of the nodes to that rule.
+      - alert: QuorderNoGateway
+        expr: >-
+          count by (cluster, job) (count_over_time(up{job="quorder-gate"}[1h]))
+          unless on (cluster, job) (up == 1 unless quorder_gate_ready == 0)
+          and on (cluster) quorder_leader == 1
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "No gateway is ready, so HTTP requests fail and webhooks wait"
+          description: "Start the gateways. If they run, their /readyz has the reason. If they have exited, the last line of their logs has the reason."
+
       - alert: QuorderGatewayDown
-        expr: up{job="quorder-gate"} == 0 or (quorder_gate_ready == 0 and on () sum(quorder_leader) > 0)
+        expr: up{job="quorder-gate"} == 0 or (quorder_gate_ready == 0 and on (cluster) quorder_leader == 1)
         for: 2m
         labels: {severity: ticket}
         annotations:
@@ -133,9 +150,9 @@ groups:
       # Like QuorderWritesFail, this rule leaves an outage of the cluster to QuorderNoLeader.
       - alert: QuorderGatewayFails
         expr: >-
-          sum by (job, instance) (rate(quorder_gate_requests_total{status=~"5..", route!~"/livez|/readyz"}[90s]))
-          > 0.01 * sum by (job, instance) (rate(quorder_gate_requests_total{route!~"/livez|/readyz"}[90s]))
-          and on () sum(quorder_leader) > 0
+          sum by (cluster, job, instance) (rate(quorder_gate_requests_total{status=~"5..", route!~"/livez|/readyz"}[90s]))
+          > 0.01 * sum by (cluster, job, instance) (rate(quorder_gate_requests_total{route!~"/livez|/readyz"}[90s]))
+          and on (cluster) quorder_leader == 1
         for: 2m
         labels: {severity: page}
         annotations:
@@ -144,7 +161,7 @@ groups:
 
       - alert: QuorderSlow
         expr: >
-          histogram_quantile(0.99, sum by (job, le) (rate(
+          histogram_quantile(0.99, sum by (cluster, job, le) (rate(
           quorder_request_duration_seconds_bucket{method=~"order.create|order.transition|order.batch"}[5m])))
           > 1
         for: 5m
@@ -156,7 +173,7 @@ groups:
       # A leader with a full disk transfers its leadership. It remains the leader only if no other
       # member has free space.
       - alert: QuorderWritesRefused
-        expr: sum by (job) (quorder_leader * on (job, instance) quorder_disk_low) > 0
+        expr: sum by (cluster, job) (quorder_leader * on (cluster, job, instance) quorder_disk_low) > 0
         for: 1m
         labels: {severity: page}
         annotations:
@@ -217,8 +234,8 @@ groups:
       # 3.5 because increase() extrapolates and may report three changes as 3.1.
       - alert: QuorderLeaderChanges
         expr: >
-          sum by (job) (increase(quorder_reigns_total[15m]))
-          > 3.5 + 2 * sum by (job) (quorder_uptime_seconds < bool 1200)
+          sum by (cluster, job) (increase(quorder_reigns_total[15m]))
+          > 3.5 + 2 * sum by (cluster, job) (quorder_uptime_seconds < bool 1200)
         labels: {severity: ticket}
         annotations:
           summary: "The leader changed {{ $value | printf \"%.0f\" }} times within 15 minutes"
@@ -242,7 +259,7 @@ groups:
 
       - alert: QuorderDiskSlow
         expr: >
-          histogram_quantile(0.99, sum by (job, instance, le) (rate(
+          histogram_quantile(0.99, sum by (cluster, job, instance, le) (rate(
           quorder_log_append_duration_seconds_bucket[5m]))) > 0.1
         for: 5m
         labels: {severity: ticket}
@@ -267,7 +284,7 @@ groups:
           description: "Clients will reject it then. The date is the earliest in the chain, so it may be that of an authority. Replace the files; nodes and gateways need no restart."
 
       - alert: QuorderClusterClosed
-        expr: max by (job) (quorder_cluster_closed) == 1
+        expr: max by (cluster, job) (quorder_cluster_closed) == 1
         for: 5m
         labels: {severity: page}
         annotations:
@@ -275,7 +292,7 @@ groups:
           description: "It serves no application. Finish the runbook with `quorderctl cluster open`."
 
       - alert: QuorderTimeoutsPaused
-        expr: max by (job) (quorder_timeouts_paused) == 1
+        expr: max by (cluster, job) (quorder_timeouts_paused) == 1
         for: 15m
         labels: {severity: ticket}
         annotations:
@@ -284,7 +301,7 @@ groups:
 
       - alert: QuorderTimersLate
         expr: >
-          histogram_quantile(0.99, sum by (job, le) (rate(quorder_timer_lateness_seconds_bucket[5m]))) > 5
+          histogram_quantile(0.99, sum by (cluster, job, le) (rate(quorder_timer_lateness_seconds_bucket[5m]))) > 5
         for: 5m
         labels: {severity: ticket}
         annotations:
@@ -296,10 +313,10 @@ groups:
       # and the second one those of a process that is less than a day old.
       - alert: QuorderEffectsLost
         expr: >-
-          count by (job, machine, event, result) (
+          count by (cluster, job, machine, event, result) (
           (max_over_time(quorder_lost_effects_total[1d])
             unless max_over_time(quorder_lost_effects_total[1h] offset 1d))
-          or (quorder_lost_effects_total and on (job, instance) changes(quorder_start_time_seconds[1d]) > 0)
+          or (quorder_lost_effects_total and on (cluster, job, instance) changes(quorder_start_time_seconds[1d]) > 0)
           or increase(quorder_lost_effects_total[1d]) > 0)
         labels: {severity: ticket}
         annotations:
@@ -311,8 +328,8 @@ groups:
       # min() ignores a member that is behind, and still has an order that has moved on.
       - alert: QuorderOrderStuck
         expr: >-
-          min by (job, machine, state) (quorder_oldest_order_seconds{machine="order", state="PAID"}) > 3 * 86400
-          or min by (job, machine, state) (quorder_oldest_order_seconds) > 30 * 86400
+          min by (cluster, job, machine, state) (quorder_oldest_order_seconds{machine="order", state="PAID"}) > 3 * 86400
+          or min by (cluster, job, machine, state) (quorder_oldest_order_seconds) > 30 * 86400
         for: 5m
         labels: {severity: ticket}
         annotations:
@@ -322,7 +339,7 @@ groups:
       # Each attempt resets an order's time in its state, so QuorderOrderStuck misses a failing job. Only the
       # node that led at the delivery reports the attempt, and does so for 15 minutes.
       - alert: QuorderQueueFailing
-        expr: max by (job, machine, state) (quorder_queue_attempts) >= 6
+        expr: max by (cluster, job, machine, state) (quorder_queue_attempts) >= 6
         labels: {severity: ticket}
         annotations:
           summary: "A job in the queue {{ $labels.state }} of the machine {{ $labels.machine }} has reached attempt {{ $value }}"
@@ -330,7 +347,7 @@ groups:
 
       # This metric omits final states, whose orders cannot be redriven.
       - alert: QuorderQueueDeadLetters
-        expr: min by (job, machine, state) (quorder_oldest_order_seconds{state=~".*DEAD"}) > 0
+        expr: min by (cluster, job, machine, state) (quorder_oldest_order_seconds{state=~".*DEAD"}) > 0
         for: 5m
         labels: {severity: ticket}
         annotations:
@@ -346,7 +363,7 @@ groups:
           description: "It reads events more slowly than they are written, or has stopped asking for more."
 
       - alert: QuorderConsumerStopped
-        expr: max by (job, consumer) (quorder_consumer_stopped) == 1
+        expr: max by (cluster, job, consumer) (quorder_consumer_stopped) == 1
         for: 15m
         labels: {severity: ticket}
         annotations:
@@ -357,8 +374,8 @@ groups:
       # term finds failed events of which no retry succeeds: resets() counts how often their number falls.
       - alert: QuorderConsumerBlocked
         expr: >-
-          max by (job, consumer) (quorder_consumer_blocked) == 1
-          or max by (job, consumer) (
+          max by (cluster, job, consumer) (quorder_consumer_blocked) == 1
+          or max by (cluster, job, consumer) (
             quorder_consumer_parked_orders > 0 and quorder_consumer_parked_orders offset 5m > 0
             and resets(quorder_consumer_parked_orders[5m]) == 0 unless quorder_consumer_stopped == 1)
         for: 5m
@@ -368,7 +385,7 @@ groups:
           description: "No retry has succeeded for minutes. After many failures, it tries only one event in 10 seconds. `quorderctl consumer status` shows the errors."
 
       - alert: QuorderConsumerDeadLetters
-        expr: max by (job, consumer) (quorder_consumer_dead_letters) > 0
+        expr: max by (cluster, job, consumer) (quorder_consumer_dead_letters) > 0
         for: 5m
         labels: {severity: ticket}
         annotations:
@@ -379,16 +396,16 @@ groups:
       # term stands for a consumer that had no samples a day ago.
       - alert: QuorderConsumerLostEvents
         expr: >-
-          max by (job, consumer) (quorder_consumer_lost_events_total)
-          - (max by (job, consumer) (max_over_time(quorder_consumer_lost_events_total[1d] offset 1d))
-             or 0 * max by (job, consumer) (quorder_consumer_lost_events_total)) > 0
+          max by (cluster, job, consumer) (quorder_consumer_lost_events_total)
+          - (max by (cluster, job, consumer) (max_over_time(quorder_consumer_lost_events_total[1d] offset 1d))
+             or 0 * max by (cluster, job, consumer) (quorder_consumer_lost_events_total)) > 0
         labels: {severity: ticket}
         annotations:
           summary: "Retention or the limit of dead letters has removed {{ $value }} failed events of the consumer {{ $labels.consumer }}"
           description: "They will never be delivered. The nodes log `consumer_events_lost`. Handle dead letters sooner, or keep events longer."
 
       - alert: QuorderConsumerBehind
-        expr: max by (job, consumer) (quorder_consumer_lag_seconds) > 600
+        expr: max by (cluster, job, consumer) (quorder_consumer_lag_seconds) > 600
         for: 5m
         labels: {severity: ticket}
         annotations:
@@ -400,8 +417,8 @@ groups:
       - alert: QuorderRelayStalled
         expr: >-
           quorder_relay_stalled_seconds > 300
-          unless on (job, instance) (quorder_relay_waiting{reason="consumer"} == 1
-            and on (name) label_replace(quorder_consumer_stopped == 1, "name", "$1", "consumer", "(.*)"))
+          unless on (cluster, job, instance) (quorder_relay_waiting{reason="consumer"} == 1
+            and on (cluster, name) label_replace(quorder_consumer_stopped == 1, "name", "$1", "consumer", "(.*)"))
         for: 1m
         labels: {severity: ticket}
         annotations:
@@ -420,9 +437,9 @@ groups:
       # it has run in the last two days, and leaves an outage to QuorderNoLeader.
       - alert: QuorderBackupStalled
         expr: >-
-          sum by (job) (increase(quorder_backups_total{kind="log"}[2d])) > 0
-          unless sum by (job) (increase(quorder_backups_total{kind="log"}[5m])) > 0
-          and on (job) quorder_leader == 1
+          sum by (cluster, job) (increase(quorder_backups_total{kind="log"}[2d])) > 0
+          unless sum by (cluster, job) (increase(quorder_backups_total{kind="log"}[5m])) > 0
+          and on (cluster, job) quorder_leader == 1
         for: 1m
         labels: {severity: ticket}
         annotations:
@@ -433,11 +450,11 @@ groups:
       # the last two days, even if no copy has ever succeeded. A node's restart can hide one hourly copy.
       - alert: QuorderBackupCopyStalled
         expr: >-
-          sum by (job) (increase(quorder_backup_copy_reports_total[2d])) > 0
-          and (sum by (job) (increase(quorder_backups_total{kind="copy"}[2h])) == 0
-            or (sum by (job) (increase(quorder_backups_total{kind="copy"}[15m])) == 0
-              and max by (job) (increase(quorder_events_total[15m])) > 0))
-          and on (job) quorder_leader == 1
+          sum by (cluster, job) (increase(quorder_backup_copy_reports_total[2d])) > 0
+          and (sum by (cluster, job) (increase(quorder_backups_total{kind="copy"}[2h])) == 0
+            or (sum by (cluster, job) (increase(quorder_backups_total{kind="copy"}[15m])) == 0
+              and max by (cluster, job) (increase(quorder_events_total[15m])) > 0))
+          and on (cluster, job) quorder_leader == 1
         for: 15m
         labels: {severity: ticket}
         annotations:
@@ -449,12 +466,12 @@ groups:
       # which `backup follow` needs although it copies the log.
       - alert: QuorderBackupMissing
         expr: >-
-          (max by (job) (max_over_time(quorder_events_total[1h] offset 24h)) > 0
-            and count by (job) (count_over_time(quorder_backups_total[1h] offset 24h))
-            unless sum by (job) (increase(quorder_backups_total[24h])) > 0)
-          or (sum by (job) (increase(quorder_requests_total{method="backup.begin"}[1h])
-              and on (job, instance) quorder_backups_total) > 0
-            unless sum by (job) (increase(quorder_backups_total{kind="full"}[1h])) > 0)
+          (max by (cluster, job) (max_over_time(quorder_events_total[1h] offset 24h)) > 0
+            and count by (cluster, job) (count_over_time(quorder_backups_total[1h] offset 24h))
+            unless sum by (cluster, job) (increase(quorder_backups_total[24h])) > 0)
+          or (sum by (cluster, job) (increase(quorder_requests_total{method="backup.begin"}[1h])
+              and on (cluster, job, instance) quorder_backups_total) > 0
+            unless sum by (cluster, job) (increase(quorder_backups_total{kind="full"}[1h])) > 0)
         for: 2h
         labels: {severity: ticket}
         annotations:
@@ -465,7 +482,7 @@ groups:
       # full or a hold protects the data. A hold is a named request to keep data, for example until it is
       # archived; `quorderctl keep status` lists the holds.
       - alert: QuorderOverdue
-        expr: max by (job, machine) (quorder_keep_overdue_seconds) > 86400
+        expr: max by (cluster, job, machine) (quorder_keep_overdue_seconds) > 86400
         for: 5m
         labels: {severity: ticket}
         annotations:

@@ -9,6 +9,8 @@ scrape_configs:
     #authorization: {credentials_file: /etc/prometheus/quorder.token}
     static_configs:
       - targets: [10.0.0.1:7401, 10.0.0.2:7401, 10.0.0.3:7401]
+        # With several clusters, give all targets of all three jobs this label.
+        #labels: {cluster: graz}
 
   # The addresses of --metrics-listen. Without gateways, delete this job.
   - job_name: quorder-gate

@@ -365,6 +365,7 @@ tests:
     interval: 30s
     input_series:
       - {series: 'quorder_leader{job="quorder", instance="a"}', values: '1x30 0x30'}
+      - {series: 'up{job="quorder-gate", instance="good"}', values: '1x60'}
       - {series: 'up{job="quorder-gate", instance="down"}', values: '0x30 1x30'}
       - {series: 'quorder_gate_requests_total{job="quorder-gate", instance="good", route="/orders", status="201"}', values: '0+3000x60'}
       - {series: 'quorder_gate_requests_total{job="quorder-gate", instance="good", route="/orders", status="409"}', values: '0+300x60'}

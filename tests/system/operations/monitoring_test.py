@@ -75,6 +75,7 @@ class Monitoring(harness.Test):
     def test_each_query_of_the_dashboard_has_a_result(self):
         panels = json.loads((MONITORING / "dashboard.json").read_text())["panels"]
         left = [target["expr"].replace("$job", "quorder").replace("$__rate_interval", "30s")
+                .replace("$cluster", "")  # Grafana's value if no target has this label.
                 for panel in panels for target in panel["targets"]]
         self.assertGreater(len(left), 20)
         client = self.cluster.client(self.rng)
@@ -114,6 +115,15 @@ class Monitoring(harness.Test):
 
 
 @pytest.mark.needs("promtool")
-@pytest.mark.parametrize("name", ["alerts_test.yml", "alerts_days_test.yml"])
+@pytest.mark.parametrize("name", ["alerts_test.yml", "alerts_days_test.yml", "alerts_clusters_test.yml"])
 def test_alerts(name):
     harness.run(["promtool", "test", "rules", harness.ROOT / "tests/system/operations" / name], check=True)
+
+
+def test_no_rule_or_panel_mixes_clusters():
+    rules = re.sub("#.*", "", (MONITORING / "alerts.yml").read_text())
+    groupings = re.findall(r"\b(?:by|on) \((?!cluster\b).*?\) \w*|\b(?:sum|min|max|count)\(", rules)
+    assert groupings == ["on (instance) quorder_leader", "on (job) absent"]  # Both in QuorderNoLeader.
+    for panel in json.loads((MONITORING / "dashboard.json").read_text())["panels"]:
+        for target in panel["targets"]:
+            assert not re.findall(r'quorder_\w+\b(?!{cluster="\$cluster")', target["expr"])

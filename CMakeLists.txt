@@ -6,6 +6,8 @@ set(QUORDER_SOVERSION 0.1)
 include(GNUInstallDirs)
 if(PROJECT_IS_TOP_LEVEL)
     set(embedded OFF)
+    # Keeps the choice of the first run. A launcher from a later environment would recompile every file.
+    set(CMAKE_C_COMPILER_LAUNCHER "" CACHE STRING "Runs the compiler, such as ccache")
     if(NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
         set(CMAKE_BUILD_TYPE Release CACHE STRING "The type of the build" FORCE)
         set(CMAKE_C_FLAGS_RELEASE "-O2 -g" CACHE STRING "The flags of a release build" FORCE)

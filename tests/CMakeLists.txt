@@ -1,5 +1,8 @@
 pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
 
+set(QO_TEST_LINKER_FLAGS "" CACHE STRING "Linker flags for the test programs only")
+add_link_options(${QO_TEST_LINKER_FLAGS})
+
 add_library(qo_test_support STATIC support/ports.c support/seed.c)
 set_source_files_properties(support/ports.c PROPERTIES COMPILE_DEFINITIONS QO_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 target_include_directories(qo_test_support PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")

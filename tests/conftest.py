@@ -26,8 +26,7 @@ def pytest_addoption(parser):
 
 def pytest_configure(config):
     if not harness.SERVER.exists():
-        raise pytest.UsageError(f"{harness.SERVER} is missing: run tests/run once, and set "
-                                "QUORDER_BUILD=build/verified")
+        raise pytest.UsageError(f"{harness.SERVER} is missing: run tests/run once, or set QUORDER_BUILD")
     config.pluginmanager.register(forking.ForkPerClass(config.getoption("cpu_file")))
     threads.watch()
     recordings.Recording.is_enabled = True
@@ -48,6 +47,13 @@ def arguments(item, marker):
 def has_counts(module):
     """Reports whether QO_SCALE changes the tests of a module."""
     return hasattr(module, "__file__") and bool(re.search(r"\b(scale\(|SCALE\b)", inspect.getsource(module)))
+
+
+def pytest_ignore_collect(collection_path, config):
+    """Saves each worker of the step `smoke` from importing all other tests."""
+    if config.getoption("step") == "smoke" and collection_path.name.endswith("_test.py"):
+        return b"mark.smoke" not in collection_path.read_bytes() or None
+    return None
 
 
 def pytest_itemcollected(item):

@@ -57,7 +57,7 @@ def read_options():
     if options.programs and not (options.programs / "bin/quorder-relay").exists():
         parser.error(f"{options.programs}/bin lacks Quorder's programs")
     if not options.programs and not harness.SERVER.exists():
-        parser.error(f"{harness.SERVER} is missing; check QUORDER_BUILD, or run `tests/run --only build`")
+        parser.error(f"{harness.SERVER} is missing; check QUORDER_BUILD, or run `.ci/run --only build`")
     return options
 
 

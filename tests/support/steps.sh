@@ -23,8 +23,8 @@ test_seconds= # Replaces the default time limit of ctest.
 closing_note= # Printed before the totals.
 no_tests=5 # The exit status of pytest if it has selected nothing.
 report_lines=40
-# The lines that a step shows: of ctest, pytest and cluster/packages, and every hundredth of ninja.
-progress='^ *[0-9]+\/[0-9]+ Test +#|^\[gw[0-9]+\] \[|^Installing [0-9]+ packages|^\[[0-9]+00\/[0-9]+\]'
+# The lines that a step shows: of ctest, pytest and cluster/packages, and every twentieth of ninja.
+progress='^ *[0-9]+\/[0-9]+ Test +#|^\[gw[0-9]+\] \[|^Installing [0-9]+ packages|^\[[0-9]*[02468]0\/[0-9]+\]'
 background= # Steps that use the processor only while later steps leave it idle, or wait for them.
 declare -A needs # For each step, the steps that must pass before it. It cannot need a later step.
 
@@ -105,11 +105,13 @@ use_ccache() {
     fi
 }
 
-# The gold linker links the hundreds of test programs in half the time.
+# The gold linker links the hundreds of test programs in half the time. The programs of a release keep
+# the default linker.
 configure() { # preset, further options
     local linker=()
     if command -v ld.gold >/dev/null; then
         linker=(-DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=gold)
+        [[ $1 != release ]] || linker=(-DQO_TEST_LINKER_FLAGS=-fuse-ld=gold)
     fi
     cmake --preset "$1" "${linker[@]}" "${@:2}"
 }

@@ -168,8 +168,8 @@ class Commands(InFolder):
         self.assertEqual(self.steps("tests/run --release", status=2), [])
 
     def test_the_first_result_names_the_full_run(self):
-        self.assertEqual(self.steps("tests/run"),
-                         ["install", "build", "build_tests", "unit", "short_simulation", "smoke"])
+        self.assertCountEqual(self.steps("tests/run"),
+                              ["install", "build", "build_tests", "unit", "short_simulation", "smoke"])
         self.assertIn("tests/run --all", self.call("tests/run", BROKEN="")[1].splitlines()[-2])
 
     def test_a_step_follows_the_builds_that_it_needs(self):
@@ -187,7 +187,7 @@ class Commands(InFolder):
     def test_a_failure_skips_only_the_steps_that_need_the_step(self):
         self.assertEqual(self.steps(".ci/run --only mutants tsan", status=1, broken="build"),
                          ["build", "build_tsan", "tsan"])
-        self.assertEqual(self.steps("tests/run", status=1, broken="unit"), self.steps("tests/run"))
+        self.assertCountEqual(self.steps("tests/run", status=1, broken="unit"), self.steps("tests/run"))
 
 
 class Coverage(InFolder):

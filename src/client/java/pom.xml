@@ -8,6 +8,12 @@
   <version>0.6.0</version>
   <name>Quorder for Java</name>
   <description>The client of Quorder, a replicated store for order state machines.</description>
+  <licenses>
+    <license>
+      <name>Apache-2.0</name>
+      <url>https://www.apache.org/licenses/LICENSE-2.0.txt</url>
+    </license>
+  </licenses>
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>

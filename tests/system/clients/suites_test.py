@@ -27,14 +27,17 @@ class Go(unittest.TestCase):
     def test_own_with_race_detector(self):
         passes("go", "test", "-count=1", "-vet=off", "-race", ".", "./internal/codec", cwd=GO)
 
-    @pytest.mark.step("packages")
+    @pytest.mark.step("lint_clients")
     def test_lint(self):
         drivers = ROOT / "tests/bench/drivers"
-        self.assertEqual(passes("gofmt", "-l", ".", drivers, cwd=GO), "")
+        self.assertEqual(passes("gofmt", "-l", ".", drivers, ROOT / "tests/system", cwd=GO), "")
         passes("go", "vet", "./...", cwd=drivers)
         passes("go", "mod", "tidy", "-diff", cwd=GO)
         # Also reports any use of a library that is newer than the version in go.mod.
         passes("go", "vet", "./...", cwd=GO)
+
+    @pytest.mark.step("packages")
+    def test_staticcheck(self):
         # Each release of staticcheck supports only some releases of Go.
         versions = {"go1.23": "v0.6.1", "go1.24": "v0.6.1", "go1.25": "v0.7.0"}
         version = versions.get(passes("go", "env", "GOVERSION", cwd=GO)[:6], "v0.8.2")

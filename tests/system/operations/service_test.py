@@ -91,6 +91,18 @@ class Service(harness.Test):
             client.call("machine.put", source=harness.TOGGLE)
             client.call("order.create", id="o-1", machine="toggle", attributes={"note": NOTE})
 
+    def test_an_upgrade_keeps_the_settings(self):
+        block = PAGE.read_text().split("### The user and the service")[1].split("```")[1]
+        commands = "\n".join(line for line in block.splitlines() if "quorderd.yaml" in line)
+        line = ["sh", "-ec", commands.replace("/usr/local/share/quorder", '"$0"').replace("/etc/", ""),
+                UNIT.parent]
+        settings = self.place / "quorder/quorderd.yaml"
+        harness.run(line, cwd=self.place, check=True)
+        self.assertEqual(settings.read_text(), UNIT.with_name("quorderd.yaml").read_text())
+        settings.write_text("tls_required: true\n")
+        harness.run(line, cwd=self.place, check=True)
+        self.assertEqual(settings.read_text(), "tls_required: true\n")
+
     @unittest.skipUnless(shutil.which("systemd-analyze"), "needs systemd-analyze")
     def test_systemd_accepts_the_unit(self):
         """The check includes the drop-in file for keeping the data on another disk."""

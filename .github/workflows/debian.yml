@@ -23,6 +23,7 @@ jobs:
       image: debian:12
       options: --privileged --init
     env:
+      DEBIAN_FRONTEND: noninteractive
       LANG: C.UTF-8
     steps:
       # Without git, the next step would download only the files. git rejects a folder of another user.
@@ -31,6 +32,17 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
+      # A release bundles the container's libraries, which are as old as its image.
+      - run: apt-get dist-upgrade -y
+      # The runner pipes core files to a service, also for containers. One test reads a node's core file.
+      - run: echo core >/proc/sys/kernel/core_pattern
+      # The release steps install servers and other versions of RocksDB from conda-forge.
+      - uses: mamba-org/setup-micromamba@v2
+        if: inputs.name == 'release'
+        with:
+          init-shell: none
+          generate-run-shell: false
+          post-cleanup: none
       - run: $COMMAND
         env:
           COMMAND: ${{ inputs.command }}

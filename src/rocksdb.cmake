@@ -1,7 +1,7 @@
 # Finds RocksDB, and rejects the versions for which src/store/rocks/rocks_options.c is not known to
 # be safe (decision 0001).
 set(rocksdb_oldest 7.8)
-set(rocksdb_first_rejected 10.3)
+set(rocksdb_first_rejected 11.9)
 
 pkg_check_modules(ROCKSDB REQUIRED IMPORTED_TARGET rocksdb)
 # ROCKSDB_VERSION is cached, and an upgrade of the system changes the version.

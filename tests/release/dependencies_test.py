@@ -1,6 +1,7 @@
 """
 Goal: a build gets exactly libraft 0.15.0 from each documented source, rejects other files and unsafe
-versions of RocksDB with a reason, and names what is missing on a system without dpkg.
+versions of RocksDB with a reason, and names what is missing on a system without dpkg. A release rejects
+outdated packages.
 Method: configure a small project with Quorder's CMake modules. pkg-config reads files that the test
 writes, and a local server is the mirror. Only the host's own mirror provides the real package.
 """
@@ -118,11 +119,32 @@ class Libraft(Base):
 
 class RocksDB(Base):
     def test_versions(self):
-        for version in "7.8.3", "9.10.0", "10.2.1":
+        for version in "7.8.3", "9.10.0", "10.9.1", "10.10.1", "11.8.1":
             self.expect(self.configure("rocksdb", f"rocksdb {version}"), 0, "Configuring done")
-        for version in "7.7.8", "10.3.0", "10.9.0", "10.10.1", "11.0.0":
+        for version in "7.7.8", "11.9.0", "11.10.0", "12.0.0":
             self.expect(self.configure("rocksdb", f"rocksdb {version}"), 1,
                         f"RocksDB {version} is not supported")
+
+
+class PendingUpdates(Base):
+    def test_only_bundled_packages_must_be_current(self):
+        entry = "Package: {}\nVersion: {}\nArchitecture: all\n{}\n\n".format
+        installed = {"current": "1.10", "old": "1.1", "held": "1.9", "unbundled": "1.1"}
+        (self.folder / "status").write_text("".join(
+            entry(name, version, f"Status: {'hold' if name == 'held' else 'install'} ok installed")
+            for name, version in installed.items()))
+        (self.folder / "Packages").write_text("".join(
+            entry(name, "1.10", f"Filename: {name}.deb") for name in installed))
+        for name in "etc/apt", "var/lib/apt/lists/partial", "var/cache/apt":
+            (self.folder / name).mkdir(parents=True)
+        (self.folder / "etc/apt/sources.list").write_text(f"deb [trusted=yes] file:{self.folder} ./\n")
+        settings = self.folder / "apt.conf"
+        settings.write_text(f'Dir "{self.folder}"; Dir::State::status "{self.folder}/status";\n')
+        self.environment["APT_CONFIG"] = str(settings)
+        self.expect(self.run_program("apt-get", "update"), 0, "Packages")
+        script = ROOT / "cluster/packaging/require-current"
+        self.assertEqual(self.run_program(script, "current")[0], 0)
+        self.expect(self.run_program(script, "current", "old", "held"), 1, "--only-upgrade old held")
 
 
 class WithoutDpkg(Base):

@@ -10,9 +10,26 @@ import time
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = ROOT / os.environ.get("QUORDER_BUILD", "build/release")
 RELEASE = ROOT / os.environ.get("QUORDER_RELEASE", "build/dist")  # Written by cluster/release.
+CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "quorder"
 WAIT_SECONDS = 120
 POLL_SECONDS = 0.1
 SKIPPED = 77
+
+
+class Step:
+    """Prints the name of a step, and its duration."""
+
+    count = 0
+
+    def __init__(self, name):
+        self.name, self.begin = name, time.monotonic()
+
+    def __enter__(self):
+        print(f"== {self.name}")
+
+    def __exit__(self, kind, *_):
+        print(f"   {'FAILED' if kind else 'ok'} after {time.monotonic() - self.begin:.0f} s")
+        Step.count += 1
 
 
 def skip(reason):

@@ -545,7 +545,7 @@ class List {
     const orders = [];
     for (let cursor = null; ; void pacer.turn(PAGE_MS, signal)) {
       const limit = Math.min(this.#filter.limit - orders.length, PAGE_ORDERS_MAX);
-      call.path = `/orders?${queryOf({ ...this.#filter, descending: 'true', limit, cursor })}`;
+      call.path = `/orders?${queryOf({ ...this.#filter, descending: 'true', new_names: 'true', limit, cursor })}`;
       /** @type {{orders: api.Order[], cursor: string | null}} */
       const page = await gateway.request(call);
       orders.push(...page.orders);

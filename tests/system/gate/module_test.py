@@ -103,6 +103,24 @@ class Module(market.MarketTest):
         self.assertEqual(self.browser.run("views.done.flatMap((view) => view.orders)"), [])
         self.assertEqual(self.proxy.count("GET /feed"), 1)
 
+    def test_an_ended_order_has_the_new_names(self):
+        for version, name, migrate in (1, "cents", ""), (2, "total", "migrate: {attributes: {cents: total}}"):
+            self.market.call("machine.put", source=f"""
+                machine: till
+                version: {version}
+                {migrate}
+                initial: OPEN
+                attributes: {{customer: {{type: string, indexed: true}}, {name}: {{type: integer}}}}
+                owners: {{customer: {{is: customer, sees: [{name}]}}}}
+                states: {{OPEN: {{}}, DONE: {{final: true}}}}
+                events: {{end: {{from: OPEN, to: DONE}}}}""")
+        self.market.call("order.create", id="till", machine="till", machine_version=1, state="DONE",
+                         attributes={"customer": "tom", "cents": 5})
+        self.open_app("tom")
+        self.browser.run("list('all', {machine: 'till'})")
+        self.see("all", orders=["till 1"], live=True)
+        self.assertEqual(self.browser.run("views.all.at(-1).orders[0].attributes"), {"cents": 5, "total": 5})
+
     def test_stop(self):
         def streams():
             return self.gate.metrics()['quorder_gate_streams{type="feed"}']

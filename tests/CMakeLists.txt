@@ -13,7 +13,7 @@ set(QO_UNITS ".*" CACHE STRING "Pattern for the names of the unit tests to build
 add_custom_target(unit_tests)
 
 # The unit tests with many random rounds. They also get the label `random`.
-set(QO_MANY_ROUNDS "machine/(canonical|mutation|random|timeouts)|wire/(cut|mutation)|tools/diagram|apply/twins(_past)?")
+set(QO_MANY_ROUNDS "machine/(canonical|mutation|random|timeouts)|wire/(cut|mutation)|tools/diagram|apply/twins(_past|_changes)?")
 string(APPEND QO_MANY_ROUNDS "|consensus/(campaign|log/log_model)")
 
 # qo_unit_test(<module>/<file> [LINKS ...]): builds unit/<module>/<file>_test.c as a test with the

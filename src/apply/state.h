@@ -33,6 +33,7 @@
 #include "cache/cache.h"
 #include "cache/overlay.h"
 #include "common/level.h"
+#include "machine/changes.h"
 #include "machine/owners.h"
 #include "request_ids/pages.h"
 #include "store/index.h"
@@ -207,6 +208,7 @@ struct apply {
     uint64_t entry_term; /* The term of the current entry. */
     /* The cost since the start (cost.h), and the cost above which the current group is refused. */
     struct machine_budget cost;
+    struct unsafe_changes unsafe_changes; /* Cached from the last migration. */
 
     /* For the entry that is being executed. */
     struct prepared_command *prepared; /* Its commands. NULL between two entries. */

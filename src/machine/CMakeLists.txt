@@ -15,9 +15,10 @@ qo_module(machine
         language/read_event.c language/read_owners.c language/read_resources.c language/read_rule.c language/read_state.c
         language/read_values.c language/scalars.c language/term.c language/tree.c language/words.c language/read_migrate.c
             versions/aliases.c versions/assured.c versions/compare.c versions/holder.c versions/link.c versions/migrate.c
+        versions/changes.c versions/excerpt.c
     HEADERS
         include/machine/diagram.h include/machine/machine.h include/machine/outline.h include/machine/owners.h
-        include/machine/events.h include/machine/links.h include/machine/translate.h
+        include/machine/changes.h include/machine/events.h include/machine/links.h include/machine/translate.h
         include/machine/match.h include/machine/probe.h include/machine/rules.h include/machine/types.h
             include/machine/holder.h include/machine/lineage.h
     USES_IN_HEADERS common

@@ -1,5 +1,5 @@
 """
-Goal: below level 9, a plan names the checks that it cannot make, and recommends the upgrade.
+Goal: at an older level, a plan names the checks that it cannot make, and recommends the upgrade.
 Method: plan a rename on a node of the last release, and again after the update and `cluster upgrade`.
 """
 
@@ -37,5 +37,9 @@ class Plan(updates.Updates):
         self.cluster.at(1).call("order.create", id="p", machine="pay")
         self.assertIn("cluster upgrade", self.plan(renamed, 4)["unchecked"][0])
         self.restart_with(1, BUILD)
+        changed = self.write("bag", 2, BAG.replace("PAY", "pay").replace("clerk", "boss"))
+        self.cluster.at(1).call("order.create", id="b", machine="bag")
+        self.assertRegex(self.plan(changed, 0)["unchecked"][-1], "changed rules.*cluster upgrade")
         eventually(self.upgrade)
         self.assertEqual(self.plan(renamed, 0)["unchecked"], [])
+        self.assertEqual([hazard["kind"] for hazard in self.plan(changed, 4)["hazards"]], ["enters"])

@@ -79,6 +79,7 @@ static bool
 decide_migration(struct apply *apply, const struct operation *operation, struct cause *cause,
                  struct order_record *record, struct outcome *outcome, struct change *change)
 {
+    bool has_safe_list = apply->applied.level >= FEATURE_SAFE_LIST;
     const struct migration_input input = {.from = change->left->machine,
                                           .to = change->definition->machine,
                                           .id = change->id,
@@ -88,7 +89,8 @@ decide_migration(struct apply *apply, const struct operation *operation, struct 
                                           .now = apply->applied.time,
                                           .level = apply->applied.level,
                                           .arena = &apply->scratch,
-                                          .budget = &apply->cost};
+                                          .budget = &apply->cost,
+                                          .changes = has_safe_list ? &apply->unsafe_changes : NULL};
     struct migration *migration = arena_alloc(&apply->scratch, sizeof *migration);
     struct hazards hazards = {.arena = apply->results};
     cost_add(apply, COST_MIGRATION + COST_NAME_BYTE * record->attributes.size);

@@ -238,6 +238,18 @@ decide_entry(const struct migration_input *input, const struct migrated_order *d
 
 /* -- The whole order --------------------------------------------------------------------------- */
 
+static void
+add_unsafe_changes(const struct migration_input *input, struct hazards *hazards)
+{
+    changes_find(input->changes, input->from, input->to);
+    input->budget->spent += input->changes->cost; /* The cost must not depend on the cache. */
+    for (uint32_t i = 0; i < input->changes->count; i++) {
+        const struct unsafe_change *change = &input->changes->of[i];
+        hazards_add(hazards, HAZARD_ENTERS, "the order gets new rules: the %s `%.*s` %s",
+                    change->part, BYTES_FORMAT(change->name), change->how);
+    }
+}
+
 bool
 migration_decide(const struct migration_input *input, struct migration *migration_out,
                  struct hazards *hazards, struct outcome *refusal_out)
@@ -250,6 +262,9 @@ migration_decide(const struct migration_input *input, struct migration *migratio
     const struct order_side before = {input->from, input->record->state, input->record->attributes};
     const struct order_side after = {input->to, migration_out->step.to, migration_out->step.held};
     decide_entry(input, &declared, migration_out, hazards);
+    if (input->changes != NULL && machine_version(input->from) < machine_version(input->to)) {
+        add_unsafe_changes(input, hazards);
+    }
     schedule_decide(input, migration_out, hazards);
     migration_out->needs = hazards_of_stock(hazards, before, after, input->arena);
     check_values(input, &declared, after, migration_out, hazards);

@@ -243,13 +243,35 @@ may_replace_fired(const struct schedule *schedule, const struct timeout *now)
     return has_lost_event && machine_event_find(schedule->input->from, now->event) < 0;
 }
 
+/* Reports whether a timeout with the event has fired, and either version has several. */
+static bool
+is_pairing_ambiguous(const struct schedule *schedule, struct bytes event)
+{
+    uint32_t olds = 0, news = 0, fired = 0;
+    for (uint32_t i = 0; i < schedule->olds.count; i++) {
+        const struct timeout *old = &schedule->olds.of[i];
+        olds += bytes_equal(old->event, event);
+        fired += bytes_equal(old->event, event) && has_fired(old);
+    }
+    for (uint32_t i = 0; i < schedule->news.count; i++) {
+        news += bytes_equal(schedule->news.of[i].event, event);
+    }
+    return fired > 0 && (olds > 1 || news > 1);
+}
+
 /* Returns the time of a new or changed timeout in a state in which the order stays, or 0. */
 static int64_t
 continue_timeout(const struct schedule *schedule, uint32_t index)
 {
     const struct timeout *now = &schedule->news.of[index];
     const struct timeout *old = now->partner;
-    if (old != NULL && has_fired(old) && old->may_stay) {
+    bool counts_as_fired = old != NULL && has_fired(old) && old->may_stay;
+    if (schedule->input->changes != NULL && is_pairing_ambiguous(schedule, now->event)) {
+        add_timeout_hazard(schedule, now->event,
+                           counts_as_fired ? "is skipped, but may not be the one that has fired"
+                                           : "is pending, but may be one that has fired");
+    }
+    if (counts_as_fired) {
         return 0;
     }
     if (now->nominal == 0 && old != NULL && old->pending.due != 0) {

@@ -12,6 +12,8 @@
 
 /* Returns the first byte of the compiled form. */
 uint8_t encode_format(const struct definition *definition);
+/* Appends the tables and the additions, which hold every keyword of the language. */
+void encode_content(struct buf *out, const struct definition *definition, bool has_additions);
 /* Appends a set of attributes. */
 void encode_set(struct buf *out, const struct attribute_set *set, uint16_t attributes_count);
 /* Reads a sorted set of attributes. */

@@ -246,6 +246,12 @@ definition_encode(struct buf *out, const struct definition *definition)
     if (more) {
         buf_put_u8(out, inner_format(definition));
     }
+    encode_content(out, definition, more);
+}
+
+void
+encode_content(struct buf *out, const struct definition *definition, bool has_additions)
+{
     buf_put_bytes8(out, definition->name);
     buf_put_le32(out, definition->version);
     buf_put_u8(out, definition->acyclic ? 1 : 0);
@@ -274,7 +280,7 @@ definition_encode(struct buf *out, const struct definition *definition)
         put_creations(out, definition);
     }
     put_edges(out, definition);
-    if (more) {
+    if (has_additions) {
         definition_put_additions(out, definition);
     }
 }

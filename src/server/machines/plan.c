@@ -2,6 +2,7 @@
  * the orders migrated. Thread: reader. */
 #include "apply/migration.h"
 #include "common/attributes.h"
+#include "common/level.h"
 #include "machine/lineage.h"
 #include "machines/samples.h"
 #include "machines/upload_hazards.h"
@@ -30,6 +31,10 @@ struct plan {
     int64_t now;
     uint32_t level;
     struct upload upload;
+    struct unsafe_changes changes;
+    /* The planned versions have an unsafe change. Those of stored versions were reported by their
+     * own plans, and must not fail every later plan while old orders finish. */
+    bool is_unsafe;
     struct machine_budget budget;
     struct arena arena; /* For one order. */
     struct hazard_report report;
@@ -160,7 +165,8 @@ plan_order(struct plan *plan, struct bytes id, const struct order_record *record
         .now = plan->now,
         .level = plan->level,
         .arena = &plan->arena,
-        .budget = &plan->budget};
+        .budget = &plan->budget,
+        .changes = plan->is_unsafe ? &plan->changes : NULL};
     struct hazards hazards = {.arena = &plan->arena};
     struct migration migration;
     struct outcome refusal = {.error = QO_OK};
@@ -193,6 +199,8 @@ plan_page(struct plan *plan, uint64_t *position)
     struct bytes encoded;
     bool is_last = false;
     upload_begin(&plan->upload, plan->reading->view, plan->stored, plan->target, plan->now);
+    changes_find(&plan->changes, plan->stored->machine, plan->target);
+    plan->is_unsafe = plan->changes.count > 0 && plan->level >= FEATURE_SAFE_LIST;
     if (*position == 0) {
         struct hazards hazards = {.arena = &plan->arena};
         upload_check_events(&plan->upload, plan->reading->view, &hazards);

@@ -59,7 +59,7 @@ class DeadLetters(harness.Test):
         self.ctl("machine", "put", CLUSTER / "machines/shop/refund.yaml")
         self.ctl("order", "create", "r-1", "refund", "-a", "payment_id=p-1", "-a", "about=o-1")
         self.ctl("machine", "put", CLUSTER / "machines/shop/refund@2.yaml")
-        self.ctl("machine", "migrate", "refund")
+        self.ctl("machine", "migrate", "refund", "--accept", "enters")
         node = self.cluster.at(1)
         for _ in range(2):
             for event in ["take", "give_back"] * 25:

@@ -177,7 +177,7 @@ class Rules(unittest.TestCase):
             self.call("order.create", id=order, machine="tab", request_id=order)
         self.send(*(transition(order, "add", request_id=f"add {order}") for order in ("old", "migrated")))
         self.call("machine.put", source=TAB.replace("version: 1", "version: 2").replace("CLOSED", "VOID"))
-        self.call("order.migrate", machine="tab", machine_version=2, ids=["migrated"])
+        self.call("order.migrate", machine="tab", machine_version=2, ids=["migrated"], accept=["enters"])
         self.call("order.amend", id="amended", machine_version=2, reason="test")
         self.assertEqual(self.undo("--event=@amend"), (0, {"migrated": "migration", "amended": "migration"}))
         self.assertEqual(self.undo("--event=add"), (0, {"old": "removed", "migrated": "moved_on"}))

@@ -406,7 +406,7 @@ class Leases(harness.Test):
         source.write_text(source.read_text().replace("note", attribute).replace("TINY", size)
                           .replace("version: 3", f"version: 4\nmigrate: {{{rules}}}"))
         self.root("machine", "put", source)
-        self.root("machine", "migrate", self.name, "--accept", "values")
+        self.root("machine", "migrate", self.name, "--accept", "enters,values")
 
     def test_a_migration_that_adds_and_renames_keeps_the_lease(self):
         self.create("extended")

@@ -199,7 +199,7 @@ class Feed(gate.GateTest):
                 self.assertTrue(stream.opened.wait(60))
             client.call("order.create", id="ring", machine="ring", machine_version=1,
                         attributes={"phone": "A1"})
-            client.call("order.migrate", machine="ring", machine_version=2, ids=["ring"])
+            client.call("order.migrate", machine="ring", machine_version=2, ids=["ring"], accept=["enters"])
             for change in ({}, {"mobile": "b"}, {}, {"mobile": "a-1"}):
                 client.call("order.transition", id="ring", event="edit", attributes=change)
         for stream in streams:

@@ -371,6 +371,7 @@ class Module(market.MarketTest):
         self.assertEqual([(one["state"], one["raw"]["state"]) for one in orders],
                          [("WAITING", "WAITING"), ("WAITING", "PLACED")])
         self.assertEqual(orders[0]["attributes"], {"course": "soup"})
+        self.assertEqual(orders[1]["attributes"], {"course": "tea"})
         receipt = self.browser.run("meals.get('m-1').then((one) => meals.send(one, 'edit', {remark: 'hot'}))")
         self.assertEqual(receipt["version"], 2)
 

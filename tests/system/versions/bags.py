@@ -27,6 +27,7 @@ events:
   no_show: {from: PACKED, to: DONE}
 """
 HOUR = 3600
+NEW_RULES = ("--accept", "enters")
 
 
 def edit(text, *pairs):
@@ -41,6 +42,10 @@ RENAMED = edit(BAG, "PACKED", "READY", "customer", "account", "phone", "mobile",
                ", personal: true", "")
 RENAMES = "states: {PACKED: READY}, attributes: {customer: account, phone: mobile, code: barcode}"
 RETURNS = re.sub(r"(\w+): (\w+)", r"\2: \1", RENAMES)
+
+
+def messages(result):
+    return {hazard["kind"]: hazard["message"] for hazard in result["hazards"]}
 
 
 def counts(result):

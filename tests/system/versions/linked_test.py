@@ -5,7 +5,7 @@ effects then do. tests/unit/apply/linked_twins_test.c has random changes.
 """
 
 from system.versions import bags
-from system.versions.bags import HOUR, counts, edit
+from system.versions.bags import HOUR, NEW_RULES, counts, edit
 
 PAYMENT = """
 initial: HELD
@@ -40,11 +40,12 @@ class Linked(bags.Test):
         files = self.payment(2, PAYMENT + CAPTURE), self.yaml(2, edit(self.sender, "settle", "capture"))
         fault = f"version 1 of `{self.pay}` has no event `capture`"
         plan = self.json("machine", "plan", *files, status=4)
-        self.assertEqual((counts(plan), plan["sequence"]), ({"effect": 0}, [self.pay, self.name]))
+        self.assertEqual((counts(plan), plan["sequence"]),
+                         ({"effect": 0, "enters": 1}, [self.pay, self.name]))
         self.assertIn(fault, self.ctl("machine", "put", *files).stderr)
         self.ctl("machine", "plan", files[1], status=4)
         self.assertEqual(self.ctl("machine", "migrate", self.pay, "--dry-run").stderr, "")
-        self.assertRegex(self.ctl("machine", "migrate", self.name).stderr,
+        self.assertRegex(self.ctl("machine", "migrate", self.name, *NEW_RULES).stderr,
                          f"{fault}.*\nMigrate in this sequence: {self.pay}, {self.name}")
         self.assertIn(f"Order `{self.pay}`: The order has version 1",
                       self.ctl("order", "transition", self.order, "collect", status=4).stderr)
@@ -52,7 +53,7 @@ class Linked(bags.Test):
 
         # The old versions have no orders left, although both machines have some.
         last = self.payment(3, PAYMENT[:PAYMENT.index("  settle")] + CAPTURE)
-        self.assertEqual(self.ctl("machine", "plan", last, files[1]).stderr, "")
+        self.assertEqual(self.ctl("machine", "plan", last, files[1], *NEW_RULES).stderr, "")
         self.assertEqual(self.ctl("machine", "put", last, files[1]).stderr, "")
         self.ctl("order", "transition", self.order, "collect")
 
@@ -62,8 +63,29 @@ class Linked(bags.Test):
         self.assertIsNone(self.json("machine", "plan", *files, status=4)["sequence"])
         self.assertIn("No sequence", self.ctl("machine", "put", *files).stderr)
         self.call("order.create", id="old", machine=self.name, machine_version=1)
-        self.assertRegex(self.ctl("machine", "migrate", self.name, "--limit", 1).stderr,
+        self.assertRegex(self.ctl("machine", "migrate", self.name, "--limit", 1, *NEW_RULES).stderr,
                          f"(?s)from version 2 of .*No sequence.*from version 1 of `{self.name}`")
+
+    def test_each_step_is_checked(self):
+        """Old bags do not send the currency, and old payments do not accept it."""
+        sender = self.yaml(2, edit(self.sender, "total}, optional", "total, currency: id}, optional"))
+        required = edit(PAYMENT, "{cents:", "{currency: {type: string, required: true}, cents:")
+        plan = self.json("machine", "plan", sender, self.payment(2, required, "default: {currency: id}"),
+                         status=4)
+        self.assertIsNone(plan["sequence"])
+        self.assertNotIn("first", str(plan["hazards"]))
+
+    def test_sequence_with_a_new_machine(self):
+        sender = edit(self.sender, "settle", "capture", f"create: {self.pay}", "create: voucher")
+        files = {self.name: self.yaml(2, sender), self.pay: self.payment(2, PAYMENT + CAPTURE),
+                 "voucher": self.yaml(1, PAYMENT, None, "voucher")}
+        sequence = self.json("machine", "plan", *files.values(), status=4)["sequence"]
+        self.assertEqual(sequence, [self.pay, "voucher", self.name])
+        for name in sequence:
+            self.ctl("machine", "plan", files[name], *NEW_RULES)
+            self.ctl("machine", "put", files[name])
+            self.ctl("machine", "migrate", name, *NEW_RULES)
+            self.ctl("order", "transition", self.order, "collect", "--dry-run")
 
     def test_renames(self):
         renamed, renames = edit(PAYMENT, "cents", "amount"), "attributes: {cents: amount}"
@@ -71,8 +93,8 @@ class Linked(bags.Test):
         converted = self.payment(2, renamed, renames + ", set: {amount: amount * 100}")
         self.assertIn("across a `set` or `drop`", self.ctl("machine", "plan", converted, status=4).stdout)
         files = self.payment(2, renamed, renames), sender
-        for command in "plan", "put":
-            self.assertEqual(self.ctl("machine", command, *files).stderr, "")
+        for command in ("plan", *NEW_RULES), ("put",):
+            self.assertEqual(self.ctl("machine", *command, *files).stderr, "")
         self.assertFalse(self.call("machine.put", source=files[0].read_text()).get("warnings"))
         self.call("order.transition", id=self.bag(2, total=7, **{self.pay: self.pay}), event="collect")
         self.assertEqual(self.get(self.pay)["attributes"], {"cents": 7})
@@ -93,7 +115,7 @@ class Linked(bags.Test):
                       self.ctl("machine", "plan", renamed, status=4).stdout)
         self.ctl("machine", "put", renamed)
         self.assertIn("version 2; stopped at --limit",
-                      self.ctl("machine", "migrate", name, "--limit", 1).stdout)
+                      self.ctl("machine", "migrate", name, "--limit", 1, *NEW_RULES).stdout)
         self.ctl("order", "transition", name, "collect", status=4)
         self.ctl("machine", "plan", renamed)
 

@@ -6,7 +6,7 @@ late_steps_test.c cover random timeouts, chains of defaults and level 8.
 """
 
 from system.versions import bags
-from system.versions.bags import BAG, HOUR, RENAMED, RENAMES, counts, edit
+from system.versions.bags import BAG, HOUR, NEW_RULES, RENAMED, RENAMES, counts, edit, messages
 
 SIZED = edit(BAG, "  note:", "  size: {type: enum, values: [S, XS, M, L], indexed: true}\n"
                              "  shelf: {type: enum, values: [A, B], unique: true}\n  note:")
@@ -19,7 +19,7 @@ REMINDED = edit(BAG, "timeout: {after: 72h, event: no_show}",
 
 class Past(bags.Test):
     def message(self, *definition):
-        return self.plan(*definition)["hazards"][0]["message"]
+        return str(messages(self.plan(*definition)))
 
     def test_missing_value(self):
         self.bag(1, "pack")
@@ -27,9 +27,9 @@ class Past(bags.Test):
         self.bag(3, "pack", note="n")
         body = edit(BAG, "to: PACKED}", "to: PACKED, requires: [note]}")
         plan = self.plan(2, body)
-        self.assertEqual(counts(plan), {"values": 1})
-        self.assertIn("no `note`, which every way to `PACKED` sets", plan["hazards"][0]["message"])
-        self.plan(2, body, "default: {note: id}", status=0)
+        self.assertEqual(counts(plan), {"enters": 3, "values": 1})
+        self.assertIn("no `note`, which every way to `PACKED` sets", messages(plan)["values"])
+        self.assertEqual(counts(self.plan(2, body, "default: {note: id}")), {"enters": 3})
 
     def test_fired_reminder(self):
         self.put(2, REMINDED)
@@ -38,6 +38,16 @@ class Past(bags.Test):
         self.assertIn("under another name", self.message(3, edit(REMINDED, "remind", "nag", "1h", "9h")))
         leaving = edit(REMINDED, "remind: {from: PACKED", "remind: {to: DONE, from: PACKED")
         self.assertIn("never takes the order out", self.message(3, leaving))
+
+    def test_ambiguous_pairing(self):
+        self.put(2, edit(REMINDED, "{after: 72h", "{after: 9h, event: remind}, {after: 72h"))
+        reminded = self.bag(1, "pack")
+        self.cluster.advance(2 * HOUR)
+        self.bag(2, "pack")
+        self.assertIn("`remind` of `PACKED` is skipped", self.message(3, edit(REMINDED, "1h", "8h")))
+        self.put(3, edit(REMINDED, "1h", "8h"))
+        result = self.migrate(*NEW_RULES, status=4)
+        self.assertEqual((result["migrated"], result["hazards"][0]["examples"]), (1, [reminded]))
 
     def test_forgotten_migrate(self):
         order = self.bag(1, "pack", customer="c", phone="1", code="k")
@@ -61,8 +71,8 @@ class Past(bags.Test):
         unique = self.bag("A", shelf="A")
         self.assertIn("add it to `values`", self.message(3, RESIZED))
         self.put(3, RESIZED, VALUES)
-        self.assertCountEqual(self.migrate(status=4)["hazards"][0]["examples"], [merged, unique])
-        self.migrate("--accept", "values")
+        self.assertCountEqual(self.migrate(*NEW_RULES, status=4)["hazards"][1]["examples"], [merged, unique])
+        self.migrate("--accept", "enters,values")
         self.assertEqual([self.ids(match={"size": size}) for size in ("MEDIUM", "L", "SMALL", "M")],
                          [[renamed], [kept], [merged], []])
         self.assertEqual(self.history(renamed)[-1]["attributes"], {"size": "MEDIUM"})

@@ -9,7 +9,7 @@ import collections
 import pytest
 
 from system.versions import bags
-from system.versions.bags import BAG, HOUR, RENAMED, RENAMES, counts, edit
+from system.versions.bags import BAG, HOUR, NEW_RULES, RENAMED, RENAMES, counts, edit, messages
 
 ALL = ("--accept", "timeout,enters,stock,values")
 SHORTER = edit(BAG, "72h", "48h")
@@ -21,10 +21,11 @@ class Uploads(bags.Test):
         self.bag(2)
         self.call("consumer.put", name="texts", machines=[self.name], enters=["PACKED"])
         plan = self.plan(2, RENAMED)
-        self.assertEqual(counts(plan), {"consumer": 0, "owners": 1, "erasure": 1})
+        self.assertEqual(counts(plan), {"consumer": 0, "owners": 1, "erasure": 1, "enters": 1})
         self.assertEqual(plan["machines"][0]["orders"], [{"version": 1, "live": 1, "ended": 1}])
         self.assertEqual(self.call("machine.get", machine=self.name)["version"], 1)
-        self.ctl("machine", "plan", self.yaml(2, RENAMED), "--accept", "consumer,owners", "--accept=erasure")
+        self.ctl("machine", "plan", self.yaml(2, RENAMED), "--accept", "consumer,owners", "--accept=erasure",
+                 *NEW_RULES)
         self.assertIn("add its new name `READY`", self.plan(2, RENAMED, RENAMES)["hazards"][0]["message"])
         self.assertRegex(self.put(2, RENAMED).stderr, "(?s)`texts`.*the owner `buyer`.*indexed `customer`")
         self.assertEqual(counts(self.plan(1, BAG)), {"outdated": 0})
@@ -32,8 +33,8 @@ class Uploads(bags.Test):
 
     def test_doubts(self):
         self.bag(1, "pack", note="n")
-        self.assertIn("becomes unique", self.plan(2, edit(BAG, "note: {", "note: {unique: true, "),
-                                                  status=0)["unchecked"][0])
+        self.assertIn("becomes unique",
+                      self.plan(2, edit(BAG, "note: {", "note: {unique: true, "))["unchecked"][0])
         self.assertIn("earlier versions of `typo`", self.plan(2, BAG, None, "typo", status=0)["unchecked"][0])
         self.assertIn("gets the personal value", self.put(2, BAG, "set: {note: phone}", "typo").stderr)
         self.assertIn("only later versions", self.put(1, BAG, None, "typo", status=4).stderr)
@@ -62,7 +63,7 @@ class Uploads(bags.Test):
         self.assertEqual(counts(self.json("machine", "plan", files[0], status=4)), {"effect": 0})
         self.ctl("machine", "plan", *files)
         self.call("order.create", id="van", machine="van")
-        self.assertEqual(counts(self.json("machine", "plan", *files, status=4)), {"effect": 0})
+        self.assertEqual(counts(self.json("machine", "plan", *files, status=4)), {"effect": 0, "enters": 1})
 
     def test_retention(self):
         self.bag(1, "pack", "collect", phone="5")
@@ -72,7 +73,28 @@ class Uploads(bags.Test):
         self.bag(4, "pack", "collect", phone="5")
         self.assertEqual(counts(self.plan(2, BAG + "keep: 4h\n")), {"retention": 2})
         self.assertEqual(counts(self.plan(2, BAG + "forget: 4h\n")), {"retention": 1})
-        self.plan(2, BAG + "keep: 6h\n", status=0)
+        for body in BAG + "keep: 6h\n", edit(BAG, "note: {", "note: {personal: true, "):
+            self.assertEqual(counts(self.plan(2, body)), {"retention": 0})
+
+    def test_owners(self):
+        self.bag(1, "pack", "collect", note="n")
+        for pair in ("[phone]", "[phone, note]"), ("is: customer", "is: id"):
+            self.assertEqual(counts(self.plan(2, edit(BAG, *pair))), {"owners": 0})
+        self.plan(2, edit(BAG, "[phone]", "[phone, a]", "  note:", "  a: {type: list}\n  note:"), status=0)
+
+    def test_old_orders_fail_no_later_plan(self):
+        self.bag(1)
+        self.assertEqual(messages(self.plan(2, SHORTER)),
+                         {"enters": "the order gets new rules: the state `PACKED` has changed"})
+        self.put(2, SHORTER)
+        for later in (2, SHORTER), (3, SHORTER + "  touch: {from: NEW}\n"):
+            self.assertIn("live orders of version 1", self.plan(*later, status=0)["unchecked"][0])
+        self.assertEqual(counts(self.migrate(status=4)), {"enters": 1})
+
+    def test_many_changes(self):
+        self.put(2, BAG + "".join(f"  e{i}: {{from: NEW}}\n" for i in range(20)))
+        self.bag(1)
+        self.assertEqual(messages(self.plan(3, BAG))["enters"].split("; ")[16:], ["and more"])
 
     def test_put_checks_all_files_first(self):
         error = self.json("machine", "put", self.yaml(2, BAG), self.yaml(4, BAG), status=4)
@@ -91,13 +113,14 @@ class Migrations(bags.Test):
         self.put(2, RENAMED, RENAMES + ", drop: [note], default: {mobile: '\"unknown\"', total: 5}, "
                                        "set: {total: total + sum(goods)}")
         self.assertEqual(self.migrate("--dry-run", *ALL)["migrated"], 2)
-        result = self.migrate(status=4)
-        self.assertEqual((result["migrated"], result["left"], counts(result)), (1, 1, {"values": 1}))
+        result = self.migrate(*NEW_RULES, status=4)
+        self.assertEqual((result["migrated"], result["left"], counts(result)),
+                         (1, 1, {"enters": 2, "values": 1}))
         self.assertEqual(self.get(empty)["attributes"], {"mobile": "unknown", "total": 5})
         self.assertEqual(self.get(full)["version"], 1)
         self.assertEqual(self.call("order.refusals", machine=self.name)["refusals"], [])
         self.ctl("machine", "migrate", self.name, "--accept", "refused", status=2)
-        self.migrate("--accept", "values,consumer")
+        self.migrate("--accept", "enters,values,consumer")
         self.assertEqual(self.get(full)["attributes"], {"mobile": "5", "total": 3, "goods": {"mug": 2}})
         self.refused(203, self.call, "order.transition", id=full, event="pack", expect_version=1)
 
@@ -135,7 +158,7 @@ class Migrations(bags.Test):
         order = self.bag(1, "pack")
         self.cluster.advance(10 * HOUR)
         self.put(4, reminding(5))
-        self.assertEqual(self.migrate(status=4)["hazards"][0]["examples"], ["imported"])
+        self.assertEqual(self.migrate(*NEW_RULES, status=4)["hazards"][0]["examples"], ["imported"])
         self.cluster.advance(62 * HOUR)
         self.assertEqual([event["event"] for event in self.history(order)[2:]], ["wave", "@amend", "no_show"])
 
@@ -152,7 +175,7 @@ class Migrations(bags.Test):
                          {"timeout": 1})
         amend = ("order", "amend", "--machine", self.name, "--from-version", 1, "--to-version")
         self.assertEqual(counts(self.json(*amend, 3, "-a", "goods:=null", "--dry-run")),
-                         {"timeout": 1, "stock": 1, "values": 1})
+                         {"timeout": 1, "enters": 1, "stock": 1, "values": 1})
         self.ctl(*amend, 2, "--state", "PACKED=READY")
         after = self.get(order)
         self.assertEqual((after["entered_at"], after["deadline"]), (before["entered_at"], before["deadline"]))
@@ -207,6 +230,8 @@ CHANGES = (
     ((), "set: {total: 'min(total, 5)'}"),
     (("customer", "account"), "attributes: {customer: account}"),
 )
+# The other changes give every order new rules.
+SAME_RULES = (*CHANGES[5:8], CHANGES[-1])
 
 
 @pytest.mark.slow_sanitized
@@ -220,13 +245,13 @@ class Forecasts(bags.Test):
             self.bag(i, *events, **{name: value for name, value in values.items() if self.rng.random() < 0.8})
             self.cluster.advance(2 * HOUR)
 
-    def observe(self, before):
+    def observe(self, before, has_new_rules=False):
         """Returns the hazards that the order has really met."""
         later = self.history(before["id"])[before["version"]:]
         if not later:
             return [] if before["final"] else ["refused"]
         changed = set(later[0]["attributes"]) & set(before["attributes"]) - {"customer"}
-        met = {"timeout": len(later) > 1, "enters": later[0]["from"] != later[0]["to"],
+        met = {"timeout": len(later) > 1, "enters": has_new_rules or later[0]["from"] != later[0]["to"],
                "stock": "resources" in later[0], "values": changed}
         return [kind for kind in met if met[kind]]
 
@@ -249,5 +274,6 @@ class Forecasts(bags.Test):
             self.assertLessEqual({kind for order in orders for kind in self.observe(order)}, {"refused"})
             self.assertEqual(counts(self.migrate(*ALL, status=None)), counts(plan), changes)
             self.cluster.advance(0.001)
-            met = collections.Counter(kind for order in orders for kind in self.observe(order))
+            has_new_rules = any(change not in SAME_RULES for change in changes)
+            met = collections.Counter(kind for order in orders for kind in self.observe(order, has_new_rules))
             self.assertEqual(met, counts(plan), changes)

@@ -1,6 +1,7 @@
 /*
- * Goal: an order that migrates without a hazard does nothing that neither version allows. No
- *     timeout fires twice, none is lost or earlier than in both versions, and no value is missing.
+ * Goal: an order whose only hazard is the changed definition does nothing that neither version
+ *     allows. No timeout fires twice, none is lost, skipped or earlier than in both versions, and
+ *     no value is missing.
  * Method: two random versions differ in their timeouts, and in how orders get the attribute `due`.
  *     Three orders get the same commands: one of each version, and one that migrates at a random
  *     moment. The test compares the timeouts that they have fired, and not restarted since.
@@ -39,11 +40,12 @@ struct trial {
     char machine[16], ids[TWINS][32];
     struct firings fired[TWINS][EVENTS];
     bool was_pending[EVENTS]; /* At the migration, in the orders of both versions. */
+    int64_t migrated_at;
 };
 
 struct tally {
     uint32_t clean, hazardous, moved_exactly;
-    uint32_t twice, lost, early, inexact, missing; /* Faults. */
+    uint32_t twice, lost, skipped, early, inexact, missing; /* Faults. */
 };
 
 static __attribute__((format(printf, 2, 3))) void
@@ -216,10 +218,12 @@ migrate(struct trial *trial, struct tally *tally)
     struct operation operation = {.kind = OPERATION_MIGRATE,
                                   .id = bytes_text(trial->ids[MIGRATING]),
                                   .machine = bytes_text(trial->machine),
-                                  .machine_version = 2};
+                                  .machine_version = 2,
+                                  .accepted = 1U << HAZARD_ENTERS};
     const struct command command = command_of(&operation, 1, NULL);
     const struct outcome *outcome = world_outcome(trial->world, &command);
-    tally->hazardous += outcome->hazards != NULL;
+    trial->migrated_at = trial->world->time;
+    tally->hazardous += outcome->error != QO_OK && outcome->hazards != NULL;
     tally->clean += outcome->error == QO_OK;
     for (int i = 0; i < EVENTS; i++) {
         trial->was_pending[i] = trial->fired[OLD][i].count + trial->fired[NEW][i].count +
@@ -237,6 +241,12 @@ is_earlier(const struct firings *own, const struct firings *other, uint32_t inde
     return index >= other->count || own->at[index] < other->at[index];
 }
 
+static bool
+fires_after(const struct firings *firings, int64_t time)
+{
+    return firings->count > 0 && firings->at[firings->count - 1] > time;
+}
+
 static void
 compare_firings(const struct trial *trial, int event, struct tally *tally)
 {
@@ -245,6 +255,8 @@ compare_firings(const struct trial *trial, int event, struct tally *tally)
     const struct firings *own = &trial->fired[MIGRATING][event];
     tally->twice += own->count > old->count && own->count > now->count;
     tally->lost += own->count < old->count && own->count < now->count;
+    tally->skipped += fires_after(old, trial->migrated_at) &&
+                      fires_after(now, trial->migrated_at) && !fires_after(own, trial->migrated_at);
     for (uint32_t i = 0; i < own->count && (i < old->count || i < now->count); i++) {
         tally->early += is_earlier(own, old, i) && is_earlier(own, now, i);
     }
@@ -263,7 +275,7 @@ compare_firings(const struct trial *trial, int event, struct tally *tally)
 static uint32_t
 count_faults(const struct tally *tally)
 {
-    return tally->twice + tally->lost + tally->early + tally->inexact;
+    return tally->twice + tally->lost + tally->skipped + tally->early + tally->inexact;
 }
 
 static void
@@ -319,7 +331,7 @@ play_trial(struct trial *trial, uint64_t *seed, struct tally *tally)
     for (int event = 0; event < EVENTS; event++) {
         uint32_t faults = count_faults(tally);
         compare_firings(trial, event, tally);
-        if (count_faults(tally) > faults && apply_applied(trial->world->apply)->level > LEVEL_8) {
+        if (count_faults(tally) > faults && apply_applied(trial->world->apply)->level > LEVEL_9) {
             print_trial(trial, event);
         }
     }
@@ -360,6 +372,7 @@ migration_keeps_the_past(void **state)
     }
     assert_int_equal(tally.twice, 0);
     assert_int_equal(tally.lost, 0);
+    assert_int_equal(tally.skipped, 0);
     assert_int_equal(tally.early, 0);
     assert_int_equal(tally.inexact, 0);
     assert_int_equal(tally.missing, 0);
@@ -400,7 +413,8 @@ migrate_charged(struct world *world, const char *id, const char *second, const c
         struct operation operation = {.kind = OPERATION_MIGRATE,
                                       .id = bytes_text(id),
                                       .machine = bytes_text(id),
-                                      .machine_version = version};
+                                      .machine_version = version,
+                                      .accepted = 1U << HAZARD_ENTERS};
         const struct command command = command_of(&operation, 1, NULL);
         assert_int_equal(world_outcome(world, &command)->error, QO_OK);
     }
@@ -443,11 +457,27 @@ level_8_keeps_its_results(void **state)
     assert_int_equal(digest, UINT64_C(0x182b715f2baeea7a));
 }
 
+/* Level 9 pairs a fired timeout with a pending one. The digest is from a build with the migrations
+ * of release 0.5.0. */
+static void
+level_9_keeps_its_results(void **state)
+{
+    uint64_t seed = 1;
+    uint64_t digest = 0;
+    struct tally tally = {0};
+    (void)state;
+    for (int round = 0; round < 3; round++) {
+        digest ^= play_round(LEVEL_9, &seed, &tally);
+    }
+    assert_true(tally.skipped > 0);
+    assert_int_equal(digest, UINT64_C(0xe20b6cbc0dd30bc2));
+}
+
 int
 main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(migration_keeps_the_past),
-                                       cmocka_unit_test(fired_timeout_is_no_restart),
-                                       cmocka_unit_test(level_8_keeps_its_results)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(migration_keeps_the_past), cmocka_unit_test(fired_timeout_is_no_restart),
+        cmocka_unit_test(level_8_keeps_its_results), cmocka_unit_test(level_9_keeps_its_results)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

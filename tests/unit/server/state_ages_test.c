@@ -5,6 +5,7 @@
  */
 #include "support/test.h"
 
+#include "apply/hazards.h"
 #include "common/level.h"
 #include "orders/ages.h"
 #include "unit/apply/support.h"
@@ -119,7 +120,8 @@ migrate(struct world *world, const char *id)
     struct operation operation = {.kind = OPERATION_MIGRATE,
                                   .id = bytes_text(id),
                                   .machine = bytes_text("parcel"),
-                                  .machine_version = 2};
+                                  .machine_version = 2,
+                                  .accepted = 1U << HAZARD_ENTERS};
     const struct command command = command_of(&operation, 1, NULL);
     assert_applied(world_outcome(world, &command));
 }

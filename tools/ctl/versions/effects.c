@@ -8,11 +8,12 @@
 #include "machine/links.h"
 #include "tools/json.h"
 #include "tools/text.h"
+#include "versions/sequence.h"
 
 struct effect_fault {
     struct effect_fault *next;
     struct bytes machine, message;
-    bool needs_sequence; /* The fault is avoided if `earlier` is migrated before `later`. */
+    bool needs_sequence; /* The fault may be avoided if `earlier` is migrated before `later`. */
     struct bytes earlier, later;
     bool has_old_subject; /* An old version of a machine of the command is involved. */
 };
@@ -149,7 +150,6 @@ add_fault(void *context, const struct link_fault *found)
         fault->needs_sequence = true;
         fault->earlier = is_old_sender ? sender : receiver;
         fault->later = is_old_sender ? receiver : sender;
-        text_format(&text, "migrate `%.*s` first", BYTES_FORMAT(fault->earlier));
     }
     fault->has_old_subject = (is_old_sender && is_subject(search, found->sender)) ||
                              (is_old_receiver && is_subject(search, found->receiver));
@@ -161,10 +161,53 @@ add_fault(void *context, const struct link_fault *found)
 }
 
 static void
-find_faults(struct upload *upload, struct bytes migrated, struct effect_faults *faults)
+add_machine_once(json_t *machines, struct bytes name)
+{
+    if (!upload_lists_name(machines, name)) {
+        json_add(machines, json_bytes(name));
+    }
+}
+
+/* Sets `sequence`, and appends the remedy to the messages that depend on it. */
+static void
+advise_sequence(const struct links *links, struct effect_faults *faults)
+{
+    json_t *machines = json_array();
+    for (const struct effect_fault *fault = faults->first; fault != NULL; fault = fault->next) {
+        if (fault->needs_sequence) {
+            add_machine_once(machines, fault->earlier);
+            add_machine_once(machines, fault->later);
+        }
+    }
+    /* A step can depend on any other file. */
+    bool has_uploads = !faults->is_uploaded && json_array_size(machines) > 0;
+    for (uint32_t i = 0; has_uploads && i < links->count; i++) {
+        if (!is_stored(links->context, links->latest[i])) {
+            add_machine_once(machines, machine_name(links->latest[i]));
+        }
+    }
+    faults->sequence = sequence_find(links, machines, faults->is_uploaded);
+    json_decref(machines);
+
+    for (struct effect_fault *fault = faults->first; fault != NULL; fault = fault->next) {
+        struct buf text = {0};
+        buf_append(&text, fault->message.data, fault->message.size);
+        if (fault->needs_sequence && json_is_null(faults->sequence)) {
+            text_format(&text, "let the receiver accept the old and the new effect");
+        } else if (fault->needs_sequence) {
+            text_format(&text, "migrate `%.*s` first", BYTES_FORMAT(fault->earlier));
+        }
+        fault->message = arena_copy(&faults->arena, buf_bytes(&text));
+        buf_free(&text);
+    }
+}
+
+static void
+find_faults(struct upload *upload, struct bytes migrated, bool is_uploaded,
+            struct effect_faults *faults)
 {
     const struct registry *registry = upload->catalog.registry;
-    *faults = (struct effect_faults){.first = NULL};
+    *faults = (struct effect_faults){.is_uploaded = is_uploaded};
     uint32_t count = registry_machines_count(registry, REGISTRY_STATE);
     const struct machine **latest =
         arena_alloc(&faults->arena, (count + 1) * sizeof(const struct machine *));
@@ -174,7 +217,7 @@ find_faults(struct upload *upload, struct bytes migrated, struct effect_faults *
     }
     struct fault_search search = {
         .upload = upload, .migrated = migrated, .faults = faults, .end = &faults->first};
-    links_check(&(struct links){.latest = latest,
+    const struct links links = {.latest = latest,
                                 .count = count,
                                 .follows_renames =
                                     catalog_has_level(&upload->catalog, FEATURE_TRANSLATED_EFFECTS),
@@ -182,18 +225,21 @@ find_faults(struct upload *upload, struct bytes migrated, struct effect_faults *
                                 .is_wanted = is_wanted,
                                 .is_stored = is_stored,
                                 .has_live_orders = has_live_orders,
-                                .report = add_fault});
+                                .report = add_fault};
+    links_check(&links);
+    advise_sequence(&links, faults);
 }
 
 void
-effects_check_upload(struct upload *upload, struct effect_faults *faults_out)
+effects_check_upload(struct upload *upload, bool is_uploaded, struct effect_faults *faults_out)
 {
-    find_faults(upload, BYTES_NONE, faults_out);
+    find_faults(upload, BYTES_NONE, is_uploaded, faults_out);
 }
 
 void
 effects_free(struct effect_faults *faults)
 {
+    json_decref(faults->sequence);
     arena_free(&faults->arena);
 }
 
@@ -210,62 +256,22 @@ effects_add_hazards(const struct effect_faults *faults, struct bytes machine,
 
 /* -- The sequence ------------------------------------------------------------------------------ */
 
-/* Appends the machine to `sequence` if all that must precede it are there. Returns whether it is in
- * the sequence afterwards. */
-static bool
-place_machine(const struct effect_faults *faults, json_t *sequence, struct bytes machine)
-{
-    if (upload_lists_name(sequence, machine)) {
-        return true;
-    }
-    for (const struct effect_fault *fault = faults->first; fault != NULL; fault = fault->next) {
-        if (fault->needs_sequence && bytes_equal(fault->later, machine) &&
-            !upload_lists_name(sequence, fault->earlier)) {
-            return false;
-        }
-    }
-    json_add(sequence, json_bytes(machine));
-    return true;
-}
-
-json_t *
-effects_sequence(const struct effect_faults *faults)
-{
-    json_t *sequence = json_array();
-    for (;;) {
-        size_t size = json_array_size(sequence);
-        uint32_t open = 0;
-        for (const struct effect_fault *fault = faults->first; fault != NULL; fault = fault->next) {
-            open += fault->needs_sequence && !(place_machine(faults, sequence, fault->earlier) &&
-                                               place_machine(faults, sequence, fault->later));
-        }
-        if (open == 0) {
-            return sequence;
-        }
-        if (json_array_size(sequence) == size) {
-            json_decref(sequence);
-            return json_null();
-        }
-    }
-}
-
 void
-effects_print_sequence(FILE *out, const struct effect_faults *faults, bool is_uploaded)
+effects_print_sequence(FILE *out, const struct effect_faults *faults)
 {
-    json_t *sequence = effects_sequence(faults);
+    const json_t *sequence = faults->sequence;
     size_t count = json_array_size(sequence);
     if (json_is_null(sequence)) {
         fprintf(out, "No sequence of migrations avoids these refusals. Change the receiver first, "
                      "so that it accepts both the old and the new effect.\n");
     } else if (count > 0) {
         fprintf(out, "%s in this sequence:",
-                is_uploaded ? "Migrate" : "Upload and migrate one machine at a time,");
+                faults->is_uploaded ? "Migrate" : "Upload and migrate one machine at a time,");
     }
     for (size_t i = 0; i < count; i++) {
         fprintf(out, " %s%s", json_string_value(json_array_get(sequence, i)),
                 i + 1 < count ? "," : ".\n");
     }
-    json_decref(sequence);
 }
 
 /* -- Migrations -------------------------------------------------------------------------------- */
@@ -275,7 +281,7 @@ warn_of_effects(struct upload *cluster, struct bytes machine, bool of_old_versio
 {
     struct effect_faults faults;
     struct hazards hazards = {.arena = &faults.arena};
-    find_faults(cluster, machine, &faults);
+    find_faults(cluster, machine, true, &faults);
     for (const struct effect_fault *fault = faults.first; fault != NULL; fault = fault->next) {
         if (fault->has_old_subject == of_old_versions) {
             hazards_add(&hazards, HAZARD_EFFECT, "%.*s", BYTES_FORMAT(fault->message));
@@ -286,7 +292,7 @@ warn_of_effects(struct upload *cluster, struct bytes machine, bool of_old_versio
         fprintf(stderr, "Warning: %.*s.\n", BYTES_FORMAT(hazard->message));
     }
     if (hazards.first != NULL) {
-        effects_print_sequence(stderr, &faults, true);
+        effects_print_sequence(stderr, &faults);
     }
     upload_print_unchecked(cluster);
     (void)json_array_clear(cluster->unchecked);

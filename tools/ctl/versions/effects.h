@@ -15,10 +15,15 @@
 struct effect_faults {
     struct arena arena;
     struct effect_fault *first;
+    bool is_uploaded; /* False for a plan. */
+    /* The names of the machines, in the sequence in which to migrate them. Empty if the sequence
+     * does not matter, and JSON null if every sequence has a fault. */
+    json_t *sequence;
 };
 
 /* Finds the faults of the effects from and to the machines of the files, after upload_check(). */
-void effects_check_upload(struct upload *upload, struct effect_faults *faults_out);
+void effects_check_upload(struct upload *upload, bool is_uploaded,
+                          struct effect_faults *faults_out);
 void effects_free(struct effect_faults *faults);
 
 /* Adds the hazards `effect` of one machine of the files. A fault belongs to the receiver if that
@@ -26,11 +31,8 @@ void effects_free(struct effect_faults *faults);
 void effects_add_hazards(const struct effect_faults *faults, struct bytes machine,
                          struct hazards *hazards);
 
-/* Returns the names of the machines whose sequence matters, in the sequence in which to migrate
- * them. Returns JSON null if every sequence has a fault. */
-json_t *effects_sequence(const struct effect_faults *faults);
-/* Prints this sequence, if it matters. `is_uploaded` is false for a plan. */
-void effects_print_sequence(FILE *out, const struct effect_faults *faults, bool is_uploaded);
+/* Prints the sequence, if it matters. */
+void effects_print_sequence(FILE *out, const struct effect_faults *faults);
 
 /* These two print warnings for `machine migrate`, and need no files. The first is about the
  * machine's latest version, and the second about the orders that still have older versions. */

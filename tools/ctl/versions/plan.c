@@ -5,6 +5,7 @@
 #include "cli/pages.h"
 #include "commands.h"
 #include "common/level.h"
+#include "machine/changes.h"
 #include "machine/lineage.h"
 #include "machines/definitions.h"
 #include "tools/json.h"
@@ -131,6 +132,45 @@ print_machine_plan(const struct machine_plan *plan, uint32_t accepted)
     hazards_print(stdout, &plan->report, accepted);
 }
 
+/* Notes the unsafe changes that the cluster has not reported: all of them below its level for that,
+ * and otherwise those of the stored versions. */
+static void
+note_unsafe_changes(struct upload *upload, const struct machine_plan *plan)
+{
+    struct unsafe_changes changes = {.count = 0};
+    changes_find(&changes, plan->from, plan->to);
+    bool has_level = catalog_has_level(&upload->catalog, FEATURE_SAFE_LIST);
+    bool is_reported = has_level && changes.count > 0;
+    for (size_t i = 0; !is_reported && i < json_array_size(plan->versions); i++) {
+        const json_t *sum = json_array_get(plan->versions, i);
+        const struct machine *old = plan->to;
+        while (machine_version(old) > json_integer_at(sum, "version")) {
+            old = lineage_before(old);
+        }
+        changes_find(&changes, old, plan->to);
+        if (json_integer_at(sum, "live") > 0 && changes.count > 0) {
+            json_add(upload->unchecked,
+                     json_sprintf("the changed rules for live orders of version %u of `%s`; run "
+                                  "`quorderctl %s` before you migrate",
+                                  machine_version(old), plan->name,
+                                  has_level ? "machine migrate --dry-run" : "cluster upgrade"));
+        }
+    }
+}
+
+/* Adds the changes that apply to existing orders without a migration. */
+static void
+add_shared_changes(const struct machine_plan *plan, struct hazards *hazards)
+{
+    if (changes_affect_owners(plan->from, plan->to)) {
+        hazards_add(hazards, HAZARD_OWNERS, "`owners` has changed, also for existing orders");
+    }
+    if (changes_affect_retention(plan->from, plan->to)) {
+        hazards_add(hazards, HAZARD_RETENTION,
+                    "`keep`, `forget` or `personal` has changed, also for existing orders");
+    }
+}
+
 /* Notes the consequences that are no hazards, because the plan cannot be sure of them. */
 static void
 note_doubts(struct upload *upload, const struct machine_plan *plan)
@@ -156,6 +196,9 @@ note_doubts(struct upload *upload, const struct machine_plan *plan)
                               "miss a value that their state needs; "
                               "run `quorderctl cluster upgrade` before you migrate",
                               plan->name));
+    }
+    if (plan->from != NULL && oldest != plan->to) {
+        note_unsafe_changes(upload, plan);
     }
     for (uint16_t i = 0; i < machine_attribute_count(plan->to); i++) {
         struct bytes name = machine_attribute_name(plan->to, i);
@@ -192,6 +235,10 @@ plan_machine(struct planning *planning, struct upload_file *source)
     if (plan.from != NULL) {
         lineage_compare(plan.from, plan.to, add_change, plan.changes);
         status = scan_orders(planning, &plan, &hazards);
+        if (json_array_size(plan.versions) > 0 &&
+            catalog_has_level(&planning->upload.catalog, FEATURE_SAFE_LIST)) {
+            add_shared_changes(&plan, &hazards);
+        }
     }
     hazard_report_add(&plan.report, BYTES_NONE, hazards.first);
 
@@ -234,7 +281,7 @@ prepare_plan(struct planning *planning)
     int status = catalog_open_to_migrate(&upload->catalog, planning->ctl);
     status = status == EXIT_OK ? upload_check(upload) : status;
     if (status == EXIT_OK) {
-        effects_check_upload(upload, &planning->effects);
+        effects_check_upload(upload, false, &planning->effects);
     }
     return status;
 }
@@ -245,12 +292,12 @@ finish_plan(const struct planning *planning)
     json_t *unchecked = planning->upload.unchecked;
     uint32_t open = planning->found & ~planning->accepted;
     if (planning->ctl->format == FORMAT_TABLE) {
-        effects_print_sequence(stdout, &planning->effects, false);
+        effects_print_sequence(stdout, &planning->effects);
     }
     if (planning->ctl->format != FORMAT_TABLE) {
         json_t *all =
-            json_pack("{sOsOsOso}", "machines", planning->machines, "hazards", planning->hazards,
-                      "unchecked", unchecked, "sequence", effects_sequence(&planning->effects));
+            json_pack("{sOsOsOsO}", "machines", planning->machines, "hazards", planning->hazards,
+                      "unchecked", unchecked, "sequence", planning->effects.sequence);
         ctl_print_json(planning->ctl, all);
         json_decref(all);
     } else if (open != 0) {

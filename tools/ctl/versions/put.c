@@ -194,7 +194,7 @@ run_machine_put(struct ctl *ctl)
     bool is_checked = false;
     int status = upload_read(&upload, ctl) ? check_files(ctl, &upload, &is_checked) : EXIT_ERROR;
     if (status == EXIT_OK && is_checked) {
-        effects_check_upload(&upload, &effects);
+        effects_check_upload(&upload, true, &effects);
     }
     for (int i = 0; i < upload.count && status == EXIT_OK; i++) {
         struct hazards hazards = {.arena = &arena};
@@ -207,7 +207,7 @@ run_machine_put(struct ctl *ctl)
                                    is_checked ? &hazards : NULL, rows);
     }
     if (status == EXIT_OK) {
-        effects_print_sequence(stderr, &effects, true);
+        effects_print_sequence(stderr, &effects);
         upload_print_unchecked(&upload);
     }
     print_put(ctl, rows);

@@ -12,6 +12,7 @@
 
 #include "apply/apply.h"
 #include "apply/hazards.h"
+#include "machine/changes.h"
 
 /* The error for a definition whose lineage_level() is above the cluster's level. */
 #define APPLY_EARLIER_NAMES_WHY                                                                    \
@@ -28,6 +29,8 @@ struct migration_input {
     uint32_t level;      /* Of the cluster. */
     struct arena *arena; /* For the migration, and for the strings of a refusal. */
     struct machine_budget *budget;
+    /* The caller's cache for changes_find(). NULL omits the hazards of FEATURE_SAFE_LIST. */
+    struct unsafe_changes *changes;
 };
 
 struct migration {

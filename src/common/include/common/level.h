@@ -130,6 +130,8 @@
 /* A client's event follows the renames of the attributes that it sends. */
 #define FEATURE_TRANSLATED_EVENTS LEVEL_10
 #define FEATURE_KEPT_VALUES LEVEL_10 /* A migration's event can have `keeps_values`. */
+/* A migration has a hazard for each change that is not on the safe list. */
+#define FEATURE_SAFE_LIST LEVEL_10
 #define FEATURE_UNDO LEVEL_10 /* `order.batch` accepts amendments, which can have `undoes`. */
 
 #endif

@@ -6,9 +6,16 @@
 
 /* -- Requests -------------------------------------------------------------------------------- */
 #define GATE_BODY_BYTES_MAX QO_MIB(4u) /* One body. A larger one gets status 413. */
-/* The total size of all bodies that are being read. Above this limit, requests with a body get
- * status 503. A gateway for owners has no shared limit, which one client could use up. */
-#define GATE_BODIES_BYTES_MAX QO_MIB(256ull)
+/* The memory of all bodies, raw and parsed (http/budget.h). Beyond it, requests get status 503. The
+ * most expensive valid body, a message full of empty objects, needs 256 MiB. */
+#define GATE_BODIES_BYTES_MAX QO_MIB(288ull)
+/* The last part of this budget is only for requests that need at most GATE_SMALL_BODY_BYTES. */
+#define GATE_BODIES_SPARE_BYTES QO_MIB(24ull)
+#define GATE_SMALL_BODY_BYTES QO_KIB(128u)
+#define GATE_UPLOADS_BYTES_MAX QO_MIB(128ull) /* The part that unfinished uploads may have. */
+/* A large upload evicts only uploads that are older than this. Otherwise, under overload, they
+ * would all evict each other before any has finished. */
+#define GATE_UPLOAD_GRACE_MS 2000
 /* If a body without a declared length becomes too large, the gateway reads and discards the rest,
  * because many clients read the response only after they have sent the whole body. After discarding
  * this many bytes, the gateway closes the connection. */
@@ -47,8 +54,8 @@
 /* After GATE_DRAIN_MS, the gateway ends the remaining calls, and has this time to send their
  * responses. */
 #define GATE_DRAIN_LAST_MS 1000
-/* Free memory that the process keeps instead of returning it to the kernel. */
-#define GATE_HEAP_KEPT_BYTES (64 * 1024 * 1024)
+/* Free memory that each thread keeps instead of returning it to the kernel. */
+#define GATE_HEAP_KEPT_BYTES QO_MIB(16)
 #define GATE_TRIM_CONNECTIONS 100 /* Fewer closed connections return no memory (net/heap.h). */
 /* Threads that serve connections. They mostly copy data; the number is an estimate. */
 #define GATE_THREADS_MAX 4u

@@ -1,5 +1,7 @@
 qo_unit_test(gate/addresses)
+qo_unit_test(gate/budget)
 qo_unit_test(gate/filters)
+qo_unit_test(gate/footprint)
 qo_unit_test(gate/ids)
 qo_unit_test(gate/json_input)
 qo_unit_test(gate/jwt_input LINKS PkgConfig::CJOSE)

@@ -207,6 +207,26 @@ exchange_call(struct exchange *exchange, struct qo_request *request, exchange_fn
 
 /* -- Responses ------------------------------------------------------------------------------- */
 
+static void
+release_body(struct exchange *exchange)
+{
+    if (exchange->received == 0 && exchange->body.size == 0) {
+        return;
+    }
+    for (size_t i = 0; i < exchange->operations_count; i++) {
+        qo_attributes_free((struct qo_attributes *)(uintptr_t)exchange->operations[i].attributes);
+    }
+    mem_free(exchange->operations);
+    if (exchange->body.size > 0) {
+        (void)json_object_clear(exchange->given);
+    }
+    buf_free(&exchange->body);
+    budget_release(&exchange->charge);
+    exchange->operations = NULL;
+    exchange->operations_count = 0;
+    exchange->received = 0;
+}
+
 enum MHD_Result
 exchange_respond(struct exchange *exchange, unsigned status, struct MHD_Response *response)
 {
@@ -231,7 +251,7 @@ exchange_respond(struct exchange *exchange, unsigned status, struct MHD_Response
     MHD_destroy_response(response);
     qo_result_free(exchange->result);
     exchange->result = NULL;
-    buf_free(&exchange->body);
+    release_body(exchange);
     return queued;
 }
 
@@ -414,11 +434,7 @@ exchange_free(struct exchange *exchange)
     for (uint32_t i = 0; i < PATH_WORDS_MAX; i++) {
         mem_free(exchange->words[i]);
     }
-    for (size_t i = 0; i < exchange->operations_count; i++) {
-        qo_attributes_free((struct qo_attributes *)(uintptr_t)exchange->operations[i].attributes);
-    }
-    mem_free(exchange->operations);
-    buf_free(&exchange->body);
+    release_body(exchange);
     json_decref(exchange->given);
     json_decref(exchange->error_code);
     json_decref(exchange->kept);

@@ -17,6 +17,7 @@
 #include <microhttpd.h>
 #include <stdatomic.h>
 
+#include "budget.h"
 #include "common/bytes.h"
 #include "etags.h"
 #include "gate_limits.h"
@@ -52,10 +53,10 @@ struct exchange {
     bool is_head;       /* The method is HEAD. */
     bool counted;       /* See exchange_count(). */
     bool reading;       /* The body has not arrived completely. */
-    bool too_long, too_slow;
     int64_t began_us;
-    uint64_t discarded;
-    struct buf body;
+    uint64_t received; /* Bytes of the body, including discarded ones. */
+    struct buf body;   /* Empty until it is complete. */
+    struct charge charge; /* For `body`, and for its values in `given` and `operations`. */
 
     /* See login.h. */
     const char *token;              /* NULL if the request has none. */
@@ -124,7 +125,7 @@ enum MHD_Result exchange_text(struct exchange *exchange, const char *type, const
                               struct bytes text);
 
 /* Adds the common headers and sends `response`, of which it takes ownership. Frees the result of
- * the call and the request's body, because a slow client can keep the exchange for a long time.
+ * the call and the request's body with its parameters, because a slow client can keep the exchange for a long time.
  * Every function that responds calls this one. */
 enum MHD_Result exchange_respond(struct exchange *exchange, unsigned status,
                                  struct MHD_Response *response);

@@ -21,6 +21,7 @@
 #include "common/assert.h"
 #include "common/clock.h"
 #include "feed/websocket.h"
+#include "footprint.h"
 #include "headers.h"
 #include "login.h"
 #include "named.h"
@@ -175,11 +176,6 @@ read_head(struct exchange *exchange, const char *method, const char *path)
     if (content_length(exchange->connection) > body_bytes_max(exchange)) {
         return reject_length(exchange);
     }
-    if (!gate->for_owners && atomic_load(&gate->bodies_bytes) > GATE_BODIES_BYTES_MAX &&
-        has_body(exchange->connection)) {
-        return exchange_problem(exchange, MHD_HTTP_SERVICE_UNAVAILABLE, "overloaded",
-                                "Too many request bodies are being read.", 1);
-    }
     if (login_is_refused(exchange)) {
         return login_refuse(exchange);
     }
@@ -195,34 +191,55 @@ read_head(struct exchange *exchange, const char *method, const char *path)
 
 /* -- The body -------------------------------------------------------------------------------- */
 
+/* libmicrohttpd cannot respond in the middle of a body, so a rejected one is read and discarded. */
 static enum MHD_Result
 read_body(struct exchange *exchange, const char *data, size_t *size)
 {
-    struct gate *gate = exchange->gate;
-    exchange->too_slow = exchange->too_slow || clock_monotonic_us() - exchange->began_us >
-                                                   GATE_BODY_MS_MAX * INT64_C(1000);
-    if (exchange->body.size + *size > body_bytes_max(exchange) || exchange->too_long ||
-        exchange->too_slow) {
-        exchange->too_long = !exchange->too_slow;
-        exchange->discarded += *size;
-        atomic_fetch_sub(&gate->bodies_bytes, exchange->body.size);
-        buf_free(&exchange->body);
-    } else if (strcmp(exchange->route->method, "GET") == 0) {
-        exchange->discarded += *size;
-    } else {
-        buf_append(&exchange->body, data, *size);
-        atomic_fetch_add(&gate->bodies_bytes, *size);
+    int64_t now_us = clock_monotonic_us();
+    exchange->received += *size;
+    if (exchange->received > body_bytes_max(exchange)) {
+        budget_release(&exchange->charge);
+    } else if (strcmp(exchange->route->method, "GET") != 0) {
+        budget_append(&exchange->charge, bytes_make(data, *size), now_us);
     }
     *size = 0;
     /* A client that was too slow would also read the response slowly, so its connection is closed
      * without a response. */
-    return exchange->too_slow || exchange->discarded > GATE_DISCARD_BYTES_MAX ? MHD_NO : MHD_YES;
+    bool is_too_slow = now_us - exchange->began_us > GATE_BODY_MS_MAX * INT64_C(1000);
+    return is_too_slow || exchange->received > GATE_DISCARD_BYTES_MAX ? MHD_NO : MHD_YES;
+}
+
+static enum MHD_Result
+reject_for_budget(struct exchange *exchange, enum budget_verdict verdict)
+{
+    if (verdict == BUDGET_TOO_LARGE) {
+        return exchange_problem(exchange, MHD_HTTP_CONTENT_TOO_LARGE, "bad_request",
+                                "The body has more values than fit into one message.", 0);
+    }
+    return exchange_problem(exchange, MHD_HTTP_SERVICE_UNAVAILABLE, "overloaded",
+                            "This gateway has reached its memory limit for request bodies.", 1);
+}
+
+static enum budget_verdict
+reserve_parsed_body(struct exchange *exchange)
+{
+    struct bytes body = buf_bytes(&exchange->body);
+    if (body.size == 0) {
+        return BUDGET_GRANTED;
+    }
+    return budget_reserve(&exchange->charge, route_has_json_body(exchange->route)
+                                                 ? footprint_of_json(body)
+                                                 : footprint_of_string(body.size));
 }
 
 static enum MHD_Result
 call_route(struct exchange *exchange)
 {
     struct param_error error = {"", ""};
+    enum budget_verdict verdict = reserve_parsed_body(exchange);
+    if (verdict != BUDGET_GRANTED) {
+        return reject_for_budget(exchange, verdict);
+    }
     if (!params_read_rest(exchange, &error)) {
         return exchange_reject(exchange, error.field, error.message);
     }
@@ -240,9 +257,13 @@ static enum MHD_Result
 begin_route(struct exchange *exchange)
 {
     exchange->reading = false;
-    uint64_t bodies = atomic_fetch_sub(&exchange->gate->bodies_bytes, exchange->body.size);
-    QO_ASSERT(bodies >= exchange->body.size);
-    return exchange->too_long ? reject_length(exchange) : login_admit(exchange, call_route);
+    if (exchange->received > body_bytes_max(exchange)) {
+        return reject_length(exchange);
+    }
+    if (exchange->received > 0 && !budget_finish_upload(&exchange->charge, &exchange->body)) {
+        return reject_for_budget(exchange, BUDGET_EXHAUSTED);
+    }
+    return login_admit(exchange, call_route);
 }
 
 /* libmicrohttpd calls this function for the head, for each part of the body, for its end, and again
@@ -299,9 +320,6 @@ end_request(void *context, struct MHD_Connection *connection, void **exchange_ou
     (void)why;
     if (exchange == NULL) {
         return; /* The head was not complete. */
-    }
-    if (exchange->reading) {
-        atomic_fetch_sub(&exchange->gate->bodies_bytes, exchange->body.size);
     }
     if (!websocket_take_over(exchange->websocket)) {
         connections_set_idle(connection, true);

@@ -10,6 +10,17 @@ static _Atomic int connections;
 static _Atomic int peak; /* Since memory was last returned. */
 
 void
+heap_count_bodies(int64_t change)
+{
+    static _Thread_local int64_t unused_bytes;
+    unused_bytes = unused_bytes > change ? unused_bytes - change : 0;
+    if (unused_bytes > GATE_HEAP_KEPT_BYTES) {
+        unused_bytes = 0;
+        (void)malloc_trim(0);
+    }
+}
+
+void
 heap_count_connection(int change)
 {
     int count = atomic_fetch_add(&connections, change) + change;

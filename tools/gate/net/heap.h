@@ -1,11 +1,17 @@
 /*
- * heap: returns free memory to the kernel after many connections have closed. malloc does not do
- * that by itself while any later allocation is in use.
+ * heap: returns free memory to the kernel after many connections have closed, or large bodies were
+ * freed. malloc does not do that by itself while any later allocation is in use.
  *
  * Thread: any, except where noted.
  */
 #ifndef GATE_NET_HEAP_H
 #define GATE_NET_HEAP_H
+
+#include <stdint.h>
+
+/* Counts the bytes that the calling thread allocates for bodies, or has freed. Each thread has its
+ * own malloc arena, so without trimming, each could keep as much as the whole budget. */
+void heap_count_bodies(int64_t change);
 
 /* `change` is 1 for a new connection or WebSocket, and -1 for a closed one. */
 void heap_count_connection(int change);

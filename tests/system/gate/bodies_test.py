@@ -1,0 +1,115 @@
+"""
+Goal: request bodies cannot exhaust the 512 MiB that kubernetes.yaml gives a gateway, or block other clients.
+Method: flood a gateway with its largest and most expensive bodies, and read its peak memory.
+"""
+
+import contextlib
+import json
+import pathlib
+import re
+from concurrent import futures
+
+import pytest
+
+import harness
+from harness import eventually, gate, pki
+
+CAP, BODY_MAX = 512 << 20, 4 << 20
+MACHINE = """machine: bag
+version: 1
+initial: OPEN
+attributes:
+  things: {type: map}
+states:
+  OPEN: {}
+  CLOSED: {final: true}
+events:
+  close: {from: OPEN, to: CLOSED}
+"""
+PADDED = b'{"machine": "bag"}'.ljust(BODY_MAX)
+
+
+def full_of(value):
+    values = b",".join([value] * ((BODY_MAX - 100) // (len(value) + 1)))
+    return b'{"machine": "bag", "attributes": {"things": {"a": [%b]}}}' % values
+
+
+def densest_batch():
+    """Fills a message with empty objects. Each has one byte there, and over 200 when it is parsed."""
+    operations = [{"op": "create", "id": f"o-{n}", "machine": "bag",
+                   "attributes": {"things": {"a": [{}] * 16_300}}} for n in range(64)]
+    batch = {"atomic": True, "request_id": "dense", "timeout_ms": 60_000, "operations": operations}
+    return json.dumps(batch, separators=(",", ":")).encode().ljust(BODY_MAX)
+
+
+class Bodies(gate.GateTest):
+    nodes = 1
+
+    def setUp(self):
+        self.assertEqual(self.gate.ask("PUT", "/machines", MACHINE).status, 200)
+
+    def begin_upload(self, server):
+        """Sends all of the largest body but its last byte."""
+        connection = self.enterContext(contextlib.closing(server.connect(harness.HANG)))
+        connection.request("POST", "/orders", PADDED[:-1], {"Content-Length": BODY_MAX})
+        return connection
+
+    def finish_upload(self, connection):
+        connection.send(b" ")
+        answer = gate.Answer(connection.getresponse())
+        if answer.status == 503:
+            self.assertEqual((answer.json["code"], answer.json["applied"], answer.headers["Retry-After"]),
+                             ("overloaded", False, "1"))
+        return answer.status
+
+
+class Budget(Bodies):
+    def test_too_many_values(self):
+        answer = self.gate.ask("POST", "/orders", full_of(b"{}"))
+        self.assertEqual((answer.status, answer.json["applied"]), (413, False))
+
+    def test_stalled_uploads_block_no_other_request(self):
+        stalled = [self.begin_upload(self.gate) for _ in range(40)]
+        self.assertEqual(self.gate.ask("POST", "/orders", {"machine": "bag"}).status, 201)
+        eventually(lambda: self.gate.ask("POST", "/orders", iter([PADDED])).status == 201)
+        statuses = [self.finish_upload(one) for one in stalled]
+        self.assertEqual(set(statuses), {201, 503})
+        orders = self.gate.ask("GET", "/orders?machine=bag").json["orders"]
+        self.assertEqual(len(orders), 2 + statuses.count(201))
+
+
+@pytest.mark.no_asan("measures the C library's malloc")
+class Flood(Bodies):
+    def flood(self, server, rounds):
+        batch = densest_batch()
+        requests = [("/batch", batch, 200), ("/orders", full_of(b"{}"), 413), ("/orders", full_of(b'""'), 400),
+                    ("/orders", full_of(b"[]"), 400), ("/orders", PADDED, 201)]
+
+        def send(number):
+            path, body, status = requests[number % len(requests)]
+            answer = server.ask("POST", path, iter([body]) if number % 2 else body)
+            self.assertIn(answer.status, (status, 503), answer)
+
+        stalled = [self.begin_upload(server) for _ in range(150)]
+        eventually(lambda: server.ask("POST", "/batch", batch).status == 200)
+        with futures.ThreadPoolExecutor(10) as pool:
+            list(pool.map(send, range(rounds * len(requests))))
+        self.assertLessEqual({self.finish_upload(one) for one in stalled}, {201, 503})
+        # This needs nearly the whole budget, so the flood has left no charge behind.
+        self.assertEqual(server.ask("POST", "/batch", batch).status, 200)
+        status = pathlib.Path(f"/proc/{server.process.pid}/status").read_text()
+        peak = int(re.search(r"VmHWM:\s*(\d+)", status)[1]) << 10
+        print(f"peak: {peak >> 20} MiB")
+        self.assertLess(peak, CAP - (96 << 20), "the feed's window and the connections must fit too")
+        self.assertEqual(server.stop(), 0)
+
+    def test_under_a_memory_cap(self):
+        self.flood(gate.Gate(self.cluster, "--threads", "1", port=11, launcher=("prlimit", f"--data={CAP}")), 2)
+
+    @pytest.mark.long
+    def test_with_https_and_all_threads(self):
+        """Has no RLIMIT_DATA, which would also count the pages that each thread has returned."""
+        files = pki.Pki(self.cluster.directory / "tls")
+        files.issue("gate", extensions=pki.HOST)
+        self.flood(gate.SecureGate(self.cluster, files.cert("gate"), "--cert-file", files.cert("gate"),
+                                   "--key-file", files.key("gate"), "--threads", "4", port=12), 20)

@@ -1,6 +1,6 @@
 """
 Goal: both forms of cluster/nginx.conf work, pass everything that a gateway accepts, and hide the
-failure of one gateway.
+failure of one gateway without sending a write twice.
 Method: Debian's nginx runs the file with other addresses and paths, in front of real gateways.
 """
 
@@ -13,6 +13,7 @@ import json
 import os
 import re
 import socket
+import socketserver
 import ssl
 import threading
 import unittest
@@ -29,12 +30,14 @@ from system.gate import issuer, market
 
 os.environ["PATH"] += ":/usr/sbin"
 pytestmark = pytest.mark.needs("nginx")
+FORMS = ("orders.example", ""), ("cities.example", "/graz")
 
 
 class Nginx(gate.SecureGate):
-    """`upstreams` has the addresses of two gateways for each upstream in the file."""
+    """`upstreams` has the addresses of two gateways for each upstream in the file. With `authority`,
+    they serve HTTPS."""
 
-    def __init__(self, cluster, *upstreams):
+    def __init__(self, cluster, *upstreams, authority=None):
         directory, self.port = cluster.directory, harness.reserve_ports(1)
         self.plain_port = harness.reserve_ports(1)  # Saves the time of many handshakes.
         files = pki.Pki(directory)
@@ -42,6 +45,10 @@ class Nginx(gate.SecureGate):
         self.context = ssl.create_default_context(cafile=files.cert("api"))
         self.listen, self.log = "orders.example", directory / "nginx.log"
         text = (harness.ROOT / "cluster/nginx.conf").read_text()
+        text = text.replace(":7479", f":{harness.reserve_ports(1)}")
+        if authority:
+            tls = (harness.ROOT / "cluster/nginx-tls.conf").read_text()
+            (directory / "nginx-tls.conf").write_text(tls.replace("/etc/quorder/ca.pem", str(authority)))
         limits = "".join(re.findall(r"^#   (.*)", text, re.M))  # The file advises them for nginx.conf.
         addresses = itertools.cycle(itertools.chain(*upstreams))
         text, count = re.subn(r"server [\d.]+:\d+", lambda _: f"server {next(addresses)}", text)
@@ -116,6 +123,88 @@ class Proxy(gate.GateTest):
         self.assertEqual({client.recv(12) for client in clients}, {b"HTTP/1.1 200"})
 
 
+class DyingGateway(socketserver.StreamRequestHandler):
+    """Closes the connection after it has received a request, if that has the header `Die`."""
+
+    def handle(self):
+        while line := self.rfile.readline().decode():
+            headers = http.client.parse_headers(self.rfile)
+            self.rfile.read(int(headers.get("Content-Length", 0)))
+            if "Die" in headers:
+                self.server.requests.append(line.rpartition(" ")[0])
+                return
+            self.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Type: application/json\r\n"
+                             b"Content-Length: 2\r\n\r\n{}")
+
+
+class Resending(gate.GateTest):
+    """Walks all routes of the OpenAPI document, in both forms."""
+
+    nodes = 1
+
+    def walk(self, nginx, **headers):
+        """Yields each request with its response."""
+        self.addCleanup(nginx.stop)
+        paths = self.gate.ask("GET", "/openapi.json").json["paths"]
+        routes = [(method.upper(), re.sub("{.*?}", "a%2Fb", path)) for path in paths for method in paths[path]]
+        self.assertIn(("PUT", "/resources/a%2Fb/a%2Fb"), routes)
+        for (method, path), (host, prefix) in itertools.product(routes, FORMS):
+            for _ in range(2):  # Each gateway is the first choice once.
+                with contextlib.closing(http.client.HTTPConnection("127.0.0.1", nginx.plain_port)) as client:
+                    client.request("GET", f"{prefix}/livez", headers={"Host": host})
+                    client.getresponse().read()  # nginx also resends if a kept connection fails.
+                    client.request(method, f"{prefix}{path}?x=%26", headers={"Host": host, **headers})
+                    yield f"{method} {path}?x=%26", client.getresponse()
+
+    def test_only_reads_are_sent_twice(self):
+        dying = self.enterContext(socketserver.ThreadingTCPServer(("127.0.0.1", 0), DyingGateway))
+        dying.requests = []
+        threading.Thread(target=dying.serve_forever, args=(0.05,)).start()
+        self.addCleanup(dying.shutdown)
+        for request, response in self.walk(Nginx(self.cluster, [f"127.0.0.1:{dying.server_address[1]}"]), Die=1):
+            is_read = request.startswith("GET") and "/login/callback" not in request
+            self.assertEqual((response.status, dying.requests[:2]), (502, [request] * (2 if is_read else 1)))
+            dying.requests.clear()
+
+    def test_unsent_requests_fail_over(self):
+        nginx = Nginx(self.cluster, [f"127.0.0.1:{harness.reserve_ports(1)}", self.gate.listen])
+        for request, response in self.walk(nginx):
+            self.assertIn("X-Content-Type-Options", response.headers, f"no gateway has received {request}")
+        self.assertRegex(nginx.log.read_text(), "Connection refused.*POST /resources/")
+
+
+class Https(gate.GateTest):
+    """The gateway has the certificate that first-cluster.md creates."""
+
+    nodes = 1
+
+    def start_gateway(self, folder, names):
+        harness.ctl("cert", "make", folder, names[0], *names, "127.0.0.1")
+        return gate.SecureGate(self.cluster, folder / "ca.pem", "--cert-file", folder / f"{names[0]}.pem",
+                               "--key-file", folder / f"{names[0]}.key", port=11)
+
+    def test_nginx_verifies_the_gateway(self):
+        manual = (harness.ROOT / "docs/operate/first-cluster.md").read_text()
+        names = re.search("cert make certs gate (.*)", manual)[1].split()
+        ours, theirs = self.cluster.directory / "ours", self.cluster.directory / "theirs"
+        for folder in ours, theirs:
+            harness.ctl("cert", "ca", folder)
+        server = self.start_gateway(ours, names)
+        nginx = Nginx(self.cluster, [server.listen], authority=ours / "ca.pem")
+
+        def statuses():
+            return {nginx.ask(method, f"{prefix}/consumers/mail", body, Host=host).status
+                    for host, prefix in FORMS for method, body in (("PUT", {"from_seq": 1}), ("GET", None))}
+
+        self.assertEqual(statuses(), {200, 201})
+        with WebSocket(nginx, "/feed") as feed:
+            self.assertEqual(feed.status, 101)
+        for impostor in (theirs, names), (ours, ["other.example"]):
+            server.stop()
+            server = self.start_gateway(*impostor)
+            self.assertEqual(statuses(), {502})
+
+
 class Sizes(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
@@ -131,7 +220,7 @@ class Sizes(unittest.TestCase):
         """Yields the answers. nginx selects the buffers for a request's head by the name in TLS."""
         context = ssl.create_default_context(cafile=self.nginx.log.parent / "api.pem")
         context.check_hostname = False
-        for name, prefix in ("orders.example", ""), ("cities.example", "/graz"):
+        for name, prefix in FORMS:
             with contextlib.closing(http.client.HTTPConnection(name)) as connection:
                 plain = socket.create_connection(("127.0.0.1", self.nginx.port), harness.HANG)
                 connection.sock = context.wrap_socket(plain, server_hostname=name)

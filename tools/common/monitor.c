@@ -75,6 +75,19 @@ answer_health_request(void *monitor, struct MHD_Connection *connection, const ch
 }
 /* NOLINTEND(readability-function-size,readability-non-const-parameter) */
 
+/* No page has parameters, and one without a value can crash libmicrohttpd 1.0.1. */
+static void *
+drop_query(void *context, const char *target, struct MHD_Connection *connection)
+{
+    char *query = target != NULL ? strchr((char *)(uintptr_t)target, '?') : NULL;
+    (void)context;
+    (void)connection;
+    if (query != NULL) {
+        query[1] = '\0';
+    }
+    return NULL;
+}
+
 bool
 monitor_start(struct monitor *monitor, const char *address, char reason[MONITOR_REASON_SIZE])
 {
@@ -90,10 +103,10 @@ monitor_start(struct monitor *monitor, const char *address, char reason[MONITOR_
     unsigned flags = MHD_USE_POLL_INTERNAL_THREAD;
     flags |= found->ai_family == AF_INET6 ? MHD_USE_DUAL_STACK : 0;
     flags |= monitor->blocks ? MHD_USE_THREAD_PER_CONNECTION : 0;
-    monitor->daemon =
-        MHD_start_daemon(flags, 0, NULL, NULL, answer_health_request, monitor, MHD_OPTION_SOCK_ADDR,
-                         found->ai_addr, MHD_OPTION_CONNECTION_LIMIT, MONITOR_CONNECTIONS_MAX,
-                         MHD_OPTION_CONNECTION_TIMEOUT, MONITOR_SILENCE_S, MHD_OPTION_END);
+    monitor->daemon = MHD_start_daemon(
+        flags, 0, NULL, NULL, answer_health_request, monitor, MHD_OPTION_SOCK_ADDR, found->ai_addr,
+        MHD_OPTION_CONNECTION_LIMIT, MONITOR_CONNECTIONS_MAX, MHD_OPTION_CONNECTION_TIMEOUT,
+        MONITOR_SILENCE_S, MHD_OPTION_URI_LOG_CALLBACK, drop_query, NULL, MHD_OPTION_END);
     if (monitor->daemon == NULL) {
         monitor->is_port_taken = errno == EADDRINUSE;
         (void)snprintf(reason, MONITOR_REASON_SIZE, "cannot listen on %s: %s", address,

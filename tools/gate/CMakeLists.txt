@@ -24,12 +24,13 @@ foreach(name page schemas)
 endforeach()
 file(CONFIGURE OUTPUT builtin.h CONTENT "@builtin@" @ONLY)
 
-# feed/websocket.c relies on behaviour that libmicrohttpd does not document (src/decisions/0030-public-gateway.md).
-set(tested_microhttpd 0.9.75 1.0.1)
+# Streams, http/framing.c and http/target.c rely on behaviour that libmicrohttpd does not document
+# (src/decisions/0030-public-gateway.md).
+set(tested_microhttpd 0.9.75 1.0.1 1.0.10)
 if(NOT MICROHTTPD_VERSION IN_LIST tested_microhttpd)
-    list(JOIN tested_microhttpd " and " versions)
-    message(WARNING "The gateway's WebSockets were tested with libmicrohttpd ${versions}, "
-        "not with ${MICROHTTPD_VERSION}. Check them with: tests/run --only system --test websocket_test.py")
+    list(JOIN tested_microhttpd ", " versions)
+    message(WARNING "The gateway was tested with libmicrohttpd ${versions}, "
+        "not with ${MICROHTTPD_VERSION}. Check it with: tests/run --only system --test gate")
 endif()
 
 # All sources except main.c form a library, so that unit tests can link them.
@@ -37,10 +38,11 @@ add_library(qo_gate STATIC
     batches.c callers.c cluster.c consumers.c counts.c health.c ids.c login.c machines.c metrics.c orders.c
     resources.c routes.c session.c versions.c waiting.c
     feed/addresses.c feed/filters.c feed/follow.c feed/index.c feed/match.c feed/removal.c feed/search.c
-    feed/source.c feed/outlet.c feed/pulse.c feed/stream.c feed/streams.c feed/websocket.c feed/window.c
+    feed/source.c feed/outlet.c feed/pulse.c feed/sse.c feed/stream.c feed/streams.c feed/websocket.c
+    feed/window.c
     http/allowance.c http/etags.c http/exchange.c http/headers.c http/named.c http/openapi.c http/origins.c
     http/outgoing.c http/params.c http/problems.c http/proxies.c http/rates.c http/read_json.c http/route.c
-    http/budget.c http/footprint.c http/server.c http/url.c
+    http/budget.c http/footprint.c http/framing.c http/server.c http/target.c http/url.c
     net/channel.c net/connections.c net/heap.c net/https.c net/listener.c net/loop.c net/tunnel.c
     oidc/actor.c oidc/base64url.c oidc/claims.c oidc/fetch.c oidc/flow.c oidc/key_file.c oidc/keys.c oidc/oidc.c
     oidc/provider.c oidc/settings.c oidc/user.c

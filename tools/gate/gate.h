@@ -83,8 +83,8 @@ struct gate {
     uint32_t address_streams_max;
     pthread_mutex_t addresses_mutex;
     struct addresses addresses;
-    _Atomic uint64_t seen_seq;     /* The highest seq passed to gate_note_event(). */
-    _Atomic uint64_t seen_epoch;   /* The epoch to which `seen_seq` belongs. */
+    _Atomic uint64_t seen_seq;   /* The highest seq passed to gate_note_event(). */
+    _Atomic uint64_t seen_epoch; /* The epoch to which `seen_seq` belongs. */
 
     const struct route *routes;
     struct monitor monitor; /* Serves --metrics-listen. */

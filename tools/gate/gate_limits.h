@@ -116,14 +116,14 @@
 #define GATE_GREET_MS 2000        /* Time for a node to check the filter of a new stream. */
 #define GATE_LINGER_MS 60000      /* How long the window is kept without streams. */
 #define GATE_TOKEN_LINGER_MS 5000 /* The same for a token; browsers reconnect after 3 s. */
+/* Bytes that a connection takes from its stream before the other connections have their turn. */
+#define GATE_STREAM_TURN_BYTES QO_KIB(16u)
 
 /* -- WebSockets (feed/websocket.h) ----------------------------------------------------------- */
 #define GATE_PING_S 20u /* Between two pings. A client has GATE_SILENCE_S to answer. */
 #define GATE_CLOSE_S 3u /* Time for a client to confirm the end of a WebSocket. */
 /* Bytes that a client may send in GATE_PING_S. It only needs pings and pongs. */
 #define GATE_WEBSOCKET_INPUT_MAX QO_KIB(4u)
-/* Bytes that a WebSocket takes from its stream before the other connections have their turn. */
-#define GATE_WEBSOCKET_TURN_BYTES QO_KIB(16u)
 
 /* -- Watches (watch/watch.h) ----------------------------------------------------------------- */
 #define GATE_TICK_MS 100 /* The main thread starts reads at this interval. */

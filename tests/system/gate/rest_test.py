@@ -535,7 +535,7 @@ events:
         connection.request("POST", "/orders", (body[n:n + 7] for n in range(0, len(body), 7)),
                            encode_chunked=True, headers={"Transfer-Encoding": "chunked"})
         self.assertEqual(gate.Answer(connection.getresponse()).status, 201)
-        # The next request on the same connection must work too.
+        # The gateway has closed the connection, so the client opens another one.
         connection.request("GET", "/orders/chunks")
         self.assertEqual(gate.Answer(connection.getresponse()).status, 200)
         connection.close()

@@ -12,9 +12,18 @@
 #include "tools/json.h"
 #include "tools/text.h"
 
-static const char *const values[] = {
-    "{}",   "[]",      "0",        "1.5",          "null",         "\"\"",
-    "[{}]", "[[[0]]]", "{\"\":{}}", "\"\\\"{\\\\\"", "{\"a\":\"b\"}", "\"a longer string, of 28 bytes\""};
+static const char *const values[] = {"{}",
+                                     "[]",
+                                     "0",
+                                     "1.5",
+                                     "null",
+                                     "\"\"",
+                                     "[{}]",
+                                     "[[[0]]]",
+                                     "{\"\":{}}",
+                                     "\"\\\"{\\\\\"",
+                                     "{\"a\":\"b\"}",
+                                     "\"a longer string, of 28 bytes\""};
 
 static size_t allocated, peak;
 
@@ -89,8 +98,8 @@ admits_every_full_message(void **state)
         struct buf packed = {0};
         json_t *tree = json_loadb((const char *)text.data, text.size, 0, NULL);
         assert_true(json_to_messagepack(tree, &packed));
-        assert_in_range(footprint_of_json(buf_bytes(&text)) * (size_t)QO_MESSAGE_MAX / packed.size, 1,
-                        GATE_BODIES_BYTES_MAX - GATE_BODIES_SPARE_BYTES - GATE_BODY_BYTES_MAX);
+        assert_in_range(footprint_of_json(buf_bytes(&text)) * (size_t)QO_MESSAGE_MAX / packed.size,
+                        1, GATE_BODIES_BYTES_MAX - GATE_BODIES_SPARE_BYTES - GATE_BODY_BYTES_MAX);
         json_decref(tree);
         buf_free(&packed);
         buf_free(&text);

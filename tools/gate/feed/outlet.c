@@ -1,11 +1,19 @@
 /* See outlet.h. Thread: that of the HTTP request. */
 #include "outlet.h"
 
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <unistd.h>
+
 #include "common/assert.h"
 #include "common/clock.h"
 #include "gate.h"
 #include "login.h"
+#include "net/connections.h"
+#include "net/listener.h"
 #include "oidc/oidc.h"
+#include "sse.h"
 #include "websocket.h"
 
 bool
@@ -71,22 +79,41 @@ outlet_check(const struct exchange *exchange)
     return atomic_load(&exchange->is_closed) ? OUTLET_CLOSED : OUTLET_OPEN;
 }
 
-struct reader {
-    struct MHD_Connection *connection;
-    MHD_ContentReaderCallback read;
-    void *context;
-};
-
-/* A resumption cannot overtake the suspension, because it also runs on this thread. */
-static ssize_t
-read_or_suspend(void *context, uint64_t position, char *buffer, size_t size)
+bool
+outlet_duplicate_socket(const struct exchange *exchange, struct channel *channel_out)
 {
-    const struct reader *reader = context;
-    ssize_t written = reader->read(reader->context, position, buffer, size);
-    if (written == 0) {
-        MHD_suspend_connection(reader->connection);
+    if (exchange->gate->cert_file != NULL) {
+        return true;
     }
-    return written;
+    int fd = fcntl(socket_of(exchange->connection), F_DUPFD_CLOEXEC, 0);
+    if (listener_admits(exchange->gate, fd)) {
+        channel_out->fd = fd;
+    } else if (fd >= 0) {
+        (void)close(fd);
+    }
+    return channel_out->fd >= 0;
+}
+
+enum MHD_Result
+outlet_reject_files(struct exchange *exchange)
+{
+    return exchange_problem(exchange, MHD_HTTP_SERVICE_UNAVAILABLE, "overloaded",
+                            "This gateway has reached its limit of open files.", 10);
+}
+
+bool
+outlet_detach(struct exchange *exchange, const struct channel *channel)
+{
+    /* The library ends its last requests after their loop has stopped. */
+    if (channel->fd < 0 || loop_current() == NULL) {
+        return false;
+    }
+    connections_detach(exchange->connection);
+    exchange->connection = NULL; /* It also held the following strings. */
+    exchange->method = exchange->origin = exchange->token = NULL;
+    (void)setsockopt(channel->fd, IPPROTO_TCP, TCP_CORK, &(int){0}, sizeof(int));
+    (void)setsockopt(channel->fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
+    return true;
 }
 
 enum MHD_Result
@@ -95,11 +122,11 @@ outlet_respond(struct exchange *exchange, MHD_ContentReaderCallback read, void *
     if (websocket_is_requested(exchange)) {
         return websocket_respond(exchange, read, context);
     }
-    struct reader *reader = mem_alloc(sizeof *reader);
-    *reader = (struct reader){exchange->connection, read, context};
-    return respond_stream(exchange,
-                          MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, QO_KIB(1u),
-                                                            read_or_suspend, reader, mem_free));
+    struct channel channel = CHANNEL_CLOSED;
+    if (!outlet_duplicate_socket(exchange, &channel)) {
+        return outlet_reject_files(exchange);
+    }
+    return respond_stream(exchange, sse_open(exchange, channel, read, context));
 }
 
 static ssize_t

@@ -10,6 +10,7 @@
 #define GATE_FEED_OUTLET_H
 
 #include "http/exchange.h"
+#include "net/channel.h"
 
 /* Counts a stream for the client's address, or for its owner, until outlet_release(). Returns false
  * if the address has reached --streams-per-address; then respond with outlet_reject_address(). */
@@ -27,5 +28,16 @@ enum outlet_end outlet_check(const struct exchange *exchange);
 enum MHD_Result outlet_respond(struct exchange *exchange, MHD_ContentReaderCallback read,
                                void *context);
 enum MHD_Result outlet_respond_head(struct exchange *exchange);
+
+/* -- For sse.h and websocket.h --------------------------------------------------------------- */
+
+/* Without TLS, a stream needs its own descriptor, because libmicrohttpd will close the present one.
+ * With TLS, does nothing. Returns false at the limit of open files; then respond with
+ * outlet_reject_files(). */
+bool outlet_duplicate_socket(const struct exchange *exchange, struct channel *channel_out);
+enum MHD_Result outlet_reject_files(struct exchange *exchange);
+/* Separates the exchange from the library's connection. Returns false if the stream cannot continue
+ * on `channel`. */
+bool outlet_detach(struct exchange *exchange, const struct channel *channel);
 
 #endif

@@ -44,7 +44,7 @@ stream_has_expired(const struct stream *stream)
 
 /* -- Writing --------------------------------------------------------------------------------- */
 
-struct room { /* The unused part of libmicrohttpd's output buffer. */
+struct room { /* The unused part of the outlet's buffer. */
     char *at;
     size_t left;
 };
@@ -302,7 +302,7 @@ put_window(struct stream *stream, struct room *room)
     }
 }
 
-/* -- Callbacks of libmicrohttpd --------------------------------------------------------------- */
+/* -- Callbacks of the outlet ----------------------------------------------------------------- */
 
 /* Writes as many events as possible, or suspends the connection if there is nothing to write. */
 static ssize_t

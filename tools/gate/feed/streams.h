@@ -8,7 +8,7 @@
  * the window use the same sequence numbers, so a stream can switch between them without a gap. A
  * slow client therefore falls behind, but misses no events.
  *
- * Threads: feed_follow() and the callbacks of libmicrohttpd run on the thread of the HTTP request.
+ * Threads: feed_follow() and the callbacks of the outlet run on the thread of the HTTP request.
  * Events and pages arrive on the thread of a separate libquorder client, so that they do not delay
  * the gateway's other calls to the cluster. For a stream with a token, they arrive on the thread
  * of the token's client (callers.h). All other functions run on the main thread. One mutex protects
@@ -34,7 +34,7 @@ void streams_tick(struct streams *streams);
 /* Returns the number of open streams. Thread: any. */
 uint32_t streams_count(struct streams *streams);
 
-/* Ends all streams. Resumes their suspended libmicrohttpd connections, so that these can close. */
+/* Ends all streams. Resumes their suspended connections, so that these can close. */
 void streams_end(struct streams *streams);
 void streams_free(struct streams *streams);
 

@@ -23,7 +23,7 @@ struct stream {
     bool is_ready;            /* It has had `ready`, and all later events came from the window. */
     uint64_t epoch, next_seq; /* `epoch` is 0 until a node has reported it. */
 
-    /* Text that did not fit into the buffer of libmicrohttpd. */
+    /* Text that did not fit into the outlet's buffer. */
     struct buf rest;
     size_t rest_written;
     int64_t written_us;

@@ -1,16 +1,12 @@
 /* See websocket.h. Thread: that of the HTTP request. */
 #include "websocket.h"
 
-#include <fcntl.h>
 #include <gnutls/crypto.h>
-#include <netinet/tcp.h>
 #include <strings.h>
-#include <unistd.h>
 #include <wslay/wslay.h>
 
 #include "gate.h"
 #include "net/heap.h"
-#include "net/listener.h"
 #include "net/tunnel.h"
 #include "outlet.h"
 #include "tools/base64.h"
@@ -96,7 +92,7 @@ queue_event(struct websocket *websocket, const char *event)
 static void
 read_stream(struct websocket *websocket)
 {
-    char part[GATE_WEBSOCKET_TURN_BYTES];
+    char part[GATE_STREAM_TURN_BYTES];
     ssize_t size = websocket->read(websocket->context, 0, part, sizeof part);
     websocket->is_waiting = size == 0;
     if (size < 0) {
@@ -292,17 +288,12 @@ open_websocket(void *context, struct MHD_Connection *connection, void *exchange,
 bool
 websocket_take_over(struct websocket *websocket)
 {
-    /* The library ends its last requests after their loop has stopped. */
-    if (websocket == NULL || websocket->frames == NULL || websocket->channel.fd < 0 ||
-        loop_current() == NULL) {
+    if (websocket == NULL || websocket->frames == NULL ||
+        !outlet_detach(websocket->exchange, &websocket->channel)) {
         return false;
     }
-    struct exchange *exchange = websocket->exchange;
-    int fd = websocket->channel.fd;
-    exchange->connection = NULL; /* It also held the following strings. */
-    exchange->method = exchange->origin = exchange->token = NULL;
-    (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
-    websocket->watcher = watcher_new(fd, handle_events, websocket, WATCHER_WRITABLE);
+    websocket->watcher =
+        watcher_new(websocket->channel.fd, handle_events, websocket, WATCHER_WRITABLE);
     watcher_start_ticks(websocket->watcher);
     return true;
 }
@@ -312,20 +303,6 @@ header_of(const struct exchange *exchange, const char *name)
 {
     const char *value = MHD_lookup_connection_value(exchange->connection, MHD_HEADER_KIND, name);
     return value != NULL ? value : "";
-}
-
-/* Without TLS, a WebSocket needs its own descriptor, because the library will close the present
- * one. Returns false at the limit of open files. */
-static bool
-duplicate_socket(const struct exchange *exchange, struct channel *channel_out)
-{
-    int fd = fcntl(socket_of(exchange->connection), F_DUPFD_CLOEXEC, 0);
-    if (listener_admits(exchange->gate, fd)) {
-        channel_out->fd = fd;
-    } else if (fd >= 0) {
-        (void)close(fd);
-    }
-    return channel_out->fd >= 0;
 }
 
 bool
@@ -358,9 +335,8 @@ websocket_respond(struct exchange *exchange, MHD_ContentReaderCallback read, voi
         return exchange_reject(exchange, "Upgrade",
                                "A WebSocket needs `Sec-WebSocket-Key` and version 13.");
     }
-    if (exchange->gate->cert_file == NULL && !duplicate_socket(exchange, &channel)) {
-        return exchange_problem(exchange, MHD_HTTP_SERVICE_UNAVAILABLE, "overloaded",
-                                "This gateway has reached its limit of open files.", 10);
+    if (!outlet_duplicate_socket(exchange, &channel)) {
+        return outlet_reject_files(exchange);
     }
     exchange->websocket = mem_alloc(sizeof *exchange->websocket);
     *exchange->websocket = (struct websocket){

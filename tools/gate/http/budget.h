@@ -1,5 +1,6 @@
 /*
- * budget: limits the memory of all request bodies, raw and parsed (src/decisions/0030-public-gateway.md).
+ * budget: limits the memory of all request bodies, raw and parsed
+ * (src/decisions/0030-public-gateway.md).
  *
  * A request is charged before it allocates: for its upload as the bytes arrive, and then for its
  * parsed form. If the budget is exhausted, the oldest unfinished uploads are evicted, so slow

@@ -9,6 +9,7 @@
 #include "common/assert.h"
 #include "common/clock.h"
 #include "feed/outlet.h"
+#include "feed/sse.h"
 #include "feed/streams.h"
 #include "feed/websocket.h"
 #include "gate.h"
@@ -53,6 +54,8 @@ resume_on_loop(void *context)
     exchange->hangup = NULL;
     if (exchange->websocket != NULL) {
         websocket_resume(exchange->websocket);
+    } else if (exchange->sse != NULL) {
+        sse_resume(exchange->sse);
     } else {
         MHD_resume_connection(exchange->connection);
     }
@@ -239,7 +242,8 @@ exchange_respond(struct exchange *exchange, unsigned status, struct MHD_Response
         (void)MHD_add_response_header(response, "Access-Control-Expose-Headers",
                                       "ETag, Link, Location, Retry-After");
     }
-    if (atomic_load(&exchange->gate->leaving) && status != MHD_HTTP_SWITCHING_PROTOCOLS) {
+    if ((exchange->must_close || atomic_load(&exchange->gate->leaving)) &&
+        status != MHD_HTTP_SWITCHING_PROTOCOLS) {
         (void)MHD_add_response_header(response, "Connection", "close");
     }
     if (exchange->allow != NULL) {
@@ -424,6 +428,7 @@ exchange_free(struct exchange *exchange)
 {
     exchange_count(exchange, false);
     websocket_free(exchange->websocket);
+    sse_free(exchange->sse);
     stream_free(exchange->stream);
     watch_free(exchange->watch);
     outlet_release(exchange);

@@ -27,6 +27,7 @@
 struct caller;
 struct gate;
 struct route;
+struct sse;
 struct stream;
 struct user;
 struct watch;
@@ -51,11 +52,13 @@ struct exchange {
     const char *method;
     json_t *error_code; /* The `code` of an error response, or NULL. */
     bool is_head;       /* The method is HEAD. */
+    bool is_http_1_0;   /* It has no chunked encoding. */
+    bool must_close;    /* The connection ends after the response. */
     bool counted;       /* See exchange_count(). */
     bool reading;       /* The body has not arrived completely. */
     int64_t began_us;
-    uint64_t received; /* Bytes of the body, including discarded ones. */
-    struct buf body;   /* Empty until it is complete. */
+    uint64_t received;    /* Bytes of the body, including discarded ones. */
+    struct buf body;      /* Empty until it is complete. */
     struct charge charge; /* For `body`, and for its values in `given` and `operations`. */
 
     /* See login.h. */
@@ -90,6 +93,7 @@ struct exchange {
     _Atomic bool is_closed;      /* Its WebSocket has ended, and waits for the stream's release. */
     struct stream *stream;       /* See feed/streams.h; or NULL. */
     struct watch *watch;         /* See watch/watch.h; or NULL. */
+    struct sse *sse;             /* See feed/sse.h; or NULL. */
     struct websocket *websocket; /* See feed/websocket.h; or NULL. */
 
     struct exchange *next;  /* Links requests that wait for the same thing. */
@@ -125,8 +129,8 @@ enum MHD_Result exchange_text(struct exchange *exchange, const char *type, const
                               struct bytes text);
 
 /* Adds the common headers and sends `response`, of which it takes ownership. Frees the result of
- * the call and the request's body with its parameters, because a slow client can keep the exchange for a long time.
- * Every function that responds calls this one. */
+ * the call and the request's body with its parameters, because a slow client can keep the exchange
+ * for a long time. Every function that responds calls this one. */
 enum MHD_Result exchange_respond(struct exchange *exchange, unsigned status,
                                  struct MHD_Response *response);
 

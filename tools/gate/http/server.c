@@ -14,14 +14,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include "allowance.h"
 #include "callers.h"
 #include "common/assert.h"
 #include "common/clock.h"
+#include "feed/sse.h"
 #include "feed/websocket.h"
 #include "footprint.h"
+#include "framing.h"
 #include "headers.h"
 #include "login.h"
 #include "named.h"
@@ -33,6 +36,7 @@
 #include "origins.h"
 #include "params.h"
 #include "route.h"
+#include "target.h"
 #include "url.h"
 
 /* -- The head -------------------------------------------------------------------------------- */
@@ -274,7 +278,6 @@ handle_request(void *context, struct MHD_Connection *connection, const char *pat
                void **exchange_out)
 {
     struct exchange *exchange = *exchange_out;
-    (void)version;
     if (exchange == NULL) {
         exchange = mem_zalloc(sizeof *exchange);
         exchange->gate = context;
@@ -282,10 +285,15 @@ handle_request(void *context, struct MHD_Connection *connection, const char *pat
         exchange->loop = loop_current();
         exchange->began_us = clock_monotonic_us();
         exchange->is_head = strcmp(method, "HEAD") == 0;
+        exchange->is_http_1_0 = strcmp(version, MHD_HTTP_VERSION_1_0) == 0;
         exchange->method = method;
         exchange_count(exchange, true);
         connections_set_idle(connection, false);
         *exchange_out = exchange;
+        const char *error = framing_check(exchange);
+        if (error != NULL) {
+            return exchange_reject(exchange, NULL, error);
+        }
         /* If a response is queued during this first call, libmicrohttpd closes the connection
          * afterwards. That is useful for a rejected request with a body, which then need not be
          * read. A request without a body is handled in the next call, so that its connection stays
@@ -317,28 +325,20 @@ end_request(void *context, struct MHD_Connection *connection, void **exchange_ou
 {
     struct exchange *exchange = *exchange_out;
     (void)context;
-    (void)why;
-    if (exchange == NULL) {
-        return; /* The head was not complete. */
-    }
-    if (!websocket_take_over(exchange->websocket)) {
+    *exchange_out = NULL;
+    if (exchange != NULL) { /* Otherwise the head was not complete. */
+        if (websocket_take_over(exchange->websocket) || sse_take_over(exchange->sse)) {
+            return;
+        }
         connections_set_idle(connection, true);
         exchange_free(exchange);
     }
-    *exchange_out = NULL;
+    if (why != MHD_REQUEST_TERMINATED_COMPLETED_OK) { /* The library may close it much later. */
+        (void)shutdown(socket_of(connection), SHUT_WR);
+    }
 }
 
 /* -- Start and stop -------------------------------------------------------------------------- */
-
-/* Prevents decoding by libmicrohttpd. The gateway splits a path before it decodes the parts,
- * because an id may contain an encoded slash. */
-static size_t
-leave_encoded(void *context, struct MHD_Connection *connection, char *text)
-{
-    (void)context;
-    (void)connection;
-    return strlen(text);
-}
 
 static void
 track_connection(void *context, struct MHD_Connection *connection, void **state,
@@ -362,14 +362,17 @@ add_loop(int listener, struct gate *gate)
     if (fd < 0) {
         return false;
     }
-    /* The listener limits the connections. */
+    /* The listener limits the connections. With MHD_USE_TURBO, the library closes a socket without
+     * shutdown(), so a stream can continue on a duplicate. */
     struct MHD_Daemon *daemon = MHD_start_daemon(
-        MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME | MHD_ALLOW_UPGRADE, 0,
-        NULL, NULL, handle_request, gate, MHD_OPTION_CONNECTION_LIMIT, UINT32_MAX,
+        MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME | MHD_ALLOW_UPGRADE |
+            MHD_USE_TURBO,
+        0, NULL, NULL, handle_request, gate, MHD_OPTION_CONNECTION_LIMIT, UINT32_MAX,
         MHD_OPTION_CONNECTION_MEMORY_LIMIT, buffer_bytes, MHD_OPTION_CONNECTION_TIMEOUT,
-        GATE_SILENCE_S, MHD_OPTION_UNESCAPE_CALLBACK, leave_encoded, NULL,
-        MHD_OPTION_NOTIFY_COMPLETED, end_request, NULL, MHD_OPTION_NOTIFY_CONNECTION,
-        track_connection, NULL, MHD_OPTION_SIGPIPE_HANDLED_BY_APP, 1, MHD_OPTION_END);
+        GATE_SILENCE_S, MHD_OPTION_UNESCAPE_CALLBACK, target_leave_encoded, NULL,
+        MHD_OPTION_URI_LOG_CALLBACK, target_prepare, NULL, MHD_OPTION_NOTIFY_COMPLETED, end_request,
+        NULL, MHD_OPTION_NOTIFY_CONNECTION, track_connection, NULL,
+        MHD_OPTION_SIGPIPE_HANDLED_BY_APP, 1, MHD_OPTION_END);
     struct loop *loop = daemon != NULL ? loop_start(daemon) : NULL;
     if (loop == NULL) {
         close(fd);

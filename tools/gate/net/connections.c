@@ -14,6 +14,7 @@ struct connection {
     struct list_link link;
     int fd; /* libmicrohttpd closes it after connections_remove(). */
     _Atomic bool is_idle;
+    bool is_detached;
 };
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; /* Protects `all`. */
@@ -38,6 +39,10 @@ connections_remove(struct connection *connection)
     pthread_mutex_lock(&mutex);
     list_remove(&all, &connection->link);
     pthread_mutex_unlock(&mutex);
+    if (!connection->is_detached) {
+        /* If input is unread, close() sends a reset, which the end of the output must precede. */
+        (void)shutdown(connection->fd, SHUT_WR);
+    }
     mem_free(connection);
     heap_count_connection(-1);
 }
@@ -52,11 +57,22 @@ close_if_idle(const struct connection *connection)
     }
 }
 
+static struct connection *
+connection_of(struct MHD_Connection *handle)
+{
+    return MHD_get_connection_info(handle, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
+}
+
+void
+connections_detach(struct MHD_Connection *handle)
+{
+    connection_of(handle)->is_detached = true;
+}
+
 void
 connections_set_idle(struct MHD_Connection *handle, bool is_idle)
 {
-    struct connection *connection =
-        MHD_get_connection_info(handle, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
+    struct connection *connection = connection_of(handle);
     atomic_store(&connection->is_idle, is_idle);
     close_if_idle(connection);
 }

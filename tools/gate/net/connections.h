@@ -15,7 +15,9 @@ struct connection;
 /* The result must become the socket context of `handle`. A new connection is not idle, because its
  * first request is probably on its way. */
 struct connection *connections_add(struct MHD_Connection *handle);
+/* Also shuts the socket down, unless a stream has taken it with connections_detach(). */
 void connections_remove(struct connection *connection);
+void connections_detach(struct MHD_Connection *handle);
 
 /* A connection is idle between two requests. */
 void connections_set_idle(struct MHD_Connection *handle, bool is_idle);

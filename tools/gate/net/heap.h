@@ -13,10 +13,10 @@
  * own malloc arena, so without trimming, each could keep as much as the whole budget. */
 void heap_count_bodies(int64_t change);
 
-/* `change` is 1 for a new connection or WebSocket, and -1 for a closed one. */
+/* `change` is 1 for a new connection or stream, and -1 for a closed one. */
 void heap_count_connection(int change);
 
-/* Returns the number of open connections and WebSockets. */
+/* Returns the number of open connections and streams. */
 int heap_connections(void);
 
 /* Called once a second. Thread: main. */

@@ -1,6 +1,6 @@
 /*
  * tunnel: decrypts an HTTPS connection for libmicrohttpd, which serves it as plain HTTP on one end
- * of a socket pair. The gateway therefore owns every TLS session, and a WebSocket can keep its
+ * of a socket pair. The gateway therefore owns every TLS session, and a stream can keep its
  * session when it leaves the library (src/decisions/0030-public-gateway.md).
  *
  * A tunnel holds at most one TLS record in each direction. It ends when the library closes its end,

@@ -30,7 +30,7 @@ struct watch {
     uint64_t since;         /* The first values must come from calls with a higher number. */
     uint32_t fresh_count;   /* The leading slots that have such a value. */
     int64_t written_us;
-    struct buf text; /* Events that libmicrohttpd has not taken yet, from `text_taken` on. */
+    struct buf text; /* Events that the outlet has not taken yet, from `text_taken` on. */
     size_t text_taken;
     uint32_t slots_count;
     struct slot slots[];

@@ -79,7 +79,7 @@ answer_health_request(void *monitor, struct MHD_Connection *connection, const ch
 static void *
 drop_query(void *context, const char *target, struct MHD_Connection *connection)
 {
-    char *query = target != NULL ? strchr((char *)(uintptr_t)target, '?') : NULL;
+    char *query = target != NULL ? strchr(target, '?') : NULL;
     (void)context;
     (void)connection;
     if (query != NULL) {

@@ -82,8 +82,8 @@ class Budget(Bodies):
 class Flood(Bodies):
     def flood(self, server, rounds):
         batch = densest_batch()
-        requests = [("/batch", batch, 200), ("/orders", full_of(b"{}"), 413), ("/orders", full_of(b'""'), 400),
-                    ("/orders", full_of(b"[]"), 400), ("/orders", PADDED, 201)]
+        requests = [("/batch", batch, 200), ("/orders", full_of(b"{}"), 413), ("/orders", PADDED, 201),
+                    ("/orders", full_of(b'""'), 400), ("/orders", full_of(b"[]"), 400)]
 
         def send(number):
             path, body, status = requests[number % len(requests)]
@@ -105,7 +105,8 @@ class Flood(Bodies):
         self.assertEqual(server.stop(), 0)
 
     def test_under_a_memory_cap(self):
-        self.flood(gate.Gate(self.cluster, "--threads", "1", port=11, launcher=("prlimit", f"--data={CAP}")), 2)
+        capped = gate.Gate(self.cluster, "--threads", "1", port=11, launcher=("prlimit", f"--data={CAP}"))
+        self.flood(capped, 2)
 
     @pytest.mark.long
     def test_with_https_and_all_threads(self):

@@ -68,12 +68,14 @@ class Framing(gate.GateTest):
         self.assertEqual(self.count_orders(), before)
 
     def test_equal_lengths_and_empty_headers_are_accepted(self):
-        self.assertEqual(self.statuses(POST + LENGTH * 2 + b"A_b:\r\nC: d  \r\n\r\n" + BODY + SECOND), [201, 201])
+        request = POST + LENGTH * 2 + b"A_b:\r\nC: d  \r\n\r\n" + BODY
+        self.assertEqual(self.statuses(request + SECOND), [201, 201])
 
     def test_no_request_follows_a_chunked_body(self):
         self.assertEqual(self.statuses(POST + CHUNKED + b"\r\n" + CHUNKS + SECOND), [201])
         for line in b"13\n", b"13;a\n", b"13;a\rb\r\n", b"14;a\r\n":
-            self.assertEqual(len(self.statuses(POST + CHUNKED + b"\r\n" + line + CHUNKS[4:] + SECOND)), 1, line)
+            request = POST + CHUNKED + b"\r\n" + line + CHUNKS[4:]
+            self.assertEqual(len(self.statuses(request + SECOND)), 1, line)
 
     def test_a_last_argument_without_a_value(self):
         for query, field in ("x", "x"), ("limit", "limit"), ("limit=1&xy", "xy"), ("xy&", "xy"):

@@ -146,7 +146,8 @@ class Resending(gate.GateTest):
         """Yields each request with its response."""
         self.addCleanup(nginx.stop)
         paths = self.gate.ask("GET", "/openapi.json").json["paths"]
-        routes = [(method.upper(), re.sub("{.*?}", "a%2Fb", path)) for path in paths for method in paths[path]]
+        routes = [(method.upper(), re.sub("{.*?}", "a%2Fb", path))
+                  for path in paths for method in paths[path]]
         self.assertIn(("PUT", "/resources/a%2Fb/a%2Fb"), routes)
         for (method, path), (host, prefix) in itertools.product(routes, FORMS):
             for _ in range(2):  # Each gateway is the first choice once.
@@ -161,7 +162,8 @@ class Resending(gate.GateTest):
         dying.requests = []
         threading.Thread(target=dying.serve_forever, args=(0.05,)).start()
         self.addCleanup(dying.shutdown)
-        for request, response in self.walk(Nginx(self.cluster, [f"127.0.0.1:{dying.server_address[1]}"]), Die=1):
+        nginx = Nginx(self.cluster, [f"127.0.0.1:{dying.server_address[1]}"])
+        for request, response in self.walk(nginx, Die=1):
             is_read = request.startswith("GET") and "/login/callback" not in request
             self.assertEqual((response.status, dying.requests[:2]), (502, [request] * (2 if is_read else 1)))
             dying.requests.clear()

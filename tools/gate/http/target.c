@@ -10,7 +10,7 @@ static _Thread_local char replaced;
 void *
 target_prepare(void *context, const char *target, struct MHD_Connection *connection)
 {
-    char *query = target != NULL ? strchr((char *)(uintptr_t)target, '?') : NULL;
+    char *query = target != NULL ? strchr(target, '?') : NULL;
     (void)context;
     (void)connection;
     replaced_at = NULL;

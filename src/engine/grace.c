@@ -25,6 +25,7 @@ grace_advance(struct grace *grace, struct grace_probe probe, int64_t max_us)
                                                       : grace->left_us;
     struct grace next = {.term = probe.term,
                          .probed_at = probe.began_at,
+                         .probed_us = probe.began_us,
                          .took_us = probe.took_us,
                          .left_us = clamp(left_us, max_us)};
     if (next.left_us > 0) {
@@ -48,14 +49,27 @@ grace_horizon(const struct grace *grace)
     return grace->left_us > 0 ? clamp(grace->released_until, grace->probed_at) : grace->probed_at;
 }
 
+static bool
+is_better(const struct grace *other, const struct grace *grace)
+{
+    if (other->term != grace->term) {
+        return other->term > grace->term;
+    }
+    if (other->is_estimate != grace->is_estimate) {
+        return grace->is_estimate;
+    }
+    if (other->is_estimate) {
+        return other->probed_us > grace->probed_us;
+    }
+    /* Of two reports of the same probe, the less delayed one wins. */
+    return other->probed_at != grace->probed_at ? other->probed_at > grace->probed_at
+                                                : other->probed_us < grace->probed_us;
+}
+
 void
 grace_merge(struct grace *grace, const struct grace *other)
 {
-    bool is_better = other->term != grace->term ? other->term > grace->term
-                     : other->is_estimate != grace->is_estimate
-                         ? grace->is_estimate
-                         : other->probed_at > grace->probed_at;
-    if (is_better) {
+    if (is_better(other, grace)) {
         *grace = *other;
     }
 }

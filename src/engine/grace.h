@@ -29,16 +29,19 @@ enum {
 struct grace {
     uint64_t term;
     int64_t probed_at; /* The start of that probe. */
+    /* The same moment on this member's monotonic clock. Too late if the report was delayed. */
+    int64_t probed_us;
     int64_t took_us;
     int64_t left_us; /* The rest of the grace period at its end. If 0, so are the next three. */
     int64_t phase_began_at, phase_us;
     int64_t released_until;
-    bool is_estimate; /* It comes from an earlier release, so `probed_at` may be too late. */
+    bool is_estimate; /* `probed_at` is unknown, as in a report from an earlier release. */
 };
 
 struct grace_probe {
     uint64_t term;
     int64_t began_at, took_us;
+    int64_t began_us; /* On the monotonic clock. */
 };
 
 /* Records a successful probe. Returns whether it ends an outage. */

@@ -5,7 +5,7 @@
 #include "common/hash.h"
 
 enum {
-    AT_NOW = 4,
+    AT_WALL = 4,
     AT_HEAD = 12,
     AT_TAIL = AT_HEAD + GRACE_HEAD_BYTES,
     AT_CHECKSUM = AT_HEAD + GRACE_PARCEL_BYTES,
@@ -26,11 +26,17 @@ get_time(const uint8_t *at)
     return (int64_t)(us < max ? us : max);
 }
 
+int64_t
+grace_to_monotonic(struct grace_clocks now, int64_t wall_us)
+{
+    return now.monotonic_us - (now.wall_us > wall_us ? now.wall_us - wall_us : 0);
+}
+
 struct bytes
-grace_encode_parcel(const struct grace *grace, int64_t now, uint8_t out[GRACE_PARCEL_BYTES])
+grace_encode_parcel(const struct grace *grace, int64_t now_us, uint8_t out[GRACE_PARCEL_BYTES])
 {
     put_le64(out, grace->term);
-    put_time(out + 8, now - grace->probed_at);
+    put_time(out + 8, now_us - grace->probed_us);
     put_time(out + 16, grace->left_us);
     put_time(out + 24, 0);
     put_time(out + 32, grace->probed_at);
@@ -42,19 +48,17 @@ grace_encode_parcel(const struct grace *grace, int64_t now, uint8_t out[GRACE_PA
 }
 
 bool
-grace_decode_parcel(struct bytes parcel, int64_t now, struct grace *grace_out)
+grace_decode_parcel(struct bytes parcel, int64_t now_us, struct grace *grace_out)
 {
     if (parcel.size < GRACE_HEAD_BYTES) {
         return false;
     }
     *grace_out = (struct grace){.term = get_le64(parcel.data),
-                                .probed_at = now - get_time(parcel.data + 8),
+                                .probed_us = now_us - get_time(parcel.data + 8),
                                 .left_us = get_time(parcel.data + 16),
                                 .is_estimate = parcel.size < GRACE_PARCEL_BYTES};
     if (!grace_out->is_estimate) {
-#if !defined(QO_MUTANT_OUTAGE_DATED_ON_ARRIVAL)
         grace_out->probed_at = get_time(parcel.data + 32);
-#endif
         grace_out->phase_began_at = get_time(parcel.data + 40);
         grace_out->phase_us = get_time(parcel.data + 48);
         grace_out->released_until = get_time(parcel.data + 56);
@@ -66,15 +70,15 @@ grace_decode_parcel(struct bytes parcel, int64_t now, struct grace *grace_out)
 static uint32_t
 checksum_until(const struct engine_grace_record *record, size_t end)
 {
-    return hash_crc32c(bytes_make(record->bytes + AT_NOW, end - AT_NOW));
+    return hash_crc32c(bytes_make(record->bytes + AT_WALL, end - AT_WALL));
 }
 
 struct engine_grace_record
-grace_encode_record(const struct grace *grace, int64_t now)
+grace_encode_record(const struct grace *grace, struct grace_clocks now)
 {
     struct engine_grace_record record = {0};
-    put_time(record.bytes + AT_NOW, now);
-    (void)grace_encode_parcel(grace, now, record.bytes + AT_HEAD);
+    put_time(record.bytes + AT_WALL, now.wall_us);
+    (void)grace_encode_parcel(grace, now.monotonic_us, record.bytes + AT_HEAD);
     put_le32(record.bytes, checksum_until(&record, AT_TAIL));
     if (!grace->is_estimate) {
         put_le32(record.bytes + AT_CHECKSUM, checksum_until(&record, AT_CHECKSUM));
@@ -83,11 +87,13 @@ grace_encode_record(const struct grace *grace, int64_t now)
 }
 
 bool
-grace_decode_record(const struct engine_grace_record *record, struct grace *grace_out)
+grace_decode_record(const struct engine_grace_record *record, struct grace_clocks now,
+                    struct grace *grace_out)
 {
     bool has_tail = get_le32(record->bytes + AT_CHECKSUM) == checksum_until(record, AT_CHECKSUM);
     const struct bytes parcel =
         bytes_make(record->bytes + AT_HEAD, has_tail ? GRACE_PARCEL_BYTES : GRACE_HEAD_BYTES);
+    const int64_t saved_us = grace_to_monotonic(now, get_time(record->bytes + AT_WALL));
     return get_le32(record->bytes) == checksum_until(record, AT_TAIL) &&
-           grace_decode_parcel(parcel, get_time(record->bytes + AT_NOW), grace_out);
+           grace_decode_parcel(parcel, saved_us, grace_out);
 }

@@ -23,18 +23,27 @@ struct outages {
     int64_t next_probe_us, next_report_us;
 };
 
+static struct grace_clocks
+read_clocks(const struct engine *engine)
+{
+    const struct host *host = engine->host;
+    return (struct grace_clocks){host->monotonic_us(host->context), host->wall_us(host->context)};
+}
+
 struct outages *
 outages_open(const struct engine *engine)
 {
     struct outages *outages = mem_zalloc(sizeof *outages);
-    outages->grace = (struct grace){.probed_at = engine->view.time, .is_estimate = true};
+    outages->grace =
+        (struct grace){.probed_us = grace_to_monotonic(read_clocks(engine), engine->view.time),
+                       .is_estimate = true};
     return outages;
 }
 
 void
 engine_load_grace(struct engine *engine, const struct engine_grace_record *record)
 {
-    (void)grace_decode_record(record, &engine->outages->grace);
+    (void)grace_decode_record(record, read_clocks(engine), &engine->outages->grace);
 }
 
 /* -- Probes ------------------------------------------------------------------------------------ */
@@ -73,7 +82,14 @@ previous_probe_time(const struct engine *engine)
     }
     bool is_new_cluster = outages->grace.term == 0 && engine->identity->boot == 1 &&
                           engine->identity->joined_index == 0;
-    return is_new_cluster ? probe->began_at : outages->grace.probed_at;
+    if (is_new_cluster) {
+        return probe->began_at;
+    }
+    /* Either clock can miss an outage, so the longer gap counts. A report may have been delayed,
+     * and the cluster's clock stops between leaders while it is ahead of the wall clocks. */
+    const struct grace *grace = &outages->grace;
+    const int64_t by_age = probe->began_at - (probe->began_us - grace->probed_us);
+    return grace->is_estimate || by_age < grace->probed_at ? by_age : grace->probed_at;
 }
 
 static void
@@ -84,6 +100,7 @@ finish_probe(struct engine *engine)
     const struct grace_probe result = {
         .term = outages->probe.point.term,
         .began_at = outages->probe.began_at,
+        .began_us = outages->probe.began_us,
         .took_us = engine->host->monotonic_us(engine->host->context) - outages->probe.began_us};
     /* A manual clock stands still during an outage. */
     uint32_t max_ms = engine->manual_clock != NULL ? 0 : engine->options.timeout_grace_ms;
@@ -124,19 +141,15 @@ outages_turn(struct engine *engine)
 
 /* -- Reports to other members ------------------------------------------------------------------ */
 
-static int64_t
-estimate_cluster_time(const struct engine *engine)
-{
-    int64_t time;
-    return consensus_time(engine->consensus, &time) ? time
-                                                    : engine->host->wall_us(engine->host->context);
-}
-
 void
 outages_receive(struct engine *engine, struct bytes parcel)
 {
     struct grace other;
-    if (grace_decode_parcel(parcel, estimate_cluster_time(engine), &other)) {
+    const struct grace_clocks now = read_clocks(engine);
+    if (grace_decode_parcel(parcel, now.monotonic_us, &other)) {
+#if defined(QO_MUTANT_OUTAGE_DATED_ON_ARRIVAL)
+        other.probed_at = now.wall_us - (now.monotonic_us - other.probed_us);
+#endif
         grace_merge(&engine->outages->grace, &other);
     }
 }
@@ -146,7 +159,7 @@ outages_send(struct engine *engine, uint32_t member)
 {
     uint8_t buffer[GRACE_PARCEL_BYTES];
     const struct bytes parcel =
-        grace_encode_parcel(&engine->outages->grace, estimate_cluster_time(engine), buffer);
+        grace_encode_parcel(&engine->outages->grace, read_clocks(engine).monotonic_us, buffer);
     bool sent = member != engine->identity->node_id &&
                 consensus_send_parcel(engine->consensus, member, PARCEL_OUTAGE, parcel);
     (void)sent;
@@ -155,22 +168,23 @@ outages_send(struct engine *engine, uint32_t member)
 /* A leader of a release before 0.5.0 sends no state, so its followers assume that it can write.
  * Otherwise the next failover would count as an outage. Level 1 may also mean "unknown". */
 static void
-trust_older_leader(struct engine *engine, const struct consensus_status *status, int64_t now)
+trust_older_leader(struct engine *engine, const struct consensus_status *status, int64_t now_us)
 {
     uint8_t level = consensus_level_of(engine->consensus, status->leader_id);
     if (status->leader_id != 0 && level > LEVEL_1 && level < LEVEL_9) {
-        grace_merge(&engine->outages->grace,
-                    &(struct grace){.term = status->term, .probed_at = now, .is_estimate = true});
+        grace_merge(
+            &engine->outages->grace,
+            &(struct grace){.term = status->term, .probed_us = now_us, .is_estimate = true});
     }
 }
 
 static void
 report_grace(struct engine *engine)
 {
-    const int64_t now = estimate_cluster_time(engine);
+    const struct grace_clocks now = read_clocks(engine);
     struct consensus_status status;
     consensus_status(engine->consensus, &status);
-    trust_older_leader(engine, &status, now);
+    trust_older_leader(engine, &status, now.monotonic_us);
     for (uint32_t i = 0; i < status.members_count; i++) {
         outages_send(engine, status.members[i].id);
     }

@@ -93,6 +93,23 @@ class FrozenMajority(Sales):
         self.assertGreaterEqual(self.cancelled_at("unpaid"), end + OUTAGE)
 
 
+class SlowClock(Sales):
+    def test_an_outage_counts_while_the_log_is_ahead_of_the_clocks(self):
+        """Only two members return, so the slower clock determines the majority's time."""
+        slow = f"LD_PRELOAD={harness.preloaded('wrong_clock.so')} QO_CLOCK_AHEAD_S=-600"
+        self.cluster.run("restart", "3", environment={"QUORDER_NODE_ENV": slow})
+        self.create("before")
+        self.cancelled_at("before")
+        self.cluster.kill_at_once(self.cluster.all())
+        self.last_for(OUTAGE)
+        self.cluster.run("restart", "3", environment={"QUORDER_NODE_ENV": slow})
+        earlier = sum(self.delays())
+        self.cluster.restart(2)
+        self.create("overdue")
+        self.cancelled_at("overdue")
+        self.assertGreaterEqual(sum(self.delays()) - earlier, OUTAGE)
+
+
 class NoRoom(Sales):
     nodes = 1
 

@@ -10,6 +10,7 @@
 
 static const struct grace sample = {.term = 3,
                                     .probed_at = 100 * SECOND,
+                                    .probed_us = 10 * SECOND,
                                     .took_us = 300,
                                     .left_us = 7 * SECOND,
                                     .phase_began_at = 90 * SECOND,
@@ -19,8 +20,8 @@ static const struct grace sample = {.term = 3,
 static bool
 probe_after(struct grace *grace, int64_t us, int64_t took_us)
 {
-    return grace_advance(grace, (struct grace_probe){grace->term, grace->probed_at + us, took_us},
-                         MAX_US);
+    return grace_advance(
+        grace, (struct grace_probe){grace->term, grace->probed_at + us, took_us, 0}, MAX_US);
 }
 
 static bool
@@ -118,7 +119,7 @@ a_leader_applies_its_own_setting(void **state)
 {
     struct grace grace = sample;
     (void)state;
-    (void)grace_advance(&grace, (struct grace_probe){4, 160 * SECOND, 0}, 0);
+    (void)grace_advance(&grace, (struct grace_probe){4, 160 * SECOND, 0, 0}, 0);
     assert_int_equal(grace_horizon(&grace), 160 * SECOND);
 }
 
@@ -144,15 +145,26 @@ a_replaced_leader_is_ignored(void **state)
 }
 
 static void
+a_delayed_report_does_not_shorten_the_age(void **state)
+{
+    struct grace grace = sample, delayed = sample;
+    (void)state;
+    delayed.probed_us += SECOND;
+    grace_merge(&grace, &delayed);
+    grace_merge(&delayed, &grace);
+    assert_int_equal(delayed.probed_us, sample.probed_us);
+}
+
+static void
 an_earlier_release_cannot_erase_an_outage(void **state)
 {
     uint8_t buffer[GRACE_PARCEL_BYTES];
     struct grace grace = sample, echo;
     (void)state;
-    (void)grace_encode_parcel(&sample, 101 * SECOND, buffer);
+    (void)grace_encode_parcel(&sample, 11 * SECOND, buffer);
     assert_false(grace_decode_parcel(bytes_make(buffer, GRACE_HEAD_BYTES - 1), 0, &echo));
     assert_true(grace_decode_parcel(bytes_make(buffer, GRACE_HEAD_BYTES), 200 * SECOND, &echo));
-    assert_int_equal(echo.probed_at, 199 * SECOND);
+    assert_int_equal(echo.probed_us, 199 * SECOND);
     assert_int_equal(grace_encode_parcel(&echo, 200 * SECOND, buffer).size, GRACE_HEAD_BYTES);
     grace_merge(&grace, &echo);
     assert_int_equal(grace.probed_at, sample.probed_at);
@@ -163,19 +175,23 @@ an_earlier_release_cannot_erase_an_outage(void **state)
 static void
 a_record_survives_a_rollback(void **state)
 {
-    struct engine_grace_record record = grace_encode_record(&sample, 101 * SECOND);
+    const struct grace_clocks saved = {11 * SECOND, 50 * SECOND},
+                              now = {211 * SECOND, 250 * SECOND};
+    struct engine_grace_record record = grace_encode_record(&sample, saved);
     struct grace grace;
     (void)state;
-    assert_true(grace_decode_record(&record, &grace));
+    assert_true(grace_decode_record(&record, now, &grace));
     assert_memory_equal(&grace, &sample, offsetof(struct grace, is_estimate));
     assert_false(grace.is_estimate);
+    assert_int_equal(get_le64(record.bytes + 4), saved.wall_us);
+    assert_int_equal(get_le64(record.bytes + 20), SECOND); /* The age. */
     put_le64(record.bytes + 4, 200 * SECOND); /* Release 0.5.0 rewrites the first 44 bytes. */
-    assert_false(grace_decode_record(&record, &grace));
+    assert_false(grace_decode_record(&record, now, &grace));
     put_le32(record.bytes, hash_crc32c(bytes_make(record.bytes + 4, 40)));
-    assert_true(grace_decode_record(&record, &grace) && grace.is_estimate);
-    assert_int_equal(grace.probed_at, 199 * SECOND);
+    assert_true(grace_decode_record(&record, now, &grace) && grace.is_estimate);
+    assert_int_equal(grace.probed_us, 160 * SECOND);
     assert_int_equal(grace.left_us, sample.left_us);
-    assert_false(grace_decode_record(&(struct engine_grace_record){0}, &grace));
+    assert_false(grace_decode_record(&(struct engine_grace_record){0}, now, &grace));
 }
 
 int
@@ -191,6 +207,7 @@ main(void)
         cmocka_unit_test(a_leader_applies_its_own_setting),
         cmocka_unit_test(a_leader_with_an_earlier_clock_continues_the_grace),
         cmocka_unit_test(a_replaced_leader_is_ignored),
+        cmocka_unit_test(a_delayed_report_does_not_shorten_the_age),
         cmocka_unit_test(an_earlier_release_cannot_erase_an_outage),
         cmocka_unit_test(a_record_survives_a_rollback),
     };

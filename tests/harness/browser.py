@@ -15,7 +15,7 @@ FLAGS = ("--headless", "--disable-gpu", "--disable-quic", "--no-first-run",
          # Even without a window, Chromium would load the popups of its address bar.
          "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup")
 
-KEYS = {"Enter": 13, "Tab": 9, "Escape": 27, "ArrowDown": 40}
+KEYS = {"Enter": 13, "Tab": 9, "Escape": 27, "ArrowDown": 40, "Backspace": 8, "End": 35}
 
 
 class Loading(Exception):

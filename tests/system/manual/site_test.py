@@ -1,11 +1,13 @@
 """
 Goal: the manual builds as a site without dead links, and a reader can search it, also on a phone.
 
-Method: build it, serve it on loopback, and open it in Chromium.
+Method: build it, serve it on loopback, and open it in Chromium. A request to another host fails the test.
 """
 
 import functools
+import html
 import http.server
+import re
 import threading
 import unittest
 
@@ -14,6 +16,22 @@ import pytest
 import harness
 from harness.browser import Browser, Loading
 from harness.settings import directory
+from system.manual import page
+
+RESULTS = "[...document.querySelectorAll('.md-search-result__item')]"
+TOGGLE = "document.querySelector('[data-md-component=palette] label:not([hidden])')"
+SEARCHES = {
+    "vulnerability": "SECURITY.html",
+    "rollback": "operate/updates.html",
+    "rotate": "operate/security.html",
+    "CORS": "operate/gateway.html",
+    "SSO": "operate/login.html",
+    "mTLS": "operate/security.html",
+    "RBAC": "operate/security.html",
+    "disaster": "operate/runbooks/undo-recover-or-restore.html",
+    "inventory": "recipes/stock.html",
+    "pagination": "reference/methods/finding.html",
+}
 
 
 @pytest.mark.needs("mkdocs", "chromium")
@@ -29,6 +47,14 @@ class Site(unittest.TestCase):
         cls.url = f"http://127.0.0.1:{server.server_port}"
         cls.browser = Browser()
         cls.addClassCleanup(cls.browser.end)
+        cls.browser.call("Network.enable")
+        cls.browser.call("Emulation.setFocusEmulationEnabled", enabled=True)
+
+    def tearDown(self):
+        requests = [event["params"]["request"]["url"] for event in self.browser.told
+                    if event.get("method") == "Network.requestWillBeSent"]
+        self.assertEqual([url for url in requests if not url.startswith((f"{self.url}/", "data:"))], [])
+        self.assertEqual(self.browser.complaints(), [])
 
     def wait_for(self, expression):
         def value():
@@ -38,19 +64,67 @@ class Site(unittest.TestCase):
                 return None
         return harness.eventually(value, what=expression)
 
-    def test_pages_load_nothing_from_other_hosts(self):
-        for page in self.site.rglob("*.html"):
-            self.assertNotRegex(page.read_text(), r'<(?:script|link|img)[^>]*"(?:https?:)?//', page)
+    def open(self, name, **options):
+        self.browser.look_at(f"{self.url}/{name}", **options)
+        self.wait_for("document.readyState == 'complete' && !!document.querySelector('article h1')")
 
-    def test_the_search_finds_a_section(self):
-        self.browser.look_at(f"{self.url}/search.html?q=QuorderUnclean")
-        self.wait_for("!!document.querySelector('article a[href*=\"operate/monitoring.html#\"]')")
-        self.assertEqual(self.browser.complaints(), [])
-        self.browser.look_at(f"{self.url}/search.html?q=quorder/browser")
-        self.wait_for("!!document.querySelector('article a[href*=\"build/browser.html\"]')")
+    def search(self, word):
+        """Types into the search box, and returns the links of the first three results."""
+        self.browser.run("var box = document.forms.search.query; box.focus(); box.select()")
+        self.browser.press("Backspace")
+        self.wait_for(f"{RESULTS}.length == 0")
+        self.browser.type(word)
+        self.browser.press("End")  # The theme searches when a key is released.
+        self.wait_for(r"/^(No|\d+) matching/.test(document.querySelector('.md-search-result__meta')"
+                      ".innerText)")
+        links = self.browser.run(f"{RESULTS}.slice(0, 3).map(one => one.querySelector('a').pathname)")
+        return [link.lstrip("/") for link in links]
+
+    def test_no_page_or_style_refers_to_another_host(self):
+        for path in self.site.rglob("*.html"):
+            self.assertNotRegex(path.read_text(), r'<(?:script|link|img)[^>]*"(?:https?:)?//', path)
+        for path in self.site.rglob("*.css"):
+            self.assertNotRegex(path.read_text(), r"""(?:url\(|@import) *["']?(?:https?:)?//""", path)
+
+    def test_the_search_finds_standard_terms_and_identifiers(self):
+        self.open("index.html")
+        found = {word: self.search(word) for word in SEARCHES}
+        self.assertEqual({word: links for word, links in found.items() if SEARCHES[word] not in links}, {})
+        for word, link in (("QuorderUnclean", "operate/monitoring.html#"),
+                           ("quorder/browser", "build/browser.html")):
+            self.search(word)
+            self.wait_for(f"!!document.querySelector('.md-search-result a[href*=\"{link}\"]')")
+
+    def test_code_is_highlighted_in_light_and_dark_mode(self):
+        self.open("start.html")
+        colours = set()
+        for scheme in "default", "slate":
+            self.wait_for(f"document.body.dataset.mdColorScheme == '{scheme}'")
+            colours |= {self.browser.run(f"getComputedStyle(document.querySelector('{selector}')).color")
+                        for selector in ("pre code", "pre code .k")}
+            self.wait_for(f"!!{TOGGLE}")
+            self.browser.run(f"{TOGGLE}.click()")
+        self.assertEqual(len(colours), 4)
+
+    def test_the_copy_button_copies_only_commands(self):
+        self.open("start.html")
+        self.browser.run("addEventListener('copy', event => { window.copied = event.target.value })")
+        self.browser.run("var block = document.querySelector('pre:has(.gp)'); block.scrollIntoView()")
+        button = "block.querySelector('button')"
+        self.wait_for(f"!!{button}")
+        self.browser.call("Runtime.evaluate", expression=f"{button}.click()", userGesture=True)
+        self.assertEqual(self.wait_for("window.copied").strip(),
+                         "quorderctl machine put cluster/definitions/order.yaml")
+
+    def test_no_part_of_a_command_is_marked_as_output(self):
+        for source in harness.ROOT.glob("docs/*/*.md"):
+            built = (self.site / source.parent.name / f"{source.stem}.html").read_text()
+            copied = html.unescape(re.sub(r'<span class="go">[^<]*|</?span.*?>', "", built))
+            for step in page.steps_of(source.read_text()):
+                self.assertTrue(step.text in copied, f"{source}: {step.text}")
 
     def test_a_page_with_tables_fits_on_a_phone(self):
-        self.browser.look_at(f"{self.url}/operate/updates.html", width=390)
-        self.wait_for("!!document.querySelector('.wy-table-responsive')")
+        self.open("operate/troubleshooting.html", width=390)
+        self.wait_for("!!document.querySelector('.md-typeset__scrollwrap')")
         self.assertEqual(self.browser.run("document.documentElement.scrollWidth"), 390)
         self.assertTrue(self.browser.run("!!document.querySelector('nav a[href=\"../index.html\"]')"))

@@ -336,7 +336,7 @@ const struct command commands[] = {
      "an old file overwrites newer capacities, so shipped goods are on sale again.\n\n"
      "With --book, `capacity` is the quantity that was counted, received or lost. The file "
      "becomes\n"
-     "the orders ID-1, ID-2 and so on, with up to 256 articles each. Their machine has the name "
+     "the orders ID-1, ID-2 and so on, with up to 256 items each. Their machine has the name "
      "of\n"
      "the kind, like cluster/definitions/stock.yaml. After a failure, correct the rows that are\n"
      "not booked, and send the whole file again with the same --id. --dry-run lists the changes.\n",
@@ -422,7 +422,7 @@ const struct command commands[] = {
     {"audit", "list", "", 0, 0, 0, "List the changes that operators made.",
      "  quorderctl audit list\n"
      "  quorderctl audit list --secret-file /etc/quorder/secret\n\n"
-     "Even while access control is off, this needs a token with the right `admin`, or the nodes'\n"
+     "Even while access control is off, this needs the `admin` permission, or the nodes'\n"
      "secret. If the cluster has no secret, set `secret_file` on all nodes first.\n",
      run_audit_list},
 
@@ -520,10 +520,10 @@ const struct command commands[] = {
      "  quorderctl backup verify /backups\n\n"
      "Also prints the restorable ranges, the gaps between them, and the last log entry.\n",
      run_backup_verify},
-    {"cert", "ca", "DIR", 1, 1, 0, "Create an authority for certificates, without a server.",
+    {"cert", "ca", "DIR", 1, 1, 0, "Create a certificate authority (CA), without a server.",
      "  quorderctl cert ca certs\n\n"
      "Clients and tools need DIR/ca.pem (--ca-file). Anyone with DIR/ca.key can pretend to be a\n"
-     "node: keep it on one host. The authority is valid for ten years.\n",
+     "node: keep it on one host. The CA is valid for ten years.\n",
      run_cert_ca},
     {"cert", "make", "DIR NAME [HOST ...]", 2, 1 + TLS_HOSTS_MAX, 0,
      "Create or renew a certificate for a node or a client, without a server.",
@@ -531,7 +531,7 @@ const struct command commands[] = {
      "use\n"
      "  quorderctl cert make certs billing                     a client: NAME is its principal\n\n"
      "Writes DIR/NAME.pem and DIR/NAME.key, for the hosts NAME and HOST. They are valid for a\n"
-     "year, but never longer than the authority.\n",
+     "year, but never longer than the CA.\n",
      run_cert_make},
     {"clock", "advance", "DURATION|TIME", 1, 1, 0, "Move the time of a node for tests forward.",
      "  quorderctl clock advance 30m\n"

@@ -125,7 +125,7 @@ static const struct option_spec specs[] = {
      "restart"},
     {KEY_KEY_FILE, 0, "key-file", "FILE", "its private key (default: QUORDER_KEY_FILE)"},
     {KEY_CA_FILE, 0, "ca-file", "FILE",
-     "connect to the nodes with TLS; their certificates are\nfrom these authorities (default: "
+     "connect to the nodes with TLS; their certificates are\nfrom these CAs (default: "
      "QUORDER_CA_FILE)"},
     {KEY_SERVER_NAME, 0, "server-name", "NAME",
      "name in the certificates of the nodes (default:\nQUORDER_SERVER_NAME, else the host that is "
@@ -138,27 +138,26 @@ static const struct option_spec specs[] = {
      "repeatable"},
     {KEY_WEBHOOK_PROXY, 0, "webhook-proxy", "URL",
      "deliver through this HTTP proxy, such as\nhttp://proxy.example:3128"},
-    {KEY_WEBHOOK_CA_FILE, 0, "webhook-ca-file", "FILE",
-     "also trust these authorities for the receivers"},
+    {KEY_WEBHOOK_CA_FILE, 0, "webhook-ca-file", "FILE", "also trust these CAs for the receivers"},
     {KEY_OIDC_ISSUER, 0, "oidc-issuer", "URL", "accept JWTs of this OpenID Connect provider"},
     {KEY_OIDC_AUDIENCE, 0, "oidc-audience", "NAME", "the value that their claim `aud` must have"},
     {KEY_OIDC_AUDIENCE_CLAIM, 0, "oidc-audience-claim", "CLAIM",
      "check this claim instead of `aud`, such as client_id"},
     {KEY_OIDC_MAP, 0, "oidc-map", "CLAIM:VALUE=FILE",
-     "a JWT with this claim has the rights of the token in\nFILE; repeatable, and the first that "
+     "a JWT with this claim gets the access of the token in\nFILE; repeatable, and the first that "
      "applies counts"},
     {KEY_OIDC_ACTOR, 0, "oidc-actor", "CLAIM",
      "the claim that is the actor of commands (default: sub)"},
-    {KEY_OIDC_CA_FILE, 0, "oidc-ca-file", "FILE", "the authority of the provider's certificate"},
+    {KEY_OIDC_CA_FILE, 0, "oidc-ca-file", "FILE", "the CA of the provider's certificate"},
     {KEY_OIDC_KEY_FILE, 0, "oidc-key-file", "FILE",
      "verify JWTs with these public keys (PEM or JWK set),\nwithout a provider; the issuer is then "
      "only a name"},
     {KEY_OIDC_CLIENT_ID, 0, "oidc-client-id", "ID",
-     "let the web page log in at the provider, as this client"},
+     "let the web UI log in at the provider, as this client"},
     {KEY_OIDC_SCOPE, 0, "oidc-scope", "SCOPES",
-     "what the page asks for (default: 'openid profile')"},
+     "scopes for the web UI (default: 'openid profile')"},
     {KEY_OIDC_PARAM, 0, "oidc-param", "NAME=VALUE",
-     "add this parameter to the page's login, such as\naudience=https://orders.example; "
+     "add this parameter to the UI's login, such as\naudience=https://orders.example; "
      "repeatable"},
     {KEY_OWNERS, 0, "owners", NULL,
      "serve only the owners of orders, such as customers, and show\neach only its own; needs the "
@@ -188,14 +187,14 @@ struct line {
 static void
 print_gate_help(void)
 {
-    printf("quorder-gate: orders of Quorder over HTTP, and a web page to see them.\n\n"
+    printf("quorder-gate: orders of Quorder over HTTP, and a web UI to see them.\n\n"
            "Usage: quorder-gate [options]\n\nOptions:\n");
     options_help(stdout, specs, SPECS_COUNT, NULL, NULL);
     printf(
         "\nExample:\n  quorder-gate --listen 127.0.0.1:7480 --endpoints "
-        "10.0.0.1:7401,10.0.0.2:7401\n\nThe web page is at http://127.0.0.1:7480/, and the "
+        "10.0.0.1:7401,10.0.0.2:7401\n\nThe web UI is at http://127.0.0.1:7480/, and the "
         "description for programs at\n/openapi.json. The gateway is stateless: run as many "
-        "instances as you need.\n\nThe gateway has no rights of its own: if the cluster has access "
+        "instances as you need.\n\nThe gateway has no access of its own: if the cluster has access "
         "control, callers\nneed a token. Otherwise, keep it inside a trusted network.\n");
 }
 

@@ -161,7 +161,7 @@ const struct option_spec option_specs[] = {
      "return orders to this state although its timeouts start again;\nrepeatable"},
     {KEY_AGAIN, 0, "again", NULL, "deliver the given events again, even if they are done"},
     {KEY_MAY, 0, "may", "LIST",
-     "comma-separated rights: read, write, amend, operate, admin,\nimpersonate"},
+     "comma-separated permissions: read, write, amend, operate, admin,\nimpersonate"},
     {KEY_ROLE, 0, "role", "NAME", "a role, which events of machines may require; repeatable"},
     {KEY_ONLY, 0, "only", NULL, "revoke the other tokens"},
     {KEY_REVOKE_OLD, 0, "revoke-old", NULL, "keep only the newest token, and create none"},

@@ -52,6 +52,8 @@ add_library(qo_simulation OBJECT
     faults/changes.c faults/cuts.c faults/network.c faults/scenes.c faults/weather.c faults/wrong.c
     jobs/coverage.c jobs/definitions.c jobs/jobs.c jobs/naive.c jobs/oracle.c jobs/searches.c jobs/workers.c
     jobs/writes.c
+    ledger/auditor.c ledger/bookkeepers.c ledger/books.c ledger/counts.c ledger/ledger.c ledger/machines.c
+    ledger/observer.c ledger/traffic.c
     media/disk.c media/media.c media/media_care.c media/media_files.c
     node/connections.c node/real_node.c
     outages/faults.c outages/scenarios.c outages/shop.c
@@ -91,6 +93,10 @@ simulation_campaign(new_seeds --seconds 600 CONFIGURATIONS thorough)
 set_tests_properties(simulation/first_seeds PROPERTIES LABELS "simulation;thorough" COST 100)
 set_tests_properties(simulation/new_seeds PROPERTIES LABELS "simulation;long")
 qo_long_tests(1200 simulation/first_seeds simulation/new_seeds)
+simulation_campaign(ledger --ledger --first 1 --seeds 30)
+simulation_campaign(ledger_commit_seeds --of-commit --ledger --seeds 300 CONFIGURATIONS thorough)
+set_tests_properties(simulation/ledger_commit_seeds PROPERTIES LABELS "simulation;thorough" COST 100)
+qo_long_tests(1200 simulation/ledger_commit_seeds)
 simulation_campaign(queues --queues --first 1 --seeds 30)
 simulation_campaign(queues_commit_seeds --of-commit --queues --seeds 300 CONFIGURATIONS thorough)
 set_tests_properties(simulation/queues_commit_seeds PROPERTIES LABELS "simulation;thorough" COST 100)
@@ -187,12 +193,14 @@ simulation_finds_without(believe_refusals 2000 LONG) # a member that stays behin
 # files. Only the target `mutants` builds these executables.
 function(simulation_finds_mistake mistake seeds)
     string(TOLOWER "${mistake}" name)
-    cmake_parse_arguments(PARSE_ARGV 2 arg "QUEUES;OUTAGES" CASE "")
+    cmake_parse_arguments(PARSE_ARGV 2 arg "LEDGER;QUEUES;OUTAGES" CASE "")
     set(case)
     if(arg_CASE) # The mistake shows in this case of distance/, instead of the runs with faults.
         set(case --round-trips ${arg_CASE})
     elseif(arg_OUTAGES)
         set(case --outages)
+    elseif(arg_LEDGER)
+        set(case --ledger)
     elseif(arg_QUEUES)
         set(case --queues)
     endif()
@@ -225,6 +233,10 @@ simulation_finds_mistake(REQUEST_ID_NOT_LOOKED_UP 20 apply/request_ids/request_i
 simulation_finds_mistake(TIMER_WITHOUT_VERSION 200 apply/orders/timer.c)
 simulation_finds_mistake(UNIQUE_STORE_ONLY 100 apply/orders/uniques.c)
 simulation_finds_mistake(INDEXED_ONCE 20 apply/orders/indexes.c)
+simulation_finds_mistake(REFUSED_EFFECT_STAYS_STAGED 100 apply/orders/effects.c LEDGER)
+simulation_finds_mistake(REFUSED_DONE_ADVANCES 100 apply/consumers/done.c LEDGER)
+simulation_finds_mistake(AMENDMENT_RESTARTS_TIMEOUTS 20 apply/orders/step.c LEDGER)
+simulation_finds_mistake(MIGRATION_REPEATS_TIMEOUT 20 apply/orders/timeouts.c LEDGER)
 simulation_finds_mistake(FEED_ONE_OFF 20 feed/feed.c)
 simulation_finds_mistake(SWEEP_TRUSTS_OLD_BLOCK 20 store/lists/sweep.c)
 simulation_finds_mistake(DROPPED_BEFORE_DURABLE 1000 store/removal.c)

@@ -39,7 +39,7 @@ enum {
 struct campaign {
     uint64_t first, seeds; /* The first seed, and the number of seeds or 0 for no limit. */
     int64_t time_us;       /* The time limit, or 0 for no limit. */
-    bool replay, expect_finding, quiet, queues;
+    bool replay, expect_finding, quiet, queues, ledger;
     struct world_rules rules;
     const char *without; /* The argument of --without, or NULL if all rules (run.h) are on. */
     uint64_t members;    /* The number of members, or 0 if each seed determines it. */
@@ -103,6 +103,7 @@ run_in_child(const struct campaign *campaign, uint64_t seed)
                        .members_count = (unsigned)campaign->members,
                        .changes = campaign->changes,
                        .queues = campaign->queues,
+                       .ledger = campaign->ledger,
                    });
     _exit(0);
 }
@@ -187,6 +188,9 @@ show_failure(const struct campaign *campaign, uint64_t seed)
     }
     if (campaign->round_trips != NULL) {
         (void)printf(" --round-trips %s", campaign->round_trips);
+    }
+    if (campaign->ledger) {
+        (void)printf(" --ledger");
     }
     if (campaign->queues) {
         (void)printf(" --queues");
@@ -276,6 +280,10 @@ run_campaign(struct campaign *campaign)
         (void)printf("fingerprint %016" PRIx64 "\n", story->fingerprint);
     }
     show_summary(campaign);
+    if (campaign->ledger && !coverage_print(campaign->counts.ledger, ledger_count_names,
+                                            LEDGER_COUNTS, campaign->done)) {
+        return 1;
+    }
     if (campaign->queues && !coverage_report(campaign->counts.jobs, campaign->done)) {
         return 1;
     }
@@ -294,6 +302,7 @@ show_usage(void)
                   "  --first SEED     first seed; the next ones follow (from the clock)\n"
                   "  --replay SEED    run this seed and print its whole story\n"
                   "  --without RULE   turn off this rule of the shim, the log or read rounds\n"
+                  "  --ledger         check effects, acknowledgements, amendments and migrations\n"
                   "  --queues         compare takes with a naive model of their queue\n"
                   "  --round-trips C  inject no faults, and count the round trips of case C\n"
                   "  --outages        check the grace period and the pause of timeouts\n"
@@ -317,6 +326,10 @@ read_options(struct campaign *campaign, int count, char **words)
         }
         if (strcmp(words[i], "--expect-finding") == 0) {
             campaign->expect_finding = true;
+            continue;
+        }
+        if (strcmp(words[i], "--ledger") == 0) {
+            campaign->ledger = true;
             continue;
         }
         if (strcmp(words[i], "--queues") == 0) {

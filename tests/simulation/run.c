@@ -23,6 +23,7 @@
 #include "faults/wrong.h"
 #include "jobs/jobs.h"
 #include "leading/rounds.h"
+#include "ledger/ledger.h"
 #include "log/log.h" /* In src/consensus, like leading/rounds.h. */
 #include "media/media.h"
 #include "member.h"
@@ -270,22 +271,29 @@ check_liveness(const struct climate *climate)
     }
 }
 
+/* A kind of run that has its own machines, clients and model. */
+struct workload {
+    void (*start)(void);
+    void (*stop)(void);
+    void (*check_end)(bool clocks_jumped);
+};
+
 static void
-run_queues(const struct climate *climate)
+run_workload(const struct climate *climate, struct workload workload)
 {
-    jobs_start();
+    workload.start();
     weather_start(climate);
     run_until(climate->faults_us);
     weather_mend();
     run_until(events_now_us() + CALM_US);
-    jobs_stop();
+    workload.stop();
     run_until(events_now_us() + CALM_US);
     if (!can_elect_leader()) {
         story->counts.stuck++;
         return;
     }
     check_convergence(climate);
-    jobs_check_end(climate->clocks_jump);
+    workload.check_end(climate->clocks_jump);
 }
 
 /* Mixes the bits, so that consecutive seeds give unrelated results. */
@@ -307,7 +315,7 @@ run_seed(uint64_t seed, const struct run_options *given)
     }
     struct members_options *members = &climate.members;
     members->old = chance_permille(300);
-    members->real_nodes = given->queues || model_has_users(seed);
+    members->real_nodes = given->queues || given->ledger || model_has_users(seed);
     members->rules = given->rules;
     /* outages/ checks the grace period. Here it must only end, whatever the faults were. */
     members->timeout_grace_ms = members->real_nodes ? 0 : 1000;
@@ -321,7 +329,11 @@ run_seed(uint64_t seed, const struct run_options *given)
     members_create(members);
     cuts_start(seed);
     if (given->queues) {
-        run_queues(&climate);
+        run_workload(&climate, (struct workload){jobs_start, jobs_stop, jobs_check_end});
+        return;
+    }
+    if (given->ledger) {
+        run_workload(&climate, (struct workload){ledger_start, ledger_stop, ledger_check_end});
         return;
     }
     weather_start(&climate);

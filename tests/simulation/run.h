@@ -29,6 +29,7 @@ struct run_options {
     unsigned members_count; /* 0 if the seed determines the number. */
     enum run_changes changes;
     bool queues; /* A queue run (jobs/jobs.h). */
+    bool ledger; /* A ledger run (ledger/ledger.h). */
 };
 
 /* Runs one seed. Returns only if no fault was found: a fault ends the process (finding() in

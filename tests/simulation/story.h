@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "jobs/coverage.h"
+#include "ledger/counts.h"
 
 enum { STORY_LINES = 4096, STORY_LINE_BYTES = 168, STORY_FINDING_BYTES = 1024 };
 
@@ -27,6 +28,7 @@ struct story_counts {
     /* Orders that takers have received, and events that workers and listeners have. */
     uint64_t taken, leased, heard;
     uint64_t jobs[JOBS_COUNTS];
+    uint64_t ledger[LEDGER_COUNTS];
 };
 
 struct story {

@@ -145,6 +145,10 @@ consumer_done(struct consumer *consumer, uint32_t number, const struct prepared_
         (void)execute_operations(consumer, number, prepared, command->lease, false, result);
         if (result->failed) {
             done->refused = true;
+#if defined(QO_MUTANT_REFUSED_DONE_ADVANCES)
+            shard.position = shard.next;
+            consumer_shard_save(consumer, lease.shard, &shard);
+#endif
             return; /* The lease continues. */
         }
     }

@@ -114,7 +114,9 @@ undo_changes(struct apply *apply, struct changes *changes, const struct mark *ma
 {
     QO_PRE(mark->last != NULL && mark->undo <= apply->undo.size);
     QO_PRE(mark->next_seq <= apply->next_seq && mark->events <= apply->events.size);
+#if !defined(QO_MUTANT_REFUSED_EFFECT_STAYS_STAGED)
     undo_staged(apply, mark->undo);
+#endif
     changes->last = mark->last;
     changes->last->next = NULL;
     changes->count = mark->count;

@@ -484,6 +484,9 @@ step_decide(struct apply *apply, const struct operation *operation, struct machi
     }
     if (operation->kind == OPERATION_AMEND) {
         step.stays = amend_stays(apply, change, record->state, step.to);
+#if defined(QO_MUTANT_AMENDMENT_RESTARTS_TIMEOUTS)
+        step.restart = true;
+#endif
     }
     if (!claims_check_capacities(apply, change->definition, operation->expect_capacity, outcome) ||
         !claims_decide(apply, record, &step, change, outcome)) {

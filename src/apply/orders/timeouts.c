@@ -118,6 +118,12 @@ timeouts_migrate(const struct apply *apply, struct order_record *record,
     change->left_given_at = old == 0 ? 0 : order_deadline_given_at(left, record);
     record->timeouts_count = (uint8_t)machine_timeouts_count(machine, state);
     memcpy(record->timeouts, migration->timeouts, sizeof record->timeouts);
+#if defined(QO_MUTANT_MIGRATION_REPEATS_TIMEOUT)
+    for (uint8_t i = 0; i < record->timeouts_count; i++) {
+        record->timeouts[i].due =
+            machine_timeout_due(machine, state, i, migration->step.held, record->entered_at);
+    }
+#endif
 
     /* Without rules, order_deadline_given_at() assumes that the row was written at most one period
      * before its deadline. That may be untrue of a postponed timeout, or with a shorter period. */

@@ -389,6 +389,9 @@ check_point(unsigned id, const struct applied_point *applied)
            U(applied->index));
     struct known *known = &log_known[applied->index];
     struct digest shards = shards_digest(applied);
+    if (known->expected.seq == TRUTH_ANY_SEQ) {
+        known->expected.seq = applied->seq;
+    }
     EXPECT(applied->seq == known->expected.seq,
            "member %u: last event %llu after entry %llu, not "
            "%llu",

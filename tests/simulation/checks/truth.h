@@ -31,6 +31,9 @@
 #include "store/store.h"
 #include "wire/reader.h"
 
+/* As the `seq` of a model's entry: all members must agree with the first that executes it. */
+#define TRUTH_ANY_SEQ UINT64_MAX
+
 struct truth_model {
     struct model_entry (*execute)(uint64_t index, struct bytes entry, uint32_t count);
     /* Checks a member's result of command `number` in an entry. */

@@ -76,7 +76,9 @@ __wrap_group_execute(struct apply *apply, uint32_t number, const struct prepared
                      struct command_result *result)
 {
     __real_group_execute(apply, number, prepared, result);
-    charge_command(apply, &prepared->command);
+    if (result->kind != COMMAND_CONSUMER) { /* consumer.done runs its operations as a group. */
+        charge_command(apply, &prepared->command);
+    }
 }
 
 void

@@ -25,8 +25,14 @@ coverage_report(const uint64_t counts[JOBS_COUNTS], uint64_t seeds)
         [JOBS_EVICTIONS] = "cache evictions",
         [JOBS_OVERFLOWS] = "cache overflows",
     };
+    return coverage_print(counts, names, JOBS_COUNTS, seeds);
+}
+
+bool
+coverage_print(const uint64_t *counts, const char *const *names, int size, uint64_t seeds)
+{
     bool is_complete = true;
-    for (int i = 0; i < JOBS_COUNTS; i++) {
+    for (int i = 0; i < size; i++) {
         bool is_missing = counts[i] == 0 && seeds >= ENOUGH_SEEDS;
         (void)printf("%10" PRIu64 " %s%s\n", counts[i], names[i],
                      is_missing ? ": NOT COVERED" : "");

@@ -26,5 +26,7 @@ enum jobs_count {
 
 /* Prints the totals of a campaign. Returns false if one is 0 despite enough seeds. */
 bool coverage_report(const uint64_t counts[JOBS_COUNTS], uint64_t seeds);
+/* Does the same for the counts of another kind of run. */
+bool coverage_print(const uint64_t *counts, const char *const *names, int size, uint64_t seeds);
 
 #endif

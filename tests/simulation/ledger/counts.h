@@ -1,0 +1,28 @@
+/* counts: the situations that ledger runs (ledger.h) are meant to reach. Thread: main. */
+#ifndef SIMULATION_LEDGER_COUNTS_H
+#define SIMULATION_LEDGER_COUNTS_H
+
+enum ledger_count {
+    LEDGER_OPTIONAL_UNDONE,
+    LEDGER_REQUIRED_UNDONE,
+    LEDGER_TIMEOUT_NOT_DONE,
+    LEDGER_BATCH_UNDONE,
+    LEDGER_REPLAYED,
+    LEDGER_BOOKED,
+    LEDGER_ACK_REPLAYED,
+    LEDGER_ACK_TOO_LATE,
+    LEDGER_ACK_REFUSED,
+    LEDGER_AMENDED_HALF_PAID,
+    LEDGER_REOPENED,
+    LEDGER_AMENDMENT_OUTDATED,
+    LEDGER_AMENDMENT_NOT_UNIQUE,
+    LEDGER_MIGRATED_HALF_PAID,
+    LEDGER_DEPOSIT_MOVED,
+    LEDGER_AMBIGUOUS,
+    LEDGER_AUDITS,
+    LEDGER_COUNTS
+};
+
+extern const char *const ledger_count_names[LEDGER_COUNTS];
+
+#endif

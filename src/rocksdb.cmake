@@ -19,3 +19,12 @@ endif()
 # RocksDB's own header with the version is C++.
 string(REGEX MATCH "^[0-9]+" rocksdb_major "${rocksdb_version}")
 target_compile_definitions(PkgConfig::ROCKSDB INTERFACE QO_ROCKSDB_MAJOR=${rocksdb_major})
+
+# If RocksDB loads an allocator, a C program gets `new` from there, but malloc_usable_size() from the C
+# library. RocksDB combines the two, and crashes. Loading libstdc++ first makes `new` use the C library too.
+execute_process(COMMAND "${CMAKE_OBJDUMP}" --private-headers ${ROCKSDB_LINK_LIBRARIES}
+    OUTPUT_VARIABLE rocksdb_headers ERROR_QUIET)
+if(rocksdb_headers MATCHES "NEEDED +lib[a-z]+malloc")
+    target_link_libraries(PkgConfig::ROCKSDB INTERFACE
+        "-Wl,--push-state,--no-as-needed,-l:libstdc++.so.6,--pop-state")
+endif()

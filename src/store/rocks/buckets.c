@@ -96,5 +96,6 @@ bucket_extractor(uint32_t shards)
     QO_PRE(shards >= 1 && shards <= QO_SHARDS_MAX);
     struct extractor *extractor = mem_alloc(sizeof *extractor);
     extractor->factor = QO_SHARDS_MAX / shards;
-    return EXTRACTOR_CREATE(extractor, free_extractor, extract_prefix, has_prefix, bucket_extractor_name);
+    return EXTRACTOR_CREATE(extractor, free_extractor, extract_prefix, has_prefix,
+                            bucket_extractor_name);
 }

@@ -36,7 +36,8 @@ uint64_t bucket_prefix(uint64_t hash);
 /* Creates a prefix extractor. Before version 11, RocksDB takes one more callback, `in_range`, but
  * never calls it. */
 #if QO_ROCKSDB_MAJOR < 11
-#define EXTRACTOR_CREATE(state, destroy, extract, in_domain, name) rocksdb_slicetransform_create(state, destroy, extract, in_domain, in_domain, name)
+#define EXTRACTOR_CREATE(state, destroy, extract, in_domain, name)                                 \
+    rocksdb_slicetransform_create(state, destroy, extract, in_domain, in_domain, name)
 #else
 #define EXTRACTOR_CREATE rocksdb_slicetransform_create
 #endif

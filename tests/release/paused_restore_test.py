@@ -60,7 +60,7 @@ class PausedRestore(updates.Updates):
 
 
 class PauseAfterRollback(updates.Updates):
-    """Follows the step of docs/operate/updates.md for a pause that 0.4.0 has kept without obeying it."""
+    """Follows docs/reference/upgrade-notes.md for a pause that 0.4.0 has kept without obeying it."""
 
     release = RELEASE
     machines = (SHORT,)

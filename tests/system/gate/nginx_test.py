@@ -35,16 +35,16 @@ FORMS = ("orders.example", ""), ("cities.example", "/graz")
 
 class Nginx(gate.SecureGate):
     """`upstreams` has the addresses of two gateways for each upstream in the file. With `authority`,
-    they serve HTTPS."""
+    they serve HTTPS. `city` replaces Linz."""
 
-    def __init__(self, cluster, *upstreams, authority=None):
+    def __init__(self, cluster, *upstreams, authority=None, city="linz"):
         directory, self.port = cluster.directory, harness.reserve_ports(1)
         self.plain_port = harness.reserve_ports(1)  # Saves the time of many handshakes.
         files = pki.Pki(directory)
         files.issue("api", extensions=pki.HOST)
         self.context = ssl.create_default_context(cafile=files.cert("api"))
         self.listen, self.log = "orders.example", directory / "nginx.log"
-        text = (harness.ROOT / "cluster/nginx.conf").read_text()
+        text = (harness.ROOT / "cluster/nginx.conf").read_text().replace("linz", city)
         text = text.replace(":7479", f":{harness.reserve_ports(1)}")
         if authority:
             tls = (harness.ROOT / "cluster/nginx-tls.conf").read_text()
@@ -167,6 +167,12 @@ class Resending(gate.GateTest):
             is_read = request.startswith("GET") and "/login/callback" not in request
             self.assertEqual((response.status, dying.requests[:2]), (502, [request] * (2 if is_read else 1)))
             dying.requests.clear()
+
+    def test_a_city_with_a_hyphen(self):
+        nginx = Nginx(self.cluster, [self.gate.listen], city="new-york")
+        self.addCleanup(nginx.stop)
+        created = nginx.ask("PUT", "/new-york/consumers/mail", {"from_seq": 1}, Host="cities.example")
+        self.assertEqual(created.status, 201)
 
     def test_unsent_requests_fail_over(self):
         nginx = Nginx(self.cluster, [f"127.0.0.1:{harness.reserve_ports(1)}", self.gate.listen])

@@ -495,7 +495,7 @@ answer_picture(struct exchange *exchange)
     picture_svg(machine, down, conditions, &picture);
     enum MHD_Result queued =
         exchange_text(exchange, "image/svg+xml", "default-src 'none'; style-src 'unsafe-inline'",
-                      buf_bytes(&picture));
+                      buf_bytes(&picture), MHD_RESPMEM_MUST_COPY);
     buf_free(&picture);
     return queued;
 }

@@ -7,6 +7,7 @@ import contextlib
 import json
 import pathlib
 import re
+import socket
 from concurrent import futures
 
 import pytest
@@ -76,6 +77,33 @@ class Budget(Bodies):
         self.assertEqual(set(statuses), {201, 503})
         orders = self.gate.ask("GET", "/orders?machine=bag").json["orders"]
         self.assertEqual(len(orders), 2 + statuses.count(201))
+
+
+@pytest.mark.no_asan("measures the C library's malloc")
+class WithoutBodies(gate.GateTest):
+    """These requests need no token and are not charged, and a client that stops reading keeps them open."""
+
+    nodes = 1
+
+    def setUp(self):
+        self.server = gate.Gate(self.cluster, "--threads", "1", port=11)
+        self.addCleanup(self.server.stop)
+
+    def test_a_query_full_of_commas(self):
+        self.assertEqual(self.server.ask("GET", "/feed?machine=" + "," * 256).status, 400)
+        before = self.server.resident_bytes()
+        self.assertEqual(self.server.ask("GET", "/feed?machine=" + "," * 30_000).status, 400)
+        self.assertLess(self.server.resident_bytes() - before, 1 << 20)
+
+    def test_unread_documents_are_shared(self):
+        host, port = self.server.listen.split(":")
+        for path in "/", "/openapi.json":
+            before = self.server.resident_bytes()
+            for _ in range(50):
+                client = self.enterContext(socket.create_connection((host, int(port)), harness.HANG))
+                client.sendall(f"GET {path} HTTP/1.1\r\nHost: {host}\r\n\r\n".encode() * 5)
+                self.assertEqual(client.recv(12), b"HTTP/1.1 200")
+            self.assertLess(self.server.resident_bytes() - before, 50 * (80 << 10), path)
 
 
 @pytest.mark.no_asan("measures the C library's malloc")

@@ -356,10 +356,11 @@ exchange_versioned(struct exchange *exchange, unsigned status, struct bytes answ
 }
 
 enum MHD_Result
-exchange_text(struct exchange *exchange, const char *type, const char *policy, struct bytes text)
+exchange_text(struct exchange *exchange, const char *type, const char *policy, struct bytes text,
+              enum MHD_ResponseMemoryMode mode)
 {
-    struct MHD_Response *response = MHD_create_response_from_buffer(
-        text.size, (void *)(uintptr_t)text.data, MHD_RESPMEM_MUST_COPY);
+    struct MHD_Response *response =
+        MHD_create_response_from_buffer(text.size, (void *)(uintptr_t)text.data, mode);
     QO_ASSERT(response != NULL);
     (void)MHD_add_response_header(response, "Content-Type", type);
     (void)MHD_add_response_header(response, "Cache-Control", "no-cache");

@@ -122,11 +122,10 @@ enum MHD_Result exchange_json(struct exchange *exchange, unsigned status, json_t
 enum MHD_Result exchange_versioned(struct exchange *exchange, unsigned status, struct bytes answer,
                                    uint64_t version, const char *header, const char *value);
 
-/* Responds with `text`, whose media type is `type`. Copies `text`. `policy` is the
- * Content-Security-Policy. If it is NULL, the response has a policy that allows no scripts and no
- * resources. */
+/* Responds with `text`, whose media type is `type`. `policy` is the Content-Security-Policy. If it
+ * is NULL, the response has a policy that allows no scripts and no resources. */
 enum MHD_Result exchange_text(struct exchange *exchange, const char *type, const char *policy,
-                              struct bytes text);
+                              struct bytes text, enum MHD_ResponseMemoryMode mode);
 
 /* Adds the common headers and sends `response`, of which it takes ownership. Frees the result of
  * the call and the request's body with its parameters, because a slow client can keep the exchange

@@ -417,5 +417,6 @@ enum MHD_Result
 openapi_get(struct exchange *exchange)
 {
     const char *text = exchange->iso ? exchange->gate->openapi_iso : exchange->gate->openapi;
-    return exchange_text(exchange, "application/json", NULL, bytes_text(text));
+    return exchange_text(exchange, "application/json", NULL, bytes_text(text),
+                         MHD_RESPMEM_PERSISTENT);
 }

@@ -194,7 +194,7 @@ add_to_list(json_t *given, const struct wire_param *param, enum json_form form, 
         list = json_array();
         json_set(given, param->name, list);
     }
-    for (char *at = text; at != NULL;) {
+    for (char *at = text; at != NULL && json_array_size(list) <= GATE_FILTER_NAMES_MAX;) {
         bool splits = param->type == WIRE_TYPE_NAMES || param->type == WIRE_TYPE_SHARDS;
         char *comma = splits ? strchr(at, ',') : NULL;
         if (comma != NULL) {

@@ -46,5 +46,5 @@ enum MHD_Result
 page_get(struct exchange *exchange)
 {
     return exchange_text(exchange, "text/html; charset=utf-8", exchange->gate->page_policy,
-                         bytes_make(builtin_page, sizeof builtin_page - 1));
+                         bytes_make(builtin_page, sizeof builtin_page - 1), MHD_RESPMEM_PERSISTENT);
 }

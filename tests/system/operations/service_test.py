@@ -110,7 +110,7 @@ class Service(harness.Test):
         unit.write_text(UNIT.read_text().replace("/usr/local/bin/quorderd", str(SERVER)))
         drop_in = self.place / f"{UNIT.name}.d" / "override.conf"
         drop_in.parent.mkdir()
-        elsewhere = PAGE.read_text().split("### Data elsewhere")[1]
+        elsewhere = PAGE.read_text().split("### Custom data directory")[1]
         drop_in.write_text(re.search(r"```\n(.*?)```", elsewhere, re.S).group(1))
         done = harness.run(["systemd-analyze", "verify", "--man=no", unit], capture_output=True,
                            text=True, timeout=harness.HANG, check=False)

@@ -8,6 +8,8 @@
 #include "versions/schedule.h"
 #include "wire/request.h"
 
+#include <stdio.h>
+
 /* -- Values ------------------------------------------------------------------------------------ */
 
 /* Returns the attributes for the event: the differences between two lists, with nil for a name that
@@ -238,16 +240,28 @@ decide_entry(const struct migration_input *input, const struct migrated_order *d
 
 /* -- The whole order --------------------------------------------------------------------------- */
 
+/* Adds one reason for all changes. A report has only QO_HAZARD_REASONS_MAX, and must still show the
+ * orders that enter another state. */
 static void
 add_unsafe_changes(const struct migration_input *input, struct hazards *hazards)
 {
     changes_find(input->changes, input->from, input->to);
     input->budget->spent += input->changes->cost; /* The cost must not depend on the cache. */
+    struct buf list = {0};
     for (uint32_t i = 0; i < input->changes->count; i++) {
         const struct unsafe_change *change = &input->changes->of[i];
-        hazards_add(hazards, HAZARD_ENTERS, "the order gets new rules: the %s `%.*s` %s",
-                    change->part, BYTES_FORMAT(change->name), change->how);
+        char item[2 * QO_NAME_MAX] = ", and more";
+        if (i + 1 < UNSAFE_CHANGES_MAX) {
+            (void)snprintf(item, sizeof item, "%sthe %s `%.*s` %s", i == 0 ? "" : ", ",
+                           change->part, BYTES_FORMAT(change->name), change->how);
+        }
+        buf_append(&list, item, strlen(item));
     }
+    if (list.size > 0) {
+        hazards_add(hazards, HAZARD_ENTERS, "the order gets new rules: %.*s",
+                    BYTES_FORMAT(buf_bytes(&list)));
+    }
+    buf_free(&list);
 }
 
 bool

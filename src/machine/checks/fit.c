@@ -372,6 +372,35 @@ keeps_rules(const struct fit *fit, const struct fit *before, struct misfit *misf
     return true;
 }
 
+/* Returns a state in which the receiver's orders can start, and which does not have the effect's
+ * event. Returns -1 if there is none. */
+static int32_t
+find_refusing_start(const struct fit *fit)
+{
+    const struct definition *receiver = &fit->receiver->definition;
+    int32_t event = machine_event_find(fit->receiver, fit->effect->name);
+    for (uint16_t i = 0; i == 0 || i < receiver->creations_count; i++) {
+        uint16_t state =
+            receiver->creations_count == 0 ? receiver->initial : receiver->creations[i].to;
+        if (event < 0 || machine_edge(fit->receiver, state, (uint16_t)event) == NULL) {
+            return state;
+        }
+    }
+    return -1;
+}
+
+/* A sender may rely on every new order accepting its event. */
+static bool
+keeps_start(const struct fit *fit, const struct fit *before, struct misfit *misfit)
+{
+    if (fit->effect->creates || fit->receiver != fit->latest || find_refusing_start(before) >= 0) {
+        return true;
+    }
+    int32_t state = find_refusing_start(fit);
+    return state < 0 || set_misfit(misfit, "starts orders in",
+                                   machine_state_name(fit->receiver, (uint16_t)state), "", NULL);
+}
+
 bool
 fit_is_narrower(const struct fit *fit, const struct machine *other, struct misfit *misfit_out)
 {
@@ -382,7 +411,7 @@ fit_is_narrower(const struct fit *fit, const struct machine *other, struct misfi
             return true;
         }
     }
-    return !keeps_rules(fit, &old, misfit_out);
+    return !keeps_rules(fit, &old, misfit_out) || !keeps_start(fit, &old, misfit_out);
 }
 
 bool

@@ -31,7 +31,7 @@ open_version(struct excerpts *excerpts, const struct machine *version, const str
     /* Safe: these decide nothing about an existing order. */
     heading->description = BYTES_NONE;
     heading->acyclic = false;
-    heading->initial = 0;
+    heading->initial = 0;                         /* See keeps_creations(). */
     heading->keep = heading->forget = BYTES_NONE; /* See changes_affect_retention(). */
 }
 
@@ -163,15 +163,17 @@ keeps_event(const struct version_pair *pair, uint16_t old_event, uint16_t event)
     return true;
 }
 
-/* Ignores their `to`, like `initial`. */
+/* The first state counts, because a live order may create another one and then send it events. */
 static bool
 keeps_creations(const struct version_pair *pair)
 {
     const struct definition *from = &pair->from->definition;
     const struct definition *to = &pair->to->definition;
-    bool keeps = from->creations_count == to->creations_count;
+    bool keeps = from->creations_count == to->creations_count &&
+                 new_state(pair, from->initial) == to->initial;
     for (uint16_t i = 0; keeps && i < from->creations_count; i++) {
-        keeps = pair->old_rules[from->creations[i].rule] == pair->new_rules[to->creations[i].rule];
+        keeps = new_state(pair, from->creations[i].to) == to->creations[i].to &&
+                pair->old_rules[from->creations[i].rule] == pair->new_rules[to->creations[i].rule];
     }
     return keeps;
 }

@@ -57,6 +57,15 @@ class Linked(bags.Test):
         self.assertEqual(self.ctl("machine", "put", last, files[1]).stderr, "")
         self.ctl("order", "transition", self.order, "collect")
 
+    def test_new_first_state(self):
+        """No payment is live, but the next one would refuse `settle`."""
+        self.call("order.transition", id=self.order, event="collect")
+        drafts = edit(PAYMENT, "{HELD:", "{DRAFT: {}, HELD:") + "  hold: {from: DRAFT, to: HELD}\n"
+        for body in edit(drafts, "initial: HELD", "initial: DRAFT"), drafts + "  create: {to: DRAFT}\n":
+            plan = self.plan(2, body, None, self.pay)
+            self.assertIn("starts orders in `DRAFT`", bags.messages(plan)["effect"])
+            self.plan(2, edit(body, "from: HELD", "from: [DRAFT, HELD]"), None, self.pay, status=0)
+
     def test_replaced_event(self):
         files = [self.payment(2, edit(PAYMENT, "settle", "capture")),
                  self.yaml(2, edit(self.sender, "settle", "capture"))]

@@ -91,10 +91,16 @@ class Uploads(bags.Test):
             self.assertIn("live orders of version 1", self.plan(*later, status=0)["unchecked"][0])
         self.assertEqual(counts(self.migrate(status=4)), {"enters": 1})
 
-    def test_many_changes(self):
+    def test_many_changes_hide_no_other_reason(self):
         self.put(2, BAG + "".join(f"  e{i}: {{from: NEW}}\n" for i in range(20)))
         self.bag(1)
-        self.assertEqual(messages(self.plan(3, BAG))["enters"].split("; ")[16:], ["and more"])
+        self.bag(2, "pack")
+        ending = 3, BAG, "states: {PACKED: DONE}"
+        plan = self.plan(*ending)
+        self.put(*ending)
+        for result in plan, self.migrate(*ALL):
+            self.assertRegex(messages(result)["enters"],
+                             r"`e0` is removed, .*and more; the order in `PACKED` ends in `DONE` \(1\)$")
 
     def test_put_checks_all_files_first(self):
         error = self.json("machine", "put", self.yaml(2, BAG), self.yaml(4, BAG), status=4)

@@ -331,7 +331,7 @@ level_9_keeps_its_results(void **state)
         missed += round.verdicts[i][VERDICT_DIFFERENT] > 0;
     }
     assert_true(missed > UNSAFE / 2);
-    assert_int_equal(round.digest, UINT64_C(0x241204c9338337df));
+    assert_int_equal(round.digest, UINT64_C(0x11d680e06de53483));
 }
 
 int

@@ -11,8 +11,8 @@
 
 #include "machine/machine.h"
 
-/* One more than a report shows, so that it can say that there are more. */
-enum { UNSAFE_CHANGES_MAX = QO_HAZARD_REASONS_MAX + 1 };
+/* One more than fit into a hazard's message, so that it can end with "and more". */
+enum { UNSAFE_CHANGES_MAX = 5 };
 
 struct unsafe_changes {
     const struct machine *from, *to;

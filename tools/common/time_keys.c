@@ -156,6 +156,13 @@ static const struct time_key of_advanced[] = {
     {"at", NULL},
     {NULL, NULL},
 };
+static const struct time_key of_order_or_null[] = {
+    {"created_at", NULL},
+    {"updated_at", NULL},
+    {"entered_at", NULL},
+    {"deadline", part_deadline},
+    {NULL, NULL},
+};
 static const struct time_key of_own_order[] = {
     {"created_at", NULL},
     {"updated_at", NULL},
@@ -215,6 +222,7 @@ static const struct time_key types[] = {
     {"Audit", of_audit},
     {"Backup", of_backup},
     {"Advanced", of_advanced},
+    {"OrderOrNull", of_order_or_null},
     {"OwnOrder", of_own_order},
     {"OwnOrders", of_own_orders},
     {"OwnEvent", of_own_event},

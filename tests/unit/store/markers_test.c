@@ -24,7 +24,7 @@
 enum {
     STEPS = SEED_ROUNDS(2500),
     ORDERS_MAX = 4096,
-    MEMTABLE_BYTES = 64 * 1024, /* RocksDB's minimum, and the size of the first level of `index`. */
+    MEMTABLE_BYTES = 64 * 1024, /* RocksDB's minimum. The first level of `index` holds four. */
     PARCELS = 6500,             /* Enough for two levels of `index`. */
     RECENT = 40,                /* Actions choose among this many of the newest orders. */
     FULL_DISKS = 3,             /* RocksDB pauses for a second after each failed compaction. */

@@ -77,10 +77,11 @@ class Disk(harness.Test):
     def test_node_that_cannot_write_its_store_ends_with_its_status(self):
         """If RocksDB cannot write to its own log file, it ignores the error. At the next write to this
         file, an assertion of RocksDB fails. The test uses a limit for the size of files, which has the
-        same effect as a full disk."""
+        same effect as a full disk. The limit is below the size of a manifest, because RocksDB 8.5 starts
+        without its larger files."""
         stopped = self.cluster.others(self.cluster.leader())[0]
         self.cluster.kill(stopped)
-        done = harness.run([*harness.settings.NO_COVERAGE, "prlimit", "--fsize=4096", harness.SERVER,
+        done = harness.run([*harness.settings.NO_COVERAGE, "prlimit", "--fsize=256", harness.SERVER,
                             "--data", self.cluster.directory / f"node-{stopped}"],
                            capture_output=True, text=True, timeout=harness.HANG, check=False,
                            restore_signals=False)  # SIGXFSZ stays ignored.

@@ -389,16 +389,17 @@ find_refusing_start(const struct fit *fit)
     return -1;
 }
 
-/* A sender may rely on every new order accepting its event. */
-static bool
-keeps_start(const struct fit *fit, const struct fit *before, struct misfit *misfit)
+bool
+fit_starts_elsewhere(const struct fit *fit, const struct machine *other, struct misfit *misfit_out)
 {
-    if (fit->effect->creates || fit->receiver != fit->latest || find_refusing_start(before) >= 0) {
-        return true;
+    struct fit old = *fit;
+    old.receiver = other;
+    if (fit->effect->creates || find_refusing_start(&old) >= 0) {
+        return false;
     }
     int32_t state = find_refusing_start(fit);
-    return state < 0 || set_misfit(misfit, "starts orders in",
-                                   machine_state_name(fit->receiver, (uint16_t)state), "", NULL);
+    return state >= 0 && !set_misfit(misfit_out, "starts orders in",
+                                     machine_state_name(fit->receiver, (uint16_t)state), "", NULL);
 }
 
 bool
@@ -411,7 +412,7 @@ fit_is_narrower(const struct fit *fit, const struct machine *other, struct misfi
             return true;
         }
     }
-    return !keeps_rules(fit, &old, misfit_out) || !keeps_start(fit, &old, misfit_out);
+    return !keeps_rules(fit, &old, misfit_out);
 }
 
 bool

@@ -30,6 +30,10 @@ bool fit_is_possible(const struct fit *fit, struct misfit *misfit_out);
  * `other`, another version of it, accepts it. The effect must be possible with both versions. */
 bool fit_is_narrower(const struct fit *fit, const struct machine *other, struct misfit *misfit_out);
 
+/* Like fit_is_narrower(), for new orders that start in a state without the effect's event. */
+bool fit_starts_elsewhere(const struct fit *fit, const struct machine *other,
+                          struct misfit *misfit_out);
+
 /* Returns true and fills `misfit_out` if the effect sends an attribute that has more values than in
  * `old`, and the receiver does not allow them all. `sender` is the machine of `fit->sender`, and
  * `old` is an older version of it. The effect must be possible. */

@@ -85,11 +85,17 @@ is_stricter(const struct link *link, const struct fit *fit, struct misfit *misfi
         return link->sender == link->latest_sender && can_accept(link, latest) &&
                fit_is_narrower(fit, latest, misfit) && is_arriving(link->links, link->sender);
     }
+    const struct links *links = link->links;
+    bool is_upload = !links->is_stored(links->context, latest);
     for (const struct machine *old = latest->before; old != NULL; old = old->before) {
-        if (can_accept(link, old) && fit_is_narrower(fit, old, misfit) &&
-            is_replaced(link->links, latest, old)) {
+        /* Only the upload changes the first state, and only from the latest stored version's. */
+        if (can_accept(link, old) &&
+            (fit_is_narrower(fit, old, misfit) ||
+             (is_upload && fit_starts_elsewhere(fit, old, misfit))) &&
+            is_replaced(links, latest, old)) {
             return true;
         }
+        is_upload = is_upload && !links->is_stored(links->context, old);
     }
     return false;
 }

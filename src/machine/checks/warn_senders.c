@@ -39,7 +39,8 @@ warn_of_sent_effect(struct draft *draft, const struct machine *own, const struct
     }
     bool has_fitted = before != NULL && fit_is_possible(&old, &misfit);
     bool fits = fit_is_possible(&fit, &misfit);
-    bool warns = fits ? has_fitted && fit_is_narrower(&fit, before, &misfit)
+    bool warns = fits ? has_fitted && (fit_is_narrower(&fit, before, &misfit) ||
+                                       fit_starts_elsewhere(&fit, before, &misfit))
                       : has_fitted || (aim == AIM_HERE && is_latest);
     if (warns) {
         (void)DRAFT_WARNING(draft, draft->version,

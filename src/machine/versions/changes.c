@@ -7,6 +7,7 @@
  */
 #include "machine/changes.h"
 
+#include "language/code.h"
 #include "machine/lineage.h"
 #include "versions/excerpt.h"
 
@@ -209,6 +210,23 @@ may_get_value(const struct version_pair *pair, struct bytes name)
             (all[now].min.kind != BOUND_ATTRIBUTE && all[now].max.kind != BOUND_ATTRIBUTE));
 }
 
+static bool
+reads_personal(const struct version_pair *pair, const struct machine *version, struct bytes code)
+{
+    if (code.size == 0) {
+        return false;
+    }
+    pair->changes->cost += code.size;
+    struct attribute_set reads = code_reads(&version->definition, code);
+    for (uint16_t i = 0; i < machine_attribute_count(version); i++) {
+        if (set_contains(&reads, i) &&
+            lineage_is_personal(pair->to, machine_attribute_name(version, i))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Safe: `states`, `attributes` and `drop`. Unless they only rename, the orders that they affect
  * have their own hazard. */
 static void
@@ -224,6 +242,10 @@ diff_steps(struct version_pair *pair, const struct machine *version)
             add_unsafe(pair, "attribute", late, "is renamed late");
         } else if (writes && !may_get_value(pair, name)) {
             add_unsafe(pair, "attribute", name, "gets other values under `migrate`");
+        } else if (writes && !lineage_is_personal(pair->to, name) &&
+                   (reads_personal(pair, version, rest.defaults[i]) ||
+                    reads_personal(pair, version, rest.sets[i]))) {
+            add_unsafe(pair, "attribute", name, "would keep personal data");
         }
         rest.defaults[i] = rest.sets[i] = BYTES_NONE;
         rest.values[i].count = 0;
@@ -264,14 +286,22 @@ changes_find(struct unsafe_changes *changes, const struct machine *from, const s
 /* -- Changes that apply with the upload -------------------------------------------------------- */
 
 static uint64_t
-hash_owner(const struct machine *version, uint8_t index, const struct machine *from,
-           const struct machine *to)
+hash_owner(const struct machine *version, uint8_t index, const struct machine *from)
 {
     struct definition_owner owner = version->definition.owners[index];
     struct excerpts excerpts;
     open_version(&excerpts, version, from);
-    /* Safe: `sees` gains a new attribute, or loses a removed one. */
-    owner.sees = excerpt_shared(&excerpts, owner.sees, version == from ? to : from);
+    /* Safe: `sees` gains an attribute that no existing order has, whatever its version. */
+    for (uint16_t i = 0; i < machine_attribute_count(version); i++) {
+        struct bytes name = machine_attribute_name(version, i);
+        const struct machine *old = from;
+        while (old != NULL && lineage_find(version, LINEAGE_ATTRIBUTE, old, name) < 0) {
+            old = old->before;
+        }
+        if (old == NULL) {
+            set_remove(&owner.sees, i);
+        }
+    }
     uint64_t hash = excerpt_owner(&excerpts, owner);
     excerpts_close(&excerpts);
     return hash;
@@ -283,7 +313,7 @@ changes_affect_owners(const struct machine *from, const struct machine *to)
     bool differs = from->definition.owners_count != to->definition.owners_count;
     for (uint8_t i = 0; !differs && i < from->definition.owners_count; i++) {
         differs = !bytes_equal(from->definition.owners[i].role, to->definition.owners[i].role) ||
-                  hash_owner(from, i, from, to) != hash_owner(to, i, from, to);
+                  hash_owner(from, i, from) != hash_owner(to, i, from);
     }
     return differs;
 }

@@ -209,6 +209,20 @@ compare_set_targets(const void *a, const void *b)
            ((const struct definition_set *)b)->attribute;
 }
 
+/* If an effect creates an order of the same machine, the names under `with` are renamed too. */
+static void
+use_old_targets(const struct excerpts *excerpts, struct definition_with *withs, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        int32_t old =
+            lineage_find(excerpts->version, LINEAGE_ATTRIBUTE, excerpts->old, withs[i].name);
+        if (old >= 0) {
+            withs[i].name = machine_attribute_name(excerpts->old, (uint16_t)old);
+        }
+    }
+    qsort(withs, count, sizeof withs[0], bytes_compare_items);
+}
+
 static void
 copy_rule_tables(struct excerpts *excerpts, const struct definition_rule *rule,
                  struct rule_tables *tables)
@@ -235,6 +249,9 @@ copy_rule_tables(struct excerpts *excerpts, const struct definition_rule *rule,
             struct definition_with *with = &tables->withs[withs + k];
             *with = all->withs[effect->withs + k];
             with->value = old_code(excerpts, with->value);
+        }
+        if (effect->creates && bytes_equal(effect->name, all->name)) {
+            use_old_targets(excerpts, &tables->withs[withs], effect->withs_count);
         }
         effect->withs = withs;
         withs += effect->withs_count;

@@ -66,6 +66,39 @@ class Linked(bags.Test):
             self.assertIn("starts orders in `DRAFT`", bags.messages(plan)["effect"])
             self.plan(2, edit(body, "from: HELD", "from: [DRAFT, HELD]"), None, self.pay, status=0)
 
+    def test_stored_first_state(self):
+        drafts = edit(PAYMENT, "{HELD:", "{DRAFT: {}, HELD:", "initial: HELD", "initial: DRAFT")
+        drafts += "  hold: {from: DRAFT, to: HELD}\n"
+        self.assertIn("starts orders in `DRAFT`", self.ctl("machine", "put", self.payment(2, drafts)).stderr)
+        self.plan(2, drafts, None, self.pay, status=0)
+        self.plan(3, drafts + CAPTURE, None, self.pay, status=0)
+
+    def test_relaxed_receiver_goes_first(self):
+        """The sender is the older machine, and each file alone has no refused effect."""
+        name, receiver = self.name + "2", self.pay + "2"
+        sender = BAG.replace("PAY", receiver)
+        strict = PAYMENT + edit(CAPTURE, "accepts", "when: cents > 9, accepts")
+        self.ctl("machine", "put", self.yaml(1, sender, None, name))
+        self.ctl("machine", "put", self.yaml(1, strict, None, receiver))
+        self.call("order.create", id=receiver, machine=receiver)
+        files = (self.yaml(2, edit(sender, "settle", "capture"), None, name),
+                 self.yaml(2, PAYMENT + CAPTURE, None, receiver))
+        self.assertEqual(self.json("machine", "plan", *files, status=4)["sequence"], [receiver, name])
+        without_settle = self.yaml(2, PAYMENT[:PAYMENT.index("  settle")] + CAPTURE, None, receiver)
+        self.assertIsNone(self.json("machine", "plan", files[0], without_settle, status=4)["sequence"])
+
+    def test_rename_in_a_machine_that_creates_its_own_orders(self):
+        body = edit(PAYMENT, "{cents:", "{next: {type: string}, days: {type: integer}, cents:")
+        body += f"  renew: {{from: HELD, then: [{{create: {self.pay}, id: next, with: [cents, days]}}]}}\n"
+        self.ctl("machine", "put", self.payment(2, body))
+        self.call("order.create", id="renewed", machine=self.pay, attributes={"cents": 5, "days": 7})
+        renamed = self.payment(3, edit(body, "cents", "total"), "attributes: {cents: total}")
+        for command in ("plan", renamed), ("put", renamed), ("migrate", self.pay):
+            self.ctl("machine", *command)
+        self.call("order.transition", id="renewed", event="renew")
+        self.assertEqual(self.get(self.get("renewed")["attributes"]["next"])["attributes"],
+                         {"total": 5, "days": 7})
+
     def test_replaced_event(self):
         files = [self.payment(2, edit(PAYMENT, "settle", "capture")),
                  self.yaml(2, edit(self.sender, "settle", "capture"))]

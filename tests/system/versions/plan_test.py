@@ -82,6 +82,24 @@ class Uploads(bags.Test):
             self.assertEqual(counts(self.plan(2, edit(BAG, *pair))), {"owners": 0})
         self.plan(2, edit(BAG, "[phone]", "[phone, a]", "  note:", "  a: {type: list}\n  note:"), status=0)
 
+    def test_attributes_that_only_ended_orders_have(self):
+        """The buyer would lose sight of an old value, or see one that was hidden."""
+        self.bag(1, "pack", "collect", note="n")
+        shown, removed = edit(BAG, "[phone]", "[phone, note]"), edit(BAG, "  note: {type: string}\n", "")
+        self.put(2, removed, "drop: [note]")
+        self.assertEqual(counts(self.plan(3, shown)), {"owners": 0})
+        self.put(3, shown)
+        self.assertEqual(counts(self.plan(4, removed, "drop: [note]")), {"owners": 0})
+
+    def test_copy_that_erasure_would_miss(self):
+        self.bag(1, phone="1")
+        copy = edit(BAG, "  note:", "  contact: {type: string}\n  note:")
+        for step in "default: {contact: phone}", "set: {contact: phone}":
+            self.assertIn("`contact` would keep personal data", messages(self.plan(2, copy, step))["enters"])
+            self.plan(2, edit(copy, "contact: {", "contact: {personal: true, "), step, status=0)
+        self.put(2, copy, "default: {contact: phone}")
+        self.assertEqual(counts(self.migrate(status=4)), {"enters": 1})
+
     def test_old_orders_fail_no_later_plan(self):
         self.bag(1)
         self.assertEqual(messages(self.plan(2, SHORTER)),

@@ -53,7 +53,7 @@ send_chunks(struct sse *sse)
         }
     }
     watcher_set(sse->watcher, sse->is_waiting ? 0 : WATCHER_WRITABLE);
-    if (sse->out.bytes.size > 0) {
+    if (!sse->is_waiting) { /* The socket can be full even though `out` is empty. */
         watcher_start_ticks(sse->watcher);
     }
 }
@@ -64,8 +64,7 @@ handle_socket_events(void *context, int events)
     struct sse *sse = context;
     if (events != WATCHER_TICK) {
         send_chunks(sse);
-    } else if (sse->out.bytes.size > 0 &&
-               (loop_is_stopping() || ++sse->blocked_s >= GATE_SILENCE_S)) {
+    } else if (!sse->is_waiting && (loop_is_stopping() || ++sse->blocked_s >= GATE_SILENCE_S)) {
         exchange_free(sse->exchange);
     }
 }

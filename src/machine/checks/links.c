@@ -9,6 +9,8 @@ struct link {
     const struct links *links;
     const struct machine *sender, *latest_sender, *latest_receiver;
     const struct definition_effect *effect;
+    links_visitor *visit; /* NULL to check the pairs instead. */
+    void *visit_context;
     bool is_aimed;   /* The sender's definition suggests this machine. */
     bool has_fitted; /* Some version of this machine could accept the effect while it was the
                         latest. */
@@ -174,7 +176,9 @@ check_link(struct link *link)
     for (const struct machine *version = link->latest_receiver;
          version != NULL && (link->is_aimed || link->has_fitted);
          version = link->effect->creates ? NULL : version->before) {
-        if (links->is_wanted(links->context, link->sender, version)) {
+        if (link->visit != NULL) {
+            link->visit(link->visit_context, link->sender, version);
+        } else if (links->is_wanted(links->context, link->sender, version)) {
             check_pair(link, version);
         }
     }
@@ -203,7 +207,7 @@ check_effect(struct link link)
 }
 
 void
-links_check(const struct links *links)
+links_visit(const struct links *links, links_visitor *visit, void *context)
 {
     for (uint32_t i = 0; i < links->count; i++) {
         for (const struct machine *sender = links->latest[i]; sender != NULL;
@@ -212,8 +216,16 @@ links_check(const struct links *links)
                 check_effect((struct link){.links = links,
                                            .sender = sender,
                                            .latest_sender = links->latest[i],
-                                           .effect = &sender->definition.effects[e]});
+                                           .effect = &sender->definition.effects[e],
+                                           .visit = visit,
+                                           .visit_context = context});
             }
         }
     }
+}
+
+void
+links_check(const struct links *links)
+{
+    links_visit(links, NULL, NULL);
 }

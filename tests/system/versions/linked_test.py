@@ -173,3 +173,40 @@ class Linked(bags.Test):
             self.assertRegex(self.ctl("machine", command, *files, status=status).stderr,
                              r"\A.*@2.yaml:\d+:\d+: warning: machine .* has no event `void`.*\n\Z")
             self.assertIn("warnings", str(self.json("machine", command, *files, status=status)).split("'"))
+
+    def follow_sequence(self, files):
+        """Checks after each advised step that the bag can be collected."""
+        for name in self.json("machine", "plan", *files.values(), status=4)["sequence"]:
+            self.ctl("machine", "put", files[name])
+            self.ctl("machine", "migrate", name, *NEW_RULES)
+            self.ctl("order", "transition", self.order, "collect", "--dry-run")
+
+    def chain(self, middle, last):
+        """Returns the files with which `collect` creates a `middle`, and a body that creates a `last`."""
+        sender = edit(self.sender, "settle", "capture",
+                      "then: [{order", f"then: [{{create: {middle}, id: refund}}, {{order")
+        body = edit(PAYMENT, "{cents:", "{next: {type: string}, cents:")
+        return ({self.name: self.yaml(2, sender), self.pay: self.payment(2, PAYMENT + CAPTURE)},
+                body + f"  create: {{then: [{{create: {last}, id: next, with: {{cents: 5}}}}]}}\n")
+
+    def test_cycle_of_new_machines(self):
+        files, parcel = self.chain("parcel", "stamp")
+        stamp = edit(PAYMENT, "{cents:", "{parcel: {type: string}, cents:",
+                     "accepts", "then: [{order: parcel, event: settle}], accepts")
+        self.follow_sequence({**files, "parcel": self.yaml(1, parcel, None, "parcel"),
+                              "stamp": self.yaml(1, stamp, None, "stamp")})
+
+    def test_receiver_behind_an_unchanged_machine(self):
+        files, bill = self.chain("bill", "entry")
+        self.ctl("machine", "put", self.yaml(1, bill, None, "bill"),
+                 self.yaml(1, PAYMENT + "  create: {when: cents > 9}\n", None, "entry"))
+        self.follow_sequence({**files, "entry": self.yaml(2, PAYMENT, None, "entry")})
+
+    def test_future_receivers_of_live_orders(self):
+        """No payment is live, but the bag would create its refund in the old unit."""
+        self.call("order.transition", id=self.pay, event="settle", attributes={"cents": 5})
+        converted = 2, PAYMENT, "set: {cents: cents * 100}", self.pay
+        self.assertIn(f"live orders of `{self.name}`", bags.messages(self.plan(*converted))["enters"])
+        self.plan(2, PAYMENT + CAPTURE, None, self.pay, status=0)
+        self.ctl("order", "amend", self.order, "--state", "DONE", "--reason", "test")
+        self.plan(*converted, status=0)

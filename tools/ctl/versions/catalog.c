@@ -134,12 +134,12 @@ catalog_open_to_migrate(struct catalog *catalog, struct ctl *ctl)
 }
 
 void
-catalog_select_live_states(struct qo_request *list, const struct machine *latest)
+catalog_select_live_states(struct qo_request *list, const struct machine *newest)
 {
     struct buf names = {0};
     size_t opened = wire_open_array(&names);
     uint32_t count = 0;
-    for (const struct machine *version = lineage_before(latest); version != NULL;
+    for (const struct machine *version = newest; version != NULL;
          version = lineage_before(version)) {
         for (uint16_t i = 0; i < machine_state_count(version); i++) {
             if (!machine_state_final(version, i) && ++count <= QO_FILTER_NAMES_MAX) {

@@ -38,9 +38,9 @@ const struct machine *catalog_latest_stored(const struct catalog *catalog, struc
  * migrate. Returns the exit status. */
 int catalog_open_to_migrate(struct catalog *catalog, struct ctl *ctl);
 
-/* Limits a request for order.list to the states in which an order of a version before `latest` is
- * live, if a filter has room for them. */
-void catalog_select_live_states(struct qo_request *list, const struct machine *latest);
+/* Limits a request for order.list to the live states of `newest` and all earlier versions, if a
+ * filter has room for them. `newest` may be NULL. */
+void catalog_select_live_states(struct qo_request *list, const struct machine *newest);
 
 /* Reports whether the cluster has at least this level. If that is unknown, returns false. */
 bool catalog_has_level(struct catalog *catalog, int64_t level);

@@ -60,7 +60,7 @@ scan_live_orders(struct fault_search *search, struct bytes machine)
     (void)snprintf(name, sizeof name, "%.*s", BYTES_FORMAT(machine));
     (void)qo_request_set_text(request, "machine", name);
     (void)qo_request_set_integer(request, "limit", QO_LIMIT_MAX);
-    catalog_select_live_states(request, catalog_latest(catalog, machine));
+    catalog_select_live_states(request, catalog_latest_stored(catalog, machine));
     for (bool more = true; more;) {
         struct qo_result *page = ctl_ask(catalog->ctl, request);
         code = qo_result_code(page);
@@ -202,30 +202,36 @@ advise_sequence(const struct links *links, struct effect_faults *faults)
     }
 }
 
-static void
-find_faults(struct upload *upload, struct bytes migrated, bool is_uploaded,
-            struct effect_faults *faults)
+static struct links
+make_links(struct fault_search *search, struct arena *arena)
 {
-    const struct registry *registry = upload->catalog.registry;
-    *faults = (struct effect_faults){.is_uploaded = is_uploaded};
+    struct catalog *catalog = &search->upload->catalog;
+    const struct registry *registry = catalog->registry;
     uint32_t count = registry_machines_count(registry, REGISTRY_STATE);
     const struct machine **latest =
-        arena_alloc(&faults->arena, (count + 1) * sizeof(const struct machine *));
+        arena_alloc(arena, (count + 1) * sizeof(const struct machine *));
     for (uint32_t i = 0; i < registry_count(registry, REGISTRY_STATE); i++) {
         const struct definition *definition = registry_get(registry, REGISTRY_STATE, i);
         latest[definition->machine_number] = definition->machine;
     }
+    return (struct links){.latest = latest,
+                          .count = count,
+                          .follows_renames = catalog_has_level(catalog, FEATURE_TRANSLATED_EFFECTS),
+                          .context = search,
+                          .is_wanted = is_wanted,
+                          .is_stored = is_stored,
+                          .has_live_orders = has_live_orders,
+                          .report = add_fault};
+}
+
+static void
+find_faults(struct upload *upload, struct bytes migrated, bool is_uploaded,
+            struct effect_faults *faults)
+{
+    *faults = (struct effect_faults){.is_uploaded = is_uploaded};
     struct fault_search search = {
         .upload = upload, .migrated = migrated, .faults = faults, .end = &faults->first};
-    const struct links links = {.latest = latest,
-                                .count = count,
-                                .follows_renames =
-                                    catalog_has_level(&upload->catalog, FEATURE_TRANSLATED_EFFECTS),
-                                .context = &search,
-                                .is_wanted = is_wanted,
-                                .is_stored = is_stored,
-                                .has_live_orders = has_live_orders,
-                                .report = add_fault};
+    const struct links links = make_links(&search, &faults->arena);
     links_check(&links);
     advise_sequence(&links, faults);
 }
@@ -252,6 +258,34 @@ effects_add_hazards(const struct effect_faults *faults, struct bytes machine,
             hazards_add(hazards, HAZARD_EFFECT, "%.*s", BYTES_FORMAT(fault->message));
         }
     }
+}
+
+/* -- Live senders ------------------------------------------------------------------------------ */
+
+struct sender_search {
+    struct fault_search orders;
+    const struct machine *receiver, *found;
+};
+
+static void
+note_live_sender(void *context, const struct machine *sender, const struct machine *receiver)
+{
+    struct sender_search *search = context;
+    if (search->found == NULL && receiver == search->receiver &&
+        has_live_orders(&search->orders, sender)) {
+        search->found = sender;
+    }
+}
+
+const struct machine *
+effects_find_live_sender(struct upload *upload, const struct machine *receiver)
+{
+    struct arena arena = {0};
+    struct sender_search search = {.orders = {.upload = upload}, .receiver = receiver};
+    const struct links links = make_links(&search.orders, &arena);
+    links_visit(&links, note_live_sender, &search);
+    arena_free(&arena);
+    return search.found;
 }
 
 /* -- The sequence ------------------------------------------------------------------------------ */

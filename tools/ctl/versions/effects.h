@@ -31,6 +31,10 @@ void effects_free(struct effect_faults *faults);
 void effects_add_hazards(const struct effect_faults *faults, struct bytes machine,
                          struct hazards *hazards);
 
+/* Returns a version whose live orders may send an effect to `receiver`, or NULL. */
+const struct machine *effects_find_live_sender(struct upload *upload,
+                                               const struct machine *receiver);
+
 /* Prints the sequence, if it matters. */
 void effects_print_sequence(FILE *out, const struct effect_faults *faults);
 

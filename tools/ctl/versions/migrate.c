@@ -11,6 +11,7 @@
 #include "commands.h"
 #include "common/assert.h"
 #include "common/clock.h"
+#include "machine/lineage.h"
 #include "orders/filters.h"
 #include "tools/json.h"
 #include "tools/pending.h"
@@ -131,7 +132,7 @@ migrate_all(struct migration_run *run, const struct machine *latest)
         return;
     }
     run->oldest = run->version = machine_version(latest);
-    catalog_select_live_states(filters.request, latest);
+    catalog_select_live_states(filters.request, lineage_before(latest));
     for (bool more = true; more;) {
         struct qo_result *page = filters_fetch(&filters);
         run->status = filters.is_incomplete ? EXIT_ERROR : ctl_check_result(run->ctl, page);

@@ -171,6 +171,27 @@ add_shared_changes(const struct machine_plan *plan, struct hazards *hazards)
     }
 }
 
+/* A machine without live orders has no migration hazard, but the live orders of other machines may
+ * still rely on its rules. */
+static void
+add_live_senders(struct upload *upload, const struct machine_plan *plan, struct hazards *hazards)
+{
+    struct unsafe_changes changes = {.count = 0};
+    changes_find(&changes, plan->from, plan->to);
+    if (changes.count == 0 || (hazards_found(&plan->report) & 1U << HAZARD_ENTERS) != 0) {
+        return;
+    }
+    const struct machine *sender = effects_find_live_sender(upload, plan->to);
+    if (sender != NULL) {
+        hazards_add(
+            hazards, HAZARD_ENTERS,
+            "live orders of `%.*s` send effects to orders with new rules: the %s `%.*s` %s%s",
+            BYTES_FORMAT(machine_name(sender)), changes.of[0].part,
+            BYTES_FORMAT(changes.of[0].name), changes.of[0].how,
+            changes.count > 1 ? ", and more" : "");
+    }
+}
+
 /* Notes the consequences that are no hazards, because the plan cannot be sure of them. */
 static void
 note_doubts(struct upload *upload, const struct machine_plan *plan)
@@ -235,8 +256,11 @@ plan_machine(struct planning *planning, struct upload_file *source)
     if (plan.from != NULL) {
         lineage_compare(plan.from, plan.to, add_change, plan.changes);
         status = scan_orders(planning, &plan, &hazards);
-        if (json_array_size(plan.versions) > 0 &&
-            catalog_has_level(&planning->upload.catalog, FEATURE_SAFE_LIST)) {
+        bool has_safe_list = catalog_has_level(&planning->upload.catalog, FEATURE_SAFE_LIST);
+        if (has_safe_list && status == EXIT_OK) {
+            add_live_senders(&planning->upload, &plan, &hazards);
+        }
+        if (has_safe_list && json_array_size(plan.versions) > 0) {
             add_shared_changes(&plan, &hazards);
         }
     }

@@ -1,5 +1,5 @@
 /* See sequence.h. Each step is checked like a plan of its own, against the cluster as the earlier
- * steps leave it. A fault involves at most two machines, so the search need not backtrack.
+ * steps leave it. The search is greedy, and advises nothing if it gets stuck.
  * Thread: main. */
 #include "versions/sequence.h"
 
@@ -43,19 +43,56 @@ find_stored(struct rollout *rollout, const struct machine *version)
     return version;
 }
 
-/* Selects the links of the step. One to a machine that does not exist yet is a fault, unless the
- * sender is new too, and so has no orders. */
+static bool
+is_pending(const struct rollout *rollout, struct bytes machine)
+{
+    return upload_lists_name(rollout->machines, machine) &&
+           !upload_lists_name(rollout->done, machine);
+}
+
+/* The machines that a step's effects reach, directly or through other machines. */
+struct reach {
+    struct rollout *rollout;
+    json_t *names;
+    uint32_t pending; /* The number of those that belong to later steps. */
+    bool has_missing; /* One of them does not exist yet. */
+};
+
+static void
+extend_reach(void *context, const struct machine *sender, const struct machine *receiver)
+{
+    struct reach *reach = context;
+    const struct machine *next = reach->rollout->next;
+    struct bytes name = machine_name(receiver);
+    if ((sender == next || upload_lists_name(reach->names, machine_name(sender))) &&
+        !bytes_equal(name, machine_name(next)) && !upload_lists_name(reach->names, name)) {
+        json_add(reach->names, json_bytes(name));
+        reach->pending += is_pending(reach->rollout, name);
+        reach->has_missing = reach->has_missing || find_stored(reach->rollout, receiver) == NULL;
+    }
+}
+
+static struct reach
+find_reach(struct rollout *rollout, const struct links *links)
+{
+    struct reach reach = {.rollout = rollout, .names = json_array()};
+    size_t count = 0;
+    do {
+        count = json_array_size(reach.names);
+        links_visit(links, extend_reach, &reach);
+    } while (json_array_size(reach.names) > count);
+    json_decref(reach.names);
+    reach.names = NULL;
+    return reach;
+}
+
+/* Selects the links of the step. */
 static bool
 select_link(void *context, const struct machine *sender, const struct machine *receiver)
 {
     struct rollout *rollout = context;
-    if (sender != rollout->next) {
-        return receiver == rollout->next && is_stored_by_then(rollout, sender);
-    }
-    if (find_stored(rollout, receiver) == NULL && find_stored(rollout, sender) != NULL) {
-        rollout->has_fault = true;
-    }
-    return true;
+    return sender == rollout->next ||
+           (receiver == rollout->next && is_stored_by_then(rollout, sender));
 }
 
 /* Selects the links from the step's version to the stored versions that later steps replace. */
@@ -64,11 +101,10 @@ select_pending_receiver(void *context, const struct machine *sender, const struc
 {
     struct rollout *rollout = context;
     struct bytes name = machine_name(receiver);
-    bool is_pending = sender == rollout->next && !bytes_equal(name, machine_name(sender)) &&
-                      upload_lists_name(rollout->machines, name) &&
-                      !upload_lists_name(rollout->done, name);
-    rollout->precedes_receiver = rollout->precedes_receiver || is_pending;
-    return is_pending && is_stored_by_then(rollout, receiver);
+    bool precedes = sender == rollout->next && !bytes_equal(name, machine_name(sender)) &&
+                    is_pending(rollout, name);
+    rollout->precedes_receiver = rollout->precedes_receiver || precedes;
+    return precedes && is_stored_by_then(rollout, receiver);
 }
 
 static void
@@ -99,6 +135,10 @@ is_safe_step(struct rollout *rollout, const struct machine *next)
                          .has_live_orders = is_live_by_then,
                          .report = note_step_fault};
     links_check(&step);
+    /* Only a new machine, which has no orders, may precede a receiver that does not exist yet. */
+    if (find_stored(rollout, next) != NULL && find_reach(rollout, &step).has_missing) {
+        return false;
+    }
     /* The sender may rely on a condition that only the receiver's planned version relaxes. */
     step.latest = cluster->latest;
     step.is_wanted = select_pending_receiver;
@@ -107,22 +147,25 @@ is_safe_step(struct rollout *rollout, const struct machine *next)
 }
 
 /* Returns a safe step, or NULL. Receivers go first if they can, because a sender may rely on their
- * changes in ways that no check detects. */
+ * changes in ways that no check detects. In a cycle, a direct link counts more than an indirect
+ * one. */
 static const struct machine *
 choose_step(struct rollout *rollout)
 {
-    const struct machine *sender = NULL;
-    for (uint32_t i = 0; i < rollout->cluster->count; i++) {
+    const struct machine *best = NULL;
+    uint32_t best_rank = UINT32_MAX;
+    for (uint32_t i = 0; i < rollout->cluster->count && best_rank > 0; i++) {
         const struct machine *next = rollout->cluster->latest[i];
-        if (upload_lists_name(rollout->machines, machine_name(next)) &&
-            !upload_lists_name(rollout->done, machine_name(next)) && is_safe_step(rollout, next)) {
-            if (!rollout->precedes_receiver) {
-                return next;
+        if (is_pending(rollout, machine_name(next)) && is_safe_step(rollout, next)) {
+            uint32_t rank =
+                2 * find_reach(rollout, rollout->cluster).pending + rollout->precedes_receiver;
+            if (rank < best_rank) {
+                best = next;
+                best_rank = rank;
             }
-            sender = sender == NULL ? next : sender;
         }
     }
-    return sender;
+    return best;
 }
 
 json_t *

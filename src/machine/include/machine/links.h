@@ -34,4 +34,10 @@ struct links {
 
 void links_check(const struct links *links);
 
+/* Calls `visit` at least once for each pair of versions that an effect may link, in use or not. Of
+ * the callbacks in `links`, it needs only `is_stored`. */
+typedef void links_visitor(void *context, const struct machine *sender,
+                           const struct machine *receiver);
+void links_visit(const struct links *links, links_visitor *visit, void *context);
+
 #endif

@@ -83,9 +83,12 @@ class Linked(bags.Test):
         self.call("order.create", id=receiver, machine=receiver)
         files = (self.yaml(2, edit(sender, "settle", "capture"), None, name),
                  self.yaml(2, PAYMENT + CAPTURE, None, receiver))
-        self.assertEqual(self.json("machine", "plan", *files, status=4)["sequence"], [receiver, name])
+        self.assertIsNone(self.json("machine", "plan", *files, status=4)["sequence"])
         without_settle = self.yaml(2, PAYMENT[:PAYMENT.index("  settle")] + CAPTURE, None, receiver)
         self.assertIsNone(self.json("machine", "plan", files[0], without_settle, status=4)["sequence"])
+        fetch = f"  fetch: {{from: READY, then: [{{order: {receiver}, event: capture}}]}}\n"
+        files = self.yaml(2, sender + fetch, None, name), self.yaml(2, PAYMENT + CAPTURE, None, receiver)
+        self.assertEqual(self.json("machine", "plan", *files, status=4)["sequence"], [receiver, name])
 
     def test_rename_in_a_machine_that_creates_its_own_orders(self):
         body = edit(PAYMENT, "{cents:", "{next: {type: string}, days: {type: integer}, cents:")
@@ -200,7 +203,11 @@ class Linked(bags.Test):
         files, bill = self.chain("bill", "entry")
         self.ctl("machine", "put", self.yaml(1, bill, None, "bill"),
                  self.yaml(1, PAYMENT + "  create: {when: cents > 9}\n", None, "entry"))
-        self.follow_sequence({**files, "entry": self.yaml(2, PAYMENT, None, "entry")})
+        plan = "machine", "plan", *files.values(), self.yaml(2, PAYMENT, None, "entry")
+        self.assertIsNone(self.json(*plan, status=4)["sequence"])
+        effects = f"[{{create: bill, id: refund}}, {{order: {self.pay}, event: capture}}]"
+        self.yaml(2, self.sender + f"  fetch: {{from: READY, then: {effects}}}\n")
+        self.assertEqual(self.json(*plan, status=4)["sequence"], [self.pay, "entry", self.name])
 
     def test_future_receivers_of_live_orders(self):
         """No payment is live, but the bag would create its refund in the old unit."""
@@ -210,3 +217,30 @@ class Linked(bags.Test):
         self.plan(2, PAYMENT + CAPTURE, None, self.pay, status=0)
         self.ctl("order", "amend", self.order, "--state", "DONE", "--reason", "test")
         self.plan(*converted, status=0)
+
+    def test_indirect_receivers_of_live_orders(self):
+        """Only the bag is live. Its invoice would create a posting in the old unit."""
+        files, invoice = self.chain("invoice", "posting")
+        self.ctl("machine", "put", *files.values(), self.yaml(1, invoice, None, "invoice"),
+                 self.yaml(1, PAYMENT, None, "posting"))
+        converted = 2, PAYMENT, "set: {cents: cents * 100}", "posting"
+        self.plan(*converted, status=0)
+        self.migrate(*NEW_RULES)
+        self.assertIn(f"live orders of `{self.name}`", bags.messages(self.plan(*converted))["enters"])
+
+    def test_both_sides_change_their_rules(self):
+        """Between the steps, old bags would send no `parts`, so `settle` would divide by zero."""
+        payment = edit(PAYMENT, "{cents:", "{parts: {type: integer}, each: {type: integer}, cents:",
+                       "[cents]", "[cents, parts], set: {each: cents / parts}")
+        files = self.payment(2, payment), self.yaml(2, edit(self.sender, "total}}", "total, parts: 1}}"))
+        plan = self.json("machine", "plan", *files, status=4)
+        self.ctl("machine", "put", files[0])
+        self.ctl("machine", "migrate", self.pay, *NEW_RULES)
+        self.ctl("order", "transition", self.order, "collect", status=4)
+        self.assertIsNone(plan["sequence"])
+
+    def test_removed_event_goes_last(self):
+        self.ctl("machine", "put", self.payment(2, PAYMENT + CAPTURE))
+        self.ctl("machine", "migrate", self.pay)
+        self.follow_sequence({self.name: self.yaml(2, edit(self.sender, "settle", "capture")),
+                              self.pay: self.payment(3, PAYMENT[:PAYMENT.index("  settle")] + CAPTURE)})

@@ -264,16 +264,22 @@ effects_add_hazards(const struct effect_faults *faults, struct bytes machine,
 
 struct sender_search {
     struct fault_search orders;
-    const struct machine *receiver, *found;
+    json_t *receivers; /* The changed machine, and those whose future orders would reach it. */
+    const struct machine *found;
 };
 
 static void
 note_live_sender(void *context, const struct machine *sender, const struct machine *receiver)
 {
     struct sender_search *search = context;
-    if (search->found == NULL && receiver == search->receiver &&
-        has_live_orders(&search->orders, sender)) {
+    if (search->found != NULL || is_old(&search->orders, receiver) ||
+        !upload_lists_name(search->receivers, machine_name(receiver))) {
+        return;
+    }
+    if (has_live_orders(&search->orders, sender)) {
         search->found = sender;
+    } else if (!is_old(&search->orders, sender)) {
+        add_machine_once(search->receivers, machine_name(sender));
     }
 }
 
@@ -281,9 +287,14 @@ const struct machine *
 effects_find_live_sender(struct upload *upload, const struct machine *receiver)
 {
     struct arena arena = {0};
-    struct sender_search search = {.orders = {.upload = upload}, .receiver = receiver};
+    struct sender_search search = {.orders = {.upload = upload}, .receivers = json_array()};
     const struct links links = make_links(&search.orders, &arena);
-    links_visit(&links, note_live_sender, &search);
+    add_machine_once(search.receivers, machine_name(receiver));
+    for (size_t count = 0; count < json_array_size(search.receivers);) {
+        count = json_array_size(search.receivers);
+        links_visit(&links, note_live_sender, &search);
+    }
+    json_decref(search.receivers);
     arena_free(&arena);
     return search.found;
 }
@@ -296,8 +307,8 @@ effects_print_sequence(FILE *out, const struct effect_faults *faults)
     const json_t *sequence = faults->sequence;
     size_t count = json_array_size(sequence);
     if (json_is_null(sequence)) {
-        fprintf(out, "No sequence of migrations avoids these refusals. Change the receiver first, "
-                     "so that it accepts both the old and the new effect.\n");
+        fprintf(out, "No sequence of migrations is known to be safe. Change one machine at a time: "
+                     "first the receiver, so that it accepts both the old and the new effect.\n");
     } else if (count > 0) {
         fprintf(out, "%s in this sequence:",
                 faults->is_uploaded ? "Migrate" : "Upload and migrate one machine at a time,");

@@ -31,7 +31,8 @@ void effects_free(struct effect_faults *faults);
 void effects_add_hazards(const struct effect_faults *faults, struct bytes machine,
                          struct hazards *hazards);
 
-/* Returns a version whose live orders may send an effect to `receiver`, or NULL. */
+/* Returns a version whose live orders may cause an effect on `receiver`, directly or through other
+ * machines, or NULL. */
 const struct machine *effects_find_live_sender(struct upload *upload,
                                                const struct machine *receiver);
 

@@ -3,9 +3,12 @@
  * Thread: main. */
 #include "versions/sequence.h"
 
+#include "machine/changes.h"
 #include "machine/lineage.h"
 #include "tools/json.h"
 #include "versions/upload.h"
+
+#include <string.h>
 
 struct rollout {
     const struct links *cluster;
@@ -168,13 +171,54 @@ choose_step(struct rollout *rollout)
     return best;
 }
 
+static bool
+only_removes_events(const struct unsafe_changes *changes)
+{
+    bool only = changes->count < UNSAFE_CHANGES_MAX; /* A full list may be truncated. */
+    for (uint32_t i = 0; only && i < changes->count; i++) {
+        only = strcmp(changes->of[i].part, "event") == 0 &&
+               strcmp(changes->of[i].how, "is removed") == 0;
+    }
+    return only;
+}
+
+/* Reports whether a step has an unsafe change. Removed events do not count, because links_check()
+ * finds their senders. */
+static bool
+step_changes_rules(struct rollout *rollout, const struct machine *next)
+{
+    const struct machine *stored = find_stored(rollout, next);
+    for (const struct machine *old = stored; old != NULL; old = lineage_before(old)) {
+        struct unsafe_changes changes = {.count = 0};
+        changes_find(&changes, old, next);
+        if (!only_removes_events(&changes) && (old == stored || is_live_by_then(rollout, old))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* If two steps change rules, the new rules of one meet the old rules of the other in between. No
+ * check can show that this mix works. */
+static bool
+mixes_rules(struct rollout *rollout)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < rollout->cluster->count; i++) {
+        const struct machine *next = rollout->cluster->latest[i];
+        count += is_pending(rollout, machine_name(next)) && step_changes_rules(rollout, next);
+    }
+    return count > 1;
+}
+
 json_t *
 sequence_find(const struct links *cluster, const json_t *machines, bool is_uploaded)
 {
     struct rollout rollout = {
         .cluster = cluster, .machines = machines, .is_uploaded = is_uploaded, .done = json_array()};
+    bool is_mixed = mixes_rules(&rollout);
     while (json_array_size(rollout.done) < json_array_size(machines)) {
-        const struct machine *next = choose_step(&rollout);
+        const struct machine *next = is_mixed ? NULL : choose_step(&rollout);
         if (next == NULL) {
             json_decref(rollout.done);
             return json_null();

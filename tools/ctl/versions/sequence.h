@@ -11,7 +11,7 @@
 
 #include <jansson.h>
 
-/* Returns the names in `machines` in such a sequence, or JSON null if there is none. Does not call
+/* Returns the names in `machines` in such a sequence, or JSON null if none is known. Does not call
  * `is_wanted` and `report` of `cluster`. With `is_uploaded`, the steps only migrate. */
 json_t *sequence_find(const struct links *cluster, const json_t *machines, bool is_uploaded);
 

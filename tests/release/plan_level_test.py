@@ -1,5 +1,5 @@
 """
-Goal: at an older level, a plan names the checks that it cannot make, and recommends the upgrade.
+Goal: at an older level, plan and migrate name the checks that they omit, and recommend the upgrade.
 Method: plan a rename on a node of the last release, and again after the update and `cluster upgrade`.
 """
 
@@ -7,15 +7,14 @@ import json
 
 from harness import BUILD, eventually
 from release import updates
-from system.versions.linked_test import BAG, PAYMENT
+from system.versions.linked_test import BAG, CAPTURE, PAYMENT
 
 RELEASE = "ec3dee1d"
-
-pytestmark = updates.needs(RELEASE)
 
 
 class Plan(updates.Updates):
     release = RELEASE
+    pytestmark = updates.needs(release)
     nodes = 1
 
     def write(self, name, version, body):
@@ -43,3 +42,27 @@ class Plan(updates.Updates):
         eventually(self.upgrade)
         self.assertEqual(self.plan(renamed, 0)["unchecked"], [])
         self.assertEqual([hazard["kind"] for hazard in self.plan(changed, 4)["hazards"]], ["enters"])
+
+
+class Migrate(updates.Updates):
+    release = updates.LAST
+    pytestmark = updates.needs(release)
+    nodes = 1
+    write = Plan.write
+
+    def test_note_of_unchecked_rules(self):
+        ctl = self.cluster.ctl
+        ctl("machine", "put", self.write("pay", 1, PAYMENT))
+        for order in "abc":
+            ctl("order", "create", order, "pay")
+        ctl("machine", "put", self.write("pay", 2, PAYMENT + CAPTURE))
+        self.restart_with(1, BUILD)
+        self.assertEqual(ctl("machine", "migrate", "pay", "--dry-run").stderr, "")
+        changed = self.write("pay", 3, PAYMENT.replace("> 0", "> 9"))
+        note = ctl("machine", "plan", changed).stderr.splitlines()[-1]
+        self.assertRegex(note, "^Not checked: the changed rules .* version 1 .*cluster upgrade")
+        ctl("machine", "put", changed)
+        for options in ("--dry-run",), ("--limit", 2):
+            self.assertEqual(ctl("machine", "migrate", "pay", *options).stderr.count(note), 1)
+        eventually(self.upgrade)
+        self.assertNotIn("Not checked", ctl("machine", "migrate", "pay", status=4).stderr)

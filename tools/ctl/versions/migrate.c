@@ -11,6 +11,7 @@
 #include "commands.h"
 #include "common/assert.h"
 #include "common/clock.h"
+#include "common/level.h"
 #include "machine/lineage.h"
 #include "orders/filters.h"
 #include "tools/json.h"
@@ -33,7 +34,8 @@ struct migration_run {
     char id[32];
     struct upload cluster; /* Without files. */
     uint32_t version, accepted;
-    uint64_t oldest; /* The lowest version of a selected order. */
+    uint64_t oldest;                   /* The lowest version of a selected order. */
+    bool is_noted[QO_DEFINITIONS_MAX]; /* By the number of the definition. */
     struct pending pages[PAGES_IN_FLIGHT_MAX];
     uint64_t sent, answered;           /* Pages. */
     uint64_t selected, migrated, left; /* Orders. */
@@ -95,6 +97,25 @@ wants_more(const struct migration_run *run)
     return run->status == EXIT_OK && (run->ctl->limit == 0 || run->selected < run->ctl->limit);
 }
 
+/* Below its level for that, the cluster does not stop at unsafe changes. Prints a note before the
+ * first order of a version migrates. */
+static void
+note_unchecked_version(struct migration_run *run, uint32_t version)
+{
+    struct upload *cluster = &run->cluster;
+    const struct definition *old = registry_find(cluster->catalog.registry, REGISTRY_PUBLISHED,
+                                                 bytes_text(run->ctl->arguments[0]), version);
+    if (run->is_noted[old->number]) {
+        return;
+    }
+    run->is_noted[old->number] = true;
+    if (!catalog_has_level(&cluster->catalog, FEATURE_SAFE_LIST)) {
+        upload_note_changed_rules(cluster, old->machine);
+        upload_print_unchecked(cluster);
+        (void)json_array_clear(cluster->unchecked);
+    }
+}
+
 static void
 migrate_page(struct migration_run *run, const struct qo_result *page)
 {
@@ -107,6 +128,7 @@ migrate_page(struct migration_run *run, const struct qo_result *page)
     }
     for (size_t i = 0; i < listed && count < QO_LIMIT_MAX && wants_more(run); i++) {
         if (!orders[i].is_final && orders[i].machine_version < run->version) {
+            note_unchecked_version(run, (uint32_t)orders[i].machine_version);
             ids[count++] = orders[i].id;
             run->selected++;
             run->oldest =

@@ -147,13 +147,8 @@ note_unsafe_changes(struct upload *upload, const struct machine_plan *plan)
         while (machine_version(old) > json_integer_at(sum, "version")) {
             old = lineage_before(old);
         }
-        changes_find(&changes, old, plan->to);
-        if (json_integer_at(sum, "live") > 0 && changes.count > 0) {
-            json_add(upload->unchecked,
-                     json_sprintf("the changed rules for live orders of version %u of `%s`; run "
-                                  "`quorderctl %s` before you migrate",
-                                  machine_version(old), plan->name,
-                                  has_level ? "machine migrate --dry-run" : "cluster upgrade"));
+        if (json_integer_at(sum, "live") > 0) {
+            upload_note_changed_rules(upload, old);
         }
     }
 }

@@ -4,8 +4,10 @@
 #include "calls.h"
 #include "cli/failures.h"
 #include "common/level.h"
+#include "machine/changes.h"
 #include "machine/lineage.h"
 #include "machines/definitions.h"
+#include "tools/json.h"
 #include "tools/results.h"
 
 #include <stdio.h>
@@ -89,6 +91,22 @@ upload_is_last(const struct upload *upload, int index)
         }
     }
     return true;
+}
+
+void
+upload_note_changed_rules(struct upload *upload, const struct machine *old)
+{
+    struct bytes name = machine_name(old);
+    struct unsafe_changes changes = {.count = 0};
+    changes_find(&changes, old, catalog_latest(&upload->catalog, name));
+    if (changes.count > 0) {
+        bool has_level = catalog_has_level(&upload->catalog, FEATURE_SAFE_LIST);
+        json_add(upload->unchecked,
+                 json_sprintf("the changed rules for live orders of version %u of `%.*s`; run "
+                              "`quorderctl %s` before you migrate",
+                              machine_version(old), BYTES_FORMAT(name),
+                              has_level ? "machine migrate --dry-run" : "cluster upgrade"));
+    }
 }
 
 void

@@ -40,6 +40,8 @@ int upload_check(struct upload *upload);
  * effects of other machines, which effects.h checks. Call it after upload_check(). */
 void upload_find_warnings(struct upload *upload, struct upload_file *file);
 
+/* Adds a sentence to `unchecked` if the latest version has unsafe changes for orders of `old`. */
+void upload_note_changed_rules(struct upload *upload, const struct machine *old);
 void upload_print_unchecked(const struct upload *upload);
 
 /* Reports whether a JSON array of strings has the name. */

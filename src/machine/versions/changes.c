@@ -227,12 +227,27 @@ reads_personal(const struct version_pair *pair, const struct machine *version, s
     return false;
 }
 
-/* Safe: `states`, `attributes` and `drop`. Unless they only rename, the orders that they affect
- * have their own hazard. */
+/* Reports whether a `drop` stops the translation between the names of an attribute that both
+ * versions have. That also affects an order without a value, which rejects the other names. */
+static bool
+stops_translation(const struct version_pair *pair, struct bytes name)
+{
+    return lineage_find(pair->to, LINEAGE_ATTRIBUTE, pair->from, name) >= 0 &&
+           lineage_find(pair->to, LINEAGE_ATTRIBUTE, pair->to, name) >= 0 &&
+           !bytes_equal(lineage_next_name(pair->to, LINEAGE_ATTRIBUTE, name), name);
+}
+
+/* Safe: `states`, `attributes` and any other `drop`. Unless they only rename, the orders that they
+ * affect have their own hazard. */
 static void
 diff_steps(struct version_pair *pair, const struct machine *version)
 {
     struct definition_migration rest = *version->definition.migration;
+    for (uint32_t i = 0; i < rest.drops.count; i++) {
+        if (stops_translation(pair, rest.drops.items[i].old)) {
+            add_unsafe(pair, "attribute", rest.drops.items[i].old, "is renamed and dropped");
+        }
+    }
     rest.states.count = rest.attributes.count = rest.drops.count = 0;
     for (uint16_t i = 0; i < machine_attribute_count(version); i++) {
         struct bytes name = machine_attribute_name(version, i);

@@ -244,3 +244,26 @@ class Linked(bags.Test):
         self.ctl("machine", "migrate", self.pay)
         self.follow_sequence({self.name: self.yaml(2, edit(self.sender, "settle", "capture")),
                               self.pay: self.payment(3, PAYMENT[:PAYMENT.index("  settle")] + CAPTURE)})
+
+    def test_reason_for_no_sequence(self):
+        self.ctl("machine", "put", self.yaml(1, PAYMENT, None, "unlinked"))
+        files = (self.payment(2, PAYMENT + CAPTURE), self.yaml(2, edit(self.sender, "settle", "capture")),
+                 self.yaml(2, edit(PAYMENT, "> 0", "> 9"), None, "unlinked"))
+        self.assertIn(f"because both `{self.name}` and `unlinked` change their rules",
+                      self.ctl("machine", "plan", *files, status=4).stdout)
+
+    def test_drop_of_a_renamed_attribute(self):
+        """The payment has no value to lose, but would no longer accept `cents`."""
+        euros, rename = edit(PAYMENT, "cents", "euros"), "attributes: {cents: euros}"
+        for name, steps in ("at_once", [rename + ", drop: [euros]"]), ("later", [rename, "drop: [euros]"]):
+            self.ctl("machine", "put", self.yaml(1, PAYMENT, None, name))
+            self.call("order.create", id=name, machine=name)
+            for version, step in enumerate(steps, 2):
+                file, status = self.yaml(version, euros, step, name), 4 if "drop" in step else 0
+                self.ctl("machine", "plan", file, status=status)
+                self.ctl("machine", "put", file)
+                self.ctl("machine", "migrate", name, status=status)
+            settle = "order", "transition", name, "settle", "-a", "cents:=5", "--dry-run"
+            self.ctl(*settle)
+            self.ctl("machine", "migrate", name, *NEW_RULES)
+            self.ctl(*settle, status=4)

@@ -186,7 +186,8 @@ advise_sequence(const struct links *links, struct effect_faults *faults)
             add_machine_once(machines, machine_name(links->latest[i]));
         }
     }
-    faults->sequence = sequence_find(links, machines, faults->is_uploaded);
+    faults->changed = json_array();
+    faults->sequence = sequence_find(links, machines, faults->is_uploaded, faults->changed);
     json_decref(machines);
 
     for (struct effect_fault *fault = faults->first; fault != NULL; fault = fault->next) {
@@ -246,6 +247,7 @@ void
 effects_free(struct effect_faults *faults)
 {
     json_decref(faults->sequence);
+    json_decref(faults->changed);
     arena_free(&faults->arena);
 }
 
@@ -306,7 +308,14 @@ effects_print_sequence(FILE *out, const struct effect_faults *faults)
 {
     const json_t *sequence = faults->sequence;
     size_t count = json_array_size(sequence);
-    if (json_is_null(sequence)) {
+    if (json_array_size(faults->changed) > 1) {
+        fprintf(out,
+                "No sequence of migrations is known to be safe, because both `%s` and `%s` change "
+                "their rules. Roll out these changes separately, and let a receiver accept both "
+                "the old and the new effect first.\n",
+                json_string_value(json_array_get(faults->changed, 0)),
+                json_string_value(json_array_get(faults->changed, 1)));
+    } else if (json_is_null(sequence)) {
         fprintf(out, "No sequence of migrations is known to be safe. Change one machine at a time: "
                      "first the receiver, so that it accepts both the old and the new effect.\n");
     } else if (count > 0) {

@@ -19,6 +19,7 @@ struct effect_faults {
     /* The names of the machines, in the sequence in which to migrate them. Empty if the sequence
      * does not matter, and JSON null if every sequence has a fault. */
     json_t *sequence;
+    json_t *changed; /* See sequence_find(). */
 };
 
 /* Finds the faults of the effects from and to the machines of the files, after upload_check(). */

@@ -201,22 +201,24 @@ step_changes_rules(struct rollout *rollout, const struct machine *next)
 /* If two steps change rules, the new rules of one meet the old rules of the other in between. No
  * check can show that this mix works. */
 static bool
-mixes_rules(struct rollout *rollout)
+mixes_rules(struct rollout *rollout, json_t *changed)
 {
-    uint32_t count = 0;
     for (uint32_t i = 0; i < rollout->cluster->count; i++) {
         const struct machine *next = rollout->cluster->latest[i];
-        count += is_pending(rollout, machine_name(next)) && step_changes_rules(rollout, next);
+        if (is_pending(rollout, machine_name(next)) && step_changes_rules(rollout, next)) {
+            json_add(changed, json_bytes(machine_name(next)));
+        }
     }
-    return count > 1;
+    return json_array_size(changed) > 1;
 }
 
 json_t *
-sequence_find(const struct links *cluster, const json_t *machines, bool is_uploaded)
+sequence_find(const struct links *cluster, const json_t *machines, bool is_uploaded,
+              json_t *changed)
 {
     struct rollout rollout = {
         .cluster = cluster, .machines = machines, .is_uploaded = is_uploaded, .done = json_array()};
-    bool is_mixed = mixes_rules(&rollout);
+    bool is_mixed = mixes_rules(&rollout, changed);
     while (json_array_size(rollout.done) < json_array_size(machines)) {
         const struct machine *next = is_mixed ? NULL : choose_step(&rollout);
         if (next == NULL) {

@@ -9,6 +9,7 @@
 
 #include "language/code.h"
 #include "machine/lineage.h"
+#include "machine/translate.h"
 #include "versions/excerpt.h"
 
 /* The charges for each edge or enum value, and for each version between the two. */
@@ -65,6 +66,38 @@ keeps_attribute(struct version_pair *pair, struct definition_attribute old,
     return excerpt_attribute(&pair->olds, old) == excerpt_attribute(&pair->news, now);
 }
 
+static bool
+is_sent_with_events(const struct version_pair *pair, uint16_t old)
+{
+    const struct definition *from = &pair->from->definition;
+    pair->changes->cost += from->rules_count;
+    for (uint16_t i = 0; i < from->rules_count; i++) {
+        const struct definition_rule *rule = &from->rules[i];
+        if (set_contains(&rule->requires, old) || set_contains(&rule->accepts, old)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Reports whether a migrated order would reject a name that it now accepts for the attribute. A
+ * `set` or `drop` stops the translation of a rename, even one in a much earlier version. */
+static bool
+loses_a_name(const struct version_pair *pair, uint16_t old, struct bytes own)
+{
+    const struct machine *to = pair->to;
+    for (struct bytes name = lineage_next_name(to, LINEAGE_ATTRIBUTE, own); !bytes_equal(name, own);
+         name = lineage_next_name(to, LINEAGE_ATTRIBUTE, name)) {
+        for (const struct machine *version = to; version != NULL; version = version->before) {
+            pair->changes->cost += LOOKUP_COST;
+        }
+        if (translate_name(to, to, name) < 0 && translate_name(to, pair->from, name) >= 0) {
+            return is_sent_with_events(pair, old);
+        }
+    }
+    return false;
+}
+
 /* Safe: a removed attribute that nothing refers to. An order with a value has its own hazard. */
 static void
 diff_attributes(struct version_pair *pair)
@@ -77,6 +110,8 @@ diff_attributes(struct version_pair *pair)
         } else if (old >= 0 &&
                    !keeps_attribute(pair, pair->from->definition.attributes[old], *now)) {
             add_unsafe(pair, "attribute", now->name, changed);
+        } else if (old >= 0 && loses_a_name(pair, (uint16_t)old, now->name)) {
+            add_unsafe(pair, "attribute", now->name, "is rejected under its old name");
         }
     }
 }
@@ -227,27 +262,12 @@ reads_personal(const struct version_pair *pair, const struct machine *version, s
     return false;
 }
 
-/* Reports whether a `drop` stops the translation between the names of an attribute that both
- * versions have. That also affects an order without a value, which rejects the other names. */
-static bool
-stops_translation(const struct version_pair *pair, struct bytes name)
-{
-    return lineage_find(pair->to, LINEAGE_ATTRIBUTE, pair->from, name) >= 0 &&
-           lineage_find(pair->to, LINEAGE_ATTRIBUTE, pair->to, name) >= 0 &&
-           !bytes_equal(lineage_next_name(pair->to, LINEAGE_ATTRIBUTE, name), name);
-}
-
-/* Safe: `states`, `attributes` and any other `drop`. Unless they only rename, the orders that they
+/* Safe: `states`, `attributes` and `drop`. Unless they only rename, the orders that they
  * affect have their own hazard. */
 static void
 diff_steps(struct version_pair *pair, const struct machine *version)
 {
     struct definition_migration rest = *version->definition.migration;
-    for (uint32_t i = 0; i < rest.drops.count; i++) {
-        if (stops_translation(pair, rest.drops.items[i].old)) {
-            add_unsafe(pair, "attribute", rest.drops.items[i].old, "is renamed and dropped");
-        }
-    }
     rest.states.count = rest.attributes.count = rest.drops.count = 0;
     for (uint16_t i = 0; i < machine_attribute_count(version); i++) {
         struct bytes name = machine_attribute_name(version, i);

@@ -267,3 +267,19 @@ class Linked(bags.Test):
             self.ctl(*settle)
             self.ctl("machine", "migrate", name, *NEW_RULES)
             self.ctl(*settle, status=4)
+
+    def test_rename_after_an_earlier_step(self):
+        """The step precedes the order, but still stops the translation of `cents`."""
+        unsent = edit(PAYMENT, "accepts: [cents]", "set: {cents: 1}")
+        for name, source, step, status in (("was_set", PAYMENT, "set: {cents: cents + 5}", 4),
+                                           ("was_dropped", PAYMENT, "drop: [cents]", 4),
+                                           ("had_default", PAYMENT, "default: {cents: 5}", 0),
+                                           ("unsent", unsent, "set: {cents: cents + 5}", 0)):
+            self.ctl("machine", "put", self.yaml(1, source, None, name), self.yaml(2, source, step, name))
+            self.call("order.create", id=name, machine=name)
+            file = self.yaml(3, edit(source, "cents", "euros"), "attributes: {cents: euros}", name)
+            self.ctl("machine", "plan", file, status=status)
+            self.ctl("machine", "put", file)
+            self.ctl("machine", "migrate", name, status=status)
+            if source == PAYMENT:
+                self.ctl("order", "transition", name, "settle", "-a", "cents:=5")

@@ -72,4 +72,6 @@ class Quickstart(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stdout)
         self.assertEqual(os.listdir(self.folder / "build"), ["release"])
         self.assertTrue((self.folder / "build/release/tests").exists())
-        self.assertEqual(set(self.call(commands, {}).stdout.splitlines()), set(before.splitlines()))
+        # With the tests, building the gateway also builds the library that records its responses.
+        after = {one for one in self.call(commands, {}).stdout.splitlines() if "record_responses" not in one}
+        self.assertEqual(after, set(before.splitlines()))

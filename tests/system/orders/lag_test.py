@@ -58,7 +58,7 @@ class Backlog(harness.Test):
         self.assertEqual(lags(name="y-late"), {"y-late": (1, late, None)})
         self.assertEqual(lags(name="y-late", skip_lag=True), {"y-late": (0, position, True)})
 
-        table = self.ctl("consumer", "list").stdout
+        table = self.ctl("consumer", "list", "--timeout", "60s").stdout
         self.assertRegex(table, r"(?s)x-early +running +1\+ .*y-late +running +unknown .*stopped counting")
 
         def metric(name, consumer="y-late"):

@@ -70,6 +70,8 @@ class Site(unittest.TestCase):
 
     def search(self, word):
         """Types into the search box, and returns the links of the first three results."""
+        # The theme's search can get stuck if a query arrives while it is still starting.
+        self.wait_for("!/Initializing/.test(document.querySelector('.md-search-result__meta').textContent)")
         self.browser.run("var box = document.forms.search.query; box.focus(); box.select()")
         self.browser.press("Backspace")
         self.wait_for(f"{RESULTS}.length == 0")

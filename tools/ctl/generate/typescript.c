@@ -95,8 +95,7 @@ static const char translating[] =
  * $0: Events, $1: Job. */
 static const char jobs[] =
     "\n/** A job whose order was taken with the event `Take`. */\n"
-    "export interface $1<Take extends keyof $0 = keyof $0> extends Omit<quorder.TakenJob, 'order' "
-    "| "
+    "export interface $1<Take extends keyof $0 = keyof $0> extends Omit<quorder.Job, 'order' | "
     "'send'> {\n"
     "  readonly order: _Targets[Take];\n"
     "  readonly send: <Name extends keyof $0>(\n"
@@ -127,7 +126,7 @@ static const char jobs[] =
     ") => Promise<void>;\n"
     "\nfunction _worker<Done extends keyof $0>(done: Done): _Worker<Done> {\n"
     "  return (client, state, event, handler, options) => {\n"
-    "    const handle = async (job: quorder.TakenJob) => {\n"
+    "    const handle = async (job: quorder.Job) => {\n"
     "      const raw = job.order;\n"
     "      const order = { ...parseOrder({ ...raw, state: _OLD_STATES.get(raw.state) ?? raw.state "
     "}), raw };\n"

@@ -96,7 +96,7 @@ class QueueWorker {
    * @param {import('./cluster.js').Cluster} cluster
    * @param {import('./link.js').CallOnce} call
    * @param {{ machine: string, state: string, event: string }} queue
-   * @param {import('../index.js').JobHandler<import('../index.js').TakenJob>} handler
+   * @param {import('../index.js').JobHandler} handler
    * @param {import('../index.js').WorkOptions} options
    */
   constructor(cluster, call, queue, handler, options) {
@@ -308,7 +308,7 @@ class QueueWorker {
 
   /**
    * Calls the handler, and sends `done` or `failed`. Returns false after a failure.
-   * @param {import('../index.js').TakenJob} job
+   * @param {import('../index.js').Job} job
    * @param {Lease} lease
    */
   async #runJob(job, lease) {

@@ -20,7 +20,8 @@ export async function fake(client: Client, handler: JobHandler, { order, send, s
   const built: Job = { order, send, signal };
   await handler(built);
   await client.work('meal', 'DUE', 'cook', handler);
-  await client.work('meal', 'DUE', 'cook', (job) => ({ cents: job.attempt + 1 }));
+  const stub: Pick<Client, 'work'> = { work: async (_machine, _state, _event, run) => void (await run(built)) };
+  await stub.work('meal', 'DUE', 'cook', handler);
 }
 
 async function cook(job: meal.Job<'cook'>): Promise<meal.Events['serve']> {
@@ -28,7 +29,7 @@ async function cook(job: meal.Job<'cook'>): Promise<meal.Events['serve']> {
   if (job.attempt === 1) throw new Error('burnt');
   assert.ok(job.order.state === 'COOKING' && !job.signal.aborted); // renamed
   await job.send('edit', { note: 'hot' }); // renamed
-  return { tray: food, cents: job.attempt, heat: 'MILD' }; // renamed
+  return { tray: food, cents: job.attempt ?? 1, heat: 'MILD' }; // renamed
 }
 
 const node = await startNode('meal.yaml');

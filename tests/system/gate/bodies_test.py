@@ -1,5 +1,5 @@
 """
-Goal: request bodies cannot exhaust the 512 MiB that kubernetes.yaml gives a gateway, or block other clients.
+Goal: bodies cannot exhaust the 512 MiB that kubernetes.yaml gives a gateway, or block other clients.
 Method: flood a gateway with its largest and most expensive bodies, and read its peak memory.
 """
 
@@ -15,7 +15,7 @@ import pytest
 import harness
 from harness import eventually, gate, pki
 
-CAP, BODY_MAX = 512 << 20, 4 << 20
+CAP, BODY_MAX, RESPONSES_MAX = 512 << 20, 4 << 20, 128 << 20
 MACHINE = """machine: bag
 version: 1
 initial: OPEN
@@ -104,6 +104,31 @@ class WithoutBodies(gate.GateTest):
                 client.sendall(f"GET {path} HTTP/1.1\r\nHost: {host}\r\n\r\n".encode() * 5)
                 self.assertEqual(client.recv(12), b"HTTP/1.1 200")
             self.assertLess(self.server.resident_bytes() - before, 50 * (80 << 10), path)
+
+
+@pytest.mark.no_asan("measures the C library's malloc")
+class UnreadLists(Bodies):
+    def request_list(self):
+        """Returns the response without reading its body."""
+        connection = self.enterContext(contextlib.closing(self.gate.connect(harness.HANG)))
+        connection.request("GET", "/orders?machine=bag&limit=1000")
+        return connection.getresponse()
+
+    def test_unread_lists_share_the_budget(self):
+        order = {"machine": "bag", "attributes": {"things": {"a": '"' * 16_000}}}  # JSON doubles the size.
+        for number in range(60):
+            created = self.gate.ask("POST", "/orders", {**order, "id": f"o-{number}"})
+            self.assertEqual(created.status, 201, created)
+        size = len(self.request_list().read())
+        responses = [self.request_list() for _ in range(2 * RESPONSES_MAX // size)]
+        self.assertLess(self.gate.resident_bytes(), RESPONSES_MAX * 3 // 2)
+        rejected = gate.Answer(responses[-1])
+        self.assertEqual((rejected.status, rejected.json["code"], rejected.headers["Retry-After"]),
+                         (503, "overloaded", "1"))
+        self.assertEqual(self.gate.ask("GET", "/orders/o-0").status, 200)
+        self.assertEqual(self.gate.ask("POST", "/orders", PADDED).status, 201)
+        self.assertEqual(len(responses[0].read()), size)
+        eventually(lambda: self.request_list().status == 200)
 
 
 @pytest.mark.no_asan("measures the C library's malloc")

@@ -319,6 +319,15 @@ has_version(const struct exchange *exchange, uint64_t version)
     return has;
 }
 
+/* A large response stays in memory until the client has read it. Only a read may be rejected for
+ * that, because a write has already been applied. */
+static bool
+reserve_response(struct exchange *exchange, size_t size)
+{
+    return size <= GATE_SMALL_BODY_BYTES || strcmp(exchange->route->method, "GET") != 0 ||
+           budget_reserve_response(&exchange->response_charge, size);
+}
+
 /* Takes ownership of `text`. */
 static enum MHD_Result
 respond_printed(struct exchange *exchange, unsigned status, char *text, uint64_t version,
@@ -326,6 +335,11 @@ respond_printed(struct exchange *exchange, unsigned status, char *text, uint64_t
 {
     if (version > 0 && status == MHD_HTTP_OK && has_version(exchange, version)) {
         status = MHD_HTTP_NOT_MODIFIED;
+    } else if (!reserve_response(exchange, strlen(text))) {
+        free(text);
+        return exchange_problem(exchange, MHD_HTTP_SERVICE_UNAVAILABLE, "overloaded",
+                                "This gateway has reached its memory limit for large responses.",
+                                1);
     }
     struct MHD_Response *response = status == MHD_HTTP_NOT_MODIFIED
                                         ? make_empty_response(text)
@@ -441,6 +455,7 @@ exchange_free(struct exchange *exchange)
         mem_free(exchange->words[i]);
     }
     release_body(exchange);
+    budget_release(&exchange->response_charge);
     json_decref(exchange->given);
     json_decref(exchange->error_code);
     json_decref(exchange->kept);

@@ -60,6 +60,7 @@ struct exchange {
     uint64_t received;    /* Bytes of the body, including discarded ones. */
     struct buf body;      /* Empty until it is complete. */
     struct charge charge; /* For `body`, and for its values in `given` and `operations`. */
+    struct charge response_charge;
 
     /* See login.h. */
     const char *token;              /* NULL if the request has none. */

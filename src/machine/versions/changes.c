@@ -116,6 +116,14 @@ diff_attributes(struct version_pair *pair)
     }
 }
 
+/* Safe: a kind that orders only supplied is listed under `resources`, for a new state to hold. */
+static bool
+keeps_kind(struct version_pair *pair, struct definition_kind old, struct definition_kind now)
+{
+    now.used = now.used && old.used;
+    return excerpt_kind(&pair->olds, old) == excerpt_kind(&pair->news, now);
+}
+
 static void
 diff_kinds(struct version_pair *pair)
 {
@@ -123,8 +131,7 @@ diff_kinds(struct version_pair *pair)
     for (uint16_t i = 0; i < pair->from->definition.kinds_count; i++) {
         const struct definition_kind *old = &pair->from->definition.kinds[i];
         int32_t now = definition_find(to->kinds, to->kinds_count, sizeof *old, old->name);
-        if (now < 0 ||
-            excerpt_kind(&pair->olds, *old) != excerpt_kind(&pair->news, to->kinds[now])) {
+        if (now < 0 || !keeps_kind(pair, *old, to->kinds[now])) {
             add_unsafe(pair, "resource kind", old->name, now < 0 ? removed : changed);
         }
     }

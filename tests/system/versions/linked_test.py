@@ -239,6 +239,14 @@ class Linked(bags.Test):
         self.ctl("order", "transition", self.order, "collect", status=4)
         self.assertIsNone(plan["sequence"])
 
+    def test_sender_replaces_its_event(self):
+        """Between the steps, `collect` would send no `parts`."""
+        payment = edit(PAYMENT, "{cents:", "{parts: {type: integer}, each: {type: integer}, cents:",
+                       "[cents]", "[cents, parts], set: {each: cents / parts}")
+        sender = edit(self.sender, "total}}", "total, parts: 1}}", "collect", "fetch")
+        plan = self.json("machine", "plan", self.payment(2, payment), self.yaml(2, sender), status=4)
+        self.assertIsNone(plan["sequence"])
+
     def test_removed_event_goes_last(self):
         self.ctl("machine", "put", self.payment(2, PAYMENT + CAPTURE))
         self.ctl("machine", "migrate", self.pay)

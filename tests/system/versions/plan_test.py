@@ -107,6 +107,7 @@ class Uploads(bags.Test):
         self.put(2, SHORTER)
         for later in (2, SHORTER), (3, SHORTER + "  touch: {from: NEW}\n"):
             self.assertIn("live orders of version 1", self.plan(*later, status=0)["unchecked"][0])
+        self.assertIn("The plan is incomplete", self.ctl("machine", "plan", self.yaml(2, SHORTER)).stdout)
         self.assertEqual(counts(self.migrate(status=4)), {"enters": 1})
 
     def test_many_changes_hide_no_other_reason(self):

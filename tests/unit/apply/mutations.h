@@ -93,6 +93,14 @@ static const struct mutation safe_mutations[] = {
     {"sees", {"sees: [", "sees: [@limit, "}, NULL},
 };
 
+/* Safe too, for a definition whose orders only supply `bins`. */
+static const struct mutation held_kind_mutation = {
+    "held kind",
+    {"states:\n", "states:\n  SWAP: {holds: [bins]}\n", "events:\n",
+     "events:\n  swap: {from: @NEW, to: SWAP}\n", "cancel: {from: [", "cancel: {from: [SWAP, ",
+     "resources: {", "resources: {bins: @goods, "},
+    NULL};
+
 static const struct mutation unsafe_mutations[] = {
     {"type", {"type: boolean", "type: list"}, "drop: [spare]"},
     {"required", {"@guest: {", "@guest: {required: true, "}, NULL},

@@ -29,6 +29,7 @@ struct text {
 
 struct trial {
     struct world worlds[TWINS];
+    struct text source; /* Of version 1. */
     uint32_t number;
     char id[16]; /* Also the name of the machine. */
 };
@@ -111,8 +112,8 @@ define_versions(struct trial *trial, const struct mutation *mutation, uint64_t *
 {
     struct text first = {""};
     struct text second = {""};
-    add(&first, "version: 1\n%s", stay_source);
-    add(&second, "version: 2\n%smigrate:\n", stay_source);
+    add(&first, "version: 1\n%s", trial->source.of);
+    add(&second, "version: 2\n%smigrate:\n", trial->source.of);
     assert_true(mutate(&second, mutation));
     for (const struct mutation *safe = safe_mutations; safe < safe_mutations + SAFE; safe++) {
         bool fits = safe != mutation && (safe->step == NULL || mutation->step == NULL);
@@ -277,18 +278,25 @@ mutation_at(int index)
     return index < SAFE ? &safe_mutations[index] : &unsafe_mutations[index - SAFE];
 }
 
+static void
+open_worlds(struct trial *trial, uint8_t level)
+{
+    const struct command raise = {.kind = COMMAND_LEVEL, .level = level};
+    add(&trial->source, "%s", stay_source);
+    for (int twin = 0; twin < TWINS; twin++) {
+        world_open(&trial->worlds[twin], 0);
+        trial->worlds[twin].time = 100 * DAY;
+        assert_true(world_outcome(&trial->worlds[twin], &raise)->changed);
+        assert_true(world_define(&trial->worlds[twin], desk_source)->changed);
+    }
+}
+
 static struct round
 play_round(uint8_t level, uint64_t *seed)
 {
-    const struct command raise = {.kind = COMMAND_LEVEL, .level = level};
     struct trial trial = {.number = 0};
     struct round round = {.digest = 0};
-    for (int twin = 0; twin < TWINS; twin++) {
-        world_open(&trial.worlds[twin], 0);
-        trial.worlds[twin].time = 100 * DAY;
-        assert_true(world_outcome(&trial.worlds[twin], &raise)->changed);
-        assert_true(world_define(&trial.worlds[twin], desk_source)->changed);
-    }
+    open_worlds(&trial, level);
     for (int i = 0; i < TRIALS * (SAFE + UNSAFE); i++) {
         round.verdicts[i / TRIALS][play_trial(&trial, mutation_at(i / TRIALS), seed)]++;
     }
@@ -318,6 +326,22 @@ only_safe_changes_have_no_hazard(void **state)
     }
 }
 
+static void
+a_new_state_may_hold_a_supplied_kind(void **state)
+{
+    uint64_t seed = seed_init();
+    struct trial trial = {.number = 0};
+    (void)state;
+    open_worlds(&trial, LEVEL_NEWEST);
+    assert_true(
+        replace(&trial.source, "refill: {supplies: {", "refill: {supplies: {bins: @goods, "));
+    for (int i = 0; i < TRIALS; i++) {
+        assert_int_equal(play_trial(&trial, &held_kind_mutation, &seed), VERDICT_EQUAL);
+    }
+    world_close(&trial.worlds[PLAIN]);
+    world_close(&trial.worlds[MIGRATING]);
+}
+
 /* Level 9 misses most changes, which shows that the comparison can fail. The digest is from a build
  * with the migrations of release 0.5.0. */
 static void
@@ -338,6 +362,7 @@ int
 main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(only_safe_changes_have_no_hazard),
+                                       cmocka_unit_test(a_new_state_may_hold_a_supplied_kind),
                                        cmocka_unit_test(level_9_keeps_its_results)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -328,6 +328,9 @@ finish_plan(const struct planning *planning)
         printf("Nothing was changed. If you intend this, add --accept %.*s\n",
                BYTES_FORMAT(buf_bytes(&names)));
         buf_free(&names);
+    } else if (json_array_size(unchecked) > 0) {
+        printf("The plan is incomplete, but has found no %shazards. Nothing was changed.\n",
+               planning->found != 0 ? "other " : "");
     } else {
         printf("No %shazards found. Nothing was changed.\n", planning->found != 0 ? "other " : "");
     }

@@ -182,8 +182,8 @@ only_removes_events(const struct unsafe_changes *changes)
     return only;
 }
 
-/* Reports whether a step has an unsafe change. Removed events do not count, because links_check()
- * finds their senders. */
+/* Reports whether a step has an unsafe change. A machine without effects may remove events, because
+ * links_check() finds their senders. A sender could replace them with events of other names. */
 static bool
 step_changes_rules(struct rollout *rollout, const struct machine *next)
 {
@@ -191,7 +191,9 @@ step_changes_rules(struct rollout *rollout, const struct machine *next)
     for (const struct machine *old = stored; old != NULL; old = lineage_before(old)) {
         struct unsafe_changes changes = {.count = 0};
         changes_find(&changes, old, next);
-        if (!only_removes_events(&changes) && (old == stored || is_live_by_then(rollout, old))) {
+        bool is_safe =
+            machine_has_effects(old) ? changes.count == 0 : only_removes_events(&changes);
+        if (!is_safe && (old == stored || is_live_by_then(rollout, old))) {
             return true;
         }
     }

@@ -8,11 +8,16 @@
 #include "grace_format.h"
 #include "parts.h"
 
+/* A probe whose round stays unconfirmed for this long writes an entry. A gap between two such
+ * probes spans both, and must not be an outage. */
+enum { PROBE_PATIENCE_US = QO_OUTAGE_MS_MIN * 1000 / 4 };
+
 struct probe {
     struct read_point point;
     uint64_t last_index;
     int64_t began_at; /* On the cluster's clock. */
     int64_t began_us; /* On the monotonic clock. */
+    bool has_written;
 };
 
 struct outages {
@@ -131,11 +136,27 @@ outages_turn(struct engine *engine)
 #if defined(QO_MUTANT_PROBE_WITHOUT_MAJORITY)
     state = READ_POINT_CONFIRMED;
 #endif
+    /* Without a confirmed round, only an entry from after the start proves that writes commit. */
+    const uint64_t needed_index = probe->last_index + (state == READ_POINT_CONFIRMED ? 0 : 1);
     if (state == READ_POINT_LOST || probe->point.term != engine->view.term ||
         !accepts_writes(engine)) {
         outages->is_probing = false;
-    } else if (state == READ_POINT_CONFIRMED && engine_applied_index(engine) >= probe->last_index) {
+    } else if (engine_applied_index(engine) >= needed_index) {
         finish_probe(engine);
+    }
+}
+
+/* A member that abstains (consensus/members/abstention.h) confirms no round, but helps to commit.
+ * The first release cannot execute the entry, and a cluster at its level may still return to it. */
+static void
+write_if_unconfirmed(struct engine *engine)
+{
+    struct probe *probe = &engine->outages->probe;
+    if (!probe->has_written && engine->view.level > LEVEL_1 &&
+        engine_now_us(engine) - probe->began_us >= PROBE_PATIENCE_US &&
+        consensus_read_point_state(engine->consensus, &probe->point) == READ_POINT_PENDING) {
+        probe->has_written = true;
+        engine_write_nothing(engine);
     }
 }
 
@@ -202,6 +223,8 @@ outages_tick(struct engine *engine)
         consensus_time(engine->consensus, &time)) {
         outages->next_probe_us = now_us + QO_TIMER_SCAN_MS * INT64_C(1000);
         begin_probe(engine);
+    } else if (outages->is_probing) {
+        write_if_unconfirmed(engine);
     }
     if (now_us >= outages->next_report_us) {
         outages->next_report_us = now_us + QO_OUTAGE_TELL_MS * INT64_C(1000);

@@ -1,10 +1,11 @@
 /*
  * outages: measures whether writes commit, and lets timeouts fire only up to a time when they did.
  *
- * Every QO_TIMER_SCAN_MS, a leader that accepts writes starts a *probe*, which writes nothing. The
- * probe succeeds once a majority has confirmed the leader, as for a linearizable read, and the
- * leader has executed every entry that was in its log at the start. Anything that stops writes also
- * stops probes. grace.h turns the gaps between successful probes into grace periods.
+ * Every QO_TIMER_SCAN_MS, a leader that accepts writes starts a *probe*. It succeeds once a
+ * majority has confirmed the leader, as for a linearizable read, and the leader has executed every
+ * entry that was in its log at the start. It also succeeds once a later entry is executed, and
+ * writes one only if the confirmation is late. Anything that stops writes also stops probes.
+ * grace.h turns the gaps between successful probes into grace periods.
  *
  * The next leader needs the time of the last probe. So every QO_OUTAGE_TELL_MS, each member sends
  * the latest state that it knows to the others, and saves it (grace_format.h). A lost parcel or

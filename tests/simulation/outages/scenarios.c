@@ -141,6 +141,30 @@ play_idle_cluster(void)
     expect_expiry(sale, sale->deadline_us + PUNCTUAL_US, "an idle cluster");
 }
 
+/* Writes commit with the help of a follower that abstains, but no read can be confirmed. */
+static void
+play_abstaining_follower(void)
+{
+    const unsigned count = members_count();
+    const unsigned leader = distance_leader();
+    if (count == 1 || fault > OUTAGE_PARTITIONED) { /* With other faults, a follower responds. */
+        play_idle_cluster();
+        return;
+    }
+    for (unsigned i = 1; i <= count / 2; i++) {
+        outage_inject(fault, 1 + (leader + i) % count, 60 * SECOND);
+    }
+    const unsigned abstainer = 1 + leader % count;
+    member_crash(abstainer, "it is rebuilt");
+    member_abstain(abstainer, "an operator has discarded it");
+    member_start(abstainer);
+    network_renew_links();
+    distance_run_for(chance_between(4 * SECOND, 8 * SECOND));
+    const struct sale *sale = shop_sell();
+    expect_expiry(sale, sale->deadline_us + SECOND + PUNCTUAL_US, "an abstaining follower");
+    EXPECT(member_abstains(abstainer), "the abstention has ended without a majority");
+}
+
 /* The leader has written only a few entries. It later returns with an outdated view. */
 static void
 play_failover(void)
@@ -238,9 +262,9 @@ start_cluster(const struct world_rules *rules)
 void
 outage_run_seed(uint64_t seed, const struct world_rules *rules)
 {
-    static void (*const scenarios[])(void) = {play_one_outage,   play_outage_late_in_grace,
-                                              play_idle_cluster, play_failover,
-                                              play_pause,        play_recurring_outages};
+    static void (*const scenarios[])(void) = {
+        play_one_outage, play_outage_late_in_grace, play_idle_cluster,       play_failover,
+        play_pause,      play_recurring_outages,    play_abstaining_follower};
     events_start(seed);
     fault = (enum outage_fault)(seed % OUTAGE_FAULTS);
     start_cluster(rules);

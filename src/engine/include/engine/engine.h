@@ -228,9 +228,9 @@ const struct store_members *engine_members(const struct engine *engine);
  * callers repeat the call until engine_members() shows the change. */
 void engine_write_member(struct engine *engine, const struct command *command);
 
-/* Proposes an entry that changes nothing. This is useful because members can delete old entries
- * from their logs only after new ones have arrived. Does nothing if another one is in flight, or if
- * this node is not ready to lead. */
+/* Proposes an entry that changes nothing, for example because members can delete old entries from
+ * their logs only after new ones have arrived. Does nothing if another one is in flight, or if this
+ * node is not ready to lead. */
 void engine_write_nothing(struct engine *engine);
 
 /* Returns how far the timestamps of this leader's new entries are ahead of the clocks of a majority

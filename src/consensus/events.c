@@ -4,6 +4,7 @@
  * may be lost (notes.h), and parcels, which are larger (consensus/parcels.h). Thread: the loop.
  */
 #include "common/assert.h"
+#include "common/level.h"
 #include "common/thread.h"
 #include "consensus/parcels.h"
 #include "leading/failover.h"
@@ -33,11 +34,22 @@ dispatch_message(void *context, struct raft_message *message)
 }
 
 static void
+receive_level(struct consensus *consensus, uint32_t from, uint8_t kind, struct bytes body)
+{
+    bool was_reachable = levels_of(&consensus->levels, from) >= FEATURE_MEMBER_MESSAGES;
+    levels_receive(&consensus->levels, from, kind, body);
+    if (!was_reachable && levels_of(&consensus->levels, from) >= FEATURE_MEMBER_MESSAGES &&
+        consensus->post.reachable != NULL) {
+        consensus->post.reachable(consensus->post.context, from);
+    }
+}
+
+static void
 dispatch_note(void *context, uint32_t from, uint8_t kind, struct bytes body)
 {
     struct consensus *consensus = context;
     QO_PRE(thread_is(THREAD_LOOP) && is_other_member(consensus, from));
-    levels_receive(&consensus->levels, from, kind, body);
+    receive_level(consensus, from, kind, body);
     if (!consensus->without_log) {
         rounds_receive(&consensus->rounds, from, kind, body);
         clocks_receive(&consensus->clocks, from, kind, body);

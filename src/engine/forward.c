@@ -496,7 +496,6 @@ link_changed(void *context, uint32_t member, bool up)
     follower->unlinked = !up;
     if (up) {
         forward->next_offer_us = 0;
-        outages_send(engine, member);
         return;
     }
     buf_clear(&follower->parcel);
@@ -510,6 +509,12 @@ link_changed(void *context, uint32_t member, bool up)
             fail_sent_request(engine, sent);
         }
     }
+}
+
+static void
+member_reachable(void *context, uint32_t member)
+{
+    outages_send(context, member);
 }
 
 static void
@@ -541,7 +546,7 @@ receive_forwarded(void *context, uint32_t from, uint8_t kind, struct bytes parce
 struct forward *
 forward_open(struct engine *engine)
 {
-    const struct consensus_post post = {engine, receive_forwarded, link_changed};
+    const struct consensus_post post = {engine, receive_forwarded, link_changed, member_reachable};
     struct forward *forward = mem_zalloc(sizeof *forward);
     forward->places = mem_zalloc(sizeof *forward->places * QO_FORWARDS_MAX);
     forward->last_id = engine->identity->boot << BOOT_SHIFT;

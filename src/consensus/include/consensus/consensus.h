@@ -455,6 +455,8 @@ struct consensus_post {
     /* If `up`, a connection to the member has been established. Otherwise it was lost, together
      * with all parcels in flight. */
     void (*linked)(void *context, uint32_t member, bool up);
+    /* Parcels can now be sent to the member. On a new connection, it first reports its level. */
+    void (*reachable)(void *context, uint32_t member);
 };
 
 /* Sets the receiver of parcels. Must be called before consensus_start(). The struct is copied. */

@@ -6,18 +6,23 @@
 
 /* -- Requests -------------------------------------------------------------------------------- */
 #define GATE_BODY_BYTES_MAX QO_MIB(4u) /* One body. A larger one gets status 413. */
-/* The memory of all bodies and large responses (http/budget.h). Beyond it, requests get status 503.
- * The most expensive valid body, a message full of empty objects, needs 256 MiB. */
+/* The memory of all bodies, raw and parsed (http/budget.h). Beyond it, requests get status 503. The
+ * most expensive valid body, a message full of empty objects, needs 256 MiB. */
 #define GATE_BODIES_BYTES_MAX QO_MIB(288ull)
 /* The last part of this budget is only for requests that need at most GATE_SMALL_BODY_BYTES. */
 #define GATE_BODIES_SPARE_BYTES QO_MIB(24ull)
 #define GATE_SMALL_BODY_BYTES QO_KIB(128u)
 #define GATE_UPLOADS_BYTES_MAX QO_MIB(128ull) /* The part that unfinished uploads may have. */
-/* The part that large responses may have until they are sent, so slow readers block no writes. */
-#define GATE_RESPONSES_BYTES_MAX QO_MIB(128ull)
 /* A large upload evicts only uploads that are older than this. Otherwise, under overload, they
  * would all evict each other before any has finished. */
 #define GATE_UPLOAD_GRACE_MS 2000
+/* The memory of large responses that are not sent yet (http/unsent.h). Beyond it, large reads get
+ * status 503. */
+#define GATE_RESPONSES_BYTES_MAX QO_MIB(96ull)
+/* Results must leave the rest free, because printing enlarges them. */
+#define GATE_RESULTS_BYTES_MAX QO_MIB(64ull)
+#define GATE_SMALL_RESPONSE_BYTES QO_KIB(32u) /* Does not count, like GATE_CONNECTION_BYTES. */
+#define GATE_RESPONSE_GRACE_MS 2000           /* Like GATE_UPLOAD_GRACE_MS. */
 /* If a body without a declared length becomes too large, the gateway reads and discards the rest,
  * because many clients read the response only after they have sent the whole body. After discarding
  * this many bytes, the gateway closes the connection. */

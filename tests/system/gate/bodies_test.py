@@ -4,6 +4,7 @@ Method: flood a gateway with its largest and most expensive bodies, and read its
 """
 
 import contextlib
+import http.client
 import json
 import pathlib
 import re
@@ -15,7 +16,7 @@ import pytest
 import harness
 from harness import eventually, gate, pki
 
-CAP, BODY_MAX, RESPONSES_MAX = 512 << 20, 4 << 20, 128 << 20
+CAP, BODY_MAX, RESPONSES_MAX = 512 << 20, 4 << 20, 96 << 20
 MACHINE = """machine: bag
 version: 1
 initial: OPEN
@@ -41,6 +42,11 @@ def densest_batch():
                    "attributes": {"things": {"a": [{}] * 16_300}}} for n in range(64)]
     batch = {"atomic": True, "request_id": "dense", "timeout_ms": 60_000, "operations": operations}
     return json.dumps(batch, separators=(",", ":")).encode().ljust(BODY_MAX)
+
+
+def peak_bytes(server):
+    status = pathlib.Path(f"/proc/{server.process.pid}/status").read_text()
+    return int(re.search(r"VmHWM:\s*(\d+)", status)[1]) << 10
 
 
 class Bodies(gate.GateTest):
@@ -107,28 +113,31 @@ class WithoutBodies(gate.GateTest):
 
 
 @pytest.mark.no_asan("measures the C library's malloc")
-class UnreadLists(Bodies):
-    def request_list(self):
-        """Returns the response without reading its body."""
-        connection = self.enterContext(contextlib.closing(self.gate.connect(harness.HANG)))
-        connection.request("GET", "/orders?machine=bag&limit=1000")
-        return connection.getresponse()
+class Responses(Bodies):
+    LIST = "/orders?machine=bag&limit=1000&timeout_ms=60000"
 
-    def test_unread_lists_share_the_budget(self):
-        order = {"machine": "bag", "attributes": {"things": {"a": '"' * 16_000}}}  # JSON doubles the size.
+    def setUp(self):
+        super().setUp()
+        order = {"machine": "bag", "attributes": {"things": {"a": "x" * 16_000}}}
         for number in range(60):
-            created = self.gate.ask("POST", "/orders", {**order, "id": f"o-{number}"})
-            self.assertEqual(created.status, 201, created)
-        size = len(self.request_list().read())
-        responses = [self.request_list() for _ in range(2 * RESPONSES_MAX // size)]
-        self.assertLess(self.gate.resident_bytes(), RESPONSES_MAX * 3 // 2)
-        rejected = gate.Answer(responses[-1])
-        self.assertEqual((rejected.status, rejected.json["code"], rejected.headers["Retry-After"]),
-                         (503, "overloaded", "1"))
+            self.gate.ask("POST", "/orders", {**order, "id": f"o-{number}"})
+        self.count = 3 * RESPONSES_MAX // len(self.gate.ask("GET", self.LIST).text)
+
+    def test_a_burst_of_unread_lists(self):
+        clients = [self.enterContext(contextlib.closing(self.gate.connect(harness.HANG)))
+                   for _ in range(self.count)]
+        for client in clients:
+            client.request("GET", self.LIST)
+        responses = [client.getresponse() for client in clients]
+        self.assertLess(peak_bytes(self.gate), 2 * RESPONSES_MAX)
+        self.assertLessEqual({one.status for one in responses}, {200, 503})
         self.assertEqual(self.gate.ask("GET", "/orders/o-0").status, 200)
         self.assertEqual(self.gate.ask("POST", "/orders", PADDED).status, 201)
-        self.assertEqual(len(responses[0].read()), size)
-        eventually(lambda: self.request_list().status == 200)
+
+        eventually(lambda: self.gate.ask("GET", self.LIST).status == 200)
+        with self.assertRaises((http.client.IncompleteRead, ConnectionError)):
+            for response in responses:
+                response.read()
 
 
 @pytest.mark.no_asan("measures the C library's malloc")
@@ -151,10 +160,9 @@ class Flood(Bodies):
             connection.close()
         # This needs nearly the whole budget, so the flood has left no charge behind.
         self.assertEqual(server.ask("POST", "/batch", batch).status, 200)
-        status = pathlib.Path(f"/proc/{server.process.pid}/status").read_text()
-        peak = int(re.search(r"VmHWM:\s*(\d+)", status)[1]) << 10
+        peak = peak_bytes(server)
         print(f"peak: {peak >> 20} MiB")
-        self.assertLess(peak, CAP - (96 << 20), "the feed's window and the connections must fit too")
+        self.assertLess(peak, CAP - RESPONSES_MAX - (96 << 20), "the feed's window and connections must fit")
         self.assertEqual(server.stop(), 0)
 
     def test_under_a_memory_cap(self):

@@ -78,29 +78,12 @@ small_and_complete_requests_evict_at_once(void **state)
     assert_int_equal(budget_reserve(&second, 1), BUDGET_GRANTED);
 }
 
-static void
-responses_leave_room_for_bodies(void **state)
-{
-    struct charge unread = {0};
-    (void)state;
-    assert_true(budget_reserve_response(&unread, GATE_RESPONSES_BYTES_MAX));
-    assert_false(budget_reserve_response(&second, 1));
-    budget_release(&second);
-    assert_true(upload(&first, small, 0));
-    assert_int_equal(budget_reserve(&first, LARGE_LIMIT - GATE_RESPONSES_BYTES_MAX - 1),
-                     BUDGET_GRANTED);
-    assert_int_equal(budget_reserve(&first, 1), BUDGET_EXHAUSTED);
-    budget_release(&unread);
-    assert_true(budget_reserve_response(&second, GATE_RESPONSES_BYTES_MAX));
-}
-
 int
 main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(a_large_upload_evicts_the_oldest_after_its_grace, stall_uploads),
         cmocka_unit_test_setup(small_and_complete_requests_evict_at_once, stall_uploads),
-        cmocka_unit_test_setup(responses_leave_room_for_bodies, stall_uploads),
     };
     return cmocka_run_group_tests_name("gate/budget", tests, NULL, NULL);
 }

@@ -9,7 +9,6 @@
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; /* Also protects all charges. */
 static struct list uploads;                               /* The unfinished ones, oldest first. */
 static size_t uploading_bytes, complete_bytes;
-static size_t response_bytes; /* A part of `complete_bytes`. */
 
 static size_t
 limit_for(size_t charge_bytes)
@@ -126,20 +125,6 @@ budget_reserve(struct charge *charge, size_t bytes)
     return BUDGET_GRANTED;
 }
 
-bool
-budget_reserve_response(struct charge *charge, size_t bytes)
-{
-    QO_PRE(charge->state == CHARGE_EMPTY);
-    charge->state = CHARGE_RESPONSE;
-    pthread_mutex_lock(&mutex);
-    if (response_bytes + bytes <= GATE_RESPONSES_BYTES_MAX) {
-        response_bytes += grow_charge(bytes, charge, INT64_MAX) ? bytes : 0;
-    }
-    pthread_mutex_unlock(&mutex);
-    heap_count_bodies((int64_t)charge->bytes);
-    return charge->bytes == bytes;
-}
-
 void
 budget_release(struct charge *charge)
 {
@@ -148,11 +133,10 @@ budget_release(struct charge *charge)
         evict_upload(charge);
     }
     pthread_mutex_unlock(&mutex);
-    if (charge->bytes > 0) {
+    if (charge->state == CHARGE_COMPLETE) {
         heap_count_bodies(-(int64_t)charge->bytes); /* Before another loop can take these bytes. */
         pthread_mutex_lock(&mutex);
         complete_bytes -= charge->bytes;
-        response_bytes -= charge->state == CHARGE_RESPONSE ? charge->bytes : 0;
         pthread_mutex_unlock(&mutex);
     }
     *charge = (struct charge){0};

@@ -1,5 +1,5 @@
 /*
- * budget: limits the memory of all request bodies, raw and parsed, and of large responses to reads
+ * budget: limits the memory of all request bodies, raw and parsed
  * (src/decisions/0030-public-gateway.md).
  *
  * A request is charged before it allocates: for its upload as the bytes arrive, and then for its
@@ -20,7 +20,7 @@
 /* The share of one request. A zeroed charge is empty. All fields are private. */
 struct charge {
     struct list_link link;
-    enum { CHARGE_EMPTY, CHARGE_UPLOADING, CHARGE_EVICTED, CHARGE_COMPLETE, CHARGE_RESPONSE } state;
+    enum { CHARGE_EMPTY, CHARGE_UPLOADING, CHARGE_EVICTED, CHARGE_COMPLETE } state;
     struct buf upload;
     int64_t began_us;
     size_t bytes;
@@ -40,9 +40,6 @@ enum budget_verdict {
 };
 /* Adds to the charge of a finished upload. */
 enum budget_verdict budget_reserve(struct charge *charge, size_t bytes);
-
-/* Charges a response to an empty charge. Returns false if it does not fit. */
-bool budget_reserve_response(struct charge *charge, size_t bytes);
 
 /* Empties the charge, in any state. The caller must have freed the body and its parsed form. */
 void budget_release(struct charge *charge);

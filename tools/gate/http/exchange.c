@@ -21,6 +21,7 @@
 #include "route.h"
 #include "tools/json.h"
 #include "tools/print.h"
+#include "tools/results.h"
 #include "traces/spans.h"
 #include "waiting.h"
 #include "watch/watch.h"
@@ -96,11 +97,33 @@ end_waiting(struct exchange *exchange)
     exchange_count(exchange, true);
 }
 
+/* Only the response to a read may be withheld, because a write has already been applied. */
+static bool
+is_read(const struct exchange *exchange)
+{
+    return strcmp(exchange->route->method, "GET") == 0;
+}
+
+static void
+free_result(struct exchange *exchange)
+{
+    qo_result_free(exchange->result);
+    exchange->result = NULL;
+    unsent_remove(&exchange->unsent_result);
+}
+
+/* Results can arrive faster than the loop prints them. */
 static void
 receive_result(struct qo_result *result, void *context)
 {
     struct exchange *exchange = context;
+    size_t size = bytes_of_result(result).size;
     exchange->result = result;
+    if (!unsent_add_result(&exchange->unsent_result, size, clock_monotonic_us()) &&
+        is_read(exchange)) {
+        free_result(exchange);
+        exchange->refused = QO_CODE_LOCAL_OVERLOADED;
+    }
     end_waiting(exchange);
     exchange_resume(exchange);
 }
@@ -156,8 +179,7 @@ enum MHD_Result
 exchange_try(struct exchange *exchange, struct qo_request *request, exchange_fn then)
 {
     struct gate *gate = exchange->gate;
-    qo_result_free(exchange->result);
-    exchange->result = NULL;
+    free_result(exchange);
     exchange->refused = QO_CODE_OK;
     /* The deadline of the whole call is `timeout_ms` plus `wait_ms`. A `timeout_ms` in the HTTP
      * request overrides the one in `request`. If neither is set, the deadline is GATE_DEADLINE_MS.
@@ -253,8 +275,7 @@ exchange_respond(struct exchange *exchange, unsigned status, struct MHD_Response
     metrics_count_request(exchange->route, status, clock_monotonic_us() - exchange->began_us);
     enum MHD_Result queued = MHD_queue_response(exchange->connection, status, response);
     MHD_destroy_response(response);
-    qo_result_free(exchange->result);
-    exchange->result = NULL;
+    free_result(exchange);
     release_body(exchange);
     return queued;
 }
@@ -310,7 +331,7 @@ static bool
 has_version(const struct exchange *exchange, uint64_t version)
 {
     struct etags etags;
-    if (strcmp(exchange->route->method, "GET") != 0) {
+    if (!is_read(exchange)) {
         return false;
     }
     char *text = headers_join(exchange->connection, "If-None-Match");
@@ -319,13 +340,17 @@ has_version(const struct exchange *exchange, uint64_t version)
     return has;
 }
 
-/* A large response stays in memory until the client has read it. Only a read may be rejected for
- * that, because a write has already been applied. */
 static bool
-reserve_response(struct exchange *exchange, size_t size)
+admit_response(struct exchange *exchange, size_t size)
 {
-    return size <= GATE_SMALL_BODY_BYTES || strcmp(exchange->route->method, "GET") != 0 ||
-           budget_reserve_response(&exchange->response_charge, size);
+    unsent_remove(&exchange->unsent_result);
+    if (unsent_add_response(&exchange->unsent_response, size, socket_of(exchange->connection),
+                            clock_monotonic_us()) ||
+        !is_read(exchange)) {
+        return true;
+    }
+    unsent_remove(&exchange->unsent_response);
+    return false;
 }
 
 /* Takes ownership of `text`. */
@@ -335,11 +360,10 @@ respond_printed(struct exchange *exchange, unsigned status, char *text, uint64_t
 {
     if (version > 0 && status == MHD_HTTP_OK && has_version(exchange, version)) {
         status = MHD_HTTP_NOT_MODIFIED;
-    } else if (!reserve_response(exchange, strlen(text))) {
+    } else if (!admit_response(exchange, strlen(text))) {
         free(text);
         return exchange_problem(exchange, MHD_HTTP_SERVICE_UNAVAILABLE, "overloaded",
-                                "This gateway has reached its memory limit for large responses.",
-                                1);
+                                "This gateway has reached its memory limit for responses.", 1);
     }
     struct MHD_Response *response = status == MHD_HTTP_NOT_MODIFIED
                                         ? make_empty_response(text)
@@ -455,10 +479,10 @@ exchange_free(struct exchange *exchange)
         mem_free(exchange->words[i]);
     }
     release_body(exchange);
-    budget_release(&exchange->response_charge);
     json_decref(exchange->given);
     json_decref(exchange->error_code);
     json_decref(exchange->kept);
-    qo_result_free(exchange->result);
+    free_result(exchange);
+    unsent_remove(&exchange->unsent_response);
     mem_free(exchange);
 }

@@ -23,6 +23,7 @@
 #include "gate_limits.h"
 #include "net/loop.h"
 #include "quorder.h"
+#include "unsent.h"
 
 struct caller;
 struct gate;
@@ -60,7 +61,7 @@ struct exchange {
     uint64_t received;    /* Bytes of the body, including discarded ones. */
     struct buf body;      /* Empty until it is complete. */
     struct charge charge; /* For `body`, and for its values in `given` and `operations`. */
-    struct charge response_charge;
+    struct unsent unsent_result, unsent_response;
 
     /* See login.h. */
     const char *token;              /* NULL if the request has none. */

@@ -159,7 +159,7 @@ problem_of_code(enum qo_code code, struct problem *problem_out)
 {
     unsigned status = status_of(code);
     const char *why = code == QO_CODE_LOCAL_OVERLOADED
-                          ? "This gateway has reached its limit of pending requests."
+                          ? "This gateway has reached its limit of pending requests or responses."
                           : "This gateway is stopping. Use another one.";
     *problem_out = (struct problem){.status = status,
                                     .retry_after_s = 1,

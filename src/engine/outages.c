@@ -17,7 +17,6 @@ struct probe {
     uint64_t last_index;
     int64_t began_at; /* On the cluster's clock. */
     int64_t began_us; /* On the monotonic clock. */
-    bool has_written;
 };
 
 struct outages {
@@ -151,11 +150,10 @@ outages_turn(struct engine *engine)
 static void
 write_if_unconfirmed(struct engine *engine)
 {
-    struct probe *probe = &engine->outages->probe;
-    if (!probe->has_written && engine->view.level > LEVEL_1 &&
+    const struct probe *probe = &engine->outages->probe;
+    if (engine->view.level > LEVEL_1 &&
         engine_now_us(engine) - probe->began_us >= PROBE_PATIENCE_US &&
         consensus_read_point_state(engine->consensus, &probe->point) == READ_POINT_PENDING) {
-        probe->has_written = true;
         engine_write_nothing(engine);
     }
 }

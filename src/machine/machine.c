@@ -433,9 +433,3 @@ machine_has_rules(const struct machine *machine)
 {
     return machine->definition.rules_used;
 }
-
-bool
-machine_has_effects(const struct machine *machine)
-{
-    return machine->definition.effects_count > 0;
-}

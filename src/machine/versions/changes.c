@@ -9,6 +9,7 @@
 
 #include "language/code.h"
 #include "machine/lineage.h"
+#include "machine/rules.h"
 #include "machine/translate.h"
 #include "versions/excerpt.h"
 
@@ -124,10 +125,31 @@ keeps_kind(struct version_pair *pair, struct definition_kind old, struct definit
     return excerpt_kind(&pair->olds, old) == excerpt_kind(&pair->news, now);
 }
 
+/* `first_of` chooses a value that is free in every kind that the attribute names, held or not. */
+static bool
+restricts_choices(const struct version_pair *pair, const struct definition_kind *now)
+{
+    int32_t attribute = now->used ? pair->news.attributes[now->attribute] : -1;
+    bool names_others = false;
+    for (int32_t old = -1;
+         attribute >= 0 && machine_names_resource(pair->from, (uint16_t)attribute, &old);) {
+        if (bytes_equal(machine_kind_name(pair->from, (uint16_t)old), now->name)) {
+            return false;
+        }
+        names_others = true;
+    }
+    return names_others;
+}
+
 static void
 diff_kinds(struct version_pair *pair)
 {
     const struct definition *to = &pair->to->definition;
+    for (uint16_t i = 0; i < to->kinds_count; i++) {
+        if (restricts_choices(pair, &to->kinds[i])) {
+            add_unsafe(pair, "resource kind", to->kinds[i].name, "is added to an attribute");
+        }
+    }
     for (uint16_t i = 0; i < pair->from->definition.kinds_count; i++) {
         const struct definition_kind *old = &pair->from->definition.kinds[i];
         int32_t now = definition_find(to->kinds, to->kinds_count, sizeof *old, old->name);

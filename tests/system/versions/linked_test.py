@@ -247,11 +247,12 @@ class Linked(bags.Test):
         plan = self.json("machine", "plan", self.payment(2, payment), self.yaml(2, sender), status=4)
         self.assertIsNone(plan["sequence"])
 
-    def test_removed_event_goes_last(self):
+    def test_removed_event_is_a_changed_rule(self):
         self.ctl("machine", "put", self.payment(2, PAYMENT + CAPTURE))
         self.ctl("machine", "migrate", self.pay)
-        self.follow_sequence({self.name: self.yaml(2, edit(self.sender, "settle", "capture")),
-                              self.pay: self.payment(3, PAYMENT[:PAYMENT.index("  settle")] + CAPTURE)})
+        files = (self.yaml(2, edit(self.sender, "settle", "capture")),
+                 self.payment(3, PAYMENT[:PAYMENT.index("  settle")] + CAPTURE))
+        self.assertIn("Roll out these changes separately", self.ctl("machine", "plan", *files, status=4).stdout)
 
     def test_reason_for_no_sequence(self):
         self.ctl("machine", "put", self.yaml(1, PAYMENT, None, "unlinked"))

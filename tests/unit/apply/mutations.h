@@ -93,12 +93,12 @@ static const struct mutation safe_mutations[] = {
     {"sees", {"sees: [", "sees: [@limit, "}, NULL},
 };
 
-/* Safe too, for a definition whose orders only supply `bins`. */
+/* Safe too, for a definition with the attribute `tins`, whose orders may supply `bins`. */
 static const struct mutation held_kind_mutation = {
     "held kind",
     {"states:\n", "states:\n  SWAP: {holds: [bins]}\n", "events:\n",
      "events:\n  swap: {from: @NEW, to: SWAP}\n", "cancel: {from: [", "cancel: {from: [SWAP, ",
-     "resources: {", "resources: {bins: @goods, "},
+     "resources: {", "resources: {bins: tins, "},
     NULL};
 
 static const struct mutation unsafe_mutations[] = {

@@ -326,17 +326,21 @@ only_safe_changes_have_no_hazard(void **state)
     }
 }
 
+/* A second kind for `goods` would change the choices of `first_of`. */
 static void
-a_new_state_may_hold_a_supplied_kind(void **state)
+a_new_state_may_hold_a_kind_with_its_own_attribute(void **state)
 {
     uint64_t seed = seed_init();
     struct trial trial = {.number = 0};
+    struct mutation shared = held_kind_mutation;
     (void)state;
+    shared.edits[MUTATION_STRINGS_MAX - 1] = "resources: {bins: @goods, ";
     open_worlds(&trial, LEVEL_NEWEST);
-    assert_true(
-        replace(&trial.source, "refill: {supplies: {", "refill: {supplies: {bins: @goods, "));
-    for (int i = 0; i < TRIALS; i++) {
+    assert_true(replace(&trial.source, "  spare:", "  tins: {type: counts}\n  spare:"));
+    for (int is_supplied = 0; is_supplied <= 1; is_supplied++) {
         assert_int_equal(play_trial(&trial, &held_kind_mutation, &seed), VERDICT_EQUAL);
+        assert_int_equal(play_trial(&trial, &shared, &seed), VERDICT_HAZARD);
+        (void)replace(&trial.source, "refill: {supplies: {", "refill: {supplies: {bins: @goods, ");
     }
     world_close(&trial.worlds[PLAIN]);
     world_close(&trial.worlds[MIGRATING]);
@@ -361,8 +365,9 @@ level_9_keeps_its_results(void **state)
 int
 main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(only_safe_changes_have_no_hazard),
-                                       cmocka_unit_test(a_new_state_may_hold_a_supplied_kind),
-                                       cmocka_unit_test(level_9_keeps_its_results)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_safe_changes_have_no_hazard),
+        cmocka_unit_test(a_new_state_may_hold_a_kind_with_its_own_attribute),
+        cmocka_unit_test(level_9_keeps_its_results)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,8 +8,6 @@
 #include "tools/json.h"
 #include "versions/upload.h"
 
-#include <string.h>
-
 struct rollout {
     const struct links *cluster;
     const json_t *machines;
@@ -172,28 +170,13 @@ choose_step(struct rollout *rollout)
 }
 
 static bool
-only_removes_events(const struct unsafe_changes *changes)
-{
-    bool only = changes->count < UNSAFE_CHANGES_MAX; /* A full list may be truncated. */
-    for (uint32_t i = 0; only && i < changes->count; i++) {
-        only = strcmp(changes->of[i].part, "event") == 0 &&
-               strcmp(changes->of[i].how, "is removed") == 0;
-    }
-    return only;
-}
-
-/* Reports whether a step has an unsafe change. A machine without effects may remove events, because
- * links_check() finds their senders. A sender could replace them with events of other names. */
-static bool
 step_changes_rules(struct rollout *rollout, const struct machine *next)
 {
     const struct machine *stored = find_stored(rollout, next);
     for (const struct machine *old = stored; old != NULL; old = lineage_before(old)) {
         struct unsafe_changes changes = {.count = 0};
         changes_find(&changes, old, next);
-        bool is_safe =
-            machine_has_effects(old) ? changes.count == 0 : only_removes_events(&changes);
-        if (!is_safe && (old == stored || is_live_by_then(rollout, old))) {
+        if (changes.count > 0 && (old == stored || is_live_by_then(rollout, old))) {
             return true;
         }
     }

@@ -175,7 +175,6 @@ const uint16_t *machine_uniques(const struct machine *machine, uint16_t *count_o
  * a machine, the checks of a command run in a different sequence (rules.md), and whether an event
  * is accepted can depend on more than the order's state and attributes. */
 bool machine_has_rules(const struct machine *machine);
-bool machine_has_effects(const struct machine *machine);
 
 /* Kinds of resources, such as `stock` or `table`. For each kind, one attribute of the order
  * specifies which resources the order uses. This attribute has either a number for each resource,

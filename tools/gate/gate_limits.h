@@ -22,7 +22,6 @@
 /* Results must leave the rest free, because printing enlarges them. */
 #define GATE_RESULTS_BYTES_MAX QO_MIB(64ull)
 #define GATE_SMALL_RESPONSE_BYTES QO_KIB(32u) /* Does not count, like GATE_CONNECTION_BYTES. */
-#define GATE_RESPONSE_GRACE_MS 2000           /* Like GATE_UPLOAD_GRACE_MS. */
 /* If a body without a declared length becomes too large, the gateway reads and discards the rest,
  * because many clients read the response only after they have sent the whole body. After discarding
  * this many bytes, the gateway closes the connection. */

@@ -4,7 +4,6 @@ Method: flood a gateway with its largest and most expensive bodies, and read its
 """
 
 import contextlib
-import http.client
 import json
 import pathlib
 import re
@@ -130,14 +129,13 @@ class Responses(Bodies):
             client.request("GET", self.LIST)
         responses = [client.getresponse() for client in clients]
         self.assertLess(peak_bytes(self.gate), 2 * RESPONSES_MAX)
-        self.assertLessEqual({one.status for one in responses}, {200, 503})
+        self.assertEqual({one.status for one in responses}, {200, 503})
         self.assertEqual(self.gate.ask("GET", "/orders/o-0").status, 200)
         self.assertEqual(self.gate.ask("POST", "/orders", PADDED).status, 201)
-
+        self.assertEqual(self.gate.ask("GET", self.LIST).json["code"], "local_overloaded")
+        for answer in map(gate.Answer, responses):
+            self.assertEqual(len(answer.json.get("orders", ())), 60 if answer.status == 200 else 0)
         eventually(lambda: self.gate.ask("GET", self.LIST).status == 200)
-        with self.assertRaises((http.client.IncompleteRead, ConnectionError)):
-            for response in responses:
-                response.read()
 
 
 @pytest.mark.no_asan("measures the C library's malloc")

@@ -17,4 +17,3 @@ qo_unit_test(gate/window)
 foreach(test filters match window) # For frames.h.
     target_include_directories(gate_${test}_test PRIVATE "${PROJECT_SOURCE_DIR}/src/client")
 endforeach()
-qo_unit_test(gate/unsent)

@@ -97,11 +97,12 @@ end_waiting(struct exchange *exchange)
     exchange_count(exchange, true);
 }
 
-/* Only the response to a read may be withheld, because a write has already been applied. */
+/* A write has already been applied, so its response must be sent. Owners have their own limit of
+ * open requests, because one of them could use up a shared limit. */
 static bool
-is_read(const struct exchange *exchange)
+may_withhold_response(const struct exchange *exchange)
 {
-    return strcmp(exchange->route->method, "GET") == 0;
+    return strcmp(exchange->route->method, "GET") == 0 && !exchange->gate->for_owners;
 }
 
 static void
@@ -112,17 +113,23 @@ free_result(struct exchange *exchange)
     unsent_remove(&exchange->unsent_result);
 }
 
+static void
+withhold_result(struct exchange *exchange)
+{
+    free_result(exchange);
+    exchange->refused = QO_CODE_LOCAL_OVERLOADED;
+}
+
 /* Results can arrive faster than the loop prints them. */
 static void
 receive_result(struct qo_result *result, void *context)
 {
     struct exchange *exchange = context;
-    size_t size = bytes_of_result(result).size;
     exchange->result = result;
-    if (!unsent_add_result(&exchange->unsent_result, size, clock_monotonic_us()) &&
-        is_read(exchange)) {
-        free_result(exchange);
-        exchange->refused = QO_CODE_LOCAL_OVERLOADED;
+    if (may_withhold_response(exchange) &&
+        !unsent_add(&exchange->unsent_result, bytes_of_result(result).size,
+                    GATE_RESULTS_BYTES_MAX)) {
+        withhold_result(exchange);
     }
     end_waiting(exchange);
     exchange_resume(exchange);
@@ -331,7 +338,7 @@ static bool
 has_version(const struct exchange *exchange, uint64_t version)
 {
     struct etags etags;
-    if (!is_read(exchange)) {
+    if (strcmp(exchange->route->method, "GET") != 0) {
         return false;
     }
     char *text = headers_join(exchange->connection, "If-None-Match");
@@ -344,13 +351,8 @@ static bool
 admit_response(struct exchange *exchange, size_t size)
 {
     unsent_remove(&exchange->unsent_result);
-    if (unsent_add_response(&exchange->unsent_response, size, socket_of(exchange->connection),
-                            clock_monotonic_us()) ||
-        !is_read(exchange)) {
-        return true;
-    }
-    unsent_remove(&exchange->unsent_response);
-    return false;
+    return !may_withhold_response(exchange) ||
+           unsent_add(&exchange->unsent_response, size, GATE_RESPONSES_BYTES_MAX);
 }
 
 /* Takes ownership of `text`. */
@@ -362,8 +364,8 @@ respond_printed(struct exchange *exchange, unsigned status, char *text, uint64_t
         status = MHD_HTTP_NOT_MODIFIED;
     } else if (!admit_response(exchange, strlen(text))) {
         free(text);
-        return exchange_problem(exchange, MHD_HTTP_SERVICE_UNAVAILABLE, "overloaded",
-                                "This gateway has reached its memory limit for responses.", 1);
+        withhold_result(exchange);
+        return exchange_failed(exchange);
     }
     struct MHD_Response *response = status == MHD_HTTP_NOT_MODIFIED
                                         ? make_empty_response(text)

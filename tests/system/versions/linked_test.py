@@ -252,7 +252,8 @@ class Linked(bags.Test):
         self.ctl("machine", "migrate", self.pay)
         files = (self.yaml(2, edit(self.sender, "settle", "capture")),
                  self.payment(3, PAYMENT[:PAYMENT.index("  settle")] + CAPTURE))
-        self.assertIn("Roll out these changes separately", self.ctl("machine", "plan", *files, status=4).stdout)
+        plan = self.ctl("machine", "plan", *files, status=4).stdout
+        self.assertIn("Roll out these changes separately", plan)
 
     def test_reason_for_no_sequence(self):
         self.ctl("machine", "put", self.yaml(1, PAYMENT, None, "unlinked"))

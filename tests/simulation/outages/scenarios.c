@@ -80,7 +80,8 @@ pay_during_outage(struct outage *outage, int64_t length_us)
         int64_t latest_us = outage->grace_us - RETRY_MARGIN_US;
         int64_t backoff_us = chance_permille(300) ? latest_us : chance_between(0, latest_us);
         /* A stalled disk becomes an outage with the first write that waits for it. */
-        int64_t first_us = i == 0 ? now_us : chance_between(now_us, sale->deadline_us - 1000);
+        bool is_at_once = i == 0 && fault >= OUTAGE_STALLED_DISK;
+        int64_t first_us = is_at_once ? now_us : chance_between(now_us, sale->deadline_us - 1000);
         shop_pay(sale, first_us, outage->end_us + backoff_us);
     }
 }

@@ -11,7 +11,7 @@ from harness import ROOT
 from system.manual import reader
 
 PAGES = ("README.md", "docs/start.md", "docs/build/*.md", "docs/recipes/*.md",
-         "docs/operate/first-cluster.md", "docs/operate/undo.md", "docs/operate/zones.md")
+         "docs/operate/first-cluster.md", "docs/operate/zones.md")
 
 
 def pages():

@@ -457,7 +457,7 @@ class RabbitMQ(Common):
         self.assertEqual(self.wait_for_order("m-1")["version"], 3)
 
     def test_recipe(self):
-        page = (harness.ROOT / "docs/recipes/payments-from-a-queue.md").read_text()
+        page = (harness.ROOT / "docs/operate/relay-in.md").read_text()
         reader.check(self.file("recipe.md", page.replace("5672", str(self.broker.port))))
 
     def test_one_relay_reads_a_queue(self):

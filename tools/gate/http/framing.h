@@ -1,6 +1,6 @@
 /*
  * framing: rejects requests whose length a proxy could read differently (RFC 9112, 5 and 6), which
- * Debian's versions of libmicrohttpd accept. docs/SECURITY.md lists the library's bugs.
+ * Debian's versions of libmicrohttpd accept. Decision 0030 lists the library's bugs.
  *
  * Thread: that of the HTTP request.
  */

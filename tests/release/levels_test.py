@@ -38,7 +38,7 @@ NEWER = (
     (101, "keep.release", {"name": "archive"}),
     (100, "order.batch", {"atomic": True, "operations": [{"op": "amend", "id": "last guest", "reason": "r"}]}),
     (101, "timeouts.pause", {}),
-    (101, "order.take", {"machine": "table", "state": "ASKED", "event": "seat", "retry_ms": []}),
+    (100, "order.take", {"machine": "table", "state": "ASKED", "event": "seat", "retry_ms": []}),
 )
 
 

@@ -35,7 +35,8 @@ RELEASE = os.environ.get("QUORDER_RELEASE")
 # Up to 0.4.0, SETTINGS is a conffile of the package.
 EARLIER = {"0.3.0": "67f8a2dc", "0.4.0": "ec3dee1d", "0.5.0": "c886e4b0"}
 SETTINGS = "/etc/quorder/quorderd.yaml"
-UNITS = ("quorderd", "quorder-gate", "quorder-backup-follow", "quorder-relay@archive")
+EARLIER_UNITS = ("quorderd", "quorder-gate", "quorder-relay@archive")
+UNITS = (*EARLIER_UNITS, "quorder-backup-follow")
 
 PROJECT = """
 cmake_minimum_required(VERSION 3.25)
@@ -375,10 +376,10 @@ class Debian(unittest.TestCase):
     def check_update(self, version):
         self.start_with(version)
         self.edit_settings()
-        self.inside("systemctl", "enable", *UNITS)
+        self.inside("systemctl", "enable", *EARLIER_UNITS)
         with self.settings_untouched():
             self.update()
-            self.assertEqual(self.enabled(), set(UNITS))
+            self.assertEqual(self.enabled(), set(EARLIER_UNITS))
             self.inside("dpkg", "--purge", "quorder", "quorder-relay")
 
     def check_unedited_settings(self, version):

@@ -87,7 +87,7 @@ random_take(uint64_t *prng, struct arena *arena)
                           .limit = (uint32_t)(1 + seed_below(prng, QO_TAKE_MAX))};
     struct buf items = {0};
     for (uint64_t left = seed_below(prng, 4); left > 0; left--) {
-        const struct take_item item = {TAKE_ORDER + seed_below(prng, 3),
+        const struct take_item item = {TAKE_ORDER + (uint32_t)seed_below(prng, 3),
                                        random_text(prng, arena, 1, QO_ID_MAX), seed_next(prng), 7};
         take_item_put(&items, &item);
     }

@@ -11,7 +11,7 @@ static bool
 changes(struct world *world, enum member_change change, uint32_t id, const char *address)
 {
     const struct command command = {.kind = COMMAND_MEMBER,
-                                    .member_change = change,
+                                    .member_change = (uint8_t)change,
                                     .member = id,
                                     .address = text_or_none(address)};
     return world_outcome(world, &command)->changed;

@@ -158,7 +158,8 @@ long_scans_delay_neither_lookups_nor_short_scans(void **state)
     (void)state;
     assert_int_equal(sem_init(&may_end, 0, 0), 0);
     for (uint32_t i = 0; i < COUNTS; i++) {
-        counts[i] = (struct request){.method = WIRE_ORDER_COUNT, .core = {{.member = 2}, i}};
+        counts[i] = (struct request){.method = WIRE_ORDER_COUNT,
+                                     .core = {.origin = {.member = 2}, .connection = i}};
         submit_for(&counts[i], read_slowly);
     }
     submit_for(&get, NULL);

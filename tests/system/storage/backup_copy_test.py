@@ -135,6 +135,19 @@ class Copies(WithBucket):
         self.copy("1", until=lambda: len(self.uploaded("*.tar")) == 2)
         self.assertEqual(list(self.backups.rglob(old.name)), [])
 
+    def test_a_slow_file_system_clock_causes_no_further_full_backups(self):
+        with self.follow("--copy", "true"):
+            (first,) = harness.eventually(lambda: list(self.backups.glob("*.tar")), what="a full backup")
+            os.utime(first, (0, 0))
+            unfinished = self.backups / ".quorder-unfinished"
+            # Each check of the directory removes this file. Two follow the new backup at once, and the
+            # third would start another.
+            for _ in range(4):
+                unfinished.touch()
+                os.utime(unfinished, (0, 0))
+                harness.eventually(lambda: not unfinished.exists(), what="a check of the directory")
+            self.assertEqual(list(self.backups.glob("*.tar")), [first])
+
     def test_a_failing_or_hung_command_does_not_delay_the_backup(self):
         before, pid = self.counted("copy"), self.place / "pid"
         with self.follow("--copy", ""):

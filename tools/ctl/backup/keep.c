@@ -64,9 +64,11 @@ is_due(const struct keep *keep, const struct segment *segment)
     int64_t now_us = clock_wall_us();
     bool is_long = result->log_bytes > LOG_BYTES_MAX && result->log_bytes > result->state_bytes;
     bool is_old = segment->next - 1 > result->state_index && now_us - result->state_time > DAY_US;
-    /* A bucket expires files by age, so it needs new ones even from an idle cluster. */
-    bool may_expire =
-        copy_is_enabled(keep->ctl->copy) && now_us - result->state_written_us > DAY_US;
+    /* A bucket expires files by age, so it needs new ones even from an idle cluster. If a file
+     * server's clock is behind, a file can look old as soon as it is written. */
+    bool may_expire = copy_is_enabled(keep->ctl->copy) &&
+                      now_us - result->state_written_us > DAY_US &&
+                      now_us - keep->created_us > DAY_US;
     return !result->is_restorable || is_long ||
            (result->has_damaged && clock_monotonic_us() >= keep->next_replacement_us) ||
            ((is_old || may_expire) && clock_monotonic_us() >= keep->next_daily_us);
@@ -122,6 +124,7 @@ reap_creator(struct keep *keep)
     keep->creator = 0;
     keep->next_us = is_created ? 0 : clock_monotonic_us() + RETRY_US;
     keep->next_daily_us = clock_monotonic_us() + DAILY_PAUSE_US;
+    keep->created_us = is_created ? clock_wall_us() : keep->created_us;
     return is_created;
 }
 

@@ -34,6 +34,7 @@ struct keep {
     int64_t next_us;       /* After a failure, the earliest time to try again (monotonic clock). */
     int64_t next_daily_us; /* The same for a state that is only due by age. */
     int64_t next_replacement_us; /* The same for a state that replaces a damaged one. */
+    int64_t created_us;          /* When `creator` last succeeded (wall clock), or 0. */
     /* At the last scrub, the log continued the newest state without a gap. */
     bool is_restorable;
     uint64_t state_index; /* The last entry in that state if `is_restorable`, else 0. */

@@ -421,6 +421,25 @@ the_backlog_of_one_blocker_is_not_rescanned(void **state)
 }
 
 static void
+a_rescan_finds_an_order_behind_one_that_stays_blocked(void **state)
+{
+    (void)state;
+    struct fixture f;
+    fixture_open(&f, SIZE_MAX);
+    assert_applied(world_create(&f.world, "g0", "gate", "used=1", NULL));
+    assert_applied(world_create(&f.world, "never", "task", "gate=g0 size=9", NULL));
+    assert_applied(world_create(&f.world, "fits", "task", "gate=g0 size=7", NULL));
+    const struct take take = take_of(&f, "weigh", "", 1);
+    (void)search_for(&f, 0, take);
+    assert_int_equal(f.seekers[0].result, SEARCH_NONE);
+    assert_applied(world_send(&f.world, "g0", "flip", "", NULL));
+    assert_applied(world_send(&f.world, "g0", "flip", "", NULL));
+    (void)search_for(&f, 0, take);
+    assert_string_equal(execute(&f, 0), "fits ");
+    fixture_close(&f);
+}
+
+static void
 a_restock_of_many_resources_costs_one_scan(void **state)
 {
     (void)state;
@@ -539,6 +558,7 @@ main(void)
         cmocka_unit_test(a_stream_of_changes_starves_no_order),
         cmocka_unit_test(alternating_blockers_starve_no_order),
         cmocka_unit_test(the_backlog_of_one_blocker_is_not_rescanned),
+        cmocka_unit_test(a_rescan_finds_an_order_behind_one_that_stays_blocked),
         cmocka_unit_test(a_restock_of_many_resources_costs_one_scan),
         cmocka_unit_test(takes_the_same_orders_as_a_scan),
     };

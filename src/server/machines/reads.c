@@ -42,23 +42,37 @@ read_machine_get(struct reading *reading)
     buf_free(&events);
 }
 
-/* Appends a machine with its versions in ascending order. No sorting is needed, because definitions
+/* Links the definitions of each machine by their numbers. No sorting is needed, because definitions
  * are numbered in the order in which the cluster accepted them. */
+struct chains {
+    uint32_t count; /* Of all definitions. This value also ends a chain. */
+    uint16_t first[QO_DEFINITIONS_MAX], next[QO_DEFINITIONS_MAX];
+};
+
 static void
-append_machine(struct reading *reading, uint32_t definitions_count, uint16_t machine)
+link_versions(const struct registry *registry, struct chains *chains)
 {
-    struct wire_list versions;
-    bool begun = false;
-    for (uint32_t i = 0; i < definitions_count; i++) {
+    /* The count is read only once, because the state thread may add definitions meanwhile. */
+    chains->count = registry_count(registry, REGISTRY_PUBLISHED);
+    QO_ASSERT(chains->count <= QO_DEFINITIONS_MAX);
+    for (uint32_t machine = 0; machine < chains->count; machine++) {
+        chains->first[machine] = (uint16_t)chains->count;
+    }
+    for (uint32_t i = chains->count; i-- > 0;) {
+        uint16_t machine = registry_get(registry, REGISTRY_PUBLISHED, i)->machine_number;
+        chains->next[i] = chains->first[machine];
+        chains->first[machine] = (uint16_t)i;
+    }
+}
+
+static void
+append_machine(struct reading *reading, const struct chains *chains, uint32_t first)
+{
+    const struct definition *oldest = registry_get(reading->registry, REGISTRY_PUBLISHED, first);
+    struct wire_list versions = wire_begin_machine(reading->out, machine_name(oldest->machine));
+    for (uint32_t i = first; i < chains->count; i = chains->next[i]) {
         const struct definition *definition =
             registry_get(reading->registry, REGISTRY_PUBLISHED, i);
-        if (definition->machine_number != machine) {
-            continue;
-        }
-        if (!begun) {
-            versions = wire_begin_machine(reading->out, machine_name(definition->machine));
-            begun = true;
-        }
         const struct wire_machine_version version = {
             .version = machine_version(definition->machine),
             .checksum = bytes_text(machine_checksum(definition->machine)),
@@ -67,24 +81,19 @@ append_machine(struct reading *reading, uint32_t definitions_count, uint16_t mac
         wire_put_machine_version(reading->out, &version);
         wire_list_added(&versions);
     }
-    QO_ASSERT(begun);
     wire_end_list(&versions, (struct wire_page){0});
 }
 
 static void
 read_machine_list(struct reading *reading)
 {
-    /* The count is read only once, because the state thread may add definitions meanwhile. */
-    uint32_t definitions_count = registry_count(reading->registry, REGISTRY_PUBLISHED);
-    int32_t machines = -1;
-    for (uint32_t i = 0; i < definitions_count; i++) {
-        int32_t number = registry_get(reading->registry, REGISTRY_PUBLISHED, i)->machine_number;
-        machines = number > machines ? number : machines;
-    }
+    struct chains chains;
+    link_versions(reading->registry, &chains);
     wire_put_result(reading->out, reading->wire->msgid);
     struct wire_list list = wire_begin_list(reading->out, WIRE_LIST_MACHINES);
-    for (int32_t machine = 0; machine <= machines; machine++) {
-        append_machine(reading, definitions_count, (uint16_t)machine);
+    /* Machines are numbered from 0 without gaps. */
+    for (uint32_t i = 0; i < chains.count && chains.first[i] < chains.count; i++) {
+        append_machine(reading, &chains, chains.first[i]);
         wire_list_added(&list);
     }
     wire_end_list(&list, (struct wire_page){0});

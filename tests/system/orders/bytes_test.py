@@ -722,4 +722,5 @@ class Definitions(harness.Test):
             self.refused(200, connection.call, "machine.get", machine="toggle-4096")
             connection.call("order.create", id="d", machine="toggle-4095")
             listed = connection.call("machine.list")
-            self.assertLessEqual(len(listed["machines"]), 4096)
+            self.assertCountEqual([one["machine"] for one in listed["machines"]],
+                                  [f"toggle-{i}" for i in range(4096)])

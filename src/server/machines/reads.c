@@ -42,11 +42,12 @@ read_machine_get(struct reading *reading)
     buf_free(&events);
 }
 
-/* Links the definitions of each machine by their numbers. No sorting is needed, because definitions
- * are numbered in the order in which the cluster accepted them. */
+/* The numbers of each machine's definitions, in ascending order of versions. No sorting is needed,
+ * because definitions are numbered in the order in which the cluster accepted them. */
 struct chains {
-    uint32_t count; /* Of all definitions. This value also ends a chain. */
-    uint16_t first[QO_DEFINITIONS_MAX], next[QO_DEFINITIONS_MAX];
+    uint32_t count;                     /* Of all definitions. This value also ends a chain. */
+    uint16_t first[QO_DEFINITIONS_MAX]; /* For each machine. */
+    uint16_t next[QO_DEFINITIONS_MAX];  /* For each definition. */
 };
 
 static void

@@ -127,11 +127,17 @@ class Copies(WithBucket):
         self.assertIn("both backup files and a download", self.restore(self.bucket).stderr)
 
     def test_an_idle_cluster_gets_a_daily_full_backup(self):
+        self.check_replacement(hours_ago=25)
+
+    def test_a_clock_that_was_set_back_does_not_delay_it(self):
+        self.check_replacement(hours_ago=-25)
+
+    def check_replacement(self, hours_ago):
         self.copy()
         (old,) = self.backups.glob("*.tar")
-        yesterday = int(time.time()) - 25 * 3600
+        written = int(time.time()) - hours_ago * 3600
         for path in old, *self.uploaded("*.tar"):
-            os.utime(path, (yesterday, yesterday))
+            os.utime(path, (written, written))
         self.copy("1", until=lambda: len(self.uploaded("*.tar")) == 2)
         self.assertEqual(list(self.backups.rglob(old.name)), [])
 

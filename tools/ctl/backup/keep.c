@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <spawn.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -65,10 +66,11 @@ is_due(const struct keep *keep, const struct segment *segment)
     bool is_long = result->log_bytes > LOG_BYTES_MAX && result->log_bytes > result->state_bytes;
     bool is_old = segment->next - 1 > result->state_index && now_us - result->state_time > DAY_US;
     /* A bucket expires files by age, so it needs new ones even from an idle cluster. If a file
-     * server's clock is behind, a file can look old as soon as it is written. */
+     * server's clock is behind, a file can look old as soon as it is written. After the clock
+     * has been set back, both times are in the future. */
     bool may_expire = copy_is_enabled(keep->ctl->copy) &&
-                      now_us - result->state_written_us > DAY_US &&
-                      now_us - keep->created_us > DAY_US;
+                      llabs(now_us - result->state_written_us) > DAY_US &&
+                      llabs(now_us - keep->created_us) > DAY_US;
     return !result->is_restorable || is_long ||
            (result->has_damaged && clock_monotonic_us() >= keep->next_replacement_us) ||
            ((is_old || may_expire) && clock_monotonic_us() >= keep->next_daily_us);

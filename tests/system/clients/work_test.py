@@ -429,16 +429,18 @@ class Outages:
         self.assertEqual(impatient.result()["outcome"], "failed")  # After 10 s.
         expiring.wait_until_lost()
         yield self.start_node
-        idle.create(0)
-        yield
         queue.expect_end(jobs=1)
         self.assertEqual(queue.events(), ["cook", "serve"])
-        idle.finish()
-        idle.wait_for("cook", "serve")
         expiring.finish(0)
         yield
         expiring.finish(1)
         expiring.wait_for("cook", "give_back", "cook", "serve")
+        # Not earlier: the take that outlasted the outage is near its time limit. If it got the order and
+        # missed the answer, the order would wait for its timeout.
+        idle.create(0)
+        yield
+        idle.finish()
+        idle.wait_for("cook", "serve")
         idle.create(1)
         idle.job(1)
         yield

@@ -32,6 +32,7 @@ TINY = {
     "indexes": "1",
     "jwt-speed": "1 1",
     "levels": "--orders 1024 --events 100",
+    "marketplace": "{build} {build} --kitchens 20 --consumers 5 --backlog 200 --seconds 0.1",
     "memory": "--events 1000 --data {data}",
     "idle-connections": "100 20",
     "idle-streams": "100 20",

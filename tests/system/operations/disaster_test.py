@@ -24,6 +24,12 @@ pytestmark = [pytest.mark.namespaces("net", "mount"), pytest.mark.needs("rclone"
 
 ODD_ADDRESS = "O'Neil's \"Caf\u00e9\"\n$HOME \\ 2"
 LOOK_AT_SURVIVOR, VERIFY_BACKUP, RECOVER = blocks_of((PAGES / "no-majority.md").read_text())
+(_, SAVE_ERASURES), (_, REAPPLY_ERASURES) = FORGET[-2:]
+
+
+def reapply_erasures(test):
+    command = REAPPLY_ERASURES.replace("quorderctl", "quorderctl --secret-file secret")
+    test.run_on(4, f"cd {test.folder}\n{test.export}{command}")
 
 
 def until(receipt):
@@ -48,8 +54,8 @@ class Length(unittest.TestCase):
 
 
 class PointInTime(Disaster):
-    def buy(self, q, order):
-        return q.create(order, "purchase", {"customer_id": "c-7", "goods": {"mug": 1}, "total_cents": 900},
+    def buy(self, q, order, item="mug"):
+        return q.create(order, "purchase", {"customer_id": "c-7", "goods": {item: 1}, "total_cents": 900},
                         request_id="checkout")
 
     def pay(self, q, n):
@@ -65,18 +71,23 @@ class PointInTime(Disaster):
 
     def write_past_the_backup(self):
         """Returns the receipt of the restore point. After it, o-1 takes the last mug, four more arrive,
-        and the lost order o-2 takes one of those."""
+        and the lost order o-2 takes one of those. The paid o-8 and o-9 are cancelled, and o-9 is refunded."""
         for step in page.steps_of((harness.ROOT / "docs/recipes/payment-webhook.md").read_text()):
             if isinstance(step, page.File):
                 (self.folder / step.name).write_text(step.text)
         self.operate(f"""quorderctl machine put {harness.ROOT}/cluster/definitions/shop/*.yaml
             quorderctl machine put incoming.yaml web-sale.yaml
-            quorderctl resource put stock/mug 1; quorderctl resource put stock/cup 1
+            quorderctl resource put stock/mug 1; quorderctl resource put stock/cup 3
             quorderctl access put intern --may read >intern.token""")
         with self.client("shop") as q:
             q.create("early", "order", {"address": "1 Private Road"})
             q.create("s-3", "web-sale", {"goods": {"cup": 1}, "total_cents": 900})
+            for n in 8, 9:
+                self.buy(q, f"o-{n}", "cup")
+                self.pay(q, n)
             point = self.buy(q, "o-1")
+            for n in 8, 9:
+                q.send(f"o-{n}", "cancel")
             self.ship(q, 1)
             self.deliver_webhook(q)
             q.send("p-3", "apply")
@@ -86,7 +97,9 @@ class PointInTime(Disaster):
             self.run_on(4, "systemctl stop quorder-backup-follow")
             self.buy(q, "o-2")
             self.ship(q, 2)
-            self.operate("quorderctl keep hold missed-hold")
+            q.create("late", "order", {"address": "2 Private Road"})
+            self.operate("quorderctl keep hold missed-hold; quorderctl order forget late --reason request")
+        self.run_on(4, f"cd {self.folder}\n{self.export}{SAVE_ERASURES}")
         return point
 
     def reconcile(self, point, member):
@@ -97,11 +110,16 @@ class PointInTime(Disaster):
         output = self.follow_with_test_node([adapt(show, "70013", str(point.seq + 1))])
         for lost in "the-mistake", "o-2", "missed-hold":
             self.assertIn(lost, output)
+        reapply_erasures(self)
         self.assertIn("1 sent, 0 already sent, 1 refused", self.refuse(pay))
         self.assertIn("insufficient", self.refuse(create))
         for _, block in (adapt(capacity, "mug 3", "mug 99"), create, pay, apply, amend,
                          adapt(amend, "o-1", "o-2"), capacity):
             self.operate(block)
+        ctl = "quorderctl --secret-file secret order"
+        self.operate(f"""{ctl} amend o-9 --state CANCELLED --reason restored; {ctl} transition o-8 cancel
+            {ctl} create late order -a address='2 Private Road'""")
+        reapply_erasures(self)
 
     def refuse(self, block):
         return self.operate(f"({block[1]}) && exit 1; true")
@@ -113,6 +131,9 @@ class PointInTime(Disaster):
                 self.assertTrue(self.pay(q, n).replayed)
                 for event in "cancel", "pack":
                     self.assertRaises(quorder.InvalidTransition, q.send, f"o-{n}", event)
+            for n in 8, 9:
+                self.assertRaises(quorder.InvalidTransition, q.send, f"o-{n}", "pack")
+            self.assertEqual([refund.id for refund in q.orders("refund")], ["o-8.refund.3"])
             self.assertTrue(self.deliver_webhook(q).replayed)
             self.assertEqual((q.get("p-3").state, q.get("s-3").state), ("APPLIED", "PAID"))
             for n in range(3):
@@ -144,8 +165,8 @@ class PointInTime(Disaster):
         self.reconcile(point, members.index(max(members)) + 1)
         self.assertIn("have resumed", self.follow([adapt(OPEN, "-loss", "-loss --recreated"), RESUME]))
         self.check_a_repeated_send(point)
-        self.assertEqual(self.order_ids(), {"early"})
-        self.assertNotIn("Private Road", self.operate("quorderctl order get early"))
+        self.assertEqual(self.order_ids(), {"early", "late"})
+        self.assertNotIn("Private Road", self.operate("quorderctl order get early late"))
         self.assertIn("lawsuit", self.operate("quorderctl keep status"))
         with self.client("intern") as q, self.assertRaises(quorder.Unauthorized):
             q.get("early")
@@ -193,11 +214,10 @@ class Repair(Disaster):
         self.operate("quorderctl order forget --machine order --match customer_id=c-9 --reason request")
         del expected["o-9"]
         self.assertEqual(self.addresses(), expected)
-        (_, save), (_, reapply) = FORGET[-2:]
         prefix = f"cd {self.folder}\n{self.export}"
-        self.run_on(4, f"{prefix}{save}sed -i '/^o-9$/d' /srv/quorder/repaired.txt")
+        self.run_on(4, f"{prefix}{SAVE_ERASURES}sed -i '/^o-9$/d' /srv/quorder/repaired.txt")
         self.follow([STOP, RESTORE_MEMBER, SEND, PLAN])
-        self.run_on(4, prefix + reapply.replace("quorderctl", "quorderctl --secret-file secret"))
+        reapply_erasures(self)
         self.follow([OPEN])
         self.assertEqual(self.addresses(), expected)
 

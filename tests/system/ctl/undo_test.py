@@ -239,6 +239,7 @@ class Batches(Restoring):
         self.assertEqual(batches, [("fixer", "p"), ("fixer", "erased"), ("fixer", "p")])
 
 
+@pytest.mark.slow_sanitized
 class Failures(harness.Test):
     machines = SHOP
 

@@ -9,6 +9,8 @@ import json
 import re
 import subprocess
 
+import pytest
+
 import quorder
 
 import harness
@@ -37,6 +39,7 @@ def recipe_webhook():
     return names["on_webhook"]
 
 
+@pytest.mark.slow_sanitized
 class Ledger(harness.Test):
     machines = (INVOICE, (harness.ROOT / "cluster/definitions/shop/refund.yaml").read_text())
 

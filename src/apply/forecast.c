@@ -111,6 +111,7 @@ blame_resource(struct apply *apply, struct bytes resource, struct prediction *pr
     const struct resource_record record =
         resource_load(apply, resource_key(apply, prediction->resource_kind, prediction->name));
     prediction->may_lapse |= record.held > record.capacity;
+    prediction->shortfall = record.held > record.capacity ? 1 : apply->shortfall;
 }
 
 static void
@@ -271,6 +272,9 @@ forecast_take(struct forecast *forecast, const struct forecast_question *questio
             changes.some_not_done ||
             checks_time(own, machine_event_find(own->machine, question->take->event));
         find_obstacle(apply, &outcome, prediction_out);
+        if (changes.some_not_done) { /* One more unit may enable an effect that frees the rest. */
+            prediction_out->shortfall = 1;
+        }
     }
     arena_rewind(&apply->scratch, mark);
 }

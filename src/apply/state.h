@@ -186,6 +186,7 @@ struct apply {
     struct applied_point applied; /* Includes the executed commands of the current entry. */
     struct apply_counters counters;
     uint64_t orders_read;         /* Orders that were read from the store after a cache miss. */
+    int64_t shortfall;            /* The missing units of the last refused claim, for forecast.c. */
     bool has_missed;              /* The latest entry read an order from the store. */
     struct buf expected;          /* The orders of apply_expect(), for read_ahead.c. */
     struct store_members members; /* Includes the changes of the current entry. */

@@ -7,14 +7,20 @@
 
 /* Reading an order takes about as long as reading this many events. */
 enum { EVENTS_PER_ORDER = 8 };
-/* The ranges of edited orders that one slice adds to all filters together. */
-enum { EDITED_RANGES_MAX = 32 * RANGES_MAX };
 
+/* The edited orders, for the filters without `match`. */
 struct edits {
     struct ranges positions;
     struct quota quota;
     uint32_t count;
 };
+
+static void
+clear_cache(struct scan *scan)
+{
+    seekers_recall(scan);
+    skips_clear(&scan->search->skips);
+}
 
 static void
 note_change(struct search *search, enum blocker_kind kind, uint64_t hash)
@@ -25,6 +31,7 @@ note_change(struct search *search, enum blocker_kind kind, uint64_t hash)
         }
         blocker->filter->returned_rows += kind == BLOCKER_ORDER;
         blocker_watch(blocker, WATCH_CHANGED);
+        agenda_wake(&search->skips.agenda, blocker->filter);
         if (kind == BLOCKER_ORDER && blocker->key.value == 0) {
             blocker_touch(blocker, search->index);
         }
@@ -39,11 +46,10 @@ note_raises(struct scan *scan, uint64_t since)
     if (store_last_raise(store) < since) {
         return;
     }
-    LIST_EACH (struct filter, filter, &scan->search->skips.filters, link) {
-        LIST_EACH (struct blocker, blocker, &filter->blockers[BLOCKER_RESOURCE], link) {
-            if (store_last_raise_of(store, blocker->key.hash) >= since) {
-                blocker_watch(blocker, WATCH_CHANGED);
-            }
+    LIST_EACH (struct blocker, blocker, &scan->search->skips.resources, resource_link) {
+        if (store_last_raise_of(store, blocker->key.hash) >= since) {
+            blocker_watch(blocker, WATCH_CHANGED);
+            agenda_wake(&scan->search->skips.agenda, blocker->filter);
         }
     }
 }
@@ -65,6 +71,22 @@ note_movements(struct scan *scan, const struct event_record *event)
 }
 
 static void
+note_edit(struct scan *scan, const struct event_record *event, struct edits *edits)
+{
+    const struct routes *routes = &scan->search->skips.routes;
+    const struct cohort *front = LIST_ITEM(routes->cohorts.first, struct cohort, link);
+    uint64_t position = event->entered_seq;
+    if (routes->unrouted.count > 0) {
+        ranges_add(&edits->positions, (struct range){position, position}, &edits->quota);
+        edits->count++;
+    }
+    if (front != NULL && front->position >= position &&
+        rows_load_order(scan, event->id, position)) {
+        (void)routes_deliver(scan, NULL);
+    }
+}
+
+static void
 note_event(struct scan *scan, uint64_t seq, struct bytes encoded, struct edits *edits)
 {
     struct search *search = scan->search;
@@ -81,9 +103,7 @@ note_event(struct scan *scan, uint64_t seq, struct bytes encoded, struct edits *
     if (definition->machine_number == search->machine && event.entered_seq != seq &&
         registry_list_of(scan->registry, search->machine, definition->state_numbers[event.to]) ==
             search->list) {
-        ranges_add(&edits->positions, (struct range){event.entered_seq, event.entered_seq},
-                   &edits->quota);
-        edits->count++;
+        note_edit(scan, &event, edits);
     }
     note_change(search, BLOCKER_ORDER, hash_xxh64(event.id));
     note_movements(scan, &event);
@@ -95,8 +115,7 @@ note_events(struct scan *scan, uint64_t last_seq)
 {
     struct search *search = scan->search;
     struct store_events *events = store_events_begin(scan->view, search->seq + 1, false);
-    struct edits edits = {.quota.limit = EDITED_RANGES_MAX * sizeof(struct range) /
-                                         (search->skips.filters.count + 1)};
+    struct edits edits = {.positions.ignores_quota = true};
     struct bytes encoded;
     uint64_t seq;
     while (search->seq < last_seq && store_events_next(events, &seq, &encoded) &&
@@ -105,7 +124,7 @@ note_events(struct scan *scan, uint64_t last_seq)
         search->seq = seq;
     }
     store_events_end(events);
-    LIST_EACH (struct filter, filter, &search->skips.filters, link) {
+    LIST_EACH (struct filter, filter, &search->skips.routes.unrouted, route.link) {
         filter->returned_rows += edits.count;
         for (uint32_t i = 0; i < edits.positions.count; i++) {
             ranges_add(&filter->unexamined, edits.positions.items[i], &search->skips.quota);
@@ -125,10 +144,13 @@ note_definitions(struct scan *scan)
     for (; search->definitions < count; search->definitions++) {
         if (registry_get(scan->registry, REGISTRY_PUBLISHED, search->definitions)->machine_number ==
             search->machine) {
-            skips_clear(&search->skips);
+            clear_cache(scan);
         }
         LIST_EACH (struct filter, filter, &search->skips.filters, link) {
             polling_flush(filter, &search->skips.quota);
+            if (filter->unexamined.count > 0) {
+                agenda_wake(&search->skips.agenda, filter);
+            }
         }
     }
 }
@@ -142,13 +164,13 @@ changes_follow(struct scan *scan)
     uint64_t behind = applied->seq - search->seq;
     note_definitions(scan);
     if (applied->level != search->level) {
-        skips_clear(&search->skips);
+        clear_cache(scan);
     }
     if (search->skips.has_skipped && behind > 0) {
         bool is_rescan_cheaper = behind > SLICE_EVENTS + EVENTS_PER_ORDER * scan->slice->orders;
         if (is_rescan_cheaper ||
             !note_events(scan, search->seq + (behind < SLICE_EVENTS ? behind : SLICE_EVENTS))) {
-            skips_clear(&search->skips);
+            clear_cache(scan);
         } else if (search->seq < applied->seq) {
             return false;
         }

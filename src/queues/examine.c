@@ -9,25 +9,6 @@
 /* Each candidate is guarded against this many blockers, besides those of its own resources. */
 enum { OLDEST_GUARDS = 16 };
 
-/* Reports whether the order of the current row is still at its position. */
-static bool
-load_row(struct scan *scan)
-{
-    struct row *row = &scan->row;
-    if (!row->is_loaded) {
-        buf_clear(&scan->encoded);
-        bool exists = store_view_get_order(scan->view, row->id, &scan->encoded);
-        if (exists && !order_record_decode(buf_bytes(&scan->encoded), &row->record)) {
-            qo_fatal(FATAL_CORRUPT, "the record of order %.*s does not decode",
-                     BYTES_FORMAT(row->id));
-        }
-        row->is_loaded = true;
-        row->is_waiting = exists && row->record.entered_seq == row->range.last;
-        scan->work += WORK_OF_READ + scan->encoded.size;
-    }
-    return row->is_waiting;
-}
-
 static void
 predict(struct scan *scan, const struct take_query *query, bool assumes,
         struct prediction *prediction_out)
@@ -97,10 +78,9 @@ examine_holders(struct scan *scan)
             const struct candidate *candidate = seeker_candidate(holder, number);
             struct prediction prediction;
             reserve(scan, holder, number);
-            scan->row.range.last = candidate->position;
-            scan->row.id = bytes_make(candidate->id, candidate->id_size);
-            scan->row.is_loaded = false;
-            if (candidate->competes && load_row(scan)) {
+            if (candidate->competes &&
+                rows_load_order(scan, bytes_make(candidate->id, candidate->id_size),
+                                candidate->position)) {
                 predict(scan, &holder->query, true, &prediction);
             }
         }
@@ -127,16 +107,31 @@ put_guard(struct seeker *seeker, const struct take_item *guard)
 }
 
 static void
+replace_guard(struct seeker *seeker, size_t offset, const struct take_item *guard)
+{
+    size_t end = seeker->items.size;
+    take_item_put(&seeker->items, guard);
+    memcpy(seeker->items.data + offset, seeker->items.data + end, seeker->items.size - end);
+    seeker->items.size = end;
+}
+
+/* The guard fails only if enough units are free for one of the blocker's orders. */
+static void
 guard_blocker(const struct scan *scan, struct seeker *seeker, struct blocker *blocker)
 {
     const struct blocker_key *key = &blocker->key;
-    bool is_guarded = blocker->guarded == seeker && blocker->guarded_slice == scan->search->slices;
-    if (!is_guarded && blocker->watch != WATCH_DEFERRED &&
-        ranges_first(&blocker->positions) < scan->row.range.last) {
+    const struct take_item guard = {TAKE_UNLESS_FREE, key->name,
+                                    (uint64_t)key->value + (uint64_t)blocker->shortfall - 1,
+                                    key->resource_kind};
+    if (blocker->guarded == seeker && blocker->guarded_slice == scan->search->slices) {
+        /* A smaller claim may have joined the blocker since the previous candidate. */
+        replace_guard(seeker, blocker->guard_offset, &guard);
+    } else if (seeker->guards_count < TAKE_GUARDS_MAX && blocker->watch != WATCH_DEFERRED &&
+               ranges_first(&blocker->positions) < scan->row.range.last) {
         blocker->guarded = seeker;
         blocker->guarded_slice = scan->search->slices;
-        put_guard(seeker, &(struct take_item){TAKE_UNLESS_FREE, key->name, (uint64_t)key->value,
-                                              key->resource_kind});
+        blocker->guard_offset = seeker->items.size;
+        put_guard(seeker, &guard);
     }
 }
 
@@ -198,10 +193,13 @@ add_candidate(struct scan *scan, struct filter *filter, struct seeker *seeker, u
         &(struct take_item){.kind = TAKE_ORDER, .name = row->id, .number = candidate.position});
     buf_append(&seeker->candidates, &candidate, sizeof candidate);
     reserve(scan, seeker, seeker_count(seeker) - 1);
-    seeker->result = SEARCH_FOUND;
+    seekers_report(scan, seeker, SEARCH_FOUND);
+    if (filter->route.cohort != NULL) {
+        filter->route.cohort->is_behind = false;
+    }
     scan->partly_served += seeker_count(seeker) == 1;
     if (seeker_count(seeker) == seeker->query.take.limit) {
-        list_remove(&filter->seekers, &seeker->link);
+        search_withdraw(scan->search, seeker, scan->slice->now_us);
         scan->partly_served--;
     }
 }
@@ -266,12 +264,17 @@ skip_in_backoff(struct scan *scan, struct filter *filter, const struct take_quer
 }
 
 static void
-skip_for_resource(struct scan *scan, struct filter *filter, uint16_t kind, struct bytes name)
+skip_for_resource(struct scan *scan, struct filter *filter, const struct prediction *prediction)
 {
+    uint16_t kind = prediction->resource_kind;
+    struct bytes name = prediction->name;
     const struct free_units units = forecast_free_units(scan->forecast, kind, name);
     const struct blocker_key key = {BLOCKER_RESOURCE, kind, name, resource_hash(kind, name),
                                     units.count};
-    (void)skip_blocked(scan, filter, &key, units.is_assumed);
+    struct blocker *blocker = skip_blocked(scan, filter, &key, units.is_assumed);
+    if (blocker != NULL && prediction->shortfall < blocker->shortfall) {
+        blocker->shortfall = prediction->shortfall;
+    }
 }
 
 static void
@@ -300,7 +303,7 @@ skip_refused(struct scan *scan, struct filter *filter, const struct prediction *
         polling_add(&filter->polling, scan->row.range, 0, &scan->search->skips.quota);
     }
     if (prediction->obstacle == OBSTACLE_RESOURCE) {
-        skip_for_resource(scan, filter, prediction->resource_kind, prediction->name);
+        skip_for_resource(scan, filter, prediction);
     } else if (prediction->obstacle == OBSTACLE_ORDER) {
         skip_for_order(scan, filter, prediction);
     } else if (prediction->obstacle == OBSTACLE_UNKNOWN) {
@@ -327,9 +330,8 @@ matches(struct scan *scan, const struct take_query *query)
 static bool
 offer_order(struct scan *scan, struct filter *filter, bool is_reserved)
 {
-    struct seeker *seeker = LIST_ITEM(filter->seekers.first, struct seeker, link);
+    struct seeker *seeker = filter_first_seeker(filter);
     struct prediction prediction;
-    QO_PRE(seeker != NULL);
     if (!matches(scan, &seeker->query)) {
         return false;
     }
@@ -365,7 +367,7 @@ examine_row(struct scan *scan, struct filter *filter)
         keep_row(scan, filter);
         return true;
     }
-    if (!load_row(scan)) {
+    if (!rows_load(scan)) {
         return false;
     }
     bool is_kept = offer_order(scan, filter, reserved != NULL);

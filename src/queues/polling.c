@@ -86,10 +86,14 @@ polling_begin_slice(struct filter *filter, const struct slice *slice, struct quo
 }
 
 void
-polling_end_slice(const struct polling *polling, struct slice *slice)
+polling_end_slice(struct filter *filter, const struct slice *slice)
 {
+    const struct polling *polling = &filter->polling;
     int64_t due_us = is_pending(&polling->current) ? slice->now_us
                      : is_pending(&polling->next)  ? polling->begun_us + POLL_INTERVAL_US
                                                    : INT64_MAX;
-    slice->due_us = due_us < slice->due_us ? due_us : slice->due_us;
+    filter->due.us = due_us < filter->due.us ? due_us : filter->due.us;
+    if (due_us != INT64_MAX && slice->event_times != NULL) {
+        filter->due.time = slice->now + 1; /* See needs_flush(). */
+    }
 }

@@ -31,17 +31,15 @@ struct polling {
     int64_t credit; /* Rows of the current pass that may be examined now. */
 };
 
-struct filter;
-
 /* `untracked_index` is as in struct pass. */
 void polling_add(struct polling *polling, struct range range, uint64_t untracked_index,
                  struct quota *quota);
 /* Makes all polled orders unexamined. */
 void polling_flush(struct filter *filter, struct quota *quota);
-/* Called before each slice in which the filter has seekers. */
+/* Called before each slice that visits the filter. */
 void polling_begin_slice(struct filter *filter, const struct slice *slice, struct quota *quota);
-/* Lowers the slice's due times to that of the next work. */
-void polling_end_slice(const struct polling *polling, struct slice *slice);
+/* Lowers the filter's due times to that of the next work. */
+void polling_end_slice(struct filter *filter, const struct slice *slice);
 /* Reports whether all untracked orders were examined at this log index or later. */
 bool polling_covers(const struct polling *polling, uint64_t index);
 

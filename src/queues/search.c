@@ -1,11 +1,9 @@
-/* See queues/search.h. A slice walks the queue once for all filters, and visits only the positions
- * that one of them needs. Thread: any, one at a time. */
+/* See queues/search.h. A slice walks the queue once for all active filters, and visits only the
+ * positions that one of them needs. Thread: any, one at a time. */
 #include "queues/search.h"
 
 #include "bounds.h"
 #include "scan.h"
-
-enum { STEPS_PER_SEEK = 64 }; /* Passing this many rows takes about as long as a seek. */
 
 struct search *
 search_open(uint16_t machine, uint16_t list)
@@ -67,39 +65,6 @@ next_position(struct scan *scan, struct filter *filter)
 
 /* -- Walking ----------------------------------------------------------------------------------- */
 
-static bool
-step(struct scan *scan)
-{
-    struct store_listed listed;
-    bool found = store_list_next_row(scan->list, &listed);
-    scan->row.range =
-        (struct range){scan->row.range.last + 1, found ? listed.entered_seq : scan->search->seq};
-    scan->row.id = found ? listed.id : BYTES_NONE;
-    scan->row.is_loaded = false;
-    return found;
-}
-
-/* Moves to the first row at or after the position. Without one, returns false, and the row's range
- * ends at the last event. */
-static bool
-move_to(struct scan *scan, uint64_t position)
-{
-    if (scan->list != NULL) {
-        for (uint32_t i = 0; i < STEPS_PER_SEEK && scan->row.range.last < position; i++) {
-            bool found = step(scan);
-            if (scan->row.range.last >= position) {
-                return found;
-            }
-        }
-        store_list_end(scan->list);
-    }
-    scan->list =
-        store_list_begin(scan->view, scan->search->machine, scan->search->list, position - 1);
-    scan->row.range.last = position - 1;
-    scan->work += WORK_OF_READ;
-    return step(scan);
-}
-
 /* Advances the filter past the current row, and examines the row if one of its sets has it. */
 static void
 visit_row(struct scan *scan, struct filter *filter, bool exists)
@@ -142,12 +107,16 @@ may_continue(const struct scan *scan, uint64_t work_before, uint64_t work_max, u
 static uint64_t
 count_extra_rows(struct filter **filters, uint32_t count)
 {
-    uint64_t rows = 0;
+    uint64_t shared = 0, routed = 0; /* Filters with `match` usually have different orders. */
     for (uint32_t i = 0; i < count; i++) {
-        if (filters[i]->is_behind && filters[i]->returned_rows > rows) {
-            rows = filters[i]->returned_rows;
+        uint64_t returned = filters[i]->is_behind ? filters[i]->returned_rows : 0;
+        if (filters[i]->route.cohort != NULL) {
+            routed += returned;
+        } else if (returned > shared) {
+            shared = returned;
         }
     }
+    uint64_t rows = shared + routed;
     return rows < SLICE_EVENTS ? rows : SLICE_EVENTS;
 }
 
@@ -166,7 +135,7 @@ walk(struct scan *scan, struct filter **filters, uint32_t count, uint64_t work_m
         if (first == POSITION_END) {
             return;
         }
-        bool exists = move_to(scan, first);
+        bool exists = rows_move_to(scan, first);
         for (uint32_t i = 0; i < count; i++) {
             if (filters[i]->seekers.count > 0) {
                 visit_row(scan, filters[i], exists);
@@ -183,7 +152,7 @@ static uint64_t
 front_of_those_behind(struct scan *scan)
 {
     uint64_t front = 0;
-    LIST_EACH (struct filter, filter, &scan->filters, active_link) {
+    LIST_EACH (struct filter, filter, scan->filters, state_link) {
         uint64_t position = filter->is_behind ? next_position(scan, filter) : 0;
         front = position > front && position != POSITION_END ? position : front;
     }
@@ -196,18 +165,50 @@ front_of_those_behind(struct scan *scan)
 static void
 walk_all(struct scan *scan)
 {
-    struct filter **group = mem_alloc(scan->filters.count * sizeof(struct filter *));
+    struct filter **group = mem_alloc(scan->filters->count * sizeof(struct filter *));
     for (int behind = 0; behind <= 1; behind++) {
-        uint64_t from = behind && scan->search->slices % 4 == 0 ? front_of_those_behind(scan) : 0;
+        uint64_t from =
+            behind && scan->search->slices % FRONT_TURN == 0 ? front_of_those_behind(scan) : 0;
         uint32_t count = 0;
-        LIST_EACH (struct filter, filter, &scan->filters, active_link) {
-            if (filter->is_behind == behind && next_position(scan, filter) >= from) {
+        LIST_EACH (struct filter, filter, scan->filters, state_link) {
+            uint64_t position =
+                filter->is_behind == behind ? next_position(scan, filter) : POSITION_END;
+            if (position >= from && position != POSITION_END) {
                 group[count++] = filter;
             }
         }
-        walk(scan, group, count, behind ? LONG_SCAN_WORK : SLICE_WORK);
+        walk(scan, group, count,
+             (behind ? LONG_SCAN_WORK : SLICE_WORK) + (uint64_t)scan->routed_rows * WORK_OF_ROUTED);
     }
     mem_free(group);
+}
+
+static bool
+needs_routed_rows(struct scan *scan, struct filter *filter)
+{
+    return filter->seekers.count > 0 && seeker_count(filter_first_seeker(filter)) > 0 &&
+           cohort_lags(scan, filter->route.cohort) && next_position(scan, filter) == POSITION_END;
+}
+
+/* Routes further rows for takes that have fewer orders than their limit: see SLICE_ROWS_TO_FILL. */
+static void
+fill_routed(struct scan *scan)
+{
+    uint64_t work_before = scan->work + forecast_cost(scan->forecast);
+    uint32_t rows = 0;
+    LIST_EACH (struct filter, filter, scan->filters, state_link) {
+        while (needs_routed_rows(scan, filter) && may_continue(scan, work_before, 0, rows)) {
+            rows += cohort_advance(scan, filter->route.cohort, scan->work + LONG_SCAN_WORK);
+            walk(scan, &filter, 1, LONG_SCAN_WORK);
+        }
+    }
+}
+
+static bool
+is_at_end(struct scan *scan, struct filter *filter)
+{
+    return filter->seekers.count == 0 || (next_position(scan, filter) == POSITION_END &&
+                                          !cohort_lags(scan, filter->route.cohort));
 }
 
 /* -- Orders that block many others ------------------------------------------------------------- */
@@ -235,13 +236,21 @@ expire_touched(struct scan *scan, struct filter *filter)
         if (blocker->rows <= allowance) {
             allowance -= blocker->rows;
             filter->returned_rows += blocker->rows;
-        } else if (filter->is_behind ||
-                   (!admit_rescan(filter, blocker->rows, scan->slice->now_us) &&
-                    blocker->valid_index >= filter->proof_index)) {
-            scan->slice->due_us = scan->slice->now_us;
+        } else if (filter->is_behind || !admit_rescan(filter, blocker->rows, scan->slice->now_us)) {
             continue;
         }
         skips_unblock(&scan->search->skips, blocker);
+    }
+}
+
+/* Starts the postponed rescans that an empty response must wait for. */
+static void
+force_rescans(struct scan *scan, struct filter *filter, uint64_t index)
+{
+    LIST_EACH (struct blocker, blocker, &filter->touched, touched_link) {
+        if (blocker->valid_index < index) {
+            skips_unblock(&scan->search->skips, blocker);
+        }
     }
 }
 
@@ -254,8 +263,8 @@ update_deferral(struct scan *scan, struct filter *filter)
 {
     const struct slice *slice = scan->slice;
     uint64_t rows_max = slice->orders + RECHECKED_ROWS_MIN;
-    bool is_at_end = filter->seekers.count > 0 && next_position(scan, filter) == POSITION_END;
-    if (is_at_end || (filter->defers_until_us != 0 && slice->now_us >= filter->defers_until_us)) {
+    bool has_ended = filter->seekers.count > 0 && is_at_end(scan, filter);
+    if (has_ended || (filter->defers_until_us != 0 && slice->now_us >= filter->defers_until_us)) {
         filter->defers_until_us = 0;
         filter->rechecked_rows = 0;
         LIST_EACH (struct blocker, blocker, &filter->deferred, watch_link) {
@@ -299,54 +308,96 @@ expire_blockers(struct scan *scan, struct list *blockers, int64_t now, int64_t *
 static void
 expire_backoffs(struct scan *scan, struct filter *filter)
 {
-    struct slice *slice = scan->slice;
-    expire_blockers(scan, &filter->blockers[BLOCKER_TIME], slice->now, &slice->due);
-    expire_blockers(scan, &filter->blockers[BLOCKER_REAL_TIME], slice->now_us, &slice->due_us);
+    const struct slice *slice = scan->slice;
+    filter->due = DUE_NEVER;
+    expire_blockers(scan, &filter->blockers[BLOCKER_TIME], slice->now, &filter->due.time);
+    expire_blockers(scan, &filter->blockers[BLOCKER_REAL_TIME], slice->now_us, &filter->due.us);
 }
 
 static void
-add_seeker(struct scan *scan, struct seeker *seeker)
+begin_filter(struct scan *scan, struct filter *filter)
 {
-    struct filter *filter =
-        skips_use(&scan->search->skips, &seeker->query.key, scan->slice->now_us);
-    if (!filter->is_active) {
-        filter->is_active = true;
-        filter->needs_proof = filter->is_impatient = filter->is_contended = filter->has_examined =
-            false;
-        filter->proof_index = 0;
-        filter->seekers = (struct list){0};
-        filter->competing_seeker = NULL;
-        list_append(&scan->filters, &filter->active_link);
+    filter->needs_proof = filter->provers.count > 0;
+    filter->is_impatient = filter->is_contended = filter->has_examined = false;
+    filter->proof_index = 0;
+    filter->competing_seeker = NULL;
+    LIST_EACH (const struct seeker, seeker, &filter->provers, prover_link) {
+        filter->is_impatient |= seeker->is_impatient;
+        if (seeker->since_index > filter->proof_index) {
+            filter->proof_index = seeker->since_index;
+        }
     }
-    list_append(&filter->seekers, &seeker->link);
-    filter->needs_proof |= seeker->needs_proof;
-    filter->is_impatient |= seeker->is_impatient;
-    if (seeker->needs_proof && seeker->since_index > filter->proof_index) {
-        filter->proof_index = seeker->since_index;
-    }
+    scan->work += WORK_OF_MATCH;
+    expire_backoffs(scan, filter);
+    expire_touched(scan, filter);
+    polling_begin_slice(filter, scan->slice, &scan->search->skips.quota);
 }
 
-/* Returns the result of a seeker that has no candidates. */
 static enum search_result
-result_without_orders(const struct scan *scan, const struct filter *filter,
-                      const struct seeker *seeker, bool is_finished)
+result_without_orders(const struct scan *scan, const struct filter *filter, bool is_finished)
 {
     if (!is_finished) {
         return is_saturated(scan) ? SEARCH_CONTENDED : SEARCH_UNFINISHED;
     }
-    if (filter->is_contended) {
-        return SEARCH_CONTENDED;
+    return filter->is_contended ? SEARCH_CONTENDED : SEARCH_NONE;
+}
+
+/* Reports the results of the takes that need a proof and have no candidates. Returns the highest
+ * `since_index` that the skips do not cover although the walk has ended, or 0. */
+static uint64_t
+report_proofs(struct scan *scan, struct filter *filter, bool has_reached_end)
+{
+    uint64_t uncovered = 0;
+    LIST_EACH (struct seeker, seeker, &filter->provers, prover_link) {
+        if (seeker->result == SEARCH_FOUND) {
+            continue;
+        }
+        /* Despite deferred changes, each order was blocked at some time during this take. */
+        bool has_proof = has_reached_end && seeker->since_index <= filter->deferred_index;
+        enum search_result result =
+            has_proof ? result_without_orders(scan, filter, true) : filter->result;
+        if (result == SEARCH_NONE && !skips_cover(filter, seeker->since_index)) {
+            uncovered = seeker->since_index > uncovered ? seeker->since_index : uncovered;
+        } else if (result != SEARCH_UNFINISHED) {
+            seekers_report(scan, seeker, result);
+        }
     }
-    return seeker->needs_proof && !skips_cover(filter, seeker->since_index) ? SEARCH_UNFINISHED
-                                                                            : SEARCH_NONE;
+    return uncovered;
+}
+
+/* Decides when a slice visits the filter again. */
+static void
+schedule_filter(struct scan *scan, struct filter *filter, bool has_work)
+{
+    struct agenda *agenda = &scan->search->skips.agenda;
+    struct cohort *cohort = filter->route.cohort;
+    expire_backoffs(scan, filter);
+    filter->is_stalled = cohort_lags(scan, cohort);
+    if (filter->is_stalled) {
+        cohort->has_stalled = true;
+    } else {
+        filter->due.us = filter->touched.count > 0 ? scan->slice->now_us : filter->due.us;
+        polling_end_slice(filter, scan->slice);
+    }
+    if (filter->seekers.count == 0) {
+        agenda_move(agenda, filter, FILTER_UNUSED);
+    } else if (has_work && cohort != NULL) {
+        agenda_move(agenda, filter, FILTER_READY);
+    } else if (cohort == NULL || filter->unexamined.count > 0 || filter->changed.size > 0) {
+        agenda_move(agenda, filter, FILTER_STANDING);
+        scan->slice->is_unfinished |= has_work;
+    } else {
+        agenda_rest(agenda, filter, scan->slice);
+    }
 }
 
 static void
 end_filter(struct scan *scan, struct filter *filter)
 {
-    bool has_reached_end = next_position(scan, filter) == POSITION_END;
+    bool has_reached_end = is_at_end(scan, filter);
     update_deferral(scan, filter);
-    bool is_finished = next_position(scan, filter) == POSITION_END;
+    bool is_finished = is_at_end(scan, filter);
+    bool has_work = next_position(scan, filter) != POSITION_END && !is_saturated(scan);
     filter->is_behind = !is_finished && (filter->is_behind || filter->has_examined);
     LIST_EACH (struct blocker, blocker, &filter->contended, watch_link) {
         const struct blocker_key *key = &blocker->key;
@@ -355,20 +406,14 @@ end_filter(struct scan *scan, struct filter *filter)
             forecast_stored_units(scan->forecast, key->resource_kind, key->name) > key->value;
         blocker_watch(blocker, WATCH_CHANGED);
     }
-    LIST_EACH (struct seeker, seeker, &filter->seekers, link) {
-        if (seeker->result != SEARCH_FOUND) {
-            /* Despite deferred changes, each order was blocked at some time during this take. */
-            bool has_proof = has_reached_end && seeker->needs_proof &&
-                             seeker->since_index <= filter->deferred_index;
-            seeker->result = result_without_orders(scan, filter, seeker, is_finished || has_proof);
-            scan->slice->is_unfinished |= seeker->result == SEARCH_UNFINISHED;
-        }
+    filter->result = result_without_orders(scan, filter, is_finished);
+    uint64_t uncovered = report_proofs(scan, filter, has_reached_end);
+    if (is_finished) {
+        force_rescans(scan, filter, uncovered);
     }
     ranges_move(&filter->unexamined, &filter->kept, &scan->search->skips.quota);
-    expire_backoffs(scan, filter);
-    polling_end_slice(&filter->polling, scan->slice);
     filter->returned_rows = 0;
-    filter->is_active = false;
+    schedule_filter(scan, filter, has_work || uncovered != 0);
 }
 
 static void
@@ -376,49 +421,49 @@ serve_seekers(struct scan *scan)
 {
     scan->forecast = forecast_begin(scan->view, scan->slice->now);
     examine_holders(scan);
-    LIST_EACH (struct filter, filter, &scan->filters, active_link) {
-        expire_backoffs(scan, filter);
-        expire_touched(scan, filter);
-        polling_begin_slice(filter, scan->slice, &scan->search->skips.quota);
+    cohorts_advance(scan);
+    agenda_begin_slice(&scan->search->skips.agenda, scan->slice);
+    LIST_EACH (struct filter, filter, scan->filters, state_link) {
+        begin_filter(scan, filter);
     }
-    walk_all(scan);
-    LIST_EACH (struct filter, filter, &scan->filters, active_link) {
+    if (scan->filters->count > 0) {
+        walk_all(scan);
+        fill_routed(scan);
+    }
+    LIST_EACH (struct filter, filter, scan->filters, state_link) {
         end_filter(scan, filter);
     }
+    scan->slice->is_unfinished |= cohorts_find_lagging(scan, true) != NULL;
     if (scan->list != NULL) {
         store_list_end(scan->list);
     }
+    scan->work += forecast_cost(scan->forecast);
     forecast_end(scan->forecast);
     buf_free(&scan->reservations);
-    buf_free(&scan->encoded);
 }
 
 void
 search_run(struct search *search, struct store_view *view, struct slice *slice)
 {
+    struct skips *skips = &search->skips;
     struct scan scan = {.search = search,
                         .slice = slice,
                         .view = view,
-                        .registry = store_registry(store_view_store(view))};
+                        .registry = store_registry(store_view_store(view)),
+                        .filters = &skips->agenda.filters[FILTER_ACTIVE]};
     search->slices++;
-    search->skips.quota.limit = slice->bytes_max;
-    slice->due = slice->due_us = INT64_MAX;
+    skips->quota.limit = slice->bytes_max;
     slice->is_unfinished = !changes_follow(&scan);
-    for (uint32_t i = 0; i < slice->seekers_count; i++) {
-        struct seeker *seeker = slice->seekers[i];
-        seeker->result = SEARCH_UNFINISHED;
-        seeker->guards_count = 0;
-        buf_clear(&seeker->candidates);
-        buf_clear(&seeker->items);
-        if (!slice->is_unfinished) {
-            add_seeker(&scan, seeker);
+    seekers_begin_slice(&scan);
+    if (!slice->is_unfinished) {
+        skips_trim(skips, slice);
+        if (skips->filters.count > skips->agenda.filters[FILTER_UNUSED].count) {
+            serve_seekers(&scan);
         }
     }
-    if (!slice->is_unfinished) {
-        skips_trim(&search->skips, slice);
-    }
-    if (scan.filters.count > 0) {
-        serve_seekers(&scan);
-    }
-    slice->bytes = search->skips.quota.used;
+    agenda_end_slice(&skips->agenda, slice);
+    seekers_end_slice(&scan);
+    buf_free(&scan.encoded);
+    slice->bytes = skips->quota.used;
+    slice->work = scan.work;
 }

@@ -3,7 +3,7 @@
 
 #include "bounds.h"
 
-enum { BUCKETS_MIN = 4, BLOCKERS_PER_BUCKET = 2 };
+enum { BUCKETS_MIN = 4, BLOCKERS_PER_BUCKET = 2, FILTERS_PER_BUCKET = 2 };
 
 /* -- Blockers ---------------------------------------------------------------------------------- */
 
@@ -43,7 +43,7 @@ static struct blocker *
 new_blocker(struct skips *skips, struct filter *filter, const struct blocker_key *key)
 {
     struct blocker *blocker = mem_alloc(sizeof *blocker + key->name.size);
-    *blocker = (struct blocker){.key = *key, .filter = filter};
+    *blocker = (struct blocker){.key = *key, .filter = filter, .shortfall = INT64_MAX};
     if (key->name.size > 0) {
         blocker->key.name.data = memcpy(blocker + 1, key->name.data, key->name.size);
     }
@@ -52,14 +52,24 @@ new_blocker(struct skips *skips, struct filter *filter, const struct blocker_key
     }
     list_append(&skips->buckets[key->hash % skips->buckets_count], &blocker->bucket_link);
     list_append(&filter->blockers[key->kind], &blocker->link);
+    if (key->kind == BLOCKER_RESOURCE) {
+        list_append(&skips->resources, &blocker->resource_link);
+    }
     skips->quota.used += sizeof *blocker + key->name.size;
     return blocker;
 }
 
+/* Searches the shorter list: a filter can have many blockers, and a cause can block many filters.
+ */
 static struct blocker *
 find_blocker(const struct skips *skips, const struct filter *filter, const struct blocker_key *key)
 {
-    LIST_EACH (struct blocker, blocker, skips_bucket(skips, key->hash), bucket_link) {
+    const struct list *bucket = skips_bucket(skips, key->hash),
+                      *kind = &filter->blockers[key->kind];
+    bool uses_bucket = bucket->count < kind->count;
+    for (struct list_link *at = (uses_bucket ? bucket : kind)->first; at != NULL; at = at->next) {
+        struct blocker *blocker = uses_bucket ? LIST_ITEM(at, struct blocker, bucket_link)
+                                              : LIST_ITEM(at, struct blocker, link);
         const struct blocker_key *own = &blocker->key;
         if (blocker->filter == filter && own->hash == key->hash && own->kind == key->kind &&
             own->value == key->value && bytes_equal(own->name, key->name)) {
@@ -96,6 +106,9 @@ free_blocker(struct skips *skips, struct blocker *blocker)
     }
     list_remove(&skips->buckets[blocker->key.hash % skips->buckets_count], &blocker->bucket_link);
     list_remove(&blocker->filter->blockers[blocker->key.kind], &blocker->link);
+    if (blocker->key.kind == BLOCKER_RESOURCE) {
+        list_remove(&skips->resources, &blocker->resource_link);
+    }
     ranges_clear(&blocker->positions, &skips->quota);
     skips->blockers_count--;
     skips->quota.used -= sizeof *blocker + blocker->key.name.size;
@@ -108,48 +121,71 @@ skips_unblock(struct skips *skips, struct blocker *blocker)
 #if !defined(QO_MUTANT_SKIPPED_ORDER_FORGOTTEN)
     ranges_move(&blocker->filter->unexamined, &blocker->positions, &skips->quota);
 #endif
+    agenda_wake(&skips->agenda, blocker->filter);
     free_blocker(skips, blocker);
 }
 
 /* -- Filters ----------------------------------------------------------------------------------- */
 
+struct filter_bucket *
+skips_filter_bucket(const struct skips *skips, uint64_t hash)
+{
+    return &skips->filter_buckets[hash % skips->filter_buckets_count];
+}
+
 static struct list *
 bucket_of_filter(struct skips *skips, const struct sha256 *key)
 {
-    return &skips->filter_buckets[key->bytes[0] % FILTER_BUCKETS];
+    return &skips_filter_bucket(skips, get_le64(key->bytes))->by_key;
 }
 
-static struct filter *
-find_or_add_filter(struct skips *skips, const struct sha256 *key)
+static void
+grow_filter_buckets(struct skips *skips)
 {
-    LIST_EACH (struct filter, filter, bucket_of_filter(skips, key), bucket_link) {
-        if (memcmp(&filter->key, key, sizeof *key) == 0) {
-            return filter;
+    uint32_t more = skips->filter_buckets_count > 0 ? skips->filter_buckets_count : 1;
+    skips->filter_buckets_count += more;
+    skips->quota.used += more * sizeof(struct filter_bucket);
+    mem_free(skips->filter_buckets);
+    skips->filter_buckets = mem_zalloc(skips->filter_buckets_count * sizeof(struct filter_bucket));
+    LIST_EACH (struct filter, filter, &skips->filters, link) {
+        struct route *route = &filter->route;
+        list_append(bucket_of_filter(skips, &filter->key), &filter->bucket_link);
+        if (route->cohort != NULL) {
+            list_append(&skips_filter_bucket(skips, route->hash)->by_value, &route->bucket_link);
         }
     }
-    struct filter *filter = mem_zalloc(sizeof *filter);
-    filter->key = *key;
-    filter->unexamined.ignores_quota = filter->kept.ignores_quota = true;
-    ranges_add(&filter->unexamined, (struct range){1, POSITION_END}, &skips->quota);
-    list_append(bucket_of_filter(skips, key), &filter->bucket_link);
-    list_append(&skips->filters, &filter->link);
-    skips->quota.used += sizeof *filter;
-    return filter;
 }
 
 struct filter *
-skips_use(struct skips *skips, const struct sha256 *key, int64_t now_us)
+skips_use(struct skips *skips, const struct take_query *query)
 {
-    struct filter *filter = find_or_add_filter(skips, key);
-    filter->used_us = now_us;
-    list_remove(&skips->filters, &filter->link);
+    struct bytes match = query->take.match;
+    if (skips->filters.count >= FILTERS_PER_BUCKET * skips->filter_buckets_count) {
+        grow_filter_buckets(skips);
+    }
+    LIST_EACH (struct filter, filter, bucket_of_filter(skips, &query->key), bucket_link) {
+        if (memcmp(&filter->key, &query->key, sizeof filter->key) == 0) {
+            return filter;
+        }
+    }
+    struct filter *filter = mem_zalloc(sizeof *filter + match.size);
+    filter->key = query->key;
+    filter->unexamined.ignores_quota = filter->kept.ignores_quota = true;
+    if (match.size > 0) {
+        filter->route.match = bytes_make(memcpy(filter + 1, match.data, match.size), match.size);
+    }
+    routes_add(skips, filter);
+    list_append(bucket_of_filter(skips, &filter->key), &filter->bucket_link);
     list_append(&skips->filters, &filter->link);
+    list_append(&skips->agenda.filters[FILTER_UNUSED], &filter->state_link);
+    skips->quota.used += sizeof *filter + match.size;
     return filter;
 }
 
 static void
 free_filter(struct skips *skips, struct filter *filter)
 {
+    QO_PRE(filter->state == FILTER_UNUSED);
     for (enum blocker_kind kind = 0; kind < BLOCKER_KINDS; kind++) {
         LIST_EACH (struct blocker, blocker, &filter->blockers[kind], link) {
             free_blocker(skips, blocker);
@@ -160,7 +196,9 @@ free_filter(struct skips *skips, struct filter *filter)
     ranges_clear(&filter->unexamined, &skips->quota);
     list_remove(bucket_of_filter(skips, &filter->key), &filter->bucket_link);
     list_remove(&skips->filters, &filter->link);
-    skips->quota.used -= sizeof *filter;
+    list_remove(&skips->agenda.filters[FILTER_UNUSED], &filter->state_link);
+    routes_remove(skips, filter);
+    skips->quota.used -= sizeof *filter + filter->route.match.size;
     mem_free(filter);
 }
 
@@ -180,15 +218,19 @@ drop_stale_blockers(struct skips *skips, struct filter *filter, uint64_t orders)
 void
 skips_trim(struct skips *skips, const struct slice *slice)
 {
-    LIST_EACH (struct filter, filter, &skips->filters, link) {
-        bool is_surplus = skips->quota.used > skips->quota.limit ||
-                          skips->filters.count > slice->seekers_count + IDLE_FILTERS_MAX ||
-                          slice->now_us - filter->used_us > SEARCH_IDLE_US;
-        if (is_surplus && !filter->is_active) {
-            free_filter(skips, filter);
-        } else {
-            drop_stale_blockers(skips, filter, slice->orders);
+    const struct list *unused = &skips->agenda.filters[FILTER_UNUSED];
+    LIST_EACH (struct filter, filter, unused, state_link) {
+        if (skips->quota.used <= skips->quota.limit && unused->count <= IDLE_FILTERS_MAX &&
+            slice->now_us - filter->used_us <= SEARCH_IDLE_US) {
+            break;
         }
+        free_filter(skips, filter);
+    }
+    /* The filters take turns, one in each slice. */
+    struct filter *next = LIST_ITEM(list_pop(&skips->filters), struct filter, link);
+    if (next != NULL) {
+        list_append(&skips->filters, &next->link);
+        drop_stale_blockers(skips, next, slice->orders);
     }
 }
 
@@ -198,7 +240,10 @@ skips_clear(struct skips *skips)
     LIST_EACH (struct filter, filter, &skips->filters, link) {
         free_filter(skips, filter);
     }
-    QO_ASSERT(skips->quota.used == skips->buckets_count * sizeof *skips->buckets);
+    QO_ASSERT(skips->quota.used == skips->buckets_count * sizeof *skips->buckets +
+                                       skips->filter_buckets_count * sizeof *skips->filter_buckets);
+    buf_free(&skips->routes.names);
+    mem_free(skips->filter_buckets);
     mem_free(skips->buckets);
     *skips = (struct skips){.quota.limit = skips->quota.limit};
 }

@@ -2,7 +2,8 @@
  * skips: the cache of a search. It records which orders need not be examined, and until when.
  *
  * An order's *position* is its `entered_seq`. A *filter* has the skips of all takes with one key
- * (take_query_key()). At first, all its positions are `unexamined`. A skipped order moves on:
+ * (take_query_key()). At first, all its positions are `unexamined`; with `match`, only those that
+ * it receives (routes.h). A skipped order moves on:
  *
  *   skipped for           moves to               and returns when
  *   `match`, a condition  nowhere                it changes, like every order (changes.c)
@@ -18,7 +19,9 @@
 #ifndef QUEUES_SKIPS_H
 #define QUEUES_SKIPS_H
 
+#include "agenda.h"
 #include "polling.h"
+#include "routes.h"
 
 enum blocker_kind {
     BLOCKER_TIME,
@@ -54,17 +57,20 @@ struct blocker {
     uint64_t rows;                /* About the number of orders that were added. */
     const struct seeker *guarded; /* The last take that got a guard for it, in `guarded_slice`. */
     uint64_t guarded_slice;
+    size_t guard_offset; /* In the `items` of that take. */
+    int64_t shortfall;   /* Each order needs at least this many more units than `key.value`. */
     enum watch watch;
     uint32_t heap_index; /* For WATCH_CHANGED. */
     /* An order has changed that refuses each waiting order for its own reason, so all need a
      * rescan. They were still blocked at the log index `valid_index`, unless that is 0. */
     bool is_touched;
     uint64_t valid_index;
-    struct list_link link, watch_link, touched_link, bucket_link;
+    struct list_link link, watch_link, touched_link, bucket_link, resource_link;
 };
 
 struct filter {
     struct sha256 key;
+    struct route route;
     struct ranges unexamined; /* Includes eligible orders, until they leave the queue. */
     struct list blockers[BLOCKER_KINDS];
     struct buf changed;
@@ -79,32 +85,53 @@ struct filter {
     int64_t used_us;
     struct list_link link, bucket_link;
 
-    /* Valid during a slice. */
-    struct list seekers; /* Those that want more orders. */
-    bool is_active, needs_proof, is_impatient, is_contended, has_examined;
+    struct list seekers; /* Those that want more orders, by arrival. */
+    struct list provers; /* Those of them that need a proof. */
+    enum filter_state state;
+    struct list_link state_link;
+    struct due due;
+    bool is_stalled; /* Its last slice has ended before its cohort reached the end of the queue. */
+
+    /* Valid while it is active. */
+    enum search_result result; /* For seekers that have no candidates, and need no proof. */
+    bool needs_proof, is_impatient, is_contended, has_examined;
     uint64_t proof_index;             /* The highest `since_index` that needs a proof. */
     struct ranges kept;               /* Returns to `unexamined` after the slice. */
     struct candidate last_competitor; /* The newest reserved one, if `competing_seeker` is set. */
     const struct seeker *competing_seeker;
     struct blocker *source; /* The last blocker that had a position to examine, or NULL. */
-    struct list_link active_link;
 };
 
-enum { FILTER_BUCKETS = 64 };
+static inline struct seeker *
+filter_first_seeker(const struct filter *filter)
+{
+    QO_PRE(filter->seekers.first != NULL);
+    return LIST_ITEM(filter->seekers.first, struct seeker, link);
+}
+
+struct filter_bucket {
+    struct list by_key, by_value;
+};
 
 struct skips {
     struct quota quota;
-    struct list filters; /* The least recently used comes first. */
-    struct list filter_buckets[FILTER_BUCKETS];
-    struct list *buckets; /* All blockers, by their hash. */
+    struct list filters;
+    struct agenda agenda;
+    struct routes routes;
+    struct filter_bucket *filter_buckets;
+    uint32_t filter_buckets_count;
+    struct list resources; /* The blockers of that kind in all filters. */
+    struct list *buckets;  /* All blockers, by their hash. */
     uint32_t buckets_count, blockers_count;
     bool has_skipped; /* Otherwise no change of the store concerns the cache. */
 };
 
 /* Returns the filter, and creates it if necessary. */
-struct filter *skips_use(struct skips *skips, const struct sha256 *key, int64_t now_us);
-/* Drops stale blockers, and inactive filters that are old or exceed a limit. */
+struct filter *skips_use(struct skips *skips, const struct take_query *query);
+struct filter_bucket *skips_filter_bucket(const struct skips *skips, uint64_t hash);
+/* Drops stale blockers, and unused filters that are old or exceed a limit. */
 void skips_trim(struct skips *skips, const struct slice *slice);
+/* No filter may have seekers. */
 void skips_clear(struct skips *skips);
 
 /* Adds positions to a blocker. Returns NULL if there is no room for a new one. */

@@ -108,6 +108,10 @@ refuse_claim(struct apply *apply, const struct claim *claim, const struct resour
     outcome->error = kind->counts ? QO_INSUFFICIENT : QO_RESOURCE_TAKEN;
     outcome->resource = resource_text(apply, kind->name, claim->name);
     outcome->available = free_capacity(record) + claim->before;
+    /* With a supply, the free units before the step do not decide alone. */
+    apply->shortfall = claim->supply == NULL && claim->after > outcome->available
+                           ? claim->after - outcome->available
+                           : 1;
     if (record->holders_count > 0) {
         outcome->held_by = arena_copy(apply->results, record->holders[0]);
     }

@@ -25,9 +25,16 @@ struct queue {
     int64_t used_us;
     struct list_link link;
 
+    /* The groups of takers. A taker in none of them is neither parked nor holds candidates. */
+    struct list pending;   /* The next slice looks at these. */
+    struct list postponed; /* These join the search once the queue has an order. */
+    struct list staying;   /* These are in the search. */
+    struct list released;  /* Their requests have ended, and the end of the slice frees them. */
+    uint64_t arrivals, key_generation;
+
     struct search *search;
-    struct slice slice;      /* The running one, or else the last one. */
-    struct buf participants; /* Its takers, as pointers. */
+    struct slice slice;          /* The running one, or else the last one. */
+    struct buf seekers, holders; /* The memory of its arrays. */
     size_t bytes;
     bool is_running, is_due;
     int64_t follow_us;       /* See LONG_QUEUE_ORDERS. */
@@ -114,6 +121,44 @@ find_or_add_queue(struct node *node, const struct definition *definition, uint16
     return queue;
 }
 
+static void
+set_group(struct taker *taker, struct list *group)
+{
+    if (taker->group != NULL) {
+        list_remove(taker->group, &taker->group_link);
+    }
+    if (group != NULL) {
+        list_append(group, &taker->group_link);
+    }
+    taker->group = group;
+}
+
+void
+queues_note_change(struct taker *taker)
+{
+    if (taker->queue != NULL) {
+        set_group(taker, &taker->queue->pending);
+    }
+}
+
+static void
+make_pending(struct list *group)
+{
+    LIST_EACH (struct taker, taker, group, group_link) {
+        queues_note_change(taker);
+    }
+}
+
+static void
+free_released(struct node *node, struct queue *queue)
+{
+    LIST_EACH (struct taker, taker, &queue->released, group_link) {
+        search_withdraw(queue->search, &taker->seeker, node_now_us(node));
+        taker_free(taker);
+    }
+    queue->released = (struct list){0};
+}
+
 bool
 queues_locate(struct node *node, struct taker *taker)
 {
@@ -138,6 +183,8 @@ queues_locate(struct node *node, struct taker *taker)
     taker->queue->is_due |= taker->parked != NULL;
     list_remove(&node->takes->unlocated, &taker->link);
     list_append(&taker->queue->takers, &taker->link);
+    taker->seeker.arrival = ++taker->queue->arrivals;
+    queues_note_change(taker);
     return true;
 }
 
@@ -162,13 +209,16 @@ queues_remove(struct node *node, struct taker *taker)
     struct queue *queue = taker->queue;
     node->takes->message_bytes[taker->until_us != 0] -= taker->message.size;
     list_remove(queue != NULL ? &queue->takers : &node->takes->unlocated, &taker->link);
-    if (queue != NULL) {
-        queue->used_us = node_now_us(node);
-        queue->is_due |= taker->holds;
-    }
-    taker->is_released = true;
-    if (!taker->is_in_slice) {
+    if (queue == NULL) {
         taker_free(taker);
+        return;
+    }
+    queue->used_us = node_now_us(node);
+    queue->is_due |= taker->holds;
+    taker->awaits_slice = false;
+    set_group(taker, &queue->released);
+    if (!queue->is_running) {
+        free_released(node, queue);
     }
 }
 
@@ -183,22 +233,25 @@ queue_search_again(struct queue *queue)
 /* -- Slices ------------------------------------------------------------------------------------ */
 
 static void
-report_results(struct node *node, struct queue *queue)
+end_slice(struct node *node, struct queue *queue, bool has_run)
 {
-    struct taker *const *takers = (void *)queue->participants.data;
-    for (size_t i = 0; i < queue->participants.size / sizeof(struct taker *); i++) {
-        struct taker *taker = takers[i];
-        bool is_awaited = taker->awaits_slice;
-        taker->is_in_slice = taker->awaits_slice = false;
-        /* Candidates that their take no longer wants are free for the others. */
-        queue->is_due |= !is_awaited && !taker->holds && taker->seeker.result == SEARCH_FOUND;
-        if (taker->is_released) {
-            taker_free(taker);
-        } else if (is_awaited) {
-            node->takes->on_result(node, taker, taker->seeker.result);
+    static_assert(offsetof(struct taker, seeker) == 0, "a seeker is cast to its taker");
+    for (uint32_t i = 0; i < queue->slice.seekers_count; i++) {
+        struct taker *taker = (struct taker *)(void *)queue->slice.seekers[i];
+        if (!taker->awaits_slice) {
+            /* Candidates that their take no longer wants are free for the others. */
+            queue->is_due |= taker->seeker.result == SEARCH_FOUND;
+            continue;
         }
+        if (seeker_stays(&taker->seeker)) {
+            set_group(taker, &queue->staying);
+        } else {
+            set_group(taker, has_run || taker->needs_proof ? &queue->pending : &queue->postponed);
+        }
+        node->takes->on_result(node, taker, taker->seeker.result);
     }
-    buf_clear(&queue->participants);
+    queue->is_running = false;
+    free_released(node, queue);
 }
 
 /* Thread: reader. */
@@ -216,9 +269,8 @@ slice_has_run(struct node *node, struct read_job *job)
     read_job_free(node, job);
     node->takes->cache_bytes += queue->slice.bytes - queue->bytes;
     queue->bytes = queue->slice.bytes;
-    queue->is_running = false;
     queue->is_due |= queue->slice.is_unfinished;
-    report_results(node, queue);
+    end_slice(node, queue, true);
 }
 
 static void
@@ -228,16 +280,16 @@ await_index(struct queue *queue, uint64_t index)
 }
 
 /* Adds a parked take to the next slice, unless it must wait. */
-static bool
+static void
 add_seeker(struct node *node, struct queue *queue, struct taker *taker)
 {
     if (node_now_us(node) < taker->paused_until_us) {
-        return false;
+        return;
     }
     taker->paused_until_us = 0;
     if (queue->searched_index < taker->barrier.committed_index) {
         await_index(queue, taker->barrier.committed_index);
-        return false;
+        return;
     }
     taker_prepare_slice(node, taker);
     if (taker->needs_proof && !taker->is_settled) {
@@ -246,19 +298,19 @@ add_seeker(struct node *node, struct queue *queue, struct taker *taker)
     taker->awaits_slice = true;
     taker->seeker.result = SEARCH_NONE;
     queue->slice.seekers[queue->slice.seekers_count++] = &taker->seeker;
-    return true;
 }
 
 static void
-prepare_slice(struct node *node, struct queue *queue, struct arena *arena)
+prepare_slice(struct node *node, struct queue *queue)
 {
+    size_t array_size = (queue->takers.count + 1) * sizeof(struct seeker *);
     size_t limit = node->options.memory_bytes / CACHE_SHARE;
     size_t of_others = node->takes->cache_bytes - queue->bytes;
     struct slice *slice = &queue->slice;
     queue->searched_index = engine_applied_index(node->engine);
     *slice = (struct slice){
-        .seekers = arena_alloc(arena, queue->takers.count * sizeof(struct seeker *)),
-        .holders = arena_alloc(arena, queue->takers.count * sizeof(struct seeker *)),
+        .seekers = (void *)buf_reserve(&queue->seekers, array_size),
+        .holders = (void *)buf_reserve(&queue->holders, array_size),
         .now = engine_time(node->engine),
         .now_us = node_now_us(node),
         .event_times = node->takes->event_times,
@@ -267,29 +319,47 @@ prepare_slice(struct node *node, struct queue *queue, struct arena *arena)
         .due = INT64_MAX,
         .due_us = INT64_MAX,
     };
-    LIST_EACH (struct taker, taker, &queue->takers, link) {
+}
+
+static void
+add_takers(struct node *node, struct queue *queue, bool is_empty)
+{
+    struct slice *slice = &queue->slice;
+    uint64_t generation = taker_key_generation(node);
+    if (queue->key_generation != generation) {
+        queue->key_generation = generation;
+        make_pending(&queue->staying);
+    }
+    if (!is_empty) {
+        make_pending(&queue->postponed);
+    }
+    LIST_EACH (struct taker, taker, &queue->pending, group_link) {
+        search_withdraw(queue->search, &taker->seeker, slice->now_us);
         if (taker->holds) {
             slice->holders[slice->holders_count++] = &taker->seeker;
-        }
-        if (taker->holds || (taker->parked != NULL && add_seeker(node, queue, taker))) {
-            taker->is_in_slice = true;
-            buf_append(&queue->participants, &taker, sizeof(struct taker *));
+        } else if (taker->parked != NULL) {
+            add_seeker(node, queue, taker);
+        } else {
+            set_group(taker, NULL);
         }
     }
 }
 
-/* Reports whether the prepared slice can be skipped. The counts of a renamed state prove nothing,
- * because a migration can move an order between them while they are read. */
+/* The counts of a renamed state prove nothing, because a migration can move an order between them
+ * while they are read. */
 static bool
-is_trivial(const struct node *node, const struct queue *queue, bool was_unfinished)
+is_surely_empty(const struct node *node, const struct queue *queue)
+{
+    return queue->slice.orders == 0 && queue->states.size == 2 &&
+           queue->definitions == registry_count(store_registry(node->store), REGISTRY_PUBLISHED);
+}
+
+static bool
+is_unneeded(const struct queue *queue)
 {
     const struct slice *slice = &queue->slice;
-    if (slice->seekers_count == 0) {
-        return !was_unfinished &&
-               (slice->orders < LONG_QUEUE_ORDERS || slice->now_us < queue->follow_us);
-    }
-    return slice->orders == 0 && queue->states.size == 2 &&
-           queue->definitions == registry_count(store_registry(node->store), REGISTRY_PUBLISHED);
+    return slice->seekers_count == 0 && queue->staying.count == 0 &&
+           (slice->orders < LONG_QUEUE_ORDERS || slice->now_us < queue->follow_us);
 }
 
 static void
@@ -301,16 +371,21 @@ start_slice(struct node *node, struct queue *queue)
     }
     job->is_scan = queue->slice.is_unfinished;
     queue->is_due = false;
-    prepare_slice(node, queue, &job->arena);
-    if (is_trivial(node, queue, job->is_scan)) {
+    queue->is_running = true;
+    prepare_slice(node, queue);
+    bool is_empty = is_surely_empty(node, queue);
+    if (is_empty && job->is_scan) {
+        make_pending(&queue->staying); /* Some of them may wait for a proof. */
+    }
+    add_takers(node, queue, is_empty);
+    if (is_empty || (!job->is_scan && is_unneeded(queue))) {
         read_job_free(node, job);
-        report_results(node, queue);
+        end_slice(node, queue, false);
         return;
     }
     job->context = queue;
     job->run = run_slice;
     job->done = slice_has_run;
-    queue->is_running = true;
     queue->follow_us = node_now_us(node) + IDLE_FOLLOW_US;
     readers_submit(node, job);
 }
@@ -364,8 +439,20 @@ free_queue(struct takes *takes, struct queue *queue)
     list_remove(&takes->queues, &queue->link);
     search_close(queue->search);
     buf_free(&queue->states);
-    buf_free(&queue->participants);
+    buf_free(&queue->seekers);
+    buf_free(&queue->holders);
     mem_free(queue);
+}
+
+static bool
+has_paused_taker(const struct queue *queue)
+{
+    LIST_EACH (const struct taker, taker, &queue->pending, group_link) {
+        if (taker->parked != NULL && taker->paused_until_us != 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void
@@ -382,6 +469,7 @@ queues_tick(struct node *node)
         (void)queues_locate(node, taker);
     }
     LIST_EACH (struct queue, queue, &takes->queues, link) {
+        queue->is_due |= has_paused_taker(queue);
         if (queue->is_running) {
             continue;
         }

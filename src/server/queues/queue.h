@@ -1,7 +1,8 @@
 /*
  * queue: the takes of each state on this node. It decides when a reader runs the next slice of the
  * state's search (queues/search.h): at once for a new take or a new order, and otherwise at most
- * once per tick. A queue has one slice at a time.
+ * once per tick. A queue has one slice at a time. A parked take stays in the search, so that the
+ * loop visits it only when it changes or has a result.
  *
  * Limit: the caches of all searches share 1/64 of `memory_bytes`, from the budget's reserve.
  * Thread: loop.
@@ -24,6 +25,9 @@ bool queues_add(struct node *node, struct taker *taker);
 void queues_remove(struct node *node, struct taker *taker);
 /* Sets `taker->queue`, and returns true, if this node knows the state by now. */
 bool queues_locate(struct node *node, struct taker *taker);
+
+/* Makes the next slice look at the take again. Must be called when it is parked or unparked. */
+void queues_note_change(struct taker *taker);
 
 /* These accept NULL, which is an empty queue. */
 void queue_search_again(struct queue *queue);

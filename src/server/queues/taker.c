@@ -73,14 +73,20 @@ taker_free(struct taker *taker)
     mem_free(taker);
 }
 
+uint64_t
+taker_key_generation(const struct node *node)
+{
+    return store_access_changes(node->store) +
+           registry_count(store_registry(node->store), REGISTRY_PUBLISHED);
+}
+
 void
 taker_prepare_slice(struct node *node, struct taker *taker)
 {
     const struct registry *registry = store_registry(node->store);
     struct seeker *seeker = &taker->seeker;
-    uint64_t generation =
-        store_access_changes(node->store) + registry_count(registry, REGISTRY_PUBLISHED);
-    QO_PRE(taker->parked != NULL && !taker->is_in_slice);
+    uint64_t generation = taker_key_generation(node);
+    QO_PRE(taker->parked != NULL && !seeker_stays(seeker));
     if (taker->key_generation != generation) {
         /* A revoked client has no principal. It is rejected once an order is found for it. */
         principal_release(seeker->query.principal);
@@ -91,5 +97,6 @@ taker_prepare_slice(struct node *node, struct taker *taker)
     }
     taker->is_settled = taker->needs_proof && engine_has_passed(node->engine, &taker->barrier);
     seeker->needs_proof = taker->needs_proof;
+    seeker->may_stay = !taker->needs_proof || taker->is_settled;
     seeker->since_index = taker->is_settled ? taker->barrier.index : taker->barrier.committed_index;
 }

@@ -1,8 +1,8 @@
 /*
  * taker: the state of one order.take on this node.
  *
- * Thread: loop. While `is_in_slice` is set, a reader uses `seeker`, and the loop must not change
- * it.
+ * Thread: loop. While a slice of its queue runs, a reader may use `seeker`, and the loop must not
+ * change it.
  */
 #ifndef SERVER_QUEUES_TAKER_H
 #define SERVER_QUEUES_TAKER_H
@@ -30,10 +30,10 @@ struct taker {
     uint64_t missed_position; /* The first candidate of the last attempt that took nothing. */
     int64_t paused_until_us;
 
-    bool is_in_slice;
-    bool awaits_slice; /* It has stayed parked since the slice began, so the result applies. */
+    struct list *group; /* One of the queue's groups, or NULL. */
+    struct list_link group_link;
+    bool awaits_slice; /* It has stayed parked since it joined the search, so a result applies. */
     bool is_settled;   /* The slice sees the writes before `barrier`. */
-    bool is_released;  /* Its request has ended, and the end of the slice frees it. */
     uint64_t key_generation;
 
     uint32_t timeout_ms;
@@ -46,6 +46,8 @@ struct take take_of_request(const struct wire_request *wire);
 
 struct taker *taker_new(const struct request *request, const struct wire_request *wire);
 void taker_free(struct taker *taker);
+/* Returns a number that changes when the keys of all takes must be computed again. */
+uint64_t taker_key_generation(const struct node *node);
 /* Updates the seeker of a parked take for the next slice. */
 void taker_prepare_slice(struct node *node, struct taker *taker);
 

@@ -39,6 +39,7 @@ park(struct node *node, struct request *request, const struct wait_kind *kind, i
     taker->holds = false;
     taker->needs_proof = kind == &searching;
     wait_park(wait_queue_of(node, kind, BYTES_NONE), request, until_us);
+    queues_note_change(taker);
     queue_search_again(taker->queue);
 }
 
@@ -51,6 +52,7 @@ unpark(struct taker *taker)
     }
     taker->parked = NULL;
     taker->awaits_slice = false;
+    queues_note_change(taker);
     return request;
 }
 
@@ -230,25 +232,27 @@ takes_progress(struct node *node)
 }
 
 static void
-check_parked(struct node *node, struct wait_queue *parked)
+check_searching(struct node *node, struct wait_queue *parked)
 {
     int64_t cancelled_us = node_now_us(node) - CANCELLED_SEARCH_MS * INT64_C(1000);
     LIST_EACH (struct request, request, &parked->requests, wait.link) {
-        const struct taker *taker = request->state;
-        if (taker->needs_proof && taker->until_us != 0 && taker->asked_us < cancelled_us &&
-            taker->is_scanning && !is_worker_waiting(node, request)) {
+        struct taker *taker = request->state;
+        if (taker->until_us != 0 && taker->asked_us < cancelled_us && taker->is_scanning &&
+            !is_worker_waiting(node, request)) {
             give_up(node, request);
-        } else if (taker->needs_proof || taker->paused_until_us != 0) {
-            queue_search_again(taker->queue);
+            continue;
         }
+        if (has_lost_reign(node, taker)) {
+            queues_note_change(taker);
+        }
+        queue_search_again(taker->queue);
     }
 }
 
 void
 takes_tick(struct node *node)
 {
-    wait_each_queue(node, &searching, check_parked);
-    wait_each_queue(node, &waiting, check_parked);
+    wait_each_queue(node, &searching, check_searching);
     queues_tick(node);
 }
 

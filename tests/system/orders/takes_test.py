@@ -199,6 +199,28 @@ class Takes(harness.Test):
             self.assertEqual(in_zone(), ["b-3"])
         self.finish("b-1", "b-2", "b-3")
 
+    def test_waiting_zones_survive_departures_and_a_new_leader(self):
+        zones = range(100, 130)
+        self.create("z-closed", zone=99)
+        leader = self.cluster.leader()
+        with self.cluster.connect(self.cluster.others(leader)[0], harness.HANG) as one, \
+                self.cluster.connect(self.cluster.others(leader)[1], harness.HANG) as other:
+            takes = {}
+            for zone in zones:
+                connection = (one, other)[zone % 2]
+                departing = self.send_take(connection, match={"zone": zone}, wait_ms=1)
+                takes[zone] = self.send_take(connection, match={"zone": zone}, wait_ms=60000)
+                self.assertEqual(departing(), [])
+            self.take_nothing(one)
+            self.take_nothing(other)
+            self.cluster.kill(leader)
+            self.cluster.restart(leader)
+            for zone in zones:
+                self.create(f"z-{zone}", zone=zone)
+                self.assertEqual(takes[zone](), [f"z-{zone}"])
+        self.assertEqual(self.take(), ["z-closed"])
+        self.finish("z-closed", *(f"z-{zone}" for zone in zones))
+
     def test_waiting_workers_cause_no_log_entries(self):
         """If a waiting worker caused entries, every idle worker would cause writes on all disks."""
         leader = self.cluster.leader()

@@ -29,8 +29,9 @@ static const char *const task_source =
     "  after: {type: integer}\n  bench: {type: string}\n  gate: {type: string}\n"
     "  key: {type: string}\n  lock: {type: string, unique: true}\n  note: {type: string}\n"
     "  place: {type: string}\n  size: {type: integer}\n  tool: {type: string}\n"
-    "resources: {tool: tool, bench: bench}\n"
-    "states: {OPEN: {}, BUSY: {holds: [tool, bench]}, DONE: {final: true}}\n"
+    "  units: {type: counts}\n"
+    "resources: {tool: tool, bench: bench, stock: units}\n"
+    "states: {OPEN: {}, BUSY: {holds: [tool, bench, stock]}, DONE: {final: true}}\n"
     "events:\n"
     "  take: {from: OPEN, to: BUSY, when: size < 5, accepts: [note], set: {lock: key},\n"
     "         then: [{order: gate, event: pass}]}\n"
@@ -101,6 +102,7 @@ search_for(struct fixture *f, uint32_t number, struct take take)
     seeker->query.take = take;
     seeker->query.key = take_query_key(&seeker->query, store_registry(f->world.store));
     seeker->needs_proof = true;
+    seeker->arrival = number;
     seeker->since_index = store_applied(f->world.store)->index;
     do {
         struct slice slice = {
@@ -301,6 +303,45 @@ units_that_arrive_during_a_proposal_go_to_the_older_claim(void **state)
 }
 
 static void
+create_claim(struct fixture *f, const char *id, uint8_t name, uint8_t units)
+{
+    const uint8_t map[] = {0x81, 0xa1, name, units};
+    struct buf buf = {0};
+    struct attributes_builder list = attributes_build(&buf);
+    attributes_append(&list, bytes_text("units"), VALUE_MAP, bytes_make(map, sizeof map));
+    struct operation operation = create_of(id, "task", attributes_built(&list));
+    const struct command command = command_of(&operation, 1, NULL);
+    assert_applied(world_outcome(&f->world, &command));
+    buf_free(&buf);
+}
+
+static void
+only_units_that_suffice_for_an_older_claim_void_a_take(void **state)
+{
+    (void)state;
+    static const struct {
+        uint32_t limit;
+        int64_t capacity;
+        const char *taken;
+    } cases[] = {{1, 49, "one "}, {1, 50, ""}, {2, 19, "one two "}, {2, 20, ""}};
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct fixture f;
+        fixture_open(&f, SIZE_MAX);
+        put_capacity(&f, "stock", "*", 5);
+        create_claim(&f, "medium", 'a', 50);
+        create_claim(&f, "large", 'a', 100);
+        create_claim(&f, "one", 'b', 1);
+        create_claim(&f, "small", 'a', 20);
+        create_claim(&f, "two", 'a', 1);
+        (void)search_for(&f, 0, take_of(&f, "plain", "", cases[i].limit));
+        assert_int_equal(seeker_count(&f.seekers[0]), cases[i].limit);
+        put_capacity(&f, "stock", "a", cases[i].capacity);
+        assert_string_equal(execute(&f, 0), cases[i].taken);
+        fixture_close(&f);
+    }
+}
+
+static void
 ping_gate(struct fixture *f, uint32_t slices)
 {
     (void)slices;
@@ -440,6 +481,36 @@ a_rescan_finds_an_order_behind_one_that_stays_blocked(void **state)
 }
 
 static void
+only_a_take_that_finds_nothing_forces_a_rescan(void **state)
+{
+    (void)state;
+    struct fixture f;
+    fixture_open(&f, SIZE_MAX);
+    assert_applied(world_create(&f.world, "g0", "gate", "used=1", NULL));
+    create_backlog(&f, "gate=g0 size=1", 1);
+    assert_applied(world_create(&f.world, "fits", "task", "gate=g0 size=7", NULL));
+    const struct take take = take_of(&f, "weigh", "", 1);
+    (void)search_for(&f, 0, take);
+    f.now_us = 0;
+    uint32_t rescans = 0;
+    for (int i = 0; i < 10; i++) {
+        char id[16];
+        (void)snprintf(id, sizeof id, "job%d", i);
+        assert_applied(world_create(&f.world, id, "task", "", NULL));
+        ping_gate(&f, 0);
+        rescans += search_for(&f, 0, take) > 1;
+        assert_memory_equal(execute(&f, 0), id, strlen(id));
+        f.now_us = 0; /* So that the rate limit admits no further rescan. */
+    }
+    assert_int_equal(rescans, 1);
+    assert_applied(world_send(&f.world, "g0", "flip", "", NULL));
+    assert_applied(world_send(&f.world, "g0", "flip", "", NULL));
+    (void)search_for(&f, 0, take);
+    assert_string_equal(execute(&f, 0), "fits ");
+    fixture_close(&f);
+}
+
+static void
 a_restock_of_many_resources_costs_one_scan(void **state)
 {
     (void)state;
@@ -554,11 +625,13 @@ main(void)
         cmocka_unit_test(a_search_stops_when_the_units_run_out),
         cmocka_unit_test(a_full_cache_forgets_no_order),
         cmocka_unit_test(units_that_arrive_during_a_proposal_go_to_the_older_claim),
+        cmocka_unit_test(only_units_that_suffice_for_an_older_claim_void_a_take),
         cmocka_unit_test(a_busy_blocker_neither_stalls_nor_reorders_the_queue),
         cmocka_unit_test(a_stream_of_changes_starves_no_order),
         cmocka_unit_test(alternating_blockers_starve_no_order),
         cmocka_unit_test(the_backlog_of_one_blocker_is_not_rescanned),
         cmocka_unit_test(a_rescan_finds_an_order_behind_one_that_stays_blocked),
+        cmocka_unit_test(only_a_take_that_finds_nothing_forces_a_rescan),
         cmocka_unit_test(a_restock_of_many_resources_costs_one_scan),
         cmocka_unit_test(takes_the_same_orders_as_a_scan),
     };

@@ -41,6 +41,7 @@ struct prediction {
     /* For a refusal. `name` is valid until the next prediction. */
     struct bytes name;
     uint16_t resource_kind;
+    int64_t shortfall; /* For OBSTACLE_RESOURCE: a lower bound of the missing units, at least 1. */
     /* For OBSTACLE_ORDER: a hash of what the order needs, such as one driver's consent to one
      * event. If an order is refused for a need, so are all others with that need. It is 0 if the
      * refusal depends on the values that the order sends. */

@@ -6,6 +6,8 @@
  * examines an order again only when that reason may have ended. The cache is derived from the store
  * alone, so it is valid on every member and in every term, and losing it only causes a rescan.
  *
+ * A take can *stay* in the search between slices. It then costs nothing until a change concerns it.
+ *
  * Thread: any, one at a time.
  */
 #ifndef QUEUES_SEARCH_H
@@ -21,6 +23,7 @@
 /* The skips of a kind of takes are dropped after this time without such a take. */
 #define SEARCH_IDLE_US (INT64_C(15) * 60 * 1000000)
 
+struct filter;
 struct search;
 
 /* The parameters of a take that decide which orders it can get. */
@@ -57,14 +60,26 @@ struct seeker {
     struct take_query query;
     bool needs_proof;  /* SEARCH_NONE will become an empty response. */
     bool is_impatient; /* It has no `wait_ms`, so it cannot wait for a periodic check. */
+    /* It stays until SEARCH_FOUND, or with `needs_proof` until any other result than
+     * SEARCH_UNFINISHED. Meanwhile, the caller must neither change nor free it. */
+    bool may_stay;
     uint64_t since_index;
+    uint64_t arrival; /* Unique. Takes with lower numbers are served first. */
     /* Each slice that searches for this take replaces the remaining fields. */
     enum search_result result;
     struct buf candidates; /* An array of struct candidate. */
     struct buf items;      /* For `candidates` of the command (apply/take.h). */
     uint32_t guards_count;
-    struct list_link link;
+    bool is_listed; /* In the `seekers` of the running slice. */
+    struct filter *filter;
+    struct list_link link, prover_link;
 };
+
+static inline bool
+seeker_stays(const struct seeker *seeker)
+{
+    return seeker->filter != NULL;
+}
 
 static inline uint32_t
 seeker_count(const struct seeker *seeker)
@@ -79,7 +94,9 @@ seeker_candidate(const struct seeker *seeker, uint32_t number)
 }
 
 struct slice {
-    struct seeker **seekers;       /* The takes to search for, in the sequence of their arrival. */
+    /* The takes to search for, besides those that have stayed. The slice adds those whose stay
+     * ends, so the array needs room for all. It also sorts both arrays by arrival. */
+    struct seeker **seekers;
     const struct seeker **holders; /* Takes in flight, whose candidates are reserved. */
     uint32_t seekers_count, holders_count;
     int64_t now;                     /* The cluster's time. */
@@ -92,6 +109,7 @@ struct slice {
     int64_t due, due_us;
     bool is_unfinished;
     size_t bytes;
+    uint64_t work; /* In the units of src/apply/cost.h. */
 };
 
 /* `list` is registry_list_of() the state, so one search serves all names of a renamed state. */
@@ -99,5 +117,7 @@ struct search *search_open(uint16_t machine, uint16_t list);
 void search_close(struct search *search);
 /* `view` must not be older than that of the slice before. */
 void search_run(struct search *search, struct store_view *view, struct slice *slice);
+/* Ends the take's stay, if it has one. All stays must end before search_close(). */
+void search_withdraw(struct search *search, struct seeker *seeker, int64_t now_us);
 
 #endif

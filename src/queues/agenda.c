@@ -1,0 +1,124 @@
+/* See agenda.h. Thread: one at a time. */
+#include "agenda.h"
+
+#include <stdlib.h>
+
+#include "bounds.h"
+#include "skips.h"
+
+void
+agenda_move(struct agenda *agenda, struct filter *filter, enum filter_state state)
+{
+    list_remove(&agenda->filters[filter->state], &filter->state_link);
+    list_append(&agenda->filters[state], &filter->state_link);
+    filter->state = state;
+}
+
+void
+agenda_wake(struct agenda *agenda, struct filter *filter)
+{
+    if (filter->state == FILTER_ASLEEP || filter->state == FILTER_TIMED) {
+        agenda_move(agenda, filter, FILTER_READY);
+    }
+}
+
+static bool
+has_come(struct due due, const struct slice *slice)
+{
+    return due.time <= slice->now || due.us <= slice->now_us;
+}
+
+static struct due
+earlier_due(struct due a, struct due b)
+{
+    return (struct due){a.time < b.time ? a.time : b.time, a.us < b.us ? a.us : b.us};
+}
+
+static void
+wake_timed(struct agenda *agenda, const struct slice *slice)
+{
+    agenda->due = DUE_NEVER;
+    LIST_EACH (struct filter, filter, &agenda->filters[FILTER_TIMED], state_link) {
+        if (has_come(filter->due, slice)) {
+            agenda_wake(agenda, filter);
+        } else {
+            agenda->due = earlier_due(agenda->due, filter->due);
+        }
+    }
+}
+
+struct ranked_filter {
+    uint64_t arrival;
+    struct filter *filter;
+};
+
+static int
+compare_ranks(const void *a, const void *b)
+{
+    const struct ranked_filter *left = a, *right = b;
+    return (left->arrival > right->arrival) - (left->arrival < right->arrival);
+}
+
+/* If several filters accept an order, the take that has waited longest gets it. */
+static void
+sort_active(struct agenda *agenda)
+{
+    const struct list *active = &agenda->filters[FILTER_ACTIVE];
+    struct ranked_filter *ranked = mem_alloc(active->count * sizeof *ranked);
+    uint32_t count = 0;
+    LIST_EACH (struct filter, filter, active, state_link) {
+        ranked[count++] = (struct ranked_filter){filter_first_seeker(filter)->arrival, filter};
+    }
+    qsort(ranked, count, sizeof *ranked, compare_ranks);
+    for (uint32_t i = 0; i < count; i++) {
+        agenda_move(agenda, ranked[i].filter, FILTER_ACTIVE);
+    }
+    mem_free(ranked);
+}
+
+void
+agenda_begin_slice(struct agenda *agenda, const struct slice *slice)
+{
+    uint32_t left = SLICE_FILTERS;
+    if (has_come(agenda->due, slice)) {
+        wake_timed(agenda, slice);
+    }
+    LIST_EACH (struct filter, filter, &agenda->filters[FILTER_STANDING], state_link) {
+        agenda_move(agenda, filter, FILTER_ACTIVE);
+    }
+    LIST_EACH (struct filter, filter, &agenda->filters[FILTER_READY], state_link) {
+        if (left-- == 0) {
+            break;
+        }
+        agenda_move(agenda, filter, FILTER_ACTIVE);
+    }
+    if (agenda->filters[FILTER_ACTIVE].count > 1) {
+        sort_active(agenda);
+    }
+}
+
+void
+agenda_rest(struct agenda *agenda, struct filter *filter, const struct slice *slice)
+{
+    if (has_come(filter->due, slice)) {
+        agenda_move(agenda, filter,
+                    FILTER_STANDING); /* Paced work must not start a slice at once. */
+    } else if (filter->due.time == INT64_MAX && filter->due.us == INT64_MAX) {
+        agenda_move(agenda, filter, FILTER_ASLEEP);
+    } else {
+        agenda_move(agenda, filter, FILTER_TIMED);
+        agenda->due = earlier_due(agenda->due, filter->due);
+    }
+}
+
+void
+agenda_end_slice(const struct agenda *agenda, struct slice *slice)
+{
+    struct due due = agenda->filters[FILTER_TIMED].count > 0 ? agenda->due : DUE_NEVER;
+    LIST_EACH (const struct filter, filter, &agenda->filters[FILTER_STANDING], state_link) {
+        due = earlier_due(due, filter->due);
+    }
+    slice->due = due.time;
+    slice->due_us = due.us;
+    slice->is_unfinished |= agenda->filters[FILTER_READY].count > 0;
+}

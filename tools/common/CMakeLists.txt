@@ -16,10 +16,10 @@ target_link_libraries(qo_tools PUBLIC PkgConfig::JANSSON PRIVATE PkgConfig::YAML
 # fopencookie(), pthread_cond_clockwait() and wcwidth() need more than _DEFAULT_SOURCE.
 set_source_files_properties(pending.c text.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE)
 
-add_library(qo_tools_results STATIC notice.c schedule.c pending.c results.c target.c)
+add_library(qo_tools_results STATIC notice.c older.c schedule.c pending.c results.c target.c)
 target_sources(qo_tools_results PUBLIC
     FILE_SET HEADERS BASE_DIRS include
-    FILES include/tools/notice.h include/tools/pending.h
+    FILES include/tools/notice.h include/tools/older.h include/tools/pending.h
           include/tools/results.h include/tools/target.h)
 target_link_libraries(qo_tools_results PUBLIC qo_client qo_tools PRIVATE qo_flags)
 target_compile_definitions(qo_tools_results PRIVATE QO_TOOLS_VERSION="${PROJECT_VERSION}")

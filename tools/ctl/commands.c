@@ -52,9 +52,10 @@ const struct command commands[] = {
      "of the import; `order get` shows the original times.\n",
      run_order_history},
     {"order", "list", "MACHINE", 1, 1,
-     READS | OWN(KEY_STATE) | OWN(KEY_ENTERED_BEFORE) | OWN(KEY_ENTERED_AFTER) | OWN(KEY_MATCH) |
-         OWN(KEY_NEWEST) | OWN(KEY_LIMIT) | OWN(KEY_CURSOR) | OWN(KEY_ALL) | OWN(KEY_FAILING) |
-         OWN(KEY_FAILED) | OWN(KEY_WHY) | OWN(KEY_LAST_REASON),
+     READS | OWN(KEY_STATE) | OWN(KEY_ENTERED_BEFORE) | OWN(KEY_ENTERED_AFTER) |
+         OWN(KEY_ENTERED_SINCE) | OWN(KEY_MATCH) | OWN(KEY_NEWEST) | OWN(KEY_LIMIT) |
+         OWN(KEY_CURSOR) | OWN(KEY_ALL) | OWN(KEY_FAILING) | OWN(KEY_FAILED) | OWN(KEY_WHY) |
+         OWN(KEY_LAST_REASON),
      "List the orders of a machine.",
      "  quorderctl order list order --match customer_id=c-7 --newest\n"
      "  quorderctl order list order --state PAID --state SHIPPED --entered-before '2h ago'\n"
@@ -71,7 +72,8 @@ const struct command commands[] = {
      run_order_list},
     {"order", "count", "[MACHINE]", 0, 1,
      READS | OWN(KEY_MATCH) | OWN(KEY_WHY) | OWN(KEY_STATE) | OWN(KEY_ENTERED_BEFORE) |
-         OWN(KEY_ENTERED_AFTER) | OWN(KEY_FAILING) | OWN(KEY_LAST_REASON) | OWN(KEY_ALL),
+         OWN(KEY_ENTERED_AFTER) | OWN(KEY_ENTERED_SINCE) | OWN(KEY_FAILING) | OWN(KEY_LAST_REASON) |
+         OWN(KEY_ALL),
      "Count orders by state, or by reason.",
      "  quorderctl order count\n"
      "  quorderctl order count order --match customer_id=c-7\n"
@@ -195,20 +197,23 @@ const struct command commands[] = {
      "You can rerun the command. --machine defaults to the machine of the first order.\n",
      run_order_send},
     {"order", "export", "MACHINE", 1, 1,
-     READS | OWN(KEY_STATE) | OWN(KEY_ENTERED_BEFORE) | OWN(KEY_ENTERED_AFTER) | OWN(KEY_MATCH) |
-         OWN(KEY_NEWEST) | OWN(KEY_WITHOUT_PERSONAL) | OWN(KEY_NEW_NAMES),
+     READS | OWN(KEY_STATE) | OWN(KEY_ENTERED_BEFORE) | OWN(KEY_ENTERED_AFTER) |
+         OWN(KEY_ENTERED_SINCE) | OWN(KEY_MATCH) | OWN(KEY_NEWEST) | OWN(KEY_WITHOUT_PERSONAL) |
+         OWN(KEY_NEW_NAMES),
      "Export the orders of a machine as a table (CSV) or JSON.",
      "  quorderctl order export order > orders.csv\n"
+     "  quorderctl order export order --entered-since 2026-01-01 --entered-before 2026-02-01\n"
      "  quorderctl order export order --match customer_id=c-7 --state PAID -o jsonl\n\n"
      "`order import` reads the output. In a table, a value that a spreadsheet would run as a\n"
      "formula gets an apostrophe in front, which `order import` removes.\n",
      run_order_export},
 
     /* -- Machines -- */
-    {"machine", "check", "FILE ...", 1, 64, OWN(KEY_ENCODING),
+    {"machine", "check", "FILE ...", 1, (int)QO_DEFINITIONS_MAX, OWN(KEY_ENCODING),
      "Check definitions without a server.",
      "  quorderctl machine check cluster/definitions/order.yaml\n", run_machine_check},
-    {"machine", "test", "FILE ...", 1, 64, OWN(KEY_ENCODING) | OWN(KEY_SHOW_TRIED),
+    {"machine", "test", "FILE ...", 1, (int)QO_DEFINITIONS_MAX,
+     OWN(KEY_ENCODING) | OWN(KEY_SHOW_TRIED),
      "Run the flows in the comments of definitions, without a server.",
      "  quorderctl machine test cluster/definitions/order.yaml\n"
      "  quorderctl machine test meal.yaml trip.yaml      machines that use each other\n\n"
@@ -230,13 +235,13 @@ const struct command commands[] = {
      "one\n"
      "command: it removes the files that it has generated there for other machines.\n",
      run_machine_generate},
-    {"machine", "plan", "FILE ...", 1, 64, OWN(KEY_ENCODING) | OWN(KEY_ACCEPT),
+    {"machine", "plan", "FILE ...", 1, (int)QO_DEFINITIONS_MAX, OWN(KEY_ENCODING) | OWN(KEY_ACCEPT),
      "Show what an upload and a migration would do to the cluster's orders.",
      "  quorderctl machine plan bag@2.yaml\n"
      "  quorderctl machine plan machines/*.yaml --accept values,timeout\n\n"
      "This changes nothing. The exit status is 4 if there is a hazard that is not accepted.\n",
      run_machine_plan},
-    {"machine", "put", "FILE ...", 1, 64, OWN(KEY_ENCODING) | OWN(KEY_TRACE),
+    {"machine", "put", "FILE ...", 1, (int)QO_DEFINITIONS_MAX, OWN(KEY_ENCODING) | OWN(KEY_TRACE),
      "Upload definitions to the cluster, lower versions first.",
      "  quorderctl machine put cluster/definitions/order.yaml\n"
      "  quorderctl machine put cluster/definitions/shop/*.yaml\n",

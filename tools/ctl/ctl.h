@@ -58,6 +58,7 @@ enum ctl_key {
     KEY_STATE,
     KEY_ENTERED_BEFORE,
     KEY_ENTERED_AFTER,
+    KEY_ENTERED_SINCE,
     KEY_MATCH,
     KEY_NEWEST,
     KEY_WHY,
@@ -175,7 +176,7 @@ struct ctl {
     const char *actor, *reason, *trace, *expect_state, *cursor, *graph_format;
     uint64_t expect_version, machine_version, min_seq, from_version, to_version, from_seq, epoch;
     uint64_t limit;
-    int64_t as_of_us, entered_before_us, entered_after_us;
+    int64_t as_of_us, entered_before_us, entered_after_us, entered_since_us;
     enum qo_consistency consistency;
     const char *states[FILTERS_MAX], *machines[FILTERS_MAX], *ids[FILTERS_MAX], *codes[FILTERS_MAX];
     uint32_t shards[FILTERS_MAX];

@@ -13,6 +13,7 @@
 #include "cli/arguments.h"
 #include "cli/failures.h"
 #include "cli/help.h"
+#include "cli/output.h"
 #include "commands.h"
 #include "ctl.h"
 #include "root.h"
@@ -68,9 +69,13 @@ run_command(struct ctl *ctl, int argc, char **argv)
 static int
 flush_output(void)
 {
+    if (ctl_output_error() != 0) {
+        return ctl_output_error();
+    }
     errno = 0;
     if (fflush(stdout) == 0 && ferror(stdout) == 0) {
-        return 0;
+        /* NFS may report a full disk only when the file is closed. */
+        return close(STDOUT_FILENO) == 0 || errno == EBADF ? 0 : errno;
     }
     if (errno != 0) {
         return errno;

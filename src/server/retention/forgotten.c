@@ -332,7 +332,8 @@ fail_incomplete(struct reading *reading)
         .error = QO_UNAVAILABLE,
         .has_retry_after_ms = true,
         .retry_after_ms = QO_RETRY_AFTER_MS,
-        .message = bytes_text("The index of this attribute is being filled: repeat the request.")};
+        .reason = bytes_text("indexing"),
+        .message = bytes_text("The index of this attribute is still being built; retry later.")};
     reading_fail(reading, &failure);
 }
 

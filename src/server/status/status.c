@@ -9,6 +9,7 @@
 #include "requests/readers.h"
 #include "requests/reading.h"
 #include "status/connections.h"
+#include "store/index.h"
 #include "wire/response.h"
 
 enum { SIZES_MAX = 32 };
@@ -45,6 +46,9 @@ static void
 read_store_sizes(struct reading *reading)
 {
     store_sizes(reading->store, add_size, reading->job->context);
+    const struct store_index_builds builds = store_index_builds(reading->view);
+    add_size(reading->job->context, "index_builds", builds.count);
+    add_size(reading->job->context, "index_backlog", builds.backlog);
 }
 
 static struct bytes

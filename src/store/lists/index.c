@@ -18,6 +18,7 @@
 
 #include "common/assert.h"
 #include "common/attributes.h"
+#include "common/log.h"
 #include "late.h"
 #include "machine/machine.h"
 #include "machine/match.h"
@@ -257,6 +258,33 @@ put_filling(struct batch *batch, const struct key *key, uint64_t next_seq, uint6
     batch_put(batch, FAMILY_META, key, bytes_make(value, sizeof value));
 }
 
+static void
+check_filling(struct rocks_row row)
+{
+    if (row.key.size != key_filling(0, 0).size || row.value.size != 17 ||
+        row.value.data[0] != KEY_FORMAT) {
+        qo_fatal(FATAL_CORRUPT, "store: the state of a new index does not decode");
+    }
+}
+
+struct store_index_builds
+store_index_builds(struct store_view *view)
+{
+    struct store_index_builds builds = {0};
+    struct key first = key_filling(0, 0), end = key_behind_prefix(&first, 1);
+    const struct rocks_range range = {
+        .family = FAMILY_META, .snapshot = view->snapshot, .end = &end};
+    struct rocks_walk *rows = rocks_walk(view->store->rocks, &range);
+    for (bool found = rocks_seek(rows, &first); found; found = rocks_next(rows)) {
+        struct rocks_row row = rocks_row(rows);
+        check_filling(row);
+        builds.count++;
+        builds.backlog += get_le64(row.value.data + 9) + 1 - get_le64(row.value.data + 1);
+    }
+    rocks_walk_end(rows);
+    return builds;
+}
+
 void
 index_defined(struct store *store, const struct definition *definition)
 {
@@ -415,6 +443,24 @@ correct_rows(struct store *store, const struct store_indexed *of, struct buf *fi
     store_view_end(view);
 }
 
+/* Logs a step from seq `before` to `next` if it is the first or the last, or passes a tenth. */
+static void
+log_build(const struct store *store, const struct store_indexed *row, uint64_t before,
+          uint64_t next, uint64_t last)
+{
+    const struct machine_index *index = index_of(store, row->machine, row->attribute);
+    struct bytes machine =
+        machine_name(registry_get(store->registry, REGISTRY_PUBLISHED, index->all->first)->machine);
+    if (next > last) {
+        log_line(LOG_INFO, "index_built", "machine=%.*s attribute=%.*s", BYTES_FORMAT(machine),
+                 BYTES_FORMAT(index->name));
+    } else if (before == 1 || (before - 1) * 10 / last != (next - 1) * 10 / last) {
+        log_line(LOG_INFO, "index_building", "machine=%.*s attribute=%.*s percent=%llu",
+                 BYTES_FORMAT(machine), BYTES_FORMAT(index->name),
+                 (unsigned long long)((next - 1) * 100 / last));
+    }
+}
+
 /* Continues to fill the index that a row of `meta` describes. */
 static void
 fill_index(struct store *store, struct store_view *view, struct key *key, struct bytes value,
@@ -424,6 +470,7 @@ fill_index(struct store *store, struct store_view *view, struct key *key, struct
     struct store_indexed row = {.machine = get_be16(key->bytes + 1),
                                 .attribute = get_be16(key->bytes + 3)};
     uint64_t next = get_le64(value.data + 1), last = get_le64(value.data + 9);
+    const uint64_t before = next;
     struct buf filled = {0};
     next = keep_first(store_view_keep(view), row.machine) == 0
                ? fill_with_events(view, &batch, &filled, &row, next, last, budget)
@@ -440,6 +487,7 @@ fill_index(struct store *store, struct store_view *view, struct key *key, struct
         put_filling(&batch, key, next, last);
     }
     rocks_write(store->rocks, &batch);
+    log_build(store, &row, before, next, last);
     buf_free(&filled);
     batch_free(&batch);
 }
@@ -457,9 +505,7 @@ store_fill_indexes(struct store *store, uint32_t events_max)
     for (bool found = had_work; found && budget > 0; found = rocks_next(rows)) {
         struct rocks_row row = rocks_row(rows);
         struct key key = {.size = (uint32_t)row.key.size};
-        if (row.key.size != first.size || row.value.size != 17 || row.value.data[0] != KEY_FORMAT) {
-            qo_fatal(FATAL_CORRUPT, "store: the state of a new index does not decode");
-        }
+        check_filling(row);
         memcpy(key.bytes, row.key.data, row.key.size);
         fill_index(store, view, &key, row.value, &budget);
     }

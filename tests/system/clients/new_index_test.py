@@ -1,5 +1,5 @@
 """
-Goal: a loop over orders waits for a new index. If its timeout is too short, it warns and does not fail.
+Goal: a loop over orders waits for a new index. If its timeout is too short, it warns; an export fails.
 Method: add an index to a machine with orders, and search at once. A node fills indexes once a second, so an
 attempt that comes too late is repeated with another machine.
 """
@@ -15,7 +15,7 @@ BAG = """
 machine: %s
 version: %d
 initial: NEW
-attributes: {store: {type: string, indexed: %s}}
+attributes: {store: {type: string, indexed: %s}, name: {type: string, personal: true}}
 states: {NEW: {}, DONE: {final: true}}
 events: {finish: {from: NEW, to: DONE}}
 """
@@ -92,6 +92,34 @@ class Quorderctl(NewIndex, harness.Test):
 
     def test_continues_after_the_timeout(self):
         def warns():
-            done = self.search("export", "--timeout", "250ms", status=None)
+            done = self.search("list", "--timeout", "250ms", status=None)
             return done.returncode == 0 and done.stderr.count(WARNING) == 1
         harness.eventually(warns, what="the warning")
+
+    def test_an_export_is_complete_or_fails(self):
+        def fails(words):
+            done = self.ctl("order", *words, self.add_index(), "--match", "store=s", "-o", "jsonl",
+                            "--timeout", "250ms", status=None)
+            self.assertTrue(done.returncode != 0 or done.stdout.count("\n") == ORDERS, done)
+            return done.returncode == 1 and WARNING in done.stderr
+        for words in (["export"], ["list", "--all"], ["list", "--all", "--why"]):
+            harness.eventually(lambda words=words: fails(words), what=f"the failure of {words}")
+
+    def test_forget_advises_to_wait_for_the_index(self):
+        def fails():
+            words = ("order", "forget", "-m", self.add_index(), "--match", "store=s", "--dry-run")
+            done = self.ctl(*words, "--timeout", "250ms", status=None)
+            return "still being built" in done.stderr and (words, done.stderr)
+        words, message = harness.eventually(fails, what="an incomplete index")
+        self.assertNotIn("majority", message)
+        self.assertIn("--timeout 10m", message)
+        self.ctl(*words, "--timeout", "10m")
+
+    def test_status_and_log_show_the_build(self):
+        def shown():
+            name = self.add_index()
+            return self.ctl("cluster", "status").stdout.count("Member 1 is building 1 index") == 1 and name
+        harness.eventually(lambda: self.cluster.status(1)["store"]["index_builds"] == 0)
+        name = harness.eventually(shown, what="a build in the status")
+        harness.eventually(lambda: f"index_built node=1 machine={name} attribute=store" in self.cluster.logs())
+        self.assertNotIn("building", self.ctl("cluster", "status").stdout)

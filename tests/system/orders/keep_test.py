@@ -282,7 +282,7 @@ class Quiet(harness.Test):
         self.assertEqual(self.call("consumer.take", name="mail")["events"][0]["seq"], position)
         self.call("feed.read", from_seq=2, machines=["unused"])
         self.refused(210, self.call, "feed.read", from_seq=position - 1, machines=["refund"])
-        self.assertIn(f"starts at seq {position}", self.tail("--no-follow").stderr)
+        self.assertIn("p-1", self.tail("--no-follow").stdout)
         self.assertIn(f"starts at seq {position}", self.tail("--from-seq", "1").stderr)
         self.assertEqual(self.tail("--from-seq", "1", "--machine", "paper").stderr, "")
 

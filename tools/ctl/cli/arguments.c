@@ -78,6 +78,7 @@ static const struct binding bindings[KEYS_END] = {
     [KEY_STATE] = LIST(states, FILTERS_MAX),
     [KEY_ENTERED_BEFORE] = TIME(entered_before_us),
     [KEY_ENTERED_AFTER] = TIME(entered_after_us),
+    [KEY_ENTERED_SINCE] = TIME(entered_since_us),
     [KEY_MATCH] = LIST(matches, ATTRIBUTES_MAX),
     [KEY_LAST_REASON] = STRING(last_reason),
     [KEY_SELECTION] = STRING(selection),

@@ -80,6 +80,15 @@ is_out_of_disk(const struct qo_failure *failure)
            strcmp(failure->reason, "disk") == 0;
 }
 
+static bool
+awaits_index(const struct qo_failure *failure)
+{
+    /* Nodes before 0.7.0 send no reason. */
+    return failure->code == QO_CODE_UNAVAILABLE &&
+           (failure->reason != NULL ? strcmp(failure->reason, "indexing") == 0
+                                    : strstr(failure->message, "is being filled") != NULL);
+}
+
 bool
 ctl_rejects_certificate(const struct qo_failure *failure)
 {
@@ -96,6 +105,9 @@ find_advice(const struct ctl *ctl, const struct qo_failure *failure)
                      "--server-name "
                      "to a name in them."
                    : ctl_unreachable_advice(ctl);
+    }
+    if (awaits_index(failure)) {
+        return CTL_INDEX_ADVICE;
     }
     if (failure->code == QO_CODE_UNAVAILABLE && failure->reason != NULL) {
         return NULL; /* The cluster is closed, and the message has the remedy. */

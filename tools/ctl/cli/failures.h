@@ -11,6 +11,9 @@
 
 #include "ctl.h"
 
+#define CTL_INDEX_ADVICE                                                                           \
+    "To wait for the index, add --timeout 10m. quorderctl cluster status shows its progress."
+
 /* Returns EXIT_OK if the result is a success. Otherwise reports the failure and returns the exit
  * status for it. */
 int ctl_check_result(struct ctl *ctl, const struct qo_result *result);

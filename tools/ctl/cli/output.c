@@ -1,10 +1,28 @@
 /* See output.h. Thread: main; `feed tail` prints on libquorder's thread while main waits. */
 #include "cli/output.h"
 
+#include <errno.h>
 #include <stdlib.h>
 
 #include "tools/json.h"
 #include "tools/yaml.h"
+
+static int output_error;
+
+bool
+ctl_flush_output(void)
+{
+    if (output_error == 0 && (fflush(stdout) != 0 || ferror(stdout) != 0)) {
+        output_error = errno != 0 ? errno : EIO;
+    }
+    return output_error == 0;
+}
+
+int
+ctl_output_error(void)
+{
+    return output_error;
+}
 
 void
 ctl_print_json(const struct ctl *ctl, json_t *value)

@@ -21,4 +21,10 @@ void ctl_print_document(const struct ctl *ctl, const char *key, struct bytes doc
 /* Prints any value as JSON or YAML. */
 void ctl_print_json(const struct ctl *ctl, json_t *value);
 
+/* Flushes standard output. Returns false if this or an earlier write has failed. Call it directly
+ * after writing, while errno still has the cause. */
+bool ctl_flush_output(void);
+/* Returns the errno of the first failure that ctl_flush_output() has seen, or 0. */
+int ctl_output_error(void);
+
 #endif

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "bulk/report.h"
 #include "calls.h"
 #include "cli/failures.h"
 #include "cli/output.h"
@@ -90,6 +91,7 @@ struct qo_result *
 pages_await_index(struct ctl *ctl, struct qo_request *request, bool *is_incomplete)
 {
     int64_t end_us = clock_monotonic_us() + (int64_t)ctl->timeout_ms * 1000;
+    int64_t progress_us = 0;
     for (;;) {
         struct qo_result *result = ctl_call(ctl, request);
         struct qo_value complete;
@@ -99,11 +101,12 @@ pages_await_index(struct ctl *ctl, struct qo_request *request, bool *is_incomple
         }
         if (clock_monotonic_us() + INDEX_PAUSE_US >= end_us) {
             fprintf(stderr, "quorderctl: orders may be missing, because the index is still being "
-                            "built; try again with a longer --timeout.\n");
+                            "built.\n" CTL_INDEX_ADVICE "\n");
             *is_incomplete = true;
             return result;
         }
         qo_result_free(result);
+        bulk_progress(&progress_us, "waiting for the index to be built");
         (void)usleep(INDEX_PAUSE_US);
     }
 }

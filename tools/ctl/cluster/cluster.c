@@ -183,6 +183,26 @@ print_status(const struct ctl *ctl, const struct status *status)
     members_print_notes(status->members);
 }
 
+static void
+print_index_builds(const struct ctl *ctl, const json_t *answers)
+{
+    for (size_t i = 0; ctl->format == FORMAT_TABLE && i < json_array_size(answers); i++) {
+        const json_t *answer = json_array_get(answers, i),
+                     *store = json_object_get(answer, "store");
+        json_int_t builds = json_integer_at(store, "index_builds");
+        bool is_duplicate = false;
+        for (size_t k = 0; k < i; k++) {
+            is_duplicate |= json_integer_at(json_array_get(answers, k), "node_id") ==
+                            json_integer_at(answer, "node_id");
+        }
+        if (builds > 0 && !is_duplicate) {
+            printf("Member %lld is building %lld index%s, with %lld events left to scan.\n",
+                   json_integer_at(answer, "node_id"), builds, builds == 1 ? "" : "es",
+                   json_integer_at(store, "index_backlog"));
+        }
+    }
+}
+
 /* Returns the exit status of --check. With JSON output, prints the problem to standard error. */
 static int
 check_health(const struct ctl *ctl, const struct status *status)
@@ -211,6 +231,7 @@ run_cluster_status(struct ctl *ctl)
         }
         describe_health(ctl, answers, &status);
         print_status(ctl, &status);
+        print_index_builds(ctl, answers);
         older_tools_print(answers);
         exit_status = (ctl->given & OWN(KEY_CHECK)) != 0 ? check_health(ctl, &status) : EXIT_OK;
         buf_free(&status.health);

@@ -8,6 +8,7 @@
 #include "calls.h"
 #include "cli/failures.h"
 #include "cli/output.h"
+#include "cli/pages.h"
 #include "client/skip_lag.h"
 #include "commands.h"
 #include "tools/json.h"
@@ -245,6 +246,28 @@ print_status(struct ctl *ctl, json_t *consumer)
     ctl_print_object(ctl, consumer, shown, count);
 }
 
+/* Appends all failed events, or for a table only their first page. */
+static int
+fetch_failed_events(struct ctl *ctl, json_t *failed, bool *has_more_out)
+{
+    struct qo_request *request = consumer_request(ctl, "consumer.parked", QO_EFFECT_NONE);
+    int status = EXIT_OK;
+    ctl_set_consistency(ctl, request);
+    do {
+        struct qo_result *result = ctl_call(ctl, request);
+        status = ctl_check_result(ctl, result);
+        if (status == EXIT_OK) {
+            json_t *page = json_of_key(result, "parked");
+            (void)json_array_extend(failed, page);
+            json_decref(page);
+        }
+        *has_more_out = status == EXIT_OK && pages_continue(request, result);
+        qo_result_free(result);
+    } while (*has_more_out && ctl->format != FORMAT_TABLE);
+    qo_request_free(request);
+    return status;
+}
+
 int
 run_consumer_status(struct ctl *ctl)
 {
@@ -253,12 +276,11 @@ run_consumer_status(struct ctl *ctl)
     if (consumers == NULL) {
         return status;
     }
-    struct qo_request *request = consumer_request(ctl, "consumer.parked", QO_EFFECT_NONE);
-    ctl_set_consistency(ctl, request);
-    struct qo_result *result = ctl_call(ctl, request);
-    status = ctl_check_result(ctl, result);
+    json_t *failed = json_array();
+    bool has_more = false;
+    status = fetch_failed_events(ctl, failed, &has_more);
     if (status == EXIT_OK) {
-        json_t *consumer = json_array_get(consumers, 0), *failed = json_of_key(result, "parked");
+        json_t *consumer = json_array_get(consumers, 0);
         if (ctl->format != FORMAT_TABLE) {
             json_set(consumer, "failed", json_incref(failed));
         }
@@ -268,10 +290,11 @@ run_consumer_status(struct ctl *ctl)
             printf("\n");
             ctl_print_rows(ctl, failed, failed_columns, FAILED_COLUMNS);
         }
-        json_decref(failed);
+        if (has_more) {
+            printf("\nMore events have failed; -o json lists them all.\n");
+        }
     }
-    qo_result_free(result);
-    qo_request_free(request);
+    json_decref(failed);
     json_decref(consumers);
     return status;
 }

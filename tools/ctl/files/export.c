@@ -12,9 +12,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "bulk/report.h"
 #include "calls.h"
 #include "cli/failures.h"
+#include "cli/output.h"
 #include "commands.h"
 #include "ctl.h"
 #include "machines/cache.h"
@@ -45,7 +48,8 @@ struct export
     /* `written` is the number of written orders. `moved` counts those that appeared in the list a
      * second time, because they had changed in the meantime. */
     uint64_t written, moved;
-    int64_t first_us; /* The time at which the first written order entered its state. */
+    char first_cursor[QO_CURSOR_MAX + 1]; /* The end of the first page, or "" if no page follows. */
+    int64_t progress_us;
     struct buf row;
 };
 
@@ -71,6 +75,28 @@ add_columns(struct export *export, const char *name, uint64_t version)
     return true;
 }
 
+/* Reports each attribute of --match that finds only live orders. */
+static void
+warn_about_unique_matches(const struct ctl *ctl, const struct machine *const *versions,
+                          size_t count)
+{
+    for (uint32_t i = 0; i < ctl->matches_count; i++) {
+        struct bytes name = bytes_make(ctl->matches[i], strcspn(ctl->matches[i], ":@="));
+        bool is_unique = false, is_indexed = false;
+        for (size_t k = 0; k < count; k++) {
+            int32_t found = machine_attribute_find(versions[k], name);
+            is_unique |= found >= 0 && machine_attribute_unique(versions[k], (uint16_t)found);
+            is_indexed |= found >= 0 && machine_attribute_indexed(versions[k], (uint16_t)found);
+        }
+        if (is_unique && !is_indexed) {
+            fprintf(stderr,
+                    "Warning: --match selects no ended orders, because `%.*s` is unique but not "
+                    "indexed.\n",
+                    BYTES_FORMAT(name));
+        }
+    }
+}
+
 static int
 find_columns(struct export *export)
 {
@@ -92,6 +118,9 @@ find_columns(struct export *export)
     }
     if (status == EXIT_OK && found > 0 && (export->ctl->given & OWN(KEY_NEW_NAMES)) != 0) {
         export->old_names = old_names_find(versions, found, NULL);
+    }
+    if (status == EXIT_OK) {
+        warn_about_unique_matches(export->ctl, versions, found);
     }
     mem_free((void *)versions);
     qo_result_free(result);
@@ -281,6 +310,30 @@ put_order_json(struct export *export, const struct qo_order *order)
 
 /* -- Pages ----------------------------------------------------------------------------------- */
 
+/* Fails if the export would drop a value, because its attribute is newer than the columns. */
+static int
+check_columns(const struct export *export, const struct qo_result *page)
+{
+    bool uses_columns = export->ctl->format == FORMAT_TABLE || export->omits_personal;
+    bool fits = true;
+    size_t count = 0;
+    const struct qo_order *orders = qo_result_orders(page, &count);
+    for (size_t i = 0; uses_columns && fits && i < count; i++) {
+        if (orders[i].machine_version > export->latest_version &&
+            seen_find(&export->seen, orders[i].id) == 0) {
+            json_t *names = json_of_attributes(&orders[i]);
+            (void)json_object_update(names, export->columns);
+            fits = json_object_size(names) == json_object_size(export->columns);
+            json_decref(names);
+        }
+    }
+    if (!fits) {
+        fprintf(stderr, "quorderctl: a new version of the machine has added attributes during the "
+                        "export; run it again.\n");
+    }
+    return fits ? EXIT_OK : EXIT_ERROR;
+}
+
 /* Writes a page. Returns false if the output cannot be written, which main() reports. */
 static bool
 write_page(struct export *export, const struct qo_result *result)
@@ -294,7 +347,6 @@ write_page(struct export *export, const struct qo_result *result)
             export->moved += before != orders[i].version ? 1 : 0;
             continue;
         }
-        export->first_us = export->written == 0 ? orders[i].entered_at_us : export->first_us;
         if (export->ctl->format == FORMAT_TABLE) {
             put_order_row(export, &orders[i]);
         } else {
@@ -303,9 +355,15 @@ write_page(struct export *export, const struct qo_result *result)
         export->written++;
         export->older += orders[i].machine_version < export->latest_version ? 1 : 0;
     }
-    bool is_written = export->row.size == 0 ||
-                      fwrite(export->row.data, 1, export->row.size, stdout) == export->row.size;
+    if (export->row.size > 0) {
+        (void)fwrite(export->row.data, 1, export->row.size, stdout);
+    }
+    bool is_written = ctl_flush_output();
     buf_clear(&export->row);
+    if (isatty(STDOUT_FILENO) == 0) {
+        bulk_progress(&export->progress_us, "%llu orders so far",
+                      (unsigned long long)export->written);
+    }
     return is_written;
 }
 
@@ -317,10 +375,14 @@ write_all(struct export *export, struct filters *filters)
     bool more = true;
     while (more && status == EXIT_OK) {
         struct qo_result *result = filters_fetch(filters);
-        status = ctl_check_result(ctl, result);
+        status = filters_check_page(filters, result, true);
+        status = status == EXIT_OK ? check_columns(export, result) : status;
         if (status == EXIT_OK) {
             const char *next = qo_result_page(result)->cursor;
             more = write_page(export, result) && next != NULL;
+            if (more && export->first_cursor[0] == '\0') {
+                (void)snprintf(export->first_cursor, sizeof export->first_cursor, "%s", next);
+            }
             if (more) {
                 filters_continue(filters, next);
             }
@@ -339,13 +401,15 @@ static int
 write_moved(struct export *export, struct filters *filters)
 {
     struct ctl *ctl = export->ctl;
-    if ((ctl->given & OWN(KEY_NEWEST)) == 0 || ctl->matches_count > 0 || export->written == 0) {
+    if ((ctl->given & OWN(KEY_NEWEST)) == 0 || ctl->matches_count > 0 ||
+        export->first_cursor[0] == '\0') {
         return EXIT_OK;
     }
-    ctl->given = (ctl->given & ~OWN(KEY_NEWEST)) | OWN(KEY_ENTERED_AFTER);
-    ctl->entered_after_us = export->first_us - 1;
-    filters_close(filters);
-    return filters_open(filters, ctl, QO_LIMIT_MAX) ? write_all(export, filters) : EXIT_USAGE;
+    /* A time would not do as the start: an order whose state is renamed moves, but keeps its time.
+     */
+    (void)qo_request_set_boolean(filters->request, "descending", false);
+    filters_continue(filters, export->first_cursor);
+    return write_all(export, filters);
 }
 
 static void
@@ -387,7 +451,7 @@ write_export(struct export *export, struct filters *filters)
     if (status == EXIT_OK && export->ctl->format == FORMAT_JSON) {
         puts(export->written > 0 ? "\n]" : "[]");
     }
-    if (status == EXIT_OK) {
+    if (status == EXIT_OK && ctl_flush_output()) {
         report_counts(export);
     }
     return status;

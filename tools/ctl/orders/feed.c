@@ -14,9 +14,9 @@
 #include "calls.h"
 #include "cli/failures.h"
 #include "cli/output.h"
-#include "cluster/members.h"
 #include "commands.h"
 #include "common/clock.h"
+#include "orders/feed_scan.h"
 #include "orders/notes.h"
 #include "tools/json.h"
 #include "tools/results.h"
@@ -65,20 +65,24 @@ print_header(const struct ctl *ctl)
     }
 }
 
-/* Prints one line of JSON, or one item of a YAML list. */
+/* Prints one line of JSON, one row of the table, or one item of a YAML list. */
 static void
-print_object(const struct ctl *ctl, json_t *event)
+print_feed_event(const struct ctl *ctl, const struct qo_event *event)
 {
-    if (ctl->format == FORMAT_YAML) {
+    if (ctl->format == FORMAT_TABLE) {
+        json_t *row = json_of_event(event);
+        table_row(stdout, row, columns, COLUMNS_COUNT + (notes_set(row) ? 1 : 0));
+        json_decref(row);
+    } else if (ctl->format == FORMAT_YAML) {
         json_t *list = json_array();
-        json_add(list, json_incref(event));
+        json_add(list, json_of_event(event));
         ctl_print_json(ctl, list);
         json_decref(list);
-        return;
+    } else {
+        char *text = print_event(event);
+        puts(text);
+        free(text);
     }
-    char *text = json_print(event, JSON_COMPACT);
-    puts(text);
-    free(text);
 }
 
 /* A subscription of libquorder filters by ids or by resources. With both, --id is applied here. */
@@ -106,29 +110,22 @@ print_feed_events(struct tail *tail, const struct qo_event *events, size_t count
             !matches_ids(ctl, events[i].id)) {
             continue;
         }
-        json_t *event = json_of_event(&events[i]);
-        if (ctl->format == FORMAT_TABLE) {
-            table_row(stdout, event, columns, COLUMNS_COUNT + (notes_set(event) ? 1 : 0));
-        } else {
-            print_object(ctl, event);
-        }
-        json_decref(event);
+        print_feed_event(ctl, &events[i]);
         tail->printed++;
     }
-    bool is_written = fflush(stdout) == 0 && ferror(stdout) == 0;
+    bool is_written = ctl_flush_output();
     return is_written && (ctl->limit == 0 || tail->printed < ctl->limit);
 }
 
 /* A feed that is asked for its first event starts after the last removed event of its machines.
  * Prints a warning if this may skip events that another machine still keeps. */
 static void
-warn_about_late_start(struct ctl *ctl, const char *node)
+warn_about_late_start(struct ctl *ctl)
 {
     if (ctl->from_seq > 1 || ctl->machines_count == 1) {
         return;
     }
     struct qo_request *request = qo_request_new("feed.read", QO_EFFECT_NONE);
-    request->node = node;
     (void)qo_request_set_integer(request, "from_seq", 2); /* Position 1 is never lost. */
     (void)qo_request_set_integer(request, "limit", 1);
     if (ctl->machines_count > 0) {
@@ -138,7 +135,7 @@ warn_about_late_start(struct ctl *ctl, const char *node)
     if (result != NULL && qo_result_code(result) == QO_CODE_POSITION_LOST) {
         fprintf(stderr,
                 "Warning: the feed starts at seq %llu, because retention has removed earlier "
-                "events. To see those that a machine still keeps, name only it with --machine.\n",
+                "events. To see all that are still kept, add --no-follow, or name one --machine.\n",
                 (unsigned long long)qo_result_failure(result)->first_seq);
     }
     qo_result_free(result);
@@ -306,7 +303,7 @@ follow_feed(struct tail *tail)
         return status;
     }
     if (has_start) {
-        warn_about_late_start(ctl, ctl->node);
+        warn_about_late_start(ctl);
     }
     print_header(ctl);
     struct qo_feed *feed =
@@ -327,137 +324,20 @@ follow_feed(struct tail *tail)
 
 /* -- Reading once ---------------------------------------------------------------------------- */
 
-/* Finds the leader, whose feed contains every event that has been acknowledged. If the leader
- * accepts connections but does not answer, waits up to --timeout for a new leader. Returns NULL if
- * there is no reachable leader. */
-static const char *
-find_leader(struct ctl *ctl, char out[ENDPOINT_SIZE])
+static bool
+print_scanned(void *context, const struct qo_event *events, size_t count)
 {
-    int64_t end_us = clock_monotonic_us() + (int64_t)ctl->timeout_ms * 1000;
-    bool listens, answers;
-    do {
-        struct qo_result *result = probe_cluster(ctl, QO_METHOD_HELLO, ctl->timeout_ms);
-        const char *leader = is_ok(result) ? qo_result_hello(result)->leader : NULL;
-        const char *endpoint = leader;
-        listens = leader != NULL && endpoints_probe(leader, PROBE_TIMEOUT_MS) == 0;
-        /* Pings first: without a valid token, members_locate() finds no member. */
-        if (leader != NULL && !(listens && ctl_node_answers(ctl, leader))) {
-            endpoint = members_locate(ctl, leader, PROBE_TIMEOUT_MS);
-        }
-        answers = endpoint != NULL;
-        (void)snprintf(out, ENDPOINT_SIZE, "%s", answers ? endpoint : "");
-        qo_result_free(result);
-    } while (listens && !answers && clock_monotonic_us() < end_us);
-    return answers ? out : NULL;
-}
-
-/* Waits until `node` has executed everything that was acknowledged before this call. After a
- * restart, a leader may still be executing its log, and its feed would end too early. */
-static int
-await_acknowledged(struct ctl *ctl, const char *node)
-{
-    static const char *const ids[] = {"any"};
-    struct qo_request request = {
-        .method = QO_METHOD_GET_MANY, .ids = ids, .ids_count = 1, .node = node};
-    int status = EXIT_OK;
-    /* Reads an arbitrary order twice. The first read is linearizable, and returns the seq of the
-     * cluster's last event. But if `node` no longer leads, the new leader answers that read. So the
-     * second read is local, and waits until `node` itself has that event. */
-    for (int i = 0; i < 2 && status == EXIT_OK; i++) {
-        struct qo_result *result = ctl_call(ctl, &request);
-        status = ctl_check_result(ctl, result);
-        if (status == EXIT_OK) {
-            request.consistency = QO_LOCAL;
-            request.min_seq = qo_result_page(result)->applied_seq;
-        }
-        qo_result_free(result);
+    struct tail *tail = context;
+    if (atomic_fetch_add(&tail->batches, 1) == 0) {
+        print_header(tail->ctl);
     }
-    return status;
-}
-
-/* Makes the request for a page. Its parameters are set by name, because `struct qo_request` cannot
- * filter a feed by ids. */
-static struct qo_request *
-make_feed_request(const struct ctl *ctl)
-{
-    struct qo_request *request = qo_request_new("feed.read", QO_EFFECT_NONE);
-    (void)qo_request_set_integer(request, "limit", QO_LIMIT_MAX);
-    if (ctl->epoch != 0) {
-        (void)qo_request_set_integer(request, "epoch", (int64_t)ctl->epoch);
-    }
-    if (ctl->machines_count > 0) {
-        (void)qo_request_set_texts(request, "machines", ctl->machines, ctl->machines_count);
-    }
-    if (ctl->states_count > 0) {
-        (void)qo_request_set_texts(request, "states", ctl->states, ctl->states_count);
-    }
-    if (ctl->ids_count > 0) {
-        (void)qo_request_set_texts(request, "ids", ctl->ids, ctl->ids_count);
-    }
-    if (ctl->resources_count > 0) {
-        (void)qo_request_set_texts(request, "resources", ctl->resources, ctl->resources_count);
-    }
-    if (ctl->shards_count > 0) {
-        struct buf raw = {0};
-        json_t *shards = json_array();
-        for (uint32_t i = 0; i < ctl->shards_count; i++) {
-            json_add(shards, json_integer(ctl->shards[i]));
-        }
-        (void)json_to_messagepack(shards, &raw);
-        (void)qo_request_set_raw(request, "shards", raw.data, raw.size);
-        json_decref(shards);
-        buf_free(&raw);
-    }
-    return request;
-}
-
-/* Prints the events that exist when the first page is read, for --no-follow. */
-static int
-read_feed(struct tail *tail)
-{
-    struct ctl *ctl = tail->ctl;
-    char leader[ENDPOINT_SIZE];
-    int status = ctl_check_node(ctl);
-    if (status != EXIT_OK) {
-        return status;
-    }
-    const char *node = ctl->node != NULL ? ctl->node : find_leader(ctl, leader);
-    if (node == NULL) {
-        fprintf(stderr, "quorderctl: no leader answers; the last events may be missing.\n");
-    }
-    uint64_t from_seq = ctl->from_seq;
-    uint64_t end_seq = 0;
-    bool wants_more = true;
-    status = node != NULL && ctl->node == NULL ? await_acknowledged(ctl, node) : EXIT_OK;
-    struct qo_request *request = make_feed_request(ctl);
-    request->node = node;
-    while (wants_more && status == EXIT_OK) {
-        (void)qo_request_set_integer(request, "from_seq", (int64_t)from_seq);
-        struct qo_result *result = ctl_call(ctl, request);
-        status = ctl_check_result(ctl, result);
-        if (status == EXIT_OK) {
-            size_t count = 0;
-            const struct qo_event *events = qo_result_events(result, &count);
-            const struct qo_page *page = qo_result_page(result);
-            if (end_seq == 0) {
-                warn_about_late_start(ctl, node);
-                print_header(ctl);
-            }
-            wants_more = print_feed_events(tail, events, count);
-            end_seq = end_seq == 0 ? page->high_seq : end_seq;
-            wants_more = wants_more && page->next_seq <= end_seq && page->next_seq > from_seq;
-            from_seq = page->next_seq;
-            (void)qo_request_set_integer(request, "epoch", (int64_t)page->epoch);
-        }
-        qo_result_free(result);
-    }
-    qo_request_free(request);
-    return status;
+    return print_feed_events(tail, events, count);
 }
 
 int
 run_feed_tail(struct ctl *ctl)
 {
     struct tail tail = {.ctl = ctl, .status = STATUS_RUNNING};
-    return (ctl->given & OWN(KEY_NO_FOLLOW)) != 0 ? read_feed(&tail) : follow_feed(&tail);
+    return (ctl->given & OWN(KEY_NO_FOLLOW)) != 0 ? feed_scan(ctl, print_scanned, &tail)
+                                                  : follow_feed(&tail);
 }

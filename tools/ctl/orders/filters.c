@@ -32,6 +32,21 @@ set_old_match(struct qo_request *request, const char *match)
     json_decref(value);
 }
 
+static void
+set_period(const struct ctl *ctl, struct qo_request *request)
+{
+    bool has_after = (ctl->given & OWN(KEY_ENTERED_AFTER)) != 0;
+    bool has_since = (ctl->given & OWN(KEY_ENTERED_SINCE)) != 0 && ctl->entered_since_us > INT64_MIN;
+    if (has_since && (!has_after || ctl->entered_since_us > ctl->entered_after_us)) {
+        (void)qo_request_set_integer(request, "entered_after", ctl->entered_since_us - 1);
+    } else if (has_after) {
+        (void)qo_request_set_integer(request, "entered_after", ctl->entered_after_us);
+    }
+    if ((ctl->given & OWN(KEY_ENTERED_BEFORE)) != 0) {
+        (void)qo_request_set_integer(request, "entered_before", ctl->entered_before_us);
+    }
+}
+
 /* Makes the request for the first page. */
 static struct qo_request *
 make_list_request(const struct filters *filters, bool is_old_cluster)
@@ -50,12 +65,7 @@ make_list_request(const struct filters *filters, bool is_old_cluster)
     } else if (ctl->states_count > 1) {
         (void)qo_request_set_texts(request, "states", ctl->states, ctl->states_count);
     }
-    if ((ctl->given & OWN(KEY_ENTERED_BEFORE)) != 0) {
-        (void)qo_request_set_integer(request, "entered_before", ctl->entered_before_us);
-    }
-    if ((ctl->given & OWN(KEY_ENTERED_AFTER)) != 0) {
-        (void)qo_request_set_integer(request, "entered_after", ctl->entered_after_us);
-    }
+    set_period(ctl, request);
     if ((ctl->given & OWN(KEY_NEWEST)) != 0) {
         (void)qo_request_set_boolean(request, "descending", true);
     }
@@ -101,6 +111,12 @@ filters_fetch(struct filters *filters)
         result = ctl_call(ctl, filters->request);
     }
     return result;
+}
+
+int
+filters_check_page(const struct filters *filters, const struct qo_result *page, bool needs_all)
+{
+    return needs_all && filters->is_incomplete ? EXIT_ERROR : ctl_check_result(filters->ctl, page);
 }
 
 void

@@ -119,7 +119,8 @@ examine_batch(struct search *search, json_t *rows, size_t rows_max)
     for (bool fits = false; !fits && status == EXIT_OK;) {
         (void)qo_request_set_integer(search->filters->request, "limit", (int64_t)size);
         struct qo_result *result = filters_fetch(search->filters);
-        status = ctl_check_result(search->ctl, result);
+        status =
+            filters_check_page(search->filters, result, (search->ctl->given & OWN(KEY_ALL)) != 0);
         size_t count = 0;
         const struct qo_order *orders = qo_result_orders(result, &count);
         json_t *found = json_array();
@@ -213,8 +214,8 @@ print_groups(struct search *search)
         bulk_progress(&progress_us, "%llu orders examined", (unsigned long long)examined);
     }
     bool is_complete = json_is_null(search->cursor) && tally.ungrouped == 0;
-    json_t *output =
-        json_pack("{s:o,s:b}", "groups", tally_finish(&tally), "complete", is_complete);
+    json_t *output = json_pack("{s:o,s:b}", "groups", tally_finish(&tally), "complete",
+                               is_complete && !search->filters->is_incomplete);
     if (status == EXIT_OK && ctl->format == FORMAT_TABLE) {
         ctl_print_rows(ctl, json_object_get(output, "groups"), group_columns, COUNT(group_columns));
     } else if (status == EXIT_OK) {

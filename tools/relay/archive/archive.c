@@ -5,11 +5,11 @@
 #include <string.h>
 
 #include "archive/files.h"
-#include "archive/older.h"
 #include "archive/personal.h"
 #include "common/clock.h"
 #include "metrics.h"
 #include "tools/json.h"
+#include "tools/older.h"
 #include "tools/options.h"
 #include "tools/print.h"
 #include "tools/results.h"

@@ -11,9 +11,9 @@
  *
  * Parts 2 and 3 are one transaction, so that no other relay can write an older row in between.
  */
-#include "archive/older.h"
 #include "metrics.h"
 #include "postgres/copy.h"
+#include "tools/older.h"
 
 #define STAGE_LISTS (UINT64_C(1) << 63) /* In part 1, the stage is a seq. */
 

@@ -211,7 +211,8 @@ class Unavailable(Failed):
     number, code = 301, "unavailable"
     # details.get("retry_after_ms"): How long to wait before a retry.
     # details.get("reason"): `closed` after a restore or a recovery, until `quorderctl cluster open`;
-    # `scanning` if `order.take` has not finished searching its queue.
+    # `scanning` if `order.take` has not finished searching its queue; `indexing` if `order.forget` needs an
+    # index that is still being built.
 
 
 class Timeout(Failed):

@@ -56,6 +56,11 @@ void store_matches_end(struct store_matches *matches);
 /* Reports whether the index contains all orders. If a machine with orders gets a new index, the
  * index is filled in the background. */
 bool store_index_complete(struct store_view *view, uint16_t machine, uint16_t attribute);
+/* The indexes that are still being filled, and the number of seqs that they have yet to scan. */
+struct store_index_builds {
+    uint64_t count, backlog;
+};
+struct store_index_builds store_index_builds(struct store_view *view);
 /* Continues to fill new indexes. To find the existing orders, it scans the events, or the state
  * lists if old events were removed. One call reads at most `events_max` events or orders, and
  * writes about that many rows at most. Returns false if all indexes were complete already.

@@ -3,10 +3,10 @@
  *
  * Each machine has its own `first_seq`, and the feed rejects a read from an earlier position unless
  * its filter omits that machine. So the read begins with the machines that have the oldest events,
- * and adds each further one at its `first_seq`. Thread: the worker.
+ * and adds each further one at its `first_seq`. Thread: any.
  */
-#ifndef RELAY_ARCHIVE_OLDER_H
-#define RELAY_ARCHIVE_OLDER_H
+#ifndef TOOLS_OLDER_H
+#define TOOLS_OLDER_H
 
 #include <jansson.h>
 

@@ -1,5 +1,5 @@
-/* See older.h. Thread: the worker. */
-#include "archive/older.h"
+/* See tools/older.h. Thread: any. */
+#include "tools/older.h"
 
 #include "common/bytes.h"
 

@@ -561,6 +561,18 @@ plan_place(const struct machine *machine, uint16_t state, json_t *attributes,
     return is_valid;
 }
 
+int64_t
+plan_timeout_due(const struct machine *machine, uint16_t state, uint32_t timeout,
+                 json_t *attributes, int64_t since_us)
+{
+    struct search search = {.machine = machine, .attributes = attributes};
+    search_put_known(&search);
+    struct bytes held = search_make_list(&search, &search.known, &search.held);
+    int64_t due_us = machine_timeout_due(machine, state, timeout, held, since_us);
+    free_search(&search);
+    return due_us;
+}
+
 uint32_t
 plan_events(const struct machine *machine, struct bytes from, struct bytes to, json_t *held,
             json_t *brought, const char *id, const char *actor, uint16_t out[QO_EVENTS_MAX])

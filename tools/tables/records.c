@@ -657,6 +657,7 @@ survey_items(struct records *records)
     const struct columns *columns = &records->columns;
     struct survey *survey = records->items_survey = mem_zalloc(sizeof *survey);
     struct items *items = open_items(records);
+    survey->input = records->input;
     survey_read_items(survey, items, columns);
     items_close(items);
     bool is_present[COLUMNS_MAX] = {false};

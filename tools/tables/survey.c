@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/clock.h"
 #include "members.h"
 #include "tables/values.h"
 
@@ -305,6 +306,20 @@ observe_row(struct survey *survey, const struct layout *layout, const struct csv
     }
 }
 
+static void
+print_survey_progress(struct survey *survey)
+{
+    enum { INTERVAL_US = 5000000 };
+    int64_t now_us = clock_monotonic_us();
+    if (now_us < survey->progress_due_us) {
+        return;
+    }
+    if (survey->progress_due_us != 0) {
+        fprintf(stderr, "%.0f %% of the file checked\n", 100.0 * input_progress(survey->input));
+    }
+    survey->progress_due_us = now_us + INTERVAL_US;
+}
+
 void
 survey_read(struct survey *survey, struct csv *csv, const struct layout *layout)
 {
@@ -313,6 +328,7 @@ survey_read(struct survey *survey, struct csv *csv, const struct layout *layout)
     uint64_t rows = 0;
     bool has_details = false; /* Some row has more than an id and numbers. */
     while (survey->header_line == 0 && csv_next(csv, &row)) {
+        print_survey_progress(survey);
         bool is_detailed = false;
         enum row_role role = row_role(layout, csv, &row, &is_detailed);
         survey->header_line = role == ROW_OTHER_HEADER ? row.line : 0;
@@ -458,6 +474,7 @@ survey_read_items(struct survey *survey, struct items *items, const struct colum
     survey->unknown_keys = json_object();
     survey->known_keys = json_object();
     while (items_next(items, &observer.item)) {
+        print_survey_progress(survey);
         members_visit(columns, observer.item.value, observe_member, &observer);
         json_decref(observer.item.value);
     }

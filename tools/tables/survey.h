@@ -49,6 +49,8 @@ struct survey_gaps {
 };
 
 struct survey {
+    const struct input *input; /* Set by the caller, for progress messages. */
+    int64_t progress_due_us;   /* When the next one is due; 0 before the first row. */
     struct amount_style style;
     /* The first cell with decimals in each column. The first array is valid if the table has
      * decimal points, the second one if it has decimal commas. */

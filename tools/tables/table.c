@@ -344,6 +344,7 @@ static bool
 survey_table(struct records *records)
 {
     struct survey *survey = records->survey = mem_zalloc(sizeof *survey);
+    survey->input = records->input;
     survey_read(survey, records->csv, &records->layout);
     if (survey->header_line != 0) {
         fprintf(stderr,

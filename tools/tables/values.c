@@ -311,8 +311,8 @@ value_read_boolean(struct bytes text, bool *boolean_out, char why[VALUE_WHY_SIZE
     static const struct {
         const char *word;
         bool boolean;
-    } words[] = {{"true", true}, {"false", false}, {"yes", true},
-                 {"no", false},  {"1", true},      {"0", false}};
+    } words[] = {{"true", true}, {"false", false}, {"yes", true}, {"no", false},
+                 {"1", true},    {"0", false},     {"t", true},   {"f", false}};
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
         size_t size = strlen(words[i].word);
         if (text.size == size && strncasecmp((const char *)text.data, words[i].word, size) == 0) {

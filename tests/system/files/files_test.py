@@ -361,7 +361,7 @@ class Orders(Files):
         self.assertIn(message, self.load(0, table, *words, "--events", "--dry-run")[1])
         self.assertIn(message, self.load(0, table, *words, "--events")[1])
         placed = table.replace("e-1", "e-4").replace("e-2", "e-5").replace("e-3", "e-6")
-        self.assertNotIn("timeout", self.load(0, placed, *words)[1])
+        self.assertIn("2 timeouts expired before the import", self.load(0, placed, *words)[1])
         self.assertIsNone(self.order("e-4")["deadline"])
         self.assertEqual(self.order("e-4")["state"], "OPEN")
         harness.eventually(lambda: self.order("e-1")["state"] == "GONE", what="the timeout")

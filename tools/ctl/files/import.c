@@ -27,6 +27,7 @@
 #include "common/hash.h"
 #include "common/level.h"
 #include "ctl.h"
+#include "files/expired.h"
 #include "files/forecast.h"
 #include "files/refused.h"
 #include "files/replays.h"
@@ -41,6 +42,12 @@
 
 static_assert((int)FILTERS_MAX <= (int)RECORD_MAPS_MAX, "records.h accepts as many --map as ctl.h");
 
+static const char CHANGED_ROWS_ADVICE[] =
+    "An import never changes an existing order. If the row is a different order, change its id.\n"
+    "To correct an order, use `quorderctl order amend ID --reason TEXT` with --state or -a.\n"
+    "To send events, use `quorderctl order send` with a file that has only id, state and the "
+    "event's attributes.\n";
+
 /* A transfer: the import of one order, from reading its record until its result is counted. */
 struct transfer {
     struct record record;
@@ -54,6 +61,7 @@ struct transfer {
      * In a dry run, the order also counts as equal if an earlier import created it with the same
      * request (replays.h). */
     bool is_compared, exists, is_equal;
+    int64_t imported_us; /* When this run or an earlier one imported the order, or 0. */
 };
 
 struct import {
@@ -63,6 +71,7 @@ struct import {
     struct records *records;
     struct plans plans;
     struct refused_rows refused;
+    struct expired expired;
     struct forecast *forecast; /* NULL unless this is a dry run. */
 
     struct transfer transfers[BULK_WINDOW_MAX];
@@ -360,28 +369,32 @@ equals_forecast(const struct import *import, const struct record *record)
     return equal;
 }
 
-/* Continues compare_existing() in a dry run. For an order that exists but differs, finds out
- * whether an earlier import sent the same request. For new orders, fetches the data that the
- * forecast needs. Returns an exit status. */
+/* Continues compare_existing() in a dry run. For an existing order that differs or may have an
+ * expired timeout, finds out whether and when an earlier import sent the same request. For new
+ * orders, fetches the data that the forecast needs. Returns an exit status. */
 static int
 prepare_dry_run(struct import *import, struct transfer **transfers, size_t count)
 {
     struct replay replays[QO_IDS_MAX];
-    struct transfer *different[QO_IDS_MAX];
-    uint32_t different_count = 0;
+    struct transfer *candidates[QO_IDS_MAX];
+    uint32_t replays_count = 0;
     json_t *writes = json_array();
     for (size_t i = 0; i < count; i++) {
         if (!transfers[i]->exists) {
             (void)json_array_append(writes, transfers[i]->write);
-        } else if (!transfers[i]->is_equal) {
-            replays[different_count] = (struct replay){.write = transfers[i]->write};
-            make_request_id(&transfers[i]->record, replays[different_count].request_id);
-            different[different_count++] = transfers[i];
+        } else if (!transfers[i]->is_equal ||
+                   expired_has_any(&transfers[i]->record, clock_wall_us())) {
+            replays[replays_count] = (struct replay){.write = transfers[i]->write};
+            make_request_id(&transfers[i]->record, replays[replays_count].request_id);
+            candidates[replays_count++] = transfers[i];
         }
     }
-    int status = replays_find(import->ctl, replays, different_count);
-    for (uint32_t i = 0; i < different_count; i++) {
-        different[i]->is_equal = replays[i].is_repeat;
+    int status = replays_find(import->ctl, replays, replays_count);
+    for (uint32_t i = 0; i < replays_count; i++) {
+        if (replays[i].is_repeat) {
+            candidates[i]->is_equal = true;
+            candidates[i]->imported_us = replays[i].at_us;
+        }
     }
     status = status == EXIT_OK ? forecast_prepare(import->forecast, writes) : status;
     json_decref(writes);
@@ -494,6 +507,8 @@ handle_result(struct import *import, struct transfer *transfer, const struct qo_
         const struct qo_item *items = qo_result_items(result, &count);
         const struct qo_receipt *receipt = count > 0 ? items[0].receipt : qo_result_receipt(result);
         bool replayed = receipt != NULL && receipt->replayed;
+        /* A replayed receipt has the original time, so a rerun reports the same timeouts. */
+        transfer->imported_us = receipt != NULL ? receipt->at_us : 0;
         import->existing += replayed ? 1 : 0;
         if (!replayed) {
             count_imported(import, transfer);
@@ -529,6 +544,7 @@ handle_dry_run(struct import *import, struct transfer *transfer)
     } else if (prediction.code != QO_CODE_OK) {
         refused_set_reason(&transfer->record, prediction.message);
     } else if (prediction.status == EXIT_OK) {
+        transfer->imported_us = clock_wall_us();
         count_imported(import, transfer);
     }
 }
@@ -547,6 +563,8 @@ finish_first(struct import *import)
     }
     if (transfer->record.problem != NULL) {
         refused_add(&import->refused, &transfer->record);
+    } else if (import->places_orders && transfer->imported_us != 0) {
+        expired_add(&import->expired, &transfer->record, transfer->imported_us);
     }
     int64_t version = transfer->record.file_version;
     import->other_versions += version > 0 && version != machine_version(transfer->record.machine);
@@ -645,7 +663,7 @@ report_other_versions(const struct import *import)
 }
 
 static void
-print_sums(const struct import *import)
+print_sums(struct import *import)
 {
     const struct ctl *ctl = import->ctl;
     if (ctl->format != FORMAT_TABLE) {
@@ -655,6 +673,7 @@ print_sums(const struct import *import)
         json_set(sums, "there_already", json_natural(import->existing));
         json_set(sums, "refused", json_natural(import->refused.skips.count));
         json_set(sums, "dry_run", json_boolean(ctl->dry_run));
+        expired_add_to_json(&import->expired, sums);
         ctl_print_json(ctl, sums);
         json_decref(sums);
         return;
@@ -740,6 +759,7 @@ run_order_import(struct ctl *ctl)
                                               .states_count = ctl->states_count};
     import->options.keeps_equal_rows = (ctl->given & OWN(KEY_KEEP_EQUAL_ROWS)) != 0;
     import->cache.ctl = ctl;
+    import->expired.is_json = ctl->format != FORMAT_TABLE;
     import->status = open_records(import);
     if (import->status == EXIT_OK &&
         !refused_open(&import->refused, ctl, import->records, import->options.path)) {
@@ -752,11 +772,11 @@ run_order_import(struct ctl *ctl)
         import->forecast = ctl->dry_run ? forecast_open(ctl, import->level) : NULL;
         import_all(import);
         report_overdue(import);
+        expired_warn(&import->expired);
         report_replaced_created(import);
         report_other_versions(import);
         if (import->different > 0) {
-            fprintf(stderr, "To move existing orders to the states in this file, use `quorderctl "
-                            "order send`.\n");
+            (void)fputs(CHANGED_ROWS_ADVICE, stderr);
         }
         if (ctl->dry_run) {
             forecast_print_gaps(import->forecast);
@@ -769,6 +789,7 @@ run_order_import(struct ctl *ctl)
     int status =
         import->status == EXIT_OK && import->refused.skips.count > 0 ? EXIT_ERROR : import->status;
     forecast_close(import->forecast);
+    expired_free(&import->expired);
     plans_free(&import->plans);
     records_close(import->records);
     machine_cache_free(&import->cache);

@@ -89,8 +89,8 @@ compare_times(struct ctl *ctl, struct replay *replays, uint32_t count, json_t *h
     int status = read_all(ctl, "order.get", requests, keys, orders);
     for (uint32_t i = 0, next = 0; i < count; i++) {
         replays[i].is_repeat =
-            replays[i].is_repeat && has_same_times(replays[i].write, json_array_get(orders, next++),
-                                                   integer_or(first_event(histories, i), "at", 0));
+            replays[i].is_repeat &&
+            has_same_times(replays[i].write, json_array_get(orders, next++), replays[i].at_us);
     }
     json_decref(orders);
     return status;
@@ -108,6 +108,7 @@ replays_find(struct ctl *ctl, struct replay *replays, uint32_t count)
     int status = read_all(ctl, "order.history", requests, keys, histories);
     for (uint32_t i = 0; i < count; i++) {
         replays[i].is_repeat = has_same_creation(&replays[i], first_event(histories, i));
+        replays[i].at_us = integer_or(first_event(histories, i), "at", 0);
     }
     status = status == EXIT_OK ? compare_times(ctl, replays, count, histories) : status;
     json_decref(histories);

@@ -78,6 +78,9 @@ void plan_warn_of_choices(struct plans *plans, const struct plan *plan, uint16_t
  * `why`. */
 bool plan_place(const struct machine *machine, uint16_t state, json_t *attributes,
                 struct plan_step *step_out, char why[PLAN_WHY_SIZE]);
+/* Like machine_timeout_due(), for attributes that plan_place() has accepted. */
+int64_t plan_timeout_due(const struct machine *machine, uint16_t state, uint32_t timeout,
+                         json_t *attributes, int64_t since_us);
 /* Finds the events that lead an order from the state `from` into the state `to`, sorted by name,
  * and returns their number. `held` are the attributes that the order has, and `brought` are those
  * that the request will contain. Conditions can read the `id` and the `actor`, which may be NULL.

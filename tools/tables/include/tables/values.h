@@ -35,7 +35,7 @@ bool value_read_integer(struct bytes text, int64_t *integer_out, char why[VALUE_
 bool value_integer_of(double number, int64_t *integer_out);
 /* Reads 12, 12.5 or 1.25E+01. Rejects a number with more digits than a double can keep. */
 bool value_read_number(struct bytes text, double *number_out, char why[VALUE_WHY_SIZE]);
-/* Reads true, false, yes, no, 1 or 0, in upper or lower case. */
+/* Reads true, false, t, f, yes, no, 1 or 0, in upper or lower case. */
 bool value_read_boolean(struct bytes text, bool *boolean_out, char why[VALUE_WHY_SIZE]);
 
 /* These read a time from a string or a number, like time_read() and time_of_number()

@@ -1,0 +1,100 @@
+"""
+Goal: an import reports exactly the timeouts that the cluster will not fire, and its advice works.
+Method: import small files into one node, and compare the reports with the orders' deadlines.
+"""
+
+import json
+import re
+import time
+
+import harness
+
+PLAN = """
+machine: plan
+version: 1
+initial: TRIAL
+attributes: {due_at: {type: timestamp}, gift: {type: boolean, immutable: true}, card: {type: string}}
+states:
+  TRIAL:  {timeout: {after: 7d, event: end}}
+  ACTIVE: {timeouts: [{at: due_at, event: renew}, {at: due_at - 3d, event: remind}]}
+  ENDED:  {final: true}
+events:
+  start:  {from: TRIAL, to: ACTIVE, requires: [card]}
+  remind: {from: ACTIVE}
+  renew:  {from: ACTIVE, set: {due_at: due_at + 30d}}
+  end:    {from: [TRIAL, ACTIVE], to: ENDED}
+"""
+DAY = 86_400_000_000
+
+
+def now():
+    return time.time_ns() // 1000
+
+
+class Cutover(harness.Test):
+    nodes = 1
+    machines = (PLAN,)
+
+    def load(self, table, *options, status=0):
+        return self.ctl("order", "import", "-", "-m", "plan", *options, input=table.encode(), status=status)
+
+    def expired(self, table, *options, status=0):
+        summary = json.loads(self.load(table, "-o", "json", *options, status=status).stdout)
+        timeouts = summary.get("expired_timeouts", [])
+        self.assertEqual(summary.get("expired", 0), len(timeouts))
+        return [(one["id"], one["state"], one["event"], one["due_at"]) for one in timeouts]
+
+    def order(self, order):
+        return self.cluster.at(1).call("order.get", id=order)
+
+    def test_dry_runs_and_reruns_report_the_same_timeouts(self):
+        start = now()
+        table = (f"id,state,created_at,due_at,gift\nboth,ACTIVE,,{start - DAY},\none,ACTIVE,,{start + DAY},\n"
+                 f"later,ACTIVE,,{start + 4 * DAY},\nnever,ACTIVE,,,\nold,TRIAL,{start - 10 * DAY},,\n"
+                 f"undated,TRIAL,,,\nended,ENDED,,{start - DAY},\nrefused,ACTIVE,,{start - DAY},perhaps\n")
+        expected = [("both", "ACTIVE", "remind", start - 4 * DAY), ("old", "TRIAL", "end", start - 3 * DAY),
+                    ("one", "ACTIVE", "remind", start - 2 * DAY), ("both", "ACTIVE", "renew", start - DAY)]
+        for options in (["--dry-run"], []) * 2:
+            self.assertEqual(self.expired(table, *options, status=1), expected)
+        self.assertEqual([self.order(order)["deadline"] for order in ("both", "old", "one")],
+                         [None, None, {"at": start + DAY, "event": "renew"}])
+        self.ctl("order", "transition", "both", "renew")
+        self.assertEqual(self.order("both")["deadline"], {"at": start + 26 * DAY, "event": "remind"})
+
+    def test_each_timeout_is_either_reported_or_fired(self):
+        """The timeouts fall due around the time of the import. All are due at the time of the rerun."""
+        start = now()
+        entered = {f"race-{n}": start - 7 * DAY + n * 10_000 for n in range(-5, 100)}
+        table = "id,state,entered_at\n" + "".join(f"{order},TRIAL,{at}\n" for order, at in entered.items())
+        reported = self.expired(table)
+        harness.eventually(lambda: not any(self.order(order)["deadline"] for order in reversed(entered)),
+                           what="the timeouts")
+        self.assertEqual([one[0] for one in reported],
+                         [order for order in entered if self.order(order)["state"] == "TRIAL"])
+        self.assertEqual(self.expired(table), reported)
+        self.assertEqual(self.expired(table, "--dry-run"), reported)
+
+    def test_the_warning_shows_the_latest_timeouts(self):
+        years = self.rng.sample(range(1975, 2020), 45)
+        table = "id,state,entered_at\n" + "".join(f"y-{year},TRIAL,{year}-01-01\n" for year in years)
+        warning = self.load(table).stderr
+        self.assertIn("45 timeouts expired before the import, and will not fire.", warning)
+        self.assertEqual(re.findall(r'order "(.*)": `end` was due at (.*)', warning),
+                         [(f"y-{year}", f"{year}-01-08T00:00:00Z") for year in range(2010, 2020)])
+        self.assertIn("repeat the command with -o json", warning)
+        self.assertEqual(len(self.expired(table)), 45)
+
+    def test_booleans_of_psql(self):
+        self.load("id,state,gift,card\nb-1,TRIAL,t,t\nb-2,TRIAL,f,f\n")
+        self.assertEqual([self.order(order)["attributes"] for order in ("b-1", "b-2")],
+                         [{"gift": True, "card": "t"}, {"gift": False, "card": "f"}])
+
+    def test_the_advice_for_changed_rows_works(self):
+        self.load("id,state,gift\nc-1,TRIAL,t\nc-2,TRIAL,t\n")
+        changed = "id,state,gift,card\nc-1,ENDED,f,\nc-2,ACTIVE,t,visa\n"
+        advice = self.load(changed, status=1).stderr
+        self.assertIn("`quorderctl order amend ID --reason TEXT` with --state or -a", advice)
+        self.ctl("order", "amend", "c-1", "--reason", "changed", "--state", "ENDED", "-a", "gift:=false")
+        self.assertIn("order send` with a file that has only id, state and the event's attributes", advice)
+        self.ctl("order", "send", "-", input=b"id,state,card\nc-2,ACTIVE,visa\n")
+        self.assertIn("2 existed already, 0 refused", self.load(changed).stdout)

@@ -1,0 +1,31 @@
+"""
+Goal: docs/recipes/from-postgresql.md moves a live shop in and out without changing a value, notifying a past
+customer, or losing or repeating a timeout.
+Method: run the page's commands against a real PostgreSQL, trade in between, and count every message.
+"""
+
+import pytest
+
+import harness
+from system.manual import page
+from system.move import round_trip
+
+pytestmark = pytest.mark.step("brokers")
+
+
+class Move(harness.Test):
+    nodes = 1
+
+    def test_round_trip(self):
+        with round_trip.prepared(self.cluster, orders=600) as (recipe, server, client):
+            recipe.run_through("dropdb")
+            shop = round_trip.Shop(client, server)
+            round_trip.move_in(recipe, shop, reruns=True)
+            shop.trade()
+            round_trip.move_back(recipe, shop)
+            recipe.run(page.Command(0, "psql -q -1 -v ON_ERROR_STOP=1 -f back.sql",
+                                    ['…"moved.full_history" does not exist', "…"]))
+            recipe.run_through("export-all.sh")
+            self.assertFalse(recipe.commands)
+            round_trip.check_export(recipe)
+            shop.check_messages()

@@ -4,6 +4,7 @@
 
 #include "common/assert.h"
 #include "consumers/state.h"
+#include "store/activity.h"
 
 /* The search for the next event reads the events of all shards. If it reads at least this many
  * without finding one to deliver, the positions of the free shards (is_free()) move past them, so
@@ -565,6 +566,49 @@ fix_start(struct choosing *choosing)
     }
 }
 
+static uint64_t
+watched_machines(const struct consumer_state *state)
+{
+    const struct registry *registry = store_registry(store_view_store(state->view));
+    const struct consumer_names *names = &state->filters.machines;
+    uint64_t machines = names->present ? 0 : ACTIVITY_ALL_MACHINES;
+    for (uint32_t i = 0; i < names->count; i++) {
+        int32_t machine = registry_machine(registry, REGISTRY_PUBLISHED, names->names[i]);
+        /* A machine that is not defined yet can get any number. */
+        machines |= machine < 0 ? ACTIVITY_ALL_MACHINES : activity_machine_bit((uint16_t)machine);
+    }
+    return machines;
+}
+
+static struct choice_basis
+basis_of(const struct choosing *choosing)
+{
+    const struct applied_point *applied = store_view_applied(choosing->state.view);
+    struct choice_basis basis = {.index = applied->entry_index,
+                                 .seq = applied->seq,
+                                 .machines = watched_machines(&choosing->state),
+                                 .consumer = choosing->state.record.number,
+                                 .due = choosing->choice->due,
+                                 .is_complete = true};
+    for (uint32_t i = 0; i < choosing->state.shards_count; i++) {
+        basis.is_complete = basis.is_complete && !is_busy(choosing, i);
+    }
+    return basis;
+}
+
+bool
+consumers_must_choose_again(const struct store *store, struct bytes name,
+                            const struct choice_basis *basis, uint64_t seq, int64_t now)
+{
+    /* Retention stops a consumer that is far behind, even if it needs none of the events. So the
+     * passes must keep up with the events of other machines, however fast these arrive. */
+    static_assert(2 * PASS_EVENTS < QO_CONSUMER_REMOVED_MAX, "passes outrun retention");
+    bool needs_pass = seq >= basis->seq + PASS_EVENTS;
+    return !basis->is_complete || needs_pass || (basis->due != 0 && now >= basis->due) ||
+           store_has_events_after(store, basis->machines, basis->index) ||
+           store_consumer_changed_after(store, name, basis->consumer, basis->index);
+}
+
 void
 consumers_choose(struct store_view *view, const struct choice_request *request, struct arena *arena,
                  choice_event_fn each, void *context, struct choice *choice)
@@ -579,6 +623,9 @@ consumers_choose(struct store_view *view, const struct choice_request *request, 
     choice->options = choosing.state.options;
     choose(&choosing);
     fix_start(&choosing);
+    if (choice->kind == CHOICE_NONE) {
+        choice->basis = basis_of(&choosing);
+    }
     consumer_state_end(&choosing.state);
     buf_free(&choosing.events);
     buf_free(&choosing.moves);

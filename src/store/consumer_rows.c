@@ -10,6 +10,7 @@ store_put_consumer_row(struct store *store, const struct consumer_key *key, stru
 {
     struct key row = key_consumer(key);
     row_put_value(store, FAMILY_INDEX, &row, value);
+    activity_note_consumer_row(store, key);
 }
 
 void
@@ -17,6 +18,7 @@ store_delete_consumer_row(struct store *store, const struct consumer_key *key)
 {
     struct key row = key_consumer(key);
     row_delete(store, &row);
+    activity_note_consumer_row(store, key);
 }
 
 bool

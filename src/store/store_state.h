@@ -26,6 +26,7 @@
 #include "repair.h"
 #include "resources/journal.h"
 #include "rocks/rocks.h"
+#include "store/activity.h"
 #include "store/closure.h"
 #include "store/keep.h"
 #include "store/store.h"
@@ -75,6 +76,9 @@ struct store {
     struct sweep_backlog sweep_backlog;
     _Atomic bool removes; /* Ended orders were removed, so rows may refer to missing orders. */
     _Atomic uint64_t first_kept[QO_DEFINITIONS_MAX], highest_first; /* For store_first_kept(). */
+    /* The log index of the last change in each slot: see store/activity.h. */
+    _Atomic uint64_t machine_activity[ACTIVITY_MACHINE_SLOTS];
+    _Atomic uint64_t consumer_activity[ACTIVITY_CONSUMER_SLOTS];
     struct left left;
     _Atomic uint64_t checkpoints;      /* Number of checkpoints since the store was opened. */
     _Atomic bool replaces_checkpoints; /* See store_replace_checkpoints(). */
@@ -156,6 +160,10 @@ bool list_next_row(struct store_list *list, struct list_key *row_out, struct byt
  * removed. */
 bool list_row_alive(struct store_view *view, const struct list_key *row, struct bytes id,
                     struct buf *bytes);
+
+/* Records that the open batch writes or deletes this row. Thread: state. */
+struct consumer_key;
+void activity_note_consumer_row(struct store *store, const struct consumer_key *key);
 
 void closure_load(struct store *store);
 void store_put_applied(struct store *store, const struct applied_point *applied);

@@ -8,6 +8,7 @@
 #include "state.h"
 
 #include "common/assert.h"
+#include "store/activity.h"
 
 static void
 write_list(struct apply *apply, const struct change *change)
@@ -91,6 +92,7 @@ change_write(struct apply *apply, const struct change *change)
     struct event_place place = apply->places[change->seq - apply->first_seq];
     store_put_event(apply->store, change->seq,
                     bytes_make(apply->events.data + place.at, place.size));
+    store_note_event(apply->store, change->definition->machine_number);
     store_put_order(apply->store, change->id, change->hash, change->record);
     write_list(apply, change);
     write_deadline(apply, change);

@@ -26,8 +26,9 @@ struct lease_queue {
     bool looking;       /* A reader checks whether there are events for the waiting workers. */
     uint64_t
         reserved[QO_SHARDS_MAX / 64]; /* A bit for each shard that a request is about to lease. */
-    uint64_t seen_index;              /* The applied index when a search last found no events. */
-    /* Normally, the next search for events starts when an entry after `seen_index` was executed. At
+    struct choice_basis basis;        /* Of the last search, or zeroed if that has found work. */
+    uint64_t seen_index;              /* The entries up to this index need no further search. */
+    /* Normally, the next search for events starts after an entry that concerns the consumer. At
      * this time it starts anyway, for example because the retry of a failed event is due. 0 if no
      * such search is planned. */
     int64_t due_us;
@@ -68,7 +69,6 @@ struct choosing {
     struct included included;
     bool uncovered;            /* The worker's principal may not see one of the events. */
     struct lease_queue *queue; /* For look_for_events() only. */
-    uint64_t index;            /* Index of the last log entry that the job's snapshot includes. */
 };
 
 static void end_wait(struct node *node, struct request *request);
@@ -486,7 +486,6 @@ static void
 look_for_events(struct reading *reading)
 {
     struct choosing *choosing = reading->job->context;
-    choosing->index = store_view_applied(reading->view)->entry_index;
     consumers_choose(reading->view, &choosing->request, &reading->job->arena, accept_event, NULL,
                      &choosing->choice);
 }
@@ -499,6 +498,8 @@ events_were_looked_for(struct node *node, struct read_job *job)
     const struct choice *choice = &choosing->choice;
     struct lease_queue *queue = choosing->queue;
     struct request *request = wait_first(&queue->waiting);
+    queue->basis = choice->basis;
+    queue->seen_index = choice->basis.index;
     if (choice->kind == CHOICE_NONE) {
         /* The events may be in a shard that is reserved for another request. If that request fails,
          * the shard becomes free without a new log entry. So the next search starts after
@@ -508,9 +509,8 @@ events_were_looked_for(struct node *node, struct read_job *job)
         int64_t due_us =
             choice->due == 0 ? latest_us : now_us + choice->due - choosing->request.now;
 #if defined(QO_MUTANT_LEASE_NEWS_MISSED)
-        choosing->index = UINT64_MAX; /* No later entry starts a search. */
+        queue->seen_index = UINT64_MAX; /* No later entry starts a search. */
 #endif
-        queue->seen_index = choosing->index;
         queue->due_us = due_us < latest_us ? due_us : latest_us;
     } else if (request != NULL && !session_waits_for(node, request->session, request->msgid)) {
         wait_unpark(request);
@@ -518,7 +518,6 @@ events_were_looked_for(struct node *node, struct read_job *job)
     } else if (request != NULL) {
         struct leasing *leasing = request->state;
         wait_unpark(request);
-        queue->seen_index = 0;
         reserve_shard(leasing, choice->shard);
         dispatch_again(node, request, buf_bytes(&leasing->message));
     }
@@ -527,16 +526,32 @@ events_were_looked_for(struct node *node, struct read_job *job)
     read_job_free(node, job);
 }
 
+/* Reports whether a new log entry concerns the consumer. If none does, marks them as seen. */
+static bool
+check_new_entries(struct node *node, struct lease_queue *queue)
+{
+    const struct engine_view *view = node->view;
+    if (view->index <= queue->seen_index) {
+        return false;
+    }
+    if (consumers_must_choose_again(node->store, queue->waiting.key, &queue->basis, view->seq,
+                                    view->time)) {
+        return true;
+    }
+    queue->seen_index = view->index;
+    return false;
+}
+
 static void
 look_for_waiting(struct node *node, struct wait_queue *waiting)
 {
     struct lease_queue *queue = (struct lease_queue *)waiting;
     int64_t now_us = node_now_us(node);
-    /* This checks for new log entries, not for new events, because commands such as
-     * consumer.retry make old events available to workers without creating a new event. */
-    bool news =
-        node->view->index > queue->seen_index || (queue->due_us != 0 && now_us >= queue->due_us);
-    if (waiting->requests.count == 0 || queue->looking || !news || now_us < queue->look_us) {
+    if (waiting->requests.count == 0 || queue->looking || now_us < queue->look_us) {
+        return;
+    }
+    bool is_due = queue->due_us != 0 && now_us >= queue->due_us;
+    if (!is_due && !check_new_entries(node, queue)) {
         return;
     }
     struct read_job *job = read_job_new(node, NULL, 0);

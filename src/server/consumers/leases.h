@@ -16,6 +16,7 @@
  * notices when the worker disconnects, and an election does not end the wait. The node looks for
  * events in its own store, and asks the leader for a lease only if it finds some. Per consumer, it
  * does this for one worker at a time. So idle workers cause no log entries and no requests.
+ * It searches after entries that concern the consumer, and at least every QO_CONSUMER_LOOK_MS.
  *
  * The leader chooses for one request of a consumer at a time, so that two workers do not get the
  * same shard. A request does not keep its turn while it waits for a round or for the log.

@@ -45,8 +45,19 @@ enum choice_kind {
     CHOICE_REPEAT,   /* An earlier request with this id has the lease `lease`. */
 };
 
+/* The inputs of a CHOICE_NONE that later log entries can change. */
+struct choice_basis {
+    uint64_t index, seq; /* Of the view. */
+    uint64_t machines;   /* A set of store/activity.h. */
+    uint32_t consumer;
+    int64_t due; /* As in struct choice. */
+    /* False if the request had busy shards, which can become free without a change in the store. */
+    bool is_complete;
+};
+
 struct choice {
     enum choice_kind kind;
+    struct choice_basis basis;
     const char *needs;
     struct consumer_options options; /* Set before the first call of choice_event_fn. */
     struct bytes stopped;
@@ -70,5 +81,11 @@ typedef bool (*choice_event_fn)(void *context, const struct event_record *event,
 void consumers_choose(struct store_view *view, const struct choice_request *request,
                       struct arena *arena, choice_event_fn each, void *context,
                       struct choice *choice_out);
+
+/* Reports whether a consumer whose last choice was CHOICE_NONE needs another one, now that the log
+ * has reached event `seq` and time `now`. Always true for a zeroed basis. Reads no rows.
+ * Thread: any. */
+bool consumers_must_choose_again(const struct store *store, struct bytes name,
+                                 const struct choice_basis *basis, uint64_t seq, int64_t now);
 
 #endif

@@ -37,6 +37,7 @@ TINY = {
     "idle-connections": "100 20",
     "idle-streams": "100 20",
     "migration": "2000",
+    "move": "--orders 200 --rehearse --export",
     "owners-speed": "1 1",
     "postgres-speed": "--short",
     "overview": "--orders 2000 --tabs 2 --seconds 1",

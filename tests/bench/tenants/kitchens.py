@@ -24,6 +24,8 @@ from tenants.market import Cost, Market, describe_deliveries, log, new_market, r
 CONCURRENCY = 8  # Lets one kitchen keep up with the whole load.
 EDITS_PER_S = 100  # In one batch.
 SAMPLED_KITCHENS = 10
+# Idle consumers log their positions about every 1,000 events. A longer run includes its share of that cost.
+WRITES_FACTOR = 2.5
 BALANCE = 10**9
 FOOD = """
 machine: food
@@ -119,7 +121,11 @@ class Kitchens:
         if phase == "search":
             return await market.measure(phase, self.restart_search(), 1, self.options.patience)
         send = {"writes": self.send_write, "edits": self.send_job_and_edits}.get(phase, self.send_job)
-        count = max(market.operations, len(self.waiting) if phase in ("edits", "amounts") else 0)
+        count = market.operations
+        if phase == "writes":
+            count = round(count * WRITES_FACTOR)
+        elif phase != "jobs":
+            count = max(count, len(self.waiting))
         return await market.measure(phase, market.send_at_rate(count, send), count)
 
     async def measure_with(self, count: int, phases: list[str]) -> tuple[str, dict[str, Cost]]:

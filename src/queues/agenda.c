@@ -98,6 +98,16 @@ agenda_begin_slice(struct agenda *agenda, const struct slice *slice)
 }
 
 void
+agenda_requeue(struct agenda *agenda, struct filter *filter)
+{
+    agenda_move(agenda, filter, FILTER_READY);
+    if (!filter->has_examined) {
+        list_remove(&agenda->filters[FILTER_READY], &filter->state_link);
+        list_prepend(&agenda->filters[FILTER_READY], &filter->state_link);
+    }
+}
+
+void
 agenda_rest(struct agenda *agenda, struct filter *filter, const struct slice *slice)
 {
     if (has_come(filter->due, slice)) {

@@ -35,6 +35,8 @@ void agenda_move(struct agenda *agenda, struct filter *filter, enum filter_state
 void agenda_wake(struct agenda *agenda, struct filter *filter);
 /* Activates the filters whose turn it is, and sorts all active ones by their oldest take. */
 void agenda_begin_slice(struct agenda *agenda, const struct slice *slice);
+/* Makes an active filter ready. If the slice had no time for it, it keeps its turn. */
+void agenda_requeue(struct agenda *agenda, struct filter *filter);
 /* Lets an active filter without work sleep until `filter->due`. */
 void agenda_rest(struct agenda *agenda, struct filter *filter, const struct slice *slice);
 /* Sets the slice's due times, and marks it as unfinished if a filter is ready. */

@@ -118,9 +118,11 @@ routes_merge(struct skips *skips, struct cohort *cohort, struct cohort *ahead)
 static void
 add_position(struct skips *skips, struct filter *filter, struct range range)
 {
-    /* Unlike its other positions, these grow with the queue, so the quota applies. */
+    /* Unlike its other positions, these grow with the queue. They must leave room for blockers. */
+    struct quota quota = {skips->quota.used, skips->quota.limit / 2};
     filter->unexamined.ignores_quota = filter->unexamined.capacity < ROUTED_RANGES_MIN;
-    ranges_add(&filter->unexamined, range, &skips->quota);
+    ranges_add(&filter->unexamined, range, &quota);
+    skips->quota.used = quota.used;
     filter->unexamined.ignores_quota = true;
     agenda_wake(&skips->agenda, filter);
 }

@@ -23,17 +23,22 @@ search_close(struct search *search)
 
 /* -- The next position of a filter ------------------------------------------------------------- */
 
-/* Reports whether more units are free than the blocker's orders had. If not, stops watching it. */
+/* Reports whether enough units may be free for one of the blocker's orders. If not, stops watching
+ * them. */
 static bool
 is_lifted(struct scan *scan, struct blocker *blocker)
 {
     const struct blocker_key *key = &blocker->key;
     const struct free_units units =
         forecast_free_units(scan->forecast, key->resource_kind, key->name);
-    if (units.count <= key->value) {
-        blocker_watch(blocker, units.is_assumed ? WATCH_CONTENDED : WATCH_NONE);
+    if (units.count - key->value >= blocker->shortfall) {
+        return true;
     }
-    return units.count > key->value;
+    if (units.count > key->value) {
+        blocker = skips_raise(&scan->search->skips, blocker, units.count);
+    }
+    blocker_watch(blocker, units.is_assumed ? WATCH_CONTENDED : WATCH_NONE);
+    return false;
 }
 
 /* Returns the set with the first position that the filter must examine. */
@@ -382,7 +387,7 @@ schedule_filter(struct scan *scan, struct filter *filter, bool has_work)
     if (filter->seekers.count == 0) {
         agenda_move(agenda, filter, FILTER_UNUSED);
     } else if (has_work && cohort != NULL) {
-        agenda_move(agenda, filter, FILTER_READY);
+        agenda_requeue(agenda, filter);
     } else if (cohort == NULL || filter->unexamined.count > 0 || filter->changed.size > 0) {
         agenda_move(agenda, filter, FILTER_STANDING);
         scan->slice->is_unfinished |= has_work;
@@ -410,6 +415,9 @@ end_filter(struct scan *scan, struct filter *filter)
     uint64_t uncovered = report_proofs(scan, filter, has_reached_end);
     if (is_finished) {
         force_rescans(scan, filter, uncovered);
+    }
+    if (filter->unexamined.count == 0) { /* Frees the memory that a rescan has needed. */
+        ranges_clear(&filter->unexamined, &scan->search->skips.quota);
     }
     ranges_move(&filter->unexamined, &filter->kept, &scan->search->skips.quota);
     filter->returned_rows = 0;

@@ -115,6 +115,25 @@ free_blocker(struct skips *skips, struct blocker *blocker)
     mem_free(blocker);
 }
 
+struct blocker *
+skips_raise(struct skips *skips, struct blocker *blocker, int64_t units)
+{
+    struct blocker_key key = blocker->key;
+    QO_PRE(units > key.value && units - key.value < blocker->shortfall);
+    blocker->shortfall -= units - key.value;
+    key.value = units;
+    struct blocker *same = find_blocker(skips, blocker->filter, &key);
+    if (same == NULL) {
+        blocker->key.value = units;
+        return blocker;
+    }
+    same->shortfall = blocker->shortfall < same->shortfall ? blocker->shortfall : same->shortfall;
+    same->rows += blocker->rows;
+    ranges_move(&same->positions, &blocker->positions, &skips->quota);
+    free_blocker(skips, blocker);
+    return same;
+}
+
 void
 skips_unblock(struct skips *skips, struct blocker *blocker)
 {

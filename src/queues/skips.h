@@ -9,7 +9,7 @@
  *   `match`, a condition  nowhere                it changes, like every order (changes.c)
  *   backoff               a *blocker* for a time that time has come
  *   another order         a blocker for it       that order changes, until it blocks again
- *   a resource            a blocker for it       more units are free, and only while they are
+ *   a resource            a blocker for it       enough units are free, and only while they are
  *   anything else         polling.h              its pass reaches it
  *
  * So memory grows with the number of blockers, not of orders.
@@ -137,6 +137,8 @@ void skips_clear(struct skips *skips);
 /* Adds positions to a blocker. Returns NULL if there is no room for a new one. */
 struct blocker *skips_block(struct skips *skips, struct filter *filter,
                             const struct blocker_key *key, struct range range);
+/* Records that `units` are free, and still too few. Returns the blocker that has the orders now. */
+struct blocker *skips_raise(struct skips *skips, struct blocker *blocker, int64_t units);
 /* Makes the blocker's orders unexamined, and frees it. */
 void skips_unblock(struct skips *skips, struct blocker *blocker);
 /* Returns a list, linked by `bucket_link`, that includes all blockers with this hash. */

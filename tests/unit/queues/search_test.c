@@ -342,6 +342,35 @@ only_units_that_suffice_for_an_older_claim_void_a_take(void **state)
 }
 
 static void
+too_few_units_cause_no_rescan(void **state)
+{
+    (void)state;
+    struct fixture f;
+    fixture_open(&f, SIZE_MAX);
+    put_capacity(&f, "stock", "a", 5);
+    for (int i = 0; i < 2 * SLICE_ROWS; i++) {
+        char id[16];
+        (void)snprintf(id, sizeof id, "b%d", i);
+        create_claim(&f, id, 'a', 100);
+    }
+    const struct take take = take_of(&f, "plain", "", 1);
+    assert_true(search_for(&f, 0, take) > 1);
+    create_claim(&f, "small", 'a', 20);
+    for (int units = 0; units < 20; units++) {
+        put_capacity(&f, "stock", "a", units);
+        assert_int_equal(search_for(&f, 0, take), 1);
+        assert_int_equal(f.seekers[0].result, SEARCH_NONE);
+    }
+    put_capacity(&f, "stock", "a", 20);
+    (void)search_for(&f, 0, take);
+    assert_string_equal(execute(&f, 0), "small ");
+    put_capacity(&f, "stock", "a", 120);
+    (void)search_for(&f, 0, take);
+    assert_string_equal(execute(&f, 0), "b0 ");
+    fixture_close(&f);
+}
+
+static void
 ping_gate(struct fixture *f, uint32_t slices)
 {
     (void)slices;
@@ -626,6 +655,7 @@ main(void)
         cmocka_unit_test(a_full_cache_forgets_no_order),
         cmocka_unit_test(units_that_arrive_during_a_proposal_go_to_the_older_claim),
         cmocka_unit_test(only_units_that_suffice_for_an_older_claim_void_a_take),
+        cmocka_unit_test(too_few_units_cause_no_rescan),
         cmocka_unit_test(a_busy_blocker_neither_stalls_nor_reorders_the_queue),
         cmocka_unit_test(a_stream_of_changes_starves_no_order),
         cmocka_unit_test(alternating_blockers_starve_no_order),

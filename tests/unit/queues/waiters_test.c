@@ -20,11 +20,18 @@
     "states: {OPEN: {}, DONE: {final: true}}\n"                                                    \
     "events:\n"                                                                                    \
     "  cook: {from: OPEN, to: DONE}\n  timed: {from: OPEN, to: DONE, when: now >= after}\n"        \
+    "  bill: {from: OPEN, to: DONE, then: [{order: country, event: pay, with: {size: size}}]}\n"   \
     "  edit: {from: OPEN, accepts: [country, hot, " kitchen ", size, tags, weight]}\n"
 
 static const char *const versions[] = {
     FOOD("1", "kitchen", "false", ""), FOOD("2", "kitchen", "loose", ""),
     FOOD("3", "place", "loose", "migrate: {attributes: {kitchen: place}}\n")};
+
+static const char *const account_source =
+    "machine: account\nversion: 1\ninitial: OPEN\nattributes: {size: {type: integer}}\n"
+    "states: {OPEN: {}, CLOSED: {final: true}}\n"
+    "events:\n"
+    "  pay: {from: OPEN, requires: [size], when: size < 5}\n  close: {from: OPEN, to: CLOSED}\n";
 
 enum { KITCHENS = 1000, BACKLOG = 8 * SLICE_ROWS, EDITS = 100, SLICES_MAX = 4000 };
 
@@ -252,6 +259,35 @@ a_burst_reaches_every_kitchen(void **state)
     market_close(m);
 }
 
+/* Each change of the account returns all refused orders to all kitchens. */
+static void
+a_busy_shared_account_starves_no_kitchen(void **state)
+{
+    (void)state;
+    enum { BUSY = FRONT_TURN * SLICE_FILTERS, SAMPLE_STEP = 37 };
+    struct market *m = market_open();
+    assert_true(world_define(&m->world, account_source)->changed);
+    assert_applied(world_create(&m->world, "de", "account", "", NULL));
+    for (uint32_t i = 0; i < BACKLOG; i++) {
+        create(m, numbered(m, "b", i), numbered(m, "country=de size=", 10 + i % BUSY));
+    }
+    for (uint32_t i = 0; i < BUSY; i++) {
+        (void)start_take(m, i, "bill", list_of(&m->arena, numbered(m, "size=", 10 + i)));
+    }
+    (void)finish_search(m);
+    for (uint32_t i = 0; i < BUSY; i += SAMPLE_STEP) {
+        create(m, numbered(m, "job", i), numbered(m, "size=", 10 + i));
+        for (int slices = 0; seeker_stays(&m->seekers[i]); slices++) {
+            assert_true(slices < 8 * FRONT_TURN);
+            assert_applied(world_send(&m->world, "de", "pay", "size=1", NULL));
+            run_slice(m);
+        }
+        cook(m, &m->seekers[i], numbered(m, "job", i));
+        (void)start_take(m, i, "bill", m->seekers[i].query.take.match);
+    }
+    market_close(m);
+}
+
 static void
 the_longest_wait_ends_first(void **state)
 {
@@ -428,6 +464,7 @@ main(void)
         cmocka_unit_test(work_does_not_grow_with_the_kitchens),
         cmocka_unit_test(newcomers_share_a_scan_and_delay_no_job),
         cmocka_unit_test(a_burst_reaches_every_kitchen),
+        cmocka_unit_test(a_busy_shared_account_starves_no_kitchen),
         cmocka_unit_test(the_longest_wait_ends_first),
         cmocka_unit_test(a_take_is_filled_from_behind_a_backlog),
         cmocka_unit_test(time_wakes_a_sleeping_take),

@@ -121,5 +121,6 @@ class Quorderctl(NewIndex, harness.Test):
             return self.ctl("cluster", "status").stdout.count("Member 1 is building 1 index") == 1 and name
         harness.eventually(lambda: self.cluster.status(1)["store"]["index_builds"] == 0)
         name = harness.eventually(shown, what="a build in the status")
-        harness.eventually(lambda: f"index_built node=1 machine={name} attribute=store" in self.cluster.logs())
+        line = f"index_built node=1 machine={name} attribute=store"
+        harness.eventually(lambda: line in self.cluster.logs())
         self.assertNotIn("building", self.ctl("cluster", "status").stdout)

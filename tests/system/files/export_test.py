@@ -111,6 +111,7 @@ class Events(Exporting):
         self.assertEqual(self.ctl(*self.EXPORT, "-m", "sale", token=token).stderr, "")
         self.ctl(*self.EXPORT, "-m", "sale", "-m", "cart", token=token, status=7)
         self.ctl("order", "export", "cart", token=token, status=7)
+        self.ctl("cluster", "connections", token=token, status=7)  # The manual's script relies on this.
 
 
 class Orders(Exporting):
@@ -148,7 +149,7 @@ class Orders(Exporting):
         ids = self.create("renamed", 1, 2)
         self.cluster.advance(1)
         ids += self.create("renamed", 2, PAGE)
-        status, output, _ = self.interrupt(rename_state, "order", "export", "renamed", "--newest", "-o", "jsonl")
+        status, output, _ = self.interrupt(rename_state, "order", "export", "renamed", "--newest", "-ojsonl")
         self.assertEqual((status, sorted(order["id"] for order in rows(output))), (0, ids))
 
     def test_a_full_disk(self):

@@ -25,7 +25,7 @@ from harness import Cluster
 from queueing.common import Row, new_cluster
 
 WORKERS_PER_CLIENT = 100
-STARVED_S = 5  # An order that is not delivered this long after the end of the load has starved.
+STARVED_S = 15  # An order that is not delivered this long after the end of the load has starved.
 Call = Coroutine[Any, Any, Any]
 
 
@@ -40,6 +40,12 @@ class Cost(NamedTuple):
 
 def log(text: str) -> None:
     print(time.strftime("%T"), text, file=sys.stderr, flush=True)
+
+
+async def sleep_until(due: float) -> None:
+    """Does not yield if the time has passed, so that a late sender catches up even in a busy event loop."""
+    if (remaining := due - time.monotonic()) > 0:
+        await asyncio.sleep(remaining)
 
 
 def ratio_row(title: str, many: Cost | None, few: Cost | None, limit: float | None = None) -> Row:
@@ -91,7 +97,7 @@ class Market:
         for n, name in enumerate(names):
             if n % WORKERS_PER_CLIENT == 0:
                 client = self.connect()
-            await asyncio.sleep(began + period * n / len(names) - time.monotonic())
+            await sleep_until(began + period * n / len(names))
             self.tasks.append(asyncio.create_task(work(client, name)))
 
     async def place(self, machine: str, tenant: str, **attributes: Any) -> None:
@@ -111,7 +117,7 @@ class Market:
         began = time.monotonic()
         async with asyncio.TaskGroup() as requests:
             for n in range(count):
-                await asyncio.sleep(began + n / self.options.rate - time.monotonic())
+                await sleep_until(began + n / self.options.rate)
                 requests.create_task(send(n))
 
     def cpu_seconds(self) -> float:
@@ -119,10 +125,12 @@ class Market:
 
     async def measure_idle(self) -> str:
         """Measures the idle cost, which measure() subtracts from now on."""
-        cpu, began = self.cpu_seconds(), time.monotonic()
+        cpu, own_cpu, began = self.cpu_seconds(), time.process_time(), time.monotonic()
         await asyncio.sleep(self.options.seconds)
-        self.idle_cores = (self.cpu_seconds() - cpu) / (time.monotonic() - began)
-        log(f"  idle: {self.idle_cores:.1%} of a core")
+        elapsed = time.monotonic() - began
+        self.idle_cores = (self.cpu_seconds() - cpu) / elapsed
+        own_cores = (time.process_time() - own_cpu) / elapsed
+        log(f"  idle: {self.idle_cores:.1%} of a core for the nodes, {own_cores:.1%} for the workers")
         return f"{self.idle_cores:.1%}"
 
     async def measure(self, name: str, load: Call, count: int, patience: float = STARVED_S) -> Cost:

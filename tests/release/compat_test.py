@@ -3,10 +3,8 @@ Goal: released data opens, and programs that were written for a release keep wor
 Method: run the checks of tests/compat, which does not depend on the harness.
 """
 
-import os
 import sys
 import unittest
-from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -16,25 +14,19 @@ COMPAT = ROOT / "tests/compat"
 
 pytestmark = [pytest.mark.slow, pytest.mark.slow_sanitized]
 
-DATA_SETS = sorted((path.name for path in (COMPAT / "data").iterdir()), reverse=True)
-# Only the first format and the releases from 0.5.0 on are checked for each change.
-MAIN_SETS = [name for name in DATA_SETS if name == "0.1.0-5fa66b4" or name >= "0.5.0"]
-OTHER_SETS = [name for name in DATA_SETS if name not in MAIN_SETS]
+
+def data_sets():
+    """Only the first format and the releases from 0.5.0 on are checked for each change."""
+    names = sorted(path.name for path in (COMPAT / "data").iterdir())
+    return [pytest.param(name, marks=() if name == "0.1.0-5fa66b4" or name >= "0.5.0" else pytest.mark.long)
+            for name in names]
 
 
-def check_data(name):
-    """The sets use the same fixed ports, so each gets its own network."""
-    needs.passes("unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh",
-                 sys.executable, COMPAT / "check-data", ROOT, name)
-
-
-@pytest.mark.parametrize("names", [pytest.param(MAIN_SETS, id="main"),
-                                   pytest.param(OTHER_SETS, id="other", marks=pytest.mark.long)])
-@pytest.mark.namespaces("net")
+# The sets use the same fixed ports. This works because one worker runs all functions of a file.
+@pytest.mark.parametrize("name", data_sets())
 @pytest.mark.alone  # The checks use a new token on a follower, which waits only 300 ms for it.
-def test_data(names):
-    with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        list(pool.map(check_data, names))
+def test_data(name):
+    needs.passes(sys.executable, COMPAT / "check-data", ROOT, name)
 
 
 def check_programs(part):

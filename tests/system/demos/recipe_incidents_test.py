@@ -183,10 +183,13 @@ class ExampleShop(Purchases):
 class RefundingConsumer(Purchases):
     """An application that refunds from a consumer, so that the undo cannot see the refunds."""
 
+    filters = {"machines": ["purchase"], "states": ["CANCELLED"]}
+    remaining_events = 7  # Including the amendment.
+
     def test_the_worker_drops_only_undone_events(self):
-        (self.folder / "refund").write_text("#!/bin/sh\njq -r '.id + \" by \" + .actor' >>calls\n")
+        (self.folder / "refund").write_text("#!/bin/sh\njq -r '.id[:3] + \" by \" + .actor' >>calls\n")
         (self.folder / "refund").chmod(0o755)
-        self.q.put_consumer("refunds", machines=["purchase"], events=["cancel"], retry_ms=[1000])
+        self.q.put_consumer("refunds", **self.filters, retry_ms=[1000])
         wrong = [self.buy_and_cancel(1, "cleanup")]
         self.ctl("consumer", "run", "refunds", "--exec", "./refund", "--limit", 1, cwd=self.folder)
         wrong.append(self.buy_and_cancel(2, "cleanup"))
@@ -194,18 +197,20 @@ class RefundingConsumer(Purchases):
         self.ctl("consumer", "run", "refunds", "--exec", "false", "--limit", 2, status=1)  # Parks both.
         wrong += [self.buy_and_cancel(n, "cleanup") for n in (4, 5)]
         self.buy_and_cancel(6, "c-7")
-        self.operator.undo(wrong, "cleanup", "--end refund=VOID", status=0)
+        self.operator.undo(wrong, "cleanup", "--end refund=VOID", status=0, refunded=self.calls(r"o-\d"))
         self.assertEqual(self.operator.consumers, ["refunds"])
+        self.assertEqual(self.operator.skipped, {"o-1": "moved_on"})
 
-        refunded = self.operator.restored.intersection(self.calls(r"o-\d"))
-        (self.folder / "refunded.txt").write_text("\n".join(refunded))
-        for order in refunded:
-            self.operator.run("transition ID", {"ID": order})
         self.q.send("o-5", "cancel", actor="c-7")
         self.operator.run("cat >unless-undone")
         self.operator.start_consumers()
         self.cluster.advance(1)
-        self.operator.run("consumer run", {"NAME": "refunds --limit 7"})
+        self.operator.run("consumer run", {"NAME": f"refunds --limit {self.remaining_events}"})
         self.assertEqual([(one.lag, one.parked, one.dead) for one in self.q.consumers()], [(0, 0, 0)])
         self.assertEqual(self.calls(".+"), ["o-1 by cleanup", "o-3 by c-7", "o-5 by c-7", "o-6 by c-7"])
         self.assertCountEqual([one.id for one in self.q.orders("purchase", state="DEAD")], ["o-2", "o-4"])
+
+
+class ConsumerOfEffects(RefundingConsumer):
+    filters = {"machines": ["refund"], "enters": ["DUE"]}
+    remaining_events = 6

@@ -27,7 +27,7 @@ class Operator:
         assert done.returncode == status
         return done
 
-    def undo(self, receipts, actor, options, status=1):
+    def undo(self, receipts, actor, options, status=1, refunded=()):
         """Previews and undoes the events of the receipts. Stops the consumers that the preview names."""
         changes = {"2026-01-31 18:00": str(receipts[0].at), "2026-01-31 18:40": str(receipts[-1].at),
                    "cancel": receipts[0].event, "cleanup": actor, "--end refund=VOID": options}
@@ -35,7 +35,9 @@ class Operator:
         self.consumers = re.findall(r"consumer '(.*?)'", self.run("--dry-run", changes, status).stderr)
         for name in self.consumers:
             self.run("consumer stop", {"NAME": name})
-        self.run("--restored", changes, status)
+        for order in refunded:
+            self.run("amend ID", {"ID": order})
+        self.run("--restored", changes, 1 if refunded else status)
         self.skipped = {row["id"]: row["code"] for row in self.rows("not-undone.jsonl")}
         self.restored = {row["id"] for row in self.rows("restored.jsonl")}
 

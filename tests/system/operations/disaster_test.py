@@ -108,7 +108,7 @@ class PointInTime(Disaster):
         oldest = min(self.host(member).glob("data/node.old-*")).name
         self.follow([adapt(adapt(copy, "10.0.0.2", f"10.0.0.{member}"), "node.old-1", oldest)])
         output = self.follow_with_test_node([adapt(show, "70013", str(point.seq + 1))])
-        for lost in "the-mistake", "o-2", "missed-hold":
+        for lost in "the-mistake", "o-2", "checkout", "missed-hold":
             self.assertIn(lost, output)
         reapply_erasures(self)
         self.assertIn("1 sent, 0 already sent, 1 refused", self.refuse(pay))

@@ -107,10 +107,9 @@ audience_warn(const json_t *list)
                         "events; run the command again to find out.\n");
     }
     if (json_is_null(list) || json_array_size(list) > 0) {
-        fprintf(stderr,
-                "An undo neither reverts a consumer's work nor withdraws these events. Correct "
-                "that work, and make each worker ignore undone events; see "
-                "docs/operate/runbooks/incidents.md.\n");
+        fprintf(stderr, "An undo neither reverts a consumer's work nor withdraws these events. If "
+                        "a consumer moves money or goods, follow "
+                        "docs/operate/runbooks/incidents.md.\n");
     }
 }
 

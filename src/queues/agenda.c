@@ -76,22 +76,26 @@ sort_active(struct agenda *agenda)
     mem_free(ranked);
 }
 
-void
-agenda_begin_slice(struct agenda *agenda, const struct slice *slice)
+static void
+activate_first(struct agenda *agenda, enum filter_state state, uint32_t count)
 {
-    uint32_t left = SLICE_FILTERS;
-    if (has_come(agenda->due, slice)) {
-        wake_timed(agenda, slice);
-    }
-    LIST_EACH (struct filter, filter, &agenda->filters[FILTER_STANDING], state_link) {
-        agenda_move(agenda, filter, FILTER_ACTIVE);
-    }
-    LIST_EACH (struct filter, filter, &agenda->filters[FILTER_READY], state_link) {
-        if (left-- == 0) {
+    LIST_EACH (struct filter, filter, &agenda->filters[state], state_link) {
+        if (count-- == 0) {
             break;
         }
         agenda_move(agenda, filter, FILTER_ACTIVE);
     }
+}
+
+void
+agenda_begin_slice(struct agenda *agenda, const struct slice *slice)
+{
+    if (has_come(agenda->due, slice)) {
+        wake_timed(agenda, slice);
+    }
+    activate_first(agenda, FILTER_STANDING, UINT32_MAX);
+    activate_first(agenda, FILTER_READY, SLICE_FILTERS);
+    activate_first(agenda, FILTER_BEHIND, SLICE_FILTERS);
     if (agenda->filters[FILTER_ACTIVE].count > 1) {
         sort_active(agenda);
     }
@@ -100,10 +104,10 @@ agenda_begin_slice(struct agenda *agenda, const struct slice *slice)
 void
 agenda_requeue(struct agenda *agenda, struct filter *filter)
 {
-    agenda_move(agenda, filter, FILTER_READY);
+    agenda_move(agenda, filter, filter->is_behind ? FILTER_BEHIND : FILTER_READY);
     if (!filter->has_examined) {
-        list_remove(&agenda->filters[FILTER_READY], &filter->state_link);
-        list_prepend(&agenda->filters[FILTER_READY], &filter->state_link);
+        list_remove(&agenda->filters[filter->state], &filter->state_link);
+        list_prepend(&agenda->filters[filter->state], &filter->state_link);
     }
 }
 
@@ -130,5 +134,6 @@ agenda_end_slice(const struct agenda *agenda, struct slice *slice)
     }
     slice->due = due.time;
     slice->due_us = due.us;
-    slice->is_unfinished |= agenda->filters[FILTER_READY].count > 0;
+    slice->is_unfinished |=
+        agenda->filters[FILTER_READY].count + agenda->filters[FILTER_BEHIND].count > 0;
 }

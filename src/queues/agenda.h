@@ -10,10 +10,11 @@
 #include "queues/search.h"
 
 enum filter_state {
-    FILTER_UNUSED,   /* It has no seekers. */
-    FILTER_ASLEEP,   /* Only a change can give it work. */
-    FILTER_TIMED,    /* The same, until its due time. */
-    FILTER_READY,    /* It has work, and waits for its turn. */
+    FILTER_UNUSED, /* It has no seekers. */
+    FILTER_ASLEEP, /* Only a change can give it work. */
+    FILTER_TIMED,  /* The same, until its due time. */
+    FILTER_READY,  /* It has work, and waits for its turn. */
+    FILTER_BEHIND, /* The same with `is_behind`. Separate turns keep rescans from delaying jobs. */
     FILTER_STANDING, /* Each slice visits it, for example because it depends on takes in flight. */
     FILTER_ACTIVE,   /* The current slice visits it. */
     FILTER_STATES
@@ -35,11 +36,11 @@ void agenda_move(struct agenda *agenda, struct filter *filter, enum filter_state
 void agenda_wake(struct agenda *agenda, struct filter *filter);
 /* Activates the filters whose turn it is, and sorts all active ones by their oldest take. */
 void agenda_begin_slice(struct agenda *agenda, const struct slice *slice);
-/* Makes an active filter ready. If the slice had no time for it, it keeps its turn. */
+/* Queues an active filter that has more work. If it has done none, it keeps its turn. */
 void agenda_requeue(struct agenda *agenda, struct filter *filter);
 /* Lets an active filter without work sleep until `filter->due`. */
 void agenda_rest(struct agenda *agenda, struct filter *filter, const struct slice *slice);
-/* Sets the slice's due times, and marks it as unfinished if a filter is ready. */
+/* Sets the slice's due times, and marks it as unfinished if a filter waits for its turn. */
 void agenda_end_slice(const struct agenda *agenda, struct slice *slice);
 
 #endif

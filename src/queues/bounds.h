@@ -12,7 +12,7 @@ enum {
      * returns at least the orders that it would return below LEVEL_10. */
     SLICE_ROWS_TO_FILL = QO_TAKE_LOOK_MAX,
     SLICE_EVENTS = 8192,
-    SLICE_FILTERS = 64,    /* The ready filters (agenda.h) that a slice visits. */
+    SLICE_FILTERS = 64,    /* Of the ready filters (agenda.h), and of those behind. */
     RANGES_MAX = 1024,     /* In one set. */
     POLL_EXACT_ROWS = 256, /* Up to this many polled orders are examined for every take. */
     IDLE_FILTERS_MAX = 4096,

@@ -211,6 +211,18 @@ find_first(void *context, const struct event_record *event, const struct definit
     return false;
 }
 
+/* Returns the first event from `from` on that the earlier choice has not ruled out. */
+static uint64_t
+first_unread(const struct choosing *choosing, uint64_t from)
+{
+    const struct choice_basis *earlier = &choosing->request->earlier;
+    bool is_valid =
+        earlier->is_complete &&
+        !store_consumer_changed_after(store_view_store(choosing->state.view),
+                                      choosing->request->name, earlier->consumer, earlier->index);
+    return is_valid && earlier->passed > from ? earlier->passed : from;
+}
+
 static void
 consider_stream(struct choosing *choosing)
 {
@@ -219,7 +231,8 @@ consider_stream(struct choosing *choosing)
         uint64_t position = choosing->state.shards[i].position;
         from = is_free(choosing, i) && position < from ? position : from;
     }
-    choosing->from_seq = choosing->passed = from;
+    choosing->from_seq = from;
+    choosing->passed = first_unread(choosing, from);
     uint32_t looked = 0;
     struct feed_page page = {.high_seq = store_view_applied(choosing->state.view)->seq};
     while (choosing->first_seq == 0 && choosing->passed <= page.high_seq && !page.lost &&
@@ -586,6 +599,7 @@ basis_of(const struct choosing *choosing)
     const struct applied_point *applied = store_view_applied(choosing->state.view);
     struct choice_basis basis = {.index = applied->entry_index,
                                  .seq = applied->seq,
+                                 .passed = choosing->passed,
                                  .machines = watched_machines(&choosing->state),
                                  .consumer = choosing->state.record.number,
                                  .due = choosing->choice->due,

@@ -558,7 +558,9 @@ look_for_waiting(struct node *node, struct wait_queue *waiting)
     if (job == NULL) {
         return; /* Tried again later. */
     }
-    new_choosing(node, job, queue)->queue = queue;
+    struct choosing *choosing = new_choosing(node, job, queue);
+    choosing->queue = queue;
+    choosing->request.earlier = queue->basis;
     job->run = look_for_events;
     job->done = events_were_looked_for;
     queue->looking = true;

@@ -36,19 +36,28 @@ is_woken(struct world *world, const struct choice_basis *basis)
                                        store_applied(world->store)->seq, world->time);
 }
 
-static struct choice_basis
-find_nothing(struct world *world, uint64_t busy)
+/* Returns a choice without its commands. */
+static struct choice
+search(struct world *world, struct choice_request request)
 {
-    const struct choice_request request = {
-        .name = bytes_text("mail"), .limit = 1, .now = world->time, .busy = {busy}};
-    struct taken taken = world_take(world, "mail", 1); /* Logs the passes. */
+    struct taken taken = {0};
     struct arena arena = {0};
     struct choice choice;
-    assert_int_equal(taken.kind, CHOICE_NONE);
+    request.name = bytes_text("mail");
+    request.limit = 1;
+    request.now = world->time;
     struct store_view *view = store_view_begin(world->store);
     consumers_choose(view, &request, &arena, note_taken_event, &taken, &choice);
     store_view_end(view);
     arena_free(&arena);
+    return (struct choice){.kind = choice.kind, .basis = choice.basis, .leases = choice.leases};
+}
+
+static struct choice_basis
+find_nothing(struct world *world, uint64_t busy)
+{
+    assert_int_equal(world_take(world, "mail", 1).kind, CHOICE_NONE); /* Logs the passes. */
+    const struct choice choice = search(world, (struct choice_request){.busy = {busy}});
     assert_int_equal(choice.kind, CHOICE_NONE);
     return choice.basis;
 }
@@ -73,6 +82,7 @@ other_machines_and_consumers_do_not_wake_it(void **state)
     assert_false(world_done(&world, "busy", taken.lease, 0).failed);
     assert_false(is_woken(&world, &basis));
     assert_applied(world_create(&world, "b", "job", "", NULL));
+    assert_true(search(&world, (struct choice_request){.earlier = basis}).leases);
     assert_true(is_woken(&world, &basis));
     world_close(&world);
 }
@@ -119,9 +129,11 @@ static void
 new_filters_wake_it(void **state)
 {
     struct world world = world_with_mail();
+    assert_applied(world_create(&world, "a", "loop", "", NULL));
     const struct choice_basis basis = become_idle(&world);
     (void)state;
     put_consumer(&world, "mail", "loop");
+    assert_true(search(&world, (struct choice_request){.earlier = basis}).leases);
     assert_true(is_woken(&world, &basis));
     world_close(&world);
 }

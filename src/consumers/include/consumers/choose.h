@@ -24,6 +24,17 @@
 #include "common/arena.h"
 #include "store/store.h"
 
+/* The inputs of a CHOICE_NONE that later log entries can change. */
+struct choice_basis {
+    uint64_t index, seq; /* Of the view. */
+    uint64_t machines;   /* A set of store/activity.h. */
+    uint64_t passed;     /* The stream has nothing to deliver before this event. */
+    uint32_t consumer;
+    int64_t due; /* As in struct choice. */
+    /* False if the request had busy shards, which can become free without a change in the store. */
+    bool is_complete;
+};
+
 struct choice_request {
     struct bytes name;       /* The name of the consumer. */
     struct bytes request_id; /* May be BYTES_NONE. */
@@ -34,6 +45,9 @@ struct choice_request {
     int64_t now;    /* The time that a log entry would get now. */
     /* A bitmap of the shards that other requests are about to lease. */
     uint64_t busy[QO_SHARDS_MAX / 64];
+    /* Of an earlier choice, or zeroed. If the consumer has not changed since, the events that were
+     * read then are not read again. */
+    struct choice_basis earlier;
 };
 
 enum choice_kind {
@@ -43,16 +57,6 @@ enum choice_kind {
     CHOICE_NONE,     /* Nothing to deliver until `due`, or until there are new events. */
     CHOICE_COMMANDS, /* `commands` must be written to the log. */
     CHOICE_REPEAT,   /* An earlier request with this id has the lease `lease`. */
-};
-
-/* The inputs of a CHOICE_NONE that later log entries can change. */
-struct choice_basis {
-    uint64_t index, seq; /* Of the view. */
-    uint64_t machines;   /* A set of store/activity.h. */
-    uint32_t consumer;
-    int64_t due; /* As in struct choice. */
-    /* False if the request had busy shards, which can become free without a change in the store. */
-    bool is_complete;
 };
 
 struct choice {

@@ -16,11 +16,11 @@
 /* A large upload evicts only uploads that are older than this. Otherwise, under overload, they
  * would all evict each other before any has finished. */
 #define GATE_UPLOAD_GRACE_MS 2000
-/* The memory of large responses that are not sent yet (http/unsent.h). Beyond it, large reads get
- * status 503. */
-#define GATE_RESPONSES_BYTES_MAX QO_MIB(96ull)
-/* Results must leave the rest free, because printing enlarges them. */
+/* The memory of large results and responses that are not sent yet (http/unsent.h). A read whose
+ * result would exceed it gets status 503. */
 #define GATE_RESULTS_BYTES_MAX QO_MIB(64ull)
+/* Printing enlarges the admitted results, and may raise the same total to this limit. */
+#define GATE_RESPONSES_BYTES_MAX QO_MIB(96ull)
 #define GATE_SMALL_RESPONSE_BYTES QO_KIB(32u) /* Does not count, like GATE_CONNECTION_BYTES. */
 /* If a body without a declared length becomes too large, the gateway reads and discards the rest,
  * because many clients read the response only after they have sent the whole body. After discarding
@@ -32,10 +32,24 @@
 /* The same with --oidc-client-id. The renewal of a session has its cookies in the buffer three
  * times: in the request, in libmicrohttpd's parsed copy, and in the response. */
 #define GATE_LOGIN_CONNECTION_BYTES QO_KIB(80u)
+/* Connections that wait for their clients (net/connections.h). HTTPS and --oidc-client-id each
+ * halve the limit, because each about doubles the memory of a connection. */
+#define GATE_IDLE_CONNECTIONS_MAX 4096u
+/* A new connection has this time for its handshake and first head before it can be evicted.
+ * Otherwise, the connections of a burst would evict each other. */
+#define GATE_CONNECTION_GRACE_MS 2000
+/* The same for a body or response. After an election, thousands of responses can begin at once. */
+#define GATE_TRANSFER_GRACE_MS 500
+/* Evictions for each accepted connection. If many long polls end together, their connections exceed
+ * the limit only briefly, so the excess is not closed at once. */
+#define GATE_EVICTIONS_MAX 4u
 /* The socket send buffer, which fills if a client is slow. The kernel's default is several MiB. */
 #define GATE_UNSENT_BYTES QO_KIB(128u)
 /* The send buffer of each end of a tunnel's socket pair (net/tunnel.h). */
 #define GATE_TUNNEL_BYTES QO_KIB(32u)
+/* A client's part of a TLS handshake, and later its input until the next data. GnuTLS would buffer
+ * a handshake message of up to 16 MiB. The largest record must fit. */
+#define GATE_TLS_INPUT_BYTES_MAX QO_KIB(32u)
 /* A connection is closed after this time without a byte in either direction. Proxies keep an idle
  * connection for a minute. The gateway waits longer, because otherwise a proxy might send a request
  * while the gateway closes the connection. */
@@ -172,6 +186,12 @@
 /* Requests of one owner whose responses are not sent completely, without streams. Each can hold a
  * page of a list. Further ones get status 429. */
 #define GATE_OWNER_OPEN_REQUESTS_MAX 32u
+/* One owner's share of GATE_RESULTS_BYTES_MAX. Beyond it, large reads get status 429. A full page
+ * on each of a browser's six connections fits. */
+#define GATE_OWNER_RESPONSES_BYTES_MAX QO_MIB(8ull)
+/* From this total on, the share is smaller, so that a few owners cannot take the rest. */
+#define GATE_RESPONSES_BUSY_BYTES (GATE_RESULTS_BYTES_MAX / 2)
+#define GATE_OWNER_RESPONSES_BUSY_BYTES_MAX QO_MIB(1ull)
 /* The range of --write-kib-per-hour. The largest body must fit. */
 #define GATE_OWNER_WRITE_KIB_MIN 128u
 #define GATE_OWNER_WRITE_KIB_MAX (1u << 24)

@@ -72,26 +72,37 @@ class UnreadLists(market.MarketTest):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        attributes = {"customer": "u", "address": "x" * 8000, f"{MARKER}_margin": 0}
+        cls.create_orders("u")
+
+    @classmethod
+    def create_orders(cls, who):
+        attributes = {"customer": who, "driver": who, "address": "x" * 8000, f"{MARKER}_margin": 0}
         cls.market.call("order.batch", atomic=False, operations=[
-            {"op": "create", "id": f"u-{n}", "machine": "trip", "attributes": attributes}
+            {"op": "create", "id": f"{who}-{n}", "machine": "trip", "attributes": attributes}
             for n in range(100)])
 
-    def leave_unread(self):
+    def begin_request(self, who, headers=""):
         phone = self.enterContext(socket.socket())
         phone.settimeout(harness.HANG)
         phone.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
         phone.connect(("127.0.0.1", self.gate.port))
-        phone.sendall(f"GET {self.PATH} HTTP/1.1\r\nHost: x\r\n"
-                      f"Authorization: {self.bearer('u')}\r\n\r\n".encode())
-        self.assertEqual(phone.recv(12), b"HTTP/1.1 200")
-        return phone
+        phone.sendall(f"GET {self.PATH} HTTP/1.1\r\nHost: x\r\n{headers}"
+                      f"Authorization: {self.bearer(who)}\r\n\r\n".encode())
+        return phone, int(phone.recv(12)[9:])
+
+    def leave_unread(self, who):
+        """Returns the connections that got a list, and the status of the first one that did not."""
+        phones = []
+        while (begun := self.begin_request(who))[1] == 200:
+            phones.append(begun[0])
+        return phones, begun[1]
 
 
 class OpenRequests(UnreadLists):
     def test_one_owner_reaches_the_limit(self):
         stream = self.socket("u")  # It does not count.
-        phones = [self.leave_unread() for _ in range(self.OPEN_MAX)]
+        phones = [self.begin_request("u", "Content-Length: 1\r\nExpect: 100-continue\r\n")[0]
+                  for _ in range(self.OPEN_MAX)]
         for refused in self.get("u", "/orders/u-0"), self.send("u", "u-0", "change", {}):
             self.assertEqual((refused.status, refused.json["code"], refused.json["applied"],
                               refused.headers["Retry-After"]), (429, "overloaded", False, "1"))
@@ -100,15 +111,38 @@ class OpenRequests(UnreadLists):
         phones[0].close()
         eventually(lambda: self.get("u", "/orders/u-0").status == 200, what="a free place")
 
+    def test_one_owner_gets_a_share_of_the_memory(self):
+        size = len(self.get("u driver", self.PATH).text)
+        phones, _ = self.leave_unread("u driver")
+        self.assertEqual(len(phones), (8 << 20) // size)
+        refused = self.get("u driver", self.PATH)
+        self.assertEqual((refused.status, refused.json["code"], refused.headers["Retry-After"]),
+                         (429, "overloaded", "1"))
+        self.assertEqual(self.get("u driver", "/orders/u-0").status, 200)
+        self.assertEqual(self.get("u", self.PATH).status, 200)
+        phones[0].close()
+        eventually(lambda: self.get("u driver", self.PATH).status == 200, what="a free share")
+
 
 @pytest.mark.no_asan("the sanitizer keeps freed memory")
 class Memory(UnreadLists):
-    def test_an_unread_list_keeps_only_its_text(self):
-        size, count = len(self.get("u", self.PATH).text), self.OPEN_MAX - 1
+    def test_unread_lists_of_many_owners(self):
+        size, phones = len(self.get("u", self.PATH).text), []
         before = self.gate.resident_bytes()
-        for _ in range(count):
-            self.leave_unread()
-        self.assertLess((self.gate.resident_bytes() - before) / count / size, 1.5)
+        for number in range(16):
+            self.create_orders(f"w{number}")
+            for kind in "customer", "driver", "all":
+                unread, status = self.leave_unread(f"w{number} {kind}")
+                phones += unread
+        self.assertEqual(status, 503)
+        self.assertAlmostEqual(len(phones) * size, 64 << 20, delta=2 * size)
+        self.assertLess((self.gate.resident_bytes() - before) / len(phones) / size, 1.5)
+        self.assertEqual(self.get("u", self.PATH).headers["Retry-After"], "1")
+        self.assertEqual((self.get("u", "/orders/u-0").status, self.send("u", "u-0", "change", {}).status,
+                          self.socket("u").status), (200, 200, 101))
+        for phone in phones:
+            phone.close()
+        eventually(lambda: self.get("u", self.PATH).status == 200, what="free memory")
 
 
 class Reads(market.MarketTest):

@@ -108,7 +108,7 @@ outlet_detach(struct exchange *exchange, const struct channel *channel)
     if (channel->fd < 0 || loop_current() == NULL) {
         return false;
     }
-    connections_detach(exchange->connection);
+    (void)connections_set_state(connection_of(exchange->connection), CONNECTION_DETACHED);
     exchange->connection = NULL; /* It also held the following strings. */
     exchange->method = exchange->origin = exchange->token = NULL;
     (void)setsockopt(channel->fd, IPPROTO_TCP, TCP_CORK, &(int){0}, sizeof(int));

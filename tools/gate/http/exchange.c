@@ -14,7 +14,9 @@
 #include "feed/websocket.h"
 #include "gate.h"
 #include "headers.h"
+#include "login.h"
 #include "metrics.h"
+#include "net/connections.h"
 #include "owners/errors.h"
 #include "params.h"
 #include "problems.h"
@@ -97,12 +99,13 @@ end_waiting(struct exchange *exchange)
     exchange_count(exchange, true);
 }
 
-/* A write has already been applied, so its response must be sent. Owners have their own limit of
- * open requests, because one of them could use up a shared limit. */
+/* A write has already been applied, so its response must be sent. An owner's stream is exempt too,
+ * because a browser does not reopen it after an error status. */
 static bool
 may_withhold_response(const struct exchange *exchange)
 {
-    return strcmp(exchange->route->method, "GET") == 0 && !exchange->gate->for_owners;
+    return strcmp(exchange->route->method, "GET") == 0 &&
+           (!exchange->gate->for_owners || route_answers_json(exchange->route));
 }
 
 static void
@@ -113,11 +116,19 @@ free_result(struct exchange *exchange)
     unsent_remove(&exchange->unsent_result);
 }
 
-static void
-withhold_result(struct exchange *exchange)
+/* If the bytes do not fit, turns the call into a failed one and returns false. */
+static bool
+admit_unsent(struct exchange *exchange, struct unsent *unsent, size_t bytes, size_t limit)
 {
-    free_result(exchange);
-    exchange->refused = QO_CODE_LOCAL_OVERLOADED;
+    unsent->owner = exchange->gate->for_owners ? login_hash(exchange) : 0;
+    enum unsent_verdict verdict =
+        may_withhold_response(exchange) ? unsent_add(unsent, bytes, limit) : UNSENT_ADMITTED;
+    exchange->is_over_share = verdict == UNSENT_OVER_SHARE;
+    if (verdict != UNSENT_ADMITTED) {
+        free_result(exchange);
+        exchange->refused = QO_CODE_LOCAL_OVERLOADED;
+    }
+    return verdict == UNSENT_ADMITTED;
 }
 
 /* Results can arrive faster than the loop prints them. */
@@ -126,11 +137,8 @@ receive_result(struct qo_result *result, void *context)
 {
     struct exchange *exchange = context;
     exchange->result = result;
-    if (may_withhold_response(exchange) &&
-        !unsent_add(&exchange->unsent_result, bytes_of_result(result).size,
-                    GATE_RESULTS_BYTES_MAX)) {
-        withhold_result(exchange);
-    }
+    (void)admit_unsent(exchange, &exchange->unsent_result, bytes_of_result(result).size,
+                       GATE_RESULTS_BYTES_MAX);
     end_waiting(exchange);
     exchange_resume(exchange);
 }
@@ -280,6 +288,7 @@ exchange_respond(struct exchange *exchange, unsigned status, struct MHD_Response
     }
     span_record_request(exchange, status);
     metrics_count_request(exchange->route, status, clock_monotonic_us() - exchange->began_us);
+    (void)connections_set_state(connection_of(exchange->connection), CONNECTION_TRANSFERRING);
     enum MHD_Result queued = MHD_queue_response(exchange->connection, status, response);
     MHD_destroy_response(response);
     free_result(exchange);
@@ -351,8 +360,7 @@ static bool
 admit_response(struct exchange *exchange, size_t size)
 {
     unsent_remove(&exchange->unsent_result);
-    return !may_withhold_response(exchange) ||
-           unsent_add(&exchange->unsent_response, size, GATE_RESPONSES_BYTES_MAX);
+    return admit_unsent(exchange, &exchange->unsent_response, size, GATE_RESPONSES_BYTES_MAX);
 }
 
 /* Takes ownership of `text`. */
@@ -364,7 +372,6 @@ respond_printed(struct exchange *exchange, unsigned status, char *text, uint64_t
         status = MHD_HTTP_NOT_MODIFIED;
     } else if (!admit_response(exchange, strlen(text))) {
         free(text);
-        withhold_result(exchange);
         return exchange_failed(exchange);
     }
     struct MHD_Response *response = status == MHD_HTTP_NOT_MODIFIED
@@ -455,6 +462,9 @@ exchange_reject(struct exchange *exchange, const char *field, const char *why)
 enum MHD_Result
 exchange_failed(struct exchange *exchange)
 {
+    if (exchange->is_over_share) {
+        return exchange_problem(exchange, MHD_HTTP_TOO_MANY_REQUESTS, "overloaded", NULL, 1);
+    }
     struct problem problem = {0};
     if (exchange->result == NULL) {
         problem_of_code(exchange->refused, &problem);

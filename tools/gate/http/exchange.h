@@ -62,6 +62,7 @@ struct exchange {
     struct buf body;      /* Empty until it is complete. */
     struct charge charge; /* For `body`, and for its values in `given` and `operations`. */
     struct unsent unsent_result, unsent_response;
+    bool is_over_share; /* The result was dropped, because its owner has too many unsent bytes. */
 
     /* See login.h. */
     const char *token;              /* NULL if the request has none. */

@@ -29,6 +29,7 @@
 #include "login.h"
 #include "named.h"
 #include "net/connections.h"
+#include "net/heap.h"
 #include "net/https.h"
 #include "net/listener.h"
 #include "oidc/actor.h"
@@ -261,6 +262,9 @@ static enum MHD_Result
 begin_route(struct exchange *exchange)
 {
     exchange->reading = false;
+    if (!connections_set_state(connection_of(exchange->connection), CONNECTION_SERVING)) {
+        return MHD_NO; /* The client would not learn the outcome. */
+    }
     if (exchange->received > body_bytes_max(exchange)) {
         return reject_length(exchange);
     }
@@ -288,7 +292,7 @@ handle_request(void *context, struct MHD_Connection *connection, const char *pat
         exchange->is_http_1_0 = strcmp(version, MHD_HTTP_VERSION_1_0) == 0;
         exchange->method = method;
         exchange_count(exchange, true);
-        connections_set_idle(connection, false);
+        (void)connections_set_state(connection_of(connection), CONNECTION_TRANSFERRING);
         *exchange_out = exchange;
         const char *error = framing_check(exchange);
         if (error != NULL) {
@@ -330,7 +334,7 @@ end_request(void *context, struct MHD_Connection *connection, void **exchange_ou
         if (websocket_take_over(exchange->websocket) || sse_take_over(exchange->sse)) {
             return;
         }
-        connections_set_idle(connection, true);
+        (void)connections_set_state(connection_of(connection), CONNECTION_IDLE);
         exchange_free(exchange);
     }
     if (why != MHD_REQUEST_TERMINATED_COMPLETED_OK) { /* The library may close it much later. */
@@ -346,10 +350,15 @@ track_connection(void *context, struct MHD_Connection *connection, void **state,
 {
     (void)context;
     if (code == MHD_CONNECTION_NOTIFY_STARTED) {
-        *state = connections_add(connection);
-    } else {
-        connections_remove(*state);
+        *state = connections_add(socket_of(connection), CONNECTION_NEW);
+        heap_count_connection(1);
+        return;
     }
+    if (connections_remove(*state) != CONNECTION_DETACHED) {
+        /* If input is unread, close() sends a reset, which the end of the output must precede. */
+        (void)shutdown(socket_of(connection), SHUT_WR);
+    }
+    heap_count_connection(-1);
 }
 
 /* Returns false if a resource of the process is exhausted. */

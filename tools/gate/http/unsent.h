@@ -10,14 +10,20 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "common/list.h"
+
 /* One result or response. A zeroed struct is empty. */
 struct unsent {
+    struct list_link link;
+    uint64_t owner; /* The hash of the owner whose share it uses, or 0. Set by the caller. */
     size_t bytes;
 };
 
-/* Counts `bytes` for an empty struct. Returns false, and counts nothing, if the total would exceed
- * `limit`. A small response always fits. */
-bool unsent_add(struct unsent *unsent, size_t bytes, size_t limit);
+enum unsent_verdict { UNSENT_ADMITTED, UNSENT_OVER_SHARE, UNSENT_OVER_LIMIT };
+
+/* Counts `bytes` for an empty struct, unless its owner would exceed its share, or the total would
+ * exceed `limit`. A small response always fits. */
+enum unsent_verdict unsent_add(struct unsent *unsent, size_t bytes, size_t limit);
 
 void unsent_remove(struct unsent *unsent);
 

@@ -5,6 +5,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "https.h"
+
 static bool
 would_block(const struct channel *channel, ssize_t result)
 {
@@ -18,6 +20,9 @@ channel_read(const struct channel *channel, void *data, size_t size)
     ssize_t received = channel->tls != NULL ? gnutls_record_recv(channel->tls, data, size)
                                             : recv(channel->fd, data, size, 0);
     if (received > 0) {
+        if (channel->tls != NULL) {
+            https_note_progress(channel->tls);
+        }
         return received;
     }
     return would_block(channel, received) ? 0 : -1;

@@ -2,88 +2,153 @@
 #include "connections.h"
 
 #include <pthread.h>
-#include <stdatomic.h>
 #include <sys/socket.h>
 
 #include "common/bytes.h"
+#include "common/clock.h"
 #include "common/list.h"
-#include "heap.h"
-#include "loop.h"
+#include "gate_limits.h"
 
 struct connection {
     struct list_link link;
-    int fd; /* libmicrohttpd closes it after connections_remove(). */
-    _Atomic bool is_idle;
-    bool is_detached;
+    int fd;
+    enum connection_state state;
+    int64_t since_us; /* When it entered this state. */
 };
 
-static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; /* Protects `all`. */
-static struct list all;
-static _Atomic bool is_stopping;
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; /* Also protects all connections. */
+static struct list by_state[CONNECTION_STATES];           /* Oldest first. */
+static bool is_stopping;
 
-struct connection *
-connections_add(struct MHD_Connection *handle)
-{
-    struct connection *connection = mem_zalloc(sizeof *connection);
-    connection->fd = socket_of(handle);
-    pthread_mutex_lock(&mutex);
-    list_append(&all, &connection->link);
-    pthread_mutex_unlock(&mutex);
-    heap_count_connection(1);
-    return connection;
-}
-
-void
-connections_remove(struct connection *connection)
-{
-    pthread_mutex_lock(&mutex);
-    list_remove(&all, &connection->link);
-    pthread_mutex_unlock(&mutex);
-    if (!connection->is_detached) {
-        /* If input is unread, close() sends a reset, which the end of the output must precede. */
-        (void)shutdown(connection->fd, SHUT_WR);
-    }
-    mem_free(connection);
-    heap_count_connection(-1);
-}
+/* -- States ---------------------------------------------------------------------------------- */
 
 /* libmicrohttpd then reads the end of the input, and closes the socket. It still answers a request
  * that has arrived before. */
 static void
-close_if_idle(const struct connection *connection)
+close_input(const struct connection *connection)
 {
-    if (atomic_load(&connection->is_idle) && atomic_load(&is_stopping)) {
-        (void)shutdown(connection->fd, SHUT_RD);
+    (void)shutdown(connection->fd, SHUT_RD);
+}
+
+static void
+move_connection(struct connection *connection, enum connection_state state)
+{
+    list_remove(&by_state[connection->state], &connection->link);
+    list_append(&by_state[state], &connection->link);
+    connection->state = state;
+    connection->since_us = clock_monotonic_us();
+}
+
+struct connection *
+connections_add(int fd, enum connection_state state)
+{
+    struct connection *connection = mem_alloc(sizeof *connection);
+    *connection = (struct connection){.fd = fd, .state = state, .since_us = clock_monotonic_us()};
+    pthread_mutex_lock(&mutex);
+    list_append(&by_state[state], &connection->link);
+    pthread_mutex_unlock(&mutex);
+    return connection;
+}
+
+enum connection_state
+connections_remove(struct connection *connection)
+{
+    pthread_mutex_lock(&mutex);
+    enum connection_state state = connection->state;
+    list_remove(&by_state[state], &connection->link);
+    pthread_mutex_unlock(&mutex);
+    mem_free(connection);
+    return state;
+}
+
+bool
+connections_set_state(struct connection *connection, enum connection_state state)
+{
+    pthread_mutex_lock(&mutex);
+    bool is_open = connection->state != CONNECTION_EVICTED;
+    if (is_open) {
+        move_connection(connection, state);
     }
-}
-
-static struct connection *
-connection_of(struct MHD_Connection *handle)
-{
-    return MHD_get_connection_info(handle, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
-}
-
-void
-connections_detach(struct MHD_Connection *handle)
-{
-    connection_of(handle)->is_detached = true;
-}
-
-void
-connections_set_idle(struct MHD_Connection *handle, bool is_idle)
-{
-    struct connection *connection = connection_of(handle);
-    atomic_store(&connection->is_idle, is_idle);
-    close_if_idle(connection);
+    if (state == CONNECTION_IDLE && is_stopping) {
+        close_input(connection);
+    }
+    pthread_mutex_unlock(&mutex);
+    return is_open;
 }
 
 void
 connections_close_idle(void)
 {
-    atomic_store(&is_stopping, true);
     pthread_mutex_lock(&mutex);
-    LIST_EACH (struct connection, connection, &all, link) {
-        close_if_idle(connection);
+    is_stopping = true;
+    LIST_EACH (struct connection, connection, &by_state[CONNECTION_IDLE], link) {
+        close_input(connection);
     }
     pthread_mutex_unlock(&mutex);
+}
+
+/* -- Eviction -------------------------------------------------------------------------------- */
+
+static uint32_t
+count_waiting(void)
+{
+    return by_state[CONNECTION_NEW].count + by_state[CONNECTION_IDLE].count +
+           by_state[CONNECTION_TRANSFERRING].count;
+}
+
+static bool
+is_in_grace(const struct connection *connection, int64_t now_us)
+{
+    int64_t age_ms = (now_us - connection->since_us) / 1000;
+    return (connection->state == CONNECTION_NEW && age_ms < GATE_CONNECTION_GRACE_MS) ||
+           (connection->state == CONNECTION_TRANSFERRING && age_ms < GATE_TRANSFER_GRACE_MS);
+}
+
+/* Picks the oldest connection of the most common state, so that a flood in one state cannot
+ * displace the active clients in another. An even older connection without a request goes first.
+ * Returns NULL if the chosen one is in its grace period. */
+static struct connection *
+choose_victim(int64_t now_us)
+{
+    const struct list *longest = &by_state[CONNECTION_TRANSFERRING];
+    for (int state = CONNECTION_NEW; state <= CONNECTION_IDLE; state++) {
+        if (by_state[state].count >= longest->count) {
+            longest = &by_state[state];
+        }
+    }
+    struct connection *victim = LIST_ITEM(longest->first, struct connection, link);
+    QO_ASSERT(victim != NULL);
+    for (int state = CONNECTION_NEW; state <= CONNECTION_IDLE; state++) {
+        struct connection *oldest = LIST_ITEM(by_state[state].first, struct connection, link);
+        if (oldest != NULL && oldest->since_us < victim->since_us && !is_in_grace(oldest, now_us)) {
+            victim = oldest;
+        }
+    }
+    return is_in_grace(victim, now_us) ? NULL : victim;
+}
+
+bool
+connections_can_accept(uint32_t limit, int64_t now_us)
+{
+    pthread_mutex_lock(&mutex);
+    bool can_accept = count_waiting() < limit || choose_victim(now_us) != NULL;
+    pthread_mutex_unlock(&mutex);
+    return can_accept;
+}
+
+bool
+connections_evict(uint32_t limit, int64_t now_us)
+{
+    uint32_t evicted = 0;
+    pthread_mutex_lock(&mutex);
+    for (; evicted < GATE_EVICTIONS_MAX; evicted++) {
+        struct connection *victim = count_waiting() >= limit ? choose_victim(now_us) : NULL;
+        if (victim == NULL) {
+            break;
+        }
+        move_connection(victim, CONNECTION_EVICTED);
+        (void)shutdown(victim->fd, SHUT_RDWR);
+    }
+    pthread_mutex_unlock(&mutex);
+    return evicted > 0;
 }

@@ -1,28 +1,53 @@
 /*
- * connections: closes the idle HTTP connections of a gateway that stops. A proxy could otherwise
- * send a request there when the clients of the cluster are already closed.
+ * connections: limits the connections that wait for their clients, and closes the idle ones of a
+ * gateway that stops (src/decisions/0030-public-gateway.md).
  *
- * Thread: the one that may call libmicrohttpd for the connection, except where noted.
+ * A connection is evicted by shutting its socket down, which any thread can do. Its own loop then
+ * sees the end of the socket, and frees it.
+ *
+ * Thread: the loop of the connection, except where noted.
  */
 #ifndef GATE_NET_CONNECTIONS_H
 #define GATE_NET_CONNECTIONS_H
 
 #include <microhttpd.h>
 #include <stdbool.h>
+#include <stdint.h>
 
 struct connection;
 
-/* The result must become the socket context of `handle`. A new connection is not idle, because its
- * first request is probably on its way. */
-struct connection *connections_add(struct MHD_Connection *handle);
-/* Also shuts the socket down, unless a stream has taken it with connections_detach(). */
-void connections_remove(struct connection *connection);
-void connections_detach(struct MHD_Connection *handle);
+enum connection_state {
+    CONNECTION_NEW,          /* Until the head of the first request is complete. */
+    CONNECTION_IDLE,         /* From a response until the next head is complete. */
+    CONNECTION_TRANSFERRING, /* Receives a body, or sends a response. */
+    /* The following states do not count for the limit. */
+    CONNECTION_SERVING,  /* The client waits for the gateway, as in a long poll. */
+    CONNECTION_DETACHED, /* A stream has taken the socket. */
+    CONNECTION_EVICTED,
+    CONNECTION_STATES
+};
 
-/* A connection is idle between two requests. */
-void connections_set_idle(struct MHD_Connection *handle, bool is_idle);
+/* `fd` must stay open until connections_remove(). */
+struct connection *connections_add(int fd, enum connection_state state);
+/* Returns the last state. */
+enum connection_state connections_remove(struct connection *connection);
 
-/* Also closes those that become idle later. Thread: main. */
+/* Returns false, and changes nothing, if the connection has been evicted. */
+bool connections_set_state(struct connection *connection, enum connection_state state);
+
+/* Reports whether another connection fits below `limit`, or can replace one. Thread: any. */
+bool connections_can_accept(uint32_t limit, int64_t now_us);
+/* Makes room for another connection. Returns true if it has evicted any. Thread: any. */
+bool connections_evict(uint32_t limit, int64_t now_us);
+
+/* Closes the idle connections, and those that become idle later. A proxy could otherwise send a
+ * request there when the clients of the cluster are already closed. Thread: main. */
 void connections_close_idle(void);
+
+static inline struct connection *
+connection_of(struct MHD_Connection *handle)
+{
+    return MHD_get_connection_info(handle, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
+}
 
 #endif

@@ -1,9 +1,11 @@
 /* See https.h. */
 #include "https.h"
 
+#include <errno.h>
 #include <gnutls/abstract.h>
 #include <pthread.h>
 #include <stdio.h>
+#include <sys/socket.h>
 
 #include "common/assert.h"
 #include "common/clock.h"
@@ -147,6 +149,31 @@ https_open(const char *cert_file, const char *key_file)
     return true;
 }
 
+/* The session's user pointer holds the number of bytes since https_note_progress(). */
+static ssize_t
+pull_limited(gnutls_transport_ptr_t session, void *data, size_t size)
+{
+    uintptr_t pulled = (uintptr_t)gnutls_session_get_ptr(session);
+    if (pulled + size > GATE_TLS_INPUT_BYTES_MAX) {
+        errno = ENOBUFS;
+        return -1;
+    }
+    gnutls_transport_ptr_t self = NULL, fd = NULL;
+    gnutls_transport_get_ptr2(session, &self, &fd);
+    ssize_t received = recv((int)(intptr_t)fd, data, size, 0);
+    if (received > 0) {
+        /* NOLINTNEXTLINE(performance-no-int-to-ptr): GnuTLS stores only pointers. */
+        gnutls_session_set_ptr(session, (void *)(pulled + (size_t)received));
+    }
+    return received;
+}
+
+void
+https_note_progress(gnutls_session_t session)
+{
+    gnutls_session_set_ptr(session, NULL);
+}
+
 gnutls_session_t
 https_new_session(int fd)
 {
@@ -159,7 +186,9 @@ https_new_session(int fd)
         gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE, credentials) == 0 &&
         gnutls_alpn_set_protocols(session, protocols, 2, 0) == 0;
     QO_ASSERT(has_memory);
-    gnutls_transport_set_int(session, fd);
+    /* NOLINTNEXTLINE(performance-no-int-to-ptr): GnuTLS stores only pointers. */
+    gnutls_transport_set_ptr2(session, session, (void *)(intptr_t)fd);
+    gnutls_transport_set_pull_function(session, pull_limited);
     return session;
 }
 

@@ -27,6 +27,9 @@ void https_close(void);
 /* Returns a server's session for the non-blocking socket `fd`, before its handshake. Thread: any.
  */
 gnutls_session_t https_new_session(int fd);
+/* Call it when the handshake has finished, or the session has returned data. A session fails if it
+ * receives more than GATE_TLS_INPUT_BYTES_MAX in between. Thread: that of the session. */
+void https_note_progress(gnutls_session_t session);
 
 /* Returns the earliest expiry in the certificate's chain, in Unix seconds. Thread: any. */
 int64_t https_expiry_s(void);

@@ -12,6 +12,8 @@
 
 #include "common/clock.h"
 #include "common/host_port.h"
+#include "connections.h"
+#include "oidc/oidc.h"
 #include "tunnel.h"
 
 struct listener {
@@ -24,15 +26,16 @@ struct listener {
 
 /* -- The limit ------------------------------------------------------------------------------- */
 
+static _Atomic int64_t next_rejection_log_us, next_eviction_log_us;
+
 /* Reports whether it is time for the next line about a limit. */
 static bool
-may_log(void)
+may_log(_Atomic int64_t *next_us)
 {
-    static _Atomic int64_t next_us;
     int64_t now_us = clock_monotonic_us();
-    int64_t due_us = atomic_load(&next_us);
+    int64_t due_us = atomic_load(next_us);
     return now_us >= due_us && atomic_compare_exchange_strong(
-                                   &next_us, &due_us, now_us + GATE_FULL_LOG_S * INT64_C(1000000));
+                                   next_us, &due_us, now_us + GATE_FULL_LOG_S * INT64_C(1000000));
 }
 
 static struct rlimit
@@ -69,7 +72,7 @@ bool
 listener_admits(const struct gate *gate, int fd)
 {
     if (fd < 0 || fd >= listener_files_max()) {
-        if (may_log()) {
+        if (may_log(&next_rejection_log_us)) {
             fprintf(stderr,
                     "quorder-gate: rejecting connections at the limit of %llu open files; raise it "
                     "(LimitNOFILE, ulimit -Hn) or run more gateways\n",
@@ -79,7 +82,7 @@ listener_admits(const struct gate *gate, int fd)
     }
     uint32_t files_each = gate->cert_file != NULL ? 3 : 1;
     if ((uint32_t)fd >= GATE_CONNECTIONS_MAX * files_each + GATE_FILES_SPARE) {
-        if (may_log()) {
+        if (may_log(&next_rejection_log_us)) {
             fprintf(stderr,
                     "quorder-gate: rejecting connections at the limit of %u; run more gateways\n",
                     GATE_CONNECTIONS_MAX);
@@ -87,6 +90,24 @@ listener_admits(const struct gate *gate, int fd)
         return false;
     }
     return true;
+}
+
+static uint32_t
+idle_connections_max(const struct gate *gate)
+{
+    return GATE_IDLE_CONNECTIONS_MAX / (gate->cert_file != NULL ? 2 : 1) /
+           (oidc_has_login(gate->oidc) ? 2 : 1);
+}
+
+static void
+evict_connections(uint32_t limit)
+{
+    if (connections_evict(limit, clock_monotonic_us()) && may_log(&next_eviction_log_us)) {
+        fprintf(stderr,
+                "quorder-gate: closing the oldest idle or slow connections at the limit of %u; "
+                "if clients need more, run more gateways\n",
+                limit);
+    }
 }
 
 /* -- Accepting ------------------------------------------------------------------------------- */
@@ -120,6 +141,11 @@ admit_client(const struct gate *gate, int client)
 static bool
 accept_client(const struct listener *listener)
 {
+    uint32_t limit = idle_connections_max(listener->gate);
+    if (!connections_can_accept(limit, clock_monotonic_us())) {
+        watcher_set(listener->watcher, 0); /* Clients wait in the backlog until the next tick. */
+        return false;
+    }
     struct sockaddr_storage address;
     socklen_t size = sizeof address;
     int client =
@@ -129,7 +155,7 @@ accept_client(const struct listener *listener)
         if (error == EMFILE || error == ENFILE || error == ENOBUFS || error == ENOMEM) {
             /* The connection stays in the queue, so the socket would be reported again at once. */
             watcher_set(listener->watcher, 0);
-            if (may_log()) {
+            if (may_log(&next_rejection_log_us)) {
                 fprintf(stderr,
                         "quorder-gate: cannot accept connections: %s; raise the limit "
                         "(for open files: LimitNOFILE, ulimit -Hn) or run more gateways\n",
@@ -138,6 +164,7 @@ accept_client(const struct listener *listener)
         }
         return false;
     }
+    evict_connections(limit);
     int fd = admit_client(listener->gate, client);
     if (fd >= 0) { /* After a failure, the library has closed the socket. */
         (void)MHD_add_connection(loop_daemon(listener->loop), fd, (struct sockaddr *)&address,

@@ -1,6 +1,7 @@
 /*
  * listener: accepts connections for one loop and passes them to its daemon of libmicrohttpd, with
  * HTTPS through a tunnel (tunnel.h). At the gateway's limit, it closes new connections at once.
+ * It also applies the lower limit of idle and slow connections (connections.h).
  *
  * Linux always assigns the lowest free descriptor. So the number of a new descriptor shows whether
  * the process is near its limit of open files, whatever it uses the other descriptors for.

@@ -8,6 +8,7 @@
 #include <sys/socket.h>
 
 #include "common/clock.h"
+#include "connections.h"
 #include "gate_limits.h"
 #include "https.h"
 #include "loop.h"
@@ -29,6 +30,8 @@ struct tunnel {
     bool is_draining;   /* The library has closed its end, in which output may remain. */
     int64_t written_us; /* When the library's output last advanced. */
     uint32_t stopping_s;
+    /* Counts a draining tunnel, in place of the library's connection. */
+    struct connection *lingering;
 };
 
 /* -- The tunnels of a loop ------------------------------------------------------------------- */
@@ -71,6 +74,9 @@ free_tunnel(struct tunnel *tunnel)
 {
     if (find_tunnel(tunnel->library_fd) == tunnel) {
         (void)tdelete(tunnel, &tunnels, compare_tunnels);
+    }
+    if (tunnel->lingering != NULL) {
+        (void)connections_remove(tunnel->lingering);
     }
     close_side(&tunnel->client);
     close_side(&tunnel->library);
@@ -136,6 +142,9 @@ continue_tunnel(struct tunnel *tunnel)
         free_tunnel(tunnel);
         return;
     }
+    if (tunnel->is_draining && tunnel->lingering == NULL) {
+        tunnel->lingering = connections_add(client->channel.fd, CONNECTION_TRANSFERRING);
+    }
     bool reads = !client->has_ended && !is_blocked(library) && !tunnel->is_draining;
     bool writes = is_blocked(client) || tunnel->is_draining;
     watcher_set(client->watcher, (reads ? WATCHER_READABLE : 0) | (writes ? WATCHER_WRITABLE : 0));
@@ -156,6 +165,7 @@ continue_handshake(struct tunnel *tunnel)
     int error = gnutls_handshake(session);
     if (error == 0) {
         tunnel->is_established = true;
+        https_note_progress(session);
         continue_tunnel(tunnel);
     } else if (error == GNUTLS_E_AGAIN || error == GNUTLS_E_INTERRUPTED) {
         watcher_set(tunnel->client.watcher, gnutls_record_get_direction(session) == 0

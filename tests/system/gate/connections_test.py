@@ -1,0 +1,147 @@
+"""
+Goal: connections that wait for their clients cannot exhaust a gateway's memory, and other clients still work.
+Method: more connections than the limit, in each state.
+"""
+
+import contextlib
+import http.client
+import resource
+import socket
+from concurrent import futures
+from unittest import mock
+
+import pytest
+
+import harness
+from harness import eventually, gate, pki
+from harness.websocket import WebSocket
+from system.gate.issuer import Issuer, Key
+
+HEAD = b"GET /livez HTTP/1.1\r\nHost: x\r\n"
+EXCESS = 100
+
+
+def read_to_end(client):
+    with contextlib.suppress(ConnectionError):
+        while client.recv(1 << 16):
+            pass
+
+
+class Crowd(gate.GateTest):
+    nodes = 1
+    options = ("--threads", "2")
+    limit = 4096
+
+    def setUp(self):
+        resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+
+    def open(self, data, tls=True):
+        client = socket.create_connection(("127.0.0.1", self.gate.port), harness.HANG)
+        client.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        if tls and self.gate.context:
+            client = self.gate.context.wrap_socket(client, server_hostname="127.0.0.1")
+        self.enterContext(client).sendall(data)
+        return client
+
+    def open_batch(self, data):
+        """Overlaps the handshakes, so that a busy host reaches the limit before connections time out."""
+        with futures.ThreadPoolExecutor(32 if self.gate.context else 1) as pool:
+            return list(pool.map(self.open, [data] * EXCESS))
+
+    def crowd(self, data, tls=True):
+        return [self.open(data, tls) for _ in range(self.limit + EXCESS)]
+
+    def answer(self, client):
+        response = http.client.HTTPResponse(client)
+        response.begin()
+        return gate.Answer(response)
+
+    def check_limit(self, clients):
+        self.assertEqual(self.gate.ask("GET", "/livez").status, 200)
+        self.assertIn(f"slow connections at the limit of {self.limit};", self.gate.log.read_text())
+        eventually(lambda: abs(self.gate.metrics()["quorder_gate_connections"] - self.limit) < EXCESS / 2)
+        read_to_end(clients[0])
+
+    def check_keep_alive(self):
+        websocket = self.enterContext(WebSocket(self.gate, "/feed"))
+        stream = self.open(b"GET /feed HTTP/1.1\r\nHost: x\r\n\r\n")
+        self.assertEqual(stream.recv(12), b"HTTP/1.1 200")
+        self.assertEqual(self.gate.ask("PUT", "/consumers/mail", {"machines": ["bench"]}).status, 201)
+        poll, upload = (self.enterContext(contextlib.closing(self.gate.connect())) for _ in range(2))
+        poll.request("POST", "/consumers/mail/take", '{"wait_ms": 60000}')
+        body = '{"id": "late", "machine": "bench"}'
+        upload.request("POST", "/orders", body[:-1], {"Content-Length": len(body)})
+        pooled, clients = self.open(b""), []
+        while len(clients) < self.limit + EXCESS:
+            pooled.sendall(HEAD + b"\r\n")
+            clients += self.open_batch(HEAD + b"\r\n")
+            self.assertEqual({self.answer(one).status for one in (pooled, *clients[-EXCESS:])}, {200})
+        self.check_limit(clients)
+        upload.send(b"}")
+        self.assertEqual(upload.getresponse().status, 201)
+        self.assertIn('"late"', gate.Answer(poll.getresponse()).text)
+        self.assertIn("late", str(websocket.next()))
+        self.assertTrue(any(b'"late"' in line for line in self.enterContext(stream.makefile("rb"))))
+
+
+class Http(Crowd):
+    def test_idle_connections_displace_no_active_one(self):
+        self.check_keep_alive()
+
+    def test_bodies_that_never_arrive(self):
+        self.check_limit(self.crowd(HEAD + b"Content-Length: 1\r\n\r\n"))
+
+    @pytest.mark.long
+    def test_unfinished_heads(self):
+        self.check_limit(self.crowd(HEAD))
+
+
+class SecureCrowd(Crowd):
+    @classmethod
+    def prepare_cluster(cls):
+        files = pki.Pki(cls.cluster.directory / "tls")
+        files.issue("gate", extensions=pki.HOST)
+        cls.gate = gate.SecureGate(cls.cluster, files.cert("gate"), "--cert-file", files.cert("gate"),
+                                   "--key-file", files.key("gate"), *cls.options)
+        cls.gate.put_machines(*cls.machines)
+
+
+class Https(SecureCrowd):
+    limit = 2048
+
+    def test_unfinished_handshakes(self):
+        self.check_limit(self.crowd(b"\x16\x03", tls=False))
+
+    def test_an_oversized_handshake(self):
+        record = b"\x16\x03\x01\x40\x00"  # The header of a handshake record with 16 KiB.
+        client = self.open(record + b"\x01\xff\xff\xff".ljust(1 << 14), tls=False)
+        with self.assertRaises(ConnectionError):
+            client.sendall((record + bytes(1 << 14)) * 1000)
+
+
+@pytest.mark.long
+class HttpsWithLogin(SecureCrowd):
+    limit = 1024
+
+    @classmethod
+    def prepare_cluster(cls):
+        provider = Issuer(Key("one", "EC"))
+        cls.addClassCleanup(provider.end)
+        token = cls.cluster.directory / "token"
+        token.touch(mode=0o600)
+        token.write_text("unused")
+        cls.options += ("--oidc-issuer", provider.url, "--oidc-audience", "quorder",
+                        "--oidc-client-id", "page", "--oidc-map", f"groups:staff={token}")
+        with mock.patch.object(gate.Recording, "is_enabled", False):  # It would record hundreds of MiB.
+            super().prepare_cluster()
+
+    def test_idle_connections_displace_no_active_one(self):
+        self.check_keep_alive()
+
+    def test_unread_responses(self):
+        """Counts files, because a tunnel with unsent output outlives its HTTP connection."""
+        for _ in range(0, self.limit + EXCESS, EXCESS):
+            batch = self.open_batch(b"GET / HTTP/1.1\r\nHost: x\r\n\r\n" * 50)
+            self.assertEqual({one.recv(12) for one in batch}, {b"HTTP/1.1 200"})
+        self.assertIn(f"slow connections at the limit of {self.limit};", self.gate.log.read_text())
+        eventually(lambda: self.gate.metrics()["quorder_gate_files"] < 3 * self.limit + EXCESS)

@@ -92,18 +92,17 @@ class Quorderctl(NewIndex, harness.Test):
 
     def test_continues_after_the_timeout(self):
         def warns():
-            done = self.search("list", "--timeout", "250ms", status=None)
+            done = self.search("list", "--all", "--timeout", "250ms", status=None)
             return done.returncode == 0 and done.stderr.count(WARNING) == 1
         harness.eventually(warns, what="the warning")
 
     def test_an_export_is_complete_or_fails(self):
-        def fails(words):
-            done = self.ctl("order", *words, self.add_index(), "--match", "store=s", "-o", "jsonl",
+        def fails():
+            done = self.ctl("order", "export", self.add_index(), "--match", "store=s", "-o", "jsonl",
                             "--timeout", "250ms", status=None)
             self.assertTrue(done.returncode != 0 or done.stdout.count("\n") == ORDERS, done)
             return done.returncode == 1 and WARNING in done.stderr
-        for words in (["export"], ["list", "--all"], ["list", "--all", "--why"]):
-            harness.eventually(lambda words=words: fails(words), what=f"the failure of {words}")
+        harness.eventually(fails, what="the failure")
 
     def test_forget_advises_to_wait_for_the_index(self):
         def fails():

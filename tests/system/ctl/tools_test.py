@@ -144,11 +144,9 @@ class Tools(harness.Test):
             harness.eventually(lambda: self.cluster.call(leader, "hello")["leader"] is None,
                                what="the loss of the leader")
             harness.eventually(lambda: self.send_event(leader, "m").returncode == 5, what="exit status 5")
-            _, err = self.ctl("feed", "tail", "--no-follow", "--timeout", "1s", status=5,
+            _, err = self.ctl("feed", "tail", "--no-follow",
                               endpoints=[self.cluster.address(leader)])
-            self.assertIn(f"add --node {self.cluster.address(leader)}", err)
-            out, _ = self.ctl("feed", "tail", "--no-follow", "--node", self.cluster.address(leader))
-            self.assertIn("n-1", out)
+            self.assertIn("may be missing", err)
         finally:
             self.cluster.resume(others)
         self.cluster.leader()

@@ -110,8 +110,37 @@ class Events(Exporting):
         self.assertIn("token is limited", self.ctl(*self.EXPORT, token=token).stderr)
         self.assertEqual(self.ctl(*self.EXPORT, "-m", "sale", token=token).stderr, "")
         self.ctl(*self.EXPORT, "-m", "sale", "-m", "cart", token=token, status=7)
+        self.assertEqual(self.exported("-m", "sale", "-m", "cart", "--limit", 1, token=token), sales[:1])
         self.ctl("order", "export", "cart", token=token, status=7)
         self.ctl("cluster", "connections", token=token, status=7)  # The manual's script relies on this.
+
+
+class NoLeader(harness.Test):
+    machines = (source("sale"), source("note", "1s"))
+
+    def test_only_an_export_fails(self):
+        node = self.cluster.leader()
+        address = self.cluster.address(node)
+
+        def tail(*words, status=0):
+            return self.ctl("feed", "tail", "--no-follow", *words, status=status, endpoints=[address])
+        self.ctl("order", "create", "early", "sale")
+        self.ctl("order", "create", "removed", "note")
+        harness.eventually(lambda: "position_lost" in tail("--from-seq=2", status=None).stderr)
+        self.ctl("order", "create", "late", "sale")
+        harness.eventually(lambda: "late" in tail("--node", address, status=None).stdout)
+        self.cluster.suspend(self.cluster.others(node))
+        self.addCleanup(self.cluster.resume, self.cluster.others(node))
+        harness.eventually(lambda: self.cluster.call(node, "hello")["leader"] is None)
+
+        for words in (["-t1s"], ["-ojsonl", "--from-seq=3"]):
+            done = tail(*words)
+            self.assertIn("late", done.stdout)
+            self.assertIn("may be missing", done.stderr)
+        self.assertIn(f"add --node {address}", tail("-ojsonl", "-t1s", status=5).stderr)
+        self.assertIn("name one --machine", tail("-ojsonl", "--node", address, "-t1s", status=5).stderr)
+        events = rows(tail("-ojsonl", "--node", address, "--machine", "sale").stdout)
+        self.assertEqual([event["id"] for event in events], ["early", "late"])
 
 
 class Orders(Exporting):

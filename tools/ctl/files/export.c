@@ -375,7 +375,7 @@ write_all(struct export *export, struct filters *filters)
     bool more = true;
     while (more && status == EXIT_OK) {
         struct qo_result *result = filters_fetch(filters);
-        status = filters_check_page(filters, result, true);
+        status = filters_check_page(filters, result);
         status = status == EXIT_OK ? check_columns(export, result) : status;
         if (status == EXIT_OK) {
             const char *next = qo_result_page(result)->cursor;

@@ -26,6 +26,14 @@ struct scan {
     int64_t progress_us;
 };
 
+/* An export fails if events may be missing. Other scans only warn: a table is read by a person,
+ * who may be investigating an outage, and a poller gets the last events with its next call. */
+static bool
+is_export(const struct ctl *ctl)
+{
+    return ctl->format != FORMAT_TABLE && ctl->from_seq <= 1 && ctl->limit == 0;
+}
+
 /* -- The node -------------------------------------------------------------------------------- */
 
 static struct qo_result *
@@ -106,7 +114,9 @@ check_token(struct ctl *ctl, const struct qo_result *hello)
             is_covered |=
                 strcmp(json_string_value(json_array_get(covered, k)), ctl->machines[i]) == 0;
         }
-        if (!is_covered) {
+        if (!is_covered && !is_export(ctl)) {
+            fprintf(stderr, "Warning: this token may not read machine `%s`.\n", ctl->machines[i]);
+        } else if (!is_covered) {
             char message[QO_NAME_MAX + 64];
             (void)snprintf(message, sizeof message, "This token may not read machine `%s`.",
                            ctl->machines[i]);
@@ -119,7 +129,8 @@ check_token(struct ctl *ctl, const struct qo_result *hello)
     return status;
 }
 
-/* Sets `scan->node` to --node, or else to a node that has every acknowledged event. */
+/* Sets `scan->node` to --node, or else, if possible, to a node that has every acknowledged
+ * event. */
 static int
 choose_node(struct scan *scan)
 {
@@ -136,6 +147,10 @@ choose_node(struct scan *scan)
     qo_result_free(hello);
     if (status != EXIT_OK || ctl->node != NULL) {
         return status;
+    }
+    if (!has_leader && !is_export(ctl)) {
+        fprintf(stderr, "quorderctl: no leader answers; the last events may be missing.\n");
+        return EXIT_OK;
     }
     status = await_acknowledged(ctl, scan->node);
     if (status == EXIT_NO_LEADER && !has_leader) {
@@ -164,6 +179,19 @@ add_kept(json_t *kept, const char *machine, json_int_t first_seq)
     json_add(kept, json_pack("{s:s,s:I}", "machine", machine, "first_seq", first_seq));
 }
 
+/* Handles a failure of keep.status, which needs a leader. */
+static int
+skip_older_events(struct ctl *ctl, const struct qo_result *failed, uint64_t first_seq, json_t *kept)
+{
+    int status = is_export(ctl) ? ctl_check_result(ctl, failed) : EXIT_OK;
+    add_kept(kept, "", (json_int_t)first_seq); /* A single entry sets the start, but no filter. */
+    fprintf(stderr,
+            "Cannot find out which machines keep events before seq %llu. To read those without a "
+            "leader, name one --machine.\n",
+            (unsigned long long)first_seq);
+    return status;
+}
+
 /* Appends the `first_seq` of each selected machine to `kept`. */
 static int
 fetch_kept(struct ctl *ctl, const struct qo_failure *lost, json_t *kept)
@@ -174,8 +202,8 @@ fetch_kept(struct ctl *ctl, const struct qo_failure *lost, json_t *kept)
     }
     struct qo_request *request = qo_request_new("keep.status", QO_EFFECT_NONE);
     struct qo_result *result = ctl_call(ctl, request);
-    int status = ctl_check_result(ctl, result);
-    json_t *machines = status == EXIT_OK ? json_of_key(result, "machines") : NULL;
+    int status = is_ok(result) ? EXIT_OK : skip_older_events(ctl, result, lost->first_seq, kept);
+    json_t *machines = is_ok(result) ? json_of_key(result, "machines") : NULL;
     for (size_t i = 0; i < json_array_size(machines); i++) {
         const json_t *machine = json_array_get(machines, i);
         const char *name = json_string_value(json_object_get(machine, "machine"));

@@ -36,7 +36,8 @@ static void
 set_period(const struct ctl *ctl, struct qo_request *request)
 {
     bool has_after = (ctl->given & OWN(KEY_ENTERED_AFTER)) != 0;
-    bool has_since = (ctl->given & OWN(KEY_ENTERED_SINCE)) != 0 && ctl->entered_since_us > INT64_MIN;
+    bool has_since =
+        (ctl->given & OWN(KEY_ENTERED_SINCE)) != 0 && ctl->entered_since_us > INT64_MIN;
     if (has_since && (!has_after || ctl->entered_since_us > ctl->entered_after_us)) {
         (void)qo_request_set_integer(request, "entered_after", ctl->entered_since_us - 1);
     } else if (has_after) {
@@ -114,9 +115,9 @@ filters_fetch(struct filters *filters)
 }
 
 int
-filters_check_page(const struct filters *filters, const struct qo_result *page, bool needs_all)
+filters_check_page(const struct filters *filters, const struct qo_result *page)
 {
-    return needs_all && filters->is_incomplete ? EXIT_ERROR : ctl_check_result(filters->ctl, page);
+    return filters->is_incomplete ? EXIT_ERROR : ctl_check_result(filters->ctl, page);
 }
 
 void

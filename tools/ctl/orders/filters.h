@@ -23,9 +23,9 @@ bool filters_open(struct filters *filters, struct ctl *ctl, uint64_t limit);
 void filters_close(struct filters *filters);
 
 struct qo_result *filters_fetch(struct filters *filters);
-/* Like ctl_check_result(), for a result of filters_fetch(). With `needs_all`, also fails if that
- * function has reported an incomplete index. */
-int filters_check_page(const struct filters *filters, const struct qo_result *page, bool needs_all);
+/* Like ctl_check_result(), for a result of filters_fetch(). Also fails if that function has
+ * reported an incomplete index. */
+int filters_check_page(const struct filters *filters, const struct qo_result *page);
 /* Prepares the request for the next page. `cursor` comes from the result of the previous page. */
 void filters_continue(struct filters *filters, const char *cursor);
 

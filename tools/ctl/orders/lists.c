@@ -31,7 +31,7 @@ print_pages(struct filters *filters)
     int status = EXIT_OK;
     for (bool more = true; more && status == EXIT_OK;) {
         struct qo_result *result = filters_fetch(filters);
-        status = filters_check_page(filters, result, all);
+        status = ctl_check_result(ctl, result);
         more = false;
         if (status == EXIT_OK) {
             const char *cursor = qo_result_page(result)->cursor;

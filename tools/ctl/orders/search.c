@@ -119,8 +119,7 @@ examine_batch(struct search *search, json_t *rows, size_t rows_max)
     for (bool fits = false; !fits && status == EXIT_OK;) {
         (void)qo_request_set_integer(search->filters->request, "limit", (int64_t)size);
         struct qo_result *result = filters_fetch(search->filters);
-        status =
-            filters_check_page(search->filters, result, (search->ctl->given & OWN(KEY_ALL)) != 0);
+        status = ctl_check_result(search->ctl, result);
         size_t count = 0;
         const struct qo_order *orders = qo_result_orders(result, &count);
         json_t *found = json_array();

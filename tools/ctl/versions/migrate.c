@@ -157,7 +157,7 @@ migrate_all(struct migration_run *run, const struct machine *latest)
     catalog_select_live_states(filters.request, lineage_before(latest));
     for (bool more = true; more;) {
         struct qo_result *page = filters_fetch(&filters);
-        run->status = filters_check_page(&filters, page, true);
+        run->status = filters_check_page(&filters, page);
         if (run->status == EXIT_OK) {
             migrate_page(run, page);
         }

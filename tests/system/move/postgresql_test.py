@@ -21,6 +21,7 @@ class Move(harness.Test):
             recipe.run_through("dropdb")
             shop = round_trip.Shop(client, server)
             round_trip.move_in(recipe, shop, reruns=True)
+            recipe.run(page.Command(0, "jq -r .id review.jsonl", ["plan-7"]))
             shop.trade()
             round_trip.move_back(recipe, shop)
             recipe.run(page.Command(0, "psql -q -1 -v ON_ERROR_STOP=1 -f back.sql",
@@ -29,3 +30,8 @@ class Move(harness.Test):
             self.assertFalse(recipe.commands)
             round_trip.check_export(recipe)
             shop.check_messages()
+
+            server.run("ALTER TABLE job_runs ALTER cutoff TYPE timestamp")
+            recipe.run(page.Command(0, "! bash move.sh missed", ["…needs a cutoff of type timestamptz"]))
+            recipe.run(page.Command(0, "truncate -s 0 {sale,plan}.jsonl; bash move.sh import && echo ok",
+                                    ["…", "ok"]))

@@ -113,6 +113,7 @@ def move_in(recipe, shop, reruns=False):
     """Returns the seconds without writes. `reruns` repeats the commands that the page allows to rerun."""
     seconds = recipe.run_through("move.sh import", twice=reruns) + recipe.run_through("consumer put")
     shop.pay(shop.sales("id % 100 = 4"))  # These payments arrived during the stop.
+    shop.client.call("order.transition", id="plan-7", event="renew")  # Replaces its missed renewal.
     return seconds + recipe.run_through("order batch", twice=reruns) + recipe.run_through("timeouts resume")
 
 

@@ -147,10 +147,9 @@ class Books(Incident):
     async def test_deliveries_are_given_up(self):
         self.people.HABITS.update(dict.fromkeys(range(CUSTOMERS), "DAMAGED"))
         receipts = await self.go_wrong("give_up", {"delivery": ["CREATED", "PICKED_UP", "DELIVERY_FAILED"]})
-        self.operator.undo(receipts[:2], "staff", "--restart PENDING_BY_OPERATOR", status=0)
+        self.operator.undo(receipts[:2], "staff", "--restart PENDING_BY_OPERATOR", status=0,
+                           refunded=[f"delivery-{purchase}" for purchase in self.refunded()])
         self.assertEqual(self.operator.consumers, ["order-management"])
-        for delivery in self.operator.restored & {f"delivery-{purchase}" for purchase in self.refunded()}:
-            await self.q.send(delivery, "give_up")
         audit = await self.resume()
         self.assertEqual(len(self.refunded()), 2)
         for purchase in self.refunded():  # The audit expects that every purchase is delivered.

@@ -184,7 +184,10 @@ class RefundingConsumer(Purchases):
     """An application that refunds from a consumer, so that the undo cannot see the refunds."""
 
     filters = {"machines": ["purchase"], "states": ["CANCELLED"]}
-    remaining_events = 7  # Including the amendment.
+    remaining_events = 7  # Including the runbook's amendment.
+
+    def cancel_rightly(self, order):
+        self.q.amend(order, "by phone", state="CANCELLED", actor="c-7")
 
     def test_the_worker_drops_only_undone_events(self):
         (self.folder / "refund").write_text("#!/bin/sh\njq -r '.id[:3] + \" by \" + .actor' >>calls\n")
@@ -201,7 +204,7 @@ class RefundingConsumer(Purchases):
         self.assertEqual(self.operator.consumers, ["refunds"])
         self.assertEqual(self.operator.skipped, {"o-1": "moved_on"})
 
-        self.q.send("o-5", "cancel", actor="c-7")
+        self.cancel_rightly("o-5")
         self.operator.run("cat >unless-undone")
         self.operator.start_consumers()
         self.cluster.advance(1)
@@ -214,3 +217,6 @@ class RefundingConsumer(Purchases):
 class ConsumerOfEffects(RefundingConsumer):
     filters = {"machines": ["refund"], "enters": ["DUE"]}
     remaining_events = 6
+
+    def cancel_rightly(self, order):
+        self.q.send(order, "cancel", actor="c-7")

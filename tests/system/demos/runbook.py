@@ -35,8 +35,9 @@ class Operator:
         self.consumers = re.findall(r"consumer '(.*?)'", self.run("--dry-run", changes, status).stderr)
         for name in self.consumers:
             self.run("consumer stop", {"NAME": name})
-        for order in refunded:
-            self.run("amend ID", {"ID": order})
+        for one in receipts:
+            if one.id in refunded:
+                self.run("amend ID", {"ID": one.id, "CANCELLED": one.to})
         self.run("--restored", changes, 1 if refunded else status)
         self.skipped = {row["id"]: row["code"] for row in self.rows("not-undone.jsonl")}
         self.restored = {row["id"] for row in self.rows("restored.jsonl")}

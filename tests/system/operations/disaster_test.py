@@ -85,7 +85,9 @@ class PointInTime(Disaster):
             for n in 8, 9:
                 self.buy(q, f"o-{n}", "cup")
                 self.pay(q, n)
+            self.operate("quorderctl order amend s-3 -a total_cents:=800 --reason 'a wrong total'")
             point = self.buy(q, "o-1")
+            self.operate("quorderctl order amend s-3 -a total_cents:=900 --reason 'a lost correction'")
             for n in 8, 9:
                 q.send(f"o-{n}", "cancel")
             self.ship(q, 1)
@@ -113,10 +115,12 @@ class PointInTime(Disaster):
         reapply_erasures(self)
         self.assertIn("1 sent, 0 already sent, 1 refused", self.refuse(pay))
         self.assertIn("insufficient", self.refuse(create))
+        ctl = "quorderctl --secret-file secret order"
+        self.assertIn("invalid_transition", self.refuse(apply))
+        self.operate(f"{ctl} amend s-3 -a total_cents:=900 --reason restored")
         for _, block in (adapt(capacity, "mug 3", "mug 99"), create, pay, apply, amend,
                          adapt(amend, "o-1", "o-2"), capacity):
             self.operate(block)
-        ctl = "quorderctl --secret-file secret order"
         self.operate(f"""{ctl} amend o-9 --state CANCELLED --reason restored; {ctl} transition o-8 cancel
             {ctl} create late order -a address='2 Private Road'""")
         reapply_erasures(self)

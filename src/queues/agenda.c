@@ -18,7 +18,7 @@ void
 agenda_wake(struct agenda *agenda, struct filter *filter)
 {
     if (filter->state == FILTER_ASLEEP || filter->state == FILTER_TIMED) {
-        agenda_move(agenda, filter, FILTER_READY);
+        agenda_move(agenda, filter, FILTER_WOKEN);
     }
 }
 
@@ -48,7 +48,7 @@ wake_timed(struct agenda *agenda, const struct slice *slice)
 }
 
 struct ranked_filter {
-    uint64_t arrival;
+    uint64_t position, arrival;
     struct filter *filter;
 };
 
@@ -56,22 +56,32 @@ static int
 compare_ranks(const void *a, const void *b)
 {
     const struct ranked_filter *left = a, *right = b;
+    if (left->position != right->position) {
+        return left->position < right->position ? -1 : 1;
+    }
     return (left->arrival > right->arrival) - (left->arrival < right->arrival);
 }
 
-/* If several filters accept an order, the take that has waited longest gets it. */
+/* Sorts by the oldest take, which gets an order that several filters accept. Woken filters are
+ * first sorted by their oldest order: if a free unit wakes more of them than a slice visits, the
+ * same ones would otherwise get every unit. */
 static void
-sort_active(struct agenda *agenda)
+move_sorted(struct agenda *agenda, enum filter_state from, enum filter_state to)
 {
-    const struct list *active = &agenda->filters[FILTER_ACTIVE];
-    struct ranked_filter *ranked = mem_alloc(active->count * sizeof *ranked);
+    const struct list *filters = &agenda->filters[from];
+    if (filters->count == 0) {
+        return;
+    }
+    struct ranked_filter *ranked = mem_alloc(filters->count * sizeof *ranked);
     uint32_t count = 0;
-    LIST_EACH (struct filter, filter, active, state_link) {
-        ranked[count++] = (struct ranked_filter){filter_first_seeker(filter)->arrival, filter};
+    LIST_EACH (struct filter, filter, filters, state_link) {
+        uint64_t position = from == FILTER_WOKEN ? filter_first_position(filter) : 0;
+        ranked[count++] =
+            (struct ranked_filter){position, filter_first_seeker(filter)->arrival, filter};
     }
     qsort(ranked, count, sizeof *ranked, compare_ranks);
     for (uint32_t i = 0; i < count; i++) {
-        agenda_move(agenda, ranked[i].filter, FILTER_ACTIVE);
+        agenda_move(agenda, ranked[i].filter, to);
     }
     mem_free(ranked);
 }
@@ -93,12 +103,11 @@ agenda_begin_slice(struct agenda *agenda, const struct slice *slice)
     if (has_come(agenda->due, slice)) {
         wake_timed(agenda, slice);
     }
+    move_sorted(agenda, FILTER_WOKEN, FILTER_READY);
     activate_first(agenda, FILTER_STANDING, UINT32_MAX);
     activate_first(agenda, FILTER_READY, SLICE_FILTERS);
     activate_first(agenda, FILTER_BEHIND, SLICE_FILTERS);
-    if (agenda->filters[FILTER_ACTIVE].count > 1) {
-        sort_active(agenda);
-    }
+    move_sorted(agenda, FILTER_ACTIVE, FILTER_ACTIVE);
 }
 
 void
@@ -134,6 +143,7 @@ agenda_end_slice(const struct agenda *agenda, struct slice *slice)
     }
     slice->due = due.time;
     slice->due_us = due.us;
-    slice->is_unfinished |=
-        agenda->filters[FILTER_READY].count + agenda->filters[FILTER_BEHIND].count > 0;
+    slice->is_unfinished |= agenda->filters[FILTER_WOKEN].count > 0 ||
+                            agenda->filters[FILTER_READY].count > 0 ||
+                            agenda->filters[FILTER_BEHIND].count > 0;
 }

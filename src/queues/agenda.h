@@ -13,6 +13,7 @@ enum filter_state {
     FILTER_UNUSED, /* It has no seekers. */
     FILTER_ASLEEP, /* Only a change can give it work. */
     FILTER_TIMED,  /* The same, until its due time. */
+    FILTER_WOKEN,  /* It has new work, and agenda_begin_slice() gives it a turn. */
     FILTER_READY,  /* It has work, and waits for its turn. */
     FILTER_BEHIND, /* The same with `is_behind`. Separate turns keep rescans from delaying jobs. */
     FILTER_STANDING, /* Each slice visits it, for example because it depends on takes in flight. */

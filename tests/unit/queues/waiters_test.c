@@ -17,9 +17,11 @@
     "  after: {type: integer}\n  country: {type: string}\n  hot: {type: boolean}\n"                \
     "  " kitchen ": {type: string, indexed: " indexed "}\n  size: {type: integer}\n"               \
     "  tags: {type: list, indexed: true}\n  weight: {type: number}\n"                              \
-    "states: {OPEN: {}, DONE: {final: true}}\n"                                                    \
+    "resources: {oven: country}\n"                                                                 \
+    "states: {OPEN: {}, BAKING: {holds: [oven]}, DONE: {final: true}}\n"                           \
     "events:\n"                                                                                    \
     "  cook: {from: OPEN, to: DONE}\n  timed: {from: OPEN, to: DONE, when: now >= after}\n"        \
+    "  bake: {from: OPEN, to: BAKING}\n  serve: {from: BAKING, to: DONE}\n"                        \
     "  bill: {from: OPEN, to: DONE, then: [{order: country, event: pay, with: {size: size}}]}\n"   \
     "  edit: {from: OPEN, accepts: [country, hot, " kitchen ", size, tags, weight]}\n"
 
@@ -308,6 +310,53 @@ the_longest_wait_ends_first(void **state)
     market_close(m);
 }
 
+/* A free oven wakes more kitchens than one slice visits, and each always has another order. */
+static void
+a_shared_resource_goes_to_the_oldest_order(void **state)
+{
+    (void)state;
+    enum { COUNT = SLICE_FILTERS + 8 };
+    struct market *m = market_open();
+    for (uint32_t i = 0; i < 3 * COUNT; i++) {
+        create(m, numbered(m, "job", i), numbered(m, "country=de kitchen=k", i % COUNT));
+    }
+    for (uint32_t i = 0; i < COUNT; i++) {
+        (void)start_take(m, i, "bake", list_of(&m->arena, numbered(m, "kitchen=k", i)));
+    }
+    for (uint32_t i = 0; i < 2 * COUNT; i++) {
+        const struct seeker *seeker = &m->seekers[i % COUNT];
+        run_slice(m);
+        assert_int_equal(seeker->result, SEARCH_FOUND);
+        assert_applied(world_send(&m->world, numbered(m, "job", i), "bake", "", NULL));
+        (void)start_take(m, i % COUNT, "bake", seeker->query.take.match);
+        (void)finish_search(m);
+        assert_applied(world_send(&m->world, numbered(m, "job", i), "serve", "", NULL));
+    }
+    market_close(m);
+}
+
+/* The takes accept the same orders, but each has its own filter. */
+static void
+many_kinds_of_takes_are_served_in_turn(void **state)
+{
+    (void)state;
+    enum { COUNT = SLICE_FILTERS + 8 };
+    struct market *m = market_open();
+    for (uint32_t i = 0; i < COUNT; i++) {
+        m->seekers[i].query.retry_ms[0] = i;
+        m->seekers[i].query.retries_count = 1;
+        (void)start_take(m, i, "cook", list_of(&m->arena, "kitchen=k"));
+    }
+    for (uint32_t i = 0; i < COUNT; i++) {
+        (void)finish_search(m);
+        create(m, numbered(m, "job", i), "kitchen=k");
+        run_slice(m);
+        cook(m, &m->seekers[i], numbered(m, "job", i));
+        (void)start_take(m, i, "cook", m->seekers[i].query.take.match);
+    }
+    market_close(m);
+}
+
 static void
 a_take_is_filled_from_behind_a_backlog(void **state)
 {
@@ -466,6 +515,8 @@ main(void)
         cmocka_unit_test(a_burst_reaches_every_kitchen),
         cmocka_unit_test(a_busy_shared_account_starves_no_kitchen),
         cmocka_unit_test(the_longest_wait_ends_first),
+        cmocka_unit_test(a_shared_resource_goes_to_the_oldest_order),
+        cmocka_unit_test(many_kinds_of_takes_are_served_in_turn),
         cmocka_unit_test(a_take_is_filled_from_behind_a_backlog),
         cmocka_unit_test(time_wakes_a_sleeping_take),
         cmocka_unit_test(the_lookup_misses_no_match),

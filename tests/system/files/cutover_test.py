@@ -84,6 +84,26 @@ class Cutover(harness.Test):
         self.assertIn("repeat the command with -o json", warning)
         self.assertEqual(len(self.expired(table)), 45)
 
+    def test_an_old_import_after_a_new_version(self):
+        def put(version):
+            source = PLAN.replace("plan\nversion: 1", f"old\nversion: {version}")
+            self.cluster.at(1).call("machine.put", source=source)
+
+        def load(*options):
+            return self.ctl("order", "import", "-", "-m", "old", *options,
+                            input=b"id,state,due_at\nlate,ACTIVE,2020-01-01\n").stderr
+
+        put(1)
+        warning = load()
+        put(2)
+        for options in [], ["--dry-run"]:
+            self.assertIn("skipped the timeouts of 1 existing order.", load(*options))
+            self.assertIn(warning, load(*options, "--machine-version", "1"))
+        self.assertIn("set the next due time with `quorderctl order amend`", warning)
+        due_at = now() + 9 * DAY
+        self.ctl("order", "amend", "late", "--reason", "skipped", "-a", f"due_at:={due_at}")
+        self.assertEqual(self.order("late")["deadline"], {"at": due_at - 3 * DAY, "event": "remind"})
+
     def test_booleans_of_psql(self):
         self.load("id,state,gift,card\nb-1,TRIAL,t,t\nb-2,TRIAL,f,f\n")
         self.assertEqual([self.order(order)["attributes"] for order in ("b-1", "b-2")],

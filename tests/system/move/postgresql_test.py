@@ -23,6 +23,7 @@ class Move(harness.Test):
             round_trip.move_in(recipe, shop, reruns=True)
             recipe.run(page.Command(0, "jq -r .id review.jsonl", ["plan-7"]))
             shop.trade()
+            client.call("order.forget", id="sale-101", reason="requested")
             round_trip.move_back(recipe, shop)
             recipe.run(page.Command(0, "psql -q -1 -v ON_ERROR_STOP=1 -f back.sql",
                                     ['…"moved.full_history" does not exist', "…"]))
@@ -30,6 +31,13 @@ class Move(harness.Test):
             self.assertFalse(recipe.commands)
             round_trip.check_export(recipe)
             shop.check_messages()
+            recipe.run(page.Command(0, "sort exported/forgotten.txt", ["sale-101", "sale-50"]))
+
+            source = (recipe.folder / "sale.yaml").read_text()
+            client.call("machine.put", source=source.replace("version: 1", "version: 2"))
+            client.call("order.create", id="sale-9999", machine="sale", attributes={"cents": 1})
+            recipe.run(page.Command(0, "bash move.sh catch_up && ! psql -q -1 -v ON_ERROR_STOP=1 -f back.sql",
+                                    ["…", "…moved.sql does not cover all machines and versions", "…"]))
 
             server.run("ALTER TABLE job_runs ALTER cutoff TYPE timestamp")
             recipe.run(page.Command(0, "! bash move.sh missed", ["…needs a cutoff of type timestamptz"]))

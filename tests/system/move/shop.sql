@@ -86,7 +86,8 @@ FOR EACH ROW EXECUTE FUNCTION announce_status();
 
 -- The cron job. It ignores rows that are more than 100 days old.
 CREATE PROCEDURE run_job(cutoff timestamptz) LANGUAGE sql SET timezone = 'UTC' AS $$
-    UPDATE orders SET status = 'cancelled' FROM order_history h
+    UPDATE orders SET status = 'cancelled'
+    FROM (SELECT order_id, max(at) AS at FROM order_history WHERE status = 'new' GROUP BY 1) h
     WHERE orders.status = 'new' AND order_id = id
       AND h.at BETWEEN cutoff - interval '100 days' AND cutoff - interval '7 days';
     WITH due AS (UPDATE subscriptions SET reminded = true

@@ -58,7 +58,7 @@ const struct option_spec option_specs[] = {
     {KEY_ENTERED_AFTER, 0, "entered-after", "TIME",
      "only orders that entered their state after a time"},
     {KEY_ENTERED_SINCE, 0, "entered-since", "TIME",
-     "the same, but including that time; use it for adjacent periods"},
+     "only orders that entered their state at or after a time"},
     {KEY_MATCH, 0, "match", "NAME=VALUE",
      "only orders with this value of an indexed or unique attribute;\nrepeatable, and all must "
      "match"},

@@ -108,6 +108,13 @@ print_expired_timeout(const struct expired_timeout *timeout)
 void
 expired_warn(struct expired *expired)
 {
+    if (expired->unknown > 0) {
+        fprintf(stderr,
+                "Cannot tell whether an earlier import has skipped the timeouts of %llu existing "
+                "order%s. Repeat it with the original file and --machine-version, or check "
+                "`deadline` in `quorderctl order export -o jsonl`.\n",
+                (unsigned long long)expired->unknown, expired->unknown == 1 ? "" : "s");
+    }
     if (expired->total == 0) {
         return;
     }
@@ -119,8 +126,10 @@ expired_warn(struct expired *expired)
     for (size_t i = count > EXPIRED_PRINTED_MAX ? count - EXPIRED_PRINTED_MAX : 0; i < count; i++) {
         print_expired_timeout(&timeouts[i]);
     }
-    fprintf(stderr, "After the import, send each event that is still outstanding, once: "
-                    "`quorderctl order transition ID EVENT`.\n");
+    fprintf(stderr, "After the import, check each order's history. If its event is still "
+                    "outstanding, run `quorderctl order transition ID EVENT`.\n"
+                    "A recurring timeout then fires for every missed period. To skip those, set "
+                    "the next due time with `quorderctl order amend` instead.\n");
     if (expired->total > EXPIRED_LISTED_MAX) {
         fprintf(stderr,
                 "-o json lists only the latest %d. To list all, split the file, and repeat the "

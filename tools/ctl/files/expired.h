@@ -18,6 +18,7 @@ enum { EXPIRED_PRINTED_MAX = 10, EXPIRED_LISTED_MAX = 1000000 };
 struct expired {
     bool is_json; /* The caller will use expired_add_to_json(). */
     uint64_t total;
+    uint64_t unknown;    /* Overdue orders that exist, but whose import was not found. */
     struct buf timeouts; /* An array of at most twice as many timeouts as are reported. */
 };
 

@@ -565,6 +565,8 @@ finish_first(struct import *import)
         refused_add(&import->refused, &transfer->record);
     } else if (import->places_orders && transfer->imported_us != 0) {
         expired_add(&import->expired, &transfer->record, transfer->imported_us);
+    } else if (import->places_orders && transfer->is_equal) {
+        import->expired.unknown += expired_has_any(&transfer->record, clock_wall_us());
     }
     int64_t version = transfer->record.file_version;
     import->other_versions += version > 0 && version != machine_version(transfer->record.machine);

@@ -1,9 +1,10 @@
 # Generates builtin.h, which has the web page and schemas.json as NUL-terminated C arrays. The style and the script are
 # inserted into the page. The script is the concatenation of the files in the list below, in that order.
 set(script "")
-foreach(part common money session address cluster machines states reasons failing overview orders selection totals
+foreach(part common tables money session address cluster machines states reasons failing survey overview
+        filters search rows orders export selection totals
         values order maps items fields changes preview send bulk bulk_report bulk_dialog
-        forget events refusals resources stock consumers audit start)
+        forget events refusals resources stock consumers audit pages start)
     set(file page/script/${part}.js)
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${file})
     file(READ ${file} hex HEX)

@@ -184,7 +184,7 @@ class Access(page.PageTest):
 
     def offered(self):
         return self.browser.run("[...document.querySelectorAll('#new, #correct, #events button')]"
-                                ".filter((one) => !one.hidden).map((one) => one.innerText)")
+                                ".filter((one) => one.checkVisibility()).map((one) => one.innerText)")
 
     def test_the_page_offers_only_what_works(self):
         self.assertEqual(self.ask(self.administrator, "PUT", "/machines", TICKET).status, 200)
@@ -196,14 +196,21 @@ class Access(page.PageTest):
         self.log_in(self.reader, "#bench//b-1")
         self.see("History", "#detail")
         self.assertEqual(self.offered(), [])
+        self.go("Overview")
         self.see("leader", "#members")
         harness.eventually(lambda: self.text("#pace b")[:1].isdigit(), what="the rate on the page")
+        self.go("Orders")
+        self.see("bench", "#machines")
+        self.assertEqual(self.offered(), [])
         self.assertNotIn("ticket", self.text("#machines"))
         self.assertEqual(self.browser.complaints(), [])
         self.click("#leave")
         self.log_in(self.writer, "#ticket//t-1")
         self.see("History", "#detail")
-        self.assertEqual(self.offered(), ["New order", "close"])
+        self.assertEqual(self.offered(), ["close"])
+        self.go("Orders")
+        self.see("t-1", "#rows")
+        self.assertEqual(self.offered(), ["New order"])
 
     def test_a_revoked_token_ends_the_feed(self):
         token = self.ctl("access", "put", "leaver", "--may", "read", "--machine", "bench").stdout.strip()

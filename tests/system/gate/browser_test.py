@@ -44,27 +44,30 @@ class Page(page.PageTest):
         self.browser.look_at(f"{self.url}#order/CANCELLED/{self.quoted(MARKUP)}")
         self.see(MARKUP, "#order-title")
         self.see(f"by {MARKUP}", "#line")
-        self.see(MARKUP, "#orders ul")
-        self.see(MARKUP, "#feed ol")
+        self.go("Orders")
+        self.see(MARKUP, "#rows")
+        self.go("Activity")
+        self.see(MARKUP, "#feed tbody")
         refused = self.gate.ask("POST", f"/orders/{self.quoted(MARKUP)}/events/pay",
                                 {"attributes": {"payment_id": "p"}, "actor": MARKUP})
         self.assertEqual(refused.status, 409, refused)
-        self.browser.run("location.hash += '?show=refusals'")
+        self.go("Refusals")
         self.see(f"by {MARKUP}", "#refusals")
         self.assertEqual(self.browser.run("[typeof window.hurt, document.images.length, "
                                           "document.scripts.length]"), ["undefined", 0, 1])
 
     def test_shows_live_events(self):
-        self.browser.look_at(f"{self.url}#order")
+        self.browser.look_at(f"{self.url}#order?diagram=true")
         self.see("PAID", "#picture")
         count = "document.querySelector('#picture [data-state=PAID] .count').textContent"
         before = int(self.browser.run(count))
         self.create("live")
-        self.see("live", "#feed ol")
-        self.see("live", "#orders ul")
+        self.see("live", "#rows")
         pay = self.gate.ask("POST", "/orders/live/events/pay", {"attributes": {"payment_id": "p"}})
         self.assertEqual(pay.status, 200)
         eventually(lambda: int(self.browser.run(count)) == before + 1, what="the new number")
+        self.go("Activity")
+        self.see("live", "#feed tbody")
 
     def test_sends_an_event_after_a_confirmation(self):
         self.create("asked")
@@ -109,8 +112,9 @@ events:
             body = {"id": f"last-{machine}", "machine": machine, "attributes": attributes}
             self.assertEqual(self.gate.ask("POST", "/orders", body).status, 201)
             self.browser.look_at(self.url)
+            self.go("Orders")
             self.see(machine, "#machines [aria-pressed=true]")
-            self.see(f"last-{machine}", "#order-title")
+            self.see(f"last-{machine}", "#rows tr")
 
     def test_shows_a_new_order(self):
         self.gate.put_machines("food-delivery")
@@ -121,7 +125,7 @@ events:
         answer = self.gate.ask("POST", "/batch", {"atomic": False, "operations": operations})
         self.assertEqual(answer.status, 200, answer)
         self.browser.look_at(f"{self.url}#food-delivery?sort=oldest")
-        self.see("meal-0", "#orders ul")
+        self.see("meal-0", "#rows")
         self.click("#new", "New order")
         self.see("Create order", "#ask")
         self.fill(customer_id="c-7", restaurant_id="r-1", payment_id="p", items="[]", total_cents="19.00")
@@ -132,8 +136,10 @@ events:
         self.fill(total_cents="1999")
         self.click("#ask button", "Create order")
         self.see("made-here", "#order-title")
+        self.go("Orders")
         self.see("made-here", "#apart")
-        self.browser.run("document.querySelector('#orders ul button').click()")
+        self.browser.run("document.querySelector('#rows a').click()")
+        self.go("Orders")
         eventually(lambda: self.browser.run("document.querySelector('#apart').innerText") == "")
         self.assertEqual(self.browser.run(
             "document.querySelectorAll('#orders [aria-current=true]').length"), 1)
@@ -161,17 +167,17 @@ events:
     def test_reports_an_unknown_machine(self):
         self.create("lonely")
         self.browser.look_at(f"{self.url}#no-such-machine")
-        self.see("Unknown machine “no-such-machine”.", "#about")
+        self.see("Unknown machine “no-such-machine”.", "#orders")
         self.assertTrue(self.browser.run("document.querySelector('#new').hidden"))
         self.put_plain("late")
-        self.browser.run("location.hash = 'late'")
+        self.browser.run("location.hash = 'late?diagram=true'")
         self.see("This machine has no orders yet.", "#orders")
         self.see("Boxes are states", "#about")
         self.assertFalse(self.browser.run("document.querySelector('#new').hidden"))
 
     def test_by_keyboard(self):
         self.create("keys")
-        self.browser.look_at(f"{self.url}#order")
+        self.browser.look_at(f"{self.url}#order?diagram=true")
         self.see("CREATED", "#picture")
         self.browser.run("document.querySelector('#picture [data-state=CREATED]').focus()")
         self.browser.press("Enter")
@@ -191,20 +197,23 @@ events:
             for dark in (False, True):
                 self.browser.look_at(f"{self.url}#order//small%20{'x' * 100}", width, 900, dark)
                 self.see("History", "#detail")
-                self.see("Node 1", "#members")
                 wide = self.browser.run("document.documentElement.scrollWidth")
                 self.assertLessEqual(wide, width)
                 name = f"page-{width}-{'dark' if dark else 'light'}.png"
                 self.browser.picture(self.cluster.directory / name)
+                self.go("Overview")
+                self.see("Node 1", "#members")
 
     def test_reconnects_to_the_gateway(self):
-        self.browser.look_at(f"{self.url}#order")
+        self.browser.look_at(f"{self.url}#order?diagram=true")
         self.see("CREATED", "#picture")
+        self.go("Overview")
         self.see("Node 1", "#members")
+        self.go("Activity")
         # The browser can resume its stream only after an event that it has received, so it needs one
         # event before the gateway stops.
         self.create("before-stop")
-        self.see("before-stop", "#feed ol")
+        self.see("before-stop", "#feed tbody")
         grey = "document.querySelector('#members').classList.contains('unknown')"
         eventually(lambda: not self.browser.run(grey), what="green nodes")
         self.assertEqual(self.gate.stop(), 0)
@@ -213,15 +222,15 @@ events:
         self.browser.told.clear()  # The failed requests are not errors of the page.
         self.gate.start()
         self.create("back-again")
-        self.see("back-again", "#feed ol")
+        self.see("back-again", "#feed tbody")
         eventually(lambda: self.browser.run("document.querySelector('#away').hidden"))
         eventually(lambda: not self.browser.run(grey), what="green nodes")
         self.browser.told.clear()
 
     def test_misses_no_event_after_an_error_response(self):
-        self.browser.look_at(f"{self.url}#order")
+        self.browser.look_at(f"{self.url}#order?show=feed")
         self.create("before-error")
-        self.see("before-error", "#feed ol")
+        self.see("before-error", "#feed tbody")
         self.assertEqual(self.gate.stop(), 0)
         with http.server.ThreadingHTTPServer(("127.0.0.1", self.gate.port), BadGateway) as proxy:
             proxy.paths, proxy.timeout = [], 0.1
@@ -231,8 +240,8 @@ events:
             client.call("order.create", id="during-error", machine="order", attributes=gate.SHOP)
         self.cluster.caught_up()
         self.gate.start()
-        self.see("during-error", "#feed ol")
-        self.assertEqual(self.text("#feed ol").count("before-error"), 1)
+        self.see("during-error", "#feed tbody")
+        self.assertEqual(self.text("#feed tbody").count("before-error"), 1)
         self.browser.told.clear()  # The failed requests are not errors of the page.
 
     def test_notices_a_silent_stream(self):
@@ -244,19 +253,20 @@ events:
         # The page uses server-sent events if its first WebSocket gets no answer.
         for kind, silenced in ("WebSocket", None), ("EventSource", "GET /feed(?!.*notices)"):
             proxy.silenced = silenced
-            self.browser.look_at(f"{proxy.url}/#order")
+            self.browser.look_at(f"{proxy.url}/#order?diagram=true")
             self.see("CREATED", "#picture")
             eventually(lambda: self.browser.run(f"advance({5000 if silenced else 0}).then(() => "
                                                 f"source instanceof {kind} && source.readyState === 1)"))
+            self.go("Activity")
             self.create(f"before-{kind}")
-            self.see(f"before-{kind}", "#feed ol")
+            self.see(f"before-{kind}", "#feed tbody")
             self.assertFalse(is_warned())
             proxy.silenced = "GET /feed"
             self.create(f"during-{kind}")
             eventually(lambda: is_warned(5000), what="the warning")
             proxy.silenced = silenced
             eventually(lambda: not is_warned(2000), what="the end of the warning")
-            self.see(f"during-{kind}", "#feed ol")
-            self.assertEqual(self.text("#feed ol").count(f"before-{kind}"), 1)
+            self.see(f"during-{kind}", "#feed tbody")
+            self.assertEqual(self.text("#feed tbody").count(f"before-{kind}"), 1)
         self.browser.look_at("about:blank")
         self.browser.told.clear()  # The abandoned connections are not errors of the page.

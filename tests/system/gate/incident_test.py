@@ -6,7 +6,6 @@ test wraps `fetch`. The screenshots stay in the test's directory below run/.
 """
 
 import collections
-import json
 import time
 
 import pytest
@@ -77,7 +76,6 @@ def transition(order, event, **more):
 
 class IncidentTest(page.PageTest):
     token = None
-    clicks = 0
 
     def tearDown(self):
         """The browser also complains about responses with an error status, which these tests provoke."""
@@ -88,19 +86,6 @@ class IncidentTest(page.PageTest):
         answer = self.gate.ask(method, path, body, **headers)
         self.assertLess(answer.status, 300, answer)
         return answer.json
-
-    def tap(self, selector, text=""):
-        """Clicks with the mouse, as soon as the element is enabled and nothing covers it."""
-        self.browser.click(*eventually(lambda: self.browser.run(f"""(() => {{
-          const one = [...document.querySelectorAll({json.dumps(selector)})]
-            .find((one) => !one.disabled && (one.ariaLabel ?? one.textContent).includes({json.dumps(text)}));
-          if (!one) return null;
-          one.scrollIntoView({{ block: 'center' }});
-          const box = one.getBoundingClientRect();
-          const point = [box.x + box.width / 2, box.y + box.height / 2];
-          return one.contains(document.elementFromPoint(...point)) && point;
-        }})()"""), what=f"'{text}' in {selector}"))
-        self.clicks += 1
 
     def picture(self, name):
         self.browser.picture(self.cluster.directory / f"{name}.png", whole=False)
@@ -137,10 +122,9 @@ class BankOutage(IncidentTest):
         self.strand(reasons)
         self.browser.look_at(self.url)
         self.see("failing", "#overview .trouble:last-child")
-        self.see("Version", "#definition")
         self.picture("first-screen")
-        self.tap("#overview .trouble", "REVIEW 251 oldest")
-        self.see("Version 2", "#definition")  # Its diagram moves the list down.
+        self.tap("#overview .trouble", "REVIEW 251 orders oldest")
+        self.see("Version 2", "#definition")
         self.tap("#load-all", "Load all 251")
         eventually(lambda: self.texts("#reasons button") == [f"“{BANK}”200", f"“{FRAUD}”50", f"“{MARKUP}”1"])
         self.tap("#reasons input", BANK)
@@ -162,8 +146,9 @@ class BankOutage(IncidentTest):
         self.cluster.resume(followers)
         self.see("Sent to 200 of 200 orders", "#preview")
         self.tap("#ask button", "Close")
+        self.go("Overview")
         self.see("REVIEW 51", "#overview")
-        self.assertLessEqual(self.clicks, 10)
+        self.assertLessEqual(self.clicks, 6)
         feed = self.cluster.feed(self.cluster.leader(followers))
         retries = [one for one in feed if one["event"] == "retry"]
         self.assertCountEqual([(one["id"], one["reason"]) for one in retries],
@@ -200,17 +185,16 @@ class Jobs(IncidentTest):
 
     def open(self, view="", **screen):
         self.browser.look_at(f"{self.url}#{self.machine}{view}", **screen)
-        eventually(lambda: self.text("#loaded label:not([hidden])").endswith("loaded"))
-        self.see("Version", "#definition")  # It and the overview move the list down.
-        self.browser.run("survey()")
+        eventually(lambda: self.text("#loaded p").endswith("loaded"))
+        self.see("Version", "#definition")
 
     def start_send(self, event):
-        self.tap("#loaded input")
+        self.tap("#orders thead input")
         self.tap("#selection button", event)
         self.enter("#ask [name^=reason]", "incident 7")
 
     def listed(self, *numbers):
-        eventually(lambda: self.texts("#orders ul b") == [f"{self.machine}-{n}" for n in numbers])
+        eventually(lambda: self.texts("#rows a") == [f"{self.machine}-{n}" for n in numbers])
 
     def test_each_figure_leads_to_its_orders(self):
         self.define("mail", may="read")
@@ -224,15 +208,17 @@ class Jobs(IncidentTest):
         self.ask("PUT", "/machines", JOB.replace("NAME", "mail").replace("version: 1", "version: 2"))
         self.company.ctl("machine", "migrate", "mail")
         self.open(width=390, height=800)
+        self.go("Overview")
         self.see("2 failing", "#overview")
         self.picture("phone-first-screen")
         self.tap("#overview a", "2 failing")
         self.listed(1, 2)
-        self.assertEqual(self.texts("#orders ul .why"), [f"give_back · “{BANK}”", f"run · “{BANK}”"])
+        self.assertEqual(self.texts("#rows .why"), [f"give_back · “{BANK}”", f"run · “{BANK}”"])
+        self.go("Overview")
         self.tap("#overview a", "1 dead letter")
         self.listed(4)
-        self.see(f"give_back · “{MARKUP}”", "#orders ul")
-        self.tap("#all-states")
+        self.see(f"give_back · “{MARKUP}”", "#rows")
+        self.go("Overview")
         self.picture("phone-overview")
         self.assertNotIn("bench", self.text("#overview"))
         self.tap("#overview a", "DUE 4 oldest 3 h")
@@ -251,7 +237,7 @@ class Jobs(IncidentTest):
         self.browser.call("Input.dispatchMouseEvent", type="mouseMoved", x=0, y=0)
         self.see("Ann has signed", "#reasons")
         self.ask("POST", "/orders/letter-0/forget", {"reason": "request 17"})
-        self.see("forgotten", "#orders ul")
+        self.see("forgotten", "#rows")
         self.assertNotIn("Ann", self.text("#orders"))
 
     def test_an_expired_lease_is_a_failure(self):
@@ -264,7 +250,7 @@ class Jobs(IncidentTest):
         eventually(lambda: self.ask("GET", "/machines/lease/counts")["states"]["DUE"] == 2)
         self.open("?failing=true")
         self.listed(0)
-        self.see("give_back · “timeout”", "#orders ul")
+        self.see("give_back · “timeout”", "#rows")
 
     def test_heartbeats_hide_no_failure(self):
         self.define("video")
@@ -273,6 +259,7 @@ class Jobs(IncidentTest):
         self.create([1], *attempt, "give_back", *attempt)
         self.create([2], *attempt)
         self.open()
+        self.go("Overview")
         self.see("2 failing", "#overview")
 
     def test_load_all_includes_orders_that_have_aged(self):
@@ -304,7 +291,7 @@ class Jobs(IncidentTest):
         self.ask("PUT", "/machines", JOB.replace("NAME", "brief").replace(": 1\n", ": 2\nkeep: 1s\n"))
         self.create([0], "run")
         self.open()
-        self.tap("#loaded input")
+        self.tap("#orders thead input")
         self.ask("POST", "/orders/brief-0/events/finish", {})
         eventually(lambda: not self.ask("GET", "/orders?machine=brief")["orders"])
         self.create([0], "run")
@@ -316,8 +303,8 @@ class Jobs(IncidentTest):
         self.create(range(6), *DEATH)
         self.create([6])
         self.open(width=390, height=800, dark=True)
-        self.tap("#loaded input")
-        self.tap("#orders ul input", "label-5")
+        self.tap("#orders thead input")
+        self.tap("#rows input", "label-5")
         self.picture("phone-selection")
         self.assertCountEqual(self.texts("#selection .buttons button"), ["redrive…", "run…", "credit…"])
         self.ask("POST", "/orders/label-0/amend", {"reason": FRAUD, "attributes": {"cents": 1}})
@@ -405,9 +392,9 @@ class Jobs(IncidentTest):
         self.create(range(1010), *DEATH)
         self.open("/DEAD")
         self.tap("#load-all", "Load up to 1,000")
-        eventually(lambda: self.text("#loaded label") == "1,000 loaded")
+        eventually(lambda: self.text("#loaded p") == "1,000 loaded")
         self.tap("#more")
-        eventually(lambda: self.text("#loaded label") == "1,010 loaded")
+        eventually(lambda: self.text("#loaded p") == "1,010 loaded")
         self.start_send("redrive")
         self.tap("#ask .main", "Send to 1,000 orders")
         self.see("Sent to 1,000 of 1,000", "#preview")
@@ -420,7 +407,7 @@ class Jobs(IncidentTest):
         self.define("heap")
         for numbers in range(400), range(400, 4000):
             self.create(numbers, "run", "give_back")
-            self.browser.look_at(f"{self.url}#heap/DONE")
+            self.browser.look_at(f"{self.url}#heap?show=overview")
             self.see("+ failing", "#overview")
             self.assertEqual(work("diagnoses.clear()"), {"requests": 102, "orders": 300})
         self.browser.run("survey()")

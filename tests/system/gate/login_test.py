@@ -110,6 +110,7 @@ class Login(page.PageTest):
         self.click("#ask button.main")
         self.see("typed before the end", "#detail")
         self.company.ctl("order", "create", "r-2", "bench")
+        self.go("Activity")
         self.see("r-2", "#feed")
         self.assertEqual(self.browser.run("document.cookie + document.querySelector('#ask').open"), "false")
 

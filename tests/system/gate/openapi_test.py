@@ -5,7 +5,6 @@ the generated types moves an order through its states.
 """
 
 import json
-import pathlib
 import re
 import shutil
 import unittest
@@ -14,33 +13,13 @@ import pytest
 
 import harness
 from harness import gate
-
-HERE = pathlib.Path(__file__).resolve().parent
-PLACE = harness.ROOT / "run" / "gate-npm"
+from system.gate.packages import PLACE, install
 
 
 def run(*words):
     done = harness.run(words, cwd=PLACE, capture_output=True, text=True, check=False)
     assert done.returncode == 0, f"{' '.join(words)}: {done.stdout}{done.stderr}"
     return done.stdout
-
-
-def install():
-    """Installs the packages of npm/package.json once."""
-    PLACE.mkdir(parents=True, exist_ok=True)
-    wanted = (HERE / "npm" / "package.json").read_text()
-    there = PLACE / "package.json"
-    is_new = not there.exists() or there.read_text() != wanted or not (PLACE / "node_modules").exists()
-    for file in (HERE / "npm").iterdir():
-        shutil.copy(file, PLACE)
-    if is_new:
-        done = harness.run([harness.ROOT / "tests" / "support" / "npm-install", "--no-package-lock"],
-                           cwd=PLACE, check=False)
-        if done.returncode != 0:
-            there.unlink()  # The next run tries again.
-        if done.returncode == 77:
-            raise unittest.SkipTest("npm cannot download the packages")
-        done.check_returncode()
 
 
 @unittest.skipUnless(shutil.which("npm"), "npm is not installed")

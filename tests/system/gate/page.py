@@ -11,6 +11,8 @@ from harness.browser import Browser, Loading
 
 @pytest.mark.needs("chromium")
 class PageTest(gate.GateTest):
+    clicks = 0
+
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
@@ -26,9 +28,10 @@ class PageTest(gate.GateTest):
         self.assertEqual(self.browser.complaints(), [])
 
     def text(self, selector):
-        """Returns the text of an element, or "" while the page is still loading."""
+        """Returns the text of an element, or "" while its page is hidden or still loading."""
         try:
-            return self.browser.run(f"(document.querySelector({json.dumps(selector)})?.innerText || '')")
+            return self.browser.run(f"{{ const one = document.querySelector({json.dumps(selector)}); "
+                                    "!one || one.closest('.page[hidden]') ? '' : one.innerText || '' }")
         except Loading:
             return ""
 
@@ -37,9 +40,13 @@ class PageTest(gate.GateTest):
                                 ".map((one) => one.textContent)")
 
     def see(self, text, within="body"):
-        """Waits until the page shows a text."""
+        """Waits until the page shows a text. A space also matches the gap between two cells."""
+        def is_shown():
+            shown = self.text(within)
+            return text in shown or text in " ".join(shown.split())
+
         try:
-            eventually(lambda: text in self.text(within), what=f"'{text}' in {within}")
+            eventually(is_shown, what=f"'{text}' in {within}")
         except AssertionError as error:
             self.browser.picture(self.cluster.directory / "page.png")
             raise AssertionError(f"{error}; the page has: {self.text(within)[:2000]}") from error
@@ -48,6 +55,30 @@ class PageTest(gate.GateTest):
         """Clicks the first element that begins with a text."""
         self.browser.run(f"[...document.querySelectorAll({json.dumps(selector)})]"
                          f".find((one) => one.textContent.startsWith({json.dumps(text)})).click()")
+
+    def tap(self, selector, text=""):
+        """Clicks with the mouse, as soon as the element is enabled and nothing covers it."""
+        self.browser.click(*eventually(lambda: self.browser.run(f"""(() => {{
+          const one = [...document.querySelectorAll({json.dumps(selector)})]
+            .find((one) => !one.disabled && (one.ariaLabel ?? one.textContent).includes({json.dumps(text)}));
+          if (!one) return null;
+          one.scrollIntoView({{ block: 'center' }});
+          const box = one.getBoundingClientRect();
+          const point = [box.x + box.width / 2, box.y + box.height / 2];
+          return one.contains(document.elementFromPoint(...point)) && point;
+        }})()"""), what=f"'{text}' in {selector}"))
+        self.clicks += 1
+
+    def go(self, *links):
+        """Follows links of the navigation."""
+        for link in links:
+            eventually(lambda link=link: link in self.text("#pages") + self.text("#views"), what=link)
+            self.browser.run(f"""new Promise((resolve) => {{
+              const link = [...document.querySelectorAll('nav a')].find((one) => one.text === '{link}');
+              if (link.href === location.href) resolve();
+              addEventListener('hashchange', () => resolve(), {{ once: true }});
+              link.click();
+            }})""")
 
     def select(self, selector, value):
         self.browser.run(f"{{ const one = document.querySelector({json.dumps(selector)}); "

@@ -27,7 +27,7 @@ class Restored(page.PageTest):
         with self.cluster.at(1) as client:
             client.call("machine.put", source=NOTE.format(description))
             client.call("order.create", id=description, machine="note", request_id="1")
-        self.see(description, "#feed ol")
+        self.see(description, "#feed tbody")
 
     def description(self):
         return self.browser.run("readOutline('note', 1).then((outline) => outline.description)")
@@ -35,7 +35,7 @@ class Restored(page.PageTest):
     def test_a_version_is_read_again(self):
         data, backup = self.cluster.data(1), self.cluster.directory / "backup.tar"
         harness.ctl("backup", "create", backup, endpoints=self.cluster.addresses())
-        self.browser.look_at(self.url)
+        self.browser.look_at(f"{self.url}#?show=feed")
         self.put("lost")
         self.assertEqual(self.description(), "lost")
         self.cluster.kill(1)

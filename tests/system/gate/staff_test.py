@@ -106,7 +106,7 @@ class Staff(page.PageTest):
         self.assertIn("Mill Lane", self.text("#line"))
 
     def test_creates_and_finds_orders_with_amounts_lists_and_loose_values(self):
-        self.open("#shop")
+        self.open("#shop?diagram=true")
         self.see("PLACED", "#picture")
         self.click("#new")
         self.see("Create order", "#ask")
@@ -123,7 +123,7 @@ class Staff(page.PageTest):
             self.find(text)
             self.see(f"{match}: {text}", "#matched")
             eventually(lambda order=order: self.browser.run(
-                "[...document.querySelectorAll('#orders ul b')].map((one) => one.innerText)") == [order])
+                "[...document.querySelectorAll('#rows a')].map((one) => one.innerText)") == [order])
 
     def test_corrects_a_map_field_by_field(self):
         self.create("moved", address=ADDRESS, goods={"mug": 2})
@@ -200,8 +200,9 @@ class Staff(page.PageTest):
         self.ask("POST", "/orders", {"id": "early", "machine": "kiosk",
                                      "attributes": {"customer": "c", "prices": {"a": 1}, "payments": []}})
         self.ask("PUT", "/machines", first.replace("version: 1", "version: 2"))
-        self.open("#kiosk//early", "till")
+        self.open("#kiosk", "till")
         self.see("Version 2", "#definition")
+        self.find("early")
         self.see("Definition, version 1", "#detail")
         self.click("#rest button", "Definition")
         self.see(first.strip(), "#source")
@@ -229,6 +230,7 @@ class Staff(page.PageTest):
         self.assertEqual(self.text("#failures").count(f"{MARKUP} last"), 2)
         self.assertNotIn("Retry", self.text("#failures"))
         self.open("#shop//last?show=consumers")
+        self.tap("#back", "last")
         self.see("create to mail", "#failures")
         self.picture("failures")
         self.click("#failures button", "Skip")
@@ -264,7 +266,7 @@ class Staff(page.PageTest):
                             ("relayed", ["The relay host:7 reports: a queue is full."]),
                             ("paused", ["The receiver asked for a pause until"]),
                             ("idle", ["It has no worker", "CLOSED", f"customer: {MARKUP}", "till"])):
-            self.click("#consumers li button", name)
+            self.click("#consumers .expander", name)
             for text in texts:
                 self.see(text, "#consumers .inner")
             if name not in ("paused", "working"):  # The page prints times in the user's format.
@@ -284,8 +286,8 @@ class Staff(page.PageTest):
         self.assertEqual((newest["records"] + rest["records"], rest["next"]), (records[::-1], 0))
         self.assertEqual(self.ask("GET", "/audit?descending=true&from=0"), {"records": [], "next": 0})
         self.open("#shop?show=audit")
-        self.see("keep.release hold-25", "#audit li")
-        self.see("by ann", "#audit li")
+        self.see("keep.release hold-25", "#audit tbody tr")
+        self.see("by ann", "#audit tbody tr")
         self.picture("audit")
         self.click("#audit button", "Older")
         self.see("keep.release hold-0", "#audit")
@@ -295,7 +297,8 @@ class Staff(page.PageTest):
         self.open("#shop//guarded?show=audit", "till")
         self.see("History", "#detail")
         self.assertNotIn("Forget", self.text("#order"))
-        self.assertNotIn("Audit", self.text("#side"))
+        self.go("Activity")
+        self.assertNotIn("Audit", self.text("#activity"))
         token = self.company.token("support")
         self.assertEqual(self.gate.ask("GET", "/audit", Authorization=f"Bearer {token}").status, 403)
 
@@ -304,12 +307,15 @@ class Staff(page.PageTest):
                     items=[{f"column {n}": "wide" for n in range(12)}])
         for dark in (False, True):
             self.open("", width=360, height=640, dark=dark)
-            self.see("column 11", "#detail")
             self.see("Node 1", "#members")
-            self.see("Diagram", "#map")
+            self.go("Orders")
+            self.see("Diagram", "#orders")
+            self.tap("#rows a", "phone")
+            self.see("column 11", "#detail")
             box = self.browser.run("document.querySelector('#find').getBoundingClientRect().toJSON()")
             self.assertTrue(box["top"] >= 0 and box["bottom"] <= 640, box)
             self.assertLessEqual(self.browser.run("document.documentElement.scrollWidth"), 360)
             self.picture(f"phone-{'dark' if dark else 'light'}")
+        self.go("Orders")
         self.click("#unfold")
         self.see("PLACED", "#picture")

@@ -96,8 +96,8 @@ class Stock(page.PageTest):
         self.select("#resources select", "stock")
         self.browser.run(f"document.querySelector('#resources input').value = {json.dumps(name)}")
         self.click("#resources form button")
-        harness.eventually(lambda: self.text("#resources ul").startswith(name), what=f"{name} in the list")
-        self.click("#resources li button", name)
+        harness.eventually(lambda: self.text("#resources tbody").startswith(name), what=f"{name} in the list")
+        self.click("#resources .expander", name)
         self.see(button, "#resources .inner")
         self.click("#resources .inner button", button)
 

@@ -81,7 +81,7 @@ class Support(page.PageTest):
         return answer.json["seq"]
 
     def listed(self):
-        return self.browser.run("[...document.querySelectorAll('#orders ul b')].map((one) => one.innerText)")
+        return self.browser.run("[...document.querySelectorAll('#rows a')].map((one) => one.innerText)")
 
     def lists(self, *orders):
         eventually(lambda: self.listed() == list(orders), what=f"{orders} in the list")
@@ -90,7 +90,7 @@ class Support(page.PageTest):
         for n in range(3):
             self.create(f"find-{n}", "c-17")
             self.create(f"other-{n}", "bob")
-        self.browser.look_at(f"{self.url}#money")
+        self.browser.look_at(f"{self.url}#money?diagram=true")
         self.see("ASKED", "#picture")
         self.find("c-17")
         self.see("customer_id: c-17", "#matched")
@@ -111,6 +111,7 @@ class Support(page.PageTest):
         self.assertEqual(answer.status, 200, answer)
         self.browser.look_at(f"{self.url}#sale//many-7")
         self.see("many-7", "#order-title")
+        self.see("pay", "#events")
         focused = "document.activeElement.dataset.key || document.activeElement.id"
         self.browser.press("Tab")
         self.assertEqual(self.browser.run(focused), "skip")
@@ -119,11 +120,13 @@ class Support(page.PageTest):
         self.browser.press("Tab")
         self.browser.press("Tab")
         self.assertEqual(self.browser.run(focused), "pay")
-        self.see("many-59", "#orders ul")
-        self.browser.run("document.querySelector('#orders ul button').focus()")
+        self.go("Orders")
+        self.see("many-59", "#rows")
+        self.browser.run("document.querySelector('#rows a').focus()")
         self.browser.press("ArrowDown")
         self.browser.press("Enter")
         self.see("many-58", "#order-title")
+        self.see("pay", "#events")
         stops = 0
         while self.browser.run(focused) != "correct":
             self.browser.press("Tab")
@@ -216,7 +219,7 @@ class Support(page.PageTest):
         self.browser.call("Browser.setDownloadBehavior", behavior="allow",
                           downloadPath=str(self.cluster.directory))
         self.browser.look_at(f"{self.url}#money")
-        self.see("full-1000", "#orders ul")
+        self.see("full-1000", "#rows")
         # Changes the oldest order after the export has read the first of its two pages of orders.
         self.browser.run("""{
           const original = window.fetch;
@@ -263,7 +266,7 @@ class Support(page.PageTest):
         self.create("holder", "eva", goods={"kettle": 2})
         self.browser.look_at(f"{self.url}#sale?show=resources")
         self.see("1 of 3 free", "#resources")
-        self.click("#resources li button", "kettle")
+        self.click("#resources .expander", "kettle")
         self.see("holder sale · NEW", "#resources")
         self.click("#resources .inner button", "Set capacity")
         self.fill(capacity="8")
@@ -278,7 +281,7 @@ class Support(page.PageTest):
         self.assertEqual(answer.status, 201, answer)
         self.browser.look_at(f"{self.url}#dinner?show=resources")
         self.see("2 of 2 free", "#resources")
-        self.click("#resources li button", "1")
+        self.click("#resources .expander", "1")
         self.see("No order holds it.", "#resources")
 
     def test_shows_consumers_with_their_failed_events(self):
@@ -290,11 +293,11 @@ class Support(page.PageTest):
         self.assertEqual(self.gate.ask("POST", "/consumers/mail/done", done).status, 200)
         self.browser.look_at(f"{self.url}#sale?show=consumers")
         self.see("1 event given up", "#consumers")
-        self.click("#consumers li button", "mail")
+        self.click("#consumers .expander", "mail")
         self.see("no such mailbox", "#consumers")
-        self.click("#consumers li li button", "Retry now")
+        self.click("#consumers li button", "Retry now")
         self.see("1 order waiting for a retry", "#consumers")
-        self.click("#consumers li li button", "Skip")
+        self.click("#consumers li button", "Skip")
         self.see("Later events of the order continue.", "#ask")
         self.click("#ask button", "Skip event")
         eventually(lambda: "no such mailbox" not in self.text("#consumers"))

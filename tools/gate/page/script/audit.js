@@ -1,26 +1,19 @@
 // Lists the records of the audit log, newest first.
 
 const AUDIT_ROWS = 50;
-let auditFrom = null; // The number of the first record that is shown, or null for the newest.
 
-function auditItem({ number: place, at, principal, method, target, capacity_before: before, capacity }) {
-  return element('li', {},
-    element('div', { className: 'pair' }, element('span', { className: 'whole' }, element('b', {}, method), target && ` ${target}`,
-      capacity !== undefined && `: ${before} → ${capacity}`),
-      element('span', { className: 'soft small' }, timeElement(at))),
-    element('div', { className: 'soft small whole' }, `${principal ? `by ${principal}` : 'without a token'} · record ${place}`));
+function auditRow({ number: place, at, principal, method, target, capacity_before: before, capacity }) {
+  return element('tr', {}, tableCell('', element('b', {}, method)), tableCell('', target, capacity !== undefined && `: ${before} → ${capacity}`),
+    tableCell('soft', principal ? `by ${principal}` : 'without a token'), labelledCell('record', 'soft number', String(place)),
+    tableCell('soft number corner', timeElement(at)));
 }
 
 async function drawAudit() {
-  const from = auditFrom;
+  const { from } = chosen; // The number of the first record that is shown, or null for the newest.
   const { records, next } = await callGateway(`/audit?${new URLSearchParams({ descending: true, limit: AUDIT_ROWS, ...(from && { from }) })}`);
-  if (from !== auditFrom) return;
-  const turn = (text, to) => element('button', { type: 'button', className: 'quiet', onclick: () => {
-    auditFrom = to;
-    $('#audit ol').scrollTop = 0;
-    drawView();
-  } }, text);
-  replaceContent($('#audit ol'), ...records.map(auditItem));
+  if (from !== chosen.from) return;
+  const turn = (text, to) => element('button', { type: 'button', onclick: () => choose({ from: to }) }, text);
+  replaceContent($('#audit tbody'), ...records.map(auditRow));
   replaceContent($('#audit .buttons'), from && turn('Newest', null), next > 0 && turn('Older', next));
-  $('#audit p').textContent = records.length === 0 ? 'There are no records.' : 'Administrative changes, newest first.';
+  showNote('audit', records.length === 0 ? 'There are no records.' : '');
 }

@@ -31,6 +31,12 @@ class BulkSend {
     return this.items.filter(({ status }) => statuses.includes(status));
   }
 
+  /* Counts the orders that the event will end. Without a preview, counts those that it can end. */
+  countEnding() {
+    return this.having('ready', 'unknown').filter(({ target: { id, outline, state }, preview }) =>
+      (preview ? preview.events.some((one) => one.id === id && isFinal(outline, one.to)) : mayEnd(outline, state, this.event))).length;
+  }
+
   async previewItem(item) {
     // After retention has removed an order, a new one can have its id and its version.
     const current = await callGateway(`/orders/${path(item.target.id)}`).catch((error) => (error.status === 404 ? null : Promise.reject(error)));

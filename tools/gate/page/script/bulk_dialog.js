@@ -39,7 +39,7 @@ class BulkDialog {
     const onkeydown = ({ key, repeat: isHeld }) => !(key === 'Enter' && isHeld);
     const oninput = () => this.dropPreview();
     this.values = element('fieldset', { className: 'plain', oninput }, this.editor.node, this.repeatsLabel);
-    this.form = showDialog(`Send “${this.event}” to ${count(this.orders.length, 'order')}?`, element('div', { id: 'bulk', onkeydown },
+    this.form = showDialog(`Send “${this.event}” to ${count(this.orders.length, 'order')} of “${this.orders[0].machine}”?`, element('div', { id: 'bulk', onkeydown },
       this.targets, this.values, element('label', {}, element('span', {}, 'Reason for the history'), this.reason),
       this.progress, this.report, this.problem), element('div', { className: 'buttons', onkeydown }, this.closer, this.button));
     this.form.onsubmit = (event) => {
@@ -68,7 +68,8 @@ class BulkDialog {
       listeners.abort();
       this.stop();
       if (this.phase !== 'sending' && !this.bulk?.items.some(({ why }) => why === CHANGED)) return;
-      listOrders().then(survey).catch(showError);
+      focusList();
+      listOrders().catch(showError);
     }, { signal });
   }
 
@@ -86,7 +87,9 @@ class BulkDialog {
   }
 
   drawTargets() {
-    this.targets.replaceChildren(...tally(this.orders.map((target) => ({ target })), ({ target }) => `${target.state} · ${reasonOf(target) ?? '…'}`));
+    const isVaried = chosen.reason && new Set(this.orders.map(reasonOf)).size > GROUPS_MAX;
+    const why = (one) => (isVaried ? `reason contains “${chosen.reason}”` : reasonOf(one));
+    this.targets.replaceChildren(...tally(this.orders.map((target) => ({ target })), ({ target }) => `${target.state} · ${why(target)}`));
   }
 
   draw() {
@@ -94,6 +97,7 @@ class BulkDialog {
     const left = this.bulk?.having(...(phase === 'editing' ? ['new'] : ['ready', 'unknown'])).length ?? orders.length;
     const labels = { editing: 'Preview', previewed: `Send to ${count(left, 'order')}`, sending: `Resume (${number(left)} left)` };
     this.button.textContent = isBusy ? `${phase === 'editing' ? 'Checking' : 'Sending'}: ${number(left)} left` : labels[phase];
+    this.button.classList.toggle('danger', phase !== 'editing' && this.bulk.countEnding() > 0);
     this.button.hidden = !isBusy && phase !== 'editing' && left === 0;
     this.button.disabled = isBusy || this.button.hidden;
     this.closer.textContent = isBusy ? 'Stop' : 'Close';
@@ -121,7 +125,6 @@ class BulkDialog {
     const content = await describeBulkPreview(bulk);
     if (bulk.isStopped) return;
     this.phase = 'previewed';
-    this.drawTargets(); // The preview has read any missing reasons.
     this.repeatsLabel.hidden = !bulk.items.some(({ isRepeat }) => isRepeat);
     replaceContent(this.report, ...content);
     this.report.scrollIntoView({ block: 'nearest' });

@@ -23,15 +23,34 @@ function describeSkipped(bulk, title) {
   return items.length > 0 ? [element('h3', { className: 'warn' }, title), ...tally(items, ({ why }) => why)] : [];
 }
 
+/* Sums the money of orders by attribute and currency. Omits `amounts`, because a sum of unit prices would mislead. */
+function describeSums(orders) {
+  const values = orders.flatMap(({ outline, attributes }) => (outline?.attributes ?? [])
+    .filter(({ name, money }) => money && isNumber(ownValue(attributes, name)))
+    .map((attribute) => ({ name: attribute.name, units: BigInt(attributes[attribute.name]),
+      code: currencyOf(attribute, attributes) ?? attribute.money.currency ?? ownValue(attributes, attribute.money.attribute) })));
+  const line = ([code, group]) => {
+    const sum = group.reduce((units, one) => units + one.units, 0n);
+    return element('div', {}, element('b', { className: 'number' }, DECIMALS.has(code) ? formatMoney(sum, code) : `${sum} minor units${code ? ` of “${code}”` : ''}`),
+      element('span', { className: 'soft' }, ` in ${count(group.length, 'order')}`));
+  };
+  return values.length === 0 ? [] : [element('h3', {}, 'Amounts of these orders, before the event'),
+    element('dl', { id: 'sums' }, ...groupBy(values, ({ name }) => name).flatMap(([name, group]) =>
+      [element('dt', {}, name), element('dd', {}, ...groupBy(group, ({ code }) => code).map(line))]))];
+}
+
 async function describeBulkPreview(bulk) {
   const ready = bulk.having('ready');
   const example = ready.find(({ preview }) => preview);
   const mayCompete = ready.some(({ preview }) => preview?.events.some(({ cause, from, resources, levels }) => (cause && from) || resources || levels));
+  const ending = bulk.countEnding();
   return [
+    ending > 0 && element('p', { className: 'say bad' }, element('b', {}, `This ${example ? 'ends' : 'can end'} ${count(ending, 'order')}.`), ' An ended order accepts no further events.'),
     element('h3', {}, ready.length > 0 ? 'This will change' : 'Nothing will change'),
     ...tally(ready, describeDryRun),
     example && element('details', { className: 'example', open: bulk.attributes !== '{}' }, element('summary', { className: 'soft small' }, `Details for ${example.target.id}`),
       ...await describePreview(example.preview.events, example.target)),
+    ...describeSums(ready.map(({ target }) => target)),
     ...describeSkipped(bulk, 'Will be skipped'),
     mayCompete && element('p', { className: 'soft small' }, 'Each order was checked alone. If they compete for a resource or another order, more may be skipped.'),
   ];
@@ -47,6 +66,6 @@ function describeBulkResult(bulk) {
     element('h3', {}, `Sent to ${number(bulk.having('sent').length)} of ${count(bulk.items.length, 'order')}`),
     ...tally(bulk.having('sent', 'ready', 'unknown'), ({ status }) => OUTCOMES[status]),
     ...describeSkipped(bulk, 'Skipped'),
-    element('p', {}, element('button', { type: 'button', className: 'quiet', onclick: () => saveBulkReport(bulk) }, 'Save report')),
+    element('p', {}, element('button', { type: 'button', onclick: () => saveBulkReport(bulk) }, 'Save report')),
   ];
 }

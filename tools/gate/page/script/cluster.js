@@ -1,6 +1,22 @@
-// Shows the status of the cluster's nodes in the header of the page.
+// Checks the connection and the leader for the banner of all pages, and shows the cluster's health in the overview.
 
 const formatSize = (bytes) => (bytes >= 1e9 ? `${(bytes / 1e9).toFixed(0)} GB` : `${(bytes / 1e6).toFixed(0)} MB`);
+
+const isAway = ({ state }) => !['leader', 'follower'].includes(state);
+
+function drawHealth(tone, text) {
+  $('#health').dataset.tone = tone;
+  $('#health').textContent = text;
+}
+
+function memberTile(member) {
+  const status = isAway(member) ? member.state.replace('_', ' ')
+    : member.state === 'leader' ? 'leader' : member.lag > 1000 ? `${number(member.lag)} entries behind` : 'up to date';
+  return element('li', { className: `card ${isAway(member) ? 'away' : ''}` },
+    element('div', { className: 'pair' }, element('b', {}, `Node ${member.id}`), ' ', element('span', {}, status)),
+    element('div', { className: 'pair soft small' }, element('span', { className: 'whole' }, member.address),
+      member.disk_free !== null && element('span', {}, `${formatSize(member.disk_free)} free`)));
+}
 
 async function drawCluster() {
   const cluster = await callGateway('/cluster', { signal: AbortSignal.timeout(ANSWER_MS) });
@@ -11,13 +27,9 @@ async function drawCluster() {
     $('#away').textContent = 'The cluster has no leader at the moment. Orders can be read, but not changed.';
   }
   $('#pace b').textContent = cluster.transitions_per_s === null ? '–' : number(cluster.transitions_per_s);
-  $('#members').replaceChildren(...cluster.members.map((member) => {
-    const away = !['leader', 'follower'].includes(member.state);
-    const status = away ? member.state.replace('_', ' ')
-      : member.state === 'leader' ? 'leader' : member.lag > 1000 ? `${number(member.lag)} entries behind` : 'up to date';
-    const disk = member.disk_free === null ? '' : `${formatSize(member.disk_free)} free`;
-    return element('li', { className: away ? 'away' : member.state === 'leader' ? 'leads' : '',
-      title: `${member.address}${disk && `, ${disk}`}` },
-    element('b', {}, `Node ${member.id}`), ` ${status}`, disk && element('span', { className: 'soft' }, ` · ${disk}`));
-  }));
+  $('#members').replaceChildren(...cluster.members.map(memberTile));
+  const away = cluster.members.filter(isAway).length;
+  if (cluster.leader === null) drawHealth('bad', 'No leader');
+  else if (away > 0) drawHealth('warn', `${count(away, 'node')} unavailable`);
+  else drawHealth('good', 'All nodes are up');
 }

@@ -182,19 +182,22 @@ const closeButtons = (...others) => element('div', { className: 'buttons' },
 // -- Keyboard: the tab key stops once per list, arrow keys move inside it -----------------------
 
 /* Returns the visible items of a list. Each item has a `data-key`, which identifies it when the list is drawn again. */
-const itemsOf = (list) => [...list.querySelectorAll('[data-key]')].filter((one) => !one.hidden && !one.matches('.folded .figure:not(.trouble)'));
+const itemsOf = (list) => [...list.querySelectorAll('[data-key]')].filter((one) => !one.hidden);
 
 function setTabStop(list) {
   const items = itemsOf(list);
-  const selected = '[aria-current=true], [aria-pressed=true], [aria-selected=true], .here, .chosen';
+  const selected = '[aria-current=true], [aria-pressed=true], .chosen';
   const stop = items.find((one) => one === document.activeElement) || items.find((one) => one.matches(selected)) || items[0];
   for (const one of items) {
     one.setAttribute('tabindex', one === stop ? '0' : '-1');
-    if (one.previousSibling?.type === 'checkbox') one.previousSibling.tabIndex = one.tabIndex;
+    one.closest('li, tr')?.querySelector('[type=checkbox]')?.setAttribute('tabindex', one.tabIndex);
   }
 }
 
-/* Replaces the content of a part of the page. The focus stays on the link or button that had it. */
+const pageTitle = () => $('.page:not([hidden]) h1');
+
+/* Replaces the content of a part of the page. The focus stays on the link or button that had it, or else moves
+ * to the page's title. */
 function replaceContent(part, ...content) {
   const nameOf = (one) => one.dataset.key || one.getAttribute('href') || one.textContent || one.ariaLabel;
   const focus = part.contains(document.activeElement) && document.activeElement;
@@ -202,7 +205,7 @@ function replaceContent(part, ...content) {
   const name = focus && nameOf(focus);
   const place = focus && alike().indexOf(focus);
   part.replaceChildren(...content.filter(Boolean));
-  if (focus) alike()[place]?.focus({ preventScroll: true });
+  if (focus) (alike()[place] ?? pageTitle())?.focus({ preventScroll: true });
 }
 
 function replaceItems(list, ...content) {

@@ -1,7 +1,6 @@
 // Consumers of events: their filters and workers, why they wait, and the events that failed.
 
 const PARKED_ROWS = 50; // The maximum number of failed events that are shown for a consumer.
-let openConsumer = null; // The name of the consumer whose failed events are shown.
 
 // -- Why a consumer makes no progress, in the words of tools/ctl/consumers/reasons.c ------------
 
@@ -42,15 +41,15 @@ function describeConsumer(one) {
     : one.lag_incomplete && (one.oldest_at ? `behind since ${new Date(one.oldest_at / 1000).toLocaleString()}` : 'lag unknown');
   const reason = one.paused_until ? 'paused' : relayProblems(one).length > 0 ? 'waits for its broker'
     : lacksWorker(one) && (one.url === null ? 'no worker' : 'no gateway');
-  return [reason ? 'warn' : 'soft', [reason, lag].filter(Boolean).join(', ') || 'up to date'];
+  return [reason ? 'warn' : lag ? 'busy' : 'good', [reason, lag].filter(Boolean).join(', ') || 'up to date'];
 }
 
 async function changeConsumer(name, verb, body) {
   await callGateway(`/consumers/${path(name)}/${verb}`, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) });
-  await Promise.all([drawConsumers(), drawFailures()]);
+  await updateView('poll');
 }
 
-const consumerButton = (name, text, verb, body) => element('button', { type: 'button', className: 'quiet',
+const consumerButton = (name, text, verb, body) => element('button', { type: 'button',
   onclick: () => changeConsumer(name, verb, body).catch(showError) }, text);
 
 function confirmSkip(name, { seq, id }) {
@@ -70,7 +69,7 @@ function failedItem(name, one, title) {
     element('div', { className: 'small whole' }, one.error || 'failed'),
     element('div', { className: 'soft small' }, `event ${one.seq}, ${count(one.attempts, 'attempt')}`),
     can('operate') && element('div', { className: 'buttons' }, consumerButton(name, 'Retry now', 'retry', { seqs: [one.seq] }),
-      element('button', { type: 'button', className: 'quiet', onclick: () => confirmSkip(name, one) }, 'Skip…')));
+      element('button', { type: 'button', onclick: () => confirmSkip(name, one) }, 'Skip…')));
 }
 
 /* The cluster hides the values from a principal that may not see all machines of the consumer. */
@@ -97,8 +96,8 @@ async function consumerDetail(one) {
     : { parked: [], cursor: null };
   const reason = explainWaiting(one);
   return element('div', { className: 'inner' },
-    reason && element('p', { className: 'say small whole' }, ...withCode(reason)),
-    element('dl', { className: 'small' }, ...consumerFacts(one).flatMap(([label, content]) =>
+    reason && element('p', { className: 'say whole' }, ...withCode(reason)),
+    element('dl', {}, ...consumerFacts(one).flatMap(([label, content]) =>
       [element('dt', {}, label), element('dd', { className: 'whole' }, content)])),
     element('ol', { className: 'lines' }, ...parked.map((event) => failedItem(one.name, event, linkTo(event.id)))),
     next !== null && element('p', { className: 'soft small' }, `The first ${PARKED_ROWS} failed events.`),
@@ -108,33 +107,25 @@ async function consumerDetail(one) {
       one.stopped === null ? consumerButton(one.name, 'Stop', 'stop', {}) : consumerButton(one.name, 'Start', 'start', {})));
 }
 
-async function consumerItem(one) {
-  const isOpen = openConsumer === one.name;
-  const [look, state] = describeConsumer(one);
+async function consumerRows(one) {
+  const [tone, state] = describeConsumer(one);
   const failed = [one.parked > 0 && `${count(one.parked, 'order')} waiting for a retry`, one.dead > 0 && `${count(one.dead, 'event')} given up`,
     one.lost > 0 && `${count(one.lost, 'event')} lost`].filter(Boolean);
-  const toggle = () => {
-    openConsumer = isOpen ? null : one.name;
-    drawConsumers().catch(showError);
-  };
-  return element('li', {}, element('button', { type: 'button', 'data-key': one.name, 'aria-expanded': String(isOpen), onclick: toggle },
-    element('span', { className: 'pair' }, element('b', { className: 'cut' }, one.name), element('span', { className: `small ${look}` }, state)),
-    failed.length > 0 && element('span', { className: 'small warn' }, failed.join(' · '))),
-  isOpen && await consumerDetail(one));
+  return expandableRows(one.name, [tableCell('corner', element('span', { className: 'badge', 'data-tone': tone }, state)),
+    tableCell('warn', failed.join(' · ') || null), labelledCell('machines', 'soft', one.machines?.join(', ') ?? 'all'),
+    labelledCell('oldest open event', 'soft number', one.oldest_at !== null && timeElement(one.oldest_at))],
+  chosen.open === one.name && await consumerDetail(one));
 }
 
 async function drawConsumers() {
-  const { consumers } = await callGateway('/consumers');
-  const items = await Promise.all(consumers.map(consumerItem));
-  replaceItems($('#consumers ul'), ...items);
-  markConsumers(consumers);
+  const address = location.hash;
+  const rows = await Promise.all((await listConsumers()).map(consumerRows));
+  if (address !== location.hash) return;
+  replaceItems($('#consumers tbody'), ...rows.flat());
+  showNote('consumers', rows.length === 0 ? 'There are no consumers. A consumer delivers events to a worker or a webhook.' : '');
 }
 
-/* Shows the tab if there are consumers, with a red dot if one of them needs an operator's attention. */
-function markConsumers(consumers) {
-  $('#view-consumers').hidden = consumers.length === 0;
-  $('#view-consumers').classList.toggle('alert', consumers.some((one) => one.stopped !== null || one.blocked || one.dead > 0));
-}
+const needsOperator = (one) => one.stopped !== null || one.blocked || one.dead > 0;
 
 // -- The failed deliveries of the selected order ------------------------------------------------
 
@@ -152,14 +143,14 @@ async function findFailures(name, id) {
 
 async function drawFailures() {
   const id = order?.id;
-  if (!id) return;
+  if (!id || shown !== 'order') return;
   const consumers = await listConsumers();
   const failing = consumers.filter((one) => one.parked + one.dead > 0 && hasLevel6(one) && mayReadFailures(one));
   const found = await Promise.all(failing.map(({ name }) => findFailures(name, id)));
   if (id !== order?.id) return;
   const items = found.flatMap(({ name, events }) => events.map((one) => failedItem(name, one,
     element('span', { className: 'whole' }, element('b', {}, eventNames.get(one.seq) || 'an earlier event'), ` to ${name}`))));
-  replaceContent($('#failures'), ...(items.length === 0 ? [] : [element('h3', { className: 'warn' }, 'Failed deliveries'),
+  replaceContent($('#failures'), ...(items.length === 0 ? [] : [element('h2', { className: 'warn' }, 'Failed deliveries'),
     element('ol', { className: 'lines' }, ...items),
     found.some(({ more }) => more) && element('p', { className: 'soft small' }, 'Only the oldest failed events are shown.')]));
 }

@@ -13,12 +13,8 @@ let paused = false;
 let silenceTimer = null; // Runs from the last message, also across reconnections.
 
 function eventRow(event) {
-  return element('li', {},
-    element('div', { className: 'pair' }, linkTo(event.id, event.machine),
-      element('span', { className: 'soft small' }, new Date(event.at / 1000).toLocaleTimeString())),
-    element('div', { className: 'pair small' }, element('span', { className: 'whole' }, element('b', {}, event.event),
-      event.from && event.from !== event.to ? ` · ${event.from} → ${event.to}` : ` · ${event.to}`),
-    element('span', { className: 'soft' }, event.machine)));
+  return element('tr', {}, tableCell('', linkTo(event.id, event.machine)), tableCell('soft', event.machine), tableCell('', element('b', {}, event.event)),
+    tableCell('small', describeMove(event)), tableCell('soft number corner', new Date(event.at / 1000).toLocaleTimeString()));
 }
 
 function receiveEvent(event) {
@@ -28,14 +24,16 @@ function receiveEvent(event) {
   if (arrived.length > FEED_ROWS) arrived.shift();
   changed.add(event.machine);
   if (event.id === chosen.order) redraw();
+  if (shown !== 'orders' && event.machine === listed?.get('machine')) outdated = true;
+  if (shown !== 'order' && event.id === order?.id && event.seq > order.seq) order = null; // The list must not show this copy.
 }
 
 /* After a restore, the version of a machine may have another definition, and a seq another event. */
 function forgetOutlines() {
   outlines.clear();
   diagnoses.clear();
-  for (const [name, machine] of machines) if (name !== chosen.machine) delete machine.outline;
-  drawMachine().catch(showError);
+  for (const [name, machine] of machines) if (name !== chosen.machine || shown !== 'orders') delete machine.outline;
+  redrawMachine();
 }
 
 function drawFeed() {
@@ -51,7 +49,7 @@ function drawFeed() {
   if (moved.size > 0) relist();
   recount();
   if (!paused) {
-    const list = $('#feed ol');
+    const list = $('#feed tbody');
     list.prepend(...arrived.reverse().map(eventRow));
     while (list.children.length > FEED_ROWS) list.lastChild.remove();
   }

@@ -5,7 +5,7 @@
 const machines = new Map();
 
 const total = (name) => machines.get(name)?.counts?.total || 0;
-let newest = null; // The order that had the latest event when the page was opened. It is selected initially.
+let newest = null; // The order that had the latest event when the page was opened. Its machine is the default.
 const defaultMachine = () => (machines.has(newest?.machine) ? newest.machine : [...machines.keys()].reduce((a, b) => (total(b) > total(a) ? b : a), [...machines.keys()][0]));
 
 async function findNewest() {
@@ -17,14 +17,19 @@ async function findNewest() {
 /* Draws a tab for each machine. Machines that have orders come first. */
 function drawTabs() {
   const names = [...machines.keys()].sort((a, b) => (total(b) > 0) - (total(a) > 0));
+  // Replacing a tab while the mouse button is down would lose the click.
+  if ($('#machines').matches(':active') && $('#machines [aria-pressed=true]')?.dataset.key === chosen.machine) return;
   replaceItems($('#machines'), ...names.map((name) => element('button', {
     type: 'button', 'aria-pressed': String(name === chosen.machine), 'data-key': name,
-    onclick: () => choose({ machine: name, state: null, order: null }),
+    onclick: () => choose({ machine: name, state: null }),
   }, name, element('span', { className: 'soft number' }, ` ${name === chosen.machine && isFiltered() ? `${describeCount(null)} of ` : ''}${number(total(name))}`))));
   $('#new').hidden = !machines.has(chosen.machine) || !mayCreate(machines.get(chosen.machine).outline);
+}
+
+function revealTab() {
   const tabs = $('#machines');
   const tab = tabs.querySelector('[aria-pressed=true]');
-  if (tab && tab.offsetLeft + tab.offsetWidth > tabs.offsetLeft + tabs.clientWidth) tabs.scrollLeft = tab.offsetLeft - tabs.offsetLeft;
+  if (tab) tabs.scrollLeft = tab.offsetLeft - tabs.offsetLeft - (tabs.clientWidth - tab.offsetWidth) / 2;
 }
 
 const mayCreate = (outline) => can('write') && (!outline?.creations?.length || outline.creations.some(hasRole));
@@ -82,16 +87,28 @@ async function machineExists(name) {
   return machines.has(name);
 }
 
+let drawnMachine = null; // The machine of the picture, or null if the picture must be read again.
+
 async function drawMachine() {
   const name = chosen.machine;
-  if (!name) return;
-  if (!await machineExists(name)) {
-    if (machines.size === 0 || name !== chosen.machine) return;
-    $('#definition').hidden = true;
-    $('#about').textContent = `Unknown machine “${name}”. Select one above.`;
-    $('#picture').replaceChildren();
-    return;
+  if (shown !== 'orders' || name === drawnMachine) return;
+  drawnMachine = name;
+  $('#definition').hidden = true;
+  $('#about').textContent = '';
+  $('#picture').replaceChildren();
+  try {
+    if (await machineExists(name)) await drawPicture(name);
+  } finally {
+    if (drawnMachine === name && !$('#picture svg')) drawnMachine = null;
   }
+}
+
+function redrawMachine() {
+  drawnMachine = null;
+  drawMachine().catch(showError);
+}
+
+async function drawPicture(name) {
   const wanted = () => (matchMedia('(max-width: 680px)').matches ? 'down' : 'right');
   const direction = wanted();
   const [machine, picture] = await Promise.all([
@@ -102,7 +119,6 @@ async function drawMachine() {
   // If the selection or the layout has changed during the requests, a later call of this function draws the picture.
   if (name !== chosen.machine || direction !== wanted()) return;
   drawTabs();
-  drawFilters();
   $('#definition').hidden = false;
   $('#definition').textContent = `Version ${machine.version}`;
   const plain = picture.replace(/<style>[^]*?<\/style>/, ''); // The page has its own style.
@@ -111,7 +127,7 @@ async function drawMachine() {
     state.dataset.key = state.dataset.state;
     state.dataset.tone = toneOf({ state: state.dataset.state, final: state.classList.contains('final') });
     state.setAttribute('role', 'button');
-    const pick = () => choose({ state: state.dataset.state, order: null });
+    const pick = () => choose({ state: state.dataset.state === chosen.state ? null : state.dataset.state });
     state.addEventListener('click', pick);
     state.addEventListener('keydown', (event) => {
       if (event.key === 'Enter' || event.key === ' ') { event.preventDefault(); pick(); }
@@ -126,7 +142,6 @@ async function drawMachine() {
   const forgets = machine.outline?.forget;
   $('#about').textContent = `${about ? `${about}. ` : ''}${kept ? `Ended orders are kept for ${kept}. ` : ''}${forgets ? `Personal data is erased ${forgets} after an order has ended. ` : ''}Boxes are states with their number of orders; arrows are events. Select a state to list its orders.`;
   markPicture();
-  scrollToOrder();
 }
 
 /* Shows the source of a machine's definition. Without `version`, shows the latest one. */
@@ -150,8 +165,7 @@ async function showDefinition(name, version) {
   showDialog(`Definition of “${name}”`, element('p', {}, choice), text, closeButtons());
 }
 
-/* Updates the number of orders in each state of the picture. Highlights the selected state, and the state of the
- * selected order. */
+/* Updates the number of orders in each state of the picture. Highlights the selected state. */
 function markPicture() {
   for (const state of document.querySelectorAll('#picture .state')) {
     const name = state.dataset.state;
@@ -160,20 +174,14 @@ function markPicture() {
     state.setAttribute('aria-label', [...state.querySelectorAll('text')].map((text) => text.textContent).join(' '));
     state.classList.toggle('none', orders === '0');
     state.classList.toggle('chosen', name === chosen.state);
-    state.classList.toggle('here', !!chosen.order && order?.machine === chosen.machine && order?.state === name);
+    state.setAttribute('aria-pressed', String(name === chosen.state));
   }
-}
-
-/* Centers the state of the selected order if the picture is wider than the page. */
-function scrollToOrder() {
-  const picture = $('#picture');
-  const here = $('#picture .here')?.getBoundingClientRect();
-  if (here) picture.scrollLeft += here.left + here.width / 2 - picture.getBoundingClientRect().left - picture.clientWidth / 2;
 }
 
 const changed = new Set(); // Machines whose counts of orders are outdated.
 const recount = throttle(async () => {
-  const names = [...changed];
+  if (shown !== 'orders' && shown !== 'overview') return;
+  const names = [...changed].filter((name) => machines.has(name));
   changed.clear();
   await Promise.all(names.map(countOrders));
   if (names.includes(chosen.machine)) recountFiltered();

@@ -1,7 +1,7 @@
 // Shows the selected order: its state, attributes, related orders and history.
 
-let order = null;
-let orderOutline = null;
+let order = null;    // With its `outline`.
+let openedId = null; // The order that the user opened last.
 let eventNames = new Map(); // The labels of the order's latest events, by seq.
 
 /* Reports whether `quorderctl order import` has sent the event. Such an event has the time of the import, not the time
@@ -17,6 +17,8 @@ const eventLabel = (event) => (event.event === '@forget' && !Object.keys(event.a
   : event.undoes ? 'undone'
   : event.migration ? `migrated to version ${event.machine_version}` : OWN_EVENTS[event.event] || event.event);
 
+const describeMove = ({ from, to }) => (from && from !== to ? `${from} → ${to}` : to);
+
 const VALUES_LENGTH_MAX = 160; // If the values of an event need more characters, they are folded.
 
 function eventValues(seq, facts, outline, values) {
@@ -29,19 +31,28 @@ function eventValues(seq, facts, outline, values) {
       ...lines.map((line) => element('div', {}, line)));
 }
 
+/* Describes the changes of reservations and capacities. Only resources with counts have `levels`. */
+function describeReservations({ resources, levels }) {
+  const counted = byResource(levels ?? {});
+  const held = (change) => change !== 0 && (change > 0 ? `${number(change)} reserved` : `${number(-change)} released`);
+  const level = ({ held_change: reserved, capacity_change: capacity }) => (capacity < 0 && capacity === reserved ? `${number(-capacity)} spent`
+    : [held(reserved), capacity !== 0 && `capacity ${signed(capacity)}`].filter(Boolean).join(', '));
+  return [...[...counted].map(([name, one]) => [name, level(one)]),
+    ...[...byResource(resources ?? {})].filter(([name]) => !counted.has(name)).map(([name, more]) => [name, held(-more)])]
+    .filter(([, change]) => change).map(([name, change]) => `${name}: ${change}`);
+}
+
 function historyItem(event, outline, values) {
   const facts = Object.entries(event.attributes);
-  const freed = Object.entries(event.resources || {}).flatMap(([kind, names]) =>
-    Object.entries(names).map(([name, more]) => `${kind}/${name} ${more < 0 ? 'held' : 'released'}${Math.abs(more) === 1 ? '' : `: ${Math.abs(more)}`}`));
-  return element('li', {},
-    element('div', { className: 'pair' }, element('b', { className: 'whole' }, eventLabel(event)),
+  return element('li', { 'data-tone': toneOf({ state: event.to, final: isFinal(outline, event.to) }) },
+    element('div', { className: 'pair' },
+      element('span', { className: 'whole' }, element('b', {}, eventLabel(event)), event.actor && element('span', { className: 'soft' }, ` by ${event.actor}`)),
       element('span', { className: 'soft small' }, isImported(event) && event.event !== '@import' && 'imported ', timeElement(event.at))),
-    element('div', {}, event.from && event.from !== event.to ? `${event.from} → ${event.to}` : event.to),
-    event.actor && element('div', { className: 'soft small whole' }, `by ${event.actor}`),
+    element('div', { className: 'small whole' }, describeMove(event)),
     event.cause && element('div', { className: 'soft small' }, 'caused by ', linkTo(event.cause.id)),
-    event.reason && element('div', { className: 'small whole' }, `“${event.reason}”`),
+    event.reason && element('div', { className: 'whole' }, `“${event.reason}”`),
     facts.length > 0 && eventValues(event.seq, facts, outline, values),
-    freed.length ? element('div', { className: 'soft small whole' }, freed.join(' · ')) : null,
+    ...describeReservations(event).map((text) => element('span', { className: 'reservation small whole' }, text)),
     ...(event.not_done || []).map((effect) => element('div', { className: 'small whole' }, `${effect.event} was refused for `, linkTo(effect.order), `: ${effect.code}`)));
 }
 
@@ -52,12 +63,6 @@ function historyItems(events, outline) {
     values = { ...values, ...event.attributes };
     return historyItem(event, outline, values);
   }).reverse();
-}
-
-function markOrder() {
-  markPicture();
-  scrollToOrder();
-  markRows();
 }
 
 // -- Related orders -----------------------------------------------------------------------------
@@ -81,7 +86,7 @@ async function findMentioned({ id, attributes }) {
 /* Returns the orders that have the given order's id in an indexed attribute. Each result has that attribute's name in
  * `name`. */
 async function findReferring({ id }) {
-  const places = [...await findOutlines()].filter(([machine]) => total(machine) > 0).flatMap(([machine, outline]) =>
+  const places = [...await findOutlines()].filter(([machine]) => total(machine) > 0 || changed.has(machine)).flatMap(([machine, outline]) =>
     searchable(outline).filter(({ type }) => type === 'string' || type === 'list').map(({ name }) => ({ machine, name })));
   const pages = await Promise.all(places.slice(0, REFERRING_MAX).map(async ({ machine, name }) => {
     const query = new URLSearchParams({ machine, match: `${name}=${id}`, descending: true, limit: 5, consistency: 'local' });
@@ -104,8 +109,9 @@ async function findRelated(one) {
   return { id: one.id, mentioned, referring: referring.filter(({ id }) => !mentioned.has(id)) };
 }
 
-function referringItem(one) {
-  return element('li', {}, linkTo(one.id, one.machine), stateOf(one), element('span', { className: 'soft' }, ` · ${one.name}`));
+function linkedItem(one) {
+  return element('li', {}, linkTo(one.id, one.machine),
+    element('span', { className: 'soft' }, ` ${one.machine} · `, stateBadge(one), one.name && ` · ${one.name}`));
 }
 
 // -- The order ----------------------------------------------------------------------------------
@@ -126,67 +132,84 @@ function eventsToSend({ state, allowed }, outline) {
   return can('write') ? allowed.filter((event) => ways(event).length === 0 || ways(event).some(hasRole)) : [];
 }
 
-function showMessage(title, text) {
+function showMessage(text, look) {
   order = null;
-  $('#order-title').textContent = title;
   $('#correct').hidden = true;
-  $('#place').textContent = text;
-  $('#failures').replaceChildren();
-  $('#facts').replaceChildren();
-  markOrder();
+  for (const part of ['#amount', '#events', '#place', '#failures', '#facts']) $(part).replaceChildren();
+  showNote('order', text, look);
+}
+
+const panel = (title, ...content) => element('section', { className: 'card' }, element('h2', {}, title), ...content);
+
+function drawActions(outline) {
+  $('#correct').hidden = !can('amend') || !outline;
+  $('#correct').onclick = () => confirmCorrection(outline);
+  replaceContent($('#events'), ...eventsToSend(order, outline).map((event) => element('button',
+    { type: 'button', 'data-key': event, ...(mayEnd(outline, order.state, event) && ENDING_BUTTON), onclick: () => confirmEvent(event, outline) }, event)));
+}
+
+function otherActions(outline) {
+  return element('div', { id: 'rest', className: 'buttons' },
+    element('button', { type: 'button', onclick: () => showDefinition(order.machine, order.machine_version).catch(showError) },
+      `Definition, version ${order.machine_version}`),
+    element('button', { type: 'button', onclick: () => choose({ show: 'refusals', of: 'order' }) }, 'Refusals'),
+    can('amend') && element('button', { id: 'forget', type: 'button', onclick: () => confirmForgetting(outline) }, 'Forget person…'));
 }
 
 function drawDetail(history, outline) {
   const { mentioned, referring } = related.id === order.id ? related : { mentioned: new Map(), referring: [] };
   const isTable = ([name, value]) => tabulate(value, typeOf(outline, name)) !== null;
   const attributes = Object.entries(order.attributes).sort((a, b) => isTable(a) - isTable(b));
-  const events = eventsToSend(order, outline);
-  $('#order-title').textContent = order.id;
-  $('#correct').hidden = !can('amend') || !outline;
-  $('#correct').onclick = () => confirmCorrection(outline);
+  const sum = totalAttribute(order, outline);
+  $('#amount').textContent = currencyOf(sum, order.attributes) && TOTAL_NAME.test(sum.name) ? describeOwn(order, sum.name) : '';
+  showNote('order', '');
+  drawActions(outline);
   drawPlace();
   replaceContent($('#facts'),
-    events.length > 0 && element('h3', {}, 'Next events'),
-    element('div', { id: 'events' }, ...events.map((event) => element('button', { type: 'button', 'data-key': event, onclick: () => confirmEvent(event, outline) }, event))),
-    attributes.length > 0 && element('h3', {}, 'Attributes'),
-    element('dl', {}, ...attributes.flatMap(([name]) => attributeElements(name, order.attributes, outline, mentioned))),
-    referring.length > 0 && element('h3', {}, 'Orders that refer to this one'),
-    element('ul', { id: 'referring' }, ...referring.map(referringItem)),
-    element('h3', {}, 'History'),
-    element('ol', { id: 'line' }, ...historyItems(history.events, outline)),
-    history.more && element('p', { className: 'soft small' }, 'Only the latest 100 events are shown.'),
-    element('div', { id: 'rest', className: 'buttons' },
-      element('button', { type: 'button', className: 'quiet', onclick: () => showDefinition(order.machine, order.machine_version).catch(showError) },
-        `Definition, version ${order.machine_version}`),
-      can('amend') && element('button', { id: 'forget', type: 'button', className: 'quiet', onclick: () => confirmForgetting(outline) }, 'Forget person…')));
+    element('div', {},
+      panel('Attributes', attributes.length === 0 ? element('p', { className: 'soft' }, 'This order has no attributes.')
+        : element('dl', {}, ...attributes.flatMap(([name]) => attributeElements(name, order.attributes, outline, mentioned)))),
+      mentioned.size + referring.length > 0 && panel('Linked orders',
+        element('ul', { id: 'referring', className: 'lines whole' }, ...[...referring, ...mentioned.values()].map(linkedItem))),
+      otherActions(outline)),
+    panel('History', element('ol', { id: 'line' }, ...historyItems(history.events, outline)),
+      history.more && element('p', { className: 'soft small' }, 'Only the latest 100 events are shown.')));
 }
 
 async function drawOrder() {
   const id = chosen.order;
-  if (!id) {
-    return showMessage('Order', 'Select an order to see its state, its attributes and its history.');
-  }
+  const isWanted = () => shown === 'order' && id === chosen.order;
+  if (!isWanted()) return;
   let found;
   let history;
   try {
     [found, history] = await Promise.all([callGateway(`/orders/${path(id)}`), callGateway(`/orders/${path(id)}/history?limit=100&descending=true`)]);
   } catch (error) {
     if (error.status !== 404) throw error;
-    return showMessage(id, 'No order has this id.');
+    if (isWanted()) showMessage('No order has this id.');
+    return;
   }
-  const outline = await outlineOf(found);
-  if (id !== chosen.order) return undefined;
-  if (order?.id !== id) $('#failures').replaceChildren();
+  found.outline = await outlineOf(found);
+  if (!isWanted()) return;
   order = found;
-  orderOutline = outline;
   eventNames = new Map(history.events.map((event) => [event.seq, eventLabel(event)]));
-  if (order.machine !== chosen.machine) choose({ machine: order.machine, state: null });
+  if (order.machine !== chosen.machine) choose({ machine: order.machine }, { replaces: true });
   refreshFailures();
-  drawDetail(history, outline);
-  markOrder();
+  drawDetail(history, found.outline);
+  updateRow(found);
   const others = await findRelated(found);
-  if (order !== found) return undefined; // Another order was selected, or this one was drawn again.
+  if (order !== found) return; // Another order was selected, or this one was drawn again.
   related = others;
-  return drawDetail(history, outline);
+  drawDetail(history, found.outline);
 }
 const redraw = throttle(drawOrder, 200);
+
+async function openOrder(isArrival) {
+  if (!isArrival) return;
+  openedId = chosen.order;
+  $('#order-title').textContent = openedId;
+  showMessage('Loading…', 'loading');
+  await drawOrder();
+}
+
+const pollOrder = () => (order ? drawFailures() : drawOrder());

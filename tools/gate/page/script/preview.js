@@ -25,14 +25,15 @@ function valueChanges(event, before, outline) {
   });
 }
 
+const byResource = (kinds) => new Map(Object.entries(kinds).flatMap(([kind, names]) => Object.entries(names).map(([name, one]) => [`${kind}/${name}`, one])));
+
 function resourceChanges({ levels = {}, resources = {} }) {
-  const byName = (kinds) => new Map(Object.entries(kinds).flatMap(([kind, names]) => Object.entries(names).map(([name, one]) => [`${kind}/${name}`, one])));
-  const counted = byName(levels);
+  const counted = byResource(levels);
   const line = (label, level, change) => numberChange(label, BigInt(level) - BigInt(change), BigInt(level));
   return [
     ...[...counted].flatMap(([name, level]) => [element('dt', {}, name),
       element('dd', {}, line('capacity', level.capacity, level.capacity_change), line('held', level.held, level.held_change))]),
-    ...[...byName(resources)].filter(([name]) => !counted.has(name)).flatMap(([name, more]) =>
+    ...[...byResource(resources)].filter(([name]) => !counted.has(name)).flatMap(([name, more]) =>
       changeElements(name, null, `${number(Math.abs(more))} ${more < 0 ? 'held' : 'released'}`)),
   ];
 }

@@ -20,19 +20,22 @@ function describeRefusal({ code, details }) {
   }
 }
 
-function refusalItem(one) {
-  return element('li', {},
-    element('div', { className: 'pair' }, linkTo(one.id), element('span', { className: 'soft small' }, timeElement(one.at))),
-    element('div', { className: 'small whole' }, element('b', {}, one.event),
-      one.details.effect && ` happened, but not its effect ${one.details.effect}`, `: ${describeRefusal(one)}`,
+function refusalRow(one) {
+  return element('tr', {}, tableCell('', linkTo(one.id)),
+    tableCell('', element('b', {}, one.event), one.details.effect && ` happened, but not its effect ${one.details.effect}`, `: ${describeRefusal(one)}`,
       one.details.order && ' (order ', one.details.order && linkTo(one.details.order), one.details.order && ')'),
-    one.actor && element('div', { className: 'soft small whole' }, `by ${one.actor}`));
+    tableCell('soft', one.actor && `by ${one.actor}`), tableCell('soft number corner', timeElement(one.at)));
 }
 
 async function drawRefusals() {
-  const scope = $('#refusals select').value;
-  const query = new URLSearchParams({ limit: 50, ...(scope === 'order' ? { id: chosen.order || '-' } : scope === 'machine' && { machine: chosen.machine }) });
+  const address = location.hash;
+  const scope = chosen.of === 'order' && chosen.order ? 'order' : chosen.of === 'all' || !chosen.machine ? 'all' : 'machine';
+  Object.assign($('#refusals [value=machine]'), { hidden: !chosen.machine, text: `Machine “${chosen.machine}”` });
+  Object.assign($('#refusals [value=order]'), { hidden: !chosen.order, text: 'This order' });
+  $('#refusals select').value = scope;
+  const query = new URLSearchParams({ limit: 50, ...{ order: { id: chosen.order }, machine: { machine: chosen.machine } }[scope] });
   const { refusals } = await callGateway(`/refusals?${query}`);
-  replaceContent($('#refusals ol'), ...refusals.map(refusalItem));
-  $('#refusals p').textContent = refusals.length === 0 ? 'Nothing was refused lately.' : refusals.length === 50 ? 'The latest 50 refusals.' : '';
+  if (address !== location.hash) return;
+  replaceContent($('#refusals tbody'), ...refusals.map(refusalRow));
+  showNote('refusals', refusals.length === 0 ? 'Nothing was refused lately.' : refusals.length === 50 ? 'The latest 50 refusals.' : '');
 }

@@ -2,10 +2,8 @@
 
 const HOLDERS_SEARCHED = 1000; // The page searches this many orders of each machine for holders of a resource.
 const NAMES_SEARCHED = 1000;   // The page searches this many resources for a part of a name.
-let resourcesCursor = null;
-let openResource = null; // The name of the resource whose holders are shown.
-// The kind of resource that the user has chosen. If null, the page shows a kind that the selected machine uses.
-let chosenKind = null;
+const RESOURCES_PAGE = 100;
+let resourcePages = 1; // The number of pages that the user has asked for.
 
 /* Returns a Map from each kind of resource to the machines that use it. For each machine, `attributes` lists the
  * attributes that name such resources, and `held_in` lists the states in which an order holds them. */
@@ -35,8 +33,9 @@ async function findHolders(kind, name) {
 
 function holdersList({ holders, all }, buttons) {
   return element('div', { className: 'inner' },
-    holders.length > 0 && element('ul', {}, ...holders.map((one) => element('li', { className: 'pair' },
-      element('span', {}, linkTo(one.id, one.machine), stateOf(one)), element('span', { className: 'number' }, one.amount > 1 && number(one.amount))))),
+    holders.length > 0 && element('h2', {}, 'Reserved by'),
+    holders.length > 0 && element('ul', { className: 'holders' }, ...holders.map((one) => element('li', { className: 'pair' },
+      element('span', {}, linkTo(one.id, one.machine), stateOf(one)), element('span', { className: 'number' }, number(one.amount))))),
     holders.length === 0 && element('p', { className: 'soft small' }, 'No order holds it.'),
     !all && element('p', { className: 'soft small' }, `Among the latest ${number(HOLDERS_SEARCHED)} orders of each machine.`),
     element('div', { className: 'buttons' }, ...buttons));
@@ -57,20 +56,15 @@ function confirmCapacity(kind, one) {
   });
 }
 
-async function resourceItem(kind, one) {
-  const isOpen = openResource === one.name;
+async function resourceRows(kind, one) {
   const free = one.capacity === 1 && one.held <= 1 ? (one.held ? `taken${one.held_by ? ` by ${one.held_by}` : ''}` : 'free') : `${number(one.available)} of ${number(one.capacity)} free`;
-  const toggle = () => {
-    openResource = isOpen ? null : one.name;
-    drawResources().catch(showError);
-  };
-  const capacityButton = can('amend') && element('button', { type: 'button', className: 'quiet', onclick: () => confirmCapacity(kind, one) }, 'Set capacity…');
-  const articleButtons = isArticle(one) ? [element('button', { type: 'button', className: 'quiet',
-    onclick: () => showArticleHistory(kind, one.name).catch(showError) }, 'History'), bookButton(kind, one.name, 'Book a count, loss or delivery…', 'quiet')] : [];
-  return element('li', {}, element('button', { type: 'button', 'data-key': one.name, 'aria-expanded': String(isOpen), onclick: toggle },
-    element('span', { className: 'pair' }, element('span', { className: 'cut' }, one.name),
-      element('span', { className: `number small cut ${one.available === 0 ? 'scarce' : 'soft'}` }, free))),
-  isOpen && holdersList(await findHolders(kind, one.name), [...articleButtons, capacityButton]));
+  const capacityButton = can('amend') && element('button', { type: 'button', onclick: () => confirmCapacity(kind, one) }, 'Set capacity…');
+  const articleButtons = isArticle(one) ? [element('button', { type: 'button',
+    onclick: () => showArticleHistory(kind, one.name).catch(showError) }, 'History'), bookButton(kind, one.name, 'Book a count, loss or delivery…')] : [];
+  const bar = element('progress', { max: Number(one.capacity) || 1, value: Number(one.available), 'aria-hidden': 'true' });
+  return expandableRows(one.name, [labelledCell('capacity', 'number', number(one.capacity)), labelledCell('reserved', 'number', number(one.held)),
+    tableCell(`corner ${one.available === 0 ? 'bad' : 'soft'}`, bar, free)],
+  chosen.open === one.name && holdersList(await findHolders(kind, one.name), [...articleButtons, capacityButton]));
 }
 
 /* Returns the resource with this name, and those whose names contain it. */
@@ -82,22 +76,52 @@ async function findResources(kind, name) {
   return isArticle(exact) ? [...similar, exact] : similar;
 }
 
-async function drawResources(more) {
+async function listResources(kind) {
+  const resources = [];
+  let next = null;
+  do {
+    const page = await callGateway(`/resources/${path(kind)}?${new URLSearchParams({ limit: RESOURCES_PAGE, ...(next && { cursor: next }) })}`);
+    resources.push(...page.resources);
+    next = page.cursor;
+  } while (next !== null && resources.length < resourcePages * RESOURCES_PAGE);
+  return { resources, cursor: next };
+}
+
+async function drawResources() {
+  const [address, { name }] = [location.hash, chosen];
   const kinds = [...(await findKinds()).keys()].sort();
-  const form = $('#resources form');
-  const select = form.elements.kind;
-  const kind = chosenKind || machines.get(chosen.machine)?.outline?.resources[0]?.kind || kinds[0];
-  const name = form.elements.name.value.trim();
-  if (!kind) return;
+  const select = $('#resources select');
+  const kind = [chosen.kind, machines.get(chosen.machine)?.outline?.resources[0]?.kind, kinds[0]].find((one) => kinds.includes(one));
+  $('#resources form').hidden = !kind;
+  if (!kind) {
+    showNote('resources', 'No machine reserves inventory or other resources.');
+    return;
+  }
   if (select.options.length !== kinds.length) select.replaceChildren(...kinds.map((value) => element('option', { value }, value)));
   select.value = kind;
-  const query = new URLSearchParams({ limit: 100, ...(more && { cursor: resourcesCursor }) });
-  const page = name ? { resources: await findResources(kind, name), cursor: null } : await callGateway(`/resources/${path(kind)}?${query}`);
-  const items = await Promise.all(page.resources.map((one) => resourceItem(kind, one)));
-  const list = $('#resources ul');
-  resourcesCursor = page.cursor;
-  if (more) list.append(...items); else replaceItems(list, ...items);
-  setTabStop(list);
-  $('#resources > p.soft').textContent = list.children.length === 0 ? `There ${name ? `is no “${name}”` : 'are no resources'} of this kind.` : '';
+  const page = name ? { resources: await findResources(kind, name), cursor: null } : await listResources(kind);
+  const rows = await Promise.all(page.resources.map((one) => resourceRows(kind, one)));
+  if (address !== location.hash) return;
+  replaceItems($('#resources tbody'), ...rows.flat());
+  showNote('resources', rows.length === 0 ? `There ${name ? `is no “${name}”` : 'are no resources'} of this kind.` : '');
   $('#resources .more').hidden = page.cursor === null;
+}
+
+function openResources() {
+  $('#resources input').value = chosen.name ?? '';
+  return drawResources();
+}
+
+function useResourceControls() {
+  const search = (event) => {
+    event.preventDefault();
+    resourcePages = 1;
+    choose({ kind: $('#resources select').value, name: $('#resources input').value.trim(), open: null });
+  };
+  $('#resources select').onchange = search;
+  $('#resources form').onsubmit = search;
+  $('#resources .more').onclick = () => {
+    resourcePages += 1;
+    updateView('poll');
+  };
 }

@@ -16,6 +16,7 @@ function showError(error) {
     : 'Connection to the gateway lost. The data may be outdated. The page reconnects automatically.';
   if (!error.status) {
     $('#members').classList.add('unknown');
+    drawHealth('over', 'Unknown');
     $('#pace b').textContent = '–';
   }
 }

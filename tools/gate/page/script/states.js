@@ -13,3 +13,8 @@ function toneOf({ state, final }) {
 }
 
 const stateBadge = (one, tone = isFailing(one) ? 'warn' : toneOf(one)) => element('span', { className: 'badge', 'data-tone': tone }, one.state);
+
+/* Reports whether an event can move an order from `state` to a final state. */
+const mayEnd = (outline, state, event) => (outline?.ways ?? []).some((way) => way.from === state && way.event === event && isFinal(outline, way.to));
+
+const ENDING_BUTTON = { className: 'ends', title: 'This event can end an order' };

@@ -67,26 +67,25 @@ async function showArticleHistory(kind, name, news = '') {
     `${news}Capacity ${number(one.capacity)}, held by orders ${number(one.held)}, free ${number(one.available)}.`);
   const shortage = element('p', { className: 'warn', hidden: one.held <= one.capacity },
     `Orders hold ${number(BigInt(one.held) - BigInt(one.capacity))} more than exist.`);
-  showDialog(`History of ${name}`, summary, shortage, table, note, closeButtons(older, bookButton(kind, name, 'Book…', '')));
+  showDialog(`History of ${name}`, summary, shortage, table, note, closeButtons(older, bookButton(kind, name, 'Book…')));
   summary.focus();
 }
 
 // -- Booking ------------------------------------------------------------------------------------
 
-function bookButton(kind, name, label, className) {
+function bookButton(kind, name, label) {
   const isBooked = kind === 'stock' || machines.get(STOCK_MACHINE)?.outline?.resources.some((one) => one.kind === kind);
   return Boolean(isBooked) && can('write')
-    && element('button', { type: 'button', className, onclick: () => showBooking(kind, name).catch(showError) }, label);
+    && element('button', { type: 'button', onclick: () => showBooking(kind, name).catch(showError) }, label);
 }
 
 function showBookingHelp() {
   const onclick = () => {
     $('#ask').close();
     choose({ show: 'resources' });
-    $('#view-resources').scrollIntoView();
   };
-  showDialog('Book a count, loss or delivery', element('p', {}, 'Select the article under “Resources”, and book it there.'),
-    closeButtons(element('button', { type: 'button', className: 'main', onclick }, 'Show resources')));
+  showDialog('Book a count, loss or delivery', element('p', {}, 'Select the article under “Inventory”, and book it there.'),
+    closeButtons(element('button', { type: 'button', className: 'main', onclick }, 'Show inventory')));
 }
 
 /* Returns the keys of BOOKINGS that the machine has for this kind. */
@@ -195,7 +194,7 @@ async function showBooking(kind, name) {
       return;
     }
     $('#ask').close();
-    drawView();
+    updateView('poll');
     showArticleHistory(kind, name, sort.value === 'counted' ? 'Booked. A count is listed only if it changes the number. ' : 'Booked. ').catch(showError);
   };
 }

@@ -19,7 +19,7 @@ async function countByListing() {
 async function countFiltered() {
   const { machine, match, time } = chosen;
   const key = filterKey();
-  if (!isFiltered() || !machines.has(machine)) return;
+  if (shown !== 'orders' || !isFiltered() || !machines.has(machine)) return;
   const counts = await (timeRange(time).some(Boolean) ? countByListing()
     : callGateway(`/machines/${path(machine)}/counts?${new URLSearchParams({ match })}`));
   if (key !== filterKey()) return;
@@ -51,17 +51,18 @@ function drawStates() {
 
 function describeTotal() {
   const counted = describeCount(chosen.state);
-  if (chosen.failing) return isLoading ? '…' : `${number(loaded.length)}${isPartial ? '+' : ''} found`;
+  if (chosen.failing) return isLoading || hasFailed ? '…' : `${number(loaded.length)}${isPartial ? '+' : ''} found`;
   // The count by time covers all states, so it may have stopped before the orders of this one.
-  const isListBetter = !isLoading && chosen.time && counted.endsWith('+') && (cursor === null || loaded.length > parseInt(counted.replaceAll(',', ''), 10));
+  const isListBetter = !isLoading && !hasFailed && chosen.time && counted.endsWith('+') && (cursor === null || loaded.length > parseInt(counted.replaceAll(',', ''), 10));
   return `${isListBetter ? `${number(loaded.length)}${cursor === null ? '' : '+'}` : counted} ${isFiltered() ? 'found' : 'in total'}`;
 }
 
 function drawCounts() {
+  drawOverview();
+  if (shown !== 'orders') return;
   const fits = Number(describeCount(chosen.state).replaceAll(',', '')) <= SELECTION_MAX;
   $('#total').textContent = machines.has(chosen.machine) ? describeTotal() : '';
   $('#load-all').textContent = fits ? `Load all ${describeCount(chosen.state)}` : `Load up to ${number(SELECTION_MAX)}`;
-  drawOverview();
   drawStates();
   markPicture();
   drawTabs();

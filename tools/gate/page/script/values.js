@@ -49,7 +49,7 @@ function attributeElements(name, values, outline, mentioned) {
   const currency = currencyOf(attributeOf(outline, name), values);
   const value = currency ? withCurrency(values[name], currency) : values[name];
   const table = tabulate(value, type);
-  if (table) return [element('dt', { className: 'items' }, name), element('dd', { className: 'items' }, tableElement(name, table, mentioned))];
+  if (table) return [element('dt', { className: 'items' }, name), element('dd', { className: 'items', tabIndex: 0 }, tableElement(name, table, mentioned))];
   const lines = isMap(value) ? Object.entries(value).map(([key, part]) =>
     element('div', {}, element('span', { className: 'soft' }, `${key}: `), ...valueContent(part, 'map', mentioned))) : [];
   return [element('dt', {}, name), element('dd', { className: 'whole' }, ...(lines.length > 0 ? lines : valueContent(value, type, mentioned)))];

@@ -1,0 +1,73 @@
+// Saves the whole list as a table, in the form that `quorderctl order import` reads.
+
+const EXPORT_PAGE = 1000; // Orders per request of an export.
+const EXPORT_ROWS_MAX = 100000;
+
+/* Puts an apostrophe before text that a spreadsheet would run as a formula, and before empty text. `quorderctl order
+ * import` removes one apostrophe, so text that already looks escaped in this way gets a second one. */
+const forSheet = (text) => (/^'*([=+\-@\t\r\n＝＋－＠]|$)/.test(text) ? `'${text}` : text);
+const forCsv = (text) => (/^ | $|[",;\t|\r\n\u00a0]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text);
+const isoTime = (us) => {
+  const text = new Date(Math.floor(us / 1000)).toISOString();
+  return us % 1000000 === 0 ? text.replace('.000Z', 'Z') : text.replace('Z', `${String(us % 1000).padStart(3, '0')}Z`);
+};
+
+function makeTable(orders, outline) {
+  const types = new Map((outline?.attributes || []).map(({ name, type }) => [name, type]));
+  const columns = [...new Set([...types.keys(), ...orders.flatMap((one) => Object.keys(one.attributes))])];
+  const times = ['created_at', 'entered_at'].filter((name) => !columns.includes(name));
+  const title = (name) => (['id', 'machine', 'state', 'refused_because'].includes(name.toLowerCase()) ? `attributes.${name}` : name);
+  const cell = (name, value) => (value === undefined || value === null ? '' : typeof value === 'string' ? forSheet(value)
+    : types.get(name) === 'timestamp' ? isoTime(Number(value)) : formatValue(value));
+  const rows = orders.map((one) => [forSheet(one.id), forSheet(one.machine), forSheet(one.state),
+    ...columns.map((name) => cell(name, one.attributes[name])), ...times.map((name) => isoTime(one[name]))]);
+  return [['id', 'machine', 'state', ...columns.map((name) => forSheet(title(name))), ...times], ...rows]
+    .map((row) => `${row.map(forCsv).join(',')}\n`).join('');
+}
+
+/* Adds the orders that match `query` to the map `found`, by id. Returns false if it stopped at EXPORT_ROWS_MAX. */
+async function collectOrders(query, found) {
+  let next = null;
+  do {
+    const page = await readOrders(query, next, EXPORT_PAGE);
+    if (page.isPartial) throw new Problem(503, { detail: `Nothing was exported. ${INDEX_INCOMPLETE}` });
+    for (const one of page.orders) found.set(one.id, one);
+    next = page.cursor;
+    $('#export').textContent = count(found.size, 'order');
+  } while (next !== null && found.size < EXPORT_ROWS_MAX);
+  return next === null;
+}
+
+/* Adds the orders that changed their state during the export. The list is sorted by the time of entering the state, so
+ * such an order becomes the newest. If the export began with the newest orders, it has already passed that place and
+ * would miss the order. So this function reads the newest orders again. With `match`, the list is sorted by creation,
+ * so no order moves. Returns false if it stopped at EXPORT_ROWS_MAX. */
+async function collectMoved(query, found) {
+  const [first] = found.values();
+  if (!first || !query.has('descending') || query.has('match')) return true;
+  const again = new URLSearchParams(query);
+  again.delete('descending');
+  again.set('entered_after', first.entered_at - 1);
+  return collectOrders(again, found);
+}
+
+async function exportOrders() {
+  const { machine, state } = chosen;
+  const button = $('#export');
+  const query = listQuery();
+  const found = new Map();
+  button.disabled = true;
+  try {
+    const isLoadedOnly = Boolean(chosen.failing) || isNarrowed(); // The cluster has neither filter.
+    const isComplete = isLoadedOnly || (await collectOrders(query, found) && await collectMoved(query, found));
+    const orders = isLoadedOnly ? shownOrders() : [...found.values()];
+    const name = [machine, state, new Date().toISOString().slice(0, 10)].filter(Boolean).join('-').replace(/[^\w.-]/g, '_');
+    saveFile(`${name}.csv`, 'text/csv', `\ufeff${makeTable(orders, machines.get(machine)?.outline)}`);
+    const warning = !isComplete ? `The file has the first ${number(orders.length)} orders of this list. \`quorderctl order export\` writes all.`
+      : isLoadedOnly && (cursor !== null || isPartial || isReading()) && 'The file has only the listed orders. Orders that are not loaded may match too.';
+    if (warning) Object.assign($('#missed'), { hidden: false, textContent: warning });
+  } finally {
+    button.disabled = false;
+    button.textContent = 'Export';
+  }
+}

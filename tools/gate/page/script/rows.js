@@ -1,0 +1,86 @@
+// The table of orders, with one line for each.
+
+const INDEXED_COLUMNS_MAX = 4;
+const TOTAL_NAME = /(?<!sub_?)total/i;
+
+/* Returns the attribute with the total of a machine's orders. Definitions do not mark it, so this is the integer with
+ * "total" in its name, or else the first that is money. */
+function amountAttribute(outline) {
+  const integers = (outline?.attributes ?? []).filter(({ type }) => type === 'integer');
+  const amounts = integers.filter(({ money }) => money);
+  return (amounts.length > 0 ? amounts : integers).find(({ name }) => TOTAL_NAME.test(name)) ?? amounts[0];
+}
+
+/* Like amountAttribute(), but returns null if the order has no such value. */
+function totalAttribute({ attributes }, outline) {
+  const found = amountAttribute(outline);
+  return found && Object.hasOwn(attributes, found.name) ? found : null;
+}
+
+/* Returns the names of the attributes that have columns. */
+function listColumns() {
+  const outline = machines.get(chosen.machine)?.outline;
+  const amount = amountAttribute(outline)?.name;
+  return { amount, indexed: searchable(outline).map(({ name }) => name).filter((name) => name !== amount).slice(0, INDEXED_COLUMNS_MAX) };
+}
+
+const describeOwn = ({ outline, attributes }, name) =>
+  (Object.hasOwn(attributes, name) ? describeAttribute(attributeOf(outline, name), attributes[name], attributes) : '');
+
+/* A value shows its attribute's name if it has no currency, or if an older version has another attribute. */
+function amountCell(one, column) {
+  const sum = totalAttribute(one, one.outline);
+  const isPlain = !sum || (sum.name === column && currencyOf(sum, one.attributes));
+  const text = sum ? describeOwn(one, sum.name) : '';
+  return element('td', { className: 'amount number', title: sum ? `${sum.name} ${text}` : '' },
+    !isPlain && element('span', { className: 'soft small' }, `${sum.name} `), text);
+}
+
+function orderRow(one, { amount, indexed }, why, box) {
+  const link = Object.assign(linkTo(one.id, one.machine), { className: '', title: one.id });
+  const textCell = (className, text) => element('td', { className, title: text }, text || null);
+  link.dataset.key = one.id;
+  return clickableRow(can('write') && tableCell('tick', box && element('label', {}, box)), tableCell('id', link),
+    element('td', { className: 'status', title: one.state }, stateBadge(one)), tableCell('age number', timeElement(one.entered_at, true)),
+    amount && amountCell(one, amount), ...indexed.map((name) => textCell('value', describeOwn(one, name))), textCell('why', why));
+}
+
+const drawnRows = new WeakMap(); // By order. Creating 1,000 rows for each key press in the filter would be slow.
+
+function cachedRow(one, columns) {
+  const why = describeLastEvent(one);
+  const key = JSON.stringify([columns, why]);
+  if (drawnRows.get(one)?.key !== key) drawnRows.set(one, { key, row: orderRow(one, columns, why, selectionBox([one], `Select ${one.id}`)) });
+  return drawnRows.get(one).row;
+}
+
+function drawHeader({ amount, indexed }, orders) {
+  const title = (className, content) => element('th', { scope: 'col', className }, content);
+  replaceContent($('#orders thead tr'), can('write') && title('tick', element('label', {}, selectionBox(orders, 'Select all listed orders'))),
+    title('id', 'Order'), title('status', 'State'), title('age number', 'Age'), amount && title('amount number', TOTAL_NAME.test(amount) ? 'Amount' : amount),
+    ...indexed.map((name) => title('value', name)), title('why', 'Last event and reason'));
+}
+
+/* Reports whether the order that the user opened last belongs in the list, but is not loaded. It then gets the first row. */
+function isOpenedApart() {
+  if (!order || cursor === null || isFiltered() || isNarrowed() || loaded.some(({ id }) => id === order.id)) return false;
+  return order.machine === chosen.machine && (!chosen.state || order.state === chosen.state);
+}
+
+/* Tells the style sheet how many characters the columns need. */
+function sizeColumns({ indexed }) {
+  const size = (column, texts) => $('#listing').style.setProperty(`--${column}`, texts.reduce((most, { length }) => Math.max(most, length), 0));
+  size('id', loaded.map(({ id }) => id));
+  size('status', Object.keys(machines.get(chosen.machine)?.counts?.states ?? {}));
+  size('value', indexed.flatMap((name) => [name, ...loaded.map((one) => describeOwn(one, name))]));
+}
+
+function drawRows() {
+  const [columns, orders] = [listColumns(), shownOrders()];
+  sizeColumns(columns);
+  drawHeader(columns, orders);
+  replaceContent($('#apart'), isOpenedApart() && orderRow(order, columns, eventNames.get(order.seq) ?? '', null));
+  replaceContent($('#rows'), ...orders.map((one) => cachedRow(one, columns)));
+  for (const link of document.querySelectorAll('#listing td a')) link.setAttribute('aria-current', String(link.dataset.key === openedId));
+  setTabStop($('#rows'));
+}

@@ -133,7 +133,7 @@ function timeElement(us, plain) {
 function refreshAges() {
   for (const time of document.querySelectorAll('time')) {
     const text = formatAge(new Date(time.dateTime), 'plain' in time.dataset);
-    if (text !== time.textContent) time.textContent = text;
+    if (text !== time.textContent) time.firstChild.data = text; // A new text node would restyle a long list.
   }
 }
 

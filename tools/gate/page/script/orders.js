@@ -49,7 +49,7 @@ function drawList() {
   drawRows();
   $('#orders-title').textContent = `${chosen.failing ? 'Failing jobs' : 'Orders'}${chosen.state ? ` in ${chosen.state}` : ''}`;
   if (hasFailed) showNote('orders', 'The list is incomplete, because a request has failed. Press “Refresh”.', 'bad');
-  else if (isReading()) showNote('orders', 'Loading…', 'loading');
+  else if (isReading()) showNote('orders', 'Loading…', loaded.length === 0 ? 'loading' : '');
   else showNote('orders', describeList(loaded.length === 0));
   $('#more').hidden = cursor === null;
   $('#export').hidden = loaded.length === 0;

@@ -73,7 +73,7 @@ function machineTile(machine) {
   return element('li', { className: 'card' },
     element('div', { className: 'pair' }, element('h3', { className: 'whole' }, machine), element('span', { className: 'soft number' }, `${number(live)} live`)),
     ...states.map((state) => figureLink({ machine, state }, '', ...stateCells(machine, state))),
-    failing === 0 && !isExact && figureLink({ machine, failing: 'true' }, 'soft small', 'no failing job in a sample'));
+    hasSurveyed && failing === 0 && !isExact && figureLink({ machine, failing: 'true' }, 'soft small', 'no failing job in a sample'));
 }
 
 function drawWelcome() {

@@ -80,7 +80,8 @@ function drawRows() {
   sizeColumns(columns);
   drawHeader(columns, orders);
   replaceContent($('#apart'), isOpenedApart() && orderRow(order, columns, eventNames.get(order.seq) ?? '', null));
-  replaceContent($('#rows'), ...orders.map((one) => cachedRow(one, columns)));
+  const [rows, before] = [orders.map((one) => cachedRow(one, columns)), $('#rows').rows];
+  if (rows.length !== before.length || rows.some((row, place) => row !== before[place])) replaceContent($('#rows'), ...rows);
   for (const link of document.querySelectorAll('#listing td a')) link.setAttribute('aria-current', String(link.dataset.key === openedId));
   setTabStop($('#rows'));
 }

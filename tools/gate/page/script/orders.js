@@ -123,7 +123,8 @@ let isRefreshing = false;
 async function refreshList() {
   const query = listed;
   // A row that moves is hard to click.
-  const isInUse = () => shown !== 'orders' || isLoading || selection.size > 0 || (matchMedia('(hover: hover)').matches && $('#listing').matches(':hover'));
+  const isInUse = () => shown !== 'orders' || isLoading || selection.size > 0 ||
+    $('#listing').matches(matchMedia('(hover: hover)').matches ? ':hover' : ':active');
   outdated = isInUse() || isRefreshing;
   if (outdated || !isLive()) return;
   isRefreshing = true;

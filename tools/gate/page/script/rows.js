@@ -54,10 +54,13 @@ function cachedRow(one, columns) {
   return drawnRows.get(one).row;
 }
 
+// The cells show their currency, not cents.
+const amountTitle = (name) => (!TOTAL_NAME.test(name) && name.replace(/(^|_)cents$/, '')) || 'Amount';
+
 function drawHeader({ amount, indexed }, orders) {
   const title = (className, content) => element('th', { scope: 'col', className }, content);
   replaceContent($('#orders thead tr'), can('write') && title('tick', element('label', {}, selectionBox(orders, 'Select all listed orders'))),
-    title('id', 'Order'), title('status', 'State'), title('age number', 'Age'), amount && title('amount number', TOTAL_NAME.test(amount) ? 'Amount' : amount),
+    title('id', 'Order'), title('status', 'State'), title('age number', 'Age'), amount && title('amount number', amountTitle(amount)),
     ...indexed.map((name) => title('value', name)), title('why', 'Last event and reason'));
 }
 

@@ -52,9 +52,10 @@ function describeLoaded() {
 }
 
 function drawGroups() {
-  const groups = groupBy(matchingOrders().filter(reasonOf), reasonOf);
+  const hasReason = ([, [one]]) => Boolean(diagnosisOf(one).last?.reason);
+  const groups = groupBy(matchingOrders().filter(reasonOf), reasonOf).sort((a, b) => hasReason(b) - hasReason(a));
   const largest = groups.filter(([reason], place) => place < GROUPS_MAX || reason === shownReason);
-  $('#reasons').hidden = shownReason === null && !matchingOrders().some((one) => diagnosisOf(one)?.last?.reason);
+  $('#reasons').hidden = shownReason === null && !groups.some(hasReason);
   $('#reasons').inert = isReading();
   replaceItems($('#reasons'), ...largest.map(groupItem),
     groups.length > largest.length && element('li', { className: 'soft' }, `and ${count(groups.length - largest.length, 'other reason')}`));

@@ -4,7 +4,6 @@ Method: more connections than the limit, in each state.
 """
 
 import contextlib
-import http.client
 import resource
 import socket
 from concurrent import futures
@@ -32,6 +31,11 @@ class Crowd(gate.GateTest):
     options = ("--threads", "2")
     limit = 4096
 
+    @classmethod
+    def setUpClass(cls):
+        with mock.patch.object(gate.Recording, "is_enabled", False):  # Thousands of identical responses.
+            super().setUpClass()
+
     def setUp(self):
         resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
 
@@ -45,18 +49,16 @@ class Crowd(gate.GateTest):
 
     def open_batch(self, data):
         """Overlaps the handshakes, so that a busy host reaches the limit before connections time out."""
-        with futures.ThreadPoolExecutor(32 if self.gate.context else 1) as pool:
+        if not self.gate.context:
+            return [self.open(data) for _ in range(EXCESS)]
+        with futures.ThreadPoolExecutor(32) as pool:
             return list(pool.map(self.open, [data] * EXCESS))
 
     def crowd(self, data, tls=True):
         return [self.open(data, tls) for _ in range(self.limit + EXCESS)]
 
-    def answer(self, client):
-        response = http.client.HTTPResponse(client)
-        response.begin()
-        return gate.Answer(response)
-
     def check_limit(self, clients):
+        self.assertEqual(self.gate.ask_monitor("/livez").status, 200)
         self.assertEqual(self.gate.ask("GET", "/livez").status, 200)
         self.assertIn(f"slow connections at the limit of {self.limit};", self.gate.log.read_text())
         eventually(lambda: abs(self.gate.metrics()["quorder_gate_connections"] - self.limit) < EXCESS / 2)
@@ -67,15 +69,16 @@ class Crowd(gate.GateTest):
         stream = self.open(b"GET /feed HTTP/1.1\r\nHost: x\r\n\r\n")
         self.assertEqual(stream.recv(12), b"HTTP/1.1 200")
         self.assertEqual(self.gate.ask("PUT", "/consumers/mail", {"machines": ["bench"]}).status, 201)
-        poll, upload = (self.enterContext(contextlib.closing(self.gate.connect())) for _ in range(2))
+        poll, upload, pooled = (self.enterContext(contextlib.closing(self.gate.connect())) for _ in range(3))
         poll.request("POST", "/consumers/mail/take", '{"wait_ms": 60000}')
         body = '{"id": "late", "machine": "bench"}'
         upload.request("POST", "/orders", body[:-1], {"Content-Length": len(body)})
-        pooled, clients = self.open(b""), []
+        clients = []
         while len(clients) < self.limit + EXCESS:
-            pooled.sendall(HEAD + b"\r\n")
+            pooled.request("GET", "/livez")
             clients += self.open_batch(HEAD + b"\r\n")
-            self.assertEqual({self.answer(one).status for one in (pooled, *clients[-EXCESS:])}, {200})
+            self.assertEqual({one.recv(12) for one in clients[-EXCESS:]}, {b"HTTP/1.1 200"})
+            self.assertEqual(gate.Answer(pooled.getresponse()).status, 200)
         self.check_limit(clients)
         upload.send(b"}")
         self.assertEqual(upload.getresponse().status, 201)
@@ -132,8 +135,7 @@ class HttpsWithLogin(SecureCrowd):
         token.write_text("unused")
         cls.options += ("--oidc-issuer", provider.url, "--oidc-audience", "quorder",
                         "--oidc-client-id", "page", "--oidc-map", f"groups:staff={token}")
-        with mock.patch.object(gate.Recording, "is_enabled", False):  # It would record hundreds of MiB.
-            super().prepare_cluster()
+        super().prepare_cluster()
 
     def test_idle_connections_displace_no_active_one(self):
         self.check_keep_alive()

@@ -112,16 +112,16 @@ class OpenRequests(UnreadLists):
         eventually(lambda: self.get("u", "/orders/u-0").status == 200, what="a free place")
 
     def test_one_owner_gets_a_share_of_the_memory(self):
-        size = len(self.get("u driver", self.PATH).text)
         phones, _ = self.leave_unread("u driver")
-        self.assertEqual(len(phones), (8 << 20) // size)
         refused = self.get("u driver", self.PATH)
         self.assertEqual((refused.status, refused.json["code"], refused.headers["Retry-After"]),
                          (429, "overloaded", "1"))
         self.assertEqual(self.get("u driver", "/orders/u-0").status, 200)
         self.assertEqual(self.get("u", self.PATH).status, 200)
         phones[0].close()
-        eventually(lambda: self.get("u driver", self.PATH).status == 200, what="a free share")
+        text = eventually(lambda: (page := self.get("u driver", self.PATH)).status == 200 and page.text,
+                          what="a free share")
+        self.assertEqual(len(phones), (8 << 20) // len(text))
 
 
 @pytest.mark.no_asan("the sanitizer keeps freed memory")

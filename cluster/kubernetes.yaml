@@ -215,8 +215,8 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 720 # One hour.
-          livenessProbe:
-            httpGet: {path: /livez, port: http}
+          livenessProbe: # During a flood, a probe of the main port would wait in its backlog.
+            httpGet: {path: /livez, port: metrics}
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6

@@ -55,6 +55,8 @@ def browse(world, rng):
         browser.run(CUSTOMER % (json.dumps(MODULE.read_text()), site.proxy.ip, jwt))
         watch_sales(world, browser, "the customer's page")
         open_page(browser, f"{staff}/#sale")
+        journal.wait_until(lambda: evaluate(browser, NEWEST), "the list of sales")
+        browser.run("location.hash += '?show=feed'")
         watch_sales(world, browser, "the page for staff")
     finally:
         browser.end()

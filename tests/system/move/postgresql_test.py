@@ -24,7 +24,9 @@ class Move(harness.Test):
             recipe.run(page.Command(0, "jq -r .id review.jsonl", ["plan-7"]))
             shop.trade()
             client.call("order.forget", id="sale-101", reason="requested")
-            round_trip.move_back(recipe, shop)
+            round_trip.move_back(recipe, shop, reruns=True)
+            self.assertFalse(server.run("SELECT order_id FROM order_history GROUP BY 1, status, at "
+                                        "HAVING count(*) > 1"))
             recipe.run(page.Command(0, "psql -q -1 -v ON_ERROR_STOP=1 -f back.sql",
                                     ['…"moved.full_history" does not exist', "…"]))
             recipe.run_through("export-all.sh")
@@ -38,6 +40,12 @@ class Move(harness.Test):
             client.call("order.create", id="sale-9999", machine="sale", attributes={"cents": 1})
             recipe.run(page.Command(0, "bash move.sh catch_up && ! psql -q -1 -v ON_ERROR_STOP=1 -f back.sql",
                                     ["…", "…moved.sql does not cover all machines and versions", "…"]))
+
+            # A copy from before a restore is stale, even if the feed has no later event.
+            recipe.run(page.Command(0, "kill $!; wait $!; true", ["…"]))
+            server.run("UPDATE live.position SET epoch = epoch + 1")
+            recipe.run(page.Command(0, "bash move.sh catch_up 2>&1 | grep -om1 position_lost",
+                                    ["position_lost"]))
 
             server.run("ALTER TABLE job_runs ALTER cutoff TYPE timestamp")
             recipe.run(page.Command(0, "! bash move.sh missed", ["…needs a cutoff of type timestamptz"]))

@@ -117,12 +117,12 @@ def move_in(recipe, shop, reruns=False):
     return seconds + recipe.run_through("order batch", twice=reruns) + recipe.run_through("timeouts resume")
 
 
-def move_back(recipe, shop):
+def move_back(recipe, shop, reruns=False):
     """Returns the seconds without writes."""
     seconds = recipe.run_through("timeouts pause")
     shop.subscribe()  # Its timeouts fall due while neither system fires them.
     harness.eventually(shop.deliver, what="the last message")
-    return seconds + recipe.run_through("move.sh compare")
+    return seconds + recipe.run_through("back.sql", twice=reruns) + recipe.run_through("DROP VIEW")
 
 
 def check_export(recipe):

@@ -24,7 +24,12 @@ class Move(harness.Test):
             recipe.run(page.Command(0, "jq -r .id review.jsonl", ["plan-7"]))
             shop.trade()
             client.call("order.forget", id="sale-101", reason="requested")
+            server.run("ALTER TABLE payments ADD UNIQUE (order_id, id); "
+                       "CREATE TABLE refunds (sale bigint, payment text, FOREIGN KEY (sale, payment) "
+                       "REFERENCES payments (order_id, id) ON DELETE CASCADE); "
+                       "INSERT INTO refunds VALUES (102, 'p-102-1')")
             round_trip.move_back(recipe, shop, reruns=True)
+            self.assertEqual(server.run("SELECT payment FROM refunds"), "p-102-1")
             self.assertFalse(server.run("SELECT order_id FROM order_history GROUP BY 1, status, at "
                                         "HAVING count(*) > 1"))
             recipe.run(page.Command(0, "psql -q -1 -v ON_ERROR_STOP=1 -f back.sql",
@@ -39,7 +44,7 @@ class Move(harness.Test):
             client.call("machine.put", source=source.replace("version: 1", "version: 2"))
             client.call("order.create", id="sale-9999", machine="sale", attributes={"cents": 1})
             recipe.run(page.Command(0, "bash move.sh catch_up && ! psql -q -1 -v ON_ERROR_STOP=1 -f back.sql",
-                                    ["…", "…moved.sql does not cover all machines and versions", "…"]))
+                                    ["…", "…unmapped machine or version…", "…"]))
 
             # A copy from before a restore is stale, even if the feed has no later event.
             recipe.run(page.Command(0, "kill $!; wait $!; true", ["…"]))

@@ -63,8 +63,7 @@ compare_ranks(const void *a, const void *b)
 }
 
 /* Sorts by the oldest take, which gets an order that several filters accept. Woken filters are
- * first sorted by their oldest order: if a free unit wakes more of them than a slice visits, the
- * same ones would otherwise get every unit. */
+ * first sorted by their oldest order. */
 static void
 move_sorted(struct agenda *agenda, enum filter_state from, enum filter_state to)
 {
@@ -75,7 +74,7 @@ move_sorted(struct agenda *agenda, enum filter_state from, enum filter_state to)
     struct ranked_filter *ranked = mem_alloc(filters->count * sizeof *ranked);
     uint32_t count = 0;
     LIST_EACH (struct filter, filter, filters, state_link) {
-        uint64_t position = from == FILTER_WOKEN ? filter_first_position(filter) : 0;
+        uint64_t position = from == FILTER_WOKEN ? ranges_first(&filter->unexamined) : 0;
         ranked[count++] =
             (struct ranked_filter){position, filter_first_seeker(filter)->arrival, filter};
     }
@@ -102,6 +101,13 @@ agenda_begin_slice(struct agenda *agenda, const struct slice *slice)
 {
     if (has_come(agenda->due, slice)) {
         wake_timed(agenda, slice);
+    }
+    /* Filters that a blocker has woken may compete for its units, and only a shared walk finds the
+     * oldest order that these suffice for. In turns, the same filters could get every unit. */
+    LIST_EACH (struct filter, filter, &agenda->filters[FILTER_WOKEN], state_link) {
+        if (filter->changed.size > 0) {
+            agenda_move(agenda, filter, FILTER_ACTIVE);
+        }
     }
     move_sorted(agenda, FILTER_WOKEN, FILTER_READY);
     activate_first(agenda, FILTER_STANDING, UINT32_MAX);

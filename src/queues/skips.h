@@ -148,7 +148,5 @@ void blocker_watch(struct blocker *blocker, enum watch watch);
 void blocker_touch(struct blocker *blocker, uint64_t valid_index);
 /* Returns the WATCH_CHANGED blocker with the first position, or NULL. Frees emptied ones. */
 struct blocker *skips_first_changed(struct skips *skips, struct filter *filter);
-/* Returns a lower bound of the positions in `unexamined` and in the WATCH_CHANGED blockers. */
-uint64_t filter_first_position(const struct filter *filter);
 
 #endif

@@ -103,11 +103,3 @@ skips_first_changed(struct skips *skips, struct filter *filter)
     }
     return NULL;
 }
-
-uint64_t
-filter_first_position(const struct filter *filter)
-{
-    uint64_t unexamined = ranges_first(&filter->unexamined);
-    uint64_t changed = heap_count(filter) > 0 ? heap_of(filter)[0].first : POSITION_END;
-    return changed < unexamined ? changed : unexamined;
-}

@@ -335,6 +335,44 @@ a_shared_resource_goes_to_the_oldest_order(void **state)
     market_close(m);
 }
 
+static void
+create_bill(struct market *m, const char *id, uint32_t kitchen, uint32_t size)
+{
+    char attributes[64];
+    (void)snprintf(attributes, sizeof attributes, "country=de kitchen=k%u size=%u", kitchen, size);
+    create(m, id, attributes);
+}
+
+/* The oldest orders of a whole turn of kitchens are too large for the account. */
+static void
+an_unfunded_order_gives_its_kitchen_no_priority(void **state)
+{
+    (void)state;
+    static const char *const source =
+        "machine: account\nversion: 1\ninitial: OPEN\n"
+        "attributes: {size: {type: integer}, balance: {type: integer}}\n"
+        "states: {OPEN: {}, CLOSED: {final: true}}\nevents:\n"
+        "  pay: {from: OPEN, requires: [size], when: size <= balance, set: {balance: 0}}\n"
+        "  fund: {from: OPEN, set: {balance: 1}}\n  close: {from: OPEN, to: CLOSED}\n";
+    struct market *m = market_open();
+    assert_true(world_define(&m->world, source)->changed);
+    assert_applied(world_create(&m->world, "de", "account", "balance=0", NULL));
+    for (uint32_t i = 0; i < SLICE_FILTERS; i++) {
+        create_bill(m, numbered(m, "large", i), i, 9);
+    }
+    for (uint32_t i = 0; i <= SLICE_FILTERS; i++) {
+        create_bill(m, numbered(m, "small", i), SLICE_FILTERS - i, 1);
+        (void)start_take(m, i, "bill", list_of(&m->arena, numbered(m, "kitchen=k", i)));
+    }
+    (void)finish_search(m);
+    assert_applied(world_send(&m->world, "de", "fund", "", NULL));
+    run_slice(m);
+    for (uint32_t i = 0; i <= SLICE_FILTERS; i++) {
+        assert_int_equal(m->seekers[i].result == SEARCH_FOUND, i == SLICE_FILTERS);
+    }
+    market_close(m);
+}
+
 /* The takes accept the same orders, but each has its own filter. */
 static void
 many_kinds_of_takes_are_served_in_turn(void **state)
@@ -516,6 +554,7 @@ main(void)
         cmocka_unit_test(a_busy_shared_account_starves_no_kitchen),
         cmocka_unit_test(the_longest_wait_ends_first),
         cmocka_unit_test(a_shared_resource_goes_to_the_oldest_order),
+        cmocka_unit_test(an_unfunded_order_gives_its_kitchen_no_priority),
         cmocka_unit_test(many_kinds_of_takes_are_served_in_turn),
         cmocka_unit_test(a_take_is_filled_from_behind_a_backlog),
         cmocka_unit_test(time_wakes_a_sleeping_take),

@@ -12,6 +12,8 @@ from system.move import round_trip
 
 pytestmark = pytest.mark.step("brokers")
 
+REFUSED_MOVE = "bash move.sh catch_up && ! psql -q -1 -v ON_ERROR_STOP=1 -f back.sql"
+
 
 class Move(harness.Test):
     nodes = 1
@@ -24,10 +26,7 @@ class Move(harness.Test):
             recipe.run(page.Command(0, "jq -r .id review.jsonl", ["plan-7"]))
             shop.trade()
             client.call("order.forget", id="sale-101", reason="requested")
-            server.run("ALTER TABLE payments ADD UNIQUE (order_id, id); "
-                       "CREATE TABLE refunds (sale bigint, payment text, FOREIGN KEY (sale, payment) "
-                       "REFERENCES payments (order_id, id) ON DELETE CASCADE); "
-                       "INSERT INTO refunds VALUES (102, 'p-102-1')")
+            self.add_foreign_keys(recipe, server)
             round_trip.move_back(recipe, shop, reruns=True)
             self.assertEqual(server.run("SELECT payment FROM refunds"), "p-102-1")
             self.assertFalse(server.run("SELECT order_id FROM order_history GROUP BY 1, status, at "
@@ -39,20 +38,32 @@ class Move(harness.Test):
             round_trip.check_export(recipe)
             shop.check_messages()
             recipe.run(page.Command(0, "sort exported/forgotten.txt", ["sale-101", "sale-50"]))
+            self.check_guards(recipe, server, client)
 
-            source = (recipe.folder / "sale.yaml").read_text()
-            client.call("machine.put", source=source.replace("version: 1", "version: 2"))
-            client.call("order.create", id="sale-9999", machine="sale", attributes={"cents": 1})
-            recipe.run(page.Command(0, "bash move.sh catch_up && ! psql -q -1 -v ON_ERROR_STOP=1 -f back.sql",
-                                    ["…", "…unmapped machine or version…", "…"]))
+    def add_foreign_keys(self, recipe, server):
+        server.run("ALTER TABLE payments ADD UNIQUE (order_id, id); "
+                   "CREATE TABLE refunds (sale bigint, payment text, FOREIGN KEY (sale, payment) "
+                   "REFERENCES payments (order_id, id) ON DELETE CASCADE); "
+                   "INSERT INTO refunds VALUES (102, 'p-102-1')")
+        server.run("CREATE TABLE customers AS SELECT DISTINCT email FROM orders; "
+                   "ALTER TABLE customers ADD UNIQUE (email); "
+                   "ALTER TABLE orders ADD FOREIGN KEY (email) REFERENCES customers (email)")
+        recipe.run(page.Command(0, REFUSED_MOVE, ["…", "…(n@example.com) is not present…"]))
+        server.run("INSERT INTO customers VALUES ('n@example.com')")
 
-            # A copy from before a restore is stale, even if the feed has no later event.
-            recipe.run(page.Command(0, "kill $!; wait $!; true", ["…"]))
-            server.run("UPDATE live.position SET epoch = epoch + 1")
-            recipe.run(page.Command(0, "bash move.sh catch_up 2>&1 | grep -om1 position_lost",
-                                    ["position_lost"]))
+    def check_guards(self, recipe, server, client):
+        source = (recipe.folder / "sale.yaml").read_text()
+        client.call("machine.put", source=source.replace("version: 1", "version: 2"))
+        client.call("order.create", id="sale-9999", machine="sale", attributes={"cents": 1})
+        recipe.run(page.Command(0, REFUSED_MOVE, ["…", "…unmapped machine or version…", "…"]))
 
-            server.run("ALTER TABLE job_runs ALTER cutoff TYPE timestamp")
-            recipe.run(page.Command(0, "! bash move.sh missed", ["…needs a cutoff of type timestamptz"]))
-            recipe.run(page.Command(0, "truncate -s 0 {sale,plan}.jsonl; bash move.sh import && echo ok",
-                                    ["…", "ok"]))
+        # A copy from before a restore is stale, even if the feed has no later event.
+        recipe.run(page.Command(0, "kill $!; wait $!; true", ["…"]))
+        server.run("UPDATE live.position SET epoch = epoch + 1")
+        recipe.run(page.Command(0, "bash move.sh catch_up 2>&1 | grep -om1 position_lost",
+                                ["position_lost"]))
+
+        server.run("ALTER TABLE job_runs ALTER cutoff TYPE timestamp")
+        recipe.run(page.Command(0, "! bash move.sh missed", ["…needs a cutoff of type timestamptz"]))
+        recipe.run(page.Command(0, "truncate -s 0 {sale,plan}.jsonl; bash move.sh import && echo ok",
+                                ["…", "ok"]))

@@ -19,7 +19,7 @@ machine: NAME
 version: 1
 initial: DUE
 attributes:
-  customer: {type: string, indexed: true}
+  customer: {type: string, indexed: true, personal: true}
   currency: {type: string}
   total:    {type: integer, money: currency}
   fee:      {type: integer, money: EUR}
@@ -36,7 +36,7 @@ INTERCEPT = """{
   window.paths = [];
   window.fetch = async (path, options) => {
     paths.push(path);
-    if (path.includes('/history')) await window.held;
+    if (/history|refusals|ids=slow/.test(path)) await window.held;
     return real(path, options);
   };
 }"""
@@ -125,6 +125,14 @@ class Lists(LayoutTest):
         self.click("#back")
         self.loaded("43 of 54")
         self.see("43 selected", "#selection")
+
+    def test_showing_one_group_deselects_the_others(self):
+        self.strand("group", [{}] * 3)
+        self.open("#group", "fraud")
+        self.tap("#orders thead input")
+        self.tap("#reasons button", "fraud")
+        self.loaded("1 of 3")
+        self.assertEqual(self.text("#selection b"), "1 selected")
 
     def test_the_dialog_sums_money_and_warns_of_ending_orders(self):
         amounts = [("EUR", 2**62, 1), ("eur", 2**62 + 1, 1), ("JPY", 500, 1), (MARKUP, 7, 1), ("JPY", 9, 0)]
@@ -223,6 +231,9 @@ class Pages(LayoutTest):
         self.click("#export")
         self.see("Nothing was exported.", "#away")
         self.assertIsNone(self.browser.run("window.isSaved"))
+        self.find("tom")
+        self.see("No order has", "#missed")
+        self.assertIn("The index is still being built", self.text("#missed"))
 
     def test_a_list_of_1000_orders_reuses_its_rows_and_renders_few(self):
         self.strand("flood", [{}] * 1000)
@@ -236,6 +247,63 @@ class Pages(LayoutTest):
         eventually(lambda: self.browser.run("itemsOf($('#rows')).filter((link) => "
                                             "link.checkVisibility({ contentVisibilityAuto: true })).length")
                    < 200)
+
+
+@pytest.mark.slow
+@pytest.mark.long
+class StaleData(LayoutTest):
+    def test_erased_values_leave_the_kept_list(self):
+        self.strand("person", [{"customer": "eva@example.com", "fee": 1}] * 2)
+        for n in 0, 1:
+            self.ask("POST", f"/orders/person-{n}/events/void")
+        self.open("#person", "eva@")
+        self.tap("#orders thead input")  # A list with a selection does not refresh.
+        self.click("#rows a", "person-0")
+        self.tap("#forget")
+        self.select("#ask select", "1")
+        self.see("number of orders (2)", "#ask")
+        self.enter("#ask [name=reason]", "request 17")
+        self.enter("#ask [name=orders]", "2")
+        self.tap("#ask .danger")
+        self.see("personal attributes erased", "#line")
+        self.tap("#ask button", "Close")
+        self.assertNotIn("eva@", self.texts("main")[0])
+        self.click("#back")
+        self.loaded("2")
+        self.assertNotIn("eva@", self.text("#rows"))
+
+    def test_another_user_inherits_nothing(self):
+        self.strand("theirs", [{}])
+        self.strand("mine", [{}])
+        token = self.company.ctl("access", "put", "clerk", "--may", "read,write", "--machine", "mine").stdout
+        self.open("#theirs", "1 loaded")
+        self.tap("#orders thead input")
+        self.browser.call("Network.setCookie", name="quorder_token", url=self.url, value=token.strip())
+        self.browser.run("dispatchEvent(new Event('visibilitychange'))")  # After a login in another tab.
+        self.see("clerk", "#user")
+        self.assertEqual(self.texts("#rows a, #selection:not([hidden])"), [])
+        self.open("#theirs//theirs-0", "theirs-0", token.strip())
+        self.see("The token does not cover", "#order")
+
+    def test_a_slow_search_does_not_replace_a_later_page(self):
+        self.strand("slow", [{}])
+        self.open("#slow", "fraud")
+        self.browser.run(f"{HOLD}; void (window.search = findOrders('slow-0'))")
+        self.go("Consumers")
+        self.browser.run("release(); search")
+        self.assertEqual(self.browser.run("location.hash"), "#slow?show=consumers")
+
+    def test_an_order_does_not_show_the_refusals_of_another(self):
+        self.strand("twice", [{}] * 2)
+        self.ask("POST", "/orders/twice-0/events/fail", status=[409])
+        self.open("#twice//twice-0?show=refusals&of=order", "not possible")
+        self.find("twice-1")
+        self.see("History", "#detail")
+        self.browser.run(HOLD)
+        self.tap("#rest button", "Refusals")
+        self.assertEqual(self.texts("#refusals tbody a"), [])
+        self.browser.run("release()")
+        self.see("Nothing was refused", "#refusals")
 
 
 @pytest.mark.slow

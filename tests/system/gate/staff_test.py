@@ -230,7 +230,6 @@ class Staff(page.PageTest):
         self.assertEqual(self.text("#failures").count(f"{MARKUP} last"), 2)
         self.assertNotIn("Retry", self.text("#failures"))
         self.open("#shop//last?show=consumers")
-        self.tap("#back", "last")
         self.see("create to mail", "#failures")
         self.picture("failures")
         self.click("#failures button", "Skip")

@@ -115,7 +115,7 @@ async function sendForgetting(dialog) {
     for (const control of [button, scope, typed]) control.disabled = false;
   }
   redraw();
-  relist();
+  discardList();
 }
 
 function confirmForgetting(outline) {

@@ -185,8 +185,8 @@ async function drawOrder() {
   try {
     [found, history] = await Promise.all([callGateway(`/orders/${path(id)}`), callGateway(`/orders/${path(id)}/history?limit=100&descending=true`)]);
   } catch (error) {
-    if (error.status !== 404) throw error;
-    if (isWanted()) showMessage('No order has this id.');
+    if (![400, 403, 404].includes(error.status)) throw error;
+    if (isWanted()) showMessage(error.status === 404 ? 'No order has this id.' : error.message);
     return;
   }
   found.outline = await outlineOf(found);

@@ -46,6 +46,7 @@ const isLive = () => loaded.length <= ROWS && !chosen.failing;
 function drawList() {
   if (shown !== 'orders') return;
   if (!matchingOrders().some((one) => reasonOf(one) === shownReason)) shownReason = null;
+  deselectHidden();
   drawRows();
   $('#orders-title').textContent = `${chosen.failing ? 'Failing jobs' : 'Orders'}${chosen.state ? ` in ${chosen.state}` : ''}`;
   if (hasFailed) showNote('orders', 'The list is incomplete, because a request has failed. Press “Refresh”.', 'bad');
@@ -147,8 +148,6 @@ const relist = throttle(() => refreshPause.then(refreshList), 1000);
 // -- Arriving and leaving -----------------------------------------------------------------------
 
 async function resumeList(isArrival) {
-  // A bulk send must not include orders that the filter hides.
-  for (const [id, one] of selection) if (!matchesReason(one)) selection.delete(id);
   drawList();
   if (!isArrival) return;
   window.scrollTo(0, listScroll);
@@ -173,6 +172,14 @@ async function pollList() {
 function leaveList() {
   listScroll = window.scrollY;
   if (loaded.length === 0) [listed, listedKey] = [null, null]; // Also stops a search for failing jobs.
+}
+
+/* Drops the kept list, even while it is hidden, because its rows may contain erased values. */
+function discardList() {
+  [listed, loaded] = [null, []];
+  selection.clear();
+  for (const part of ['#rows', '#apart', '#reasons']) $(part).replaceChildren();
+  listOrders().catch(showError);
 }
 
 /* Updates the row of an order that has changed on its own page, because a long list does not refresh. The order is

@@ -27,6 +27,8 @@ function refusalRow(one) {
     tableCell('soft', one.actor && `by ${one.actor}`), tableCell('soft number corner', timeElement(one.at)));
 }
 
+let refusalsQuery = null; // The query of the rows in the table.
+
 async function drawRefusals() {
   const address = location.hash;
   const scope = chosen.of === 'order' && chosen.order ? 'order' : chosen.of === 'all' || !chosen.machine ? 'all' : 'machine';
@@ -34,6 +36,11 @@ async function drawRefusals() {
   Object.assign($('#refusals [value=order]'), { hidden: !chosen.order, text: 'This order' });
   $('#refusals select').value = scope;
   const query = new URLSearchParams({ limit: 50, ...{ order: { id: chosen.order }, machine: { machine: chosen.machine } }[scope] });
+  if (String(query) !== refusalsQuery) {
+    refusalsQuery = String(query);
+    replaceContent($('#refusals tbody'));
+    showNote('refusals', 'Loading…', 'loading');
+  }
   const { refusals } = await callGateway(`/refusals?${query}`);
   if (address !== location.hash) return;
   replaceContent($('#refusals tbody'), ...refusals.map(refusalRow));

@@ -19,6 +19,12 @@ const isReading = () => isLoading || !loaded.every(reasonOf);
 /* Moves the focus to the start of the list, from a control that is about to disappear. */
 const focusList = () => $('#loaded p').focus({ preventScroll: true });
 
+/* A bulk send must not include orders that a filter hides. */
+function deselectHidden() {
+  const visible = new Set(shownOrders().map(({ id }) => id));
+  for (const id of selection.keys()) if (!visible.has(id)) selection.delete(id);
+}
+
 function selectionBox(orders, label) {
   if (!can('write')) return null;
   const box = element('input', { type: 'checkbox', 'aria-label': label });

@@ -134,7 +134,13 @@ function noteValidSession() {
 let rights = { may: null, roles: null, machines: null }; // All three fields are null while access control is off.
 
 async function readRights() {
-  rights = await callGateway('/principal');
+  const current = await callGateway('/principal');
+  // After a login in another tab, the new user must not inherit the loaded orders and the selection.
+  if (rights.principal && (current.principal !== rights.principal || current.actor !== rights.actor)) {
+    location.reload();
+    return;
+  }
+  rights = current;
   const name = rights.name ?? rights.principal;
   $('#user').hidden = !name;
   $('#user').replaceChildren(element('b', {}, name), element('br'),

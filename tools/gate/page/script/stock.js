@@ -82,7 +82,7 @@ function bookButton(kind, name, label) {
 function showBookingHelp() {
   const onclick = () => {
     $('#ask').close();
-    choose({ show: 'resources' });
+    choose({ order: null, show: 'resources' });
   };
   showDialog('Book a count, loss or delivery', element('p', {}, 'Select the article under “Inventory”, and book it there.'),
     closeButtons(element('button', { type: 'button', className: 'main', onclick }, 'Show inventory')));

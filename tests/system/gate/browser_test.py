@@ -136,6 +136,7 @@ events:
         self.fill(total_cents="1999")
         self.click("#ask button", "Create order")
         self.see("made-here", "#order-title")
+        self.see("create", "#line")
         self.go("Orders")
         self.see("made-here", "#apart")
         self.browser.run("document.querySelector('#rows a').click()")
@@ -186,6 +187,7 @@ events:
         self.browser.type("keys")
         self.browser.press("Enter")
         self.see("keys", "#order-title")
+        self.see("create", "#line")
         unnamed = self.browser.run("[...document.querySelectorAll('button, input, a')]"
                                    ".filter((one) => !one.textContent && !one.ariaLabel)"
                                    ".filter((one) => !one.labels?.length).length")

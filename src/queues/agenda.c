@@ -94,6 +94,19 @@ activate_first(struct agenda *agenda, enum filter_state state, uint32_t count)
         }
         agenda_move(agenda, filter, FILTER_ACTIVE);
     }
+    agenda->next_turn[state] = agenda->filters[state].first;
+}
+
+/* Filters that a blocker has woken may compete for its units. In a shared walk, the oldest order
+ * that these suffice for comes first. In turns, the oldest takes do. */
+static void
+activate_competitors(struct agenda *agenda)
+{
+    LIST_EACH (struct filter, filter, &agenda->filters[FILTER_WOKEN], state_link) {
+        if (filter->changed.size > 0) {
+            agenda_move(agenda, filter, FILTER_ACTIVE);
+        }
+    }
 }
 
 void
@@ -102,12 +115,8 @@ agenda_begin_slice(struct agenda *agenda, const struct slice *slice)
     if (has_come(agenda->due, slice)) {
         wake_timed(agenda, slice);
     }
-    /* Filters that a blocker has woken may compete for its units, and only a shared walk finds the
-     * oldest order that these suffice for. In turns, the same filters could get every unit. */
-    LIST_EACH (struct filter, filter, &agenda->filters[FILTER_WOKEN], state_link) {
-        if (filter->changed.size > 0) {
-            agenda_move(agenda, filter, FILTER_ACTIVE);
-        }
+    if (agenda->filters[FILTER_READY].count == 0) { /* No woken filter may overtake a ready one. */
+        activate_competitors(agenda);
     }
     move_sorted(agenda, FILTER_WOKEN, FILTER_READY);
     activate_first(agenda, FILTER_STANDING, UINT32_MAX);
@@ -119,10 +128,11 @@ agenda_begin_slice(struct agenda *agenda, const struct slice *slice)
 void
 agenda_requeue(struct agenda *agenda, struct filter *filter)
 {
-    agenda_move(agenda, filter, filter->is_behind ? FILTER_BEHIND : FILTER_READY);
+    enum filter_state state = filter->is_behind ? FILTER_BEHIND : FILTER_READY;
+    agenda_move(agenda, filter, state);
     if (!filter->has_examined) {
-        list_remove(&agenda->filters[filter->state], &filter->state_link);
-        list_prepend(&agenda->filters[filter->state], &filter->state_link);
+        list_remove(&agenda->filters[state], &filter->state_link);
+        list_insert(&agenda->filters[state], &filter->state_link, agenda->next_turn[state]);
     }
 }
 

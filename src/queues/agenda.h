@@ -31,6 +31,8 @@ struct due {
 struct agenda {
     struct list filters[FILTER_STATES]; /* In the sequence in which they entered the state. */
     struct due due;                     /* No FILTER_TIMED is due earlier. */
+    /* During a slice: the first filter of each queue that was not activated, or NULL. */
+    struct list_link *next_turn[FILTER_STATES];
 };
 
 void agenda_move(struct agenda *agenda, struct filter *filter, enum filter_state state);

@@ -373,6 +373,29 @@ an_unfunded_order_gives_its_kitchen_no_priority(void **state)
     market_close(m);
 }
 
+/* The account changes before each slice, and blocks more orders than a slice examines. */
+static void
+a_busy_blocker_starves_no_other_kitchen(void **state)
+{
+    (void)state;
+    struct market *m = market_open();
+    assert_true(world_define(&m->world, account_source)->changed);
+    assert_applied(world_create(&m->world, "de", "account", "", NULL));
+    const struct seeker *other = start_kitchen(m, 0);
+    for (uint32_t i = 1; i < KITCHENS; i++) {
+        create_bill(m, numbered(m, "large", i), i, 9);
+        (void)start_take(m, i, "bill", list_of(&m->arena, numbered(m, "kitchen=k", i)));
+    }
+    (void)finish_search(m);
+    create_bill(m, "job", 0, 1);
+    for (uint32_t i = 0; i < 2 * KITCHENS / SLICE_FILTERS && other->result != SEARCH_FOUND; i++) {
+        assert_applied(world_send(&m->world, "de", "pay", "size=1", NULL));
+        run_slice(m);
+    }
+    cook(m, other, "job");
+    market_close(m);
+}
+
 /* The takes accept the same orders, but each has its own filter. */
 static void
 many_kinds_of_takes_are_served_in_turn(void **state)
@@ -555,6 +578,7 @@ main(void)
         cmocka_unit_test(the_longest_wait_ends_first),
         cmocka_unit_test(a_shared_resource_goes_to_the_oldest_order),
         cmocka_unit_test(an_unfunded_order_gives_its_kitchen_no_priority),
+        cmocka_unit_test(a_busy_blocker_starves_no_other_kitchen),
         cmocka_unit_test(many_kinds_of_takes_are_served_in_turn),
         cmocka_unit_test(a_take_is_filled_from_behind_a_backlog),
         cmocka_unit_test(time_wakes_a_sleeping_take),

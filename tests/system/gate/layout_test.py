@@ -133,6 +133,7 @@ class Lists(LayoutTest):
         self.tap("#reasons button", "fraud")
         self.loaded("1 of 3")
         self.assertEqual(self.text("#selection b"), "1 selected")
+        self.assertEqual(len(self.texts("#reasons input:enabled")), 1)
 
     def test_the_dialog_sums_money_and_warns_of_ending_orders(self):
         amounts = [("EUR", 2**62, 1), ("eur", 2**62 + 1, 1), ("JPY", 500, 1), (MARKUP, 7, 1), ("JPY", 9, 0)]

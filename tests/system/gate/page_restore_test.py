@@ -1,5 +1,5 @@
 """
-Goal: an open page drops the definitions that a restore has lost.
+Goal: an open page drops the definitions and the selected orders that a restore has lost.
 Method: a browser shows the page while the only node is restored, and a version gets another definition.
 """
 
@@ -13,6 +13,13 @@ description: {}
 initial: A
 states: {{A: {{final: true}}}}
 events: {{}}
+"""
+CHARGE = """
+machine: charge
+version: 1
+initial: DUE
+states: {DUE: {}, DEAD: {}, PAID: {final: true}}
+events: {fail: {from: DUE, to: DEAD}, retry: {from: DEAD, to: DUE}, pay: {from: DUE, to: PAID}}
 """
 
 
@@ -32,16 +39,42 @@ class Restored(page.PageTest):
     def description(self):
         return self.browser.run("readOutline('note', 1).then((outline) => outline.description)")
 
-    def test_a_version_is_read_again(self):
-        data, backup = self.cluster.data(1), self.cluster.directory / "backup.tar"
+    def back_up(self, name):
+        backup = self.cluster.directory / f"{name}.tar"
         harness.ctl("backup", "create", backup, endpoints=self.cluster.addresses())
-        self.browser.look_at(f"{self.url}#?show=feed")
-        self.put("lost")
-        self.assertEqual(self.description(), "lost")
+        return backup
+
+    def restore(self, backup):
+        data = self.cluster.data(1)
         self.cluster.kill(1)
-        data.rename(data.with_name("lost"))
+        data.rename(data.with_name(f"lost-{backup.stem}"))
         harness.output([harness.SERVER, "restore", "--from", backup, "--data", data, "--id", "1",
                         f"--member=1={self.cluster.address(1)}"])
         self.cluster.restart(1)
+
+    def test_a_version_is_read_again(self):
+        backup = self.back_up("empty")
+        self.browser.look_at(f"{self.url}#?show=feed")
+        self.put("lost")
+        self.assertEqual(self.description(), "lost")
+        self.restore(backup)
         self.put("restored")
         self.assertEqual(self.description(), "restored")
+
+    def test_an_order_with_the_same_version_is_not_retried(self):
+        with self.cluster.at(1) as client:
+            client.call("machine.put", source=CHARGE)
+            client.call("order.create", id="c-1", machine="charge")
+            backup = self.back_up("due")
+            client.call("order.transition", id="c-1", event="fail", reason="unavailable")
+        self.browser.look_at(f"{self.url}#charge")
+        self.tap("#rows input", "c-1")
+        self.tap("#selection button", "retry")
+        self.see("Send to 1 order", "#ask")
+        self.restore(backup)
+        with self.cluster.at(1) as client:
+            client.call("order.transition", id="c-1", event="fail", reason="fraud")
+        self.see("fraud", "#rows")
+        self.assertEqual(self.browser.run("selection.size"), 0)
+        self.tap("#ask button", "Preview")
+        self.see("Nothing will change", "#ask")

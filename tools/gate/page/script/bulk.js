@@ -38,9 +38,9 @@ class BulkSend {
   }
 
   async previewItem(item) {
-    // After retention has removed an order, a new one can have its id and its version.
+    // After a restore, or a removal by retention, the same id and version can have other values.
     const current = await callGateway(`/orders/${path(item.target.id)}`).catch((error) => (error.status === 404 ? null : Promise.reject(error)));
-    if (current && current.created_at !== item.target.created_at) {
+    if (current && (current.created_at !== item.target.created_at || current.updated_at !== item.target.updated_at)) {
       Object.assign(item, { status: 'skipped', why: CHANGED });
       return;
     }

@@ -117,7 +117,7 @@ async function confirmNewOrder() {
       const id = form.elements[own.name].value;
       const receipt = await callGateway('/orders', { method: 'POST', headers,
         body: `{"machine":${JSON.stringify(machine)},${id && `"id":${JSON.stringify(id)},`}"attributes":${attributes}}` });
-      choose({ order: receipt.id });
+      choose({ order: receipt.id, show: null });
     },
   });
 }

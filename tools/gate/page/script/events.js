@@ -28,12 +28,17 @@ function receiveEvent(event) {
   if (shown !== 'order' && event.id === order?.id && event.seq > order.seq) order = null; // The list must not show this copy.
 }
 
-/* After a restore, the version of a machine may have another definition, and a seq another event. */
-function forgetOutlines() {
+/* After a restore, the version of a machine may have another definition, a seq another event, and the version of an
+ * order other values. */
+function discardCopies() {
   outlines.clear();
   diagnoses.clear();
   for (const [name, machine] of machines) if (name !== chosen.machine || shown !== 'orders') delete machine.outline;
   redrawMachine();
+  order = null;
+  discardList();
+  redraw();
+  dispatchEvent(new Event('positionlost'));
 }
 
 function drawFeed() {
@@ -72,7 +77,7 @@ function receiveMessage(event, data) {
   $('#silent').hidden = true;
   watchSilence();
   if (event === 'order') receiveEvent(data);
-  if (event === 'position_lost') forgetOutlines();
+  if (event === 'position_lost') discardCopies();
 }
 
 /* Opens the stream of events at `fromSeq`, or else where the last stream ended. */

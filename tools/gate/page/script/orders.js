@@ -174,7 +174,7 @@ function leaveList() {
   if (loaded.length === 0) [listed, listedKey] = [null, null]; // Also stops a search for failing jobs.
 }
 
-/* Drops the kept list, even while it is hidden, because its rows may contain erased values. */
+/* Drops the kept list, even while it is hidden, because its rows may contain erased or lost values. */
 function discardList() {
   [listed, loaded] = [null, []];
   selection.clear();

@@ -46,7 +46,7 @@ function groupItem([reason, orders]) {
     shownReason = shownReason === reason ? null : reason;
     drawList();
   };
-  return element('li', {}, selectionBox(orders, `Select the group ${reason}`),
+  return element('li', {}, selectionBox([null, reason].includes(shownReason) ? orders : [], `Select the group ${reason}`),
     element('button', { type: 'button', title: `Show only ${reason}`, 'data-key': reason, 'aria-pressed': String(reason === shownReason), onclick },
       element('span', { className: 'cut' }, reason), element('b', { className: 'number' }, number(orders.length))));
 }

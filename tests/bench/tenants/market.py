@@ -25,7 +25,7 @@ from harness import Cluster
 from queueing.common import Row, new_cluster
 
 WORKERS_PER_CLIENT = 100
-STARVED_S = 15  # An order that is not delivered this long after the end of the load has starved.
+STARVED_S = 5  # An order that is not delivered this long after the end of the load has starved.
 Call = Coroutine[Any, Any, Any]
 
 

@@ -97,8 +97,8 @@ activate_first(struct agenda *agenda, enum filter_state state, uint32_t count)
     agenda->next_turn[state] = agenda->filters[state].first;
 }
 
-/* Filters that a blocker has woken may compete for its units. In a shared walk, the oldest order
- * that these suffice for comes first. In turns, the oldest takes do. */
+/* Filters that a blocker has woken may compete for its units. Only a shared walk finds the
+ * oldest order that these suffice for. */
 static void
 activate_competitors(struct agenda *agenda)
 {

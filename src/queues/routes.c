@@ -144,6 +144,7 @@ deliver_by_hash(struct scan *scan, const struct cohort *cohort,
         if (indexes_match(indexes, QO_DEFINITIONS_MAX, row->record.attributes, route->match)) {
             add_position(skips, filter, row->range);
             filter->returned_rows += cohort == NULL;
+            filter->alone_slice = cohort != NULL ? 0 : filter->alone_slice;
             count++;
         }
     }

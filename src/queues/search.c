@@ -188,6 +188,25 @@ walk_all(struct scan *scan)
     mem_free(group);
 }
 
+/* A busy blocker keeps returning old orders, so the shared walk may never reach a newer one. Routed
+ * filters that are behind therefore also take turns walking alone, first those with new orders. */
+static void
+walk_one_alone(struct scan *scan)
+{
+    struct filter *next = NULL;
+    LIST_EACH (struct filter, filter, scan->filters, state_link) {
+        if (filter->is_behind && filter->route.cohort != NULL &&
+            (next == NULL || filter->alone_slice < next->alone_slice) &&
+            next_position(scan, filter) != POSITION_END) {
+            next = filter;
+        }
+    }
+    if (next != NULL) {
+        next->alone_slice = scan->search->slices;
+        walk(scan, &next, 1, LONG_SCAN_WORK);
+    }
+}
+
 static bool
 needs_routed_rows(struct scan *scan, struct filter *filter)
 {
@@ -414,6 +433,7 @@ end_filter(struct scan *scan, struct filter *filter)
     filter->result = result_without_orders(scan, filter, is_finished);
     uint64_t uncovered = report_proofs(scan, filter, has_reached_end);
     if (is_finished) {
+        filter->alone_slice = scan->search->slices;
         force_rescans(scan, filter, uncovered);
     }
     if (filter->unexamined.count == 0) { /* Frees the memory that a rescan has needed. */
@@ -436,6 +456,7 @@ serve_seekers(struct scan *scan)
     }
     if (scan->filters->count > 0) {
         walk_all(scan);
+        walk_one_alone(scan);
         fill_routed(scan);
     }
     LIST_EACH (struct filter, filter, scan->filters, state_link) {

@@ -266,7 +266,7 @@ static void
 a_busy_shared_account_starves_no_kitchen(void **state)
 {
     (void)state;
-    enum { BUSY = FRONT_TURN * SLICE_FILTERS, SAMPLE_STEP = 37 };
+    enum { BUSY = FRONT_TURN * SLICE_FILTERS, SAMPLE_STEP = 7 };
     struct market *m = market_open();
     assert_true(world_define(&m->world, account_source)->changed);
     assert_applied(world_create(&m->world, "de", "account", "", NULL));

@@ -61,20 +61,38 @@ class Restored(page.PageTest):
         self.put("restored")
         self.assertEqual(self.description(), "restored")
 
-    def test_an_order_with_the_same_version_is_not_retried(self):
+    def set_hidden(self, is_hidden):
+        self.browser.run(f"""Object.defineProperty(document, 'hidden',
+            {{ value: {str(is_hidden).lower()}, configurable: true }});
+            dispatchEvent(new Event('visibilitychange'))""")
+
+    def check_a_reused_version(self, order, is_hidden):
+        """After the restore, the order reaches the selected version and seq for another reason."""
         with self.cluster.at(1) as client:
             client.call("machine.put", source=CHARGE)
-            client.call("order.create", id="c-1", machine="charge")
-            backup = self.back_up("due")
-            client.call("order.transition", id="c-1", event="fail", reason="unavailable")
-        self.browser.look_at(f"{self.url}#charge")
-        self.tap("#rows input", "c-1")
+            client.call("order.create", id=order, machine="charge")
+            backup = self.back_up(order)
+            client.call("order.transition", id=order, event="fail", reason="unavailable")
+        self.browser.look_at(f"{self.url}#charge?show=feed")
+        self.see(order, "#feed tbody")
+        self.go("Orders")
+        self.tap("#rows input", order)
         self.tap("#selection button", "retry")
         self.see("Send to 1 order", "#ask")
+        if is_hidden:
+            self.set_hidden(True)
         self.restore(backup)
         with self.cluster.at(1) as client:
-            client.call("order.transition", id="c-1", event="fail", reason="fraud")
-        self.see("fraud", "#rows")
-        self.assertEqual(self.browser.run("selection.size"), 0)
-        self.tap("#ask button", "Preview")
-        self.see("Nothing will change", "#ask")
+            client.call("order.transition", id=order, event="fail", reason=f"fraud in {order}")
+        if is_hidden:
+            self.set_hidden(False)
+        self.see("The cluster was restored", "#missed")
+        self.assertEqual(self.browser.run("[selection.size, $('#ask').open]"), [0, False])
+        self.browser.click(2, 2)  # A list under the mouse does not refresh.
+        self.see(f"fraud in {order}", "#rows")
+
+    def test_dialogs_close_in_a_hidden_tab(self):
+        self.check_a_reused_version("c-1", is_hidden=True)
+
+    def test_dialogs_close_in_a_visible_tab(self):
+        self.check_a_reused_version("c-2", is_hidden=False)

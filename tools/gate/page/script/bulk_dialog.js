@@ -60,7 +60,6 @@ class BulkDialog {
     const { signal } = listeners;
     const isSending = () => this.isBusy && this.phase === 'sending';
     addEventListener('beforeunload', (event) => isSending() && event.preventDefault(), { signal });
-    addEventListener('positionlost', () => this.phase === 'sending' || this.dropPreview(), { signal });
     $('#ask').addEventListener('cancel', (event) => {
       if (isSending()) event.preventDefault();
       this.stop();

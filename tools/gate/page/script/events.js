@@ -9,6 +9,7 @@ let feedQuery = '';    // Query string with the start of the next stream. If emp
 let arrived = [];      // Events since the last call of drawFeed().
 let arrivedCount = 0;  // Number of events in this second.
 let hasWebSocket = false; // A WebSocket has opened before.
+let feedEpoch = null;
 let paused = false;
 let silenceTimer = null; // Runs from the last message, also across reconnections.
 
@@ -38,7 +39,16 @@ function discardCopies() {
   order = null;
   discardList();
   redraw();
-  dispatchEvent(new Event('positionlost'));
+}
+
+/* Detects a restore even if the stream was closed during it. Any open dialog may then describe lost events. */
+function noteEpoch(epoch) {
+  const wasRestored = feedEpoch !== null && epoch > feedEpoch; // Earlier events can have an earlier epoch.
+  feedEpoch = Math.max(epoch, feedEpoch);
+  if (!wasRestored) return;
+  $('#ask').close();
+  discardCopies();
+  Object.assign($('#missed'), { hidden: false, textContent: 'The cluster was restored, so recent changes may be lost. Check the orders again before you act.' });
 }
 
 function drawFeed() {
@@ -73,9 +83,10 @@ function watchSilence() {
   }, SILENCE_MS);
 }
 
-function receiveMessage(event, data) {
+function receiveMessage(event, data, id) {
   $('#silent').hidden = true;
   watchSilence();
+  if (id) noteEpoch(parseInt(id, 10)); // The id is EPOCH-SEQ.
   if (event === 'order') receiveEvent(data);
   if (event === 'position_lost') discardCopies();
 }
@@ -88,8 +99,8 @@ function openFeed(fromSeq) {
   source = socket;
   socket.onopen = () => { hasWebSocket = true; };
   socket.onmessage = (message) => {
-    const { event, data } = JSON.parse(message.data, parseExact);
-    receiveMessage(event, data);
+    const { event, data, id } = JSON.parse(message.data, parseExact);
+    receiveMessage(event, data, id);
   };
   socket.onclose = () => {
     if (source === socket) replaceWebSocket(2000);
@@ -107,7 +118,7 @@ function openEventSource() {
   if (silenceTimer === null) watchSilence();
   source = new EventSource(`/feed${feedQuery}${feedQuery ? '&' : '?'}notices=true`);
   for (const event of ['order', 'position', 'position_lost']) {
-    source.addEventListener(event, ({ data }) => receiveMessage(event, JSON.parse(data, parseExact)));
+    source.addEventListener(event, ({ data, lastEventId }) => receiveMessage(event, JSON.parse(data, parseExact), lastEventId));
   }
   source.onerror = () => restartFeed(2000);
 }

@@ -45,12 +45,12 @@ class Build:
         subprocess.run([self.tree / "cluster" / "local", command, "--data", self.data, *options],
                        env=self.environment, stdout=subprocess.DEVNULL, check=True)
 
-    def start(self):
-        """Starts a new cluster."""
+    def start(self, *options):
+        """Starts a new cluster, with options of `cluster/local start`."""
         if self.data.exists():
             self.stop()
             shutil.rmtree(self.data)
-        self.local("start", "--base-port", str(self.base_port))
+        self.local("start", "--base-port", str(self.base_port), *options)
 
     def stop(self):
         if self.data.exists():

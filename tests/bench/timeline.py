@@ -9,8 +9,7 @@ from drivers.report import STYLE, text
 # In pixels.
 LEFT, TOP, PLOT_WIDTH, PLOT_HEIGHT, PANEL_HEIGHT, LEGEND_WIDTH = 64, 70, 690, 160, 225, 180
 GRID_LINES_MAX = 6
-STROKES = ("stroke:var(--ours)", "stroke:var(--soft)", "stroke:#1a9e77;stroke-dasharray:6 3",
-           "stroke:#d9822b;stroke-dasharray:2 3")
+STROKES = ("stroke:var(--ours)", "stroke:var(--soft)")
 
 
 class Minute(NamedTuple):

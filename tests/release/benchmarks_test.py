@@ -50,7 +50,7 @@ TINY = {
     "size": "--orders 1000 --data {data}",
     "speed": "reads-during-writes backups",
     "start": "2",
-    "sustained": "--build {build} --baseline {build} --minutes 4 --minute-seconds 1 --chart {data}.svg",
+    "sustained": "--build {build} --minutes 4 --minute-seconds 1 --chart {data}.svg",
     "tls": "1",
     "tls-burst": "20",
     "transitions": "HEAD",

@@ -4,6 +4,7 @@ Method: run it at a tiny size. It must end normally and print figures, whose val
 """
 
 import os
+import re
 import shlex
 import subprocess
 import unittest
@@ -43,7 +44,6 @@ TINY = {
     "overview": "--orders 2000 --tabs 2 --seconds 1",
     "queues": "--scale 0.01 --rounds 1 --baseline {build} --only throughput backlog stock idle failures",
     "relay-speed": "--short",
-    "reservations": "1",
     "restart": "--orders 1000 --seconds 1 --data {data}",
     "scrapes": "1",
     "shop": "HEAD 1 5000",
@@ -64,6 +64,10 @@ class Listed(unittest.TestCase):
     def test_each_benchmark_has_a_tiny_size(self):
         programs = {path.name for path in FOLDER.iterdir() if path.is_file() and os.access(path, os.X_OK)}
         self.assertEqual(programs, set(TINY), "list each program of tests/bench in TINY")
+
+    def test_each_benchmark_is_documented(self):
+        pages = (FOLDER / "README.md").read_text() + (ROOT / "docs/reference/performance.md").read_text()
+        self.assertEqual(set(TINY) - set(re.findall(r"tests/(?:bench/)?([\w-]+)", pages)), set())
 
 
 @pytest.mark.step("benchmarks")

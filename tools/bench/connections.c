@@ -307,7 +307,7 @@ handle_answer(struct load *load, struct connection *connection, const struct wir
     }
     struct slot *slot = find_slot(load, connection, answer);
     if (slot == NULL) {
-        run_add_message(load->result, "an answer without a request");
+        run_add_message(load->result, "a response without a request");
         run_count_error(load->result, RUN_WRONG_ANSWER);
         return false;
     }

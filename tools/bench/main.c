@@ -68,14 +68,14 @@ static const struct option_spec specs[] = {
      "plain (default): transitions of a machine without rules; shop: create,\npay, ship and "
      "deliver orders of the machine order, then check the stock"},
     {KEY_ARTICLES, 0, "articles", "N",
-     "shop: number of articles, of which each order buys three; with 1, all\nbuy the same "
-     "(default 1000)"},
+     "shop: number of items, of which each order buys three; with 1, all\n"
+     "buy the same (default 1000)"},
     {KEY_BATCH, 0, "batch", "N", "send batches of N operations (default: single requests)"},
     {KEY_MIX, 0, "mix", "LIST",
      "percentage of each operation, such as transition=80,create=5,read=15\n(default "
      "transition=100)"},
     {KEY_ORDERS, 0, "orders", "N", "number of orders, created if missing (default 100000)"},
-    {KEY_PREFIX, 0, "prefix", "TEXT", "prefix of their ids, and of the articles (default bench)"},
+    {KEY_PREFIX, 0, "prefix", "TEXT", "prefix of their ids, and of the items (default bench)"},
     {KEY_RATE, 0, "rate", "N",
      "operations per second, with latency counted from when each was due\n(default: a closed loop, "
      "as fast as possible)"},
@@ -88,7 +88,7 @@ static const struct option_spec specs[] = {
     {KEY_MACHINE, 0, "machine", "FILE", "use this machine instead of the built-in `bench`"},
     {KEY_PIDS, 0, "pids", "LIST", "process ids of the nodes, to report their CPU time"},
     {KEY_DATA, 0, "data", "DIR", "find the process ids in this directory of cluster/local"},
-    {KEY_SEED, 0, "seed", "N", "seed of the random choices (default: random; see the report)"},
+    {KEY_SEED, 0, "seed", "N", "random seed (default: random; see the report)"},
     OPTION_CLUSTER(KEY_CLUSTER),
     {KEY_TOKEN_FILE, 0, "token-file", "FILE",
      "file with your access token (default: QUORDER_TOKEN_FILE)"},
@@ -120,16 +120,17 @@ print_bench_help(void)
     printf("Measure the speed of a Quorder cluster and check every receipt.\n\n"
            "Usage: quorder-bench [options]\n\n");
     options_help(stdout, specs, SPECS_COUNT, NULL, NULL);
-    printf("\nThe machine and the orders stay in the cluster, unless the definition has `keep`,\n"
-           "which removes ended orders. Use a cluster that exists only for measuring.\n"
-           "\nExamples:\n"
-           "  quorder-bench                                      the defaults\n"
-           "  quorder-bench -c 64 -n 1 -s 60 --runs 5 -o json    median of five runs\n"
-           "  quorder-bench --workload shop -n 1                 a shop with 64 clients\n"
-           "  quorder-bench --rate 10000 --mix transition=90,read=10\n"
-           "  quorder-bench -c 1 -n 1 --orders 1000              latency of a single client\n\n"
-           "Exit status: 0 all answers and the stock correct and all outcomes known, 1 otherwise,\n"
-           "2 invalid usage, 3 no node reachable, 5 no leader.\n");
+    printf(
+        "\nThe machine and the orders stay in the cluster, unless the definition has `keep`,\n"
+        "which removes ended orders. Use a cluster that exists only for measuring.\n"
+        "\nExamples:\n"
+        "  quorder-bench                                      the defaults\n"
+        "  quorder-bench -c 64 -n 1 -s 60 --runs 5 -o json    median of five runs\n"
+        "  quorder-bench --workload shop -n 1                 a shop with 64 clients\n"
+        "  quorder-bench --rate 10000 --mix transition=90,read=10\n"
+        "  quorder-bench -c 1 -n 1 --orders 1000              latency of a single client\n\n"
+        "Exit status: 0 all responses and the stock correct and all outcomes known, 1 otherwise,\n"
+        "2 invalid usage, 3 no node reachable, 5 no leader.\n");
 }
 
 /* Parses one item of --mix, such as `read=15`, and moves `at` past it. */

@@ -289,9 +289,9 @@ check_receipt(struct op_world *world, const struct op *op, uint32_t part,
     if (!wire_read_receipt(reader, &got)) {
         reject_answer(verdict, "malformed receipt", id, 0, 0);
     } else if (!bytes_equal(got.id, id)) {
-        reject_answer(verdict, "the receipt belongs to another order", id, 0, 0);
+        reject_answer(verdict, "the receipt belongs to a different order", id, 0, 0);
     } else if (!bytes_equal(got.machine, want.machine)) {
-        reject_answer(verdict, "the receipt has another machine", id, 0, 0);
+        reject_answer(verdict, "the receipt has the wrong machine", id, 0, 0);
     } else if (got.version != want.version) {
         reject_answer(verdict, "the receipt has an unexpected version", id, got.version,
                       want.version);
@@ -318,7 +318,7 @@ check_order(struct op_world *world, const struct op *op, const struct wire_order
         got->state.data != NULL ? machine_state_find(world->cycle->machine, got->state) : -1;
     bool is_exact = op->kind == OP_READ && world->consistency == WIRE_LINEARIZABLE;
     if (!bytes_equal(got->id, id) || state < 0) {
-        reject_answer(verdict, "the answer has another order or an unknown state", id, 0, 0);
+        reject_answer(verdict, "the response has the wrong order or an unknown state", id, 0, 0);
     } else if (op->kind == OP_REFRESH) {
         if (got->version < order->version) {
             reject_answer(verdict, "an acknowledged version is lost", id, got->version,
@@ -331,12 +331,12 @@ check_order(struct op_world *world, const struct op *op, const struct wire_order
         verdict->outcome = OP_DONE;
     } else if (got->version > order->version || (is_exact && got->version != order->version)) {
         /* No other request for this order is in flight, so its version cannot have changed. */
-        reject_answer(verdict, "a read has another version than the last receipt", id, got->version,
+        reject_answer(verdict, "a read's version differs from the last receipt", id, got->version,
                       order->version);
     } else if (got->version == order->version &&
                (got->seq != order->seq || (uint32_t)state != order->state)) {
-        reject_answer(verdict, "a read has another seq or state than the last receipt", id,
-                      got->seq, order->seq);
+        reject_answer(verdict, "a read's seq or state differs from the last receipt", id, got->seq,
+                      order->seq);
     } else {
         verdict->outcome = OP_DONE;
     }

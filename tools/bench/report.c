@@ -166,7 +166,7 @@ print_load(FILE *out, const struct report *report)
             options->connections, options->outstanding,
             options->rate > 0 ? "fixed rate" : "closed loop", report->machine);
     if (report->articles > 0) {
-        fprintf(out, "whole lives, %u article%s\n", report->articles,
+        fprintf(out, "full lifecycles, %u item%s\n", report->articles,
                 report->articles == 1 ? "" : "s");
         fprintf(out, "stock          %s",
                 report->stock_is_wrong ? "NOT confirmed" : "matches the receipts");

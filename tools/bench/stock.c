@@ -55,7 +55,7 @@ read_some_articles(const struct shop *shop, struct qo_client *client, uint32_t f
                    decode_articles(bytes_make(list.raw, list.raw_size), count, articles + first);
     if (!is_read) {
         fprintf(stderr, "quorder-bench: cannot read the stock: %s\n",
-                failure != NULL ? failure->message : "malformed answer");
+                failure != NULL ? failure->message : "malformed response");
     }
     qo_result_free(result);
     qo_request_free(request);
@@ -143,7 +143,7 @@ stock_check(const struct shop *shop, struct qo_client *client)
         }
     }
     if (wrong > DIFFERENCES_SHOWN) {
-        fprintf(stderr, "quorder-bench: the stock of %u articles is wrong\n", wrong);
+        fprintf(stderr, "quorder-bench: the stock of %u items is wrong\n", wrong);
     }
     mem_free(found);
     return is_read && wrong == 0;

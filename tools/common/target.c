@@ -92,7 +92,7 @@ target_open(const char *program, const struct endpoints *endpoints, uint32_t dea
     if (error != 0) {
         endpoints_text(endpoints, ", ", listed, sizeof listed);
         fprintf(stderr,
-                "%s: no node answers at %s (%s). Start a cluster (cluster/local start), or set "
+                "%s: no node responds at %s (%s). Start a cluster (cluster/local start), or set "
                 "its addresses with --endpoints.\n",
                 program, listed, endpoints_why(error));
         *status_out = EXIT_UNREACHABLE;

@@ -64,7 +64,8 @@ static const struct option_spec specs[] = {
      "write each acknowledged event to FILE, as one JSON object per line"},
     {KEY_ENCODING, 0, "encoding", "NAME",
      "encoding of FILE, such as windows-1252 (default: detected)"},
-    {KEY_TIMEOUT, 't', "timeout", "TIME", "time limit of each request, with retries (default 60s)"},
+    {KEY_TIMEOUT, 't', "timeout", "TIME",
+     "timeout of each request, including retries (default 60s)"},
     OPTION_CLUSTER(KEY_CLUSTER),
     {KEY_TOKEN_FILE, 0, "token-file", "FILE",
      "file with your access token (default: QUORDER_TOKEN_FILE)"},
@@ -87,14 +88,16 @@ struct settings {
 static void
 print_replay_help(void)
 {
-    printf("quorder-replay: send the events of real orders to a cluster, in the order of their "
-           "times.\n\n"
+    printf("quorder-replay: send the events of real orders to a cluster, in chronological "
+           "sequence.\n\n"
            "Usage: quorder-replay [FILE] [options]\n\n"
            "FILE is a table (CSV) or JSON with the columns\n"
            "  order_id, customer_id, status, purchased_at, approved_at, carrier_at, delivered_at,\n"
            "  estimated_at\n"
            "in any order. Times are written as 2017-10-02T10:56:00Z or 2017-10-02 10:56 (UTC). The "
-           "time\nof a step that did not happen is empty.\n\nOptions:\n");
+           "time\n"
+           "of a step that did not happen is empty.\n\n"
+           "Options:\n");
     options_help(stdout, specs, SPECS_COUNT, NULL, NULL);
     printf("\nExamples:\n"
            "  quorder-replay orders.csv\n"

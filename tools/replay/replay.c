@@ -100,7 +100,7 @@ count_failures(struct replay *replay, bool is_decided, const struct qo_failure *
     replay->failures_in_sequence = is_decided ? 0 : replay->failures_in_sequence + 1;
     if (replay->failures_in_sequence > replay->options->workers && !replay->has_given_up) {
         replay->has_given_up = true;
-        fprintf(stderr, "quorder-replay: gave up after %u failures in sequence: %s: %s\n",
+        fprintf(stderr, "quorder-replay: gave up after %u consecutive failures: %s: %s\n",
                 replay->failures_in_sequence, qo_code_name(failure->code), failure->message);
     }
 }
@@ -186,7 +186,7 @@ check_receipt(struct order_state *state, const struct qo_receipt *receipt, const
 {
     const char *fault = NULL;
     if (strcmp(receipt->id, id) != 0 || !bytes_equal(bytes_text(receipt->event), event)) {
-        fault = "is of another order or event";
+        fault = "is for another order or event";
     } else if (state->existed) {
         fault = NULL; /* Events of an earlier run may lie between the two receipts. */
     } else if (receipt->version != state->version + 1) {

@@ -260,7 +260,7 @@ report_table(FILE *out, const struct report *report)
             "  %8u  an event was refused\n"
             "  %8u  the row's times lead beyond its status\n"
             "  %8u  an event failed or was not sent\n"
-            "  %8u  answers contradict each other\n"
+            "  %8u  responses contradict each other\n"
             "  %8u  the row is invalid and was not replayed\n",
             totals.in_status, report->rows->count, totals.endings[ENDING_SMOOTH],
             totals.endings[ENDING_REFUSED], totals.endings[ENDING_BACKWARD],

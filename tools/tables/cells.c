@@ -65,8 +65,8 @@ records_check_id(const struct records *records, struct record *record, const cha
     } else if (cell_is_error(text)) {
         reject_error(record, word, text);
     } else if (cell_is_rule(value_from_sheet(text))) {
-        (void)record_reject(record, "the %s is only a line, '%.*s'; write the real value", word,
-                            BYTES_FORMAT(value_from_sheet(text)));
+        (void)record_reject(record, "the %s is only a separator line, '%.*s'; write the real value",
+                            word, BYTES_FORMAT(value_from_sheet(text)));
     } else if (survey_has_added_decimal(text)) {
         (void)record_reject(record,
                             "a program has changed the %s to '%.*s'; write it without the decimal",
@@ -97,12 +97,12 @@ check_string_cell(const struct records *records, struct record *record, uint32_t
     }
     reject_hidden_end(record, word, cell);
     if (records->survey != NULL && survey_similar_value(records->survey, column, cell, lines)) {
-        (void)record_reject(record,
-                            "the values of `%.*s` in lines %llu and %llu differ only in their "
-                            "zeros; write each value always in the same way, or use a JSON file if "
-                            "they are different values",
-                            BYTES_FORMAT(machine_attribute_name(records->machine, attribute)),
-                            (unsigned long long)lines[0], (unsigned long long)lines[1]);
+        (void)record_reject(
+            record,
+            "the values of `%.*s` in lines %llu and %llu differ only in their zeros; write each "
+            "value consistently, or use a JSON file if they are different values",
+            BYTES_FORMAT(machine_attribute_name(records->machine, attribute)),
+            (unsigned long long)lines[0], (unsigned long long)lines[1]);
     }
 }
 
@@ -249,7 +249,7 @@ check_currencies(const struct records *records, struct record *record, const str
             found->names[0], (unsigned long long)found->lines[0], found->names[1],
             (unsigned long long)found->lines[1],
             is_money(records, field) ? "use the factor " MONEY_FACTOR " in its --map"
-                                     : "import each currency from a file of its own");
+                                     : "import each currency from a separate file");
     }
 }
 

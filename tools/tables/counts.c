@@ -97,7 +97,7 @@ counts_explain_limit(enum machine_type type, json_t *counts, char why[VALUE_WHY_
         return false;
     }
     if (json_object_size(counts) > QO_COUNTS_MAX) {
-        (void)snprintf(why, VALUE_WHY_SIZE, "has %zu names; an order can count at most %u things",
+        (void)snprintf(why, VALUE_WHY_SIZE, "has %zu names; an order can count at most %u items",
                        json_object_size(counts), QO_COUNTS_MAX);
         return true;
     }

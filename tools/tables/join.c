@@ -66,7 +66,7 @@ records_merge(const struct records *records, struct record *record, uint16_t att
     }
     if (json_object_size(map) > QO_COUNTS_MAX && record->problem == NULL) {
         (void)record_reject(record,
-                            "`%.*s` has too many names; an order can count at most %u things",
+                            "`%.*s` has too many names; an order can count at most %u items",
                             BYTES_FORMAT(name), QO_COUNTS_MAX);
     }
     return agrees;

@@ -193,7 +193,7 @@ convert_to_minor_units(struct record *record, uint16_t attribute, json_t *stored
     int decimals = currency_decimals(code);
     if (decimals == UNKNOWN_CURRENCY) {
         (void)record_reject(record,
-                            "the currency of `%.*s` (`%.*s`) is missing or not a code of ISO 4217; "
+                            "the currency of `%.*s` (`%.*s`) is missing or not an ISO 4217 code; "
                             "correct it, or use a factor such as *100 in place of " MONEY_FACTOR,
                             BYTES_FORMAT(name),
                             BYTES_FORMAT(machine_attribute_money(record->machine, attribute)));

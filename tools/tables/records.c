@@ -296,7 +296,7 @@ reject_doubtful_id(const struct records *records, struct record *record)
     } else if (!records->is_export && survey_similar(survey, record->id, lines)) {
         (void)record_reject(record,
                             "the %ss in lines %llu and %llu differ only in their zeros or in "
-                            "full-width characters; write each %s always in the same way",
+                            "full-width characters; write each %s consistently",
                             word, (unsigned long long)lines[0], (unsigned long long)lines[1], word);
     }
 }
@@ -314,7 +314,7 @@ skips_row(const struct records *records, const struct csv_row *row, enum row_rol
     const char *what = row->line == survey->units_line                          ? "a row of units"
                        : row->line == survey->totals_line || role == ROW_TOTALS ? "a row of totals"
                        : role == ROW_HEADER ? "a repeated header"
-                       : role == ROW_RULE   ? "a separating line"
+                       : role == ROW_RULE   ? "a separator line"
                        : role == ROW_FOOTER ? "a footer"
                                             : NULL;
     if (what != NULL && !records->is_comparing) {

@@ -155,7 +155,7 @@ has_fixed_columns(const struct records *records)
         }
     }
     if (!has_any) {
-        fprintf(stderr, "%s: '%s' has no row of column names, such as %s.\n",
+        fprintf(stderr, "%s: '%s' has no header row with column names, such as %s.\n",
                 records->options->program, records->options->path, columns->names[0]);
     } else if (missing != NULL) {
         fprintf(stderr, "%s: '%s' has no column '%s'.\n", records->options->program,

@@ -196,8 +196,8 @@ print_next_step(const struct booking *booking, enum qo_outcome outcome, enum qo_
     unsigned long long line = booking->articles[done].line;
     if (outcome == QO_OUTCOME_UNKNOWN) {
         fprintf(stderr,
-                "%u of %u articles are booked, and possibly %u more from line %llu on. Repeat the "
-                "command with the same --id to continue.\n",
+                "%u of %u items are booked, and possibly %u more from line %llu on. Run the "
+                "command again with the same --id to continue.\n",
                 done, booking->count, booking->order.count, line);
         return;
     }
@@ -205,7 +205,7 @@ print_next_step(const struct booking *booking, enum qo_outcome outcome, enum qo_
         fprintf(stderr, "This command has booked nothing.\n");
     }
     if (done > 0) {
-        fprintf(stderr, "%u of %u articles are booked: those before line %llu.\n", done,
+        fprintf(stderr, "%u of %u items are booked: those before line %llu.\n", done,
                 booking->count, line);
     }
     if (code == QO_CODE_ALREADY_EXISTS) {
@@ -242,8 +242,9 @@ report_failure(struct booking *booking, enum qo_outcome outcome, struct qo_failu
     }
     if (failure.code == QO_CODE_VERSION_CONFLICT) {
         fprintf(stderr,
-                "quorderctl: version_conflict: %s\nSee what has moved with quorderctl "
-                "resource history, then correct the quantity and `expect_capacity`.\n",
+                "quorderctl: version_conflict: %s\n"
+                "Review the stock movements with quorderctl resource history, then correct the "
+                "quantity and `expect_capacity`.\n",
                 failure.message);
     } else {
         ctl_explain_failure(booking->ctl, outcome, &failure, NULL);
@@ -557,7 +558,7 @@ print_sums(const struct booking *booking)
     if (changes > 0) {
         ctl_print_rows(ctl, booking->changes, change_columns, CHANGE_COLUMNS);
     }
-    printf("%u article%s in %u order%s: %u %s, %u booked before", booking->count,
+    printf("%u item%s in %u order%s: %u %s, %u booked before", booking->count,
            booking->count == 1 ? "" : "s", booking->orders, booking->orders == 1 ? "" : "s",
            booking->booked, ctl->dry_run ? "would be booked" : "booked", booking->repeated);
     if (ctl->dry_run) {

@@ -140,8 +140,8 @@ add_up_rows(struct capacity_row *first, struct capacity_row *row)
 {
     if (first->expected >= 0 && row->expected >= 0 && first->expected != row->expected) {
         (void)record_reject(&row->record,
-                            "an earlier row of '%s' has another `expect_capacity`; write the "
-                            "capacity of the whole article",
+                            "an earlier row of '%s' has a different `expect_capacity`; write the "
+                            "capacity of the whole item",
                             row->name);
     } else if (row->capacity > QO_COUNT_MAX - first->capacity) {
         (void)record_reject(&row->record, "the sum of '%s' is too large", row->name);
@@ -182,7 +182,7 @@ resolve_repeated(struct capacity_file *file)
     }
     if (first_added != NULL) {
         fprintf(stderr,
-                "Adding %u row%s to an earlier row of the same article, first '%s' in line %llu.\n",
+                "Adding %u row%s to an earlier row of the same item, first '%s' in line %llu.\n",
                 added, added == 1 ? "" : "s", first_added->name,
                 (unsigned long long)first_added->record.line);
     }
@@ -376,8 +376,9 @@ handle_result(struct capacity_file *file, struct capacity_row *row, const struct
         return EXIT_OK;
     }
     fprintf(stderr,
-            "quorderctl: stopped at line %llu: %s: %s\nRepeat the command to continue; resources "
-            "that have their capacity already do not change.\n",
+            "quorderctl: stopped at line %llu: %s: %s\n"
+            "Fix the error, then run the command again to continue; capacities that are already "
+            "set do not change.\n",
             (unsigned long long)row->record.line, qo_code_name(failure->code), failure->message);
     return ctl_exit_status(outcome, failure->code);
 }

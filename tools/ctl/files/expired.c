@@ -111,8 +111,8 @@ expired_warn(struct expired *expired)
     if (expired->unknown > 0) {
         fprintf(stderr,
                 "Cannot tell whether an earlier import has skipped the timeouts of %llu existing "
-                "order%s. Repeat it with the original file and --machine-version, or check "
-                "`deadline` in `quorderctl order export -o jsonl`.\n",
+                "order%s. Run the import again with the original file and --machine-version, or "
+                "check `deadline` in `quorderctl order export -o jsonl`.\n",
                 (unsigned long long)expired->unknown, expired->unknown == 1 ? "" : "s");
     }
     if (expired->total == 0) {
@@ -132,11 +132,11 @@ expired_warn(struct expired *expired)
                     "the next due time with `quorderctl order amend` instead.\n");
     if (expired->total > EXPIRED_LISTED_MAX) {
         fprintf(stderr,
-                "-o json lists only the latest %d. To list all, split the file, and repeat the "
-                "command for each part.\n",
+                "-o json lists only the latest %d. To list all, split the file, and run the "
+                "command again for each part.\n",
                 EXPIRED_LISTED_MAX);
     } else if (expired->total > count) {
-        fprintf(stderr, "To list all, repeat the command with -o json.\n");
+        fprintf(stderr, "To list all, run the command again with -o json.\n");
     }
 }
 

@@ -288,7 +288,7 @@ forecast_print_gaps(const struct forecast *forecast)
                 json_string_value(mirror->problem));
     }
     if (forecast->has_access_control) {
-        fprintf(stderr, "Not predicted: refusals because of your rights and roles.\n");
+        fprintf(stderr, "Not predicted: refusals because of your permissions and roles.\n");
     }
     if (forecast->has_due_timeout) {
         fprintf(stderr, "Not predicted: timeouts that fire during the real run. They can change "

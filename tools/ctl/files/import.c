@@ -134,10 +134,9 @@ read_level(struct import *import)
         status = EXIT_ERROR;
     }
     if (status == EXIT_OK && !wants_events && !import->places_orders) {
-        fprintf(
-            stderr,
-            "Sending the events that lead each order to its state, with all their effects: this "
-            "cluster can place orders only after `quorderctl cluster upgrade`.\n");
+        fprintf(stderr, "Sending the events that lead each order to its state, with all their "
+                        "effects: this cluster can import orders directly into a state only after "
+                        "`quorderctl cluster upgrade`.\n");
     }
     qo_result_free(result);
     return status;
@@ -477,8 +476,9 @@ stop_import(struct import *import, const struct record *record, const struct qo_
     const struct qo_failure *failure = qo_result_failure(result);
     if (import->status == EXIT_OK) {
         fprintf(stderr,
-                "quorderctl: import stopped at line %llu: %s: %s\nRepeat the command to continue; "
-                "orders that are already imported do not change.\n",
+                "quorderctl: import stopped at line %llu: %s: %s\n"
+                "Fix the error, then run the command again to continue; orders that are already "
+                "imported do not change.\n",
                 (unsigned long long)record->line, qo_code_name(failure->code), failure->message);
         import->status = ctl_exit_status(qo_result_outcome(result), failure->code);
     }
@@ -610,10 +610,11 @@ import_all(struct import *import)
     }
     const char *failure = records_failure(import->records);
     if (failure != NULL && import->status == EXIT_OK) {
-        fprintf(stderr,
-                "quorderctl: '%s' %s.\nThe orders before that are imported. Correct the file, then "
-                "repeat the command.\n",
-                import->options.path, failure);
+        fprintf(
+            stderr,
+            "quorderctl: '%s' %s.\n"
+            "The orders before that are imported. Correct the file, then run the command again.\n",
+            import->options.path, failure);
         import->status = EXIT_ERROR;
     }
 }
@@ -657,8 +658,8 @@ report_other_versions(const struct import *import)
     uint64_t count = import->other_versions;
     if (count > 0 && !import->keeps_versions && import->ctl->machine_version == 0) {
         fprintf(stderr,
-                "Using version %u for %llu order%s with another `machine_version` in the file. To "
-                "keep that, add --keep-versions.\n",
+                "Using version %u for %llu order%s with a different `machine_version` in the file. "
+                "To keep that, add --keep-versions.\n",
                 machine_version(import->plans.machine), (unsigned long long)count,
                 count == 1 ? "" : "s");
     }

@@ -109,7 +109,7 @@ new_names_report(struct ctl *ctl, const char *kind, json_t *lines)
         warn_of_similar_names(&comparison);
         if (count > 0 && ctl->book != NULL) {
             fprintf(stderr, "%zu %s new to the cluster, first '%s' in line %lld.\n", count,
-                    count == 1 ? "article is" : "articles are", json_object_iter_key(first),
+                    count == 1 ? "item is" : "items are", json_object_iter_key(first),
                     (long long)json_integer_value(json_object_iter_value(first)));
         }
     } else {

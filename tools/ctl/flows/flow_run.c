@@ -73,7 +73,7 @@ flow_run_add_machine(struct flow_run *run, const struct machine *machine, struct
                                             .column = machine_version_column(machine)};
         (void)snprintf(
             error_out->why, sizeof error_out->why,
-            "`migrate` needs the version before: add the file of version %u to the command",
+            "`migrate` needs the previous version: add the file of version %u to the command",
             machine_version(machine) - 1);
         return false;
     }

@@ -116,10 +116,11 @@ report_missing_versions(const struct writer *writer)
     for (const struct model *model = writer->models; model < writer->models + writer->models_count;
          model++) {
         if (model->oldest_version > 1 && model_has_renames(model)) {
-            fprintf(stderr,
-                    "Note: version %u of '%s' is missing or does not fit the next one, so the code "
-                    "cannot follow renames in older orders. Name the files of all versions.\n",
-                    model->oldest_version, model->name);
+            fprintf(
+                stderr,
+                "Note: version %u of '%s' is missing or is incompatible with the next one, so the "
+                "code cannot follow renames in older orders. Name the files of all versions.\n",
+                model->oldest_version, model->name);
         }
     }
 }

@@ -123,8 +123,8 @@ opening_plan_access(struct opening *opening)
     }
     if (opening->is_closed && opening->ctl->secret_file == NULL) {
         json_add(opening->obstacles,
-                 json_string("Access was restricted later, and only the members' secret can do "
-                             "that again. Start them with one, and add --secret-file."));
+                 json_string("Access was restricted later, and reapplying that needs the members' "
+                             "secret. Start the members with a secret, and add --secret-file."));
         return;
     }
     plan_principals(opening, items);

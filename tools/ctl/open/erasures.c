@@ -56,16 +56,16 @@ check_ended(struct opening *opening, const json_t *item)
                                                          "amend", "--state", state, "--reason",
                                                          "ended before the restore", "--", id));
     opening->live_again++;
-    json_add(opening->is_closed ? opening->obstacles : opening->notes,
-             json_sprintf(
-                 "Order %s was erased, but is live again. With `--except live`, it keeps its data "
-                 "until it ends. First book its missing payments, because an ended order refuses "
-                 "them. %s%s",
-                 id,
-                 state[0] != '\0' ? "To end it without the effects of its lost events, run: "
-                                  : "Then amend it to its final state, and subtract any stock "
-                                    "that it had spent with `resource put`.",
-                 state[0] != '\0' ? json_string_value(command) : ""));
+    json_add(
+        opening->is_closed ? opening->obstacles : opening->notes,
+        json_sprintf(
+            "Order %s was erased, but is live again. With `--except live`, it keeps its data until "
+            "it ends. First record its missing payments, because an ended order refuses them. %s%s",
+            id,
+            state[0] != '\0' ? "To end it without the effects of its lost events, run: "
+                             : "Then amend it to its final state, and subtract any stock "
+                               "that it had spent with `resource put`.",
+            state[0] != '\0' ? json_string_value(command) : ""));
     json_decref(command);
 }
 
@@ -227,10 +227,10 @@ note_inherited(struct opening *opening, const json_t *items)
     for (size_t i = 0; opening->is_closed && i < json_array_size(items); i++) {
         if (json_is_true(json_object_get(json_array_get(items, i), "inherited"))) {
             json_add(opening->notes,
-                     json_string(
-                         "The report has erasures from before an earlier restore, whose data may "
-                         "already be back. After the opening, rerun this command with --recreated. "
-                         "First remove the ids that you omitted then, by hand or with --except."));
+                     json_string("The report has erasures from before an earlier restore, whose "
+                                 "data may already be back. Once the cluster is open, rerun this "
+                                 "command with --recreated. First remove the ids that you omitted "
+                                 "then, by hand or with --except."));
             break;
         }
     }
@@ -302,14 +302,14 @@ opening_plan_erasures(struct opening *opening)
                               opening->unapplied));
     }
     if (missing > 0) {
-        json_add(opening->notes,
-                 json_sprintf(
-                     "Erasure was requested for %zu lost order%s. If lost orders are "
-                     "created again, rerun this command with --recreated. It goes by id, so if "
-                     "other customers get these ids, remove them from the report first. "
-                     "Running consumers would deliver the personal data of these orders, so omit "
-                     "it, or start the consumers only with that rerun.",
-                     missing, missing == 1 ? "" : "s"));
+        json_add(
+            opening->notes,
+            json_sprintf("Erasure was requested for %zu lost order%s. If lost orders are created "
+                         "again, rerun this command with --recreated. That option matches by id, "
+                         "so if other customers get these ids, remove the ids from the report "
+                         "first. Running consumers would deliver the personal data of these "
+                         "orders, so omit that data, or start the consumers only with that rerun.",
+                         missing, missing == 1 ? "" : "s"));
     }
     json_decref(forgotten);
 }

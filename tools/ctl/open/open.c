@@ -124,8 +124,8 @@ check_losses(struct opening *opening)
         (json_integer_at(report, "events") > 0 ||
          json_array_size(json_object_get(report, "unread")) > 0)) {
         json_add(opening->obstacles,
-                 json_string("Events are lost, or some changes are unknown. If you have "
-                             "restored the right moment, add --accept-loss."));
+                 json_string("Events are lost, or some changes are unknown. If you have restored "
+                             "to the intended point in time, add --accept-loss."));
     }
     if (scheduled > 0) {
         json_add(opening->notes,
@@ -224,7 +224,7 @@ plan_and_apply(struct opening *opening)
     }
     if (opening->unapplied > 0) {
         fprintf(stderr,
-                "quorderctl: no consumer was started, because erasures of the report are not "
+                "quorderctl: no consumer was started, because erasures in the report are not "
                 "applied (%zu). Add --force for restored orders, --recreated for those that were "
                 "sent again, or `--except erasures` if that is intended.\n",
                 opening->unapplied);

@@ -90,10 +90,10 @@ print_capacity_advice(const json_t *report)
     for (size_t i = 0; i < json_array_size(commands); i++) {
         const char *noun = json_string_value(json_array_get(json_array_get(commands, i), 0));
         if (noun != NULL && strcmp(noun, "resource") == 0) {
-            printf(
-                "Set capacities last, after you have booked missing payments and amended orders.\n"
-                "Each already reflects the stock spent before it was set, so subtract only the "
-                "stock spent later.\n");
+            printf("Set capacities last, after you have recorded missing payments and amended "
+                   "orders.\n"
+                   "Each already reflects the stock spent before it was set, so subtract only the "
+                   "stock spent later.\n");
             return;
         }
     }
@@ -122,8 +122,8 @@ print_losses(const json_t *report)
     print_list(stdout, "Intervals with unknown changes:", intervals, LINES_MAX);
     print_list(stdout, "Orders with lost events:", json_object_get(report, "orders"), ORDERS_MAX);
     print_list(stdout,
-               "Orders with a lost take. Their jobs may run twice, so keep workers and relays off "
-               "until you have reconciled them:",
+               "Orders whose take from a queue was lost. Their jobs may run twice, so keep workers "
+               "and relays off until you have reconciled them:",
                json_object_get(report, "taken"), LINES_MAX);
     json_decref(intervals);
 }
@@ -158,8 +158,8 @@ print_omitted(const struct opening *opening)
         json_add(lines, describe_omitted(json_array_get(groups, i)));
     }
     print_list(stdout,
-               "Erasures that --except omits. Repeat those that were no mistake with `order "
-               "forget`, or their data is served again:",
+               "Erasures that --except omits. Reapply the intended ones with `order forget`, or "
+               "their data is served again:",
                lines, SIZE_MAX);
     json_decref(lines);
     json_decref(groups);
@@ -181,16 +181,16 @@ opening_print_plan(const struct opening *opening)
     print_losses(opening->report);
     json_t *commands = list_commands(opening), *superseded = list_superseded(opening);
     print_list(stdout,
-               "Later changes that are not repeated, because one may be the mistake:", commands,
+               "Later changes that are not reapplied, because one may be the mistake:", commands,
                LINES_MAX);
     print_capacity_advice(opening->report);
     print_list(stdout,
-               "Changes to objects that changed again after another restore. Repeating one may "
+               "Changes to objects that changed again after another restore. Reapplying one may "
                "undo a restriction:",
                superseded, LINES_MAX);
     print_list(stdout, "Plan:", opening->steps, LINES_MAX);
     print_omitted(opening);
-    print_list(stdout, "Left to you:", opening->notes, LINES_MAX);
+    print_list(stdout, "Notes and manual steps:", opening->notes, LINES_MAX);
     json_decref(superseded);
     json_decref(commands);
     (void)fflush(stdout);
@@ -221,7 +221,7 @@ opening_print_result(const struct opening *opening, bool is_applied)
     if (opening->ctl->format != FORMAT_TABLE) {
         print_json(opening, is_applied);
     } else if (opening->ctl->dry_run) {
-        print_list(stdout, "A real run would refuse:", opening->obstacles, LINES_MAX);
+        print_list(stdout, "A real run would fail, because:", opening->obstacles, LINES_MAX);
         printf("\nThis was a dry run; nothing has changed.\n");
     } else if (is_applied && opening->is_closed) {
         printf("\nThe cluster is open. Timeouts, retention and scheduled erasure stay paused until "

@@ -143,8 +143,8 @@ plan_holds(struct opening *opening, json_t *existing, json_t *wanted)
     size_t count = json_object_size(existing) + adds_merged;
     if (count > QO_HOLDS_MAX) {
         json_add(opening->obstacles,
-                 json_sprintf("The cluster has its limit of %u holds, and needs another. Release "
-                              "one: nothing is removed before `timeouts resume`.",
+                 json_sprintf("The cluster has reached its limit of %u holds, and needs another. "
+                              "Release one: nothing is removed before `timeouts resume`.",
                               QO_HOLDS_MAX));
     }
     for (void *at = json_object_iter(wanted); at != NULL; at = json_object_iter_next(wanted, at)) {
@@ -171,7 +171,7 @@ note_removals(struct opening *opening)
             opening->notes,
             json_sprintf("Orders of %s that retention had removed may be back, with their personal "
                          "data. They are removed again after `timeouts resume`, unless they are "
-                         "live again, or a hold or a longer `keep` covers them. For those, repeat "
+                         "live again, or a hold or a longer `keep` covers them. For those, resend "
                          "the erasure requests that had found no order.",
                          json_string_value(json_array_get(machines, i))));
     }

@@ -338,11 +338,11 @@ print_batch_summary(struct batch *batch, int status)
     if (status == EXIT_OK && batch->has_unknown) {
         struct buf command = {0};
         repeat_put_command(batch->ctl, batch->ctl->request_id, &command);
-        fprintf(
-            stderr,
-            "quorderctl: the outcome of some operations is unknown. Repeat the command with the "
-            "same request id:\n  %.*s\n",
-            BYTES_FORMAT(command));
+        fprintf(stderr,
+                "quorderctl: the outcome of some operations is unknown. Run the command again with "
+                "the same request id:\n"
+                "  %.*s\n",
+                BYTES_FORMAT(command));
         buf_free(&command);
         return EXIT_UNKNOWN;
     }

@@ -202,7 +202,7 @@ report_lost(const struct qo_result *result)
     const char *message = qo_result_failure(result)->message;
     size_t size = strlen(message);
     size -= size > 0 && message[size - 1] == '.' ? 1 : 0;
-    fprintf(stderr, "%.*s; trying again\n", (int)size, message);
+    fprintf(stderr, "%.*s; retrying\n", (int)size, message);
 }
 
 /* Waits until a node answers, for at most --timeout. Prints a message if the first attempt fails.

@@ -149,7 +149,7 @@ choose_node(struct scan *scan)
         return status;
     }
     if (!has_leader && !is_export(ctl)) {
-        fprintf(stderr, "quorderctl: no leader answers; the last events may be missing.\n");
+        fprintf(stderr, "quorderctl: no leader responds; the last events may be missing.\n");
         return EXIT_OK;
     }
     status = await_acknowledged(ctl, scan->node);
@@ -186,7 +186,7 @@ skip_older_events(struct ctl *ctl, const struct qo_result *failed, uint64_t firs
     int status = is_export(ctl) ? ctl_check_result(ctl, failed) : EXIT_OK;
     add_kept(kept, "", (json_int_t)first_seq); /* A single entry sets the start, but no filter. */
     fprintf(stderr,
-            "Cannot find out which machines keep events before seq %llu. To read those without a "
+            "Cannot determine which machines keep events before seq %llu. To read those without a "
             "leader, name one --machine.\n",
             (unsigned long long)first_seq);
     return status;

@@ -183,7 +183,7 @@ static void
 print_spelling_hint(const struct ctl *ctl)
 {
     fprintf(stderr,
-            "Repeat the command with --spelling VALUE for each spelling that belongs to the "
+            "Run the command again with --spelling VALUE for each spelling that belongs to the "
             "person.%s\n",
             ctl->dry_run ? "" : " --dry-run lists the orders.");
 }
@@ -280,30 +280,29 @@ print_warnings(const struct ctl *ctl, const struct sum *sum)
         fprintf(stderr, "%lld %s not exist.\n", (long long)sum->unknown,
                 sum->unknown == 1 ? "order does" : "orders do");
     } else if (json_array_size(sum->spellings) > 0) {
-        fprintf(stderr, "Warning: nothing would be erased, because the orders have other spellings "
-                        "than --match, and may belong to other persons.\n");
+        fprintf(stderr, "Warning: nothing would be erased, because the orders differ in spelling "
+                        "from --match, and may belong to other people.\n");
         print_spelling_hint(ctl);
     } else if (sum->forgotten + sum->waiting == 0 && ctl->machines_count > 0) {
         fprintf(stderr, "Warning: no order matches%s, so nothing is erased.\n",
                 ctl->spellings_count > 0 ? " with this spelling" : "");
     }
     if (sum->unmarked > 0) {
-        fprintf(
-            stderr,
-            "Warning: no attribute of %lld %s is erased, because %s none as `personal`.\n"
-            "Actors, reasons and traces are erased without this mark. If attributes have "
-            "personal data too, add `personal: true` to them in a new version of the definition, "
-            "run `quorderctl machine put`, and repeat this command.\n",
-            (long long)sum->unmarked, sum->unmarked == 1 ? "order" : "orders",
-            sum->unmarked == 1 ? "its machine marks" : "their machine marks");
+        fprintf(stderr,
+                "Warning: no attribute of %lld %s is erased, because %s none as `personal`.\n"
+                "Actors, reasons and traces are erased without this mark. If attributes have "
+                "personal data too, add `personal: true` to them in a new version of the "
+                "definition, run `quorderctl machine put`, and run this command again.\n",
+                (long long)sum->unmarked, sum->unmarked == 1 ? "order" : "orders",
+                sum->unmarked == 1 ? "its machine marks" : "their machine marks");
     } else if (sum->forgotten > 0 && json_array_size(sum->erased) == 0 && !sum->lacks_details) {
-        fprintf(stderr, "Warning: no attribute is erased, because no `personal` attribute has a "
-                        "value in the ended orders or in their history. They may have been "
-                        "forgotten before.\n");
+        fprintf(stderr,
+                "Warning: no attribute is erased, because no `personal` attribute has a value in "
+                "the ended orders or in their history. Their data may already have been erased.\n");
     }
     if (sum->waiting > 0 && ctl->format == FORMAT_TABLE) {
-        fprintf(stderr, "The orders counted as waiting are still live and keep all their data; "
-                        "each is forgotten when it reaches a final state.\n");
+        fprintf(stderr, "The orders counted as waiting are still live and keep all their data; it "
+                        "is erased when each order reaches a final state.\n");
     }
     if (ctl->dry_run && ctl->format == FORMAT_TABLE) {
         fprintf(stderr, "This was a dry run: nothing has changed.\n");

@@ -164,7 +164,8 @@ run_order_count(struct ctl *ctl)
         return print_filtered(ctl, SEARCH_GROUPS);
     }
     if ((own & ~OWN(KEY_MATCH)) != 0) {
-        fprintf(stderr, "quorderctl: a plain count has only the filter --match; add --why.\n");
+        fprintf(stderr, "quorderctl: a plain count accepts only the filter --match; for other "
+                        "filters, add --why.\n");
         return EXIT_USAGE;
     }
     return count_by_state(ctl);

@@ -255,8 +255,9 @@ run_resource_history(struct ctl *ctl)
                           .option = "cursor",
                           .columns = change_columns,
                           .columns_count = sizeof change_columns / sizeof change_columns[0],
-                          .if_incomplete = "Earlier changes are missing: retention has removed "
-                                           "an event, or they are older than level 7."};
+                          .if_incomplete =
+                              "Earlier changes are missing: retention has removed an event, or "
+                              "they predate the upgrade to cluster level 7."};
     struct qo_request *request = make_read_request(ctl, "resource.history", resource.kind);
     (void)qo_request_set_text(request, "name", resource.name);
     int status = pages_fetch(&pages, request, make_change_rows);

@@ -27,7 +27,7 @@ static const struct table_column columns[] = {
 
 static const struct qo_failure undone = {
     .code = QO_CODE_REQUEST_ID_REUSED,
-    .message = "The event was undone; to repeat it, use a new list and a new --request-id."};
+    .message = "The event was undone; to resend it, use a new list and a new --request-id."};
 
 struct transitions {
     struct ctl *ctl;
@@ -65,7 +65,7 @@ skip_order(struct transitions *all, const struct selected_order *order,
     if (failure->code == QO_CODE_VERSION_CONFLICT) {
         message = "The order has changed since it was listed.";
     } else if (failure->code == QO_CODE_REQUEST_ID_REUSED && failure != &undone) {
-        message = "An earlier event has this --request-id; to send a further one, use a new id.";
+        message = "An earlier event has this --request-id; to send another one, use a new id.";
     }
     json_t *row =
         json_pack("{s:s,s:o,s:s,s:o}", "id", order->id, "version", json_natural(order->version),
@@ -251,8 +251,8 @@ print_summary(struct transitions *all)
         preview_print_end(all->omitted);
     }
     if (ctl->dry_run && all->sent > 1) {
-        fprintf(stderr,
-                "Each order was tried alone. If they compete, as for stock, fewer may succeed.\n");
+        fprintf(stderr, "Each order was checked separately. If they compete, for example for "
+                        "stock, fewer may succeed.\n");
     }
     json_decref(not_done);
     json_decref(events);

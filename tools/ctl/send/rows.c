@@ -60,7 +60,7 @@ read_carried_id(struct row *row, struct record *record)
         row->was_undone = end[0] != '\0';
         if (row->was_undone && (row->id.run == 0 || row->id.run == id.run)) {
             (void)record_reject(record,
-                                "the row was sent and then undone; to repeat it, " ROW_ADVICE);
+                                "the row was sent and then undone; to resend it, " ROW_ADVICE);
         } else if (row->was_undone) {
             id.run = row->id.run;
         } else if (id.run != 0 && row->id.run != 0 && id.run != row->id.run) {

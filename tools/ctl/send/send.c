@@ -239,7 +239,7 @@ run_order_send(struct ctl *ctl)
         return EXIT_USAGE;
     }
     if (ctl->run != NULL) {
-        fprintf(stderr, "warning: --run is deprecated, because it can repeat or drop a payment; "
+        fprintf(stderr, "warning: --run is deprecated, because it can duplicate or drop a payment; "
                         "use --request-id-column.\n");
     }
     bool has_ids = ctl->request_id_column != NULL;

@@ -144,18 +144,18 @@ reject_possible_repeat(struct sending *sending, struct step *step)
     if (!row_is_distinct(row) && (row->match == MATCH_APPLIED || row->match == MATCH_SKIPPED)) {
         step->blocks_order = true;
         (void)record_reject(&step->record,
-                            "the row seems to repeat an earlier file (see version %llu of order "
-                            "'%s'); if it is new, " ROW_ADVICE,
+                            "the row seems to duplicate one in an earlier file (see version %llu "
+                            "of order '%s'); if it is new, " ROW_ADVICE,
                             (unsigned long long)row->version, step->record.id);
     } else if (row->match == MATCH_SIMILAR && row->was_undone) {
         (void)record_reject(&step->record,
-                            "version %llu of order '%s' is an equal event, or may have replaced "
-                            "this undone row; if not, " ROW_ADVICE,
+                            "version %llu of order '%s' is an identical event, or may have "
+                            "replaced this undone row; if not, " ROW_ADVICE,
                             (unsigned long long)row->version, step->record.id);
     } else if (row->match == MATCH_SIMILAR) {
         (void)record_reject(
             &step->record,
-            "version %llu of order '%s' is an equal event; if the row is new, " ROW_ADVICE,
+            "version %llu of order '%s' is an identical event; if the row is new, " ROW_ADVICE,
             (unsigned long long)row->version, step->record.id);
     } else if (row->match == MATCH_REMOVED) {
         (void)record_reject(&step->record,
@@ -164,8 +164,8 @@ reject_possible_repeat(struct sending *sending, struct step *step)
                             step->record.id);
     } else if (row->match == MATCH_UNCHECKED) {
         sending_warn(sending, row->line,
-                     "retention has removed events of this order, so a repeat of their rows is not "
-                     "detected");
+                     "retention has removed events of this order, so a duplicate of their rows is "
+                     "not detected");
     }
 }
 
@@ -265,7 +265,8 @@ plan_valid_row(struct sending *sending, struct step *step, json_t *order)
         plan_event(sending, step, order, wanted, true);
     } else if (staying == STAYS_ALWAYS) {
         (void)record_reject(
-            &step->record, "the event stays in %.*s, so a repeat looks like a new row; " ROW_ADVICE,
+            &step->record,
+            "the event stays in %.*s, so a duplicate looks like a new row; " ROW_ADVICE,
             BYTES_FORMAT(wanted));
     } else if (row->match == MATCH_INSERTED) {
         (void)record_reject(&step->record,
@@ -291,7 +292,7 @@ step_plan(struct sending *sending, struct step *step, json_t *order)
         (void)record_reject(record, "there is no order '%s' of this machine", record->id);
     } else if (versions_of(&sending->versions, order) == NULL) {
         (void)record_reject(
-            record, "order '%s' has just got a new version of its machine; repeat the command",
+            record, "order '%s' has just moved to a new machine version; run the command again",
             record->id);
     } else if (row->match == MATCH_DIFFERENT) {
         (void)record_reject(
@@ -302,10 +303,10 @@ step_plan(struct sending *sending, struct step *step, json_t *order)
     } else if (row->match == MATCH_UNDONE) {
         (void)record_reject(record,
                             "the row was sent and then undone (version %llu of order '%s'); to "
-                            "repeat it, " ROW_ADVICE,
+                            "resend it, " ROW_ADVICE,
                             (unsigned long long)row->version, record->id);
     } else if (row->match == MATCH_BLOCKED) {
-        (void)record_reject(record, "an earlier row of order '%s' seems to be a repeat",
+        (void)record_reject(record, "an earlier row of order '%s' seems to be a duplicate",
                             record->id);
     } else {
         plan_valid_row(sending, step, order);

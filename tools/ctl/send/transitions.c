@@ -100,9 +100,9 @@ plan_transition(struct sending *sending, struct transition *one, json_t *order)
     const struct id_use *use = &one->row->use;
     struct record *record = &one->record;
     if (json_is_object(order) && !versions_own(&sending->versions, order)) {
-        (void)record_reject(record,
-                            "order '%s' has another machine; send its rows with --machine %s",
-                            record->id, json_string_value(json_object_get(order, "machine")));
+        (void)record_reject(
+            record, "order '%s' belongs to another machine; send its rows with --machine %s",
+            record->id, json_string_value(json_object_get(order, "machine")));
     } else if (use->status == ID_WITHOUT_ORDER || !json_is_object(order)) {
         (void)record_reject(record, "there is no order '%s'", record->id);
     }

@@ -90,8 +90,8 @@ consents_ask_leave(struct consents *consents, struct bytes machine, struct bytes
 {
     static const struct consent leave = {
         "--leave",
-        "the created orders stay finished, although their cause is undone. "
-        "Right for a sent notice, wrong for a paid refund",
+        "the created orders keep their final state, although their cause is undone. Right for a "
+        "sent notice, wrong for a paid refund",
         true};
     const struct machine_and_state value = join_names(machine, state);
     return consents_has_leave(consents, machine, state) ||

@@ -64,7 +64,7 @@ check_principal(struct ctl *ctl)
     json_t *machines = status == EXIT_OK ? json_of_key(result, "machines") : NULL;
     if (json_array_size(machines) > 0) {
         fprintf(stderr, "quorderctl: this principal is limited to some machines, so it cannot see "
-                        "all effects; use one without --machine.\n");
+                        "all effects; use a principal that has access to all machines.\n");
         status = EXIT_DENIED;
     }
     json_decref(machines);
@@ -134,8 +134,8 @@ check_leave(struct ctl *ctl, struct machine_cache *machines, const char *leave)
         const uint32_t version = machine_version(machine);
         machine = version > 1 ? machine_cache_get(machines, name, version - 1) : NULL;
     }
-    fprintf(stderr, "--leave: %s has no final state '%s'; only finished orders can be left.\n",
-            name, leave + size + 1);
+    fprintf(stderr, "--leave: %s has no final state '%s'; only ended orders can be left.\n", name,
+            leave + size + 1);
     return EXIT_USAGE;
 }
 

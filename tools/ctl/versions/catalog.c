@@ -40,7 +40,7 @@ fetch_version(struct catalog *catalog, const struct qo_machine *listed)
     if (is_valid) {
         (void)registry_add(catalog->registry, buf_bytes(&compiled), source, 0);
     } else if (result != NULL) {
-        fprintf(stderr, "quorderctl: cannot read version %llu of '%s'; update quorderctl.\n",
+        fprintf(stderr, "quorderctl: cannot read version %llu of '%s'; upgrade quorderctl.\n",
                 (unsigned long long)listed->version, listed->machine);
     }
     buf_free(&compiled);
@@ -126,7 +126,7 @@ catalog_open_to_migrate(struct catalog *catalog, struct ctl *ctl)
         return catalog_report_failure(catalog);
     }
     if (!ctl_can_migrate(ctl)) {
-        fprintf(stderr, "quorderctl: this command needs cluster level 8; update all members, and "
+        fprintf(stderr, "quorderctl: this command needs cluster level 8; upgrade all members, and "
                         "run `quorderctl cluster upgrade`.\n");
         return EXIT_ERROR;
     }

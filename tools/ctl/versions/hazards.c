@@ -33,7 +33,7 @@ hazards_read_accepted(const struct ctl *ctl, enum hazard_kind end, uint32_t *kin
             if (kind == HAZARD_KINDS || kind == end) {
                 struct buf known = {0};
                 hazards_put_names(&known, (1U << end) - 1);
-                fprintf(stderr, "--accept cannot have '%.*s'; choose from %.*s.\n",
+                fprintf(stderr, "--accept: invalid hazard kind '%.*s'; choose from %.*s.\n",
                         BYTES_FORMAT(name), BYTES_FORMAT(buf_bytes(&known)));
                 buf_free(&known);
                 return false;
@@ -74,7 +74,7 @@ hazards_collect(struct hazard_report *report, const struct qo_result *result)
     struct qo_value list;
     if (qo_result_value(result, "hazards", &list) &&
         !hazard_report_merge(report, bytes_make(list.raw, list.raw_size))) {
-        fprintf(stderr, "quorderctl: the cluster reports an unknown hazard; update quorderctl.\n");
+        fprintf(stderr, "quorderctl: the cluster reports an unknown hazard; upgrade quorderctl.\n");
         return EXIT_ERROR;
     }
     return EXIT_OK;

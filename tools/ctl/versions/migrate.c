@@ -228,7 +228,7 @@ run_machine_migrate(struct ctl *ctl)
         upload_warn_of_migration(&run.cluster, bytes_text(name), (uint32_t)run.oldest);
     } else if (run.migrated > 0 && !ctl->dry_run) {
         fprintf(stderr,
-                "At least %" PRIu64 " orders were migrated; repeat the command for the rest.\n",
+                "At least %" PRIu64 " orders were migrated; run the command again for the rest.\n",
                 run.migrated);
     }
     upload_free(&run.cluster);

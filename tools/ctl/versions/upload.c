@@ -68,12 +68,12 @@ upload_check(struct upload *upload)
             .why = "`migrate` needs a higher cluster level: run quorderctl cluster upgrade."};
         if ((lineage_has_migration(file->machine) && !ctl_can_migrate(ctl)) ||
             !catalog_add(&upload->catalog, file->machine, buf_bytes(&file->source), &error)) {
-            const struct qo_failure failure = {.code = QO_CODE_INVALID_MACHINE,
-                                               .message =
-                                                   "The definition does not fit the cluster.",
-                                               .line = error.line,
-                                               .column = error.column,
-                                               .why = error.why};
+            const struct qo_failure failure = {
+                .code = QO_CODE_INVALID_MACHINE,
+                .message = "The definition is incompatible with the cluster.",
+                .line = error.line,
+                .column = error.column,
+                .why = error.why};
             fprintf(stderr, "%s:%u:%u: %s\n", file->path, error.line, error.column, error.why);
             return ctl_report_failure(ctl, QO_OUTCOME_REFUSED, &failure, NULL);
         }

@@ -137,12 +137,13 @@ upload_find_hazards(struct upload *upload, const struct machine *machine, struct
     const struct machine *to = catalog_latest(&upload->catalog, machine_name(machine));
     if (machine_version(machine) < machine_version(to)) {
         hazards_add(hazards, HAZARD_OUTDATED,
-                    "new orders still get the latest version, %u: to go back, upload this "
+                    "new orders still get the latest version, %u: to roll back, upload this "
                     "definition as version %u",
                     machine_version(to), machine_version(to) + 1);
     } else if (from != NULL && from != to) {
         check_consumers(upload, from, to, hazards);
-        add_roles_only_in(to, from, "becomes an owner's, so it counts only for its own orders",
+        add_roles_only_in(to, from,
+                          "becomes an owner's role, so it applies only to that owner's orders",
                           hazards);
     }
 }
@@ -159,8 +160,8 @@ upload_guess_hazards(const struct upload *upload, const struct machine *machine,
         if (same >= 0 && !lineage_is_same(to, LINEAGE_ATTRIBUTE, owners_attribute(from, i),
                                           owners_attribute(to, (uint32_t)same))) {
             hazards_add(hazards, HAZARD_OWNERS,
-                        "the owner `%.*s` has another `is` without a rename under `migrate`, so it "
-                        "can lose its existing orders",
+                        "the owner `%.*s` has a different `is` without a rename under `migrate`, "
+                        "so it can lose its existing orders",
                         BYTES_FORMAT(role));
         }
     }
@@ -169,8 +170,8 @@ upload_guess_hazards(const struct upload *upload, const struct machine *machine,
         if (machine_attribute_indexed(from, i) &&
             lineage_find(to, LINEAGE_ATTRIBUTE, to, name) < 0) {
             hazards_add(hazards, HAZARD_ERASURE,
-                        "the indexed `%.*s` is gone without a rename under `migrate`, so a search "
-                        "for a person can miss existing orders",
+                        "the indexed `%.*s` is removed without a rename under `migrate`, so a "
+                        "search for a person can miss existing orders",
                         BYTES_FORMAT(name));
         }
     }
@@ -184,7 +185,7 @@ upload_predict_warnings(const struct upload *upload, const struct machine *machi
     const struct machine *from = catalog_latest_stored(catalog, machine_name(machine));
     const struct machine *to = catalog_latest(catalog, machine_name(machine));
     if (from != NULL) {
-        add_roles_only_in(from, to, "is no longer an owner's, so it counts for all orders",
+        add_roles_only_in(from, to, "is no longer an owner's role, so it applies to all orders",
                           hazards);
     }
 }

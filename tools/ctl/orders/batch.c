@@ -20,6 +20,7 @@
 #include "cli/repeat.h"
 #include "commands.h"
 #include "common/assert.h"
+#include "common/entropy.h"
 #include "machines/cache.h"
 #include "tables/operations.h"
 #include "tools/json.h"
@@ -30,6 +31,7 @@ struct batch {
     struct machine_cache cache;
     struct operations list;
     bool is_numbered; /* A line may have several operations, so messages count items instead. */
+    bool has_unprinted_id; /* The command's request id is generated, and no line has used it yet. */
     json_t *rows;
     bool has_unknown, has_refused, has_failed; /* Outcomes so far. */
 };
@@ -289,6 +291,19 @@ send_batch(struct batch *batch)
     return status;
 }
 
+/* Prints the generated request id before the first line that depends on it is sent. */
+static void
+add_batch_line(struct batch *batch, const struct item *item)
+{
+    const struct line *line = &batch->list.lines[batch->list.count];
+    operations_add(&batch->list, item);
+    if (batch->has_unprinted_id && line->request_id[0] != '\0') {
+        fprintf(stderr, "to retry this batch safely, add --request-id %s\n",
+                batch->ctl->request_id);
+        batch->has_unprinted_id = false;
+    }
+}
+
 static int
 send_all(struct batch *batch, struct items *items)
 {
@@ -311,7 +326,7 @@ send_all(struct batch *batch, struct items *items)
             status = send_batch(batch);
         }
         if (status == EXIT_OK) {
-            operations_add(&batch->list, &item);
+            add_batch_line(batch, &item);
         } else {
             fprintf(stderr, "quorderctl: stopped before %s %llu.\n",
                     batch->is_numbered ? "item" : "line", (unsigned long long)item.number);
@@ -382,10 +397,13 @@ run_order_batch(struct ctl *ctl)
     batch->cache.ctl = ctl;
     batch->list.is_atomic = (ctl->given & OWN(KEY_ATOMIC)) != 0;
     batch->rows = json_array();
-    ctl_make_request_id(ctl, batch->list.is_atomic
-                                 ? "request id"
-                                 : "to repeat this batch without a second effect, add "
-                                   "--request-id");
+    if (batch->list.is_atomic) {
+        ctl_make_request_id(ctl, "request id");
+    } else if (ctl->request_id == NULL) {
+        entropy_hex(ctl->request_id_made, sizeof ctl->request_id_made);
+        ctl->request_id = ctl->request_id_made;
+        batch->has_unprinted_id = true;
+    }
     batch->list.request_id = ctl->request_id;
     int status = send_all(batch, items);
     operations_clear(&batch->list);

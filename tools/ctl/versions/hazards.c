@@ -60,11 +60,13 @@ hazards_check_level(struct catalog *catalog, uint32_t accepted)
 }
 
 void
-hazards_advise_rules(struct catalog *catalog, uint32_t missing)
+hazards_advise_rules(struct catalog *catalog, uint32_t missing, uint32_t accepted)
 {
     if ((missing & 1U << HAZARD_ENTERS) != 0 && catalog_has_level(catalog, FEATURE_ACCEPT_RULES)) {
-        printf("Accepting `enters` lets any order change its state or end. With `rules` instead, "
-               "such orders keep their version.\n");
+        printf("Accepting `enters` lets any order change its state or end.%s\n",
+               (accepted & 1U << HAZARD_RULES) != 0
+                   ? ""
+                   : " With `rules` instead, such orders keep their version.");
     }
 }
 

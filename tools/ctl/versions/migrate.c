@@ -195,7 +195,7 @@ print_migration(struct migration_run *run)
     if ((acceptable & ~hazards_allowed_by(run->accepted)) != 0) {
         struct buf names = {0};
         hazards_put_names(&names, acceptable);
-        hazards_advise_rules(&run->cluster.catalog, acceptable & ~run->accepted);
+        hazards_advise_rules(&run->cluster.catalog, acceptable & ~run->accepted, run->accepted);
         printf("If you intend this, add --accept %.*s\n", BYTES_FORMAT(buf_bytes(&names)));
         buf_free(&names);
     }

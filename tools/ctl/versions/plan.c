@@ -327,7 +327,7 @@ finish_plan(struct planning *planning)
         if ((open & 1U << HAZARD_REFUSED) != 0) {
             printf("Refused orders keep their version, even if the plan accepts them.\n");
         }
-        hazards_advise_rules(&planning->upload.catalog, open);
+        hazards_advise_rules(&planning->upload.catalog, open, planning->accepted);
         printf("Nothing was changed. If you intend this, add --accept %.*s\n",
                BYTES_FORMAT(buf_bytes(&names)));
         buf_free(&names);

@@ -31,7 +31,7 @@ make_path(const char *directory, const char *name, const char *suffix, char out[
 {
     int size = snprintf(out, QO_PATH_MAX, "%s/%s.%s", directory, name, suffix);
     if (size < 0 || size >= (int)QO_PATH_MAX) {
-        fprintf(stderr, "quorderctl: the path of the directory is too long.\n");
+        fprintf(stderr, "quorderctl: the directory path is too long.\n");
         return false;
     }
     return true;
@@ -103,7 +103,10 @@ read_pem(const char *directory, const char *suffix, struct buf *out)
         int error = errno;
         (void)report_errno(path);
         if (error == ENOENT) {
-            fprintf(stderr, "Create an authority first: quorderctl cert ca %s\n", directory);
+            fprintf(stderr,
+                    "Use the directory that has ca.pem and ca.key. If you have no CA yet, create "
+                    "one: quorderctl cert ca %s\n",
+                    directory);
         }
         return EXIT_ERROR;
     }
@@ -132,8 +135,8 @@ run_cert_ca(struct ctl *ctl)
     }
     if (access(path, F_OK) == 0) {
         fprintf(stderr,
-                "quorderctl: %s exists already. Certificates of a new authority would be rejected "
-                "by nodes and clients that trust the old one; choose another directory.\n",
+                "quorderctl: %s already exists. Certificates from a new CA would be rejected by "
+                "nodes and clients that trust the old one; choose another directory.\n",
                 path);
         return EXIT_ERROR;
     }
@@ -155,9 +158,8 @@ is_valid_name(const char *name)
         strcmp(name, "ca") != 0) {
         return true;
     }
-    fprintf(stderr,
-            "quorderctl: NAME must have letters, digits, '-', '_' and '.' only, not start with "
-            "'.', and not be 'ca'.\n");
+    fprintf(stderr, "quorderctl: NAME may contain only letters, digits, '-', '_' and '.', and must "
+                    "not start with '.' or be 'ca'.\n");
     return false;
 }
 
@@ -184,11 +186,10 @@ run_cert_make(struct ctl *ctl)
         status = write_pair(ctl, directory, name, &pair);
     }
     if (status == EXIT_OK && pair.expiry_s < issued_s + (int64_t)TLS_VALID_DAYS * 24 * 3600) {
-        fprintf(
-            stderr,
-            "quorderctl: warning: that is less than a year, because the authority expires then. "
-            "Before that day, create a new authority in another directory (quorderctl cert ca), "
-            "add its ca.pem to the file that clients trust, and renew all certificates with it.\n");
+        fprintf(stderr,
+                "quorderctl: warning: that is less than a year, because the CA expires then. "
+                "Before that day, create a new CA in another directory (quorderctl cert ca), add "
+                "its ca.pem to the file that clients trust, and renew all certificates with it.\n");
     }
     tls_pair_free(&ca);
     tls_pair_free(&pair);

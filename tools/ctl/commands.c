@@ -29,7 +29,7 @@ const struct command commands[] = {
          OWN(KEY_SELECTION) | OWN(KEY_REFUSED),
      "Send an event to an order, or to many.",
      "  quorderctl order transition o-1 pay -a payment_id=p-1\n"
-     "  quorderctl order transition o-1 cancel --dry-run    show the changes, and make none\n"
+     "  quorderctl order transition o-1 cancel --dry-run    only preview the changes\n"
      "  quorderctl order transition o-1 ship -a tracking_id=Z1 --expect-version 2 --actor anna\n"
      "  quorderctl order transition t-1 offer --first-of driver_id=d-7,d-3    the first free one\n"
      "  quorderctl order transition --selection stuck.jsonl retry --dry-run\n\n"
@@ -62,13 +62,12 @@ const struct command commands[] = {
      "  quorderctl order list refund --failing --all\n"
      "  quorderctl order list charge --state DEAD --last-reason 'bank: *'\n"
      "  quorderctl order list order --all -o jsonl > orders.jsonl\n\n"
-     "Orders are sorted by the time when they entered their state, or with --match by the time of\n"
-     "their creation.\n\n"
+     "Orders are sorted by when they entered their state, or with --match by creation time.\n\n"
      "--failing reads histories, and shows the attempts, first failure and last reason of orders\n"
      "that await a retry, are being retried, or are dead letters. Without --all, it examines at\n"
      "most 10,000 orders. A + after the attempts (`truncated` in JSON) marks a lower bound.\n\n"
      "--why and --last-reason have the same limit, and ignore migrations. If the last event of a\n"
-     "failing order has no reason, they use that of its last failure.\n",
+     "failing order has no reason, they use the reason of its last failure.\n",
      run_order_list},
     {"order", "count", "[MACHINE]", 0, 1,
      READS | OWN(KEY_MATCH) | OWN(KEY_WHY) | OWN(KEY_STATE) | OWN(KEY_ENTERED_BEFORE) |
@@ -91,13 +90,13 @@ const struct command commands[] = {
      "  quorderctl order take food PLACED cook --exec ./cook --done serve --failed give_back\n\n"
      "Any number of workers can take orders: no two receive the same one. With --exec, the "
      "command\n"
-     "runs until SIGTERM or Ctrl-C and finishes the current order first. If a worker dies, the\n"
-     "timeout of the state after EVENT returns its order, so define one. For long jobs, name an\n"
-     "event with `restart: true` in --heartbeat. If another client moves or edits the order, the\n"
-     "program finishes, but the worker sends neither --done nor --failed.\n\n"
+     "runs until SIGTERM or Ctrl-C and finishes the current order first. Give the state after\n"
+     "EVENT a timeout, which requeues the order if its worker crashes. For long jobs, set\n"
+     "--heartbeat to an event with `restart: true`. If another client moves or edits the order,\n"
+     "the program finishes, but the worker sends neither --done nor --failed.\n\n"
      "With --failed, a failed order waits for its retry while the worker continues with others.\n"
-     "The program's input has `attempt`, from 1. With --wait, the worker does not exit before\n"
-     "the retries of its own failures. A take without --exec ignores backoff.\n",
+     "The program's input includes `attempt`, starting at 1. With --wait, the worker also waits\n"
+     "to retry its own failed jobs before it exits. A take without --exec ignores backoff.\n",
      run_order_take},
     {"order", "amend", "ID", 0, 1,
      WRITES | OWN(KEY_ATTRIBUTE) | OWN(KEY_ACTOR) | OWN(KEY_REASON) | OWN(KEY_EXPECT_VERSION) |
@@ -119,7 +118,7 @@ const struct command commands[] = {
      "  quorderctl order undo --since '1h ago' --id o-1 --event pack --reason 'wrong order'\n\n"
      "A step is an event with its effects, or an atomic batch. Each step is undone completely,\n"
      "or skipped, for example if one of its orders has moved on. The exit status is then 1.\n"
-     "A rerun is safe; with --until, it selects no newer events. Needs cluster level 10.\n",
+     "A rerun is safe; with --until, it selects no newer events.\n",
      run_order_undo},
     {"order", "refusals", "", 0, 0,
      READS | OWN(KEY_MACHINE) | OWN(KEY_ID) | OWN(KEY_CODE) | OWN(KEY_LIMIT) | OWN(KEY_CURSOR) |
@@ -131,22 +130,21 @@ const struct command commands[] = {
     {"order", "forget", "[ID|-]", 0, 1,
      OWN(KEY_REASON) | OWN(KEY_ACTOR) | OWN(KEY_MACHINE) | OWN(KEY_MATCH) | OWN(KEY_TRACE) |
          OWN(KEY_DRY_RUN) | OWN(KEY_SPELLING),
-     "Erase a person's data from orders and their history.",
+     "Erase personal data from orders and their history.",
      "  quorderctl order forget o-1 --reason 'request of 3 May'\n"
      "  quorderctl order forget --machine order --match customer_id=c-7 --dry-run\n"
      "  quorderctl order forget --machine order --match customer_id=c-7 --reason 'request of 3 "
      "May'\n"
      "  quorderctl order forget - --reason restored < forgotten.txt\n\n"
      "Erases the values of attributes that the definition marks as `personal`, and the actor and\n"
-     "reason of each event. A live order is forgotten when it has ended. With -, the ids come "
-     "from\n"
-     "standard input, one a line, and unknown ones are skipped. If a loose index finds other\n"
-     "spellings than that of --match, nothing is erased until you choose with --spelling.\n",
+     "reason of each event. A live order's data is erased when the order ends. With -, ids are\n"
+     "read from standard input, one per line, and unknown ids are skipped. If a loose index finds\n"
+     "other spellings of the --match value, nothing is erased until you choose with --spelling.\n",
      run_order_forget},
     {"order", "forgotten", "", 0, 0, READS | OWN(KEY_WAITING),
-     "List the forgotten orders, one id a line.",
+     "List the orders whose personal data was erased, one id per line.",
      "  quorderctl order forgotten --waiting >> forgotten.txt\n\n"
-     "Store the list next to your backups: after restoring an older state, forget these orders\n"
+     "Store the list next to your backups: after restoring an older backup, forget these orders\n"
      "again with `order forget -`. Always append, because a restored cluster lists fewer orders.\n",
      run_order_forgotten},
     {"order", "batch", "FILE|-", 1, 1, WRITES | OWN(KEY_ATOMIC) | OWN(KEY_ENCODING),
@@ -167,7 +165,8 @@ const struct command commands[] = {
      "--state sets the state if the file has none. Each order is placed in its state as it is: no\n"
      "stock is spent, no other order is created, and expired timeouts are reported but never "
      "fire.\n"
-     "With --events, it gets there by the fewest events whose attributes are in the file.\n\n"
+     "With --events, it reaches the state by the fewest events whose attributes are in the "
+     "file.\n\n"
      "Rows with the same id are one order. --map 'Qty=goods[SKU]' collects its items from two\n"
      "columns, and --map 'Price*100+=cents' adds up a column. In JSON, a --map can name a path\n"
      "such as line_items.quantity. If the attribute declares `money`, --map 'Total*money=total'\n"
@@ -176,7 +175,7 @@ const struct command commands[] = {
      "in\n"
      "UTC or --time-zone unless they have an offset; without them both are now. Timeouts count\n"
      "from these times.\n\n"
-     "If an import is interrupted, rerun the command: orders that are imported do not change.\n",
+     "If an import is interrupted, rerun the command: orders already imported do not change.\n",
      run_order_import},
     {"order", "send", "FILE|-", 1, 1,
      OWN(KEY_MACHINE) | OWN(KEY_STATE) | OWN(KEY_EVENT) | OWN(KEY_ACTOR) | OWN(KEY_REASON) |
@@ -188,12 +187,10 @@ const struct command commands[] = {
      "  quorderctl order send shipped.csv --machine order --map Order=id --state SHIPPED "
      "--dry-run\n"
      "  quorderctl order send bank.csv --event pay --request-id-column TransactionId\n\n"
-     "Each row gets the event that leads its order into the state, with the attributes of the "
-     "row.\n"
+     "Each row sends the event that moves its order to the state, with the row's attributes.\n"
      "Orders in or past that state do not change.\n\n"
      "For payments and refunds, use --request-id-column: each row is then one `order transition`,\n"
-     "whose request id is the text in that column. It must be the id that your service sends "
-     "too.\n\n"
+     "whose request id is the text in that column. Your service must use the same id.\n\n"
      "You can rerun the command. --machine defaults to the machine of the first order.\n",
      run_order_send},
     {"order", "export", "MACHINE", 1, 1,
@@ -205,7 +202,7 @@ const struct command commands[] = {
      "  quorderctl order export order --entered-since 2026-01-01 --entered-before 2026-02-01\n"
      "  quorderctl order export order --match customer_id=c-7 --state PAID -o jsonl\n\n"
      "`order import` reads the output. In a table, a value that a spreadsheet would run as a\n"
-     "formula gets an apostrophe in front, which `order import` removes.\n",
+     "formula is prefixed with an apostrophe, which `order import` removes.\n",
      run_order_export},
 
     /* -- Machines -- */
@@ -231,9 +228,8 @@ const struct command commands[] = {
      "Generate types and functions from definitions, without a server.",
      "  quorderctl machine generate machines/*.yaml --language typescript --out src/machines\n"
      "  quorderctl machine generate order.yaml --language go --out shop --package shop --check\n\n"
-     "Of several versions of a machine, the highest is used. Name all machines of the folder in "
-     "one\n"
-     "command: it removes the files that it has generated there for other machines.\n",
+     "If a machine has several versions, the highest is used. Pass all machines in one command,\n"
+     "because it removes the files that it generated in --out for any other machine.\n",
      run_machine_generate},
     {"machine", "plan", "FILE ...", 1, (int)QO_DEFINITIONS_MAX, OWN(KEY_ENCODING) | OWN(KEY_ACCEPT),
      "Show what an upload and a migration would do to the cluster's orders.",
@@ -249,10 +245,10 @@ const struct command commands[] = {
     {"machine", "migrate", "NAME", 1, 1,
      OWN(KEY_ACCEPT) | OWN(KEY_DRY_RUN) | OWN(KEY_MATCH) | OWN(KEY_LIMIT) | OWN(KEY_ACTOR) |
          OWN(KEY_REASON),
-     "Move the live orders of a machine to its latest version.",
+     "Migrate the live orders of a machine to its latest version.",
      "  quorderctl machine migrate bag --match store=s-1 --limit 10\n"
      "  quorderctl machine migrate bag --accept values --dry-run\n\n"
-     "An order with a hazard stays as it is, and the exit status is then 4. If the command is\n"
+     "An order with a hazard is not migrated, and the exit status is then 4. If the command is\n"
      "interrupted, rerun it.\n",
      run_machine_migrate},
     {"machine", "list", "", 0, 0, 0, "List machines and their versions.",
@@ -277,17 +273,16 @@ const struct command commands[] = {
 
     /* -- Consumers -- */
     {"consumer", "put", "NAME", 1, 1, CONSUMER_SETTINGS | OWN(KEY_FROM_SEQ),
-     "Create or replace a consumer, whose events workers share.",
+     "Create or replace a consumer, which distributes events among workers.",
      "  quorderctl consumer put mail --machine order --enters SHIPPED --include customer_id\n"
      "  quorderctl consumer put mail --machine order --enters PAID --enters SHIPPED --retry "
      "1s,1m,1h\n"
      "  quorderctl consumer put shop --enters PAID --match currency=EUR --url "
      "https://shop.example/events\n\n"
      "The command replaces the whole definition, but never moves the position of a consumer.\n"
-     "The secret, --worker and --header stay as they are unless they are given; a URL with "
-     "another\n"
+     "The secret, --worker and --header are kept unless you pass them; a URL with a different\n"
      "host drops the headers. --new-secret without other options changes only the secret.\n"
-     "To change single settings, use `consumer update`.\n",
+     "To change individual settings, use `consumer update`.\n",
      run_consumer_put},
     {"consumer", "update", "NAME", 1, 1, CONSUMER_SETTINGS,
      "Change the given settings of a consumer, and keep the others.",
@@ -297,15 +292,15 @@ const struct command commands[] = {
      "Headers are merged by name. Any other repeatable option replaces its whole list.\n"
      "--match must name every attribute that the consumer already matches.\n"
      "'' removes a filter or the URL; only `consumer put` removes --include or --skip-imported.\n"
-     "For a URL with another host, give the headers again, or remove them.\n"
+     "If the URL's host changes, pass the headers again or remove them.\n"
      "The command reads the definition and writes it back, so it needs the permissions `read`\n"
      "and `operate`, and can overwrite a change that another client makes at the same moment.\n",
      run_consumer_update},
     {"consumer", "list", "[NAME]", 0, 1, READS, "List the consumers, or one of them.",
      "  quorderctl consumer list\n", run_consumer_list},
     {"consumer", "status", "NAME", 1, 1, READS,
-     "Show a consumer, why it waits, and its failed events.", "  quorderctl consumer status mail\n",
-     run_consumer_status},
+     "Show a consumer, why it is waiting, and its failed events.",
+     "  quorderctl consumer status mail\n", run_consumer_status},
     {"consumer", "secret", "NAME", 1, 1, OWN(KEY_KEY),
      "Print the secret that signs the webhooks of a consumer.",
      "  quorderctl consumer secret shop --key /etc/quorder/webhook.key\n", run_consumer_secret},
@@ -318,7 +313,7 @@ const struct command commands[] = {
      "It runs as many programs at once as the consumer's --concurrency allows.\n",
      run_consumer_run},
     {"consumer", "retry", "NAME [SEQ ...]", 1, 64, OWN(KEY_AGAIN),
-     "Retry failed events now: those given, or all.",
+     "Retry the given failed events now, or all of them.",
      "  quorderctl consumer retry mail\n"
      "  quorderctl consumer retry mail 4711\n"
      "  quorderctl consumer retry mail 4711 --again    even if the event is done\n",
@@ -332,10 +327,9 @@ const struct command commands[] = {
      "  quorderctl consumer reset mail --since '2h ago'\n\n"
      "Failed events are discarded.\n",
      run_consumer_reset},
-    {"consumer", "stop", "NAME", 1, 1, OWN(KEY_REASON), "Stop the delivery of events.",
+    {"consumer", "stop", "NAME", 1, 1, OWN(KEY_REASON), "Stop delivering events.",
      "  quorderctl consumer stop mail --reason 'new template'\n", run_consumer_stop},
-    {"consumer", "start", "NAME", 1, 1, 0,
-     "Continue the delivery of events after a stop or a pause.",
+    {"consumer", "start", "NAME", 1, 1, 0, "Resume delivering events after a stop or a pause.",
      "  quorderctl consumer start mail\n", run_consumer_start},
     {"consumer", "remove", "NAME", 1, 1, 0, "Remove a consumer.",
      "  quorderctl consumer remove mail\n", run_consumer_remove},
@@ -347,7 +341,7 @@ const struct command commands[] = {
      "Set the capacity of a resource, or of all resources in a file.",
      "  quorderctl resource put stock/soup 40\n"
      "  quorderctl resource put stock/soup 42 --expect-capacity 40\n"
-     "  quorderctl resource put driver/d-7 0      off duty; keeps the orders that he has\n"
+     "  quorderctl resource put driver/d-7 0      off duty; keeps current orders\n"
      "  quorderctl resource put 'slot/*' 5        all slots without a capacity of their own\n"
      "  quorderctl resource put stock.csv --kind stock --map SKU=name --map Quantity=capacity\n"
      "  quorderctl resource put count.csv --kind stock --book counted --id count-2027\n\n"
@@ -356,9 +350,8 @@ const struct command commands[] = {
      "an old file overwrites newer capacities, so shipped goods are on sale again.\n\n"
      "With --book, `capacity` is the quantity that was counted, received or lost. The file "
      "becomes\n"
-     "the orders ID-1, ID-2 and so on, with up to 256 items each. Their machine has the name "
-     "of\n"
-     "the kind, like cluster/definitions/stock.yaml. After a failure, correct the rows that are\n"
+     "the orders ID-1, ID-2 and so on, with up to 256 items each. Their machine is named after\n"
+     "the kind, as in cluster/definitions/stock.yaml. After a failure, correct the rows that are\n"
      "not booked, and send the whole file again with the same --id. --dry-run lists the changes.\n",
      run_resource_put},
     {"resource", "get", "KIND/NAME ...", 1, (int)QO_IDS_MAX, READS,
@@ -379,7 +372,7 @@ const struct command commands[] = {
      "List the changes of a resource with counts, newest first.",
      "  quorderctl resource history stock/mug\n"
      "  quorderctl resource history stock/mug --all -o jsonl\n\n"
-     "Each row has the capacity and the held amount after the change. The event `@put` stands for\n"
+     "Each row has the capacity and the held amount after the change. The event `@put` records a\n"
      "`resource put`.\n",
      run_resource_history},
     {"feed", "tail", "", 0, 0,
@@ -395,26 +388,26 @@ const struct command commands[] = {
      run_feed_tail},
 
     /* -- Keeping data -- */
-    {"keep", "clean", "", 0, 0, 0, "Remove erased data from the files of all members, now.",
+    {"keep", "clean", "", 0, 0, 0, "Remove erased data from all members' files now.",
      "  quorderctl keep clean\n\n"
-     "Each member does this by itself within 24 hours. The command waits until all are done, "
-     "which\n"
-     "takes minutes if much was erased. With --node, only this member does it.\n",
+     "Each member does this automatically within 24 hours. The command waits for all members,\n"
+     "which takes minutes after a large erasure. With --node, it cleans only that member.\n",
      run_keep_clean},
     {"keep", "status", "[MACHINE [PERIOD]]", 0, 2, 0,
-     "Show how long data is kept, and which holds delay its removal.",
+     "Show the retention periods, and the holds that delay removal.",
      "  quorderctl keep status\n"
      "  quorderctl keep status order 30d     how many orders would this period remove now?\n",
      run_keep_status},
     {"keep", "hold", "NAME [SEQ]", 1, 2, OWN(KEY_MACHINE) | OWN(KEY_TRACE),
-     "Keep all data, or all events after SEQ, until the hold is released.",
+     "Set a retention hold on all data, or on all events after SEQ.",
      "  quorderctl keep hold lawsuit-7 --machine order\n"
      "  quorderctl keep hold archive 120000     moves the hold if it exists\n\n"
-     "An existing hold is replaced, so repeat its --machine. Each machine needs its own hold.\n",
+     "A hold lasts until `keep release`. An existing hold is replaced, so pass its --machine\n"
+     "again. Each machine needs its own hold.\n",
      run_keep_hold},
     {"keep", "release", "NAME", 1, 1, OWN(KEY_TRACE),
-     "Release a hold, so that old data is removed again.", "  quorderctl keep release lawsuit-7\n",
-     run_keep_release},
+     "Release a retention hold, so that expired data is removed again.",
+     "  quorderctl keep release lawsuit-7\n", run_keep_release},
 
     /* -- Access control -- */
     {"access", "put", "NAME", 1, 1, OWN(KEY_MAY) | OWN(KEY_ROLE) | OWN(KEY_MACHINE),
@@ -423,10 +416,10 @@ const struct command commands[] = {
      "  quorderctl access put billing --may read,write --role payments --machine order\n"
      "  quorderctl access put erp --may write --role warehouse --machine stock\n\n"
      "Prints a token if the principal has none. Omitted options change nothing.\n"
-     "A given option replaces its whole list, so repeat the values that should stay.\n",
+     "Each option replaces its whole list, so include the values that you want to keep.\n",
      run_access_put},
     {"access", "token", "NAME", 1, 1, OWN(KEY_ONLY) | OWN(KEY_REVOKE_OLD),
-     "Create another token for a principal, or revoke old ones.",
+     "Rotate a principal's tokens: add a new one, or revoke old ones.",
      "  quorderctl access token billing\n"
      "  quorderctl access token billing --revoke-old    once the new token is in use\n"
      "  quorderctl access token billing --only          after a token has leaked\n",
@@ -458,10 +451,10 @@ const struct command commands[] = {
      "You can run this before or after `quorderd join` on the new host.\n",
      run_member_replace},
     {"member", "remove", "ID", 1, 1, OWN(KEY_FORCE),
-     "Remove a member from the cluster permanently. Its node stops.",
+     "Remove a member from the cluster permanently. Its node exits.",
      "  quorderctl member remove 5\n", run_member_remove},
     {"member", "promote", "ID", 1, 1, 0,
-     "Give a vote to a member that has joined (`quorderd join`) and caught up.",
+     "Make a member a voter once it has joined (`quorderd join`) and caught up.",
      "  quorderctl member promote 4\n", run_member_promote},
     {"member", "demote", "ID", 1, 1, OWN(KEY_FORCE),
      "Remove a member's vote; it continues to replicate.", "  quorderctl member demote 4\n",
@@ -471,20 +464,20 @@ const struct command commands[] = {
      "First start the member with --listen HOST:PORT.\n",
      run_member_move},
     {"member", "rebuild", "ID", 1, 1, OWN(KEY_FORCE),
-     "Rebuild a member from another member's state.",
+     "Rebuild a member from another member's snapshot.",
      "  quorderctl member rebuild 3\n\n"
      "A member does this automatically if it has been down for too long.\n",
      run_member_rebuild},
     {"cluster", "status", "", 0, 0, OWN(KEY_CHECK),
-     "Show the health of the cluster, its members, and the data of a node.",
+     "Show the cluster's health, its members, and one node's statistics.",
      "  quorderctl cluster status\n"
      "  quorderctl cluster status --node 127.0.0.1:7402 -o json\n",
      run_cluster_status},
     {"cluster", "connections", "", 0, 0, OWN(KEY_LIMIT),
      "List the busiest connections of all members.",
      "  quorderctl cluster connections --limit 10\n\n"
-     "The busiest connection of the last seconds comes first. Its numbers are totals\n"
-     "since it was opened. Each member reports up to 100 connections.\n",
+     "Connections are sorted by their activity in the last few seconds. The numbers are totals\n"
+     "since each was opened. Each member reports up to 100 connections.\n",
      run_cluster_connections},
     {"cluster", "open", "[FILE]", 0, 1,
      OWN(KEY_DRY_RUN) | OWN(KEY_ACCEPT_LOSS) | OWN(KEY_START_CONSUMERS) | OWN(KEY_EXCEPT) |
@@ -498,14 +491,16 @@ const struct command commands[] = {
     {"cluster", "upgrade", "", 0, 0, 0,
      "Enable the features of a new release. This cannot be undone.",
      "  quorderctl cluster upgrade\n\n"
-     "All members must run the new release. Afterwards none can return to the old one.\n"
-     "Warns of connected gateways and relays of older releases, as `cluster status` does.\n",
+     "All members must run the new release. Afterwards you cannot roll back.\n"
+     "Warns about connected gateways and relays that run older releases, as `cluster status` "
+     "does.\n",
      run_cluster_upgrade},
-    {"timeouts", "pause", "", 0, 0, 0, "Pause the timeouts of all orders, for a longer repair.",
+    {"timeouts", "pause", "", 0, 0, 0,
+     "Pause the timeouts of all orders, for example during an incident.",
      "  quorderctl timeouts pause\n\n"
-     "Deadlines do not move. Retention, erasure and the leases of consumers continue.\n",
+     "Deadlines do not move. Retention, erasure and consumer leases continue.\n",
      run_timeouts_pause},
-    {"timeouts", "resume", "", 0, 0, 0, "End the pause of all timeouts.",
+    {"timeouts", "resume", "", 0, 0, 0, "Resume the timeouts of all orders.",
      "  quorderctl timeouts resume\n\n"
      "Overdue timeouts fire at once, so first let delayed events such as payments arrive.\n"
      "After a restore or a recovery, retention and scheduled erasure resume too.\n",
@@ -522,20 +517,19 @@ const struct command commands[] = {
      "  quorderctl backup create - | ssh safe 'cat > orders.tar'\n\n"
      "A new name without an extension is created as a directory, unless --force is given.\n"
      "The backup contains everything that was acknowledged before the command started. `quorderd\n"
-     "restore` creates a cluster from it. --consistency local backs up the state of one node, "
-     "even\n"
+     "restore` creates a cluster from it. --consistency local backs up one node's data, even\n"
      "if the cluster has lost its majority.\n",
      run_backup_create},
     {"backup", "follow", "DIR", 1, 1, OWN(KEY_KEEP) | OWN(KEY_HOLD) | OWN(KEY_COPY),
-     "Keep a backup that is only seconds behind the cluster, until interrupted.",
+     "Run a continuous backup, seconds behind the cluster, until interrupted.",
      "  quorderctl backup follow /backups\n"
      "  quorderctl backup follow /backups --keep 7d\n"
      "  quorderctl backup follow /backups --keep 14d \\\n"
      "      --copy 'rclone copy --immutable --size-only \"$1\" vault:quorder \\\n"
      "          ${QUORDER_COPY_LIST:+--no-traverse --files-from \"$QUORDER_COPY_LIST\"}'\n"
      "  quorderctl backup follow /backups --hold backup   keeps data until it is backed up\n\n"
-     "Repeat the command to continue after an interruption. `quorderd restore --from /backups\n"
-     "--until TIME` restores any moment in the backup.\n"
+     "Rerun the command to resume after an interruption. `quorderd restore --from /backups\n"
+     "--until TIME` restores any point in time in the backup.\n"
      "If $QUORDER_COPY_LIST is set, that file lists the paths in $1 that are not yet copied.\n",
      run_backup_follow},
     {"backup", "verify", "PATH", 1, 1, 0,
@@ -546,7 +540,7 @@ const struct command commands[] = {
      run_backup_verify},
     {"cert", "ca", "DIR", 1, 1, 0, "Create a certificate authority (CA), without a server.",
      "  quorderctl cert ca certs\n\n"
-     "Clients and tools need DIR/ca.pem (--ca-file). Anyone with DIR/ca.key can pretend to be a\n"
+     "Clients and tools need DIR/ca.pem (--ca-file). Anyone with DIR/ca.key can impersonate a\n"
      "node: keep it on one host. The CA is valid for ten years.\n",
      run_cert_ca},
     {"cert", "make", "DIR NAME [HOST ...]", 2, 1 + TLS_HOSTS_MAX, 0,
@@ -561,7 +555,7 @@ const struct command commands[] = {
      "  quorderctl clock advance 30m\n"
      "  quorderctl clock advance 2026-02-01T00:00:00Z\n\n"
      "The node must run with `quorderd --dev --temporary --clock TIME`. The command returns when\n"
-     "all that was due has happened.\n",
+     "all work that became due is done.\n",
      run_clock_advance},
     {"ping", "", "", 0, 0, 0, "Check that each endpoint responds.",
      "  quorderctl ping -e 127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403\n", run_ping},

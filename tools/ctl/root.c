@@ -45,7 +45,7 @@ read_secret(struct root *root, const char *path)
     size -= size > 0 && root->secret[size - 1] == '\n' ? 1 : 0;
     if (size < QO_SECRET_BYTES_MIN || size > QO_SECRET_BYTES_MAX) {
         fprintf(stderr,
-                "--secret-file: '%s' is not the secret of a cluster, which has %u to %u bytes.\n",
+                "--secret-file: '%s' is not a cluster secret, which must have %u to %u bytes.\n",
                 path, QO_SECRET_BYTES_MIN, QO_SECRET_BYTES_MAX);
         return false;
     }
@@ -156,10 +156,10 @@ const char *
 root_advice(const struct root *root)
 {
     return root->secret[root->secret_size - 1] == '\r'
-               ? "The file of --secret-file has a Windows line end (CRLF), whose carriage return "
-                 "is part of the secret. Remove it, unless the nodes' files have it too."
-               : "The file of --secret-file must equal the nodes' secret_file, including a Windows "
-                 "line end (CRLF) there, and the clocks may differ by at most 5 minutes.";
+               ? "The --secret-file has a Windows line ending (CRLF), whose carriage return is "
+                 "part of the secret. Remove it, unless the nodes' files have it too."
+               : "The --secret-file must match the nodes' secret_file, including any Windows line "
+                 "ending (CRLF), and the clocks may differ by at most 5 minutes.";
 }
 
 void

@@ -178,7 +178,7 @@ warn_of_other_cluster(const char *directory, const char *cluster_id)
     if (series.cluster_id[0] != '\0' && strcmp(series.cluster_id, cluster_id) != 0) {
         fprintf(stderr,
                 "quorderctl: warning: %s also has backups of cluster %s, so `verify` and `restore` "
-                "will reject it: give each cluster a directory.\n",
+                "will reject it: give each cluster its own directory.\n",
                 directory, series.cluster_id);
     }
     series_close(&series);

@@ -41,7 +41,7 @@ is_temporary(enum qo_code code)
 static void
 report_waiting(const struct qo_result *result, int64_t left_ms)
 {
-    fprintf(stderr, "quorderctl: waiting for an answer, up to %d s more: %s\n",
+    fprintf(stderr, "quorderctl: waiting for a response, up to %d s more: %s\n",
             (int)(left_ms / 1000), qo_result_failure(result)->message);
 }
 
@@ -113,7 +113,10 @@ report_fetch_failure(struct backup_fetch *fetch, const char *node, const struct 
     int status = may_be_down ? ctl_check_node(fetch->ctl) : EXIT_OK;
     status = status == EXIT_OK ? ctl_check_result(fetch->ctl, result) : status;
     if (node == fetch->node && qo_result_code(result) == QO_CODE_NOT_FOUND) {
-        fprintf(stderr, "%s has restarted. Repeat the command to start a new backup.\n", node);
+        fprintf(stderr,
+                "%s has restarted, or the transfer stalled for too long. Rerun the command to "
+                "start a new backup.\n",
+                node);
     }
     return status;
 }
@@ -327,7 +330,7 @@ read_point(struct backup_fetch *fetch, int64_t *index_out, char connected_out[EN
         (void)snprintf(connected_out, ENDPOINT_SIZE, "%s", qo_result_node(result));
         qo_result_free(result);
     } else if (status == EXIT_NO_LEADER) {
-        fprintf(stderr, "To back up the state of one node, add --consistency local.\n");
+        fprintf(stderr, "To back up one node's data, add --consistency local.\n");
     }
     return status;
 }
@@ -359,7 +362,7 @@ begin_fetch(struct backup_fetch *fetch, int64_t index, uint32_t *files_out)
     qo_result_free(result);
     if (!is_valid) {
         fprintf(stderr,
-                "quorderctl: %s has sent a backup in an unknown format; update quorderctl.\n",
+                "quorderctl: %s has sent a backup in an unknown format; upgrade quorderctl.\n",
                 fetch->node);
         return EXIT_ERROR;
     }

@@ -83,7 +83,7 @@ report_follow_failure(struct follow *follow, const char *what, const char *why)
     if (!follow->is_reported) {
         size_t size = strlen(why);
         size -= size > 0 && why[size - 1] == '.' ? 1 : 0;
-        fprintf(stderr, "quorderctl: %s: %.*s; trying again\n", what, (int)size, why);
+        fprintf(stderr, "quorderctl: %s: %.*s; retrying\n", what, (int)size, why);
     }
     follow->is_reported = true;
 }
@@ -207,8 +207,8 @@ move_hold(struct follow *follow)
         follow->is_hold_reported = false;
     } else if (!follow->is_hold_reported) {
         follow->is_hold_reported = true;
-        fprintf(stderr, "quorderctl: cannot move the hold '%s': %s Trying again.\n",
-                follow->ctl->hold, qo_result_failure(result)->message);
+        fprintf(stderr, "quorderctl: cannot move the hold '%s': %s Retrying.\n", follow->ctl->hold,
+                qo_result_failure(result)->message);
     }
     qo_result_free(result);
 }

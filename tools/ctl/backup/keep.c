@@ -109,7 +109,7 @@ start_creator(struct keep *keep, const char *directory)
     words[count++] = path;
     int error = posix_spawn(&keep->creator, "/proc/self/exe", NULL, NULL, words, environ);
     if (error != 0) {
-        fprintf(stderr, "quorderctl: cannot start the next backup: %s.\n", strerror(error));
+        fprintf(stderr, "quorderctl: cannot start the next full backup: %s.\n", strerror(error));
         keep->creator = 0;
         keep->next_us = clock_monotonic_us() + RETRY_US;
     }

@@ -232,8 +232,8 @@ read_other_option(struct ctl *ctl, int key, const char *value)
         is_valid = date_set_zone(value);
         if (!is_valid) {
             fprintf(stderr,
-                    "--time-zone must be an offset such as +02:00, or a zone of the package tzdata "
-                    "such as Europe/Berlin, not '%s'.\n",
+                    "--time-zone must be an offset such as +02:00, or a tzdata zone such as "
+                    "Europe/Berlin, not '%s'.\n",
                     value);
         }
         return is_valid;
@@ -464,8 +464,8 @@ check_limit(const struct ctl *ctl, const struct command *command)
         return true;
     }
     if (has_pages) {
-        fprintf(stderr, "--limit must be from 1 to %u; use --cursor or --all for more.\n",
-                QO_LIMIT_MAX);
+        fprintf(stderr, "--limit must be from 1 to %u%s.\n", QO_LIMIT_MAX,
+                (command->options & OWN(KEY_ALL)) != 0 ? "; use --all for more" : "");
     } else {
         fprintf(stderr, "--limit must be at least 1.\n");
     }

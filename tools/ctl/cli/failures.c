@@ -48,8 +48,8 @@ ctl_unreachable_advice(const struct ctl *ctl)
         strcmp(address, ENDPOINTS_DEFAULT) == 0 && (ctl->node != NULL || ctl->endpoints.count == 1);
     return is_default ? "Start a node (quorderd --dev, or cluster/local start), or set the "
                         "addresses with --endpoints."
-                      : "Check the service and its log there (journalctl -u quorderd), or ask "
-                        "another member with --endpoints.";
+                      : "Check the service and its log on that host (journalctl -u quorderd), or "
+                        "try another member with --endpoints.";
 }
 
 static const struct {
@@ -70,7 +70,8 @@ static const struct {
     {QO_CODE_REQUEST_ID_REUSED,
      "Check with quorderctl order history whether this was done already. Only a separate action "
      "needs a new request id."},
-    {QO_CODE_POSITION_LOST, "Read the orders again, then continue from the given position."},
+    {QO_CODE_POSITION_LOST, "Read the orders again, then continue from the given position. For a "
+                            "consumer, use quorderctl consumer reset NAME --from-seq N."},
 };
 
 static bool
@@ -101,9 +102,8 @@ find_advice(const struct ctl *ctl, const struct qo_failure *failure)
 {
     if (failure->code == QO_CODE_UNREACHABLE) {
         return ctl_rejects_certificate(failure)
-                   ? "Set --ca-file to the authorities of the nodes' certificates, or "
-                     "--server-name "
-                     "to a name in them."
+                   ? "Set --ca-file to the CA that signed the nodes' certificates, or "
+                     "--server-name to a name in those certificates."
                    : ctl_unreachable_advice(ctl);
     }
     if (awaits_index(failure)) {
@@ -116,7 +116,7 @@ find_advice(const struct ctl *ctl, const struct qo_failure *failure)
         return root_advice(ctl->root);
     }
     if (failure->code == QO_CODE_FORBIDDEN && failure->needs == NULL) {
-        return "Set --ca-file or QUORDER_CA_FILE to the authorities of the nodes' certificates.";
+        return "Set --ca-file or QUORDER_CA_FILE to the CA that signed the nodes' certificates.";
     }
     if (failure->code == QO_CODE_FORBIDDEN && strcmp(failure->needs, "role") == 0) {
         return "An administrator can change this with quorderctl access put. A role under `owners` "
@@ -127,8 +127,8 @@ find_advice(const struct ctl *ctl, const struct qo_failure *failure)
                "its queue, for example after its timeout.";
     }
     if (is_out_of_disk(failure)) {
-        return "Nothing was changed. Make room first: quorderctl cluster status names the members, "
-               "quorderctl member list shows how much is free.";
+        return "Nothing was changed. Free up disk space first: quorderctl cluster status names the "
+               "affected members, and quorderctl member list shows their free space.";
     }
     for (size_t i = 0; i < sizeof advice / sizeof advice[0]; i++) {
         if (advice[i].code == failure->code && !failure->has_capacity) {
@@ -205,7 +205,7 @@ print_problem(struct ctl *ctl, const struct qo_failure *failure)
             "reserve.\ndocs/operate/runbooks/full-disk.md lists the commands that still work.\n");
     } else if (failure->code == QO_CODE_UNREACHABLE && ctl->node == NULL &&
                ctl->endpoints.count > 1) {
-        fprintf(stderr, "quorderctl: unreachable: none of %u nodes answers. Last error: %s\n",
+        fprintf(stderr, "quorderctl: unreachable: none of %u nodes responds. Last error: %s\n",
                 ctl->endpoints.count, failure->message);
     } else {
         fprintf(stderr, "quorderctl: %s: %s\n", qo_code_name(failure->code), failure->message);
@@ -247,7 +247,7 @@ explain_unknown_outcome(const struct ctl *ctl, const struct qo_failure *failure,
     if (ctl->subject_event != NULL) { /* `order take` has no request id. */
         fprintf(stderr,
                 "quorderctl: outcome unknown (last error: %s).\n"
-                "The event may have been applied, and repeating the command takes other orders. An "
+                "The event may have been applied, and rerunning the command takes other orders. An "
                 "order that was taken waits for the timeout of its state.\n",
                 qo_code_name(failure->code));
         return;
@@ -257,10 +257,13 @@ explain_unknown_outcome(const struct ctl *ctl, const struct qo_failure *failure,
     repeat_put_command(ctl, request_id, &command);
     fprintf(stderr,
             "quorderctl: outcome unknown (last error: %s).\n"
-            "Repeat the request%s; it has at most one effect:\n  %.*s\n"
-            "If it is refused within %u s, repeat it once more after that time: the first request "
-            "may still arrive.\n",
-            qo_code_name(failure->code), request_id != NULL ? " with the same request id" : "",
+            "%s:\n"
+            "  %.*s\n"
+            "If it is refused within %u s, retry once more after that time: the first request may "
+            "still arrive.\n",
+            qo_code_name(failure->code),
+            request_id != NULL ? "Retry with the same request id; it has at most one effect"
+                               : "The request may have been applied. To retry it, run",
             BYTES_FORMAT(command), COPIES_GONE_S);
     buf_free(&command);
 }

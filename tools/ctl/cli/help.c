@@ -26,22 +26,22 @@ static const struct noun {
     const char *name, *summary;
 } nouns[] = {
     {"Orders", "order", "Create, change, find, import and export orders."},
-    {NULL, "machine", "Test and store definitions, and migrate orders to a new version."},
+    {NULL, "machine", "Test and upload definitions, and migrate orders to a new version."},
     {NULL, "resource", "Set and show stock, seats and other capacities."},
     {NULL, "feed", "Follow all events."},
     {NULL, "consumer", "Deliver events to workers and webhooks."},
-    {"Data and security", "keep", "Hold back the removal of old data, and clean the files."},
+    {"Data and security", "keep", "Manage retention, and remove erased data from disk."},
     {NULL, "backup", "Create, follow and verify backups."},
-    {NULL, "access", "Manage principals, their rights and their tokens."},
+    {NULL, "access", "Manage principals, their permissions and their tokens."},
     {NULL, "audit", "Show the audit log."},
-    {NULL, "cert", "Make certificates for TLS."},
+    {NULL, "cert", "Create TLS certificates."},
     {"The cluster", "cluster", "Show its health, and enable the features of a new release."},
     {NULL, "member", "List, replace and remove members."},
-    {NULL, "leader", "Transfer the leadership."},
+    {NULL, "leader", "Transfer leadership."},
     {NULL, "timeouts", "Pause and resume the timeouts of all orders."},
-    {NULL, "ping", "Check whether the nodes answer."},
+    {NULL, "ping", "Check whether the nodes respond."},
     {"Other", "clock", "Advance the clock of a test node."},
-    {NULL, "completion", "Print a script for the completion in a shell."},
+    {NULL, "completion", "Print a shell completion script."},
 };
 
 static void
@@ -87,7 +87,7 @@ help_print_overview(FILE *out)
             "-a currency=EUR\n"
             "  quorderctl order transition o-1 pay -a payment_id=p-1\n"
             "  quorderctl feed tail --from-seq 1\n\n"
-            "To name a cluster, use -e HOST:PORT,... or QUORDER_ENDPOINTS.\n\n"
+            "To connect to a cluster, use -e HOST:PORT,... or QUORDER_ENDPOINTS.\n\n"
             "More help:\n"
             "  quorderctl order --help           the commands of a noun\n"
             "  quorderctl order create --help    the options and examples of a command\n"

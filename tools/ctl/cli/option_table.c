@@ -13,14 +13,16 @@ const struct option_spec option_specs[] = {
     {KEY_OUTPUT, 'o', "output", "FORMAT",
      "table (default), json, yaml, or jsonl (one object per line)"},
     {KEY_TIMEOUT, 't', "timeout", "DURATION",
-     "time limit, such as 500ms or 1m (default 5s). For feed tail: until\nthe first connection; "
-     "for member changes: without a leader"},
-    {KEY_NODE, 0, "node", "HOST:PORT", "send requests only to this node, even if it does not lead"},
+     "time limit, such as 500ms or 1m (default 5s). For feed tail it\n"
+     "limits only the first connection; for member changes, only the\n"
+     "time without a leader"},
+    {KEY_NODE, 0, "node", "HOST:PORT",
+     "send requests only to this node, even if it is not the leader"},
     OPTION_CLUSTER(KEY_CLUSTER),
     {KEY_TOKEN_FILE, 0, "token-file", "FILE",
-     "file with your access token (default: QUORDER_TOKEN_FILE;\nQUORDER_TOKEN is a token itself)"},
-    {KEY_SECRET_FILE, 0, "secret-file", "FILE",
-     "act as root, with the secret of the cluster's members"},
+     "file with your access token (default: QUORDER_TOKEN_FILE;\n"
+     "or set QUORDER_TOKEN to the token itself)"},
+    {KEY_SECRET_FILE, 0, "secret-file", "FILE", "act as root, with the cluster's secret"},
     OPTIONS_TLS(KEY_TLS),
     {KEY_HELP, 'h', "help", NULL, "print this help"},
     {KEY_VERSION, 0, "version", NULL, "print the version"},
@@ -35,11 +37,11 @@ const struct option_spec option_specs[] = {
      "set an attribute to the first value whose resource is free;\nfor counts, NAME:=JSON with a "
      "list "
      "such as '[{\"a1\":1},{\"b1\":1}]'"},
-    {KEY_ACTOR, 0, "actor", "NAME", "person or program that acts; stored with the event"},
+    {KEY_ACTOR, 0, "actor", "NAME", "person or program that sends the event; stored with it"},
     {KEY_REASON, 0, "reason", "TEXT", "reason; stored with the event"},
     {KEY_TRACE, 0, "trace", "TEXT", "W3C traceparent; stored with the event"},
-    {KEY_EXPECT_VERSION, 0, "expect-version", "N", "fail if the order has another version"},
-    {KEY_EXPECT_STATE, 0, "expect-state", "STATE", "fail if the order is in another state"},
+    {KEY_EXPECT_VERSION, 0, "expect-version", "N", "fail if the order has a different version"},
+    {KEY_EXPECT_STATE, 0, "expect-state", "STATE", "fail if the order is in a different state"},
     {KEY_MACHINE_VERSION, 0, "machine-version", "N",
      "version of the machine (default: the latest)"},
     {KEY_CONSISTENCY, 0, "consistency", "LEVEL",
@@ -48,7 +50,7 @@ const struct option_spec option_specs[] = {
     {KEY_AS_OF, 0, "as-of", "TIME",
      "show the order as it was at a time: 2026-12-24T18:00:00Z,\n'2026-12-24 18:00' (UTC), '2h "
      "ago'"},
-    {KEY_FROM_VERSION, 0, "from-version", "N", "start with the event that made this version"},
+    {KEY_FROM_VERSION, 0, "from-version", "N", "start with the event that created this version"},
     {KEY_DESCENDING, 0, "descending", NULL, "newest first"},
     {KEY_LIMIT, 'n', "limit", "N", "maximum number of results (default 100)"},
     {KEY_STATE, 's', "state", "STATE", "only this state; repeatable"},
@@ -74,7 +76,7 @@ const struct option_spec option_specs[] = {
     {KEY_FROM_SEQ, 0, "from-seq", "N",
      "start with this event; 1 is the first (default: the next event,\nwith --no-follow the "
      "first)"},
-    {KEY_EPOCH, 0, "epoch", "N", "fail if the cluster has been restored from a backup since"},
+    {KEY_EPOCH, 0, "epoch", "N", "fail if the feed has a different epoch, as after a restore"},
     {KEY_MACHINE, 'm', "machine", "NAME", "only this machine; repeatable"},
     {KEY_SHARD, 0, "shard", "N", "only this shard; repeatable"},
     {KEY_NO_FOLLOW, 0, "no-follow", NULL, "print the existing events, from the first, then exit"},
@@ -84,9 +86,11 @@ const struct option_spec option_specs[] = {
     {KEY_ENCODING, 0, "encoding", "NAME",
      "encoding of the file, such as windows-1252 (default: detected)"},
     {KEY_DECIMAL_MARK, 0, "decimal-mark", "MARK",
-     "point or comma: the mark before decimals in a table (default:\ndetected)"},
+     "point or comma: the decimal separator in a table (default:\n"
+     "detected)"},
     {KEY_DATE_ORDER, 0, "date-order", "ORDER",
-     "dmy, mdy or ymd: the sequence in dates such as 6/10/24 (default:\ndetected for each column)"},
+     "dmy, mdy or ymd: the format of dates such as 6/10/24 (default:\n"
+     "detected for each column)"},
     {KEY_TIME_ZONE, 0, "time-zone", "ZONE",
      "zone of the file's times that have no offset, such as Europe/Berlin\nor +02:00 (default: "
      "UTC)"},
@@ -97,20 +101,21 @@ const struct option_spec option_specs[] = {
     {KEY_WITHOUT_PERSONAL, 0, "without-personal", NULL,
      "omit the values of attributes that are personal in any version"},
     {KEY_NEW_NAMES, 0, "new-names", NULL,
-     "for reports: show the values of older orders also under the new\nnames of renamed "
-     "attributes"},
+     "for reports: also show older orders' values under the new names\n"
+     "of renamed attributes"},
     {KEY_SHOW_TRIED, 0, "show-tried", NULL, "list the values that `explore` has tried"},
     {KEY_REFUSED, 0, "refused", "FILE",
      "write refused orders to FILE with the reason, so that you can\ncorrect and import them"},
     {KEY_DRY_RUN, 0, "dry-run", NULL, "read and check everything, but change nothing"},
     {KEY_ALL, 0, "all", NULL, "print all pages; for long lists use -o jsonl"},
     {KEY_WITH, 0, "with", "HOST:PORT", "address of the new member"},
-    {KEY_FORCE, 0, "force", NULL, "do it even if the cluster could lose its majority"},
+    {KEY_FORCE, 0, "force", NULL, "proceed even if the cluster could lose its majority"},
     {KEY_CHECK, 0, "check", NULL, "exit with 1 unless the cluster is healthy"},
-    {KEY_EXPECT_CAPACITY, 0, "expect-capacity", "N", "fail if the resource has another capacity"},
+    {KEY_EXPECT_CAPACITY, 0, "expect-capacity", "N",
+     "fail if the resource has a different capacity"},
     {KEY_KEEP, 0, "keep", "N|DURATION",
-     "number of states to keep, or for how long each moment can be\nrestored, such as 7d (default: "
-     "2 states)"},
+     "number of full backups to keep, or the restore window, such as 7d\n"
+     "(default: 2 full backups)"},
     {KEY_ID, 0, "id", "ID", "only this order; repeatable"},
     {KEY_CODE, 0, "code", "CODE", "only this error code, such as not_unique; repeatable"},
     {KEY_WAIT, 0, "wait", "DURATION",
@@ -120,38 +125,42 @@ const struct option_spec option_specs[] = {
      "that it prints sets the attributes\nof --done"},
     {KEY_DONE, 0, "done", "EVENT", "event to send if the program exits with 0"},
     {KEY_FAILING, 0, "failing", NULL, "only orders whose last attempt in a queue has failed"},
-    {KEY_FAILED, 0, "failed", "EVENT", "event to send if it fails, or if --done is refused"},
+    {KEY_FAILED, 0, "failed", "EVENT",
+     "event to send if the program fails, or if --done is refused"},
     {KEY_HEARTBEAT, 0, "heartbeat", "EVENT",
      "event to send while the program runs, after each third of the\ntime from the take to the "
      "order's deadline"},
     {KEY_TO_VERSION, 0, "to-version", "N", "new machine version of the orders"},
     {KEY_EVENTS, 0, "events", NULL,
-     "send the events that lead an order to its state, with all their\neffects: stock is spent, "
-     "other orders are created"},
+     "send the events that move an order to its state, with all their\n"
+     "effects: stock is spent, other orders are created"},
     {KEY_SKIP_IMPORTED, 0, "skip-imported", NULL, "omit the events of imported orders"},
-    {KEY_HOLD, 0, "hold", "NAME", "move this hold to the last event in the backup"},
+    {KEY_HOLD, 0, "hold", "NAME", "advance this retention hold to the last event in the backup"},
     {KEY_COPY, 0, "copy", "COMMAND",
      "shell command that copies the directory $1 off-site; runs in each\nminute with writes, and "
      "at least hourly"},
     {KEY_EVENT, 0, "event", "NAME", "only events with this name; repeatable"},
     {KEY_RETRY, 0, "retry", "DURATION,...",
-     "delays before each retry, such as 1s,10s,1h (default:\n1s,10s,1m,10m,1h)"},
+     "backoff before each retry, such as 1s,10s,1h (default:\n"
+     "1s,10s,1m,10m,1h)"},
     {KEY_LEASE, 0, "lease", "DURATION", "how long a crashed worker keeps its events (default 30s)"},
     {KEY_URL, 0, "url", "URL", "address to which a gateway sends the events"},
     {KEY_ENTERS, 0, "enters", "STATE",
-     "only events by which an order enters this state, without\nimports; repeatable"},
+     "only events that move an order into this state, excluding\n"
+     "imports; repeatable"},
     {KEY_RESOURCE, 0, "resource", "KIND[/NAME]",
-     "only events that change the levels of these resources;\nrepeatable"},
+     "only events that change the stock levels of these resources;\n"
+     "repeatable"},
     {KEY_INCLUDE, 0, "include", "NAME,...",
      "add the order with these attributes to each event; '*' for all"},
     {KEY_CONCURRENCY, 0, "concurrency", "N",
-     "events of a lease that a worker handles at once (default 1)"},
+     "number of events that a worker handles at once (default 1)"},
     {KEY_HEADER, 0, "header", "'NAME: VALUE'",
      "header for the requests to --url; repeatable; '' removes all"},
     {KEY_WORKER, 0, "worker", "PRINCIPAL",
-     "only this principal and operators may work for the consumer;\nrepeatable; '' removes the "
-     "limit"},
-    {KEY_NEW_SECRET, 0, "new-secret", NULL, "replace the secret that signs the webhooks"},
+     "only this principal and operators may run the consumer's workers;\n"
+     "repeatable; '' removes the restriction"},
+    {KEY_NEW_SECRET, 0, "new-secret", NULL, "rotate the secret that signs the webhooks"},
     {KEY_SINCE, 0, "since", "TIME",
      "start with the first event at or after a time:\n2026-12-24T18:00:00Z, '2026-12-24 18:00' "
      "(UTC), '2h ago'"},
@@ -159,21 +168,22 @@ const struct option_spec option_specs[] = {
     {KEY_END, 0, "end", "MACHINE=STATE",
      "final state for the orders that the events created; repeatable"},
     {KEY_RESTART, 0, "restart", "STATE",
-     "return orders to this state although its timeouts start again;\nrepeatable"},
+     "return orders to this state even though its timeouts restart;\n"
+     "repeatable"},
     {KEY_LEAVE, 0, "leave", "MACHINE=STATE",
-     "leave created orders that have reached this final state; right\nfor a sent notice, wrong for "
-     "a paid refund; repeatable"},
+     "leave created orders unchanged if they are in this final state;\n"
+     "safe for a sent notice, not for a paid refund; repeatable"},
     {KEY_REFIRE, 0, "refire", "EVENT",
-     "accept that this timeout, which stays in its state, fires again;\nright for a reminder, "
-     "wrong for a late fee; repeatable"},
+     "let this timeout, which does not change the state, fire again;\n"
+     "safe for a reminder, not for a late fee; repeatable"},
     {KEY_RESTORED, 0, "restored", "FILE", "write the restored orders to FILE as JSON Lines"},
     {KEY_AGAIN, 0, "again", NULL, "deliver the given events again, even if they are done"},
     {KEY_MAY, 0, "may", "LIST",
      "comma-separated permissions: read, write, amend, operate, admin,\nimpersonate"},
-    {KEY_ROLE, 0, "role", "NAME", "a role, which events of machines may require; repeatable"},
+    {KEY_ROLE, 0, "role", "NAME", "role to grant, for events that require it; repeatable"},
     {KEY_ONLY, 0, "only", NULL, "revoke the other tokens"},
     {KEY_REVOKE_OLD, 0, "revoke-old", NULL, "keep only the newest token, and create none"},
-    {KEY_KEY, 0, "key", "FILE", "key of the gateways (their --webhook-key); required"},
+    {KEY_KEY, 0, "key", "FILE", "the gateways' --webhook-key file; required"},
     {KEY_KIND, 0, "kind", "KIND", "kind of the resources, if the file does not name it"},
     {KEY_BOOK, 0, "book", "SORT", "send the file as orders: counted, received or lost"},
     {KEY_REQUEST_ID_COLUMN, 0, "request-id-column", "NAME",
@@ -183,14 +193,15 @@ const struct option_spec option_specs[] = {
      "also send rows that an order may already include, such as those\nfrom before its import"},
     {KEY_RUN, 0, "run", "NAME", "deprecated; use --request-id-column"},
     {KEY_LANGUAGE, 0, "language", "LANGUAGE", "go, java, typescript or python; required"},
-    {KEY_OUT, 0, "out", "DIR", "folder for the generated files; required"},
+    {KEY_OUT, 0, "out", "DIR", "directory for the generated files; required"},
     {KEY_PACKAGE, 0, "package", "NAME", "package of the Go or Java code (default: machines)"},
     {KEY_SPELLING, 0, "spelling", "VALUE",
-     "of the orders that a loose index finds, erase only those with\nthis spelling; repeatable"},
-    {KEY_WAITING, 0, "waiting", NULL, "also list live orders whose erasure waits for their end"},
+     "with a loose index: erase only the orders that have this\n"
+     "spelling; repeatable"},
+    {KEY_WAITING, 0, "waiting", NULL,
+     "also list live orders whose erasure is pending until they end"},
     {KEY_ACCEPT, 0, "accept", "KIND,...", "exit with 0 despite hazards of these kinds"},
-    {KEY_ACCEPT_LOSS, 0, "accept-loss", NULL,
-     "open although events are lost, or could not be read"},
+    {KEY_ACCEPT_LOSS, 0, "accept-loss", NULL, "open even if events were lost or could not be read"},
     {KEY_START_CONSUMERS, 0, "start-consumers", NULL,
      "start the consumers that were running and have not changed"},
     {KEY_EXCEPT, 0, "except", "KIND,...",
@@ -211,11 +222,12 @@ static const struct {
 } special_help[] = {
     {run_order_import, KEY_MACHINE, "machine of the orders, if the file does not name it"},
     {run_order_import, KEY_STATE,
-     "state of all orders without one; OLD=NEW replaces a state of the\nfile; repeatable"},
+     "state for orders without one; OLD=NEW renames a state from the\n"
+     "file; repeatable"},
     {run_order_send, KEY_MACHINE, "machine of the orders, if the file does not name it"},
     {run_order_send, KEY_STATE,
-     "state that all orders without one have reached; OLD=NEW replaces\na state of the file; "
-     "repeatable"},
+     "target state for rows without one; OLD=NEW renames a state from\n"
+     "the file; repeatable"},
     {run_order_send, KEY_EVENT,
      "event of all rows, with --request-id-column. Otherwise the event\nto send if several lead to "
      "the state; repeatable"},
@@ -223,7 +235,7 @@ static const struct {
      "read a column or JSON key as the name, kind, capacity or\nexpect_capacity; COLUMN=name? "
      "skips rows without a name; repeatable"},
     {run_resource_put, KEY_ID, "with --book: name of the booking; a rerun changes nothing"},
-    {run_resource_put, KEY_ACTOR, "with --book: person or program that books"},
+    {run_resource_put, KEY_ACTOR, "with --book: person or program that makes the booking"},
     {run_resource_put, KEY_REASON, "with --book: reason, for the history"},
     {run_resource_put, KEY_REFUSED,
      "write refused rows to FILE with the reason, so that you can\ncorrect and send them"},
@@ -236,18 +248,19 @@ static const struct {
     {run_order_undo, KEY_REASON, "reason; stored with the events, and required without --dry-run"},
     {run_order_undo, KEY_DRY_RUN, "change nothing; show what would be undone and skipped"},
     {run_order_undo, KEY_REFUSED, "write the skipped steps to FILE as JSON Lines, with reasons"},
-    {run_order_forget, KEY_MACHINE, "forget all orders of this machine that --match selects"},
+    {run_order_forget, KEY_MACHINE,
+     "erase personal data from this machine's orders that --match selects"},
     {run_order_forget, KEY_REASON, "reason; stored with the event, and required without --dry-run"},
     {run_order_forget, KEY_DRY_RUN, "show the orders and their values, but erase nothing"},
     {run_machine_migrate, KEY_ACCEPT,
-     "also move orders with these hazards: rules, timeout, stock,\nvalues, enters (includes rules, "
-     "and lets orders end)"},
+     "also migrate orders with these hazards: rules, timeout, stock,\n"
+     "values, enters (includes rules, and lets orders end)"},
     {run_machine_migrate, KEY_LIMIT, "maximum number of orders to try (default: no limit)"},
     {run_machine_generate, KEY_CHECK,
      "write nothing; exit with 1 if files are missing or outdated"},
     {run_keep_hold, KEY_MACHINE, "keep only the data of this machine"},
     {run_backup_create, KEY_FORCE, "replace an existing file"},
-    {run_cluster_open, KEY_FORCE, "reapply the restrictions although the cluster is already open"},
+    {run_cluster_open, KEY_FORCE, "reapply the restrictions even if the cluster is already open"},
     {run_order_refusals, KEY_ID, "only this order"},
     {run_order_refusals, KEY_MACHINE, "only this machine"},
     {run_access_put, KEY_MACHINE, "only orders of this machine; repeatable"},
@@ -263,8 +276,8 @@ static const struct {
      "(default: 1s,10s,1m,10m)"},
     {run_order_take, KEY_LIMIT, "maximum number of orders (default 1, with --exec no limit)"},
     {run_consumer_put, KEY_STATE,
-     "only events after which the order is in this state, also\ncorrections and imports; "
-     "repeatable"},
+     "only events after which the order is in this state, including\n"
+     "corrections and imports; repeatable"},
     {run_consumer_put, KEY_MATCH,
      "only events of orders with this value; repeatable, and all must\nmatch"},
     {run_consumer_put, KEY_FROM_SEQ,
@@ -273,9 +286,9 @@ static const struct {
      "only events after which the order is in this state; repeatable"},
     {run_consumer_update, KEY_MATCH,
      "only events of orders with this value; repeatable, and all must\nmatch"},
-    {run_consumer_update, KEY_RETRY, "delays before each retry, such as 1s,10s,1h"},
+    {run_consumer_update, KEY_RETRY, "backoff before each retry, such as 1s,10s,1h"},
     {run_consumer_update, KEY_LEASE, "how long a crashed worker keeps its events"},
-    {run_consumer_update, KEY_CONCURRENCY, "events of a lease that a worker handles at once"},
+    {run_consumer_update, KEY_CONCURRENCY, "number of events that a worker handles at once"},
     {run_consumer_update, KEY_HEADER,
      "add or replace this header; repeatable; 'NAME:' removes it, and\n'' all old ones"},
     {run_consumer_reset, KEY_FROM_SEQ, "the next event to deliver; 1 is the first"},

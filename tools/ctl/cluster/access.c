@@ -125,7 +125,7 @@ send_change(struct ctl *ctl, struct qo_request *request, const char *token)
     struct qo_result *result = ctl_call(ctl, request);
     int status = check_admin_result(ctl, result);
     if (status == EXIT_OK && token != NULL && ctl->format == FORMAT_TABLE) {
-        fprintf(stderr, "The token, which is shown only now:\n");
+        fprintf(stderr, "The token is shown only once:\n");
         printf("%s\n", token);
     } else if (status == EXIT_OK) {
         json_t *object = json_object();
@@ -257,8 +257,8 @@ add_token(struct ctl *ctl, const char *name, json_t *tokens)
     }
     if (json_array_size(tokens) >= QO_PRINCIPAL_TOKENS_MAX) {
         fprintf(stderr,
-                "quorderctl: '%s' has %u tokens, the maximum. Add --revoke-old to keep only the "
-                "newest, or --only to replace them all with a new one.\n",
+                "quorderctl: '%s' has %u tokens, the maximum. First use --revoke-old to keep only "
+                "the newest, or add --only to replace them all with a new one.\n",
                 name, QO_PRINCIPAL_TOKENS_MAX);
         return EXIT_ERROR;
     }
@@ -293,7 +293,7 @@ run_access_token(struct ctl *ctl)
     const char *name = ctl->arguments[0];
     bool revokes_old = (ctl->given & OWN(KEY_REVOKE_OLD)) != 0;
     if (revokes_old && (ctl->given & OWN(KEY_ONLY)) != 0) {
-        fprintf(stderr, "quorderctl: --only and --revoke-old exclude each other.\n");
+        fprintf(stderr, "quorderctl: --only and --revoke-old cannot be used together.\n");
         return EXIT_USAGE;
     }
     int status = EXIT_OK;

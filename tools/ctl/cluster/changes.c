@@ -48,9 +48,8 @@ struct change {
 static void
 exit_by_signal(int number)
 {
-    static const char text[] =
-        "\nquorderctl: interrupted. The change stops at its current step; repeat the command to "
-        "continue it.\n";
+    static const char text[] = "\nquorderctl: interrupted. The change stops at its current step; "
+                               "rerun the command to resume it.\n";
     ssize_t written = write(STDERR_FILENO, text, sizeof text - 1);
     (void)written;
     _exit(128 + number);
@@ -96,13 +95,13 @@ put_progress(const struct change *change, json_t *members, struct buf *out)
     } else if (members_describe_fetch(member, out)) {
         return;
     } else if (role != NULL && strcmp(role, "spare") == 0) {
-        text_format(out, "member %" JSON_INTEGER_FORMAT " has no state yet", id);
+        text_format(out, "member %" JSON_INTEGER_FORMAT " has no data yet", id);
     } else if (json_is_integer(lag) && json_integer_value(lag) > 0) {
         text_format(out,
                     "member %" JSON_INTEGER_FORMAT " is %" JSON_INTEGER_FORMAT " entries behind",
                     id, json_integer_value(lag));
     } else {
-        text_format(out, "the members are agreeing on the change");
+        text_format(out, "the change is not committed yet");
     }
 }
 
@@ -276,9 +275,8 @@ warn_of_one_voter(struct ctl *ctl, json_int_t removed)
     }
     json_decref(members);
     if (voters == 1) {
-        fprintf(stderr,
-                "quorderctl: only one member has a vote now. If its host is lost, everything "
-                "since the last backup is lost too. Add members with quorderd join.\n");
+        fprintf(stderr, "quorderctl: only one voter remains. If its host is lost, everything since "
+                        "the last backup is lost too. Add members with quorderd join.\n");
     }
 }
 
@@ -296,7 +294,8 @@ run_member_remove(struct ctl *ctl)
 int
 run_member_promote(struct ctl *ctl)
 {
-    return run_change(ctl, (struct change){"promote", "votes now", "votes already", 0, NULL});
+    return run_change(ctl,
+                      (struct change){"promote", "is now a voter", "is already a voter", 0, NULL});
 }
 
 int
@@ -310,7 +309,7 @@ int
 run_member_rebuild(struct ctl *ctl)
 {
     return run_change(
-        ctl, (struct change){"rebuild", "restarts with another member's state", "", 0, NULL});
+        ctl, (struct change){"rebuild", "restarts from another member's snapshot", "", 0, NULL});
 }
 
 int
@@ -378,7 +377,7 @@ run_member_move(struct ctl *ctl)
     if (error != 0) { /* The node may be about to restart, or the address is mistyped. */
         fprintf(stderr,
                 "quorderctl: no process listens at %s: %s. The other members now expect member %s "
-                "there: start it there, or repeat the command with the right address.\n",
+                "there: start it there, or rerun the command with the correct address.\n",
                 address, endpoints_why(error), id);
     }
     return status;

@@ -72,8 +72,8 @@ report_unreachable_member(struct ctl *ctl, const char *address)
 {
     char message[ENDPOINT_SIZE + 160];
     (void)snprintf(message, sizeof message,
-                   "%s: this member does not answer, so its files may not be clean. If it has "
-                   "another address from here, add that to --endpoints.",
+                   "%s: this member does not respond, so its files may not be clean. If this host "
+                   "reaches it at another address, add that to --endpoints.",
                    address);
     const struct qo_failure failure = {.code = QO_CODE_UNREACHABLE, .message = message};
     ctl->node = address; /* Selects the advice. */

@@ -86,8 +86,7 @@ advance(struct ctl *ctl, struct qo_request *request)
     if (status == EXIT_OK) {
         print_result(ctl, result);
     } else if (result != NULL && qo_result_failure(result)->code == QO_CODE_UNKNOWN_METHOD) {
-        fputs("Only a node for tests has this clock: quorderd --dev --temporary --clock TIME\n",
-              stderr);
+        fputs("Only a test node has this clock: quorderd --dev --temporary --clock TIME\n", stderr);
     }
     qo_result_free(result);
     return status;

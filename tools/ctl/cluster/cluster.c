@@ -70,7 +70,7 @@ add_differences(json_t *answers, struct status *status)
     if (clauses.size > 0) {
         if (status->is_healthy) {
             buf_clear(&status->health);
-            text_format(&status->health, "degraded: answers may be wrong");
+            text_format(&status->health, "degraded: responses may be wrong");
         }
         buf_append(&status->health, clauses.data, clauses.size);
         status->is_healthy = false;
@@ -102,10 +102,9 @@ describe_health(struct ctl *ctl, json_t *answers, struct status *status)
     }
     status->has_warning = is_shown && leader != NULL && put_restored_consumers(ctl, &names) > 0;
     if (status->has_warning) {
-        text_format(
-            &status->health,
-            "; but these consumers are stopped since a restore, until `consumer start`: %.*s",
-            BYTES_FORMAT(names));
+        text_format(&status->health,
+                    "; but a restore has stopped these consumers until `consumer start`: %.*s",
+                    BYTES_FORMAT(names));
     }
     if (json_is_true(json_object_get(status->newest, "timeouts_paused"))) {
         text_format(&status->health, "; %s all timeouts are paused, until `timeouts resume`",

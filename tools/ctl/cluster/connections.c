@@ -39,7 +39,8 @@ print_connections(struct ctl *ctl, const struct qo_result *result)
     }
     ctl_print_rows(ctl, connections, columns, sizeof columns / sizeof columns[0]);
     for (size_t i = 0; i < json_array_size(missing); i++) {
-        fprintf(stderr, "quorderctl: member %lld has not reported; its connections are missing.\n",
+        fprintf(stderr,
+                "quorderctl: member %lld has not reported recently; its connections are missing.\n",
                 (long long)json_integer_value(json_array_get(missing, i)));
     }
     json_decref(connections);

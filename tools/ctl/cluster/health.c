@@ -20,17 +20,17 @@ find_fault(json_t *member)
 {
     static const struct {
         const char *state, *fault;
-    } faults[] = {{"unreachable", "does not answer"},
-                  {"needs_rebuild", "is too far behind and fetches another member's state"},
+    } faults[] = {{"unreachable", "does not respond"},
+                  {"needs_rebuild", "is too far behind and is fetching a snapshot"},
                   {"candidate", "has no leader"}};
     bool answers = json_is_integer(json_object_get(member, "applied_index"));
     /* Members of the first release do not report their version. */
     if (has_string(member, "state", "needs_rebuild") &&
         json_is_null(json_object_get(member, "version"))) {
-        return "is too far behind, and its release cannot fetch another member's state: update it";
+        return "is too far behind, and its release cannot fetch a snapshot: upgrade it";
     }
     if (answers && has_string(member, "state", "unreachable")) {
-        return "answers, but is cut off from the leader";
+        return "responds, but is cut off from the leader";
     }
     for (size_t i = 0; i < sizeof faults / sizeof faults[0]; i++) {
         if (has_string(member, "state", faults[i].state)) {
@@ -73,7 +73,7 @@ count_member(struct census *census, json_t *member)
     census->is_leader_low =
         census->is_leader_low || (is_low && has_string(member, "state", "leader"));
     if (fault == NULL && is_low) {
-        fault = "has less free disk than its reserve";
+        fault = "has less free disk space than its reserve";
     }
     if (fault != NULL) {
         text_format(&census->faults, "member %lld %s; ", (long long)json_integer_at(member, "id"),
@@ -103,11 +103,11 @@ static void
 put_healthy(const struct census *census, struct buf *out)
 {
     text_format(out, "healthy: %s",
-                census->voters == 1   ? "the only voter answers"
-                : census->spares == 0 ? "all members answer"
-                                      : "all voters answer");
+                census->voters == 1   ? "the only voter responds"
+                : census->spares == 0 ? "all members respond"
+                                      : "all voters respond");
     if (census->spares > 0) {
-        text_format(out, "; %zu %s no state yet", census->spares,
+        text_format(out, "; %zu %s no data yet", census->spares,
                     census->spares == 1 ? "spare has" : "spares have");
     }
 }
@@ -128,7 +128,7 @@ health_describe(json_t *members, const char *leader, struct buf *out)
         text_format(out, "no leader: %zu of the %zu voters must run and reach each other", majority,
                     census.voters);
     } else if (census.is_leader_low) {
-        text_format(out, "no room: writes are refused; make room on the disk of member ");
+        text_format(out, "low disk space: writes are rejected; free up space on member ");
         put_low_voters(members, census.low_voters, out);
     } else if (is_healthy) {
         put_healthy(&census, out);
@@ -136,7 +136,8 @@ health_describe(json_t *members, const char *leader, struct buf *out)
         bool may_lose_one =
             census.healthy_voters > majority && census.healthy_voters - census.low_voters > 1;
         text_format(out, "degraded: %.*s%s", BYTES_FORMAT(census.faults),
-                    may_lose_one ? "one more may fail" : "if one more voter fails, writes stop");
+                    may_lose_one ? "the cluster tolerates one more failure"
+                                 : "if one more voter fails, writes stop");
     }
     buf_free(&census.faults);
     return is_healthy;

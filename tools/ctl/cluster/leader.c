@@ -50,9 +50,8 @@ report_unknown_outcome(struct ctl *ctl, const struct qo_result *result)
 {
     struct qo_failure failure = *qo_result_failure(result);
     fprintf(stderr,
-            "quorderctl: the transfer has not finished in time. Last answer: %s\nThe leader may "
-            "still change: `quorderctl member list` shows which "
-            "member leads.\n",
+            "quorderctl: the transfer has not finished in time. Last response: %s\n"
+            "The leader may still change: `quorderctl member list` shows the current leader.\n",
             failure.message);
     failure.code = QO_CODE_UNKNOWN_OUTCOME;
     return ctl_report_failure(ctl, QO_OUTCOME_UNKNOWN, &failure, NULL);
@@ -77,7 +76,7 @@ run_leader_transfer(struct ctl *ctl)
         int64_t id = integer_of_key(result, "id");
         (void)qo_result_value(result, "leader", &leader);
         if (ctl->format == FORMAT_TABLE) {
-            printf("Member %" PRId64 " (%s) leads now.\n", id, leader.text);
+            printf("Member %" PRId64 " (%s) is now the leader.\n", id, leader.text);
         } else {
             json_t *object = json_object();
             json_set(object, "leader", json_string(leader.text));

@@ -146,8 +146,8 @@ members_describe_fetch(json_t *member, struct buf *out)
     size_to_text(fetched, fetched_text);
     size_to_text(total, total_text);
     size_to_text(rate, rate_text);
-    text_format(out, "member %lld fetches its state: %s of %s, %s/s", json_integer_at(member, "id"),
-                fetched_text, total_text, rate_text);
+    text_format(out, "member %lld is fetching a snapshot: %s of %s, %s/s",
+                json_integer_at(member, "id"), fetched_text, total_text, rate_text);
     if (rate > 0) {
         text_format(out, ", %" PRId64 " s left", (total - fetched + rate - 1) / rate);
     }

@@ -32,7 +32,8 @@ print_tools(long long member, json_t *tools)
                 json_string_value(json_object_get(tool, "address")));
     }
     if (json_array_size(tools) >= QO_OLDER_TOOLS_MAX) {
-        fprintf(stderr, "quorderctl: warning: member %lld may have more of them.\n", member);
+        fprintf(stderr, "quorderctl: warning: member %lld may have more outdated clients.\n",
+                member);
     }
 }
 
@@ -50,8 +51,8 @@ older_tools_print(json_t *answers)
         }
     }
     if (has_found) {
-        fprintf(stderr, "Update these programs before you use new features: they can drop new keys "
-                        "of events, and ignore new rules of access.\n");
+        fprintf(stderr, "Upgrade these programs before you use new features: they can drop new "
+                        "event keys and ignore new access rules.\n");
     }
 }
 
@@ -63,7 +64,7 @@ print_unchecked(json_t *answers)
         json_t *id = json_object_get(json_array_get(members, i), "id");
         if (find_answer(answers, id) == NULL) {
             fprintf(stderr,
-                    "quorderctl: warning: member %lld does not answer, so the versions of its "
+                    "quorderctl: warning: member %lld does not respond, so the versions of its "
                     "clients are unknown.\n",
                     (long long)json_integer_value(id));
         }

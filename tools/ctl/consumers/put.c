@@ -542,8 +542,8 @@ replace_stored(struct ctl *ctl, struct qo_request *request)
         fprintf(stderr, "Warning: could not read the old definition, which needs the permission "
                         "`read`. Any omitted filter or URL was dropped.\n");
     } else if (status == EXIT_OK && warn_of_dropped(ctl, stored, ~(option_set)0)) {
-        fprintf(stderr, "`consumer put` replaces the whole definition. To change single settings, "
-                        "or to set these again, use `consumer update`.\n");
+        fprintf(stderr, "`consumer put` replaces the whole definition. To change individual "
+                        "settings, or to set these again, use `consumer update`.\n");
     }
     json_decref(stored);
     return status;

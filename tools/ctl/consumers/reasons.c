@@ -20,14 +20,14 @@ static const char *
 explain_stop(const char *stopped)
 {
     if (strcmp(stopped, "position_lost") == 0) {
-        return "It is stopped, because retention has removed events that it needed: run "
-               "`consumer reset`, then `consumer start`.";
+        return "It is stopped, because retention has removed events that it needed: run `consumer "
+               "reset` with --from-seq or --since, then `consumer start`.";
     }
     if (strcmp(stopped, "restored") == 0) {
         return "It is stopped, because the cluster was restored from a backup: run `consumer "
                "start` once the original cluster is off.";
     }
-    return "It is stopped: `consumer start` continues it.";
+    return "It is stopped: `consumer start` resumes it.";
 }
 
 /* Reports whether a worker waits for events, or has a lease that has not expired. */
@@ -54,7 +54,7 @@ explain_missing_worker(json_t *consumer, struct buf *reason)
     }
     if (json_is_string(json_object_get(consumer, "url")) && (is_known || has_events)) {
         add_sentence(reason, "It has no gateway that allows its URL: run quorder-gate with "
-                             "--webhook-key, --webhook-allow and the right `operate`.");
+                             "--webhook-key, --webhook-allow and the permission `operate`.");
     } else if (is_known || has_events) {
         add_sentence(reason, "It has no worker: start one, such as `consumer run`.");
     }

@@ -198,7 +198,7 @@ end_lease(const struct consuming *consuming, const struct lease *lease)
     struct qo_result *result = outage_call(ctl, request);
     int status = EXIT_OK;
     if (qo_result_code(result) == QO_CODE_NOT_FOUND && continues(consuming)) {
-        fprintf(stderr, "quorderctl: the lease has ended; its events may be delivered again.\n");
+        fprintf(stderr, "quorderctl: the lease is lost; its events may be delivered again.\n");
     } else {
         status = ctl_check_result(ctl, result);
     }

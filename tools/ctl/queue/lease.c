@@ -142,7 +142,7 @@ awaits_cluster(struct lease *lease, const struct qo_result *result, int64_t end_
         return false;
     }
     if (job_wait(lease->job, 0) && signals_are_urgent()) {
-        lose_lease(lease, "the worker no longer waits for the cluster");
+        lose_lease(lease, "the worker has stopped waiting for the cluster");
         return false;
     }
     int64_t pause_us = earlier(OUTAGE_PAUSE_MS * INT64_C(1000), end_us - clock_monotonic_us());
@@ -309,7 +309,9 @@ lease_send(struct lease *lease, const char *event, const char *reason,
             refresh_lease(lease);
         }
         if (lease->is_blind && code == QO_CODE_VERSION_CONFLICT) {
-            lose_lease(lease, "the order has changed, and the worker may not read its history");
+            lose_lease(
+                lease,
+                "the order has changed, and the worker has no permission to read its history");
         }
         /* Without a new version, the refusal has another cause, such as a missing order in `then`.
          */

@@ -60,7 +60,7 @@ outage_report_start(const struct qo_result *result)
 void
 outage_report_end(void)
 {
-    fprintf(stderr, "quorderctl: the cluster answers again.\n");
+    fprintf(stderr, "quorderctl: the cluster responds again.\n");
 }
 
 /* Returns false if the worker must give up. */

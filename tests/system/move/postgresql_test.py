@@ -21,10 +21,14 @@ class Move(harness.Test):
     def test_round_trip(self):
         with round_trip.prepared(self.cluster, orders=600) as (recipe, server, client):
             recipe.run_through("dropdb")
+            recipe.run(page.Command(0, "truncate -s 0 {sale,plan}.jsonl; bash move.sh import && echo ok",
+                                    ["…", "ok"]))
             shop = round_trip.Shop(client, server)
             round_trip.move_in(recipe, shop, reruns=True)
             recipe.run(page.Command(0, "jq -r .id review.jsonl", ["plan-7"]))
-            shop.trade()
+            self.check_late_import(recipe, client)
+            shop.trade()  # Waits for a renewal, so the import must not have paused the timeouts.
+            self.check_late_import(recipe, client)
             client.call("order.forget", id="sale-101", reason="requested")
             self.add_foreign_keys(recipe, server)
             round_trip.move_back(recipe, shop, reruns=True)
@@ -39,6 +43,14 @@ class Move(harness.Test):
             shop.check_messages()
             recipe.run(page.Command(0, "sort exported/forgotten.txt", ["sale-101", "sale-50"]))
             self.check_guards(recipe, server, client)
+
+    def check_late_import(self, recipe, client):
+        def capacity():
+            return client.call("resource.get", kind="stock", names=["sku-1"])["resources"][0]["capacity"]
+
+        before = capacity()
+        recipe.run(page.Command(0, "bash move.sh import; echo $?", ["…", "…would reset the stock", "1"]))
+        self.assertEqual(capacity(), before)
 
     def add_foreign_keys(self, recipe, server):
         server.run("ALTER TABLE payments ADD UNIQUE (order_id, id); "
@@ -60,10 +72,8 @@ class Move(harness.Test):
         # A copy from before a restore is stale, even if the feed has no later event.
         recipe.run(page.Command(0, "kill $!; wait $!; true", ["…"]))
         server.run("UPDATE live.position SET epoch = epoch + 1")
-        recipe.run(page.Command(0, "bash move.sh catch_up 2>&1 | grep -om1 position_lost",
-                                ["position_lost"]))
+        recipe.run(page.Command(0, "(sleep() { :; }; export -f sleep; bash move.sh catch_up); echo $?",
+                                ["…", "…position_lost…", "…", "…no relay is connected…", "1"]))
 
         server.run("ALTER TABLE job_runs ALTER cutoff TYPE timestamp")
         recipe.run(page.Command(0, "! bash move.sh missed", ["…needs a cutoff of type timestamptz"]))
-        recipe.run(page.Command(0, "truncate -s 0 {sale,plan}.jsonl; bash move.sh import && echo ok",
-                                ["…", "ok"]))

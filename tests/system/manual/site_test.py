@@ -8,6 +8,7 @@ import functools
 import html
 import http.server
 import re
+import textwrap
 import threading
 import unittest
 
@@ -28,10 +29,29 @@ SEARCHES = {
     "SSO": "operate/login.html",
     "mTLS": "operate/security.html",
     "RBAC": "operate/security.html",
-    "disaster": "operate/runbooks/undo-recover-or-restore.html",
     "inventory": "recipes/stock.html",
     "pagination": "reference/methods/finding.html",
 }
+FIRST_RESULTS = {
+    "restore": "operate/runbooks/back-up-and-restore.html",
+    "disaster recovery": "operate/runbooks/undo-recover-or-restore.html",
+    "high availability": "operate/availability.html",
+    "failover": "operate/availability.html",
+    "RTO": "operate/availability.html",
+    "RPO": "operate/availability.html",
+}
+RUNBOOK = "operate/runbooks/back-up-and-restore"
+BLOCKS = "[...document.querySelectorAll('article pre > code')]"
+# Each option in the page's code, with the number of lines that it occupies.
+OPTION_LINES = r"""[...document.querySelectorAll('article code, article code *')]
+    .flatMap(element => [...element.childNodes].filter(node => node.nodeType == Node.TEXT_NODE))
+    .flatMap(node => [...node.data.matchAll(/--[a-z][\w-]*/g)].map(found => {
+        const range = new Range();
+        range.setStart(node, found.index);
+        range.setEnd(node, found.index + found[0].length);
+        const boxes = [...range.getClientRects()].filter(box => box.width > 0);
+        return [found[0], new Set(boxes.map(box => box.top)).size];
+    }))"""
 
 
 @pytest.mark.needs("mkdocs", "chromium")
@@ -82,6 +102,16 @@ class Site(unittest.TestCase):
         links = self.browser.run(f"{RESULTS}.slice(0, 3).map(one => one.querySelector('a').pathname)")
         return [link.lstrip("/") for link in links]
 
+    def copy(self, block):
+        """Clicks the copy button of a `pre` element, and returns the copied text."""
+        self.browser.run("window.copied = null; "
+                         "addEventListener('copy', event => { copied = event.target.value }, {once: true})")
+        self.browser.run(f"var block = {block}; block.scrollIntoView()")
+        button = "block.querySelector('button')"
+        self.wait_for(f"!!{button}")
+        self.browser.call("Runtime.evaluate", expression=f"{button}.click()", userGesture=True)
+        return self.wait_for("window.copied").strip()
+
     def test_no_page_or_style_refers_to_another_host(self):
         for path in self.site.rglob("*.html"):
             self.assertNotRegex(path.read_text(), r'<(?:script|link|img)[^>]*"(?:https?:)?//', path)
@@ -92,6 +122,7 @@ class Site(unittest.TestCase):
         self.open("index.html")
         found = {word: self.search(word) for word in SEARCHES}
         self.assertEqual({word: links for word, links in found.items() if SEARCHES[word] not in links}, {})
+        self.assertEqual({words: self.search(words)[0] for words in FIRST_RESULTS}, FIRST_RESULTS)
         for word, link in (("QuorderUnclean", "operate/monitoring.html#"),
                            ("quorder/browser", "build/browser.html")):
             self.search(word)
@@ -110,13 +141,26 @@ class Site(unittest.TestCase):
 
     def test_the_copy_button_copies_only_commands(self):
         self.open("start.html")
-        self.browser.run("addEventListener('copy', event => { window.copied = event.target.value })")
-        self.browser.run("var block = document.querySelector('pre:has(.gp)'); block.scrollIntoView()")
-        button = "block.querySelector('button')"
-        self.wait_for(f"!!{button}")
-        self.browser.call("Runtime.evaluate", expression=f"{button}.click()", userGesture=True)
-        self.assertEqual(self.wait_for("window.copied").strip(),
+        self.assertEqual(self.copy("document.querySelector('pre:has(.gp)')"),
                          "quorderctl machine put cluster/definitions/order.yaml")
+
+    def test_runbook_commands_are_fully_visible_and_copied_unchanged(self):
+        source = (harness.ROOT / f"docs/{RUNBOOK}.md").read_text()
+        commands = [textwrap.dedent(block).strip() for _, _, block in page.BLOCK.findall(source)]
+        for width in 1280, 390:
+            self.open(f"{RUNBOOK}.html", width=width)
+            hidden = self.browser.run(f"{BLOCKS}.map(code => code.scrollWidth - code.clientWidth)")
+            self.assertEqual(hidden, [0] * len(commands), width)
+            self.assertLessEqual(self.browser.run("document.documentElement.scrollWidth"), width)
+        for number, command in enumerate(commands):
+            self.assertEqual(self.copy(f"{BLOCKS}[{number}].parentElement"), command)
+
+    def test_no_line_breaks_within_an_option(self):
+        for name in RUNBOOK, "operate/backups":
+            self.open(f"{name}.html", width=390)
+            options = self.browser.run(OPTION_LINES)
+            self.assertIn(["--until", 1], options)
+            self.assertEqual([option for option, lines in options if lines != 1], [], name)
 
     def test_no_part_of_a_command_is_marked_as_output(self):
         for source in harness.ROOT.glob("docs/*/*.md"):

@@ -78,7 +78,7 @@ close_cluster(const struct recovery *recovery, struct store *store, bool drops)
         report_add_unread(report, 0, 0, "the recovery has dropped log entries");
     }
     if (!report_save(report, recovery->directory, id)) {
-        qo_fatal(FATAL_STORAGE, "cannot write %s/" REPORT_FILE ": %s; repeat the recovery",
+        qo_fatal(FATAL_STORAGE, "cannot write %s/" REPORT_FILE ": %s; run this command again",
                  recovery->directory, strerror(errno));
     }
     summary_print_unknown(report);
@@ -178,9 +178,9 @@ decide_drill(const struct recovery *recovery, const struct recover_options *opti
     enum inquiry_answer answer = inquiry_ask(recovery->members, recovery->members_count, &at);
     const struct consensus_member *member = &recovery->members[at];
     if (answer == INQUIRY_SILENT) {
-        (void)printf("No member answers, so all count as lost.\n");
+        (void)printf("No member responds, so all count as lost.\n");
     } else {
-        (void)printf("Member %" PRIu32 " answers at %s, %s.\n", member->id, member->address,
+        (void)printf("Member %" PRIu32 " responds at %s, %s.\n", member->id, member->address,
                      answer == INQUIRY_LEADER ? "and has a leader, so a recovery is a drill"
                                               : "but the members have no leader");
     }
@@ -195,8 +195,8 @@ recover_check_start(const char *directory, const char *cluster_id, const char *l
         address_covers(listen, original.address)) {
         qo_fatal(FATAL_DIRECTORY,
                  "this directory is a drill, and clients would mistake it for the member of "
-                 "cluster %s at %s. Start it with another --listen, or repeat `quorderd recover` "
-                 "with --cluster NEW",
+                 "cluster %s at %s. Start it with another --listen, or run `quorderd recover` "
+                 "again with --cluster NEW",
                  cluster_id, original.address);
     }
 }
@@ -235,8 +235,8 @@ print_cluster_id(const char *old_id, const char *new_id)
 {
     if (strcmp(old_id, new_id) == 0) {
         (void)printf(
-            "The cluster's id is still %s. If old members with this id may return, repeat this\n"
-            "command with --cluster NEW, so that clients can tell the clusters apart.\n",
+            "The cluster's id is still %s. If old members with this id may return, run this\n"
+            "command again with --cluster NEW, so that clients can tell the clusters apart.\n",
             new_id);
     } else {
         (void)printf("The cluster's id is now %s. Restart all clients, gateways and relays with\n"
@@ -288,21 +288,31 @@ print_drill(const struct recovery *recovery, const char *cluster_id)
                  " from that cluster, and let the host join again.\n",
                  original->cluster_id, recovery->identity.node_id);
     if (strcmp(original->cluster_id, cluster_id) == 0) {
-        (void)printf("The drill has that cluster's id, so it needs another --listen than %s.\n",
+        (void)printf("The drill has that cluster's id, so it needs a --listen other than %s.\n",
                      original->address);
     }
 }
 
 static void
-print_start(const struct recovery *recovery)
+print_start(const struct recovery *recovery, const char *cluster_id)
 {
     char why[ADDRESS_WHY_MAX];
     const char *address = recovery->original.address;
+    /* The member's usual settings and address lead to the original cluster. */
+    if (recovery->is_drill || recovery->was_removed) {
+        (void)printf("\nStart this node on a free port that real clients do not use:\n"
+                     "  quorderd --data %s --listen 127.0.0.1:PORT\n"
+                     "Connect to it with:\n"
+                     "  quorderctl -e 127.0.0.1:PORT --cluster %s ...\n"
+                     "If it is closed or uses access control, add --secret-file to both.\n"
+                     "The secret can be a new one.\n",
+                     recovery->directory, cluster_id);
+        return;
+    }
     (void)printf("\nStart this member with its usual settings, such as --config or --secret-file:\n"
                  "  quorderd --data %s ...\n",
                  recovery->directory);
-    /* The address in a copy leads to the original cluster. */
-    if (!recovery->is_drill && !recovery->was_removed && address_can_listen(address, why)) {
+    if (address_can_listen(address, why)) {
         (void)printf("and add new members with: quorderd join --from %s ...\n", address);
     }
 }
@@ -311,10 +321,9 @@ static void
 print_next_steps(const struct recovery *recovery, const char *cluster_id,
                  const struct recover_options *options)
 {
-    (void)printf(
-        "\nThis member is now a cluster of one with a new epoch. Data that only other members had "
-        "is\n"
-        "gone. Readers of the feed get `position_lost` and must read it from the start.\n");
+    (void)printf("\nThis member is now a cluster of one with a new epoch. Data that only other "
+                 "members had is\n"
+                 "gone. Feed readers get `position_lost` and must read from the start.\n");
     if (!options->closed) { /* Otherwise `cluster open` prints these steps. */
         (void)printf("All consumers and webhooks are stopped%s\n%s",
                      recovery->is_drill
@@ -340,7 +349,7 @@ print_next_steps(const struct recovery *recovery, const char *cluster_id,
             recovery->original.address);
         print_cluster_id(recovery->original.cluster_id, cluster_id);
     }
-    print_start(recovery);
+    print_start(recovery, cluster_id);
 }
 
 /* -- The command ------------------------------------------------------------------------------- */
@@ -351,7 +360,7 @@ change_directory(const struct recovery *recovery, uint64_t kept, const char *clu
 {
     if (!dropped_save(recovery, kept)) {
         (void)snprintf(why_out, CONSENSUS_TEXT_MAX,
-                       "cannot write in %.300s/" DROPPED_DIRECTORY ": %s; nothing was dropped",
+                       "cannot write to %.300s/" DROPPED_DIRECTORY ": %s; nothing was dropped",
                        recovery->directory, strerror(errno));
         return false;
     }

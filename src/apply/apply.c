@@ -110,7 +110,7 @@ entry_read(struct apply *apply, uint64_t index, struct bytes entry, struct entry
     }
     if (header->level > LEVEL_NEWEST) {
         qo_fatal(FATAL_LEVEL,
-                 "log entry %llu needs level %u, but this build only supports level %u",
+                 "log entry %llu needs level %u, but this release only supports level %u",
                  (unsigned long long)index, header->level, LEVEL_NEWEST);
     }
     if (header->count > QO_ENTRY_COMMANDS_MAX) {
@@ -121,7 +121,7 @@ entry_read(struct apply *apply, uint64_t index, struct bytes entry, struct entry
         arena_alloc(&apply->scratch, header->count * sizeof prepared[0]);
     for (uint32_t i = 0; i < header->count; i++) {
         if (!entry_next(&cursor, &apply->scratch, &prepared[i].command)) {
-            qo_fatal(FATAL_LEVEL, "command %u of log entry %llu is unknown to this build", i,
+            qo_fatal(FATAL_LEVEL, "command %u of log entry %llu is unknown to this release", i,
                      (unsigned long long)index);
         }
     }

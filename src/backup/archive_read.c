@@ -58,7 +58,7 @@ read_piece(struct reader *reader, size_t size)
                                   strerror(errno));
         }
         if (more == 0) { /* ARCHIVE_SKIM skips contents, so `at` can be after the end. */
-            return report_failure(reader, "it was cut short: it ends at byte %" PRId64 "%s%s",
+            return report_failure(reader, "it is truncated: it ends at byte %" PRId64 "%s%s",
                                   (int64_t)lseek(reader->fd, 0, SEEK_END),
                                   reader->file.name[0] != '\0' ? ", in " : "", reader->file.name);
         }
@@ -193,7 +193,7 @@ read_manifest(struct reader *reader, struct manifest *manifest_out)
     }
     uint8_t more;
     if (pread(reader->fd, &more, 1, (off_t)reader->at) != 0) {
-        return report_failure(reader, "other data follows its end, starting at byte %" PRIu64,
+        return report_failure(reader, "it has trailing data, starting at byte %" PRIu64,
                               reader->at);
     }
     if (!manifest_read(buf_bytes(&reader->text), manifest_out, &why)) {

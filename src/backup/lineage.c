@@ -61,7 +61,7 @@ lineage_accepts(const char *directory, const char *cluster_id, uint64_t epoch, u
                        "%.400s has backups of another cluster with the id %s: this cluster comes "
                        "from a different `quorderd init`. `quorderctl backup verify` shows what "
                        "they contain. If they have the orders that you need, restore them; if the "
-                       "cluster has, move the directory away",
+                       "cluster has them, move the directory away",
                        directory, cluster_id);
     } else if (findings.is_download) {
         (void)snprintf(why_out, ARCHIVE_WHY_MAX,

@@ -246,7 +246,7 @@ series_check_epoch(const struct series *series, uint64_t epoch, int64_t time, ch
         if (later > epoch && (time == 0 || later <= (uint64_t)time / 1000000)) {
             (void)snprintf(why_out, ARCHIVE_WHY_MAX,
                            "%.400s has log entries of epoch %" PRIu64
-                           ", but no state from which to execute them: the cluster was restored or "
+                           ", but no full backup to apply them to: the cluster was restored or "
                            "recovered, and no backup was completed %s",
                            series->directory, later, time == 0 ? "since" : "before that time");
             return false;

@@ -93,10 +93,11 @@ check_series_end(const struct series *series, uint64_t epoch, uint64_t next, cha
         last = segment->epoch == epoch && segment->first > next ? segment->first - 1 : last;
     }
     if (last >= next) {
-        (void)snprintf(why_out, ARCHIVE_WHY_MAX,
-                       "%.400s has no entries %" PRIu64 " to %" PRIu64
-                       " of the log: a file is missing, or `backup follow` did not run then",
-                       series->directory, next, last);
+        (void)snprintf(
+            why_out, ARCHIVE_WHY_MAX,
+            "%.400s has no entries %" PRIu64 " to %" PRIu64
+            " of the log: a file is missing, or `backup follow` was not running at that time",
+            series->directory, next, last);
     }
     return last < next;
 }

@@ -33,7 +33,7 @@ mem_alloc(size_t size)
 {
     void *memory = malloc(size == 0 ? 1 : size);
     if (memory == NULL) {
-        qo_fatal(FATAL_MEMORY, "no memory for %zu bytes", size);
+        qo_fatal(FATAL_MEMORY, "cannot allocate %zu bytes", size);
     }
     return memory;
 }
@@ -43,7 +43,7 @@ mem_zalloc(size_t size)
 {
     void *memory = calloc(1, size == 0 ? 1 : size);
     if (memory == NULL) {
-        qo_fatal(FATAL_MEMORY, "no memory for %zu bytes", size);
+        qo_fatal(FATAL_MEMORY, "cannot allocate %zu bytes", size);
     }
     return memory;
 }
@@ -53,7 +53,7 @@ mem_realloc(void *memory, size_t size)
 {
     void *moved = realloc(memory, size == 0 ? 1 : size);
     if (moved == NULL) {
-        qo_fatal(FATAL_MEMORY, "no memory for %zu bytes", size);
+        qo_fatal(FATAL_MEMORY, "cannot allocate %zu bytes", size);
     }
     return moved;
 }

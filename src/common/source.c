@@ -197,12 +197,12 @@ static const struct {
     uint32_t number;
     const char *what, *instead;
 } odd_characters[] = {
-    {0x85, "a next-line character (U+0085)", "an end of line"},
-    {0xa0, "a no-break space (U+00A0)", "a common space"},
+    {0x85, "a next-line character (U+0085)", "a newline"},
+    {0xa0, "a no-break space (U+00A0)", "a regular space"},
     {0xad, "a soft hyphen (U+00AD)", NULL},
-    {0x2002, "an en space (U+2002)", "a common space"},
-    {0x2003, "an em space (U+2003)", "a common space"},
-    {0x2009, "a thin space (U+2009)", "a common space"},
+    {0x2002, "an en space (U+2002)", "a regular space"},
+    {0x2003, "an em space (U+2003)", "a regular space"},
+    {0x2009, "a thin space (U+2009)", "a regular space"},
     {0x200b, "a zero width space (U+200B)", NULL},
     {0x200c, "a zero width non-joiner (U+200C)", NULL},
     {0x200d, "a zero width joiner (U+200D)", NULL},
@@ -219,12 +219,12 @@ static const struct {
     {0x201c, "a curly quote (U+201C)", "`\"`"},
     {0x201d, "a curly quote (U+201D)", "`\"`"},
     {0x201e, "a curly quote (U+201E)", "`\"`"},
-    {0x2028, "a line separator (U+2028)", "an end of line"},
-    {0x2029, "a paragraph separator (U+2029)", "an end of line"},
-    {0x202f, "a narrow no-break space (U+202F)", "a common space"},
+    {0x2028, "a line separator (U+2028)", "a newline"},
+    {0x2029, "a paragraph separator (U+2029)", "a newline"},
+    {0x202f, "a narrow no-break space (U+202F)", "a regular space"},
     {0x2060, "a word joiner (U+2060)", NULL},
     {0x2212, "a minus sign (U+2212)", "`-`"},
-    {0x3000, "a wide space (U+3000)", "a common space"},
+    {0x3000, "a wide space (U+3000)", "a regular space"},
     {0xfeff, "a byte-order mark (U+FEFF)", NULL},
     {0xff0c, "a wide comma (U+FF0C)", "`,`"},
     {0xff1a, "a wide colon (U+FF1A)", "`:` and a space"},
@@ -251,8 +251,8 @@ read_odd_character(struct bytes text, size_t at, struct source_odd *odd_out)
         *odd_out = (struct source_odd){.at = at,
                                        .size = size,
                                        .character = number,
-                                       .what = "a wide letter or sign (U+FF01 to U+FF5E)",
-                                       .instead = "the common one"};
+                                       .what = "a wide letter or symbol (U+FF01 to U+FF5E)",
+                                       .instead = "the ASCII character"};
         return true;
     }
     return false;

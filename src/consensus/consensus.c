@@ -58,7 +58,7 @@ check_applied(const struct consensus *consensus, const struct shim_loaded *loade
     last = last > loaded->snapshot_index ? last : loaded->snapshot_index;
     if (applied < loaded->snapshot_index || applied > last) {
         qo_fatal(FATAL_CORRUPT,
-                 "acknowledged data is missing: the state has the entries up to %llu, the log has "
+                 "acknowledged data is missing: the store has the entries up to %llu, the log has "
                  "%llu to %llu. Replace the member",
                  (unsigned long long)applied, (unsigned long long)loaded->snapshot_index,
                  (unsigned long long)last);
@@ -68,7 +68,7 @@ check_applied(const struct consensus *consensus, const struct shim_loaded *loade
     }
     if (term != consensus->applied_term) {
         qo_fatal(FATAL_CORRUPT,
-                 "state and log do not belong together: entry %llu has term %llu in the state and "
+                 "the store and the log do not match: entry %llu has term %llu in the store and "
                  "%llu in the log. Replace the member",
                  (unsigned long long)applied, (unsigned long long)consensus->applied_term,
                  (unsigned long long)term);

@@ -57,9 +57,10 @@ open_io(struct consensus_environment *environment, const struct consensus_option
         qo_fatal(failure.reason, "%s: %s", path, failure.text);
     }
     if (io == NULL) {
-        log_line(LOG_ERROR, "log_damaged",
-                 "text=\"%.*s. This member fetches the state of another one; check the disk\"",
-                 (int)failure.fault_size, failure.text);
+        log_line(
+            LOG_ERROR, "log_damaged",
+            "text=\"%.*s. This member fetches a snapshot from another member; check the disk\"",
+            (int)failure.fault_size, failure.text);
         abstention_record(environment->directory);
     }
     return io;

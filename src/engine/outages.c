@@ -112,9 +112,10 @@ finish_probe(struct engine *engine)
     bool is_outage = grace_advance(grace, result, max_ms * INT64_C(1000));
     /* A slow probe is part of two gaps, but is logged once. */
     if (is_outage && !outages->was_outage && grace->left_us > 0) {
-        log_line(LOG_INFO, "timeouts_delayed",
-                 "for_ms=%lld text=\"the cluster could not write, so delayed events go first\"",
-                 (long long)grace->left_us / 1000);
+        log_line(
+            LOG_INFO, "timeouts_delayed",
+            "for_ms=%lld text=\"the cluster could not write, so timeouts wait for delayed events\"",
+            (long long)grace->left_us / 1000);
     }
     outages->was_outage = is_outage;
     outages->succeeded = outages->probe;

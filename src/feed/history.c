@@ -166,7 +166,7 @@ feed_read_as_of(struct store_view *view, struct bytes id, int64_t at, struct are
         };
         struct buf held = {0};
         if (!walk_fold(&walk, order_out->seq, order_out->version, &held)) {
-            qo_fatal(FATAL_CORRUPT, "the events of order '%.*s' do not fit together",
+            qo_fatal(FATAL_CORRUPT, "the events of order '%.*s' are inconsistent",
                      BYTES_FORMAT(id));
         }
         order_out->attributes = arena_copy(arena, buf_bytes(&held));

@@ -273,7 +273,7 @@ object_sentence(enum command_kind kind, const char *field)
         is_full ? "A cluster can have at most 1000 principals: remove one first."
         : strcmp(field, "tokens") == 0
             ? "One of the `tokens` belongs to another principal."
-            : "A principal with `machines` cannot have the right `operate` or `admin`.");
+            : "A principal with `machines` cannot have the permission `operate` or `admin`.");
 }
 
 /* Returns the message, preceded by the order that has refused an effect, if there is one. If that

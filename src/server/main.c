@@ -54,7 +54,7 @@ check_parent(const char *directory)
     }
     (void)snprintf(parent, sizeof parent, "%.*s", (int)size, directory);
     if (stat(parent, &found) != 0 || !S_ISDIR(found.st_mode)) {
-        arguments_reject("--data: there is no directory", parent);
+        arguments_reject("--data: no such directory", parent);
     }
 }
 
@@ -79,7 +79,7 @@ run_init(int count, char **values)
     arguments_parse(&arguments, count, values);
     if (arguments.config.node.directory == NULL || !arguments.has_cluster || !arguments.has_id ||
         arguments.identity.members_count == 0) {
-        arguments_reject("init needs --data, --cluster, --id and --member for each first member",
+        arguments_reject("init needs --data, --cluster, --id and --member for each initial member",
                          NULL);
     }
     if (arguments.setting != NULL || arguments.has_memory_bytes) {
@@ -224,8 +224,9 @@ run_rebuild(int count, char **values)
     if (!consensus_discard_state(directory, why)) {
         exit_with_reason(FATAL_DIRECTORY, why);
     }
-    (void)printf("Start the node: it will fetch the state of another member. Until that is "
-                 "complete, the damaged store stays in\n  %s/store.damaged\n",
+    (void)printf("Start the node: it will fetch a snapshot from another member. Until that is "
+                 "complete, the damaged store stays in\n"
+                 "  %s/store.damaged\n",
                  directory);
     return 0;
 }
@@ -326,8 +327,8 @@ check_dev_directory(const struct config *config)
     const char *address = identity.members[0].address;
     if (config->node.listen != NULL && strcmp(config->node.listen, address) != 0) {
         (void)fprintf(stderr,
-                      "quorderd: %s was made for %s; for %s, choose another directory with --data, "
-                      "or omit --listen\n",
+                      "quorderd: %s was created for %s; for %s, choose another directory with "
+                      "--data, or omit --listen\n",
                       config->node.directory, address, config->node.listen);
         exit(EXIT_USAGE);
     }
@@ -460,10 +461,11 @@ main(int count, char **values)
         prepare_join(&arguments);
     }
     if (arguments.no_start) {
-        (void)printf("%s is the node directory of a new member. The member fetches its state when "
-                     "you start it:\n"
-                     "  quorderd --data %s\n",
-                     arguments.config.node.directory, arguments.config.node.directory);
+        (void)printf(
+            "%s is the node directory of a new member, which fetches a snapshot when it starts.\n"
+            "Start it with its settings, such as --config or --secret-file:\n"
+            "  quorderd --data %s ...\n",
+            arguments.config.node.directory, arguments.config.node.directory);
         return 0;
     }
     loop_run(&arguments.config.node);

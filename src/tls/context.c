@@ -101,7 +101,7 @@ static bool
 use_authorities(struct tls_context *context, const char *path, char *why_out)
 {
     if (SSL_CTX_load_verify_file(context->ssl, path) != 1) {
-        explain_file(path, "certificates of authorities", why_out);
+        explain_file(path, "CA certificates", why_out);
         return false;
     }
     return true;

@@ -134,7 +134,7 @@ list_hosts(const char *const *hosts, size_t count, struct buf *out, char *why_ou
                           inet_pton(AF_INET6, hosts[i], &address) == 1;
         if (!is_address && !is_host_name(hosts[i])) {
             (void)snprintf(why_out, TLS_WHY_MAX,
-                           "'%.100s' is neither the name of a host nor an IP address", hosts[i]);
+                           "'%.100s' is neither a host name nor an IP address", hosts[i]);
             return false;
         }
         const char *kind = is_address ? "IP:" : "DNS:";
@@ -168,10 +168,9 @@ read_ca(const struct tls_pair *ca, X509 **certificate_out, EVP_PKEY **key_out, c
     (void)BIO_free(key_pem);
     if (!valid) {
         (void)snprintf(why_out, TLS_WHY_MAX, "%s",
-                       *certificate_out == NULL ? "the authority's certificate is not a PEM file"
-                       : *key_out == NULL
-                           ? "the authority's key is not a PEM file without a passphrase"
-                           : "the authority's key does not belong to its certificate");
+                       *certificate_out == NULL ? "the CA certificate is not a PEM file"
+                       : *key_out == NULL ? "the CA key is not a PEM file without a passphrase"
+                                          : "the CA key does not match its certificate");
         X509_free(*certificate_out);
         EVP_PKEY_free(*key_out);
         ERR_clear_error();
@@ -248,9 +247,9 @@ tls_issue(const struct tls_pair *ca, const char *name, const char *const *hosts,
         X509_free(certificate);
         EVP_PKEY_free(key);
     } else {
-        (void)snprintf(why_out, TLS_WHY_MAX,
-                       "the authority has expired; create a new one in another directory with "
-                       "`quorderctl cert ca`");
+        (void)snprintf(
+            why_out, TLS_WHY_MAX,
+            "the CA has expired; create a new one in another directory with `quorderctl cert ca`");
     }
     buf_free(&names);
     X509_free(issuer);

@@ -174,7 +174,7 @@ fail(struct tls_stream *stream)
                        X509_verify_cert_error_string(verified));
     } else {
         (void)snprintf(stream->why, sizeof stream->why, "TLS failed: %s",
-                       reason != NULL ? reason : "the connection was cut");
+                       reason != NULL ? reason : "the connection was interrupted");
     }
     ERR_clear_error();
     return TLS_FAILED;

@@ -261,7 +261,7 @@ forbidden_sentence(const struct wire_failure *f, char *out, size_t size)
         return snprintf(out, size, "This node accepts TLS connections only.");
     }
     if (!f->has_roles) {
-        return snprintf(out, size, "This needs the right `%.*s`.", SHOWN(f->needs, "?"));
+        return snprintf(out, size, "This needs the permission `%.*s`.", SHOWN(f->needs, "?"));
     }
     return f->roles.count == 0
                ? snprintf(out, size, "No client may send this event.")
@@ -358,9 +358,9 @@ failure_sentence(const struct wire_failure *f, char *out, size_t size)
     case QO_UNKNOWN_OUTCOME:
         return snprintf(
             out, size,
-            "The outcome is unknown: repeat the request with the same request id to find out.");
+            "The outcome is unknown: retry the request with the same request id to find out.");
     case QO_TIMEOUT:
-        return snprintf(out, size, "The time limit has expired; nothing was changed.");
+        return snprintf(out, size, "The request timed out; nothing was changed.");
     case QO_OVERLOADED:
         return snprintf(out, size, "The node is overloaded (%.*s); retry in %u ms.",
                         SHOWN(f->reason, "queue"), f->retry_after_ms);

@@ -38,12 +38,12 @@
         "Stored with the event and never interpreted, such as a W3C `traceparent`.")
 #define TIMEOUT_MS                                                                                 \
     KEY("timeout_ms", TYPE_TO(RANGE, 1, QO_TIMEOUT_MS_MAX), REQUEST(timeout_ms),                   \
-        "The time limit of the request.")
+        "The request timeout.")
 
 /* Connections. */
 #define PROTOCOL                                                                                   \
     KEY("protocol", TYPE(INTEGER), REQUEST_HAS(protocol),                                          \
-        "The highest version that the client knows.")
+        "The highest protocol version that the client supports.")
 #define CLIENT                                                                                     \
     KEY("client", TEXT(0, QO_MESSAGE_MAX), REQUEST(client), "The name of the client, for logs.")
 #define TOKEN KEY("token", TEXT(0, QO_MESSAGE_MAX), REQUEST(token), "Authenticates the client.")
@@ -61,8 +61,7 @@
         MIN_SEQ                                                                                    \
     }
 #define LIMIT                                                                                      \
-    KEY("limit", TYPE_TO(RANGE, 1, QO_LIMIT_MAX), REQUEST(limit),                                  \
-        "The size of a page; default: 100.")
+    KEY("limit", TYPE_TO(RANGE, 1, QO_LIMIT_MAX), REQUEST(limit), "The page size; default: 100.")
 #define CURSOR                                                                                     \
     KEY("cursor", TEXT(0, QO_MESSAGE_MAX), REQUEST(cursor), "The previous page's `cursor`.")
 #define WAIT_MS                                                                                    \
@@ -101,7 +100,7 @@
         "The event that the worker sends if its job fails.")
 #define BACKOFF_MS                                                                                 \
     KEY("retry_ms", TYPE_TO(DELAYS, 0, QO_CONSUMER_RETRIES_MAX), REQUEST(retry_ms),                \
-        "With `failed`: an order's delay after each failure; the last one repeats.")
+        "With `failed`: an order's backoff after each failure; the last one repeats.")
 #define DRY_RUN                                                                                    \
     KEY("dry_run", TYPE(BOOLEAN), REQUEST(dry_run), "Return the changed order, but change nothing.")
 #define PREVIEW                                                                                    \
@@ -109,7 +108,7 @@
         "Return a `preview`, but change nothing. Not in a batch.")
 #define OWNER                                                                                      \
     KEY("owner", TEXT(1, QO_ACTOR_MAX), REQUEST(owner),                                            \
-        "Only the orders that this actor owns, and only the parts that it sees.")
+        "Only the orders that this actor owns, and only the parts that it may see.")
 #define AS_OWNER                                                                                   \
     KEY("as_owner", TYPE(BOOLEAN), REQUEST(as_owner),                                              \
         "Use only the roles in which `actor` owns the order. Not in a batch.")
@@ -139,7 +138,7 @@
         "An attribute, set to the first possible value.")
 #define EXPECT_CAPACITIES                                                                          \
     KEY("expect_capacity", TYPE(ATTRIBUTES), OPERATION(expect_capacity),                           \
-        "The capacities that resources must have before, by kind and name.")
+        "The capacities that resources must have before the command, by kind and name.")
 #define SINCE                                                                                      \
     KEY("since", TYPE_TO(TIME, 1, INT64_MAX), OPERATION(since),                                    \
         "When an order from another system entered this state.")
@@ -171,10 +170,10 @@
     KEY("dry_run", TYPE(BOOLEAN), REQUEST(dry_run), "Return the result, but erase nothing.")
 #define SPELLINGS                                                                                  \
     KEY("spellings", TYPE_TO(IDS, 1, QO_FORGET_SPELLINGS_MAX), REQUEST(spellings),                 \
-        "Of the orders that a loose index finds, only those with these spellings.")
+        "With a loose index, only the orders with these spellings.")
 #define WAITING                                                                                    \
     KEY("waiting", TYPE(BOOLEAN), REQUEST(waiting),                                                \
-        "Also list the orders whose erasure still waits.")
+        "Also list the orders whose erasure is still pending.")
 #define ATOMIC KEY("atomic", TYPE(BOOLEAN), REQUEST(atomic), "Execute all operations or none.")
 #define OPERATIONS                                                                                 \
     KEY("operations", TYPE_TO(OPERATIONS, 1, QO_OPERATIONS_MAX), REQUEST(operations),              \
@@ -195,8 +194,7 @@
 #define ACCEPT                                                                                     \
     KEY("accept", WORDS(TYPE_TO(NAMES, 0, 5), "timeout enters stock values rules"),                \
         REQUEST(accept),                                                                           \
-        "The kinds of hazards that do not prevent a move. `enters` includes `rules`, which needs " \
-        "level 11.")
+        "The kinds of hazards that do not prevent a move. `enters` includes `rules`.")
 #define RUN                                                                                        \
     KEY("run", TEXT(1, QO_REQUEST_ID_MAX), OPERATION(request_id),                                  \
         "A new id for each migration, the same in all its requests.")
@@ -223,7 +221,7 @@
 #define ORDERS                                                                                     \
     KEY("ids", TYPE_TO(IDS, 0, QO_IDS_MAX), REQUEST(orders), "Only events of these orders.")
 #define SKIP_IMPORTED                                                                              \
-    KEY("skip_imported", TYPE(BOOLEAN), REQUEST(skip_imported), "Omit events `@import`.")
+    KEY("skip_imported", TYPE(BOOLEAN), REQUEST(skip_imported), "Omit `@import` events.")
 #define RESOURCES                                                                                  \
     KEY("resources", OF_RESOURCES(TYPE_TO(IDS, 0, QO_FILTER_NAMES_MAX)), REQUEST(resources),       \
         "Only events with `levels` of these kinds or resources, such as `stock` or `stock/mug`.")
@@ -234,7 +232,7 @@
     KEY("subscription", TYPE(NATURAL), REQUEST(subscription), "The number of the subscription.")
 #define CREDIT                                                                                     \
     KEY("credit", TYPE_TO(RANGE_64, 1, QO_CREDIT_MAX), REQUEST(credit),                            \
-        "The number of further events.")
+        "The number of additional events that the node may send.")
 
 /* Machines and resources. An order names a resource in the value of an attribute. Such values may
  * contain newlines, so names of resources may too. */
@@ -254,10 +252,11 @@
     KEY("cursor", LINES(TEXT(0, QO_RESOURCE_NAME_MAX)), REQUEST(cursor),                           \
         "The previous page's `cursor`.")
 #define CAPACITY                                                                                   \
-    KEY("capacity", TYPE_TO(RANGE_64, 0, QO_COUNT_MAX), REQUEST(capacity), "How many exist.")
+    KEY("capacity", TYPE_TO(RANGE_64, 0, QO_COUNT_MAX), REQUEST(capacity),                         \
+        "The total number of units.")
 #define EXPECT_CAPACITY                                                                            \
     KEY("expect_capacity", TYPE_TO(RANGE_64, 0, QO_COUNT_MAX), REQUEST_HAS(expect_capacity),       \
-        "The capacity that it must have before.")
+        "The capacity that the resource must have before the change.")
 
 /* Consumers. */
 #define CONSUMER KEY("name", TYPE(NAME), REQUEST(name), "The name of the consumer.")
@@ -266,21 +265,22 @@
         "Only events with these names.")
 #define LEASE_MS                                                                                   \
     KEY("lease_ms", TYPE_TO(RANGE, QO_CONSUMER_LEASE_MS_MIN, QO_CONSUMER_LEASE_MS_MAX),            \
-        REQUEST(lease_ms), "The length of a lease; default: 30,000.")
+        REQUEST(lease_ms), "The lease duration; default: 30,000.")
 #define RETRY_MS                                                                                   \
     KEY("retry_ms", TYPE_TO(DELAYS, 0, QO_CONSUMER_RETRIES_MAX), REQUEST(retry_ms),                \
-        "The delay before each retry; default: 1 s, 10 s, 1 min, 10 min, 1 h.")
+        "The backoff before each retry; default: 1 s, 10 s, 1 min, 10 min, 1 h.")
 #define MAX_LEASES                                                                                 \
     KEY("max_leases", TYPE_TO(RANGE, 1, QO_CONSUMER_LEASES_MAX), REQUEST(max_leases),              \
-        "The number of leases at a time; default: the number of shards.")
+        "The maximum number of concurrent leases; default: the number of shards.")
 #define MAX_FAILURES                                                                               \
     KEY("max_failures", TYPE_TO(RANGE, 1, QO_CONSUMER_FAILURES_MAX), REQUEST(max_failures),        \
-        "Failures in a row until it is blocked; default: 100.")
+        "Consecutive failures after which the consumer is blocked; default: 100.")
 #define SKIP_DEAD                                                                                  \
     KEY("skip_dead", TYPE(BOOLEAN), REQUEST_HAS(skip_dead),                                        \
         "Whether orders continue after dead letters; default: false.")
 #define URL                                                                                        \
-    KEY("url", TEXT(1, QO_CONSUMER_URL_MAX), REQUEST(url), "The address that receives the events.")
+    KEY("url", TEXT(1, QO_CONSUMER_URL_MAX), REQUEST(url),                                         \
+        "The webhook URL that receives the events.")
 #define SECRET_VERSION                                                                             \
     KEY("secret_version", TYPE_TO(RANGE, 1, UINT32_MAX), REQUEST(secret_version),                  \
         "The version of the secret for `url`; default: no change.")
@@ -294,21 +294,23 @@
         "Add the `order` with these attributes to each event; `*`: all.")
 #define CONCURRENCY                                                                                \
     KEY("concurrency", TYPE_TO(RANGE, 1, QO_CONSUMER_CONCURRENCY_MAX), REQUEST(concurrency),       \
-        "Events of a lease that a worker handles at once; default: 1.")
+        "Events of a lease that a worker handles concurrently; default: 1.")
 #define HEADERS                                                                                    \
     KEY("headers", TYPE_TO(HEADERS, 0, QO_CONSUMER_HEADERS_MAX), REQUEST(headers),                 \
         "Headers of the requests to `url`; default: no change.")
 #define WORKERS                                                                                    \
     KEY("workers", TYPE_TO(NAMES, 0, QO_PRINCIPALS_MAX), REQUEST(workers),                         \
-        "The only principals that need no `operate` to work; default: no change.")
+        "The only principals that may act as workers without the `operate` permission; default: "  \
+        "no change.")
 #define PAUSE_MS                                                                                   \
     KEY("pause_ms", TYPE_TO(RANGE, 0, QO_CONSUMER_PAUSE_MS_MAX), REQUEST(pause_ms),                \
-        "Give no worker of the consumer a new lease for this time.")
+        "Delay new leases to all workers of the consumer for this long.")
 #define AGAIN                                                                                      \
-    KEY("again", TYPE(BOOLEAN), REQUEST(again), "Also deliver those of `seqs` that are done.")
+    KEY("again", TYPE(BOOLEAN), REQUEST(again),                                                    \
+        "Also redeliver the events in `seqs` that are already done.")
 #define LEASE_LIMIT                                                                                \
     KEY("limit", TYPE_TO(RANGE, 0, QO_LIMIT_MAX), REQUEST(limit),                                  \
-        "The most events to lease; default: 100.")
+        "The maximum number of events to lease; default: 100.")
 #define CLEAN_REQUEST_ID                                                                           \
     KEY("request_id", TEXT(1, QO_REQUEST_ID_MAX), REQUEST(request_id),                             \
         "Identifies the request: a retry does not wait for later erasures.")
@@ -316,20 +318,19 @@
     KEY("request_id", TEXT(1, QO_REQUEST_ID_MAX), REQUEST(request_id),                             \
         "Identifies the request: a retry gets the same lease.")
 #define WORKER                                                                                     \
-    KEY("actor", TEXT(0, QO_ACTOR_MAX), REQUEST(actor), "The worker, for `consumer.list`.")
+    KEY("actor", TEXT(0, QO_ACTOR_MAX), REQUEST(actor), "The worker's name, for `consumer.list`.")
 #define LEASE KEY("lease", TEXT(1, QO_REQUEST_ID_MAX), REQUEST(lease), "The lease of the worker.")
 #define COUNT                                                                                      \
     KEY("count", TYPE_TO(RANGE_64, 0, QO_LIMIT_MAX), REQUEST_HAS(count),                           \
-        "Only the first events are done; default: all.")
+        "The number of events that are done, from the start of the lease; default: all.")
 #define FAILED                                                                                     \
     KEY("failed", TYPE_TO(FAILED, 0, QO_LIMIT_MAX), REQUEST(failed),                               \
         "Events that could not be processed.")
 #define DONE_OPERATIONS                                                                            \
     KEY("operations", TYPE_TO(OPERATIONS, 0, QO_OPERATIONS_MAX), REQUEST(operations),              \
-        "An atomic batch, executed with the end of the lease.")
+        "An atomic batch, executed in the command that ends the lease.")
 #define PARKED_ID KEY("id", TEXT(1, QO_ID_MAX), REQUEST(id), "Only events of this order.")
-#define SKIP_LAG                                                                                   \
-    KEY("skip_lag", TYPE(BOOLEAN), REQUEST(skip_lag), "Do not count `lag`. From release 0.5.0 on.")
+#define SKIP_LAG KEY("skip_lag", TYPE(BOOLEAN), REQUEST(skip_lag), "Do not count `lag`.")
 #define DEAD KEY("dead", TYPE(BOOLEAN), REQUEST(dead), "Only dead letters.")
 #define SEQS                                                                                       \
     KEY("seqs", TYPE_TO(SEQS, 0, QO_CONSUMER_LETTERS_MAX), REQUEST(seqs),                          \
@@ -341,7 +342,7 @@
 /* Retention of old data. */
 #define KEEP                                                                                       \
     KEY("keep", TEXT(2, QO_NAME_MAX), REQUEST(keep),                                               \
-        "Count the orders that this period would remove now.")
+        "Count the orders that this retention period would remove now.")
 #define HOLD KEY("name", TYPE(NAME), REQUEST(name), "The name of the hold.")
 #define HOLD_SEQ                                                                                   \
     KEY("seq", TYPE(NATURAL), REQUEST_HAS(seq),                                                    \
@@ -355,14 +356,15 @@
 #define MEMBER_ADDRESS                                                                             \
     KEY("address", TEXT(1, QO_ADDRESS_MAX), REQUEST(address), "The `host:port` of the member.")
 #define FORCE                                                                                      \
-    KEY("force", TYPE(BOOLEAN), REQUEST(force), "Change it even if no majority would respond.")
+    KEY("force", TYPE(BOOLEAN), REQUEST(force),                                                    \
+        "Make the change even if no majority would respond.")
 #define CLUSTER_ID                                                                                 \
     KEY("cluster_id", TEXT(1, QO_NAME_MAX), REQUEST(cluster_id), "The id of the cluster.")
 #define PROOF                                                                                      \
     KEY("proof", TEXT(1, QO_NAME_MAX), REQUEST(proof), "Proves that the member knows the secret.")
 #define MEMBER_LEVEL                                                                               \
     KEY("level", TYPE(NATURAL), REQUEST_HAS(member_level),                                         \
-        "The member's highest level. Required by a closed cluster; from release 0.6.0 on.")
+        "The highest cluster level that the member supports. Required by a closed cluster.")
 #define CLOSURE                                                                                    \
     KEY("closure", TEXT(1, QO_NAME_MAX), REQUEST(name), "Fail unless the last closure has this id.")
 #define TO                                                                                         \
@@ -379,8 +381,7 @@
 #define TOKENS                                                                                     \
     KEY("tokens", TYPE_TO(NAMES, 0, QO_PRINCIPAL_TOKENS_MAX), REQUEST(tokens),                     \
         "The SHA-256 digests of the tokens, in hex.")
-#define ENABLED                                                                                    \
-    KEY("enabled", TYPE(BOOLEAN), REQUEST(enabled), "Whether the cluster checks its clients.")
+#define ENABLED KEY("enabled", TYPE(BOOLEAN), REQUEST(enabled), "Whether access control is on.")
 #define FROM                                                                                       \
     KEY("from", TYPE(NATURAL), REQUEST_HAS(from),                                                  \
         "The first record; default: the oldest, or the newest if `descending`.")
@@ -388,7 +389,7 @@
 /* Backups. */
 #define BACKUP KEY("backup", TYPE(NATURAL), REQUEST(backup), "A number that the client has chosen.")
 #define BACKUP_INDEX                                                                               \
-    KEY("index", TYPE(NATURAL), REQUEST(index), "A log entry that the state must include.")
+    KEY("index", TYPE(NATURAL), REQUEST(index), "A log entry that the snapshot must include.")
 #define LOG_INDEX KEY("index", TYPE(NATURAL), REQUEST(index), "The first log entry to return.")
 #define RESTORABLE_EPOCH                                                                           \
     KEY("restorable_epoch", TYPE(NATURAL), REQUEST_HAS(epoch),                                     \
@@ -400,11 +401,11 @@
 #define OFFSET KEY("offset", TYPE(NATURAL), REQUEST(offset), "The number of bytes to skip.")
 
 /* A node for tests. */
-#define BY_MS KEY("by_ms", TYPE(NATURAL), REQUEST_HAS(by_ms), "How far to move the time.")
-#define TO_TIME KEY("to", TYPE(TIME), REQUEST_HAS(until), "The time to move to.")
+#define BY_MS KEY("by_ms", TYPE(NATURAL), REQUEST_HAS(by_ms), "How far to advance the clock.")
+#define TO_TIME KEY("to", TYPE(TIME), REQUEST_HAS(until), "The time to advance the clock to.")
 #define NEXT_FAULT                                                                                 \
     KEY("next", ONE_OF(NAME, "lost_answer unavailable"), REQUEST(action),                          \
-        "The fault of the next write.")
+        "The fault to inject into the next write.")
 
 /* -- Methods -- */
 

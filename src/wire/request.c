@@ -565,7 +565,7 @@ static_assert(QO_MESSAGE_MAX == 1048576, "the error of wire_refuse_cut() names t
 struct wire_refusal
 wire_refuse_incomplete(void)
 {
-    return refuse_message(0, "The message was not complete in time.");
+    return refuse_message(0, "Timed out waiting for the rest of the message.");
 }
 
 void

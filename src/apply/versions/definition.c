@@ -57,10 +57,9 @@ apply_admits_definition(const struct registry *registry, uint32_t level, struct 
             sentence, sentence_size,
             latest == NULL ? "The first version of a machine must be 1: write `version: %" PRIu32
                              "`."
-            : version < next
-                ? "This version exists with other content. A change needs a new version: "
-                  "write `version: %" PRIu32 "`."
-                : "Versions must be consecutive: write `version: %" PRIu32 "`.",
+            : version < next ? "This version exists with different content. A change needs a new "
+                               "version: write `version: %" PRIu32 "`."
+                             : "Versions must be consecutive: write `version: %" PRIu32 "`.",
             next);
         return false;
     }
@@ -85,10 +84,10 @@ apply_admits_definition(const struct registry *registry, uint32_t level, struct 
         return false;
     }
     if (registry_bytes(registry) + bytes > QO_DEFINITIONS_BYTES_MAX) {
-        (void)snprintf(sentence, sentence_size,
-                       "All definitions of the cluster together may have %u MiB: there is no room "
-                       "for this one.",
-                       QO_DEFINITIONS_BYTES_MAX >> 20);
+        (void)snprintf(
+            sentence, sentence_size,
+            "This definition would exceed the limit of %u MiB for all definitions of the cluster.",
+            QO_DEFINITIONS_BYTES_MAX >> 20);
         return false;
     }
     return level < FEATURE_CHECKED_KINDS || kinds_agree(registry, machine, sentence, sentence_size);

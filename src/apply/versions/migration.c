@@ -126,7 +126,7 @@ add_missing_values(struct order_side before, struct order_side after, struct haz
         if (old < 0 || !lineage_assures(before.machine, before.state, (uint16_t)old)) {
             struct bytes state = machine_state_name(after.machine, after.state);
             hazards_add(hazards, HAZARD_VALUES,
-                        "the order has no `%.*s`, which every way to `%.*s` sets: add a `default` "
+                        "the order has no `%.*s`, which every path to `%.*s` sets: add a `default` "
                         "under `migrate`",
                         BYTES_FORMAT(name), BYTES_FORMAT(state));
         }

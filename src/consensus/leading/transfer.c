@@ -122,7 +122,7 @@ wait_for_target(struct transfer *transfer)
     const struct raft *raft = shim_raft(transfer->shim);
     transfer->target = transfer->wanted != 0 ? transfer->wanted : choose_target(transfer);
     if (transfer->target == 0 || !is_responding(transfer, transfer->target)) {
-        end_transfer(transfer, raft->id, "it does not answer");
+        end_transfer(transfer, raft->id, "it does not respond");
     } else if (count_missing(raft, transfer->target) <= QO_PROPOSALS_MAX ||
                has_short_lag(transfer)) {
         enter_phase(transfer, TRANSFER_HOLD);
@@ -194,7 +194,7 @@ wait_for_election(struct transfer *transfer)
     if (!may_lead || phase_exceeds(transfer, QO_TRANSFER_HOLD_MS)) {
         peek_end_transfer(raft);
         end_transfer(transfer, raft->id,
-                     may_lead ? "it did not take the lead" : "it has no vote any more");
+                     may_lead ? "it did not become the leader" : "it is no longer a voter");
     } else {
         signal_target(transfer);
     }
@@ -209,8 +209,8 @@ look_for_leader(struct transfer *transfer)
     raft_id leader = peek_leader(raft);
     bool handed = transfer->wanted != 0 ? leader == transfer->wanted : leader != raft->id;
     if (leader != 0) {
-        const char *why =
-            leader == raft->id ? "the old leader was elected again" : "another member leads now";
+        const char *why = leader == raft->id ? "the old leader was elected again"
+                                             : "another member is now the leader";
         end_transfer(transfer, leader, handed ? NULL : why);
     } else if (phase_exceeds(transfer, 2 * raft->election_timeout + QO_TRANSFER_LOOK_MS)) {
         end_transfer(transfer, 0, "no leader is known");

@@ -56,8 +56,7 @@ own_dial_ended(struct peer *own, int status)
     if (is_wrong) {
         log_line(
             LOG_WARN, "address_wrong",
-            "address=%s reason=\"%s\" text=\"this member's own address, which clients receive, "
-            "does not lead to it\"",
+            "address=%s reason=\"%s\" text=\"this member's advertised address does not reach it\"",
             own->address, uv_strerror(status));
     }
     (void)uv_timer_start(&own->retry, dial_own_address, is_wrong ? RETRY_MS : QO_LINK_RETRY_MS_MAX,

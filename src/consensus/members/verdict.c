@@ -35,23 +35,25 @@ void
 verdict_end_process(const char *directory, const struct digests_verdict *verdict)
 {
     bool is_recorded = directory == NULL || record_verdict(directory);
-    qo_fatal(FATAL_DIGEST,
-             "after entry %" PRIu64 " the state of this node differs from that of %u of %u voters, "
-             "which agree. The cause is faulty hardware or a defect of this program. Run `quorderd "
-             "rebuild` before you start the node again%s%s",
-             verdict->index, verdict->agreeing, verdict->voters,
-             is_recorded ? "" : ". Cannot create " VERDICT_FILE " to prevent a start: ",
-             is_recorded ? "" : strerror(errno));
+    qo_fatal(
+        FATAL_DIGEST,
+        "after entry %" PRIu64
+        " the state of this node differs from that of %u of %u voters, which agree. The cause is "
+        "faulty hardware or a bug. Run `quorderd rebuild` before you start the node again%s%s",
+        verdict->index, verdict->agreeing, verdict->voters,
+        is_recorded ? "" : ". Cannot create " VERDICT_FILE " to prevent a start: ",
+        is_recorded ? "" : strerror(errno));
 }
 
 void
 verdict_check_directory(const char *directory)
 {
     if (tree_exists(directory, VERDICT_FILE)) {
-        qo_fatal(FATAL_DIGEST,
-                 "a majority of the voters has found the state of this node wrong. To fetch the "
-                 "state of another member, run `quorderd rebuild --data %s`, and start the node",
-                 directory);
+        qo_fatal(
+            FATAL_DIGEST,
+            "the state of this node has diverged from a majority of the voters. To fetch a "
+            "snapshot from another member, run `quorderd rebuild --data %s`, and start the node",
+            directory);
     }
 }
 
@@ -60,8 +62,8 @@ verdict_allows_recovery(const char *directory, char *text_out)
 {
     return !tree_exists(directory, VERDICT_FILE) ||
            write_reason(text_out,
-                        "a majority of the voters has found the state of this member wrong: "
-                        "recover another member, or restore a backup. To continue with the wrong "
-                        "state instead, delete %.280s/" VERDICT_FILE,
+                        "the state of this member has diverged from a majority of the voters: "
+                        "recover another member, or restore a backup. To continue with the "
+                        "diverged state instead, delete %.280s/" VERDICT_FILE,
                         directory);
 }

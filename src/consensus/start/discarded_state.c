@@ -62,8 +62,7 @@ is_vote_readable(const char *directory, char *text_out)
         log_disk_close(disk, NULL, NULL);
     }
     return readable ||
-           write_reason(text_out, "the log in %.300s is lost too: replace the member by a new one",
-                        directory);
+           write_reason(text_out, "the log in %.300s is lost too: replace the member", directory);
 }
 
 bool

@@ -124,7 +124,7 @@ create_files(const char *directory, const struct consensus_identity *identity,
                    (write_role == NULL || write_role(directory)) &&
                    identity_write(directory, identity) && sync_parent(directory);
     return written ||
-           write_reason(text_out, "cannot write in %.300s: %s", directory, strerror(errno));
+           write_reason(text_out, "cannot write to %.300s: %s", directory, strerror(errno));
 }
 
 static void
@@ -158,7 +158,7 @@ lock_unfinished(const char *directory, const char *path, char *text_out)
     struct stat found;
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (fd < 0) {
-        (void)write_reason(text_out, "cannot write in %.300s: %s", directory, strerror(errno));
+        (void)write_reason(text_out, "cannot write to %.300s: %s", directory, strerror(errno));
     } else if (flock(fd, LOCK_EX | LOCK_NB) != 0 || fstat(fd, &found) != 0 ||
                found.st_nlink == 0) { /* Another process deleted it between open() and flock(). */
         (void)write_reason(text_out, "%.300s is being created by another process", directory);
@@ -247,10 +247,10 @@ count_boot(const char *directory, struct consensus_identity *identity)
     uint8_t file[CHECKED_BYTES_MAX], next[8];
     struct bytes rest;
     if (!checked_read(directory, "boot", boot_magic, file, &rest) || rest.size != sizeof next) {
-        qo_fatal(FATAL_CORRUPT,
-                 "%s/boot is missing or damaged. Without it, new entries could get the names of "
-                 "old ones",
-                 directory);
+        qo_fatal(
+            FATAL_CORRUPT,
+            "%s/boot is missing or damaged. Without it, new entries could be mistaken for old ones",
+            directory);
     }
     identity->boot = get_le64(rest.data) + 1;
     put_le64(next, identity->boot);
@@ -266,10 +266,10 @@ check_owner(int fd, const char *directory)
 {
     struct stat found;
     if (fstat(fd, &found) == 0 && found.st_uid != geteuid()) {
-        qo_fatal(FATAL_DIRECTORY,
-                 "%s belongs to the user with the id %u, not to this one (%u): start the node as "
-                 "its owner",
-                 directory, found.st_uid, geteuid());
+        qo_fatal(
+            FATAL_DIRECTORY,
+            "%s belongs to uid %u, but this process runs as uid %u: start the node as its owner",
+            directory, found.st_uid, geteuid());
     }
 }
 
@@ -287,8 +287,8 @@ lock_directory(const char *directory)
     if (fd < 0) {
         qo_fatal(FATAL_DIRECTORY,
                  "%s is not a node's data directory (%s: %s). For a new cluster, run quorderd init "
-                 "on every first member. After the loss of a disk, replace the member: its old id "
-                 "must never vote again with an empty disk",
+                 "on every initial member. After the loss of a disk, replace the member: its old "
+                 "id must never vote again with an empty disk",
                  directory, path, strerror(errno));
     }
     check_owner(fd, directory);

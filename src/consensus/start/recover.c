@@ -39,8 +39,9 @@ is_state_in_place(const char *directory, char *text_out)
     /* This case comes first, because the installation also replaces a discarded store. */
     if (tree_exists(directory, READY_DIRECTORY)) {
         return write_reason(text_out,
-                            "%.300s/" READY_DIRECTORY " has a state that is not installed yet: "
-                            "start the node to install it, stop it, and repeat this command",
+                            "%.300s/" READY_DIRECTORY
+                            " has a snapshot that is not installed yet: start the node to install "
+                            "it, stop it, and run this command again",
                             directory);
     }
     if (!verdict_allows_recovery(directory, text_out)) {
@@ -143,8 +144,7 @@ recovery_entry(const struct recovery *recovery, uint64_t index, uint64_t *term_o
 static bool
 report_failed_write(const char *directory, char *text_out)
 {
-    return write_reason(text_out,
-                        "cannot write in %.300s: %s; correct that and repeat this command",
+    return write_reason(text_out, "cannot write to %.300s: %s; fix that and run this command again",
                         directory, strerror(errno));
 }
 
@@ -222,7 +222,7 @@ recovery_finish(const struct recovery *recovery, uint64_t kept_index, const char
     raft_configuration_close(&members);
     if (!written) {
         return write_reason(
-            text_out, "cannot write the log in %.300s: check the disk and repeat this command",
+            text_out, "cannot write the log in %.300s: check the disk and run this command again",
             directory);
     }
     /* This log now defines the cluster, so the member has no reason to abstain. */
@@ -238,7 +238,7 @@ recovery_check_directory(const char *directory)
 {
     if (tree_exists(directory, unfinished_name)) {
         qo_fatal(FATAL_DIRECTORY,
-                 "`quorderd recover` was interrupted in %s: repeat it with the same options",
+                 "`quorderd recover` was interrupted in %s: run it again with the same options",
                  directory);
     }
 }
@@ -253,6 +253,6 @@ consensus_finish_recovery(struct consensus *consensus)
         return;
     }
     if (!node_directory_set_identity(directory, &consensus->environment.identity)) {
-        qo_fatal(FATAL_STORAGE, "cannot write in %s: %s", directory, strerror(errno));
+        qo_fatal(FATAL_STORAGE, "cannot write to %s: %s", directory, strerror(errno));
     }
 }

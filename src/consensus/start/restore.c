@@ -24,7 +24,7 @@ consensus_begin_restore(const char *directory, char path_out[QO_PATH_MAX + 1], c
     consensus_incoming_path(directory, path_out);
     if ((mkdir(directory, 0700) != 0 && errno != EEXIST) || !fetched_state_remove(directory) ||
         mkdir(path_out, 0700) != 0) {
-        return write_reason(text_out, "cannot write in %.300s: %s", directory, strerror(errno));
+        return write_reason(text_out, "cannot write to %.300s: %s", directory, strerror(errno));
     }
     return true;
 }
@@ -51,7 +51,7 @@ consensus_end_restore(const char *directory, const struct consensus_identity *id
     bool prepared = consensus_prepare_install(directory, buf_bytes(&start));
     buf_free(&start);
     if (!prepared) {
-        return write_reason(text_out, "cannot write in %.300s: %s", directory, strerror(errno));
+        return write_reason(text_out, "cannot write to %.300s: %s", directory, strerror(errno));
     }
     return consensus_init_directory(directory, &restored, text_out);
 }

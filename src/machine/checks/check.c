@@ -25,9 +25,10 @@ check_reached(struct draft *draft, const struct reach *reach)
     for (uint16_t i = 0; i < draft->states.count; i++) {
         uint16_t state = draft->states.in_source[i];
         if (!is_reached(draft, reach, state)) {
-            (void)DRAFT_ERROR(draft, draft->states.sorted[state].key,
-                              "state `%s` cannot be reached: lead an event to it, or remove it",
-                              CHECK_NAME(draft, states, state));
+            (void)DRAFT_ERROR(
+                draft, draft->states.sorted[state].key,
+                "state `%s` cannot be reached: add an event that leads to it, or remove it",
+                CHECK_NAME(draft, states, state));
             all = false;
         }
     }
@@ -46,8 +47,8 @@ check_left(struct draft *draft)
         uint16_t state = draft->states.in_source[i];
         if (!left[state] && !draft->definition.states[state].final) {
             (void)DRAFT_ERROR(draft, draft->states.sorted[state].key,
-                              "no event leaves state `%s`: lead one to another state, or write "
-                              "`final: true`",
+                              "no event leaves state `%s`: add one that leads to another state, or "
+                              "write `final: true`",
                               CHECK_NAME(draft, states, state));
         }
     }
@@ -98,12 +99,11 @@ report_missing_attribute(struct draft *draft, uint16_t state, uint16_t attribute
         }
         struct attribute_set after = held_after(draft, edge->rule, held[edge->from]);
         if (!set_contains(&after, attribute)) {
-            (void)DRAFT_ERROR(draft, item,
-                              "event `%s` from `%s` may lead here without `%s`: require it in an "
-                              "event on the way",
-                              CHECK_NAME(draft, events, edge->event),
-                              CHECK_NAME(draft, states, edge->from),
-                              CHECK_NAME(draft, attributes, attribute));
+            (void)DRAFT_ERROR(
+                draft, item,
+                "event `%s` from `%s` may lead here without `%s`: require it in an earlier event",
+                CHECK_NAME(draft, events, edge->event), CHECK_NAME(draft, states, edge->from),
+                CHECK_NAME(draft, attributes, attribute));
             return;
         }
     }

@@ -40,7 +40,7 @@ warn_of_stake(struct draft *draft, const struct node *place, const struct defini
     static const char *const consequences[STAKES] = {
         [STAKE_ID] = "aim an effect at any order: do not accept it",
         [STAKE_OWNER] = "give the order to another owner: accept it only if you intend that",
-        [STAKE_MONEY] = "decide money: accept it only if you intend that",
+        [STAKE_MONEY] = "set an amount of money: accept it only if you intend that",
         [STAKE_SUPPLY] = "change a capacity: accept it only if you intend that",
         [STAKE_HELD_SUM] = "hold resources without a limit: limit the total with `max` or `when`",
         [STAKE_HELD] = "hold resources without a limit: add one with `max` or `when`",
@@ -139,8 +139,8 @@ warn_of_changed_owners(struct draft *draft, const struct definition *before)
     for (uint32_t i = 0; i < before->owners_count; i++) {
         if (definition_find_owner(definition, before->owners[i].role) < 0) {
             (void)DRAFT_WARNING(draft, draft->version,
-                                "`%s` is no longer under `owners`, so this role now counts for all "
-                                "orders: add it again, or take it from its principals",
+                                "`%s` is no longer under `owners`, so this role now applies to all "
+                                "orders: add it again, or revoke it from its principals",
                                 QUOTE(before->owners[i].role));
         }
     }

@@ -132,7 +132,7 @@ warn_of_live_orders(struct draft *draft)
                 reported |= UINT32_C(1) << i;
                 (void)DRAFT_WARNING(draft, draft->state_nodes[s].holds,
                                     "the live orders of older versions (%" PRIu64
-                                    ") do not hold `%s` here, so other orders may take it: move "
+                                    ") do not hold `%s` here, so other orders may take it: migrate "
                                     "them to this version",
                                     live, CHECK_NAME(draft, kinds, i));
             }

@@ -61,11 +61,11 @@ warn_of_absent_names(struct draft *draft, const struct attribute_set *held)
             bool is_one = code_type_of(definition->attributes[kind->attribute].type) == CODE_TEXT;
             if ((definition->states[s].holds >> i & 1) != 0 && is_one &&
                 !set_contains(&held[s], kind->attribute)) {
-                (void)DRAFT_WARNING(
-                    draft, draft->state_nodes[s].holds,
-                    "an order may arrive here without `%s`, and then holds no `%s`: "
-                    "require it on the way",
-                    CHECK_NAME(draft, attributes, kind->attribute), CHECK_NAME(draft, kinds, i));
+                (void)DRAFT_WARNING(draft, draft->state_nodes[s].holds,
+                                    "an order may arrive here without `%s`, and then holds no "
+                                    "`%s`: require it in an earlier event",
+                                    CHECK_NAME(draft, attributes, kind->attribute),
+                                    CHECK_NAME(draft, kinds, i));
             }
         }
     }

@@ -256,7 +256,7 @@ report_wrong_types(struct writer *writer, const struct term *term, enum code_typ
                          type_name(first ? left : right));
     } else if ((left == CODE_NUMBER || right == CODE_NUMBER) && operation <= EXPRESSION_SUBTRACT) {
         (void)TERM_ERROR(writer, term,
-                         "numbers with a point cannot be added: use an integer of a smaller unit");
+                         "decimal numbers cannot be added: use an integer of a smaller unit");
     } else if (left == CODE_NUMBER || right == CODE_NUMBER) {
         (void)TERM_ERROR(writer, term, "a number can only be compared with a number");
     } else if (left == right && (left == CODE_LIST || left == CODE_MAP)) {

@@ -59,7 +59,7 @@ read_quoted(struct parser *parser, uint8_t quote)
         end++;
     }
     if (end == text.size) {
-        LEXEME_ERROR(parser, "this quote has no end: close it");
+        LEXEME_ERROR(parser, "unterminated quote: close it");
         return false;
     }
     parser->kind = quote == '"' ? LEXEME_TEXT : LEXEME_NAME;
@@ -209,7 +209,7 @@ read_word(struct parser *parser)
         } else {
             LEXEME_ERROR(parser,
                          "invalid number `%s`: use no leading zeros, at most 64 bits, and with a "
-                         "point at most 15 digits",
+                         "decimal point at most 15 digits",
                          QUOTE(parser->lexeme));
             return NULL;
         }
@@ -235,7 +235,7 @@ read_brackets(struct parser *parser)
         return NULL;
     }
     if (!is_at(parser, ")")) {
-        (void)DRAFT_ERROR(parser->draft, &open, "this bracket has no end: close it");
+        (void)DRAFT_ERROR(parser->draft, &open, "unmatched bracket: close it");
         return NULL;
     }
     return next_lexeme(parser) ? inner : NULL;
@@ -287,7 +287,7 @@ read_call(struct parser *parser)
     }
     if (found == count) {
         LEXEME_ERROR(parser,
-                     "unknown function `%s`: use sum, size, min or max, or write a sign "
+                     "unknown function `%s`: use sum, size, min or max, or write an operator "
                      "before the bracket",
                      QUOTE(parser->lexeme));
         return NULL;
@@ -355,12 +355,10 @@ read_constants(struct parser *parser, struct term *test)
         last = constant;
     } while (is_at(parser, ","));
     if (parser->kind == LEXEME_END) {
-        return DRAFT_ERROR(parser->draft, &open, "this bracket has no end: close it");
+        return DRAFT_ERROR(parser->draft, &open, "unmatched bracket: close it");
     }
     if (!is_at(parser, "]")) {
-        LEXEME_ERROR(parser,
-                     "unexpected `%s`: write constants with commas between them, as in "
-                     "[DE, AT]",
+        LEXEME_ERROR(parser, "unexpected `%s`: write comma-separated constants, as in [DE, AT]",
                      QUOTE(parser->lexeme));
         return false;
     }
@@ -512,7 +510,7 @@ term_read(struct draft *draft, const struct node *node)
                      minus ? "write a space after the minus"
                      : parser.kind == LEXEME_SIGN && !is_at(&parser, "(") && !is_at(&parser, ")")
                          ? "remove it, or write `in [A, B]` to test for several values"
-                         : "write `and`, `or` or a sign before it");
+                         : "write `and`, `or` or an operator before it");
         return NULL;
     }
     return term;

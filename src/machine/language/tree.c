@@ -318,7 +318,7 @@ static void
 report_syntax_error(struct builder *b, const yaml_parser_t *parser)
 {
     if (parser->error == YAML_MEMORY_ERROR) {
-        qo_fatal(FATAL_MEMORY, "no memory to parse a definition");
+        qo_fatal(FATAL_MEMORY, "out of memory while parsing a definition");
     }
     const char *problem = parser->problem == NULL ? "it cannot be read" : parser->problem;
     size_t at = blame_syntax(b, parser);
@@ -359,7 +359,7 @@ tree_read(struct bytes source, struct arena *arena, struct machine_findings *fin
     struct builder b = {.source = source, .arena = arena, .findings = findings};
     yaml_parser_t parser;
     if (yaml_parser_initialize(&parser) == 0) {
-        qo_fatal(FATAL_MEMORY, "no memory to parse a definition");
+        qo_fatal(FATAL_MEMORY, "out of memory while parsing a definition");
     }
     /* Without this, the parser would guess the encoding, and might take UTF-8 for UTF-16. */
     yaml_parser_set_encoding(&parser, YAML_UTF8_ENCODING);

@@ -110,7 +110,7 @@ write_change(struct node *node, struct request *request, const struct wire_reque
     if (field != NULL) {
         request_refuse_field(node, request, field,
                              strcmp(field, "name") == 0  ? "`root` and `timer` are reserved."
-                             : strcmp(field, "may") == 0 ? "`may` has an unknown right."
+                             : strcmp(field, "may") == 0 ? "`may` has an unknown permission."
                              : strcmp(field, "enabled") == 0
                                  ? "This node has no secret_file, which "
                                    "access control needs."

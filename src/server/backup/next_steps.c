@@ -72,15 +72,15 @@ next_steps_print(const struct next_steps *steps, const json_t *report, const cha
         (void)printf("All tokens are dropped. Create new ones with\n"
                      "  quorderctl --secret-file FILE access token NAME\n");
     }
-    (void)printf("\nThe cluster has a new epoch: readers of the feed get `position_lost`.\n"
+    (void)printf("\n"
+                 "The cluster has a new epoch: feed readers get `position_lost`.\n"
                  "If it replaces the old cluster, messages that `quorder-relay in` applied after "
                  "the restored event must be replayed or sent again.\n");
     if (steps->is_closed) {
         summary_print_opening(directory);
         return;
     }
-    (void)printf("Orders that were forgotten after the restored event have their personal data "
-                 "again.\n");
+    (void)printf("Personal data that was erased after the restored event is present again.\n");
     if (steps->is_paused) {
         (void)printf("All timeouts are paused, and so is retention. Once the delayed events have "
                      "arrived, run\n"

@@ -144,7 +144,7 @@ restore_state(struct restore *restore)
                  memcmp(&point->digest, &manifest->digest, sizeof point->digest) == 0;
     right = right ? execute_log(store, &restore->series, restore->selection.until,
                                 budget.cache_bytes / 2, &restore->confirmed_seq, restore->why)
-                  : fail_restore(restore, "the state in the backup does not match its manifest");
+                  : fail_restore(restore, "the snapshot in the backup does not match its manifest");
     restore->point = *point;
     if (restore->is_probe) {
         restore->writer = right ? find_writer(store, restore->until.seq) : point->epoch;
@@ -441,7 +441,7 @@ select_writer(struct restore *restore)
             moment_to_text(writer_time, later);
             (void)snprintf(restore->why, RESTORE_WHY_MAX,
                            "--until is ambiguous, because the cluster has reused numbers after a "
-                           "restore or a recovery. Give a time instead, such as %s or %s",
+                           "restore or a recovery. Use a time instead, such as %s or %s",
                            earlier, later);
             return false;
         }
@@ -497,7 +497,7 @@ print_instant(const struct restore_options *options)
     }
     moment_to_text(options->until.time, time);
     (void)printf("Restoring the state of %s.%s\n", time,
-                 options->identity.members_count > 1 ? " Give every member exactly this --until."
+                 options->identity.members_count > 1 ? " Use exactly this --until for every member."
                                                      : "");
     (void)fflush(stdout);
 }

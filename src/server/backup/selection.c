@@ -52,8 +52,8 @@ limit_time(struct selection *selection, const struct range *next, char *why_out)
     if (next != NULL) {
         moment_to_text(next->first_time, until);
         (void)snprintf(why_out, ARCHIVE_WHY_MAX,
-                       "the backup has a gap from %s to %s: give --until one of these times", from,
-                       until);
+                       "the backup has a gap from %s to %s: set --until to one of these times",
+                       from, until);
     } else if (range->is_cut || series_next_epoch(series, range->epoch) != 0) {
         (void)snprintf(why_out, ARCHIVE_WHY_MAX,
                        "files at the end of the backup are missing or damaged. `--until %s` "

@@ -203,8 +203,8 @@ retry_decided(struct node *node, struct request *request, const struct command_r
     }
     struct wire_failure failure = render_failure(result, RENDER_ALONE, &node->arena);
     if (bytes_equal(failure.field, bytes_text("seqs"))) {
-        failure.message = bytes_text("Too many events of this consumer would wait for a retry: "
-                                     "repeat the request when its workers have caught up.");
+        failure.message = bytes_text("Too many events of this consumer would wait for a retry: try "
+                                     "again when its workers have caught up.");
     }
     request_fail(node, request, &failure);
 }

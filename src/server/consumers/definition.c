@@ -312,7 +312,7 @@ consumer_position_warnings(const struct consumer_result *result, struct consumer
     if (result->oldest_seq > 1) {
         (void)snprintf(sentence, sizeof sentence,
                        "Retention has removed old events, so the consumer starts at seq %llu and "
-                       "gets no earlier event, also of orders that still exist. If it needs all "
+                       "gets no earlier event, even of orders that still exist. If it needs all "
                        "orders, load them from `quorderctl order export`.",
                        (unsigned long long)result->oldest_seq);
         add_warning(warnings, sentence);

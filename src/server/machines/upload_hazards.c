@@ -128,7 +128,7 @@ upload_check_events(const struct upload *upload, struct store_view *view, struct
         (keep_find_oldest(view, machine, &from, upload->removed_before, &looks) != INT64_MAX ||
          looks == 0)) {
         hazards_add(hazards, HAZARD_RETENTION,
-                    "the shorter `keep` %s old events, also of live orders",
+                    "the shorter `keep` %s old events, even of live orders",
                     looks == 0 ? "may remove" : "removes");
     }
 }

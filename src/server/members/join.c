@@ -113,7 +113,7 @@ find_cluster(struct qo_client *client, const char *from, struct consensus_identi
     if (read_cluster(client, from, FIRST_TRY_MS, identity, why_out)) {
         return true;
     }
-    (void)fprintf(stderr, "quorderd: %s Trying again for %d seconds.\n", why_out,
+    (void)fprintf(stderr, "quorderd: %s Retrying for %d seconds.\n", why_out,
                   JOIN_DEADLINE_MS / 1000);
     return read_cluster(client, from, 0, identity, why_out);
 }

@@ -55,7 +55,7 @@ find_join_fault(const struct node *node, const struct wire_request *wire, const 
     }
     if (!is_proof_valid(node, wire)) {
         return node->options.secret.size == 0 ? "This cluster has no secret: omit --secret-file."
-               : wire->proof.size == 0 ? "This cluster has a secret: give it with --secret-file."
+               : wire->proof.size == 0 ? "This cluster has a secret: pass it with --secret-file."
                                        : "The secret in --secret-file is not this cluster's.";
     }
     return consensus_address_valid(address) ? NULL : "`address` must be host:port.";

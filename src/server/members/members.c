@@ -147,11 +147,10 @@ has_majority_without(struct members *members, const struct consensus_status *sta
                             id);
         return false;
     }
-    (void)reject_change(
-        members,
-        "Without member %u only %u of %u voters would answer, and the cluster would "
-        "have no majority. Start the others first.",
-        id, answering, voters);
+    (void)reject_change(members,
+                        "Without member %u only %u of %u voters would respond, and the cluster "
+                        "would have no majority. Start the other members first.",
+                        id, answering, voters);
     return false;
 }
 
@@ -378,7 +377,7 @@ rebuild_member(struct members *members, const struct consensus_status *status,
     members->rebuilt = member->id;
     members->rebuilt_until_us = node_now_us(members->node) + QO_REPORT_MS * INT64_C(1000);
     return members->changed ? PROGRESS_DONE
-                            : reject_change(members, "Member %u does not answer.", member->id);
+                            : reject_change(members, "Member %u does not respond.", member->id);
 }
 
 static enum progress
@@ -497,10 +496,10 @@ bool
 members_reject_if_fixed(struct node *node, struct request *request)
 {
     if (node->options.is_temporary) {
-        request_refuse_field(node, request, "address",
-                             "This node runs with --temporary: it does not sync, and deletes its "
-                             "data when it ends. It cannot have other members: create a cluster "
-                             "with `quorderd init`.");
+        request_refuse_field(
+            node, request, "address",
+            "This node runs with --temporary: it does not sync, and deletes its data when it "
+            "exits. It cannot have other members: create a cluster with `quorderd init`.");
         return true;
     }
     if (node->view->level >= FEATURE_MEMBER_CHANGES) {
@@ -510,10 +509,9 @@ members_reject_if_fixed(struct node *node, struct request *request)
         request_refuse_for_now(node, request, QO_UNAVAILABLE);
         return true;
     }
-    request_refuse_field(
-        node, request, "level",
-        "Members can be changed from cluster level 4 on: update every node, then run "
-        "`quorderctl cluster upgrade`.");
+    request_refuse_field(node, request, "level",
+                         "Membership changes need cluster level 4: upgrade every node, then run "
+                         "`quorderctl cluster upgrade`.");
     return true;
 }
 
@@ -539,7 +537,7 @@ is_superseded_by(const struct goal *pending, const struct goal *goal)
 static void
 explain_cancellation(struct members *members, const struct goal *next)
 {
-    (void)reject_change(members, "Member %u is being %s instead: repeat this change after that.",
+    (void)reject_change(members, "Member %u is being %s instead: retry this change afterwards.",
                         next->id, actions[next->action].participle);
 }
 

@@ -46,10 +46,9 @@ static void
 report_unknown_outcome(struct node *node, struct request *request, const char *why)
 {
     char message[QO_ERROR_MESSAGE_MAX + 1];
-    (void)snprintf(message, sizeof message,
-                   "The member was told to start an election, but %s. It may still become the "
-                   "leader.",
-                   why);
+    (void)snprintf(
+        message, sizeof message,
+        "The member was asked to start an election, but %s. It may still become the leader.", why);
     const struct wire_failure failure = {.error = QO_UNKNOWN_OUTCOME,
                                          .message = bytes_text(message)};
     request_refuse(node, request, &failure);
@@ -106,7 +105,7 @@ start_transfer(struct node *node, struct request *request, const struct wire_req
     if (would_return(node, to)) {
         reject_transfer(node, request, to,
                         to != 0 ? "it has the setting `leads_last`"
-                                : "all that answer have the setting `leads_last`");
+                                : "all that respond have the setting `leads_last`");
         return;
     }
     enum qo_error error = consensus_transfer(node->consensus, to, on_transferred, NULL);

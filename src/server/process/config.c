@@ -153,7 +153,7 @@ apply_document(struct config_file *config_file, yaml_document_t *document)
     } else {
         (void)add_fault(config_file,
                         root == NULL ? 0 : byte_offset(config_file->text, &root->start_mark),
-                        "not a list of `setting: value`");
+                        "expected lines of `setting: value`");
     }
 }
 
@@ -272,7 +272,7 @@ config_read(struct config *config, const char *path, char *why_out)
         config_file.text = buf_bytes(&file);
         (void)add_fault(&config_file, at, "invalid UTF-8: save the file as UTF-8");
     } else if (!yaml_parser_initialize(&parser)) {
-        qo_fatal(FATAL_MEMORY, "no memory to read %s", path);
+        qo_fatal(FATAL_MEMORY, "out of memory while reading %s", path);
     } else {
         yaml_parser_set_encoding(&parser, YAML_UTF8_ENCODING);
         yaml_parser_set_input_string(&parser, config_file.text.data, config_file.text.size);
@@ -291,13 +291,13 @@ check_tls(const struct config *config, char *why_out)
     const struct tls_files *tls = &config->node.tls;
     const char *fault =
         (tls->cert == NULL) != (tls->key == NULL)
-            ? "tls_cert_file and tls_key_file belong together: set both, or none"
+            ? "tls_cert_file and tls_key_file must be set together"
         : tls->ca != NULL && tls->cert == NULL
             ? "tls_client_ca_file: needs tls_cert_file and tls_key_file"
         : config->node.tls_required && tls->cert == NULL
             ? "tls_required: needs tls_cert_file and tls_key_file"
         : config->node.tls_required && config->secret_file == NULL
-            ? "tls_required: needs secret_file, because members authenticate each other by it"
+            ? "tls_required: needs secret_file, because members authenticate each other with it"
             : NULL;
     if (fault != NULL) {
         (void)snprintf(why_out, CONFIG_WHY_MAX, "%s", fault);
@@ -320,7 +320,7 @@ config_check(const struct config *config, char *why_out)
         return false;
     }
     if (config->node.directory == NULL) {
-        (void)snprintf(why_out, CONFIG_WHY_MAX, "data: the node directory is missing");
+        (void)snprintf(why_out, CONFIG_WHY_MAX, "data: the node directory is not set");
         return false;
     }
     return check_tls(config, why_out);

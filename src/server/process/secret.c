@@ -51,8 +51,8 @@ find_file_fault(const struct stat *found, char *text, size_t text_size)
     }
     if ((found->st_mode & forbidden_mode(found)) != 0) {
         (void)snprintf(text, text_size,
-                       "can be read or written by others than its owner (mode %04o): run chmod "
-                       "600, and choose another secret if others may have read this one",
+                       "can be read or written by users other than its owner (mode %04o): run "
+                       "chmod 600, and rotate the secret if others may have read this one",
                        (unsigned)(found->st_mode & 07777));
         return text;
     }

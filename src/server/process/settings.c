@@ -130,47 +130,48 @@ parse_order_id(const struct setting *setting, const char *id, void *field, char 
 static const struct setting settings[] = {
     {"data", VALUE("DIR", parse_string, node.directory), "node directory"},
     {"listen", VALUE("HOST:PORT", parse_address, node.listen),
-     "address to listen on; default: the member's own address, to which\n"
+     "address to listen on; default: the advertised address, to which\n"
      "clients and members always connect"},
     {"secret_file", PATH(secret_file),
      "the cluster's secret: 16 to 1024 bytes, the same on every member,\n"
-     "readable by its owner only, or a file of root that the node's group\n"
-     "may read; members authenticate each other with it"},
+     "readable by its owner only, or owned by root and readable by the\n"
+     "node's group; members authenticate each other with it"},
     {"old_secret_file", PATH(old_secret_file),
-     "a second secret that other members may use while it is replaced;\n"
-     "an empty file: members without a secret"},
+     "a second secret that other members may use during a rotation;\n"
+     "an empty file admits members without a secret"},
     {"tls_cert_file", PATH(node.tls.cert), "certificate (PEM): the port also accepts TLS"},
-    {"tls_key_file", PATH(node.tls.key), "its key; changed files are used without a restart"},
+    {"tls_key_file", PATH(node.tls.key),
+     "its private key; changed files are reloaded without a restart"},
     {"tls_client_ca_file", PATH(node.tls.ca),
      "CA certificates (PEM) that verify client certificates"},
     {"tls_required", VALUE("BOOL", parse_boolean, node.tls_required),
-     "true: refuse plain connections; default false"},
+     "true: reject plaintext connections; default false"},
     {"log_level", VALUE("LEVEL", parse_log_level, log_level), "debug, info (default), warn, error"},
     {"timeout_grace_ms", NUMBER("N", node.timeout_grace_ms, 0, QO_TIMEOUT_GRACE_MS_MAX),
-     "after an outage, fire no timeout for as long as it lasted, but at\n"
-     "most this long; default 30000, 0 turns it off"},
+     "after an outage, pause timeouts for its duration, up to this limit;\n"
+     "default 30000, 0 turns it off"},
     {"pause_timeouts", VALUE("ORDER", parse_order_id, node.paused),
-     "as the leader, fire no timeout of this order until it is amended;\n"
+     "as the leader, pause this order's timeouts until it is amended;\n"
      "repeatable"},
     {"disk_reserve", NUMBER("BYTES", node.disk_reserve, 0, UINT64_MAX - 1),
-     "reject writes when less disk is free; default: the smaller of 1 GiB\n"
-     "and 5 %"},
+     "reject writes when free disk space is below this; default: the\n"
+     "smaller of 1 GiB and 5 %"},
     {"memory_bytes", NUMBER("BYTES", node.memory_bytes, QO_MEMORY_BYTES_MIN, UINT64_C(1) << 46),
-     "memory of the node, from which the next four defaults derive;\n"
+     "the node's memory budget, from which the next four defaults derive;\n"
      "default: 3/4 of the first 4 GiB available, and 1/4 of the rest"},
     {"log_bytes", SIZE(node.log_bytes_max, QO_LOG_BYTES_MAX_MOST),
-     "log between two snapshots, by default up to 268435456"},
+     "log size between two snapshots, by default up to 268435456"},
     {"cache_bytes", SIZE(node.cache_bytes, UINT64_C(1) << 44),
      "cache of recently used orders, by default the rest of the memory"},
     {"block_cache_bytes", SIZE(node.block_cache_bytes, UINT64_C(1) << 44),
      "cache of the store's files, by default up to 268435456"},
     {"memtable_bytes", SIZE(node.memtable_bytes, UINT64_C(1) << 36),
-     "rows that are not in files yet, by default up to 16777216"},
+     "the store's write buffer, by default up to 16777216"},
     {"compaction_bytes_per_s", SIZE(node.compaction_bytes_per_s, UINT64_C(1) << 40),
-     "limit for writing files, default 134217728"},
+     "rate limit for writing the store's files, default 134217728"},
     {"transfer_bytes_per_s", SIZE(node.transfer_bytes_per_s, UINT64_MAX),
-     "limit for backups and for copying a state to another\n"
-     "member, default 52428800"},
+     "rate limit for backups and for snapshots sent to\n"
+     "another member, default 52428800"},
     {"heartbeat_ms", NUMBER("N", node.heartbeat_ms, 5, 10000), "default 50"},
     {"election_ms", NUMBER("N", node.election_ms, 50, 60000), "default 500"},
     {"leads_last", VALUE("BOOL", parse_boolean, node.leads_last),

@@ -129,7 +129,7 @@ print_entries(const struct recovery *recovery, uint64_t kept, FILE *out)
         uint64_t term;
         struct bytes entry = recovery_entry(recovery, index, &term);
         if (entry.data == NULL) {
-            (void)fprintf(out, "  @%" PRIu64 " a new leader, or a change of members\n", index);
+            (void)fprintf(out, "  @%" PRIu64 " a new leader, or a membership change\n", index);
         } else if (!print_entry(out, index, entry, &arena)) {
             (void)fprintf(out, "  @%" PRIu64 " cannot be decoded\n", index);
         }

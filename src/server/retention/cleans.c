@@ -211,8 +211,8 @@ clean_failed(struct node *node, struct request *request, const struct engine_fai
 {
     const struct wire_failure timeout = {
         .error = QO_TIMEOUT,
-        .message = bytes_text("The time limit has expired, but the cleaning continues. Repeat the "
-                              "request with the same `request_id` to wait for it.")};
+        .message = bytes_text("The request timed out, but the cleaning continues. Retry with the "
+                              "same `request_id` to wait for it.")};
     if (failure->error == QO_TIMEOUT) {
         request_fail(node, request, &timeout);
     } else {

@@ -218,9 +218,9 @@ spellings_fail(struct reading *reading, struct wire_texts ambiguous)
     static const char more[] = " and more (see a dry run)";
     const struct principal *principal = reading->job->principal;
     struct buf message = {0};
-    append_text(&message, "Other spellings may be other persons, so choose with `spellings`:");
+    append_text(&message, "Other spellings may be other people, so choose with `spellings`:");
     if (principal != NULL && (principal->rights & RIGHT_READ) == 0) {
-        append_text(&message, " a dry run, which needs the right `read`, lists them");
+        append_text(&message, " a dry run, which needs the permission `read`, lists them");
         ambiguous.count = 0;
     }
     for (uint32_t i = 0; i < ambiguous.count; i++) {

@@ -154,7 +154,7 @@ http_answer(struct node *node, http_page *page, bool needs_tls, struct bytes rea
     bool head_only = bytes_equal(method, bytes_text("HEAD"));
     if (!complete) {
         response.status = "431 Request Header Fields Too Large";
-        http_append(&response, "The head of the request is too long.\n");
+        http_append(&response, "The request headers are too large.\n");
     } else if (needs_tls && !is_health_check(without_query(request_line_word(line, 1)))) {
         response.status = "403 Forbidden";
         http_append(&response, "This node requires TLS: use https.\n");
@@ -163,7 +163,7 @@ http_answer(struct node *node, http_page *page, bool needs_tls, struct bytes rea
         page(node, without_query(request_line_word(line, 1)), &response);
     } else {
         response.status = "405 Method Not Allowed";
-        http_append(&response, "Over HTTP this port only answers GET. To change orders over HTTP, "
+        http_append(&response, "Over HTTP this port only accepts GET. To change orders over HTTP, "
                                "use quorder-gate, by default on 127.0.0.1:7480.\n");
     }
     append_response(out, &response, !head_only);

@@ -325,18 +325,17 @@ sample_certificate_expiry(const struct metrics_sources *r)
 /* X(name, type, help, samples). `samples` is a statement that writes the metric's values. In it,
  * `r` points to the struct metrics_sources and `n` to the node. */
 #define METRICS(X)                                                                                 \
-    X("leader", "gauge", "1 while this node leads and accepts writes.",                            \
+    X("leader", "gauge", "1 while this node is the leader and accepts writes.",                    \
       sample_integer(r, n->view->ready))                                                           \
     X("ready", "gauge", "1 while /readyz of this node succeeds.",                                  \
       sample_integer(r, health_node_fault(n, &r->log) == NULL))                                    \
-    X("term", "gauge", "Term of the log.", sample_integer(r, r->log.term))                         \
+    X("term", "gauge", "Current Raft term.", sample_integer(r, r->log.term))                       \
     X("reigns_total", "counter", "Times that this node has become the leader.",                    \
       sample_integer(r, n->view->reigns))                                                          \
-    X("committed_index", "gauge",                                                                  \
-      "Index of the last log entry known to be on the disks of a majority.",                       \
+    X("committed_index", "gauge", "Index of the last log entry known to be committed.",            \
       sample_integer(r, r->log.committed_index))                                                   \
     X("commit_stalled_seconds", "gauge",                                                           \
-      "Time for which log entries have waited while none was committed. Leader only.",             \
+      "How long log entries have been pending without any commit. Leader only.",                   \
       sample_seconds(r, r->log.state == CONSENSUS_LEADER ? n->commit_stall.ms * 1000 : 0))         \
     X("applied_index", "gauge", "Index of the last log entry that this node has executed.",        \
       sample_integer(r, engine_applied_index(n->engine)))                                          \
@@ -344,8 +343,8 @@ sample_certificate_expiry(const struct metrics_sources *r)
       "Entries of the leader's log that a member has not stored yet. Leader only.",                \
       sample_member_lag(r))                                                                        \
     X("needs_rebuild", "gauge",                                                                    \
-      "1 while this node needs the state of another member, because the others' logs no longer "   \
-      "have the entries that it needs.",                                                           \
+      "1 while this node needs a snapshot, because the other members' logs no longer have the "    \
+      "entries that it is missing.",                                                               \
       sample_integer(r, r->log.needs_rebuild))                                                     \
     X("log_bytes", "gauge", "Bytes of log since the last snapshot.",                               \
       sample_integer(r, r->log.log_bytes))                                                         \
@@ -358,8 +357,8 @@ sample_certificate_expiry(const struct metrics_sources *r)
       "Time from the commit of an entry to the responses to its commands. Leader only.",           \
       sample_durations(r, &r->counts->answers))                                                    \
     X("requests_total", "counter", "Responses, by method and code.", sample_requests(r))           \
-    X("request_duration_seconds", "histogram",                                                     \
-      "Time that this node worked on a request, by method.", sample_request_durations(r))          \
+    X("request_duration_seconds", "histogram", "Request processing time on this node, by method.", \
+      sample_request_durations(r))                                                                 \
     X("transitions_total", "counter",                                                              \
       "Decided creations, events, taken orders, timeouts and effects, by machine, event and "      \
       "result. Leader only.",                                                                      \
@@ -378,41 +377,43 @@ sample_certificate_expiry(const struct metrics_sources *r)
       "machine and state. Omits takes with an empty `retry_ms`.",                                  \
       queues_each_attempts(n, sample_attempts, r))                                                 \
     X("state_duration_seconds", "summary",                                                         \
-      "Time that orders were in a state before they left it, by machine and state. Leader only.",  \
+      "Time that orders spent in a state before leaving it, by machine and state. Leader only.",   \
       sample_stays(r))                                                                             \
     X("resources_held", "gauge", "Units of resources that orders hold, by kind.",                  \
       sample_resources(r, RESOURCES_HELD))                                                         \
     X("resources_free", "gauge",                                                                   \
       "Free units, by kind, of resources that are held or whose capacity was set.",                \
       sample_resources(r, RESOURCES_FREE))                                                         \
-    X("resources_exhausted", "gauge", "Resources of which no unit is free, by kind.",              \
+    X("resources_exhausted", "gauge", "Resources with no free units, by kind.",                    \
       sample_resources(r, RESOURCES_EXHAUSTED))                                                    \
     X("events_total", "counter", "Events in this node's state.", sample_integer(r, n->view->seq))  \
     X("keep_overdue_seconds", "gauge",                                                             \
-      "How far the oldest data of a machine with `keep` is past its period.", sample_overdue(r))   \
+      "How far the oldest data of a machine with `keep` is past its retention period.",            \
+      sample_overdue(r))                                                                           \
     X("feed_subscriptions", "gauge", "Subscriptions to the feed.",                                 \
       sample_integer(r, r->feeds.subscriptions))                                                   \
     X("feed_lag_events", "gauge", "Events that the slowest subscription has not received yet.",    \
       sample_integer(r, r->feeds.behind))                                                          \
     X("consumer_lag_events", "gauge",                                                              \
-      "Events that a consumer has not done, without those of parked orders, up to 10,000.",        \
+      "Events that a consumer has not processed, excluding those of parked orders, up to 10,000.", \
       sample_consumers(r, CONSUMER_GAUGE_LAG))                                                     \
     X("consumer_lag_incomplete", "gauge",                                                          \
-      "1 if the count has given up, so that consumer_lag_events may be too low.",                  \
+      "1 if counting stopped early, so that consumer_lag_events may be too low.",                  \
       sample_consumers(r, CONSUMER_GAUGE_INCOMPLETE))                                              \
     X("consumer_lag_seconds", "gauge",                                                             \
-      "Age of the oldest event that consumer_lag_events counts, or of the consumer's position "    \
-      "if the count gave up before it found one.",                                                 \
+      "Age of the oldest event that consumer_lag_events counts, or of the consumer's position if " \
+      "counting stopped before it found one.",                                                     \
       sample_consumers(r, CONSUMER_GAUGE_SECONDS))                                                 \
     X("consumer_parked_orders", "gauge", "Orders of a consumer that wait for a retry.",            \
       sample_consumers(r, CONSUMER_GAUGE_PARKED))                                                  \
-    X("consumer_dead_letters", "gauge", "Events that a consumer has given up.",                    \
+    X("consumer_dead_letters", "gauge",                                                            \
+      "Dead letters of a consumer: events whose last retry has failed.",                           \
       sample_consumers(r, CONSUMER_GAUGE_DEAD))                                                    \
     X("consumer_lost_events_total", "counter",                                                     \
-      "Failed events that retention, or the limit of dead letters, has removed.",                  \
+      "Failed events removed by retention or by the dead-letter limit.",                           \
       sample_consumers(r, CONSUMER_GAUGE_LOST))                                                    \
     X("consumer_blocked", "gauge",                                                                 \
-      "1 while a consumer is throttled after too many failures in a row or parked orders.",        \
+      "1 while a consumer is throttled after too many consecutive failures or parked orders.",     \
       sample_consumers(r, CONSUMER_GAUGE_BLOCKED))                                                 \
     X("consumer_stopped", "gauge", "1 while a consumer is stopped.",                               \
       sample_consumers(r, CONSUMER_GAUGE_STOPPED))                                                 \
@@ -422,10 +423,10 @@ sample_certificate_expiry(const struct metrics_sources *r)
     X("timer_lateness_seconds", "histogram",                                                       \
       "Time from an order's deadline to the event of its timeout. Leader only.",                   \
       sample_durations(r, &r->counts->timers))                                                     \
-    X("cache_hits_total", "counter", "Orders that a command needed and found in the cache.",       \
+    X("cache_hits_total", "counter", "Order lookups by commands that hit the cache.",              \
       sample_integer(r, r->counts->cache_hits))                                                    \
     X("cache_misses_total", "counter",                                                             \
-      "Orders that a command needed and had to read from the store.",                              \
+      "Order lookups by commands that missed the cache and read the store.",                       \
       sample_integer(r, r->counts->cache_misses))                                                  \
     X("digest_comparisons_total", "counter",                                                       \
       "Digests of other members that this node has compared with its own.",                        \
@@ -437,7 +438,7 @@ sample_certificate_expiry(const struct metrics_sources *r)
       "How far this node's clock is ahead of the time that a majority's clocks have reached.",     \
       sample_clock_offset(r))                                                                      \
     X("time_ahead_seconds", "gauge",                                                               \
-      "How far the time that this leader gives to entries is ahead of a majority's clocks.",       \
+      "How far this leader's entry timestamps are ahead of a majority's clocks.",                  \
       sample_seconds(r, engine_time_ahead_us(n->engine)))                                          \
     X("keep_unclean_seconds", "gauge",                                                             \
       "Time since the oldest removal or erasure whose bytes may still be in this node's files, "   \
@@ -447,7 +448,7 @@ sample_certificate_expiry(const struct metrics_sources *r)
       "Earliest expiry in the node's certificate chain, in Unix time. Only with tls_cert_file.",   \
       sample_certificate_expiry(r))                                                                \
     X("tls_rejected_certificates_total", "counter",                                                \
-      "Connections that this node has refused or closed because of the client's certificate.",     \
+      "Connections that this node has rejected or closed because of the client's certificate.",    \
       sample_integer(r, n->rejected_certificates))                                                 \
     X("backups_total", "counter",                                                                  \
       "Backups by kind: `full` for a full backup that this node has sent, `log` each time that "   \
@@ -470,9 +471,10 @@ sample_certificate_expiry(const struct metrics_sources *r)
       "Like client_requests_total, but each operation of a batch counts.",                         \
       sample_clients(r, CLIENT_OPERATIONS))                                                        \
     X("client_request_seconds_total", "counter",                                                   \
-      "Total duration of these requests, except those with `wait_ms`.",                            \
+      "Total duration of the requests in client_requests_total, except those with `wait_ms`.",     \
       sample_clients(r, CLIENT_SECONDS))                                                           \
-    X("client_answer_bytes_total", "counter", "Total size of the responses to these requests.",    \
+    X("client_answer_bytes_total", "counter",                                                      \
+      "Total size of the responses to the requests in client_requests_total.",                     \
       sample_clients(r, CLIENT_ANSWER_BYTES))                                                      \
     X("cluster_closed", "gauge", "1 while the cluster is closed after a restore or a recovery.",   \
       sample_integer(r, n->view->closure.term != 0))                                               \
@@ -488,10 +490,11 @@ sample_certificate_expiry(const struct metrics_sources *r)
       "1 while free space is below the reserve. If this node leads, it rejects writes.",           \
       sample_integer(r, n->disk_low))                                                              \
     X("compaction_waits", "gauge",                                                                 \
-      "1 while the disk has no space for a copy of all orders, so that they are not compacted.",   \
+      "1 while compaction of orders is suspended, because the disk has no space for a copy of "    \
+      "them.",                                                                                     \
       sample_integer(r, store_lacks_room(n->store)))                                               \
     X("disk_slow", "gauge",                                                                        \
-      "1 while this node's appends to the log take ten times as long as those of the others.",     \
+      "1 while this node's log appends take ten times as long as those of the other members.",     \
       sample_integer(r, r->log.disk_slow))                                                         \
     X("memory_bytes", "gauge", "Resident memory of the process.", sample_integer(r, r->memory))    \
     X("start_time_seconds", "gauge", "Start of the process, in Unix time.",                        \

@@ -18,8 +18,8 @@ write_resume(struct node *node, struct request *request, const struct wire_reque
     (void)wire;
     if (node_is_closed(node)) {
         request_refuse_field(node, request, "method",
-                             "The cluster is closed, and may lack legal holds and delayed events. "
-                             "Run `quorderctl cluster open` first.");
+                             "The cluster is closed, and may be missing legal holds and delayed "
+                             "events. Run `quorderctl cluster open` first.");
         return;
     }
     /* The first release cannot execute COMMAND_LEVEL. No paused cluster has such a member. */

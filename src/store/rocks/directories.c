@@ -17,7 +17,7 @@ void
 directory_make(const char *path)
 {
     if (mkdir(path, 0700) != 0 && errno != EEXIST) {
-        qo_fatal(fatal_of_path(errno), "cannot make directory %s: %s", path, strerror(errno));
+        qo_fatal(fatal_of_path(errno), "cannot create directory %s: %s", path, strerror(errno));
     }
 }
 

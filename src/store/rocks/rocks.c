@@ -23,11 +23,10 @@ static void
 check_error(char *error, const char *doing)
 {
     if (error != NULL && strncmp(error, "Corruption", strlen("Corruption")) == 0) {
-        qo_fatal(
-            FATAL_CORRUPT,
-            "%s: %s. If the other members are healthy, `quorderd rebuild` replaces this state by "
-            "theirs",
-            doing, error);
+        qo_fatal(FATAL_CORRUPT,
+                 "%s: %s. If the other members are healthy, `quorderd rebuild` replaces this store "
+                 "with a snapshot of theirs",
+                 doing, error);
     }
     if (error != NULL) {
         bool is_full = strstr(error, "No space left on device") != NULL;

@@ -16,7 +16,7 @@
 
 /* The error for a definition whose lineage_level() is above the cluster's level. */
 #define APPLY_EARLIER_NAMES_WHY                                                                    \
-    "`migrate` has a name that the version before does not have, which needs a higher cluster "    \
+    "`migrate` has a name that the previous version does not have, which needs a higher cluster "  \
     "level: run quorderctl cluster upgrade."
 
 struct migration_input {

@@ -49,6 +49,18 @@ require_supported_system() {
     fi
 }
 
+# Reads lines "BUILT TOTAL". Without a terminal, prints only the steps from 10 % to 90 %, to keep logs short.
+show_progress() {
+    local built total tenths shown=0
+    while read -r built total; do
+        tenths=$((built < total ? 10 * built / total : 0))
+        if [[ -t 1 ]] || ((tenths > shown)); then
+            echo "  $built of $total files"
+            shown=$tenths
+        fi
+    done
+}
+
 # Builds the programs in build/release, but not the tests that tests/run may have added there.
 build_programs() { # log file
     mkdir -p run
@@ -58,7 +70,7 @@ build_programs() { # log file
         { [[ -f build/release/build.ninja ]] || cmake --preset release -DBUILD_TESTING=OFF; } &&
             NINJA_STATUS='[%f/%t] ' cmake --build --preset release --target src/all tools/all
     } <CMakePresets.json 2>&1 | tee "$1" |
-        sed -unE 's|^\[([0-9]*[02468]0)/([0-9]+)\].*|  \1 of \2 files|p' && return
+        sed -unE 's|^\[([0-9]*[02468]0)/([0-9]+)\].*|\1 \2|p' | show_progress && return
     tail -n 30 "$1" >&2
     cannot_build "the build failed; see $1"
 }

@@ -62,6 +62,15 @@ class Quickstart(unittest.TestCase):
         printed = self.expect_failure("no space left", {"cmake": cmake})
         self.assertTrue(printed.endswith(".log.\n  20 of 99 files\n  40 of 99 files\n"), printed)
 
+    def test_at_most_ten_lines_of_progress_without_a_terminal(self):
+        for total in 860, 5001:
+            build = f'echo "[1/2] Re-running CMake"; seq -f "[%g/{total}] Building" {total}'
+            done = self.call("cluster/quickstart", {"cmake": f'[ "$1" != --build ] || {{ {build}; }}'})
+            self.assertIn("no quorderctl", done.stderr)
+            lines = done.stdout.split("== Building")[1].splitlines()[1:]
+            self.assertLessEqual(len(lines), 10, lines)
+            self.assertEqual([10 * int(line.split()[0]) // total for line in lines[1:]], list(range(1, 10)))
+
     def test_the_tests_reuse_the_build(self):
         only_configures = {"cmake": f'[ "$1" = --build ] || exec "{shutil.which("cmake")}" "$@"'}
         commands = "ninja -C build/release -t commands src/all tools/all"

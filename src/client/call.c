@@ -92,7 +92,7 @@ expire_call(struct call *call)
     char other[CLUSTER_ID_MESSAGE_SIZE];
     if (call->result == NULL && cluster_is_reached(cluster)) {
         call->result = result_of_failure(&call->request, NULL, QO_CODE_TIMEOUT,
-                                         "The call's time ran out before a node answered.");
+                                         "The call timed out before a node responded.");
     } else if (call->result == NULL && cluster_id_describe_other(cluster, other)) {
         call->result = result_of_failure(&call->request, NULL, QO_CODE_UNREACHABLE, other);
     } else if (call->result == NULL) {
@@ -100,7 +100,7 @@ expire_call(struct call *call)
         bool is_denied = code == QO_CODE_FORBIDDEN || code == QO_CODE_UNAUTHORIZED;
         call->result = result_of_failure(
             &call->request, NULL, is_denied ? code : QO_CODE_UNREACHABLE,
-            cluster->trouble[0] == '\0' ? "The call's time ran out before a node was reached."
+            cluster->trouble[0] == '\0' ? "The call timed out before a node was reached."
                                         : cluster->trouble);
     }
     end_call(call, outcome_without_answer(call));
@@ -577,7 +577,7 @@ call_end_all(struct calls *calls)
         struct call *call = LIST_ITEM(calls->all.after, struct call, all);
         abandon_copy(call);
         keep_result(call, result_of_failure(&call->request, NULL, QO_CODE_CLOSED,
-                                            "The client was closed before the answer came."));
+                                            "The client was closed before the response arrived."));
         end_call(call, outcome_without_answer(call));
     }
 }

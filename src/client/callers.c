@@ -128,7 +128,7 @@ qo_call(struct qo_client *client, const struct qo_request *request)
         return fail_call(call, code,
                          code == QO_CODE_CLOSED
                              ? "The client is closed."
-                             : "The call's time ran out while too many calls were in progress.");
+                             : "The call timed out while too many calls were in progress.");
     }
     return waiter.result;
 }

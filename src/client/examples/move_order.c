@@ -34,7 +34,7 @@ report(const char *what, const struct qo_result *result)
         fprintf(stderr, "%s: no effect: %s\n", what, failure->message);
         return 3;
     case QO_OUTCOME_UNKNOWN:
-        fprintf(stderr, "%s: outcome unknown; repeat it with request id %s\n", what,
+        fprintf(stderr, "%s: outcome unknown; retry with request id %s\n", what,
                 qo_result_request_id(result));
         return 4;
     }

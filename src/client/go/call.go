@@ -24,7 +24,7 @@ const (
 
 // These errors are shared, so a call returns a copy.
 var (
-	errNoAnswer = failure(ErrTimeout, nil, "The time ran out before a node answered.")
+	errNoAnswer = failure(ErrTimeout, nil, "The call timed out before a node responded.")
 	errClosed   = failure(ErrClosed, nil, "The client is closed.")
 	errCanceled = failure(ErrCanceled, nil, "The call was canceled.")
 	errRestored = failure(ErrVersionConflict, nil, "The cluster has been restored.")
@@ -352,7 +352,7 @@ func (k *call) interrupted(ctx context.Context) error {
 		e = *cmp.Or(k.last, k.client.cluster.whyNoAnswer())
 	}
 	if e.Outcome == ErrRefused && !k.doubt {
-		e = *failure(ErrTimeout, nil, "The time ran out before this error was confirmed: %s", e.Message)
+		e = *failure(ErrTimeout, nil, "The call timed out before this error was confirmed: %s", e.Message)
 	}
 	e.cause = errors.Join(cmp.Or(ctx.Err(), context.DeadlineExceeded), e.cause)
 	return k.giveUp(&e)
@@ -364,9 +364,9 @@ func (k *call) giveUp(last *Error) error {
 	if !k.doubt && !doneInPart {
 		return k.report(last)
 	}
-	remedy := "check it before you repeat the call"
+	remedy := "check it before you retry the call"
 	if len(k.ids) > 0 {
-		remedy = "repeat the call with the same request id to find out"
+		remedy = "retry the call with the same request id to find out"
 		k.client.late.add(k.ids, k.liveUntil)
 	}
 	e := failure(codeUnknownOutcome, last.cause, "The outcome is unknown; %s. The last error: %s", remedy, last.Message)

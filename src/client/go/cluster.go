@@ -57,7 +57,7 @@ func newCluster(config Config) *cluster {
 	cl := &cluster{config: config, changed: make(chan struct{})}
 	cl.id = clusterID{value: config.Cluster, settled: config.Cluster != ""}
 	cl.ctx, cl.stop = context.WithCancel(context.Background())
-	cl.trouble = failure(ErrUnreachable, nil, "The time ran out before a node was reached.")
+	cl.trouble = failure(ErrUnreachable, nil, "The call timed out before a node was reached.")
 	cl.mu.Lock()
 	defer cl.mu.Unlock()
 	// The random sequence spreads the requests that any node can answer.

@@ -94,7 +94,7 @@ func (c *Config) resolve() error {
 	case c.AttemptTimeout < time.Millisecond || c.AttemptTimeout > time.Minute:
 		return errors.New("AttemptTimeout must be from 1ms to 1m")
 	case (c.CertFile == "") != (c.KeyFile == ""):
-		return errors.New("CertFile and KeyFile need each other")
+		return errors.New("CertFile and KeyFile must be set together")
 	case c.CAFile == "" && (c.CertFile != "" || c.ServerName != ""):
 		return errors.New("CertFile, KeyFile and ServerName need CAFile")
 	case c.CAFile != "" && c.TLS != nil:

@@ -321,7 +321,7 @@ func (c *conn) deliver(msgid uint32, answer []byte, isError bool) error {
 	delete(c.pending, msgid)
 	c.mu.Unlock()
 	if x == nil {
-		return errors.New("it answered a request that was never sent")
+		return errors.New("it responded to a request that was never sent")
 	}
 	if x.isCall {
 		<-c.room

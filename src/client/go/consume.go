@@ -227,7 +227,7 @@ func (w *worker) report(ctx context.Context, id string, finished []*Delivery) er
 		var e *Error
 		switch {
 		case isOutage(err):
-			w.log.Warn("quorder: results may not be stored, so events may be repeated", "error", err)
+			w.log.Warn("quorder: results may not be stored, so events may be redelivered", "error", err)
 			return nil
 		case !errors.As(err, &e) || e.Outcome != ErrRefused:
 			return err

@@ -347,7 +347,7 @@ func (l *jobLease) watch(stopping context.Context, due time.Time) {
 		if err == nil {
 			due = l.noteDeadline(order.Deadline)
 		} else if !hasTimedOut || !l.keepsResult(stopping) {
-			l.lose("its deadline has passed, and the cluster does not answer")
+			l.lose("its deadline has passed, and the cluster does not respond")
 			return
 		}
 	}

@@ -180,11 +180,11 @@ func (w *watcher) check(now time.Time) *Error {
 	}
 	switch {
 	case w.conn.expire(now):
-		return unreachable(w.node.address, errors.New("a request was not answered"))
+		return unreachable(w.node.address, errors.New("a request got no response"))
 	case w.cluster.isDrained(w.conn, now):
-		return unreachable(w.node.address, errors.New("the token was replaced"))
+		return unreachable(w.node.address, errors.New("the token was rotated"))
 	case w.hello != nil && now.Sub(later(w.askedAt, *w.conn.heard.Load())) > patience:
-		return unreachable(w.node.address, errors.New("the node does not answer"))
+		return unreachable(w.node.address, errors.New("the node does not respond"))
 	case w.hello == nil && now.Sub(w.askedAt) >= interval:
 		w.ask("")
 	}

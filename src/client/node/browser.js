@@ -158,7 +158,7 @@ const pathOf = (id) => `/orders/${encodeURIComponent(id)}`;
 /** @param {Response} response @param {any} problem its body; null if a proxy has answered without JSON */
 function errorOf({ status, headers }, problem) {
   const retryAfterMs = Math.min(Number(headers.get('Retry-After')) * 1000, RETRY_AFTER_MS_MAX);
-  return new QuorderError(problem?.detail ?? `unexpected answer with status ${status}`, {
+  return new QuorderError(problem?.detail ?? `unexpected response with status ${status}`, {
     code: problem?.code ?? { 401: 'unauthorized', 429: 'overloaded' }[status] ?? 'unreachable',
     outcome: status === 429 || status >= 500 ? 'failed' : 'refused',
     status,
@@ -218,7 +218,7 @@ class Gateway {
     call.signal?.addEventListener('abort', end);
     if (call.signal?.aborted) end();
     const timeout = sleep(REQUEST_MS, attempt.signal).then(() => {
-      throw new QuorderError(`no answer within ${REQUEST_MS / 1000} s`, {});
+      throw new QuorderError(`no response within ${REQUEST_MS / 1000} s`, {});
     });
     try {
       const jwt = this.#chooseJwt(call, await Promise.race([timeout, this.login.token(refresh)]), refresh);
@@ -249,7 +249,7 @@ class Gateway {
     }
     const body = await response.json().catch(() => null);
     if (response.ok && body) return body;
-    if (response.ok) throw new QuorderError('the answer is incomplete, or is not from the gateway', {});
+    if (response.ok) throw new QuorderError('the response is incomplete, or is not from the gateway', {});
     if (body?.applied === false) call.doubts--;
     throw errorOf(response, body);
   }

@@ -645,14 +645,14 @@ node_timers(struct node *node)
         connect_next(node, "the connection timed out");
         return;
     case NODE_GREETING:
-        node_lose(node, "connected, but the node did not answer hello in time",
+        node_lose(node, "connected, but the node did not respond to hello in time",
                   QO_CODE_UNREACHABLE);
         return;
     case NODE_READY:
         if (node->close_at_us != 0 && now_us >= node->close_at_us) {
-            node_lose(node, "the token was replaced", QO_CODE_UNREACHABLE);
+            node_lose(node, "the token was rotated", QO_CODE_UNREACHABLE);
         } else if (is_stuck(node) || (node->asking && now_us >= silence_due_us(node))) {
-            node_lose(node, "the node does not answer", QO_CODE_UNREACHABLE);
+            node_lose(node, "the node does not respond", QO_CODE_UNREACHABLE);
         } else if (!node->asking && now_us >= hello_due_us(node)) {
             send_hello(node, "");
         }

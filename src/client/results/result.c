@@ -380,9 +380,9 @@ result_complete(struct qo_result *result, enum qo_outcome outcome, uint32_t copi
         /* The call is a batch whose deadline passed while it was waiting to repeat some operations.
          * `result->items` has the outcome of each operation. */
         result->facts.code = QO_CODE_TIMEOUT;
-        result->failure = decode_own_failure(
-            &result->arena, QO_CODE_TIMEOUT,
-            "The call's time ran out before every operation had a final answer.");
+        result->failure =
+            decode_own_failure(&result->arena, QO_CODE_TIMEOUT,
+                               "The call timed out before every operation had a final result.");
     }
     result->outcome = outcome;
     result->copies = copies;

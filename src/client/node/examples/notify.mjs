@@ -19,7 +19,7 @@ async function notify(/** @type {import('quorder').ConsumerEvent} */ event) {
     body: JSON.stringify({ to: attributes.customer_id, text: `Your order ${id} is on its way.` }),
     signal: AbortSignal.timeout(10_000),
   });
-  if (!response.ok) throw new Error(`the service answered ${response.status}`);
+  if (!response.ok) throw new Error(`the service returned ${response.status}`);
 }
 
 await q.consume('notify', notify, { signal: stop.signal });

@@ -161,7 +161,7 @@ class Call {
   #timeout() {
     if (this.#last) return this.#last;
     return this.cluster.isReached()
-      ? new errors.Timeout("The call's time ran out before a node answered.")
+      ? new errors.Timeout('The call timed out before a node responded.')
       : new errors.Unreachable(this.cluster.trouble);
   }
 
@@ -289,8 +289,8 @@ class Call {
     }
     this.cluster.late.remember(this.frame.ids ?? [], this.#liveUntil);
     const message = this.frame.ids?.length
-      ? 'The outcome is unknown; repeat the call with the same request id to find out.'
-      : `The outcome is unknown; check it before you repeat the call. The last error: ${over.message}`;
+      ? 'The outcome is unknown; retry the call with the same request id to find out.'
+      : `The outcome is unknown; check it before you retry the call. The last error: ${over.message}`;
     const error =
       over instanceof errors.AbortError ? over : new errors.UnknownOutcome(message, { cause: over });
     for (const one of this.#results ?? []) {

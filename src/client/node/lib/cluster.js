@@ -163,7 +163,7 @@ class Cluster {
       this.options.log(`${leader} leads.`, 'info');
     } else if (now - this.#leaderlessSince >= LEADERLESS && !this.#lacksLeader) {
       this.#lacksLeader = true;
-      this.options.log('No node knows a leader; calls that need one wait until their time is over.', 'warn');
+      this.options.log('No node knows a leader; calls that need one wait until their deadline.', 'warn');
     }
   }
 
@@ -193,7 +193,7 @@ class Cluster {
     for (const address of this.#members.splice(0)) this.find(address, true);
     if (!isOutage()) return;
     this.#hasOutage = true;
-    this.options.log(`No node responds; calls wait until their time is over. The last error: ${why}`, 'warn');
+    this.options.log(`No node responds; calls wait until their deadline. The last error: ${why}`, 'warn');
   }
 
   /**
@@ -288,7 +288,7 @@ class Cluster {
   close() {
     this.isClosed = true;
     clearInterval(this.timer);
-    const closed = () => new Closed('The client was closed before the answer came.');
+    const closed = () => new Closed('The client was closed before the response arrived.');
     for (const call of [...this.#calls]) call.interrupt(closed);
     for (const node of this.#nodes.values()) node.lose('the client was closed');
     this.closing.abort();

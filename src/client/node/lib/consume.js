@@ -246,7 +246,7 @@ class Worker {
         return;
       } catch (/** @type {any} */ error) {
         if (!isRejected(error)) {
-          this.#log(`${this.#name}: results were not stored, so events may be repeated: ${error}`, 'warn');
+          this.#log(`${this.#name}: results were not stored, so events may be redelivered: ${error}`, 'warn');
           return;
         }
         if (error.what === 'lease' || error.what === 'consumer') return; // The events are delivered again.

@@ -32,7 +32,7 @@ function waitFor(line, { signal, deadlineMs }) {
   return new Promise((resolve, reject) => {
     const abort = () => reject(new AbortError('The call was aborted.', { cause: signal?.reason }));
     /** @type {() => Error} */
-    const late = () => new Timeout("The call's time ran out while an earlier event of the job was pending.");
+    const late = () => new Timeout('The call timed out while an earlier event of the job was pending.');
     const expire = () => reject(late());
     const timer = deadlineMs === undefined ? undefined : setTimeout(expire, deadlineMs);
     const ignoreAbort = onAbort(signal, abort);
@@ -354,7 +354,7 @@ class Lease {
     const check = () => {
       if (isAnswered) return;
       if (this.keepsResult()) timer.refresh();
-      else this.lose('its deadline has passed, and the cluster does not answer');
+      else this.lose('its deadline has passed, and the cluster does not respond');
     };
     // setImmediate() lets the client first read an answer that arrived while the event loop was blocked.
     const timer = setTimeout(() => setImmediate(check), LEASE_CHECK);

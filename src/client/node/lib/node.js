@@ -359,7 +359,7 @@ class Node {
       return;
     }
     if (!this.ready) {
-      if (now >= this.#connectBy) this.lose('the node did not answer hello in time');
+      if (now >= this.#connectBy) this.lose('the node did not respond to hello in time');
       return;
     }
     if (this.#socket.bytesRead !== this.#bytesRead) {
@@ -370,8 +370,8 @@ class Node {
     const silence = leader && leader !== this ? limits.DEPOSED_SILENCE : limits.SILENCE;
     const silent = this.#asking && now >= Math.max(this.#heardAt, this.#askedAt) + silence;
     const stuck = [...this.#slots.values()].some((slot) => slot.deadline <= now);
-    if (silent || stuck) this.lose('the node does not answer');
-    else if (now >= this.#closeAt) this.lose('the token was replaced');
+    if (silent || stuck) this.lose('the node does not respond');
+    else if (now >= this.#closeAt) this.lose('the token was rotated');
     else if (!this.#asking && now >= this.#askedAt + this.#helloEvery()) this.#sendHello();
     else this.#checkFeeds(now);
   }

@@ -30,7 +30,7 @@ class Security {
   constructor({ token, tokenFile, caFile, certFile, keyFile, serverName }) {
     const { env } = process;
     if (token !== undefined && tokenFile !== undefined) {
-      throw new TypeError("The options 'token' and 'tokenFile' exclude each other.");
+      throw new TypeError("The options 'token' and 'tokenFile' are mutually exclusive.");
     }
     const isGiven = token !== undefined || tokenFile !== undefined;
     this.#token = isGiven ? (token ?? '') : (env.QUORDER_TOKEN ?? '');
@@ -40,7 +40,7 @@ class Security {
     this.#keyFile = keyFile ?? env.QUORDER_KEY_FILE ?? '';
     this.#serverName = serverName ?? env.QUORDER_SERVER_NAME ?? '';
     if (!this.#certFile !== !this.#keyFile) {
-      throw new TypeError("The options 'certFile' and 'keyFile' need each other.");
+      throw new TypeError("The options 'certFile' and 'keyFile' must be set together.");
     }
     if (!this.#caFile && (this.#certFile || this.#serverName)) {
       throw new TypeError("The options 'certFile', 'keyFile' and 'serverName' need 'caFile'.");

@@ -118,7 +118,7 @@ test('waiting for a leader is logged once', { timeout: 60_000 }, async (t) => {
   await Promise.all([put, second]);
   await client.hello();
   assert.deepEqual(logged, [
-    'warn: No node knows a leader; calls that need one wait until their time is over.',
+    'warn: No node knows a leader; calls that need one wait until their deadline.',
     `info: ${peer.address} leads.`,
   ]);
 });

@@ -325,5 +325,5 @@ class Worker:
                 report.owners[index or 0].error = describe_error(error)
             return False
         except (*OUTAGE, UnknownOutcome) as error:
-            _log.warning("%s: results were not stored, so events may be repeated: %s", self.name, error)
+            _log.warning("%s: results were not stored, so events may be redelivered: %s", self.name, error)
         return True

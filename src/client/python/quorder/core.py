@@ -226,7 +226,7 @@ class Core:
         self.leader: Optional[Node] = None
         self.cluster_id = ClusterId(cluster)
         self.epoch = 0  # The highest one seen in a hello.
-        self.trouble: QuorderError = Unreachable("The time ran out before a node was reached.")
+        self.trouble: QuorderError = Unreachable("The call timed out before a node was reached.")
         self.has_outage = False  # No node responds, and this has been logged.
         # Since this time, calls have been waiting and no node has named a leader.
         self.leaderless_since = FOREVER
@@ -305,13 +305,13 @@ class Core:
         # Copied, because all calls of a lost connection share one error.
         error = copy(call.error or self.trouble)
         if not call.error and any(node.ready for node in self.nodes):
-            error = Timeout("The time ran out before a node answered.")
+            error = Timeout("The call timed out before a node responded.")
         done_in_part = any(not isinstance(one, QuorderError) for one in call.results)
         if call.doubt or done_in_part:
             unknown = UnknownOutcome(
-                "The outcome is unknown; repeat the call with the same request id to find out."
+                "The outcome is unknown; retry the call with the same request id to find out."
                 if call.request_ids else
-                f"The outcome is unknown; check it before you repeat the call. The last error: {error}")
+                f"The outcome is unknown; check it before you retry the call. The last error: {error}")
             unknown.__cause__ = error
             unknown.results = [unknown if call.doubt and isinstance(one, QuorderError) else one
                                for one in call.results]
@@ -535,7 +535,7 @@ class Core:
             _log.info("%s leads.", leader)
         elif self.now - self.leaderless_since >= LEADERLESS and not self.lacks_leader:
             self.lacks_leader = True
-            _log.warning("No node knows a leader; calls that need one wait until their time is over.")
+            _log.warning("No node knows a leader; calls that need one wait until their deadline.")
 
     def suspect(self, node: Node) -> None:
         """Handles a node whose answer suggests that it is not a working leader. For a while, the client does
@@ -568,7 +568,7 @@ class Core:
             # call with an error that gives the reason, which is clearer than a lost connection.
             self.send_hello(node)
         else:
-            raise ValueError(f"it has refused hello: {error}")
+            raise ValueError(f"it has rejected hello: {error}")
 
     def greeted(self, node: Node, hello: Any) -> None:
         """Handles the answer to hello. Raises ValueError if the node must not be used."""
@@ -611,7 +611,7 @@ class Core:
             for msgid, error, result in node.messages.feed(data):
                 slot = node.slots.get(msgid)
                 if slot is None:
-                    raise ValueError("it answered a request that was never sent")
+                    raise ValueError("it responded to a request that was never sent")
                 if error is None and slot.call and "results" not in result:  # A success is always final.
                     del node.slots[msgid]
                     self.end_call(slot.call, result, None)
@@ -656,7 +656,7 @@ class Core:
                 self.find_node(self.members.pop())
         if not self.has_outage and all(one.is_unreachable for one in self.nodes):
             self.has_outage = True
-            _log.warning("No node responds; calls wait until their time is over. The last error: %s", error)
+            _log.warning("No node responds; calls wait until their deadline. The last error: %s", error)
         for slot in slots.values():
             if slot.call:
                 if slot.end <= written:
@@ -696,14 +696,14 @@ class Core:
             node.link = self.connect(node)
         if not node.ready:
             due = node.asked_at + self.connect_timeout
-            trouble = f"{node.address}: the node did not answer hello in time."
+            trouble = f"{node.address}: the node did not respond to hello in time."
         elif node.close_at < FOREVER:
             due = node.close_at
-            trouble = f"{node.address}: the token was replaced."
+            trouble = f"{node.address}: the token was rotated."
         elif node.hello_msgid:
             deposed = self.leader not in (None, node)
             due = max(node.heard_at, node.asked_at) + (DEPOSED_SILENCE if deposed else SILENCE)
-            trouble = f"{node.address}: the node does not answer."
+            trouble = f"{node.address}: the node does not respond."
         else:
             pause = HELLO_IDLE if not self.calls else HELLO_BUSY if self.leader else HELLO_SEEKING
             due = node.asked_at + pause
@@ -714,7 +714,7 @@ class Core:
         if self.now >= node.slots_due:
             node.slots_due = min((slot.due for slot in node.slots.values()), default=FOREVER)
         if self.now >= min(due, node.slots_due):
-            self.lose(node, Unreachable(trouble or f"{node.address}: a request was not answered."))
+            self.lose(node, Unreachable(trouble or f"{node.address}: a request got no response."))
             return node.connect_at
         return min(due, node.slots_due)
 
@@ -756,7 +756,7 @@ class Core:
         stuck node, which might execute an abandoned write long after its timeout. So this resets it now."""
         for node in self.nodes:
             if node.abandoned:
-                self.lose(node, Unreachable(f"{node.address}: a request was not answered."))
+                self.lose(node, Unreachable(f"{node.address}: a request got no response."))
 
     def resume(self) -> None:
         """Discards outdated knowledge. A node that has missed its regular hello must answer one before it
@@ -791,7 +791,7 @@ class Core:
     def close(self) -> None:
         """Ends all calls and connections."""
         for call in list(self.calls):
-            call.error = Closed("The client was closed before the answer came.")
+            call.error = Closed("The client was closed before the response arrived.")
             self.give_up(call)
         for node in self.nodes:
             if node.link:

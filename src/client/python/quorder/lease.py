@@ -208,7 +208,7 @@ class Lease:
             try:
                 order = await self.changes.run_unless(lambda: False, self.refresh(), until)
                 if not order and not self.keeps_result():
-                    self.lose("the cluster has not answered at the order's deadline")
+                    self.lose("the cluster has not responded by the order's deadline")
             except QuorderError as error:
                 self.lose(f"the order cannot be read: {error}")
 

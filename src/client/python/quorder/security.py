@@ -23,7 +23,7 @@ class Security:
                  ca_file: Optional[str] = None, cert_file: Optional[str] = None,
                  key_file: Optional[str] = None, server_name: Optional[str] = None) -> None:
         if token is not None and token_file is not None:
-            raise ValueError("token and token_file exclude each other")
+            raise ValueError("token and token_file are mutually exclusive")
         is_given = token is not None or token_file is not None
         self._token = token or "" if is_given else os.environ.get("QUORDER_TOKEN", "")
         self._token_file = (os.fspath(token_file or "") if is_given or self._token
@@ -33,7 +33,7 @@ class Security:
         self._key_file = _option(key_file, "QUORDER_KEY_FILE")
         self._server_name = _option(server_name, "QUORDER_SERVER_NAME")
         if bool(self._cert_file) != bool(self._key_file):
-            raise ValueError("cert_file and key_file need each other")
+            raise ValueError("cert_file and key_file must be set together")
         if not self._ca_file and (self._cert_file or self._server_name):
             raise ValueError("cert_file, key_file and server_name need ca_file")
 

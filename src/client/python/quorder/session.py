@@ -149,7 +149,7 @@ class Session:
     def check_thread(self) -> None:
         if self.is_on_loop():
             raise RuntimeError("a blocking call on the client's own thread, for example in a log handler, "
-                               "would never end; use submit()")
+                               "would deadlock; use submit()")
 
     def run_callback(self, callback: Callable[[Any], object], future: "Future[Any]") -> None:
         if self.is_on_loop():

@@ -122,7 +122,7 @@ func failure(err error) (status int, body map[string]any) {
 	case errors.Is(err, errSignature):
 		return http.StatusUnauthorized, map[string]any{"error": err.Error()}
 	case !errors.As(err, &e) || e.Outcome != quorder.ErrRefused: // For example, no node responds.
-		return http.StatusServiceUnavailable, map[string]any{"error": "please repeat the request"}
+		return http.StatusServiceUnavailable, map[string]any{"error": "please retry the request"}
 	case e.Code == quorder.ErrNotFound:
 		return http.StatusNotFound, map[string]any{"error": e.Message, "code": e.Code}
 	}

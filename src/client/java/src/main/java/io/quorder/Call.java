@@ -164,9 +164,9 @@ final class Call<T> extends CompletableFuture<T> {
     Fault unknown =
         Fault.unknownOutcome(
             requestIds.isEmpty()
-                ? "The outcome is unknown; check it before you repeat the call. The last error: "
+                ? "The outcome is unknown; check it before you retry the call. The last error: "
                     + cause.message()
-                : "The outcome is unknown; repeat the call with the same request id to find out.");
+                : "The outcome is unknown; retry the call with the same request id to find out.");
     List<BatchResult> known =
         results == null
             ? List.of()
@@ -212,7 +212,7 @@ final class Call<T> extends CompletableFuture<T> {
     try {
       complete(convert.apply(result));
     } catch (RuntimeException e) {
-      String message = "The answer of the node is invalid: " + e;
+      String message = "The node's response is invalid: " + e;
       completeExceptionally(
           (isWrite ? Fault.unknownOutcome(message) : Fault.protocol(message))
               .toException()

@@ -61,7 +61,7 @@ final class Cluster {
   /** The highest epoch of any node. */
   private volatile long epoch;
 
-  private Fault lastLoss = Fault.unreachable("The time ran out before a node was reached.");
+  private Fault lastLoss = Fault.unreachable("The call timed out before a node was reached.");
   private long leaderlessSince = Clock.NEVER;
   private boolean loggedOutage;
   private boolean loggedNoLeader;
@@ -205,7 +205,7 @@ final class Cluster {
    */
   private long check(Node node, long now) {
     if (now >= node.closeAt) {
-      lose(node, "the token was replaced", now);
+      lose(node, "the token was rotated", now);
       return now;
     }
     if (node.connection == null) {
@@ -235,7 +235,7 @@ final class Cluster {
     }
     due = Math.min(due, node.answerDue(now));
     if (now >= due) {
-      lose(node, "the node did not answer in time", now);
+      lose(node, "the node did not respond in time", now);
       return now;
     }
     return Math.min(due, node.closeAt);
@@ -306,7 +306,7 @@ final class Cluster {
     Node.Copy copy = node.copies.get(msgid);
     require(
         copy != null,
-        error == null ? "it answered a request that was never sent" : error.message());
+        error == null ? "it responded to a request that was never sent" : error.message());
     Call<?> call = copy.call;
     List<Fault> faults =
         error != null
@@ -333,7 +333,7 @@ final class Cluster {
       lose(node, new SSLException("the node requires TLS; set caFile or QUORDER_CA_FILE"), now);
       return;
     }
-    require(node.helloHasToken, "it has refused hello: " + error.message());
+    require(node.helloHasToken, "it has rejected hello: " + error.message());
     // Without the token, the node refuses each call with the reason, which is clearer than a lost
     // connection.
     node.sendHello(settings.name(), null, now);
@@ -390,7 +390,7 @@ final class Cluster {
       loggedNoLeader = true;
       LOG.log(
           Level.WARNING,
-          "No node knows a leader; calls that need one wait until their time is over.");
+          "No node knows a leader; calls that need one wait until their deadline.");
     }
   }
 
@@ -427,7 +427,7 @@ final class Cluster {
       loggedOutage = true;
       LOG.log(
           Level.WARNING,
-          "No node responds; calls wait until their time is over. The last error: {0}",
+          "No node responds; calls wait until their deadline. The last error: {0}",
           reason.message());
     }
   }

@@ -40,7 +40,7 @@ record Fault(int number, String code, String message, Map<String, Object> detail
   }
 
   static Fault timeout() {
-    return new Fault(303, "timeout", "The time ran out before a node answered.", Map.of());
+    return new Fault(303, "timeout", "The call timed out before a node responded.", Map.of());
   }
 
   static Fault unreachable(String message) {

@@ -43,7 +43,7 @@ record Security(
 
   Security {
     if ((certFile == null) != (keyFile == null)) {
-      throw new IllegalArgumentException("a certificate and its key need each other");
+      throw new IllegalArgumentException("a certificate and its key must be set together");
     }
     if (caFile == null && (certFile != null || (serverName != null && context == null))) {
       throw new IllegalArgumentException("certificate and serverName need caFile");

@@ -259,7 +259,7 @@ final class Worker {
         }
         LOG.log(
             Level.WARNING,
-            "{0}: results were not stored, so events may be repeated: {1}",
+            "{0}: results were not stored, so events may be redelivered: {1}",
             name,
             e.getMessage());
         return;

@@ -111,7 +111,7 @@ public final class TestNode implements AutoCloseable {
           log.append('\n').append(line);
         }
       }
-      address.completeExceptionally(new IOException("it ended with this output:" + log));
+      address.completeExceptionally(new IOException("it exited with this output:" + log));
     } catch (IOException e) {
       address.completeExceptionally(e);
     }

@@ -98,14 +98,14 @@ static const struct option_spec specs[] = {
      "some or all nodes (default: QUORDER_ENDPOINTS,\nelse " ENDPOINTS_DEFAULT ")"},
     OPTION_CLUSTER(KEY_CLUSTER),
     {KEY_ALLOW_ORIGIN, 0, "allow-origin", "ORIGIN",
-     "allow requests from pages of this origin, such as\nhttps://shop.example; repeatable"},
+     "allow CORS requests from this origin, such as\nhttps://shop.example; repeatable"},
     {KEY_RATE, 0, "requests-per-second", "N",
      "limit for each valid token or user, or else each address;\nmore requests get status 429 "
      "(default: no limit)"},
     {KEY_MINUTE_RATE, 0, "requests-per-minute", "N",
      "the same for a minute, which allows longer bursts\n(default: no limit; with --owners 600)"},
     {KEY_ADDRESS_RATE, 0, "address-requests-per-minute", "N",
-     "a further limit for all users at one address together\n(default: no limit)"},
+     "combined limit for all users at one address\n(default: no limit)"},
     {KEY_WRITE_RATE, 0, "write-kib-per-hour", "N",
      "with --owners: limit for the size of each owner's events\n(default: 1024)"},
     {KEY_TRUSTED_PROXY, 0, "trusted-proxy", "NETWORK",
@@ -121,7 +121,7 @@ static const struct option_spec specs[] = {
      "notices; "
      "0 to 60 (default: 0)"},
     {KEY_CERT_FILE, 0, "cert-file", "FILE",
-     "serve HTTPS with this certificate (PEM; default:\nQUORDER_CERT_FILE); a renewal needs no "
+     "serve HTTPS with this certificate (PEM; default:\nQUORDER_CERT_FILE); rotation needs no "
      "restart"},
     {KEY_KEY_FILE, 0, "key-file", "FILE", "its private key (default: QUORDER_KEY_FILE)"},
     {KEY_CA_FILE, 0, "ca-file", "FILE",
@@ -144,8 +144,8 @@ static const struct option_spec specs[] = {
     {KEY_OIDC_AUDIENCE_CLAIM, 0, "oidc-audience-claim", "CLAIM",
      "check this claim instead of `aud`, such as client_id"},
     {KEY_OIDC_MAP, 0, "oidc-map", "CLAIM:VALUE=FILE",
-     "a JWT with this claim gets the access of the token in\nFILE; repeatable, and the first that "
-     "applies counts"},
+     "a JWT with this claim gets the access of the token in\nFILE; repeatable, and the first match "
+     "applies"},
     {KEY_OIDC_ACTOR, 0, "oidc-actor", "CLAIM",
      "the claim that is the actor of commands (default: sub)"},
     {KEY_OIDC_CA_FILE, 0, "oidc-ca-file", "FILE", "the CA of the provider's certificate"},
@@ -187,15 +187,15 @@ struct line {
 static void
 print_gate_help(void)
 {
-    printf("quorder-gate: orders of Quorder over HTTP, and a web UI to see them.\n\n"
+    printf("quorder-gate: the HTTP API and web UI of Quorder.\n\n"
            "Usage: quorder-gate [options]\n\nOptions:\n");
     options_help(stdout, specs, SPECS_COUNT, NULL, NULL);
-    printf(
-        "\nExample:\n  quorder-gate --listen 127.0.0.1:7480 --endpoints "
-        "10.0.0.1:7401,10.0.0.2:7401\n\nThe web UI is at http://127.0.0.1:7480/, and the "
-        "description for programs at\n/openapi.json. The gateway is stateless: run as many "
-        "instances as you need.\n\nThe gateway has no access of its own: if the cluster has access "
-        "control, callers\nneed a token. Otherwise, keep it inside a trusted network.\n");
+    printf("\nExample:\n  quorder-gate --listen 127.0.0.1:7480 --endpoints "
+           "10.0.0.1:7401,10.0.0.2:7401\n\nThe web UI is at http://127.0.0.1:7480/, and the "
+           "OpenAPI description at\n/openapi.json. The gateway is stateless: run as many "
+           "instances as you need.\n\nThe gateway has no permissions of its own: if the cluster "
+           "has access control,\ncallers need a token. Otherwise, keep it inside a trusted "
+           "network.\n");
 }
 
 static bool
@@ -222,7 +222,8 @@ add_origin(struct gate *gate, const char *value)
         return false;
     }
     if (gate->origins_count == GATE_ORIGINS_MAX) {
-        fprintf(stderr, "quorder-gate: at most %u --allow-origin are possible\n", GATE_ORIGINS_MAX);
+        fprintf(stderr, "quorder-gate: at most %u --allow-origin options are allowed\n",
+                GATE_ORIGINS_MAX);
         return false;
     }
     gate->origins[gate->origins_count++] = value;
@@ -393,7 +394,7 @@ choose_certificate(struct gate *gate)
         (void)unsetenv(names[i]);
     }
     if ((gate->cert_file == NULL) != (gate->key_file == NULL)) {
-        fprintf(stderr, "quorder-gate: --cert-file and --key-file need each other\n");
+        fprintf(stderr, "quorder-gate: --cert-file and --key-file must be used together\n");
         return false;
     }
     return true;

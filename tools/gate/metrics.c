@@ -221,7 +221,7 @@ write_capacity(struct buf *out)
     write_gauge(out, "connections", "Connections of HTTP clients.", heap_connections());
     write_gauge(out, "connections_max", "Limit of these connections.", GATE_CONNECTIONS_MAX);
     write_gauge(out, "files", "Open files of the process.", listener_count_files());
-    write_gauge(out, "files_max", "Open files from which on new connections are rejected.",
+    write_gauge(out, "files_max", "Number of open files at which new connections are rejected.",
                 listener_files_max());
 }
 

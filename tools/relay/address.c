@@ -56,7 +56,7 @@ parse_kafka(const char *text, struct address *address)
     for (const char *at = text; at <= slash; at += strcspn(at, ",/") + 1) {
         struct bytes broker = bytes_make(at, strcspn(at, ",/"));
         if (memchr(broker.data, '@', broker.size) != NULL) {
-            return "cannot have a login; put it into --kafka-config";
+            return "cannot contain credentials; put them in --kafka-config";
         }
         if (!host_port_split(broker, &address->server)) {
             return "needs a host and a port: kafka://HOST:PORT/TOPIC";

@@ -56,7 +56,7 @@ static const struct option_spec specs[] = {
     {KEY_REPLAY_FROM, 0, "replay-from", "TIME",
      "in: after a restore, move the Kafka consumer group back to\nthis time, and exit"},
     {KEY_KAFKA_CONFIG, 0, "kafka-config", "FILE",
-     "settings of librdkafka, such as TLS and login, with one\nNAME=VALUE on each line"},
+     "settings of librdkafka, such as TLS and SASL, with one\nNAME=VALUE on each line"},
     {KEY_PASSWORD_FILE, 0, "password-file", "FILE", "password of the AMQP user"},
     {KEY_AMQP_CA_FILE, 0, "amqp-ca-file", "FILE",
      "CAs of the broker's certificate, for amqps://\n(default: those of the system)"},
@@ -294,7 +294,7 @@ supervise_worker(struct program *program, const sigset_t *signals)
         int64_t now_us = clock_monotonic_us(), signal_us = atomic_load(&relay->signal_us);
         if (signal_us != 0 && (has_signal || now_us - signal_us > RELAY_STOP_MS * INT64_C(1000))) {
             leases_abandon(relay);
-            relay_log("stopped with unfinished work, which the next start repeats");
+            relay_log("stopped with unfinished work, which the next start retries");
             _exit(EXIT_ERROR);
         }
         if (has_signal) {
@@ -359,7 +359,7 @@ start_monitor(struct program *program, struct monitor *monitor, const sigset_t *
             return false;
         }
         if (tries == 0) {
-            relay_log("%s; trying again for %d s", reason, RELAY_PORT_WAIT_MS / 1000);
+            relay_log("%s; retrying for %d s", reason, RELAY_PORT_WAIT_MS / 1000);
         }
         if (sigtimedwait(signals, NULL, &tick) > 0) {
             program->status = EXIT_OK;

@@ -46,7 +46,7 @@ add_page(struct exchange *exchange)
     if (qo_result_value(exchange->result, "complete", &complete) &&
         complete.type == QO_TYPE_BOOLEAN && !complete.boolean) {
         return exchange_problem(exchange, MHD_HTTP_SERVICE_UNAVAILABLE, "unavailable",
-                                "The index of this attribute is still being filled.", 10);
+                                "The index of this attribute is still being built.", 10);
     }
     if (ids == NULL) {
         ids = json_array();

@@ -219,7 +219,7 @@ check_times(struct websocket *websocket)
         begin_closing(websocket, endings[end]);
     } else if (++websocket->silent_s >= GATE_SILENCE_S) {
         begin_closing(websocket,
-                      (struct ending){WSLAY_CODE_POLICY_VIOLATION, "no answer to pings"});
+                      (struct ending){WSLAY_CODE_POLICY_VIOLATION, "no response to pings"});
     } else if (websocket->age_s++ % GATE_PING_S == 0) {
         websocket->input_bytes = 0;
         websocket->is_broken |= wslay_event_queue_msg(websocket->frames, &ping) != 0;

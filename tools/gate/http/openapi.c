@@ -306,7 +306,7 @@ static json_t *
 security_schemes(bool for_owners)
 {
     const char *about = for_owners ? "The owner's JWT."
-                                   : "A token of Quorder, or a JWT of the identity provider. "
+                                   : "A Quorder token, or a JWT from the identity provider. "
                                      "Required if the cluster has access control.";
     return packed(json_pack("{s:{s:s, s:s, s:s}}", "token", "type", "http", "scheme", "bearer",
                             "description", about));

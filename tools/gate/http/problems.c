@@ -116,8 +116,8 @@ static const char *
 error_message_of(const struct qo_failure *failure, enum qo_outcome outcome)
 {
     return outcome == QO_OUTCOME_UNKNOWN
-               ? "The outcome is unknown: repeat the request with the same Idempotency-Key to find "
-                 "out."
+               ? "The outcome is unknown. If you sent an Idempotency-Key or `request_id`, retry "
+                 "with the same one to find out. Otherwise, check the result before you retry."
                : failure->message;
 }
 

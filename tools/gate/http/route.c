@@ -81,7 +81,7 @@ const struct wire_param route_times = {
     .name = "times",
     .type = WIRE_TYPE_NAME,
     .words = "us iso",
-    .about = "`iso`: answer times as strings, except those in attributes.",
+    .about = "`iso`: return times as strings, except those in attributes.",
 };
 
 struct wire_params

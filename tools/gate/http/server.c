@@ -156,8 +156,7 @@ read_head(struct exchange *exchange, const char *method, const char *path)
     }
     if (!origin_allowed(gate, exchange->connection, origin, path_of(path))) {
         return exchange_problem(exchange, MHD_HTTP_FORBIDDEN, "forbidden",
-                                "Pages of this origin are not allowed. --allow-origin allows "
-                                "others.",
+                                "This origin is not allowed (CORS). Add it with --allow-origin.",
                                 0);
     }
     exchange->origin = origin != NULL && origin_is_listed(gate, origin) ? origin : NULL;

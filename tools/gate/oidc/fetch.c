@@ -106,7 +106,7 @@ finish(struct fetcher *fetcher, struct fetch *fetch, CURLcode code)
         (void)snprintf(fetch->error, sizeof fetch->error, "status %ld%s", fetched.status,
                        json_is_object(fetched.json) ? "" : ", without a JSON object");
     } else if (code == CURLE_WRITE_ERROR) {
-        fetched.error = "the answer is too large";
+        fetched.error = "the response is too large";
     } else if (fetch->error[0] == '\0') {
         fetched.error = curl_easy_strerror(code);
     }

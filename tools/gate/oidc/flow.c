@@ -257,7 +257,7 @@ reject_login(struct exchange *exchange, const json_t *answer)
     bool is_renewal = exchange->route->begin == flow_renew;
     const char *error = json_string_value(json_object_get(answer, "error"));
     const char *description = json_string_value(json_object_get(answer, "error_description"));
-    (void)snprintf(why, sizeof why, "The identity provider has refused the %s: %.64s%s%.360s",
+    (void)snprintf(why, sizeof why, "The identity provider has rejected the %s: %.64s%s%.360s",
                    is_renewal ? "renewal" : "login",
                    error != NULL ? error : "it gave no code or no access token",
                    description != NULL ? ": " : "", description != NULL ? description : "");
@@ -388,10 +388,10 @@ redeem_code(struct exchange *exchange)
     if (!read_login(exchange)) {
         return exchange_reject(exchange, "state",
                                "This browser did not begin this login, or the login took too long. "
-                               "Open the page, and log in again.");
+                               "Open the web UI, and log in again.");
     }
     if (issuer != NULL && strcmp(issuer, oidc_settings(oidc)->issuer) != 0) {
-        return exchange_reject(exchange, "iss", "The answer is from another identity provider.");
+        return exchange_reject(exchange, "iss", "The response is from another identity provider.");
     }
     if (param_text(exchange, "code") == NULL || param_text(exchange, "error") != NULL) {
         return reject_login(exchange, exchange->given);

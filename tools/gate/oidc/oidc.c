@@ -143,12 +143,14 @@ find_problem(const struct qo_result *hello)
         claim_has(rights, bytes_text("write")) || claim_has(rights, bytes_text("amend"));
     const char *problem = NULL;
     if (!json_is_array(rights)) {
-        problem = "access control is off, so everyone has all rights, even without a login; run "
-                  "`quorderctl access on`";
+        problem =
+            "access control is off, so everyone has all permissions, even without a login; run "
+            "`quorderctl access on`";
     } else if (!json_is_string(principal)) {
         problem = "the token is invalid or revoked, so its users get status 401";
     } else if (commands && !claim_has(rights, bytes_text("impersonate"))) {
-        problem = "its principal lacks the right impersonate, so its users cannot change orders";
+        problem = "its principal does not have the permission `impersonate`, so its users cannot "
+                  "change orders";
     }
     json_decref(principal);
     json_decref(rights);
@@ -165,8 +167,8 @@ find_owners_problem(const struct qo_result *hello)
     if (qo_result_code(hello) == QO_CODE_OK && !json_is_array(rights)) {
         problem = "access control is off, so owners get status 503; run `quorderctl access on`";
     } else if (problem == NULL && !claim_has(rights, bytes_text("read"))) {
-        problem =
-            "its principal does not have the right read, so its users cannot see their orders";
+        problem = "its principal does not have the permission `read`, so its users cannot see "
+                  "their orders";
     } else if (problem == NULL && !qo_result_value(hello, "has_owners_role", &unused)) {
         problem =
             "no machine lists a role of its principal under `owners`, so its users own no orders";

@@ -63,8 +63,8 @@ end_refresh(struct provider *provider, const char *document, const char *error)
 {
     pthread_mutex_lock(&provider->mutex);
     if (error != NULL && !provider->failed) {
-        fprintf(stderr, "quorder-gate: warning: cannot fetch %s of %s: %s; trying again\n",
-                document, provider->issuer, error);
+        fprintf(stderr, "quorder-gate: warning: cannot fetch %s of %s: %s; retrying\n", document,
+                provider->issuer, error);
     } else if (error == NULL && provider->failed) {
         fprintf(stderr, "quorder-gate: fetched the keys of %s\n", provider->issuer);
     }
@@ -85,7 +85,7 @@ receive_keys(const struct fetched *fetched, void *context)
     struct keys *keys = fetched->error == NULL ? keys_read(fetched->json) : NULL;
     if (keys == NULL) {
         end_refresh(provider, "the keys",
-                    fetched->error != NULL ? fetched->error : "the answer is not a key set");
+                    fetched->error != NULL ? fetched->error : "the response is not a key set");
         return;
     }
     bool is_empty = keys_count(keys) == 0;

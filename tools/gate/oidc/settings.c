@@ -32,7 +32,8 @@ bool
 oidc_settings_add_map(struct oidc_settings *settings, const char *text)
 {
     if (settings->maps_count == GATE_OIDC_MAPS_MAX) {
-        fprintf(stderr, "quorder-gate: at most %u --oidc-map are possible\n", GATE_OIDC_MAPS_MAX);
+        fprintf(stderr, "quorder-gate: at most %u --oidc-map options are allowed\n",
+                GATE_OIDC_MAPS_MAX);
         return false;
     }
     struct claim_map *map = &settings->maps[settings->maps_count++];
@@ -61,7 +62,7 @@ oidc_settings_add_param(struct oidc_settings *settings, const char *text)
 {
     size_t size = strspn(text, "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-._");
     if (settings->params_count == GATE_OIDC_PARAMS_MAX) {
-        fprintf(stderr, "quorder-gate: at most %u --oidc-param are possible\n",
+        fprintf(stderr, "quorder-gate: at most %u --oidc-param options are allowed\n",
                 GATE_OIDC_PARAMS_MAX);
         return false;
     }

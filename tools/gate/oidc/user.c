@@ -71,7 +71,7 @@ check_claims(const struct oidc_settings *settings, const json_t *claims)
                                   "name that claim with --oidc-audience-claim.";
     }
     if (!json_is_number(json_object_get(claims, "exp"))) {
-        return "The JWT has no valid time of expiry (`exp`).";
+        return "The JWT has no valid expiry time (`exp`).";
     }
     return begins != NULL && !json_is_number(begins) ? "`nbf` of the JWT is not a time." : NULL;
 }

@@ -27,7 +27,8 @@ static const struct {
     {"insufficient", "A resource is not available in this quantity."},
     {"overloaded", "There are too many requests or streams. Try again later."},
     {"unknown_outcome",
-     "The outcome is unknown: repeat the request with the same Idempotency-Key to find out."},
+     "The outcome is unknown. If you sent an Idempotency-Key or `request_id`, retry with the same "
+     "one to find out. Otherwise, check the result before you retry."},
 };
 
 static const char *
@@ -37,7 +38,7 @@ find_sentence(const struct exchange *exchange, unsigned status, const char *code
         MHD_lookup_connection_value(exchange->connection, MHD_HEADER_KIND, "Origin");
     if (status == MHD_HTTP_FORBIDDEN &&
         !origin_allowed(exchange->gate, exchange->connection, origin, "")) {
-        return "Pages of this origin are not allowed. Add it with --allow-origin.";
+        return "This origin is not allowed (CORS). Add it with --allow-origin.";
     }
     if (status == MHD_HTTP_CONTENT_TOO_LARGE) {
         return "The body is too large.";
@@ -96,9 +97,10 @@ owner_limit_problem(const struct exchange *exchange, struct problem *problem)
     if (is_unsecured(exchange, full)) {
         problem->status = MHD_HTTP_SERVICE_UNAVAILABLE;
         problem->retry_after_s = UNSECURED_RETRY_S;
-        problem->json = problem_make(problem->status, "unavailable",
-                                     "The cluster is not ready for owners: it needs access control "
-                                     "and this release on all nodes.");
+        problem->json =
+            problem_make(problem->status, "unavailable",
+                         "The cluster is not ready for owners: it needs access control, and a "
+                         "completed upgrade (`quorderctl cluster upgrade`).");
     } else {
         problem->json = limit_error(exchange, problem->status, full);
     }

@@ -35,7 +35,7 @@ rabbit_check_status(struct rabbit *rabbit, int status)
 {
     if (status == AMQP_STATUS_SSL_PEER_VERIFY_FAILED) {
         return rabbit_fail(rabbit, "its certificate is expired, not for this host, or not from a "
-                                   "trusted authority (--amqp-ca-file)");
+                                   "trusted CA (--amqp-ca-file)");
     }
     if (status == AMQP_STATUS_SSL_CONNECTION_FAILED) {
         return rabbit_fail(

@@ -222,10 +222,10 @@ confirm_queue(void *connection)
     }
     while (method != AMQP_QUEUE_DECLARE_OK_METHOD && read_method(in, RELAY_CALL_MS, &method)) {
         if (method == 0 && relay_is_overdue(rabbit->relay)) {
-            return rabbit_fail(rabbit, "it does not answer");
+            return rabbit_fail(rabbit, "it does not respond");
         }
         if (method == 0) {
-            relay_problem(SUBJECT_BROKER, "waiting for the broker at %s: it does not answer",
+            relay_problem(SUBJECT_BROKER, "waiting for the broker at %s: it does not respond",
                           rabbit->relay->address.brokers);
         }
     }

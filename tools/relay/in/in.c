@@ -351,8 +351,8 @@ log_refusal(const struct relay *relay, const struct refusal *refusal)
     if (refusal->code == QO_CODE_FORBIDDEN) {
         relay_problem(SUBJECT_FORBIDDEN,
                       "refused a message as forbidden (%s); give the relay's principal the role, "
-                      "machine or right with `quorderctl access put`, and publish the copies in "
-                      "'%s' again",
+                      "machine or permission with `quorderctl access put` (also list those that it "
+                      "has), and publish the copies in '%s' again",
                       json_string_value(refusal->error), relay->refused);
     } else {
         relay_problem(SUBJECT_REFUSED, "refused a message as %s; its copy in '%s' has the details",

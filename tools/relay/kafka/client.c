@@ -32,10 +32,10 @@ handle_error(rd_kafka_t *handle, int error, const char *text, void *context)
 void
 kafka_report_topic(const struct kafka *kafka, rd_kafka_resp_err_t error)
 {
-    static const char hint[] = "check the address, and TLS and login in --kafka-config";
+    static const char hint[] = "check the address, and TLS and SASL in --kafka-config";
     bool is_outage = error == RD_KAFKA_RESP_ERR__TRANSPORT;
     relay_problem(SUBJECT_BROKER, "waiting for the topic '%s' at %s: %s%s", kafka->topic,
-                  kafka->relay->address.brokers, is_outage ? "no broker answers; " : "",
+                  kafka->relay->address.brokers, is_outage ? "no broker responds; " : "",
                   is_outage ? relay_explain_outage(kafka->relay, hint) : rd_kafka_err2str(error));
 }
 

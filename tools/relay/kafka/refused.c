@@ -290,12 +290,12 @@ refused_read(struct relay *relay, const struct position *positions, size_t count
         relay_log("reading messages again; skipping %zu that were refused before", found);
     }
     if (is_read && reading.replayed_count > 0) {
-        relay_log("%zu copies in '%s' are from an earlier replay; trying their messages again",
+        relay_log("%zu copies in '%s' are from an earlier replay; retrying their messages",
                   reading.replayed_count, relay->refused);
     }
     if (is_read && reading.unnamed_count > 0) {
         relay_log("%zu copies in '%s' have no header " HEADER_SOURCE
-                  "; if the replay includes their messages, it tries them again",
+                  "; if the replay includes their messages, it retries them",
                   reading.unnamed_count, relay->refused);
     }
     return is_read;

@@ -102,7 +102,7 @@ apply_line(rd_kafka_conf_t *conf, char *line, bool warns, char why[RELAY_LOG_SIZ
         return rd_kafka_conf_set(conf, name, value, why, RELAY_LOG_SIZE) == RD_KAFKA_CONF_OK;
     }
     if (warns && (fixed->value == NULL || strcmp(fixed->value, value) != 0)) {
-        relay_log("ignoring %s in --kafka-config: the relay decides this setting", name);
+        relay_log("ignoring %s in --kafka-config: the relay controls this setting", name);
     }
     return true;
 }

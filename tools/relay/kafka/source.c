@@ -79,7 +79,7 @@ report_replay(struct kafka_in *in)
     if (in->replay_refusals > 0) {
         relay_log("the replay has refused %zu messages that were probably applied before the "
                   "restore; their copies in '%s' have the header " HEADER_REPLAYED
-                  "; do not refund them unchecked, but repair their orders with `quorderctl order "
+                  "; do not refund them unchecked, but correct their orders with `quorderctl order "
                   "amend`",
                   in->replay_refusals, in->relay->refused);
     }

@@ -187,7 +187,8 @@ await_server(struct database *database, bool needs_result)
         }
         int64_t waited_ms = (clock_monotonic_us() - began_us) / 1000;
         if (!is_ready && waited_ms > database->limit_ms) {
-            relay_problem(SUBJECT_BROKER, "waiting for PostgreSQL: no answer in %d s; reconnecting",
+            relay_problem(SUBJECT_BROKER,
+                          "waiting for PostgreSQL: no response in %d s; reconnecting",
                           database->limit_ms / 1000);
             return false;
         }

@@ -191,7 +191,7 @@ end_session(struct copy *copy)
         database_close(&copy->database);
     }
     if (copy->is_lost && !copy->has_position) {
-        relay_log("a restore or a released hold has interrupted the first copy; repeating it");
+        relay_log("a restore or a released hold has interrupted the first copy; restarting it");
     }
     if (copy->is_lost) { /* The next session finds the reason. */
         copy->is_lost = copy->holds_everything = false;

@@ -5,7 +5,7 @@ const PARKED_ROWS = 50; // The maximum number of failed events that are shown fo
 // -- Why a consumer makes no progress, in the words of tools/ctl/consumers/reasons.c ------------
 
 const STOPS = new Map([
-  ['position_lost', 'It is stopped, because retention has removed events that it needed: run `consumer reset`, then `consumer start`.'],
+  ['position_lost', 'It is stopped, because retention has removed events that it needed: run `consumer reset` with --from-seq or --since, then `consumer start`.'],
   ['restored', 'It is stopped, because the cluster was restored from a backup: run `consumer start` once the original cluster is off.']]);
 
 const hasLevel6 = (one) => 'waiting' in one;
@@ -18,11 +18,11 @@ const lacksWorker = (one) => !one.waiting?.length && workingLeases(one).length =
 const relayProblems = (one) => (one.waiting ?? []).map((actor) => /^quorder-relay (.*?): (.*)$/.exec(actor)).filter(Boolean);
 
 function explainWaiting(one) {
-  if (one.stopped !== null) return STOPS.get(one.stopped) || 'It is stopped: `consumer start` continues it.';
+  if (one.stopped !== null) return STOPS.get(one.stopped) || 'It is stopped: `consumer start` resumes it.';
   return [
     one.paused_until ? `The receiver asked for a pause until ${new Date(one.paused_until / 1000).toLocaleString()}: \`consumer start\` ends it earlier.`
       : lacksWorker(one) && (one.url === null ? 'It has no worker: start one, such as `consumer run`.'
-        : 'It has no gateway that allows its URL: run quorder-gate with --webhook-key, --webhook-allow and the right `operate`.'),
+        : 'It has no gateway that allows its URL: run quorder-gate with --webhook-key, --webhook-allow and the permission `operate`.'),
     ...relayProblems(one).map(([, relay, problem]) => `The relay ${relay} reports: ${problem}.`),
     one.blocked && 'It is blocked after too many failures, until an event succeeds.',
     one.dead > 0 && !one.skip_dead && 'Orders with a dead letter wait for `consumer retry` or `consumer skip`.',
@@ -65,7 +65,7 @@ function confirmSkip(name, { seq, id }) {
 function failedItem(name, one, title) {
   return element('li', {},
     element('div', { className: 'pair' }, title, element('span', { className: 'soft small' },
-      ...(one.retry_at === null ? ['gave up'] : one.retry_at / 1000 < Date.now() ? ['retry due'] : ['retry ', timeElement(one.retry_at)]))),
+      ...(one.retry_at === null ? ['dead letter'] : one.retry_at / 1000 < Date.now() ? ['retry due'] : ['retry ', timeElement(one.retry_at)]))),
     element('div', { className: 'small whole' }, one.error || 'failed'),
     element('div', { className: 'soft small' }, `event ${one.seq}, ${count(one.attempts, 'attempt')}`),
     can('operate') && element('div', { className: 'buttons' }, consumerButton(name, 'Retry now', 'retry', { seqs: [one.seq] }),
@@ -109,7 +109,7 @@ async function consumerDetail(one) {
 
 async function consumerRows(one) {
   const [tone, state] = describeConsumer(one);
-  const failed = [one.parked > 0 && `${count(one.parked, 'order')} waiting for a retry`, one.dead > 0 && `${count(one.dead, 'event')} given up`,
+  const failed = [one.parked > 0 && `${count(one.parked, 'order')} waiting for a retry`, one.dead > 0 && `${count(one.dead, 'dead letter')}`,
     one.lost > 0 && `${count(one.lost, 'event')} lost`].filter(Boolean);
   return expandableRows(one.name, [tableCell('corner', element('span', { className: 'badge', 'data-tone': tone }, state)),
     tableCell('warn', failed.join(' · ') || null), labelledCell('machines', 'soft', one.machines?.join(', ') ?? 'all'),

@@ -63,7 +63,7 @@ async function exportOrders() {
     const orders = isLoadedOnly ? shownOrders() : [...found.values()];
     const name = [machine, state, new Date().toISOString().slice(0, 10)].filter(Boolean).join('-').replace(/[^\w.-]/g, '_');
     saveFile(`${name}.csv`, 'text/csv', `\ufeff${makeTable(orders, machines.get(machine)?.outline)}`);
-    const warning = !isComplete ? `The file has the first ${number(orders.length)} orders of this list. \`quorderctl order export\` writes all.`
+    const warning = !isComplete ? `The file has the first ${number(orders.length)} orders of this list. \`quorderctl order export\` exports all of them.`
       : isLoadedOnly && (cursor !== null || isPartial || isReading()) && 'The file has only the listed orders. Orders that are not loaded may match too.';
     if (warning) Object.assign($('#missed'), { hidden: false, textContent: warning });
   } finally {

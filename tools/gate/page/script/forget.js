@@ -111,7 +111,7 @@ async function sendForgetting(dialog) {
       element('div', { className: 'whole', role: 'status' }, ...describeForgetting(sum, true)), closeButtons());
   } catch (error) {
     const done = sum.forgotten + sum.waiting > 0 ? ` So far: ${count(sum.forgotten, 'order')} forgotten, ${number(sum.waiting)} waiting.` : '';
-    showProblem(problem, `${isRejected(error) ? error.message : 'The outcome is unknown. Press the button again; a repeat is harmless.'}${done}`);
+    showProblem(problem, `${isRejected(error) ? error.message : 'The outcome is unknown. Press the button again; a retry is safe.'}${done}`);
     for (const control of [button, scope, typed]) control.disabled = false;
   }
   redraw();

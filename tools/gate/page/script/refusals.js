@@ -15,7 +15,8 @@ function describeRefusal({ code, details }) {
     case 'not_unique': return `${holder ? `${holder} has` : 'another order has'} the same ${attribute}`;
     case 'resource_taken': return `${resource} is taken${holder ? ` by ${holder}` : ''}`;
     case 'insufficient': return `${details.available ? `only ${details.available}` : 'none'} of ${resource} available`;
-    case 'forbidden': return `the client needs ${details.roles ? `the role ${details.roles.join(' or ')}` : `the right ${details.needs}`}`;
+    case 'forbidden': return `the client needs ${details.roles ? `the role ${details.roles.join(' or ')}`
+      : details.needs === 'machine' ? 'access to this machine' : `the permission ${details.needs}`}`;
     default: return code.replaceAll('_', ' ');
   }
 }
@@ -44,5 +45,5 @@ async function drawRefusals() {
   const { refusals } = await callGateway(`/refusals?${query}`);
   if (address !== location.hash) return;
   replaceContent($('#refusals tbody'), ...refusals.map(refusalRow));
-  showNote('refusals', refusals.length === 0 ? 'Nothing was refused lately.' : refusals.length === 50 ? 'The latest 50 refusals.' : '');
+  showNote('refusals', refusals.length === 0 ? 'There are no recent refusals.' : refusals.length === 50 ? 'The latest 50 refusals.' : '');
 }

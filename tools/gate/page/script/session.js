@@ -51,7 +51,7 @@ function logIn(reason) {
   }
   const form = dialog.querySelector('form');
   form.replaceChildren(element('h2', { id: 'ask-title', className: 'login' }, 'Log in'),
-    element('p', { className: 'soft' }, reason ? `Your session has ended. ${reason}` : 'Use the account of your company.'),
+    element('p', { className: 'soft' }, reason ? `Your session has ended. ${reason}` : 'Use single sign-on (SSO) with your company account.'),
     element('div', { className: 'buttons' }, element('button', { type: 'button', onclick: askForToken }, 'Use a token'),
       element('button', { className: 'main', autofocus: true }, 'Log in')));
   form.onsubmit = (event) => {
@@ -75,7 +75,7 @@ function askForToken() {
   const problem = element('p', { className: 'say bad', role: 'alert', hidden: true });
   const token = element('input', { type: 'password', required: true, autocomplete: 'current-password' });
   form.replaceChildren(element('h2', { id: 'ask-title', className: 'login' }, 'Log in'),
-    element('p', { className: 'soft' }, 'Only principals of this cluster may see its orders.'),
+    element('p', { className: 'soft' }, 'You need an access token to see the orders of this cluster.'),
     element('label', {}, element('span', {}, 'Token'), token), problem,
     element('div', { className: 'buttons' }, element('button', { className: 'main' }, 'Log in')));
   form.onsubmit = async (event) => {

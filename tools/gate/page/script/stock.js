@@ -3,9 +3,9 @@
 const CHANGES_PAGE = 50;
 const STOCK_MACHINE = 'stock'; // Each booking is an order of this machine: cluster/definitions/stock.yaml.
 const BOOKINGS = {
-  counted: { title: 'Count', label: 'Pieces that exist, including those that orders hold', least: 0 },
-  lost: { title: 'Loss', label: 'Pieces that are lost or broken', least: 1 },
-  received: { title: 'Delivery', label: 'Pieces that have arrived', least: 1 },
+  counted: { title: 'Count', label: 'Units that exist, including those that orders hold', least: 0 },
+  lost: { title: 'Loss', label: 'Units that are lost or broken', least: 1 },
+  received: { title: 'Delivery', label: 'Units that have arrived', least: 1 },
 };
 
 const isArticle = (one) => !('held_by' in one) && one.name !== '*';
@@ -84,7 +84,7 @@ function showBookingHelp() {
     $('#ask').close();
     choose({ order: null, show: 'resources' });
   };
-  showDialog('Book a count, loss or delivery', element('p', {}, 'Select the article under “Inventory”, and book it there.'),
+  showDialog('Book a count, loss or delivery', element('p', {}, 'Select the item under “Inventory”, and book it there.'),
     closeButtons(element('button', { type: 'button', className: 'main', onclick }, 'Show inventory')));
 }
 

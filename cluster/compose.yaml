@@ -1,4 +1,4 @@
-# Runs three nodes on 127.0.0.1, ports 7401 to 7403, and the web page on http://127.0.0.1:7480/.
+# Runs three nodes on 127.0.0.1, ports 7401 to 7403, and the web UI on http://127.0.0.1:7480/.
 # In this directory: docker compose up. See "Containers" in docs/operate/install.md.
 name: quorder
 

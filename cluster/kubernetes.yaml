@@ -10,7 +10,7 @@
 #
 # The last command turns off rolling updates, which delete a pod even if another member is down. This
 # file does not set `updateStrategy`, because `rollout status` rejects OnDelete. docs/operate/kubernetes.md
-# has the steps for updates, scaling, backups and restores. kubernetes-backup.yaml runs the backup.
+# has the steps for upgrades, scaling, backups and restores. kubernetes-backup.yaml runs the backup.
 #
 # The config map allows nodes to initialize empty volumes. Once it is deleted, a pod with an empty volume
 # can only join as a new member (docs/operate/runbooks/replace-a-lost-volume.md). Programs in the same
@@ -73,7 +73,7 @@ spec:
                 matchLabels: {app: quorder}
       containers:
         - name: quorderd
-          image: quorder:0.7.0 # A fixed version, so that a restarted pod never updates by itself.
+          image: quorder:0.7.0 # A fixed version, so that a restarted pod never upgrades by itself.
           args: [--listen, "0.0.0.0:7401"]
           env:
             - {name: QUORDER_CLUSTER, value: orders}

@@ -142,7 +142,7 @@ public final class Shop {
           e instanceof NotFoundException ? 404 : 409,
           Map.of("error", e.getMessage(), "code", e.code()));
     } catch (FailedException | UnknownOutcomeException e) { // For example, no node can be reached.
-      return new Answer(503, Map.of("error", "please repeat the request"));
+      return new Answer(503, Map.of("error", "please retry the request"));
     }
   }
 

@@ -65,7 +65,7 @@ async function respond(request) {
     if (error instanceof NotFound) return [404, { error: error.message, code: error.code }];
     if (error.outcome === 'refused') return [409, { error: error.message, code: error.code }];
     console.error(error); // For example, no node can be reached.
-    return [503, { error: 'please repeat the request' }];
+    return [503, { error: 'please retry the request' }];
   }
 }
 

@@ -68,7 +68,7 @@ def respond(method, path, data, signature):
     except Refused as error:  # For example, the mugs are sold out.
         return 404 if isinstance(error, NotFound) else 409, {"error": str(error), "code": error.code}
     except (Failed, UnknownOutcome):  # For example, no node can be reached.
-        return 503, {"error": "please repeat the request"}
+        return 503, {"error": "please retry the request"}
 
 
 class Handler(BaseHTTPRequestHandler):

@@ -1,6 +1,6 @@
 # Prometheus alerts for a Quorder cluster. The severity "page" means that orders are affected now. The
 # severity "ticket" means that they will be affected if the problem is not solved. Prometheus only
-# evaluates these rules: nobody is notified without an Alertmanager (see prometheus.yml).
+# evaluates these rules: notifications need an Alertmanager (see prometheus.yml).
 #
 # The label `cluster` separates several clusters. A single cluster does not need it.
 groups:
@@ -11,10 +11,10 @@ groups:
         for: 1m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
-          description: "The cluster works while a majority of its members runs. If the node stopped by itself, its last log line and its exit status have the reason."
+          summary: "{{ $labels.instance }} does not respond"
+          description: "The cluster works while a majority of its members runs. If the node has exited, its last log line and its exit status have the reason."
 
-      # Services restart a program within seconds, so the alerts for a missing answer stay quiet. This
+      # Services restart a program within seconds, so the alerts for a missing response stay quiet. This
       # rule covers nodes, gateways and relays. Its second term ends it once the program stays up.
       - alert: QuorderRestarts
         expr: changes(quorder_start_time_seconds[30m]) > 3 and changes(quorder_start_time_seconds[5m]) > 0
@@ -60,8 +60,8 @@ groups:
         expr: max by (cluster, job) (quorder_digest_differences) > 0
         labels: {severity: page}
         annotations:
-          summary: "Members have different states, so clients may have received wrong answers"
-          description: "`quorderctl cluster status` names the members. Rebuild the one that has stopped with status 14. If none has stopped, no majority agrees: start the members that are down."
+          summary: "Replicas have diverged, so clients may have received wrong responses"
+          description: "`quorderctl cluster status` names the members. Rebuild the one that has exited with status 14. If none has exited, no majority agrees: start the members that are down."
 
       # The leader remains if the disks of a majority stall. The window keeps a short stall visible until
       # the next evaluation.
@@ -75,7 +75,7 @@ groups:
       # QuorderNoLeader already reports an outage. The requests that failed during a short outage must
       # not page again after it has ended. Therefore this condition holds only while there is a leader,
       # and the window of rate() is shorter than `for`. Restarts in turn can each fail a few attempts,
-      # which clients repeat, so the limit is 10 % instead of 1 % while a node has just started.
+      # which clients retry, so the limit is 10 % instead of 1 % while a node has just started.
       - alert: QuorderWritesFail
         expr: >
           sum by (cluster, job) (rate(quorder_requests_total{code=~"unavailable|unknown_outcome|timeout|overloaded",
@@ -87,7 +87,7 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "{{ $value | printf \"%.1f\" }} writes a second fail because of changes of the leader, a timeout or overload"
+          summary: "{{ $value | printf \"%.1f\" }} writes a second fail because of leader changes, timeouts or overload"
           description: "Group quorder_requests_total by code. For `overloaded`, check the free disk space, then reduce the load. For the other codes, look for slow disks."
 
       # Names the client whose requests take the most time. A full disk also causes `overloaded`.
@@ -118,7 +118,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "Nodes reject the TLS certificate of a client, so all its calls fail"
-          description: "`connection_refused` and `connection_untrusted` in the nodes' logs have the client's address and the reason, such as an expired certificate. Give the client a new one."
+          description: "`connection_refused` and `connection_untrusted` in the nodes' logs have the client's address and the reason, such as an expired certificate. Rotate the client's certificate."
 
       # Like QuorderNoLeader, this rule remembers removed targets. It leaves an outage of the nodes to that rule.
       # For a gateway without the label `cluster`, the leader of any cluster counts.
@@ -139,8 +139,8 @@ groups:
         for: 2m
         labels: {severity: ticket}
         annotations:
-          summary: "The gateway at {{ $labels.instance }} does not answer, or is not ready"
-          description: "Other gateways take over its webhooks. If it runs, its /readyz has the reason. If it has stopped by itself, the last line of its log has the reason."
+          summary: "The gateway at {{ $labels.instance }} does not respond, or is not ready"
+          description: "Other gateways take over its webhooks. If it runs, its /readyz has the reason. If it has exited, the last line of its log has the reason."
 
       - alert: QuorderGatewayFull
         expr: >-
@@ -192,14 +192,14 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The free disk space of {{ $labels.instance }} is below the reserve"
-          description: "Writes continue only while another voter has room and leads. Otherwise follow docs/operate/runbooks/full-disk.md."
+          description: "Writes continue only while another voter has disk space and leads. Otherwise follow docs/operate/runbooks/full-disk.md."
 
       - alert: QuorderDiskFills
         expr: quorder_disk_free_bytes < 0.15 * quorder_disk_size_bytes
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B of disk left"
+          summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B of disk space left"
           description: "Writes are rejected when free space falls below the reserve (`disk_reserve`, by default the smaller of 1 GiB and 5 % of the disk)."
 
       - alert: QuorderCompactionWaits
@@ -216,15 +216,15 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "Member {{ $labels.member }} is {{ $value }} log entries behind"
-          description: "If the other members no longer have the entries that it needs, it has to fetch the whole state."
+          description: "If the other members no longer have the entries that it needs, it has to fetch a snapshot."
 
       - alert: QuorderMemberNeedsState
         expr: quorder_needs_rebuild == 1
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} needs the state of another member"
-          description: "The other members no longer have the log entries that it needs. It fetches the state by itself and restarts; `quorderctl member list` shows the progress. Until then it does not replicate. If there is no progress, its log has the reason."
+          summary: "{{ $labels.instance }} needs a snapshot from another member"
+          description: "The other members no longer have the log entries that it needs. It fetches the snapshot automatically and restarts; `quorderctl member list` shows the progress. Until then it does not replicate. If there is no progress, its log has the reason."
 
       # After a start, a node has to execute the entries that it missed.
       - alert: QuorderCatchingUp
@@ -233,7 +233,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} has {{ $value }} committed log entries to execute"
-          description: "Until it has caught up, it is not ready (/readyz), its reads are old or slow, and another member should lead. If the number does not fall, the node is too slow for the load."
+          description: "Until it has caught up, it is not ready (/readyz), its reads are stale or slow, and another member should lead. If the number does not fall, the node is too slow for the load."
 
       # Fires if the leader changes more than three times. Two more changes are allowed for each recently
       # restarted node, because a planned restart may move the leadership away and back. The threshold is
@@ -287,7 +287,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The TLS certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
-          description: "Clients will reject it then. The date is the earliest in the chain, so it may be that of an authority. Replace the files; nodes and gateways need no restart."
+          description: "Clients will reject it then. The date is the earliest in the chain, so it may be that of a CA. Replace the files; nodes and gateways need no restart."
 
       - alert: QuorderClusterClosed
         expr: max by (cluster, job) (quorder_cluster_closed) == 1
@@ -327,7 +327,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The event {{ $labels.event }} of the machine {{ $labels.machine }} has happened without one of its effects ({{ $labels.result }})"
-          description: "The cluster does not repeat the effect. `quorderctl order refusals --machine {{ $labels.machine }}` lists the orders and the reasons. Correct the definitions, then send the missing commands."
+          description: "The cluster does not retry the effect. `quorderctl order refusals --machine {{ $labels.machine }}` lists the orders and the reasons. Correct the definitions, then send the missing commands."
 
       # Adapt this rule to your machines. The first line sets the limit of one state; copy it for others.
       # The last line covers all states; exclude those in which orders may stay, as with {machine!="seller"}.
@@ -374,7 +374,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The consumer {{ $labels.consumer }} is stopped"
-          description: "`quorderctl consumer list` shows the reason, and `quorderctl consumer start` restarts it."
+          description: "`quorderctl consumer list` shows the reason. Correct it, then run `quorderctl consumer start {{ $labels.consumer }}`."
 
       # A consumer is blocked only after many failures, and failed events do not count as lag. So the second
       # term finds failed events of which no retry succeeds: resets() counts how often their number falls.
@@ -395,7 +395,7 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "The consumer {{ $labels.consumer }} has given up {{ $value }} events"
+          summary: "The consumer {{ $labels.consumer }} has {{ $value }} dead letters"
           description: "Correct the cause, then use `quorderctl consumer retry` or `skip`."
 
       # Fires for one day. The count is stored in the cluster, so restarts do not reset it. The last
@@ -436,8 +436,8 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "The relay at {{ $labels.instance }} does not answer"
-          description: "If it has stopped by itself, the last line of its log has the reason and the remedy."
+          summary: "The relay at {{ $labels.instance }} does not respond"
+          description: "If it has exited, the last line of its log has the reason and the remedy."
 
       # `backup follow` catches up several times a second, also in an idle cluster. The rule applies only if
       # it has run in the last two days, and leaves an outage to QuorderNoLeader.
@@ -493,7 +493,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "Data of the machine {{ $labels.machine }} is kept {{ $value | humanizeDuration }} too long"
-          description: "`quorderctl keep status` lists the holds. If an archive or `backup follow --hold` has stopped, start it again, or release its hold. During a legal hold, silence this alert."
+          description: "`quorderctl keep status` lists the retention holds. If an archive or `backup follow --hold` has stopped, start it again, or release its hold. During a legal hold, silence this alert."
 
       - alert: QuorderUnclean
         expr: quorder_keep_unclean_seconds > 86400

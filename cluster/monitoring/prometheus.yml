@@ -26,8 +26,8 @@ scrape_configs:
 rule_files:
   - alerts.yml
 
-# Prometheus only lists alerts on its own page. Nobody is notified without an Alertmanager, which sends
-# them to a pager, mail or chat. Run one, enter its address here, and remove the comment signs.
+# Prometheus only lists alerts on its own page. Notifications need an Alertmanager, which sends
+# them to a pager, mail or chat. Run one, enter its address here, and uncomment these lines.
 #alerting:
 #  alertmanagers:
 #    - static_configs:

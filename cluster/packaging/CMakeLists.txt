@@ -152,7 +152,7 @@ set(CPACK_DEBIAN_LIBRARY_PACKAGE_SECTION libs)
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_CONTROL_EXTRA "${CMAKE_CURRENT_SOURCE_DIR}/triggers")
 set(CPACK_DEBIAN_LIBRARY_DESCRIPTION
 "client library of Quorder
-Finds the leader of a Quorder cluster, sends commands and repeats them until
+Finds the leader of a Quorder cluster, sends commands and retries them until
 their outcome is known, and reads the feed of events.")
 
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_NAME libquorder-dev)

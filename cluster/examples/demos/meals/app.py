@@ -40,7 +40,7 @@ async def order_meal(meal: Meal, customer: str = CUSTOMER, key: str = Depends(re
     try:
         answer = await asyncio.wait_for(anext(answers), WAIT_SECONDS)
     except TimeoutError as error:
-        raise HTTPException(503, "The payment provider has not answered yet.") from error
+        raise HTTPException(503, "The payment provider has not responded yet.") from error
     if answer.to == "DECLINED":
         raise HTTPException(402, "Your card was declined.")
     try:

@@ -24,7 +24,7 @@ class Item(BaseModel):
 @api.post("/cart")
 async def add_to_cart(item: Item, customer: str = CUSTOMER, key: str = Depends(request_key)) -> None:
     if item.article not in PRICES:
-        raise HTTPException(404, "We do not sell this article.")
+        raise HTTPException(404, "We do not sell this item.")
     cart = f"cart-{customer}"
     await q.create(cart, "cart", customer_id=customer, request_id="create")
     try:

@@ -33,7 +33,7 @@ function checkoutStep() {
       return [select('Card', { valid: 'A valid card', declined: 'A card that is declined' }),
         actions(button('To review', () => send('enter_payment', { card: $('select').value })), back)];
     case 'REVIEW':
-      if (lines().length === 0) return [note('Add an article to place your order.'), actions(back)];
+      if (lines().length === 0) return [note('Add an item to place your order.'), actions(back)];
       return [note(`${euros(total())}, to ${address.street}`),
         actions(button('Place order', () => send('place', { agreed_cents: total() })), back)];
     case 'FAILED':

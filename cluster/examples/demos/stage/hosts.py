@@ -117,7 +117,7 @@ class Hosts:
                     if process.returncode is None:
                         process.kill()
                         await process.wait()
-        raise DemoError(f"the program '{name}' keeps stopping; see {log.name}")
+        raise DemoError(f"the program '{name}' keeps exiting; see {log.name}")
 
     async def leader(self) -> int | None:
         address = (await self.q.status()).leader

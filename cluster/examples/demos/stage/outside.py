@@ -70,7 +70,7 @@ class Outside:
             if self.is_check and self.costly_calls == CRASH_AT:
                 self.hosts.processes["backend"].kill()
                 self.hosts.kill_wanted.set()
-                print(f"Killed the backend with SIGKILL, after a {service} was booked and before its answer.")
+                print(f"Killed the backend with SIGKILL, after a {service} was booked, before its response.")
         return {"reference": self.world.reference(service, idempotency_key)}
 
     async def log_in(self, role: str = Body(), person: str = Body()) -> str:

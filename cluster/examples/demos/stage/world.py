@@ -86,7 +86,7 @@ class World:
                 if self.has_ended:  # Older versions of httpx can swallow a cancellation while they connect.
                     raise asyncio.CancelledError
             await asyncio.sleep(RETRY_SECONDS)
-        raise NoAnswer(f"{url} does not answer")
+        raise NoAnswer(f"{url} does not respond")
 
     async def post(self, role: str, person: str, path: str, **body: Any) -> bool:
         """Sends a request twice, like a double click. Returns whether it was accepted."""
@@ -95,7 +95,7 @@ class World:
         for _ in range(2):
             response = await self.request("POST", url, json=body, headers=headers)
         if response.status_code not in (200, 402, 404, 409, 412):
-            raise DemoError(f"{url} has answered {response.status_code}: {response.text}")
+            raise DemoError(f"{url} returned {response.status_code}: {response.text}")
         return response.is_success
 
     async def send(self, role: str, person: str, order: Order, event: str, **attributes: Any) -> bool:

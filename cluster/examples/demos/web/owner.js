@@ -14,7 +14,7 @@ export async function post(url, content = {}, jwt = '') {
   const response = await fetch(url, { method: 'POST', headers, body }).catch(() => null);
   if (!response || response.status >= 500) {
     unanswered.set(url + body, key);
-    throw new Error('The service does not answer. Please try again: the step will happen only once.');
+    throw new Error('The service does not respond. Please try again: the step will happen only once.');
   }
   unanswered.delete(url + body);
   if (!response.ok) throw new Error((await response.json()).detail);

@@ -16,7 +16,7 @@ export function watchStage(showRecords = () => {}) {
   const kill = button('Kill the leader', () => post(`${settings.outside}/kill-leader`), 'danger');
   $('aside').append(
     h('section', h('h2', 'Cluster'), h('div.nodes'), kill, note('The orders continue, and the node returns.')),
-    h('section', h('h2', 'Latest events'), h('div.events'), staffLink('Open the page for staff')),
+    h('section', h('h2', 'Latest events'), h('div.events'), staffLink('Open the web UI')),
     h('section', h('h2', 'All orders'), h('div.states')));
   (async function refresh() {
     const status = await fetch(`${settings.outside}/status?person=${visitor}`)

@@ -12,7 +12,6 @@ import examples
 from description import BASIC, ROOT, Description, Record, Type
 from examples import Answer
 from programs import EVERYWHERE
-from text import from_level
 
 REFERENCE = ROOT / "docs" / "reference"
 SHARED = ("Receipt", "Preview", "Order", "Event", "Resource", "Hazard")  # The records of types.md.
@@ -120,27 +119,26 @@ class Pages:
             return self._link("error", REFERENCE / "errors.md")
         return WORDS.get(kind.name, kind.name) if kind.name in BASIC else "map"
 
-    def _rows(self, record: Record, prefix: str, level: int) -> Iterator[tuple[str, str, str]]:
+    def _rows(self, record: Record, prefix: str) -> Iterator[tuple[str, str, str]]:
         """Yields a row for each key, followed by the keys of the records inside it."""
         repeated = self._names_of_params(KEYS_AS_IN.get(prefix, ""))
         for key in (one for one in record.keys if one.name not in repeated):
-            yield (f"`{prefix}{key.name}`" + "?" * key.optional, self._in_words(key.type),
-                   from_level(key.about, key.level, level))
+            yield f"`{prefix}{key.name}`" + "?" * key.optional, self._in_words(key.type), key.about
             for name in key.type.names():
                 if name not in (*BASIC, *SHARED):
                     inner = f"{prefix}{key.name}{path_inside(key.type)}."
-                    yield from self._rows(self._description.records[name], inner, level)
+                    yield from self._rows(self._description.records[name], inner)
 
     def _type(self, name: str, _: str) -> str:
         record = self._description.records[name]
-        return f"{record.about}\n\n" + table("key, type, meaning", self._rows(record, "", 1))
+        return f"{record.about}\n\n" + table("key, type, meaning", self._rows(record, ""))
 
-    def _result(self, record: Record, level: int) -> str:
+    def _result(self, record: Record) -> str:
         if record.name in SHARED or record.alias:
             return f"**Result:** {self._in_words(record.alias or Type('name', record.name))}.\n"
         if not record.keys:
             return "**Result:** an empty map.\n"
-        rows = list(self._rows(record, "", level))
+        rows = list(self._rows(record, ""))
         shared = [key for key, _, about in rows if SHARED_KEYS.get(key) == about]
         own = [row for row in rows if row[0] not in shared]
         link = self._link("Shared results", REFERENCE / "methods.md", "shared-results")
@@ -158,7 +156,7 @@ class Pages:
         errors = self._link("Errors", REFERENCE / "errors.md")
         return "\n".join((
             f"{result.summary}\n", "; ".join(facts) + ".\n", *self._params(method),
-            self._result(self._description.records[result.record], method["level"]),
+            self._result(self._description.records[result.record]),
             *[f"**{errors}:** {quoted(result.errors)}.\n"] * bool(result.errors)))
 
     def _params(self, method: dict[str, Any]) -> Iterator[str]:
@@ -204,18 +202,38 @@ class Pages:
              quoted(name for name, one in self._methods.items() if one["right"] == right))
             for right in rights))
 
+    def _new_keys(self, record: Record, prefix: str, level: int) -> Iterator[str]:
+        """Yields the paths of the keys that a level has added, except those inside shared records."""
+        for key in record.keys:
+            if key.level == level:
+                yield prefix + key.name
+            for name in key.type.names():
+                if name not in (*BASIC, *SHARED):
+                    inner = f"{prefix}{key.name}{path_inside(key.type)}."
+                    yield from self._new_keys(self._description.records[name], inner, level)
+
+    def _new_results(self, level: int) -> str:
+        records, methods = self._description.records, self._description.methods
+        places = {f"{name.lower()}s": name for name in SHARED}
+        places |= {f"`{name}`": one.record for name, one in methods.items() if one.record not in SHARED}
+        return "; ".join(f"{keys} in {place}" for place, name in places.items()
+                         if (keys := quoted(self._new_keys(records[name], "", level))))
+
     def _levels(self, *_: str) -> str:
         methods = self._methods.values()
         params = [(one["name"], param) for one in methods for param in one["params"]]
+        levels = {one["level"] for one in (*methods, *(param for _, param in params))}
+        levels |= {key.level for record in self._description.records.values() for key in record.keys}
         rows = []
-        for level in sorted({one["level"] for one in (*methods, *(param for _, param in params))} - {0, 1}):
+        for level in sorted(levels - {0, 1}):
             added: dict[str, list[str]] = {}
             for name, param in params:
                 if param["level"] == level:
                     added.setdefault(name, []).append(param["name"])
             rows.append((level, quoted(one["name"] for one in methods if one["level"] == level),
-                         "; ".join(f"{quoted(names)} in `{name}`" for name, names in added.items())))
-        return table("level, new methods, new parameters", rows)
+                         "; ".join(f"{quoted(names)} in `{name}`" for name, names in added.items()),
+                         self._new_results(level)))
+        return table("level, new methods, new parameters, new keys in results", rows)
 
     @staticmethod
     def _features(*_: str) -> str:
@@ -235,7 +253,7 @@ class Pages:
         records: dict[str, Record] = {f"`{one.name}`": one for one in self._errors}
         records["any"] = self._description.records["any_error"]
         return table("code, key, type, meaning", (
-            (code, *row) for code, record in records.items() for row in self._rows(record, "", 1)))
+            (code, *row) for code, record in records.items() for row in self._rows(record, "")))
 
     def _limits(self, _: str, present: str) -> str:
         """Keeps the last column, which is written by hand."""

@@ -20,10 +20,6 @@ def doc_comment(text: str, indent: str, width: int = WIDTH) -> str:
     return f"{indent}/**\n" + wrapped(text, f"{indent} * ", f"{indent} * ", width) + f"{indent} */\n"
 
 
-def from_level(about: str, level: int, otherwise: int) -> str:
-    return f"{about} From level {level} on." if level > otherwise else about
-
-
 def with_nil_as(word: str, text: str) -> str:
     return re.sub(r"\bnil\b", word, text)
 

@@ -9,7 +9,7 @@ from typing import Any
 import blocks
 from description import ROOT, Description, Key, Record, Type
 from programs import own_options
-from text import camel_case, doc_comment, from_level, pascal_case, with_nil_as
+from text import camel_case, doc_comment, pascal_case, with_nil_as
 
 NODE = ROOT / "src" / "client" / "node"
 
@@ -89,7 +89,7 @@ def typescript_results(description: Description, methods: list[str]) -> str:
 
 
 def options(tables: dict[str, Any], method: str) -> str:
-    return "".join(comment(from_level(one["about"], one["level"], 1), "  ")
+    return "".join(comment(one["about"], "  ")
                    + f"  {camel_case(one['name'])}?: {PARAM_TYPES[one['type']]};\n"
                    for one in own_options(tables, method))
 

@@ -296,7 +296,7 @@ class Core(unittest.TestCase):
             world.leader = leader
             world.run(until=40.0)
         self.assertEqual(logs.output, [
-            "WARNING:quorder:No node knows a leader; calls that need one wait until their time is over.",
+            "WARNING:quorder:No node knows a leader; calls that need one wait until their deadline.",
             f"INFO:quorder:{leader} leads."])
         self.assertEqual(ends, [({}, None)])
 

@@ -175,7 +175,7 @@ class Members(harness.Test):
         for n in self.cluster.leader(), self.cluster.others(self.cluster.leader())[0]:
             self.assertEqual(self.member("demote", str(n)), f"Member {n} no longer has a vote.\n")
             self.assertEqual(self.cluster.members()[n]["role"], "standby")
-            self.assertEqual(self.member("promote", str(n)), f"Member {n} votes now.\n")
+            self.assertEqual(self.member("promote", str(n)), f"Member {n} is now a voter.\n")
         steady.finish("demoted and promoted")
 
     def test_f_removals_that_would_stop_the_cluster(self):
@@ -187,8 +187,8 @@ class Members(harness.Test):
             lambda: self.cluster.members(leader)[dead]["state"] == "unreachable", what="its absence")
         for action in "remove", "demote":
             told = self.member(action, str(alive), status=1)
-            self.assertIn(f"Without member {alive} only 1 of 2 voters would answer", told)
+            self.assertIn(f"Without member {alive} only 1 of 2 voters would respond", told)
         self.assertEqual(self.member("remove", str(dead)), f"Member {dead} was removed.\n")
         told = self.member("remove", str(alive))
         self.assertIn(f"Member {alive} was removed.\n", told)
-        self.assertIn("only one member has a vote now", told)
+        self.assertIn("only one voter remains", told)

@@ -77,7 +77,7 @@ class Transfer(harness.Test):
 
         for _ in range(2):  # The second time, the member already leads.
             self.assertEqual(harness.eventually(transfer, what="a transfer"),
-                             f"Member {to} ({self.cluster.address(to)}) leads now.\n")
+                             f"Member {to} ({self.cluster.address(to)}) is now the leader.\n")
         refused = self.command("9")
         self.assertEqual(refused.returncode, 1)
         self.assertIn("Member 9 cannot become the leader: it has no vote", refused.stderr)

@@ -88,9 +88,9 @@ class Language(unittest.TestCase):
                 ("text", "set: {copy: text}", "reaches `ids`, and so aim an effect"),
                 ("text", "set: {ids: ids - text}", None),
                 ("text", "set: {customer: text}", "to another owner"),
-                ("n", "set: {total: total - n * 2}", "decide money"),
-                ("prices", "set: {total: sum(goods * prices)}", "decide money"),
-                ("unit", "", "decide money"),
+                ("n", "set: {total: total - n * 2}", "set an amount of money"),
+                ("prices", "set: {total: sum(goods * prices)}", "set an amount of money"),
+                ("unit", "", "set an amount of money"),
                 ("more", "set: {total: sum(more * prices), goods: goods - more}", None),
                 ("few", "set: {back: few}", "change a capacity"),
                 ("goods", "", "without a limit"),
@@ -136,5 +136,5 @@ class Uploads(harness.Test):
         cart = CART.replace("WORDS", "requires: [n], then: [{order: text, event: charge, with: {fee: n}}]")
         self.assertNotIn("the owner", self.put(cart))
         self.assertIn("`customer` of machine `cart` can send `n`, which reaches `cents`", self.put(BILL))
-        self.assertIn("can send `n`, which reaches `cents` of machine `bill`, and so decide money",
+        self.assertIn("can send `n`, which reaches `cents` of machine `bill`, and so set an amount",
                       self.put(cart.replace("cart", "basket")))

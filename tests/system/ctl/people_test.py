@@ -89,11 +89,11 @@ class People(harness.Test):
         self.ctl("order", "get", "y-1", "-o", "svg", status=2)
 
     def test_status_shows_health(self):
-        self.wait_for_status(0, "healthy: all members answer")
+        self.wait_for_status(0, "healthy: all members respond")
         dead = self.cluster.others(self.cluster.leader())[0]
-        self.wait_for_status(0, "healthy: all members answer", "--check")
+        self.wait_for_status(0, "healthy: all members respond", "--check")
         self.cluster.kill_at_once([dead])
-        degraded = (f"degraded: member {dead} does not answer; "
+        degraded = (f"degraded: member {dead} does not respond; "
                     "if one more voter fails, writes stop")
         self.wait_for_status(0, degraded)
         self.wait_for_status(1, degraded, "--check")
@@ -108,7 +108,7 @@ class People(harness.Test):
         secret.write_text("ab" * 32 + "\n")
         self.cluster.restart(1, "--secret-file", str(secret))
         others = self.cluster.others(1)
-        cut_off = "degraded: member 1 answers, but is cut off from the leader; "
+        cut_off = "degraded: member 1 responds, but is cut off from the leader; "
 
         def shows_leader():
             leader = self.cluster.address(self.cluster.leader(others))
@@ -134,22 +134,23 @@ class People(harness.Test):
                      str(self.cluster.data(4)), "--listen", self.cluster.address(4), "--from",
                      ",".join(self.cluster.addresses())],
                     check=True, capture_output=True, timeout=harness.HANG)
-        self.wait_for_status(0, "healthy: all voters answer; 1 spare has no state yet")
+        self.wait_for_status(0, "healthy: all voters respond; 1 spare has no data yet")
         self.ctl("member", "remove", "4")
-        self.wait_for_status(0, "healthy: all members answer")
+        self.wait_for_status(0, "healthy: all members respond")
 
     def test_status_shows_full_disks(self):
         low = self.cluster.others(self.cluster.leader())[0]
         self.cluster.restart(low, "--disk-reserve", LARGER_THAN_ANY_DISK)
         self.wait_for_status(
-            0, f"degraded: member {low} has less free disk than its reserve; one more may fail")
+            0, f"degraded: member {low} has less free disk space than its reserve; "
+               "the cluster tolerates one more failure")
         self.ctl("cluster", "status", "--check", status=1)
         for n in self.cluster.others(low):
             self.cluster.restart(n, "--disk-reserve", LARGER_THAN_ANY_DISK)
-        self.wait_for_status(0, "no room: writes are refused; make room on the disk of member 1, 2 or 3")
+        self.wait_for_status(0, "low disk space: writes are rejected; free up space on member 1, 2 or 3")
         self.ctl("cluster", "status", "--check", status=1)
         _, err = self.ctl("order", "create", "r-1", "walk", "--timeout", "3s", status=1)
-        self.assertIn("Make room first: quorderctl cluster status", err)
+        self.assertIn("Free up disk space first: quorderctl cluster status", err)
         self.assertNotIn("try again", err)
         for n in self.cluster.all():
             self.cluster.restart(n, "--disk-reserve", "1")

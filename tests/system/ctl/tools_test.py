@@ -258,7 +258,7 @@ class Tools(harness.Test):
         for option, timeout in ("--node", "30s"), ("--endpoints", "1s"):
             _, err = self.ctl("cluster", "status", option, self.cluster.address(dead),
                               "--timeout", timeout, status=3)
-            self.assertIn("ask another member", err)
+            self.assertIn("try another member", err)
         self.ctl("ping", "--timeout", "30s", status=3)
         self.assertLess(time.monotonic() - began, SOON,
                         "a refused connection ends the command immediately")
@@ -281,7 +281,7 @@ class Tools(harness.Test):
         began = time.monotonic()
         _, err = self.ctl("feed", "tail", "--timeout", "1s", endpoints=["127.0.0.1:1"], status=3)
         self.assertLess(time.monotonic() - began, SOON)
-        self.assertEqual(err.count("trying again"), 1, err)
+        self.assertEqual(err.count("; retrying"), 1, err)
         for i in range(2):
             self.ctl("order", "create", f"w-{i}", "toggle")
         node = self.cluster.others(self.cluster.leader())[0]
@@ -294,7 +294,7 @@ class Tools(harness.Test):
         try:
             self.assertIn('"toggle"', tail.stdout.readline())
             self.cluster.kill_at_once([node])
-            self.assertTrue(any("trying again" in line for line in tail.stderr))
+            self.assertTrue(any("; retrying" in line for line in tail.stderr))
             self.cluster.restart(node)
             self.assertTrue(any("connected again" in line for line in tail.stderr))
             tail.stdout.close()
@@ -375,6 +375,10 @@ class Tools(harness.Test):
         out, _ = self.ctl("order", "batch", "-",
                           input='{"op":"create","id":"r-2","machine":"toggle"}\n', status=4)
         self.assertIn("already_exists", out)
+        for own, hints in ({}, 1), ({"request_id": "own"}, 0):
+            line = json.dumps({"op": "create", "id": "r-2", "machine": "toggle", **own}) + "\n"
+            _, err = self.ctl("order", "batch", "-", input=2 * line, status=4)
+            self.assertEqual(err.count("add --request-id"), hints, err)
         for words in (), ("--atomic",):
             result = self.ctl("order", "batch", "-", *words,
                               input='{"op":"create","id":"r-4","machine":"order",'
@@ -412,12 +416,12 @@ class Tools(harness.Test):
             done = harness.run([*line, "--endpoints", "127.0.0.1:1"], capture_output=True,
                                text=True, timeout=harness.HANG, check=False)
             self.assertEqual(done.returncode, 3, done.stderr)
-            self.assertIn("no node answers at 127.0.0.1:1", done.stderr)
+            self.assertIn("no node responds at 127.0.0.1:1", done.stderr)
             self.assertLess(time.monotonic() - began, SOON)
 
     def test_replay_explains_an_invalid_file(self):
         path = self.cluster.directory / "rows.csv"
-        for text, result in (("a,b\n", "has no row of column names, such as order_id"),
+        for text, result in (("a,b\n", "has no header row with column names, such as order_id"),
                              ("order_id,status\n", "has no column 'customer_id'")):
             path.write_text(text)
             done = harness.run([REPLAY, path], capture_output=True, text=True, timeout=harness.HANG,
@@ -500,7 +504,7 @@ class Dev(harness.Test):
         for text, word in (("data: /x\nlog_levle: info\n", "log_levle"),
                            ("data: /x\nlog_bytes: many\n", "log_bytes"),
                            ("data: /x\nsecret_file: /nowhere/secret\n", "No such file"),
-                           (f"data: /x\nsecret_file: {bad}\n", "can be read or written by others"),
+                           (f"data: /x\nsecret_file: {bad}\n", "can be read or written by users"),
                            ("data: [\n", "bad.yaml")):
             bad.write_text(text)
             done = self.quorderd("check-config", bad)
@@ -508,7 +512,7 @@ class Dev(harness.Test):
             self.assertIn(word, done.stderr)
         done = self.quorderd("--data", self.cluster.data(1), "--secret-file", bad)
         self.assertEqual(done.returncode, 2, "a node does not start without its secret")
-        self.assertIn("can be read or written by others", done.stderr)
+        self.assertIn("can be read or written by users", done.stderr)
         self.assertEqual(self.quorderd("--no-such-option").returncode, 2)
         self.assertEqual(self.quorderd("--help").returncode, 0)
         self.assertRegex(self.quorderd("--version").stdout, r"\d+\.\d+\.\d+")

@@ -75,7 +75,7 @@ class Unknown(harness.Test):
             # A worker repeats the event of its job until it is interrupted.
             err = self.lose(dropped, "order", "take", "parcel", "PAID", "finish", "--limit", "1", *words,
                             "--wait", "1s", interrupts=bool(words))
-            self.assertIn("repeating the command takes other orders", err)
+            self.assertIn("rerunning the command takes other orders", err)
             self.assertNotIn("--request-id", err)
 
     def test_printed_command_is_valid(self):

@@ -112,7 +112,7 @@ class Shop(Visit):
         self.click("#checkout", "To payment", "To review")
         self.find("#checkout", "Place order")
         self.click("#cart", "Remove one")
-        self.assertNotIn("Place order", self.find("#checkout", "Add an article", "one.textContent"))
+        self.assertNotIn("Place order", self.find("#checkout", "Add an item", "one.textContent"))
         self.click("#products", "Add")
         self.find("#checkout", "Place order")
         self.see_marked("order", "RETURNED")

@@ -81,7 +81,7 @@ class Cutover(harness.Test):
         self.assertIn("45 timeouts expired before the import, and will not fire.", warning)
         self.assertEqual(re.findall(r'order "(.*)": `end` was due at (.*)', warning),
                          [(f"y-{year}", f"{year}-01-08T00:00:00Z") for year in range(2010, 2020)])
-        self.assertIn("repeat the command with -o json", warning)
+        self.assertIn("run the command again with -o json", warning)
         self.assertEqual(len(self.expired(table)), 45)
 
     def test_an_old_import_after_a_new_version(self):

@@ -251,7 +251,7 @@ class Exports(harness.Test):
         for row in "---,", "...,", "--,-----", "---+---", "===,===", ":--,--:", "\u2500" * 3 + ",", "(1 row)":
             self.check(f"id,text\n@1,a\n{row}\n", "", 0, {"1": {"text": "a"}}, "Ignoring line 3")
         for text in "id,cents\n---,1\n", "id,cents\n-,1\n", '{"id": "---"}':
-            self.check(text, "", 1, {}, "the id is only a line")
+            self.check(text, "", 1, {}, "the id is only a separator line")
         self.check("id,cents,text\n@1,1,\nTotal,3,EUR\n@2,2,\n", "", 1, both,
                    "line 3: the row seems to have totals")
         self.check("id,cents\n@1,1\ncents,id\n2,@2\n", "", 1, {},

@@ -78,7 +78,7 @@ class Money(harness.Test):
 
     def test_nothing_is_rounded_or_guessed(self) -> None:
         for row, problem in (("1.5,JPY", "0 decimals; round"), ("0.00001,EUR", "than its currency"),
-                             ("1,", "is missing"), ("1,XYZ", "not a code"), ("9" * 17 + ",JPY", "`total`")):
+                             ("1,", "is missing"), ("1,XYZ", "ISO 4217"), ("9" * 17 + ",JPY", "`total`")):
             self.assertIn(problem, self.load(1, f"id,total,currency\nd,{row}\n", "total*money=total"))
         self.assertIn("all columns", self.load(1, "id,a,b\nd,1,1\n", "a*money+=fee", "b*100+=fee"))
         for attribute in "grams", "prices":

@@ -86,7 +86,7 @@ class RequestIds(NewBills):
 
     def test_invalid_ids(self) -> None:
         for cell, cause in (("", "is missing"), ("NULL", "is missing"), ("x" * 65, "longer than 64"),
-                            ("n/a", "placeholder"), ("NOTPROVIDED", "placeholder"), ("-", "only a line"),
+                            ("n/a", "placeholder"), ("NOTPROVIDED", "placeholder"), ("-", "separator"),
                             ("1.23E+15", "shortened"), ("17.0", "without the decimal")):
             self.assertIn(cause, self.send(ROWS + "@a,5," + cell, IDS, refused=1))
         self.assertIn("the id is missing", self.send(ROWS + f"@a,5,{'x' * 64} ,5,t-2", IDS, 1, 1))

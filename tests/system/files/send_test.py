@@ -131,7 +131,7 @@ class Send(Bills):
         row = "@a,PART,5,2025-02-01T10:20:30Z "
         self.send(DATED + row, PAY, moved=1)
         for moved in 1, 0:
-            self.assertIn("is an equal event", self.send(DATED + 2 * row, PAY + "-2", moved, refused=1))
+            self.assertIn("identical event", self.send(DATED + 2 * row, PAY + "-2", moved, refused=1))
         self.send(self.file.read_text(), PAY + "-2", refused=1)
         self.send(DATED + row.replace(":30", ":00"), PAY + "-3", refused=1)
         self.assertEqual(self.paid(), 10)
@@ -201,7 +201,7 @@ class Send(Bills):
         self.send("id,cents @typo,500", PAY, refused=1)
         corrected = self.file.read_text().replace("typo", "a")
         self.send("id,cents @a,500", PAY, moved=1)
-        self.assertIn("is an equal event", self.send(corrected, PAY, refused=1))
+        self.assertIn("identical event", self.send(corrected, PAY, refused=1))
 
     def test_values_that_the_event_overwrites(self) -> None:
         self.event("pay", attributes={"cents": 500})
@@ -241,7 +241,7 @@ class Send(Bills):
     def test_rows_that_were_sent_without_ids(self) -> None:
         self.event("pay", attributes={"cents": 500}, since=1739059200 * 10**6)
         self.event("remind")
-        self.assertIn("is an equal event", self.send(CYCLE, refused=1))
+        self.assertIn("identical event", self.send(CYCLE, refused=1))
         self.send(DATED + "@a,PART,500,2025-02-09 @a,PART,300,2025-02-09", PAY, moved=1, refused=1)
 
     def test_outdated_file_of_refused_rows(self) -> None:
@@ -336,7 +336,7 @@ class Undone(Bills):
         self.send(DATED + 2 * rows, PAY, refused=2)
         self.send(self.file.read_text(), PAY, refused=2)
         self.send(self.file.read_text(), PAY + "-2", moved=2)
-        self.assertIn("is an equal event", self.send(DATED + 2 * rows, PAY, refused=1))
+        self.assertIn("identical event", self.send(DATED + 2 * rows, PAY, refused=1))
         self.send(self.file.read_text(), PAY + "-3", refused=1)
         self.assertEqual((self.paid("a"), self.paid("b")), (10, 10))
 
@@ -357,7 +357,7 @@ class Undone(Bills):
         self.send("id,cents @a,5", PAY, refused=1)
         undone = self.file.read_text()
         self.send(undone, PAY + "-2", moved=1)
-        self.assertIn("is an equal event", self.send(undone, PAY + "-3", refused=1))
+        self.assertIn("identical event", self.send(undone, PAY + "-3", refused=1))
         for run in "-3", "-4":
             self.send(self.file.read_text(), PAY + run, refused=1)
         self.assertEqual(self.paid(), 10)

@@ -120,7 +120,7 @@ class Stock(harness.Test):
                     "line 8: 'stock/two' appears in lines 8 and 9; write one row for it.",
                     "line 9: 'stock/two' appears in lines 8 and 9; write one row for it.",
                     "line 10: the names in lines 10 and 11 differ only in their zeros or in full-width "
-                    "characters; write each name always in the same way.",
+                    "characters; write each name consistently.",
                     "line 12: the kind is missing; --kind KIND sets it for all resources.")
         with tempfile.TemporaryDirectory() as folder:
             refused = pathlib.Path(folder) / "refused.csv"
@@ -185,9 +185,10 @@ class Stock(harness.Test):
 
     def test_rows_of_one_article_add_up(self):
         table = "name,capacity,expect_capacity\nr-1,2,\nr-2,0,\nr-1,3,0\nr-2,4,\nr-1,3,0\n"
-        self.assertIn("line 7: an earlier row of 'r-1' has another", self.count(1, "r", table + "r-1,1,1"))
+        self.assertIn("line 7: an earlier row of 'r-1' has a different",
+                      self.count(1, "r", table + "r-1,1,1"))
         self.assertIn("is 0, not 1", self.count(4, "r", table + "r-2,1,1"))
-        self.assertIn("Adding 3 rows to an earlier row of the same article", self.count(0, "r", table))
+        self.assertIn("Adding 3 rows to an earlier row of the same item", self.count(0, "r", table))
         self.assertIn("2 booked before", self.count(0, "r", table))
         self.assertEqual(self.levels(["r-1", "r-2"]), {"r-1": 8, "r-2": 4})
 
@@ -209,7 +210,7 @@ class Stock(harness.Test):
                     self.count(0, "n2", table, "--dry-run"), self.count(0, "n2", table)):
             self.assertEqual(re.findall(r"line (\d): warning: .* same as '(.*)'", err),
                              [("2", "00417"), ("3", "ÖL-1"), ("4", "blue plate"), ("7", "fork")])
-        self.assertIn("5 articles are new to the cluster, first '417' in line 2.", err)
+        self.assertIn("5 items are new to the cluster, first '417' in line 2.", err)
         self.assertNotIn("new", self.count(0, "n3", table))
         err = self.book(0, "received", "n4", {f"N-{i}": 1 for i in range(30)}, "--dry-run")[1]
         self.assertEqual((err.count("warning"), "In all, 30 new names" in err), (20, True))
@@ -275,7 +276,7 @@ class Stock(harness.Test):
         # Booked losses are not checked against the capacities that they have lowered.
         self.book(0, "lost", "fire", dict(list(goods.items())[:256]))
         err = self.book(4, "lost", "fire", typo)[1]
-        self.assertRegex(err, "256 of 300 articles are booked: those before line 258.\n.*the same --id")
+        self.assertRegex(err, "256 of 300 items are booked: those before line 258.\n.*the same --id")
         self.assertIn("'fire-1' does not match the rows from line 2 on",
                       self.book(4, "lost", "fire", {**goods, "c-0": 1})[1])
         self.assertEqual(self.book(0, "lost", "fire", goods)[0],

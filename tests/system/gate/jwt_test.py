@@ -172,7 +172,8 @@ class Tokens(JwtTest):
         self.assertEqual(ask(server, wall, "POST", "/orders", {"machine": "bench"}).json["needs"], "write")
         self.assertEqual(ask(server, wall, path="/orders?machine=order").json["needs"], "machine")
         warnings = server.log.read_text()
-        self.assertEqual(warnings.count("till.token: its principal lacks the right impersonate"), 1)
+        warning = "till.token: its principal does not have the permission `impersonate`"
+        self.assertEqual(warnings.count(warning), 1)
         self.assertNotIn("support.token", warnings)
         self.assertNotIn("screen.token", warnings)
 

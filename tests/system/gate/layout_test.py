@@ -304,7 +304,7 @@ class StaleData(LayoutTest):
         self.tap("#rest button", "Refusals")
         self.assertEqual(self.texts("#refusals tbody a"), [])
         self.browser.run("release()")
-        self.see("Nothing was refused", "#refusals")
+        self.see("no recent refusals", "#refusals")
 
 
 @pytest.mark.slow
@@ -338,7 +338,7 @@ class Accessibility(LayoutTest):
         self.ask("POST", "/consumers/mail/done", {"lease": lease, "failed": [{"seq": seq, "error": LONG}]})
         views = {"?show=overview": ["mail 1 dead letter", "3 dead letters"], "?show=feed": ["DUE → DEAD"],
                  f"//{LONG}": ["stock/mug: 2 reserved", "Failed deliveries", "Linked orders"],
-                 "?show=resources&open=mug": ["Reserved by"], "?show=consumers&open=mail": ["gave up"],
+                 "?show=resources&open=mug": ["Reserved by"], "?show=consumers&open=mail": ["Retry now"],
                  "?show=refusals": ["not possible"], "?show=audit": ["machine.put"],
                  "/VOID?time=/&diagram=true": ["No orders match", "Boxes are states"],
                  f"?match=customer={LONG}": ["fraud"]}

@@ -64,7 +64,7 @@ class Login(page.PageTest):
     def log_in(self, account, view):
         self.browser.call("Network.clearBrowserCookies")
         self.browser.look_at(f"{self.url}{view}")
-        self.see("account of your company", "#ask")
+        self.see("your company account", "#ask")
         self.click("#ask button", "Log in")
         self.see("Account", "form")
         self.browser.run(f"document.forms[0].login.value = '{account}'; document.forms[0].submit()")
@@ -88,7 +88,7 @@ class Login(page.PageTest):
         self.see("by eva", "#detail")
         self.assertIn('"actor":"eva"', self.company.ctl("order", "history", "a/b 1", "-o", "jsonl").stdout)
         self.click("#leave")
-        self.see("account of your company", "#ask")
+        self.see("your company account", "#ask")
         self.click("#ask button", "Use a token")
         self.browser.type(self.company.token("till"))
         self.browser.press("Enter")

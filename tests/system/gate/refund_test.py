@@ -300,7 +300,7 @@ class Refund(page.PageTest):
         self.open("#stock//first")
         self.go("Orders")
         self.click("#new")
-        self.see("Select the article", "#ask")
+        self.see("Select the item", "#ask")
         self.press("Show inventory")
         self.see("mug", "#resources tbody")
         self.enter("#resources input", "Kettle")

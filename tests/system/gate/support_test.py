@@ -292,7 +292,7 @@ class Support(page.PageTest):
         done = {"lease": lease, "failed": [{"seq": seq, "error": "no such mailbox"}]}
         self.assertEqual(self.gate.ask("POST", "/consumers/mail/done", done).status, 200)
         self.browser.look_at(f"{self.url}#sale?show=consumers")
-        self.see("1 event given up", "#consumers")
+        self.see("1 dead letter", "#consumers")
         self.click("#consumers .expander", "mail")
         self.see("no such mailbox", "#consumers")
         self.click("#consumers li button", "Retry now")

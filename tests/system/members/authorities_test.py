@@ -63,7 +63,7 @@ class Authorities(harness.Test):
         files.issue("ca", days=10, extensions=(*pki.AUTHORITY, "subjectKeyIdentifier=hash"))
         made = harness.run([CTL, "cert", "make", files.directory, "db1"], check=True, capture_output=True,
                            text=True)
-        self.assertIn("the authority expires", made.stderr)
+        self.assertIn("the CA expires", made.stderr)
         ends = {harness.output(["openssl", "x509", "-noout", "-enddate", "-in", files.cert(name)])
                 for name in ("ca", "db1")}
         self.assertEqual(len(ends), 1, ends)

@@ -115,7 +115,7 @@ class Joins(harness.Test):
     def test_rejected_joins(self):
         right = ("--secret-file", self.right)
         cluster = self.cluster.call(1, "hello")["cluster_id"]
-        self.check_rejected(11, "This cluster has a secret: give it with --secret-file.")
+        self.check_rejected(11, "This cluster has a secret: pass it with --secret-file.")
         self.check_rejected(11, "The secret in --secret-file is not this cluster's.", "--secret-file",
                             self.wrong)
         self.check_rejected(11, f"This is cluster {cluster}, not other.", *right, "--cluster", "other")

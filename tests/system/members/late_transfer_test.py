@@ -31,7 +31,7 @@ class Transfer(harness.Test):
         return harness.eventually(attempt, what="a signal to a suspended member")
 
     def count_signals(self, leader):
-        return self.cluster.log(leader).read_text().count('why="it did not take the lead"')
+        return self.cluster.log(leader).read_text().count('why="it did not become the leader"')
 
     def start_ctl(self, leader, target, timeout):
         return harness.Process([CTL, "-e", self.cluster.address(leader), "-t", timeout, "-o", "json",
@@ -60,10 +60,10 @@ class Transfer(harness.Test):
     def test_quorderctl_outlasts_a_rejection(self):
         def transfer(leader, target):
             log = self.cluster.log(leader)
-            before = log.read_text().count('why="it does not answer"')
+            before = log.read_text().count('why="it does not respond"')
             process = self.start_ctl(leader, target, "120s")
             self.addCleanup(process.kill)
-            harness.eventually(lambda: log.read_text().count('why="it does not answer"') > before,
+            harness.eventually(lambda: log.read_text().count('why="it does not respond"') > before,
                                what="a rejection of the repeated request")
             return process
 

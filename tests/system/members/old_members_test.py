@@ -125,7 +125,7 @@ class DeclaredDrill(Drills):
         old = self.cluster.call(3, "hello")["cluster_id"]
         self.cluster.kill_at_once([1, 2, 3])
         self.quorderd(3, "recover", "--drill", status=2)
-        self.assertIn("No member answers", self.quorderd(3, "recover", "--cluster", "drill"))
+        self.assertIn("No member responds", self.quorderd(3, "recover", "--cluster", "drill"))
         for _ in range(2):
             self.assertIn("other than", self.quorderd(3, "recover", "--drill", "--cluster", old, status=11))
             self.assertIn("No member was asked", self.quorderd(3, "recover", "--drill", "--cluster", "drill"))

@@ -159,7 +159,7 @@ class DamagedLog(Short):
         log = self.cluster.log(damaged)
         harness.eventually(lambda: " reborn " in log.read_text(), what="the installation of the state")
         (damage,) = (line for line in log.read_text().splitlines() if " log_damaged " in line)
-        self.assertIn("This member fetches the state of another one", damage)
+        self.assertIn("This member fetches a snapshot from another member", damage)
         self.assertNotIn("replace", damage)
         # The abstaining member does not vote, so there can be no new leader until the old one
         # returns.

@@ -211,7 +211,7 @@ class Operator(harness.Test):
 
     def test_a_secret_with_crlf_is_named(self):
         self.write("windows", self.secret + "\r\n")
-        self.assertIn("has a Windows line end (CRLF)",
+        self.assertIn("has a Windows line ending (CRLF)",
                       self.enter("--secret-file windows access list", status=7).stderr)
         done = harness.run(
             [QUORDERD, "join", "--data", "joined", "--listen", f"127.0.0.1:{self.cluster.base + 4}", "--from",

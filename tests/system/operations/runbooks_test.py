@@ -150,7 +150,7 @@ class Runbooks(Hosts):
                 return None
 
         output = harness.eventually(moved, what="another leader")
-        self.assertIn("Member 2 (10.0.0.2:7401) leads now.", output[0])
+        self.assertIn("Member 2 (10.0.0.2:7401) is now the leader.", output[0])
         harness.eventually(lambda: self.anywhere("quorderctl leader transfer")[0] == 0, what="any other leader")
         self.assertNotEqual(self.members()[1], [2])
 

@@ -46,7 +46,7 @@ class Usage(harness.Test):
                 line = ("init", "--data", self.data, "--cluster", "c", *MEMBERS, *words)
                 self.assertIn(message, self.run_rejected(2, *line))
         line = ("init", "--data", self.data / "deep", "--cluster", "c", "--id", "1", *MEMBERS)
-        self.assertIn(f"there is no directory: {self.data}", self.run_rejected(2, *line))
+        self.assertIn(f"no such directory: {self.data}", self.run_rejected(2, *line))
 
     def test_init_rejects_settings(self):
         line = ("init", "--data", self.data, "--cluster", "c", "--id", "1", *MEMBERS)
@@ -100,7 +100,7 @@ class Usage(harness.Test):
         done = harness.run([SERVER, "--data", self.data], capture_output=True, text=True,
                            timeout=harness.HANG, check=False)
         self.assertEqual(done.returncode, 11, done.stderr)
-        self.assertIn("belongs to the user with the id 65534", done.stderr)
+        self.assertIn("belongs to uid 65534", done.stderr)
         self.assertEqual((self.data / "boot").read_bytes(), boot, "the directory was changed")
 
     def test_dev_reports_the_address_of_its_directory(self):
@@ -118,4 +118,4 @@ class Usage(harness.Test):
                             f"127.0.0.1:{self.cluster.base + 16}"], capture_output=True, text=True,
                            timeout=harness.HANG, check=False)
         self.assertEqual(done.returncode, 2, done.stderr)
-        self.assertIn(f"was made for {made_for}", done.stderr)
+        self.assertIn(f"was created for {made_for}", done.stderr)

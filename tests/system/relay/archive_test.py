@@ -207,7 +207,7 @@ class TakenPort(Base):
         with socket.create_server(("127.0.0.1", self.cluster.base + 11)):
             stopped, late, lucky = (self.archive(name, watched=True, with_clock=True) for name in "abc")
             for running in stopped, late, lucky:
-                running.says("trying again")
+                running.says("retrying for")
             stopped.stop()
             late.pass_minute()
             late.fails("Address already in use\n")

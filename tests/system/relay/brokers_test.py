@@ -254,7 +254,7 @@ class Common:
         self.assertEqual([(json.loads(one.body)["id"], one.headers["quorder-code"])
                           for one in self.wait_for_refusals("guarded", 2)],
                          [("r-0", "forbidden"), ("r-2", "forbidden")])
-        running.says("give the relay's principal the role, machine or right")
+        running.says("give the relay's principal the role, machine or permission")
         eventually(lambda: len(self.broker.read("watched")) >= 2)
 
     def test_tls_and_login(self):

@@ -190,7 +190,7 @@ class Backups(WithBackups):
                          harness.run(line, capture_output=True, text=True, check=False,
                                      timeout=harness.HANG)):
                 self.assertNotEqual(done.returncode, 0)
-                self.assertRegex(done.stderr, r"damaged\.tar: .*store/.*|damaged\.tar: .*cut short")
+                self.assertRegex(done.stderr, r"damaged\.tar: .*store/.*|damaged\.tar: .*truncated")
             self.assertFalse(data.exists() and any(data.iterdir()), "files of a failed restore are left")
 
     def test_each_backup_in_a_directory_is_a_new_file(self):
@@ -229,7 +229,7 @@ class Backups(WithBackups):
             self.assertEqual(re.findall(r"quorderctl consumer start (.*)", restored.outputs[0]), ["erp", "mail"])
             self.assertNotIn("--secret-file", restored.outputs[0])
             check = ("-e", client.addresses[0], "cluster", "status", "--check")
-            harness.eventually(lambda: re.search(r"stopped since a restore.*: erp, mail\n",
+            harness.eventually(lambda: re.search(r"a restore has stopped.*: erp, mail\n",
                                                  self.ctl(*check).stdout))
             client.call("consumer.start", name="erp")
             harness.eventually(lambda: self.ctl(*check, "-o", "json").stderr.endswith(": mail.\n"))
@@ -466,7 +466,7 @@ class Interrupted(WithBackups):
         receiver.send_signal(signal.SIGCONT)
         result = receiver.communicate(timeout=harness.HANG)[1].decode()
         self.assertEqual(receiver.returncode, 1, result)
-        self.assertIn("has restarted. Repeat the command", result)
+        self.assertIn("has restarted, or the transfer stalled for too long. Rerun the command", result)
 
     def test_sender_stops(self):
         receiver, sender = self.start_backup()
@@ -482,7 +482,7 @@ class Interrupted(WithBackups):
                                     str(self.directory)], text=True, stdout=subprocess.PIPE,
                                    stderr=subprocess.PIPE)
         self.addCleanup(receiver.kill)
-        self.assertRegex(receiver.stderr.readline(), "waiting for an answer, up to 57 s more: No leader")
+        self.assertRegex(receiver.stderr.readline(), "waiting for a response, up to 57 s more: No leader")
         for n in 2, 3:
             self.cluster.restart(n)
         self.finish_backup(receiver, 0)
@@ -644,7 +644,7 @@ class Follows(WithBackups):
             new = client.call("order.create", id="of-the-new-epoch", machine="toggle")
             self.follow_without_a_state("-e", client.addresses[0])
         result = self.ctl("backup", "verify", str(self.directory), status=1)
-        self.assertIn(f"log entries of epoch {new['epoch']}, but no state", result.stderr)
+        self.assertIn(f"log entries of epoch {new['epoch']}, but no full backup", result.stderr)
         self.assertEqual(self.restored_seq(), 0)
         self.assertEqual(self.restored_seq("--until", self.followed_until(self.directory)), 0)
         self.assertEqual(self.restored_seq("--until", str(last["seq"])), last["seq"])
@@ -746,7 +746,7 @@ class Follows(WithBackups):
             for n in range(50):
                 last = client.call("order.create", id=f"{self.id()}-{n}", machine="toggle")["seq"]
         result = pathlib.Path(f"{self.directory}.log")
-        harness.eventually(lambda: "trying again" in result.read_text(),
+        harness.eventually(lambda: "; retrying" in result.read_text(),
                            what="a message about the full disk")
         self.assertGreater(self.restored_seq(), 0)
         resource.prlimit(follower.pid, resource.RLIMIT_FSIZE, (soft, hard))

@@ -261,7 +261,7 @@ events:
     def test_payments_come_before_amendments(self):
         self.lose_payments()
         (obstacle,) = self.plan("--accept-loss")["obstacles"]
-        self.assertIn("First book its missing payments", obstacle)
+        self.assertIn("First record its missing payments", obstacle)
         if self.opens_early:
             self.open("--accept-loss", "--except=holds,live")
         self.create("lost")

@@ -28,7 +28,7 @@ class Past(bags.Test):
         body = edit(BAG, "to: PACKED}", "to: PACKED, requires: [note]}")
         plan = self.plan(2, body)
         self.assertEqual(counts(plan), {"enters": 3, "values": 1})
-        self.assertIn("no `note`, which every way to `PACKED` sets", messages(plan)["values"])
+        self.assertIn("no `note`, which every path to `PACKED` sets", messages(plan)["values"])
         self.assertEqual(counts(self.plan(2, body, "default: {note: id}")), {"enters": 3})
 
     def test_fired_reminder(self):

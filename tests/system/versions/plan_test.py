@@ -150,6 +150,7 @@ class Migrations(bags.Test):
         self.fill(1001)
         self.assertIn("add --accept enters\n", self.ctl(*plan, *NEW_RULES, status=4).stdout)
         self.assertIn("With `rules` instead", self.ctl(*plan, status=4).stdout)
+        self.assertNotIn("With `rules` instead", self.ctl(*plan, *NEW_RULES, status=4).stdout)
         self.put(*ending)
         result = self.migrate(*NEW_RULES, status=4)
         self.assertEqual((result["migrated"], result["left"], consents(result)),

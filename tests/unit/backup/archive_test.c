@@ -176,12 +176,12 @@ each_shorter_length_is_detected(void **state)
     int fd = open(path, O_RDWR);
     off_t size = lseek(fd, 0, SEEK_END);
     assert_int_equal(pwrite(fd, "", 1, size), 1);
-    assert_non_null(strstr(find_damage((size_t)size), "follows its end"));
+    assert_non_null(strstr(find_damage((size_t)size), "has trailing data"));
     for (off_t left = size - 1; left >= 0; left--) {
         assert_int_equal(ftruncate(fd, left), 0);
         char end[64], why[ARCHIVE_WHY_MAX];
         struct manifest manifest;
-        (void)snprintf(end, sizeof end, "cut short: it ends at byte %lld", (long long)left);
+        (void)snprintf(end, sizeof end, "truncated: it ends at byte %lld", (long long)left);
         assert_non_null(strstr(find_damage((size_t)left), end));
         assert_false(archive_read(path, ARCHIVE_SKIM, NULL, &manifest, why));
         assert_non_null(strstr(why, end));

@@ -182,7 +182,7 @@ continues_to_lead_if_the_target_cannot(void **state)
     (void)state;
     start_cluster_with_slow_member_1();
     (void)transfer_to(2);
-    assert_string_equal(outcome.why, "it did not take the lead");
+    assert_string_equal(outcome.why, "it did not become the leader");
     assert_true(outcome.leader_id == 1 && leads(0));
     world_propose(world, 0, 'c');
     assert_int_equal(world->refused_count, 0);
@@ -190,7 +190,7 @@ continues_to_lead_if_the_target_cannot(void **state)
     run_ms(1200); /* Id 3 does not respond any more; id 2 still does. */
     memset(&outcome, 0, sizeof outcome);
     assert_int_equal(transfer_to(3), 0);
-    assert_string_equal(outcome.why, "it does not answer");
+    assert_string_equal(outcome.why, "it does not respond");
 }
 
 static void
@@ -204,7 +204,7 @@ continues_to_lead_if_the_target_loses_its_vote(void **state)
     world_raft(world, 0)->configuration.servers[1].role = RAFT_STANDBY;
     transfer_settle(&transfer);
     assert_int_equal(outcome.times, 1);
-    assert_string_equal(outcome.why, "it has no vote any more");
+    assert_string_equal(outcome.why, "it is no longer a voter");
     assert_true(outcome.leader_id == 1 && leads(0));
     world_raft(world, 0)->configuration.servers[1].role = RAFT_VOTER;
 }
@@ -221,7 +221,7 @@ reports_another_leader(void **state)
     assert_int_equal(raft_transfer(world_raft(world, 0), &request, 3, NULL), 0);
     shim_leave(&world->shims[0]);
     assert_true(raft_fixture_step_until(&world->fixture, has_ended, NULL, 10000));
-    assert_string_equal(outcome.why, "another member leads now");
+    assert_string_equal(outcome.why, "another member is now the leader");
     assert_true(outcome.leader_id == 3 && leads(2));
 }
 

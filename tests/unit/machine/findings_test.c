@@ -76,20 +76,21 @@ reports_every_mistake_once(void **state)
                     "13:45 unknown attribute `aa`: declare it under `attributes`\n"
                     "14:22 unknown key `target`: did you mean `to`?\n");
     /* Mistakes that concern the whole definition. */
-    expect_findings("machine: m\n"
-                    "version: 1\n"
-                    "initial: A\n"
-                    "states:\n"
-                    "  A: {}\n"
-                    "  B: {}\n"
-                    "  C: {final: true}\n"
-                    "  D: {final: true}\n"
-                    "events:\n"
-                    "  go: {from: A, to: B}\n",
-                    "6:3 no event leaves state `B`: lead one to another state, or write `final: "
-                    "true`\n"
-                    "7:3 state `C` cannot be reached: lead an event to it, or remove it\n"
-                    "8:3 state `D` cannot be reached: lead an event to it, or remove it\n");
+    expect_findings(
+        "machine: m\n"
+        "version: 1\n"
+        "initial: A\n"
+        "states:\n"
+        "  A: {}\n"
+        "  B: {}\n"
+        "  C: {final: true}\n"
+        "  D: {final: true}\n"
+        "events:\n"
+        "  go: {from: A, to: B}\n",
+        "6:3 no event leaves state `B`: add one that leads to another state, or write `final: "
+        "true`\n"
+        "7:3 state `C` cannot be reached: add an event that leads to it, or remove it\n"
+        "8:3 state `D` cannot be reached: add an event that leads to it, or remove it\n");
     expect_findings("machine: m\nversion: \"1\"\ninitial: A\nstates: {A: {}, B: {final: true}}\n"
                     "events: {go: {from: A, to: B}}\n",
                     "");
@@ -132,10 +133,10 @@ names_characters_that_only_look_like_ascii(void **state)
 {
     (void)state;
     expect_findings("machine:\xc2\xa0 m\nversion: 1\n",
-                    "1:9 found a no-break space (U+00A0): write a common space\n");
+                    "1:9 found a no-break space (U+00A0): write a regular space\n");
     expect_findings(HEAD "states:\n  A: {}\n  B: {final:\xc2\xa0 true}\nevents:\n"
                          "  go: {from: A, to: B}\n",
-                    "6:13 found a no-break space (U+00A0): write a common space\n");
+                    "6:13 found a no-break space (U+00A0): write a regular space\n");
     expect_findings(HEAD "states:\n  A: {}\n  \xe2\x80\x9c"
                          "B\xe2\x80\x9d: {final: true}\nevents:\n  go: {from: A, to: B}\n",
                     "6:3 found a curly quote (U+201C): write `\"`\n"
@@ -143,10 +144,11 @@ names_characters_that_only_look_like_ascii(void **state)
     expect_findings(HEAD "states:\n  A: {}\n  B: {final: true}\nevents:\n"
                          "  go: {from: A, to: B\xe2\x80\x8b}\n",
                     "8:22 found a zero width space (U+200B), which is invisible: remove it\n");
-    expect_findings(HEAD "states:\n  A: {}\n  \xef\xbc\xa2: {final: true}\nevents:\n"
-                         "  go: {from: A, to: \xef\xbc\xa2}\n",
-                    "6:3 found a wide letter or sign (U+FF01 to U+FF5E): write the common one\n"
-                    "8:21 found a wide letter or sign (U+FF01 to U+FF5E): write the common one\n");
+    expect_findings(
+        HEAD "states:\n  A: {}\n  \xef\xbc\xa2: {final: true}\nevents:\n"
+             "  go: {from: A, to: \xef\xbc\xa2}\n",
+        "6:3 found a wide letter or symbol (U+FF01 to U+FF5E): write the ASCII character\n"
+        "8:21 found a wide letter or symbol (U+FF01 to U+FF5E): write the ASCII character\n");
     expect_findings("```yaml\nmachine: m\n```\n",
                     "1:1 invalid YAML: found character that cannot start any token: remove the "
                     "lines with ```, which belong to Markdown\n");
@@ -215,7 +217,7 @@ warns_about_rules_without_effect(void **state)
         "warning 9:13 no state holds `stock`: add `holds: [stock]` to the states that use it\n"
         "warning 11:7 an order may arrive here without `truck`, and then holds no `truck`: require "
         "it "
-        "on the way\n"
+        "in an earlier event\n"
         "warning 15:30 `actor` is verified only while access control is on\n"
         "warning 15:38 `id` is a keyword here: for the attribute write `id` in backquotes\n"
         "warning 15:42 event `go` is refused if an order in `A` already has another `once`, which "
@@ -336,7 +338,7 @@ warns_if_a_new_version_holds_resources_that_live_orders_do_not(void **state)
         "events: {go: {from: A, to: B}, next: {from: B, to: NEW}, end: {from: NEW, to: C}}\n",
         "warning 9:9 the live orders of older versions (3) do not hold `car` here, so other orders "
         "may "
-        "take it: move them to this version\n");
+        "take it: migrate them to this version\n");
     /* Two warnings about the same place. */
     expect_findings_with(
         &others,
@@ -344,9 +346,9 @@ warns_if_a_new_version_holds_resources_that_live_orders_do_not(void **state)
         "resources: {car: car}\nstates:\n  A: {holds: [car]}\n  C: {final: true}\n"
         "events: {end: {from: A, to: C}}\n",
         "warning 7:7 an order may arrive here without `car`, and then holds no `car`: require it "
-        "on the way\n"
+        "in an earlier event\n"
         "warning 7:7 the live orders of older versions (3) do not hold `car` here, so other "
-        "orders may take it: move them to this version\n");
+        "orders may take it: migrate them to this version\n");
     machine_close(machines[0]);
 }
 

@@ -93,7 +93,7 @@ rejects_wrong_expressions(void **state)
         {"not in", WHEN("name ^not in tags"), "`not x in list`"},
         {"a chain", WHEN("name in tags ^= true"), "do not chain"},
         {"no constants", WHEN("land in [^]"), "write a name"},
-        {"no comma", WHEN("land in [DE ^AT]"), "with commas between them"},
+        {"no comma", WHEN("land in [DE ^AT]"), "comma-separated constants"},
         {"an open list", WHEN("land in ^[DE, AT"), "close it"},
         {"round brackets", WHEN("land in (DE^, AT)"), "in square brackets"},
         {"another value", WHEN("land in [DE, ^FRANCE]"), "add it to its `values`"},

@@ -157,7 +157,7 @@ names_the_cause_of_a_rejected_object(void **state)
                  {COMMAND_KEEP, "name", "at most 16 holds"},
                  {COMMAND_ACCESS, "name", "at most 1000 principals"},
                  {COMMAND_ACCESS, "tokens", "belongs to another principal"},
-                 {COMMAND_ACCESS, "machines", "cannot have the right `operate` or `admin`"}};
+                 {COMMAND_ACCESS, "machines", "cannot have the permission `operate` or `admin`"}};
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct outcome outcome = {.error = QO_BAD_REQUEST, .field = cases[i].field};

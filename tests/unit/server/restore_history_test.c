@@ -483,7 +483,8 @@ another_digest_fails_every_restore_of_the_events_that_it_covers(void **state)
     for (size_t i = 0; i < sizeof untils / sizeof untils[0]; i++) {
         const struct restored restored = restore(untils[i]);
         assert_false(restored.succeeded);
-        assert_non_null(strstr(restored.why, "does not give the results that the cluster had"));
+        assert_non_null(
+            strstr(restored.why, "does not reproduce the results that the cluster had"));
         assert_non_null(strstr(restored.why, "`--until 1` restores everything before that"));
     }
     assert_true(restore((struct restore_until){.seq = 1}).succeeded);

@@ -104,7 +104,7 @@ rejects_a_file_that_others_can_use(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof modes / sizeof modes[0]; i++) {
         write_secret(32, true, modes[i]);
-        (void)snprintf(sentence, sizeof sentence, "others than its owner (mode %04o)",
+        (void)snprintf(sentence, sizeof sentence, "other than its owner (mode %04o)",
                        (unsigned)modes[i]);
         assert_rejected(sentence, sentence);
     }

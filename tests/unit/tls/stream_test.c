@@ -379,7 +379,7 @@ names_the_unusable_file(void **state)
         {"node.pem", "node.pem", NULL, "node.pem: cannot read a private key"},
         {"node.pem", "billing.key", NULL, "billing.key is not the private key of "},
         {"node.pem", "ed25519.key", NULL, "ed25519.key is not the private key of "},
-        {"node.pem", "node.key", "node.key", "node.key: cannot read certificates of authorities"},
+        {"node.pem", "node.key", "node.key", "node.key: cannot read CA certificates"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -417,7 +417,7 @@ no_certificate_outlives_its_authority(void **state)
     assert_true(tls_issue(&ca, "node", NULL, 0, ca.expiry_s - 60, &last, why));
     assert_int_equal(last.expiry_s, ca.expiry_s);
     assert_false(tls_issue(&ca, "node", NULL, 0, ca.expiry_s, &none, why));
-    assert_non_null(strstr(why, "the authority has expired"));
+    assert_non_null(strstr(why, "the CA has expired"));
     tls_pair_free(&last);
 }
 
@@ -429,7 +429,7 @@ issues_only_valid_names(void **state)
     char why[TLS_WHY_MAX], name[TLS_NAME_MAX + 2];
     (void)state;
     assert_false(tls_issue(&ca, "node", bad, 1, 0, &pair, why));
-    assert_non_null(strstr(why, "neither the name of a host nor an IP address"));
+    assert_non_null(strstr(why, "neither a host name nor an IP address"));
     memset(name, 'n', sizeof name);
     name[sizeof name - 1] = '\0';
     assert_false(tls_issue(&ca, name, NULL, 0, 0, &pair, why));

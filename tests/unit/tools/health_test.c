@@ -34,34 +34,36 @@ the_summary_describes_the_members(void **state)
     static const struct {
         const char *members, *leader, *text;
     } table[] = {
-        {LEADER, "a:1", "healthy: the only voter answers"},
-        {LEADER FOLLOWER THIRD, "a:1", "healthy: all members answer"},
-        {LEADER SPARE(4), "a:1", "healthy: the only voter answers; 1 spare has no state yet"},
+        {LEADER, "a:1", "healthy: the only voter responds"},
+        {LEADER FOLLOWER THIRD, "a:1", "healthy: all members respond"},
+        {LEADER SPARE(4), "a:1", "healthy: the only voter responds; 1 spare has no data yet"},
         {LEADER FOLLOWER THIRD SPARE(4) SPARE(5), "a:1",
-         "healthy: all voters answer; 2 spares have no state yet"},
+         "healthy: all voters respond; 2 spares have no data yet"},
         {LEADER FOLLOWER DEAD, NULL, "no leader: 2 of the 3 voters must run and reach each other"},
         {LEADER FOLLOWER DEAD, "a:1",
-         "degraded: member 3 does not answer; if one more voter fails, writes stop"},
+         "degraded: member 3 does not respond; if one more voter fails, writes stop"},
         {LEADER FOLLOWER CUT_OFF, "a:1",
-         "degraded: member 3 answers, but is cut off from the leader; "
+         "degraded: member 3 responds, but is cut off from the leader; "
          "if one more voter fails, writes stop"},
         {LEADER FOLLOWER BEHIND("\"0.1.0\""), "a:1",
-         "degraded: member 3 is too far behind and fetches another member's state; "
+         "degraded: member 3 is too far behind and is fetching a snapshot; "
          "if one more voter fails, writes stop"},
         {LEADER FOLLOWER BEHIND("null"), "a:1",
-         "degraded: member 3 is too far behind, and its release cannot fetch another member's "
-         "state: update it; if one more voter fails, writes stop"},
+         "degraded: member 3 is too far behind, and its release cannot fetch a snapshot: "
+         "upgrade it; if one more voter fails, writes stop"},
         {LEADER FOLLOWER THIRD DEAD_STANDBY, "a:1",
-         "degraded: member 4 does not answer; one more may fail"},
-        {LOW(1, leader), "a:1", "no room: writes are refused; make room on the disk of member 1"},
+         "degraded: member 4 does not respond; the cluster tolerates one more failure"},
+        {LOW(1, leader), "a:1", "low disk space: writes are rejected; free up space on member 1"},
         {LOW(1, leader) FOLLOWER "," LOW(3, follower), "a:1",
-         "no room: writes are refused; make room on the disk of member 1 or 3"},
+         "low disk space: writes are rejected; free up space on member 1 or 3"},
         {LOW(1, leader) "," LOW(2, follower) "," LOW(3, follower), "a:1",
-         "no room: writes are refused; make room on the disk of member 1, 2 or 3"},
+         "low disk space: writes are rejected; free up space on member 1, 2 or 3"},
         {ROOMY FOLLOWER "," LOW(3, follower), "a:1",
-         "degraded: member 3 has less free disk than its reserve; one more may fail"},
+         "degraded: member 3 has less free disk space than its reserve; the cluster tolerates one "
+         "more failure"},
         {ROOMY "," LOW(2, follower) "," LOW(3, follower), "a:1",
-         "degraded: member 2 has less free disk than its reserve; member 3 has less free disk than "
+         "degraded: member 2 has less free disk space than its reserve; member 3 has less free "
+         "disk space than "
          "its reserve; if one more voter fails, writes stop"},
     };
     for (size_t i = 0; i < sizeof table / sizeof table[0]; i++) {

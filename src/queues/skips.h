@@ -90,7 +90,7 @@ struct filter {
     enum filter_state state;
     struct list_link state_link;
     struct due due;
-    /* The last slice in which it has walked alone or finished; 0 if it has a new order since. */
+    /* The last slice in which it has walked alone or finished; 0 after it gets a new order. */
     uint64_t alone_slice;
     bool is_stalled; /* Its last slice has ended before its cohort reached the end of the queue. */
 

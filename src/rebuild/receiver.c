@@ -272,7 +272,7 @@ request_pieces(struct receiver *receiver)
             receiver->requested += piece_size(receiver->size, receiver->requested);
         } else if (receiver_now_ms(receiver) - receiver->answered_ms >
                    ANSWER_MS + link_allowance_ms(receiver)) {
-            try_next_sender(receiver, "no answer");
+            try_next_sender(receiver, "no response");
             return;
         }
         request_piece(receiver, piece);
@@ -539,7 +539,7 @@ state_checked(struct host_work *work)
     struct receiver *receiver = work->owner;
     receiver->working = false;
     if (!receiver->worked) {
-        pause_after_error(receiver, "checking the state", receiver->error);
+        pause_after_error(receiver, "checking the snapshot", receiver->error);
         return;
     }
     log_line(LOG_INFO, "state_fetched", "applied_index=%" PRIu64 " bytes=%" PRIu64, receiver->index,

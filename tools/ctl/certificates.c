@@ -103,9 +103,11 @@ read_pem(const char *directory, const char *suffix, struct buf *out)
         int error = errno;
         (void)report_errno(path);
         if (error == ENOENT) {
-            fprintf(stderr,
-                    "Use the directory that has ca.pem and ca.key. If you have no CA yet, create "
-                    "one: quorderctl cert ca %s\n",
+            fprintf(stderr, "Use the directory that has ca.pem and ca.key.\n");
+        }
+        /* If only the key is missing, `cert ca` would replace a certificate that clients trust. */
+        if (error == ENOENT && strcmp(suffix, "pem") == 0) {
+            fprintf(stderr, "If you have no CA yet, create one: quorderctl cert ca %s\n",
                     directory);
         }
         return EXIT_ERROR;

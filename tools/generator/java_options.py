@@ -45,7 +45,7 @@ RENAMED = {"consistency": "local", "id": "order", "retry_ms": "retries", "wait_m
 
 # `%s` is the parameter's sentence in the table of methods.
 SENTENCES = {
-    "consistency": "Lets any node answer from its own copy, which may be stale.",
+    "consistency": "Lets any node respond from its own copy, which may be stale.",
     "min_seq": "%s A local read then sees the write whose receipt has this `seq`.",
     "request_id": "%s The default is random, and covers only the retries of this call.",
     "match": "%s They must be indexed or unique.",

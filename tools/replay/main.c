@@ -103,7 +103,7 @@ print_replay_help(void)
            "  quorder-replay orders.csv\n"
            "  quorder-replay orders.csv --made 2000 --rate 500 --acknowledged acks.jsonl\n"
            "  quorder-replay --made 10000 --seed 7 -o json\n\n"
-           "A second run with the same file does not repeat events that were acknowledged, but "
+           "A second run with the same file does not duplicate events that were acknowledged, but "
            "an\nevent that was refused before may now be accepted. To create new orders, use "
            "--prefix.\n\n"
            "Exit status: 0 if every order reached its status or its refusal is reported, 1 if "

@@ -99,11 +99,12 @@ report_missing_attribute(struct draft *draft, uint16_t state, uint16_t attribute
         }
         struct attribute_set after = held_after(draft, edge->rule, held[edge->from]);
         if (!set_contains(&after, attribute)) {
-            (void)DRAFT_ERROR(
-                draft, item,
-                "event `%s` from `%s` may lead here without `%s`: require it in an earlier event",
-                CHECK_NAME(draft, events, edge->event), CHECK_NAME(draft, states, edge->from),
-                CHECK_NAME(draft, attributes, attribute));
+            (void)DRAFT_ERROR(draft, item,
+                              "event `%s` from `%s` may lead here without `%s`: require it in that "
+                              "event or an earlier one",
+                              CHECK_NAME(draft, events, edge->event),
+                              CHECK_NAME(draft, states, edge->from),
+                              CHECK_NAME(draft, attributes, attribute));
             return;
         }
     }

@@ -40,7 +40,7 @@ warn_of_stake(struct draft *draft, const struct node *place, const struct defini
     static const char *const consequences[STAKES] = {
         [STAKE_ID] = "aim an effect at any order: do not accept it",
         [STAKE_OWNER] = "give the order to another owner: accept it only if you intend that",
-        [STAKE_MONEY] = "set an amount of money: accept it only if you intend that",
+        [STAKE_MONEY] = "set an amount of money: accept it only if intended",
         [STAKE_SUPPLY] = "change a capacity: accept it only if you intend that",
         [STAKE_HELD_SUM] = "hold resources without a limit: limit the total with `max` or `when`",
         [STAKE_HELD] = "hold resources without a limit: add one with `max` or `when`",

@@ -63,7 +63,7 @@ warn_of_absent_names(struct draft *draft, const struct attribute_set *held)
                 !set_contains(&held[s], kind->attribute)) {
                 (void)DRAFT_WARNING(draft, draft->state_nodes[s].holds,
                                     "an order may arrive here without `%s`, and then holds no "
-                                    "`%s`: require it in an earlier event",
+                                    "`%s`: require it in the events that lead here",
                                     CHECK_NAME(draft, attributes, kind->attribute),
                                     CHECK_NAME(draft, kinds, i));
             }

@@ -46,10 +46,10 @@ prepare_upgrade(struct node *node, struct request *request, const struct wire_re
     }
     bool is_one = list_old_members(node, members, sizeof members) == 1;
     (void)snprintf(message, sizeof message,
-                   is_one ? "Member %s does not run this release yet, or does not respond: upgrade "
-                            "and start it first."
-                          : "Members %s do not run this release yet, or do not respond: upgrade "
-                            "and start them first.",
+                   is_one ? "Member %s does not run this release yet, or does not respond: start "
+                            "it with this release first."
+                          : "Members %s do not run this release yet, or do not respond: start them "
+                            "with this release first.",
                    members);
     request_refuse_field(node, request, "level", message);
     return false;

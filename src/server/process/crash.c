@@ -65,7 +65,8 @@ map_file(const char *directory)
     }
     if (read(fd, &last, sizeof last) == (ssize_t)sizeof last && last.index != 0) {
         log_line(LOG_WARN, "entry_interrupted",
-                 "log_index=%llu command=%u text=\"the previous process exited during this entry. "
+                 "log_index=%llu command=%u text=\"the previous process crashed or was killed "
+                 "during this entry. "
                  "If every start names the same one, see docs/operate/runbooks/fatal-entry.md\"",
                  last.index, last.command);
     }

@@ -300,13 +300,14 @@ print_start(const struct recovery *recovery, const char *cluster_id)
     const char *address = recovery->original.address;
     /* The member's usual settings and address lead to the original cluster. */
     if (recovery->is_drill || recovery->was_removed) {
-        (void)printf("\nStart this node on a free port that real clients do not use:\n"
-                     "  quorderd --data %s --listen 127.0.0.1:PORT\n"
-                     "Connect to it with:\n"
-                     "  quorderctl -e 127.0.0.1:PORT --cluster %s ...\n"
-                     "If it is closed or uses access control, add --secret-file to both.\n"
-                     "The secret can be a new one.\n",
-                     recovery->directory, cluster_id);
+        (void)printf(
+            "\nAs the directory's owner, start this node on a port that real clients do not use:\n"
+            "  quorderd --data %s --listen 127.0.0.1:PORT\n"
+            "Connect to it with:\n"
+            "  quorderctl -e 127.0.0.1:PORT --cluster %s ...\n"
+            "If it is closed or uses access control, add --secret-file to both.\n"
+            "The secret can be a new one.\n",
+            recovery->directory, cluster_id);
         return;
     }
     (void)printf("\nStart this member with its usual settings, such as --config or --secret-file:\n"

@@ -186,7 +186,7 @@ read_resource_history(struct reading *reading)
     }
     if (!counts) {
         reading_fail_field(reading, "kind",
-                           "This kind of resources has names, not counts, so it has no history.");
+                           "This resource kind has names, not counts, so it has no history.");
         return;
     }
     wire_put_result(reading->out, wire->msgid);

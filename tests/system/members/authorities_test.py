@@ -67,3 +67,14 @@ class Authorities(harness.Test):
         ends = {harness.output(["openssl", "x509", "-noout", "-enddate", "-in", files.cert(name)])
                 for name in ("ca", "db1")}
         self.assertEqual(len(ends), 1, ends)
+
+    def test_cert_make_never_advises_replacing_a_ca(self):
+        directory = self.cluster.directory / "without-key"
+
+        def advice():
+            return harness.run([CTL, "cert", "make", directory, "db1"], capture_output=True, text=True).stderr
+
+        self.assertIn(f"quorderctl cert ca {directory}", advice())
+        harness.run([CTL, "cert", "ca", directory], check=True)
+        (directory / "ca.key").unlink()
+        self.assertRegex(advice(), r"Use the directory that has ca.pem and ca.key.\n$")

@@ -216,8 +216,7 @@ warns_about_rules_without_effect(void **state)
              "  end: {from: B, to: C}\n",
         "warning 9:13 no state holds `stock`: add `holds: [stock]` to the states that use it\n"
         "warning 11:7 an order may arrive here without `truck`, and then holds no `truck`: require "
-        "it "
-        "in an earlier event\n"
+        "it in the events that lead here\n"
         "warning 15:30 `actor` is verified only while access control is on\n"
         "warning 15:38 `id` is a keyword here: for the attribute write `id` in backquotes\n"
         "warning 15:42 event `go` is refused if an order in `A` already has another `once`, which "
@@ -346,7 +345,7 @@ warns_if_a_new_version_holds_resources_that_live_orders_do_not(void **state)
         "resources: {car: car}\nstates:\n  A: {holds: [car]}\n  C: {final: true}\n"
         "events: {end: {from: A, to: C}}\n",
         "warning 7:7 an order may arrive here without `car`, and then holds no `car`: require it "
-        "in an earlier event\n"
+        "in the events that lead here\n"
         "warning 7:7 the live orders of older versions (3) do not hold `car` here, so other "
         "orders may take it: migrate them to this version\n");
     machine_close(machines[0]);

@@ -70,8 +70,9 @@ static const struct {
     {QO_CODE_REQUEST_ID_REUSED,
      "Check with quorderctl order history whether this was done already. Only a separate action "
      "needs a new request id."},
-    {QO_CODE_POSITION_LOST, "Read the orders again, then continue from the given position. For a "
-                            "consumer, use quorderctl consumer reset NAME --from-seq N."},
+    {QO_CODE_POSITION_LOST,
+     "Read the orders again, then continue from the given position. For an existing consumer, run "
+     "quorderctl consumer reset NAME --from-seq N, then consumer start NAME."},
 };
 
 static bool
@@ -120,7 +121,7 @@ find_advice(const struct ctl *ctl, const struct qo_failure *failure)
     }
     if (failure->code == QO_CODE_FORBIDDEN && strcmp(failure->needs, "role") == 0) {
         return "An administrator can change this with quorderctl access put. A role under `owners` "
-               "counts only if --actor owns the order.";
+               "applies only if --actor owns the order.";
     }
     if (failure->code == QO_CODE_VERSION_CONFLICT && ctl->exec != NULL) {
         return "The result of the program is ignored. The job runs again if the order returns to "

@@ -172,10 +172,10 @@ const struct option_spec option_specs[] = {
      "repeatable"},
     {KEY_LEAVE, 0, "leave", "MACHINE=STATE",
      "leave created orders unchanged if they are in this final state;\n"
-     "safe for a sent notice, not for a paid refund; repeatable"},
+     "right for a sent notice, wrong for a paid refund; repeatable"},
     {KEY_REFIRE, 0, "refire", "EVENT",
      "let this timeout, which does not change the state, fire again;\n"
-     "safe for a reminder, not for a late fee; repeatable"},
+     "right for a reminder, wrong for a late fee; repeatable"},
     {KEY_RESTORED, 0, "restored", "FILE", "write the restored orders to FILE as JSON Lines"},
     {KEY_AGAIN, 0, "again", NULL, "deliver the given events again, even if they are done"},
     {KEY_MAY, 0, "may", "LIST",

@@ -14,7 +14,7 @@ has_string(json_t *member, const char *key, const char *text)
     return value != NULL && strcmp(value, text) == 0;
 }
 
-/* Returns what is wrong with a member, such as "does not answer", or NULL. */
+/* Returns what is wrong with a member, such as "does not respond", or NULL. */
 static const char *
 find_fault(json_t *member)
 {
@@ -52,7 +52,7 @@ is_disk_low(json_t *member)
 /* Counts of members. Only voters count for a majority. Spares (members that have joined but have
  * not copied the data yet) do not affect the cluster's health. */
 struct census {
-    struct buf faults; /* "member 3 does not answer; " */
+    struct buf faults; /* "member 3 does not respond; " */
     size_t voters, healthy_voters, low_voters, spares;
     bool is_leader_low;
 };

@@ -129,7 +129,7 @@ class Node:
 
     def fault(self, next: Literal["lost_answer", "unavailable"]) -> None:  # pylint: disable=redefined-builtin
         """Makes the next write of any client fail once. With "lost_answer" the node executes the write and
-        closes the connection; with "unavailable" it rejects the write. Clients repeat the call."""
+        closes the connection; with "unavailable" it rejects the write. Clients retry the call."""
         self._control.call("test.fault", {"next": next})
 
     def stop(self) -> None:

@@ -73,8 +73,8 @@
 #define FEATURE_OWN_CAPACITY LEVEL_6
 #define FEATURE_RESOURCE_JOURNAL LEVEL_6 /* The store has a journal of resources. */
 #define FEATURE_NEWEST_TOKEN LEVEL_6     /* `newest_token` for principals with several tokens. */
-/* A dry run needs the right `read`, and the status a principal. A stored refusal conceals as much
- * as its answer. */
+/* A dry run needs the permission `read`, and the status a principal. A stored refusal conceals as
+ * much as its answer. */
 #define FEATURE_GUARDED_DETAILS LEVEL_6
 #define FEATURE_SILENT_HOLD_MOVES LEVEL_6 /* Moving a hold leaves no audit record. */
 /* Consumers have `enters`, `match`, `include`, `concurrency`, `headers`, pauses, `lost`, pages,

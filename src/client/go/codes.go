@@ -7,7 +7,7 @@ const (
 	// The message is invalid, or a parameter is missing, unknown, out of its range or of the wrong
 	// type.
 	ErrBadRequest Code = "bad_request"
-	// The node does not have this method, or not at the cluster's level.
+	// The node does not have this method, or the method needs a higher cluster level.
 	ErrUnknownMethod Code = "unknown_method"
 	// The token is missing, invalid or revoked.
 	ErrUnauthorized Code = "unauthorized"
@@ -17,8 +17,8 @@ const (
 	ErrNotFound Code = "not_found"
 	// Another request has created the order.
 	ErrAlreadyExists Code = "already_exists"
-	// The state of the order does not accept the event, or only under a condition, or the machine has
-	// no such event.
+	// The state of the order does not accept the event, the event's condition is false, or the machine
+	// has no such event.
 	ErrInvalidTransition Code = "invalid_transition"
 	// The expected version, state or capacity differs from the current one.
 	ErrVersionConflict Code = "version_conflict"
@@ -26,12 +26,13 @@ const (
 	ErrInvalidAttribute Code = "invalid_attribute"
 	// Another live order has the same value of a unique attribute.
 	ErrNotUnique Code = "not_unique"
-	// The request id belongs to another request, whose event and time the message names.
+	// The request id was already used for a different request. The message names that request's event
+	// and time.
 	ErrRequestIDReused Code = "request_id_reused"
 	// Other orders use the whole capacity of the resource.
 	ErrResourceTaken Code = "resource_taken"
-	// The order needs more of a resource than is available, including the units that it already holds,
-	// or it removes more than the capacity.
+	// The order needs more of a resource than is available, even counting the units that it already
+	// holds, or its event removes more units than exist.
 	ErrInsufficient Code = "insufficient"
 	// The definition is invalid.
 	ErrInvalidMachine Code = "invalid_machine"
@@ -47,7 +48,8 @@ const (
 	ErrUnavailable Code = "unavailable"
 	// The time limit expired during a read, or before a write was proposed.
 	ErrTimeout Code = "timeout"
-	// A queue, a rate or the disk of the cluster is at its limit. Nothing was proposed.
+	// The cluster has reached a queue limit or a rate limit, or is low on disk space. Nothing was
+	// proposed.
 	ErrOverloaded Code = "overloaded"
 	// A node has a bug, and has logged the cause.
 	ErrInternal Code = "internal"

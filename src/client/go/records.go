@@ -66,7 +66,8 @@ type Order struct {
 	AppliedSeq int64 `json:"applied_seq,omitempty"`
 	// Only from `order.amend` with `explain`, unless it is a retry.
 	Hazards []Hazard `json:"hazards,omitempty"`
-	// Only from `order.take`: 1, plus the number of consecutive takes that have failed.
+	// Only from `order.take`: the number of this attempt. It starts at 1, and increases with each
+	// consecutive failure.
 	Attempt int64 `json:"attempt,omitempty"`
 }
 
@@ -116,15 +117,16 @@ type Event struct {
 	Trace string `json:"trace,omitempty"`
 	// The attributes that the event set, with nil for removed ones.
 	Attributes Attributes `json:"attributes"`
-	// If this event is an effect of another order's event: that event.
+	// Only for an effect: the other order's event that caused it.
 	Cause *Cause `json:"cause,omitempty"`
 	// The first 16 optional effects that were refused.
 	NotDone []NotDone `json:"not_done,omitempty"`
 	// The changes in free resources, such as `{"stock": {"soup": -2}}`.
 	Resources map[string]map[string]int64 `json:"resources,omitempty"`
-	// The resources with counts whose capacity or held amount the event has changed.
+	// The new stock levels of each counted resource whose capacity or held amount the event has
+	// changed.
 	Levels map[string]map[string]Level `json:"levels,omitempty"`
-	// Next to `owners`: the owners that have lost the order through this event, if any.
+	// Only with `owners`: the actors that no longer own the order because of this event, if any.
 	FormerOwners []string `json:"former_owners,omitempty"`
 	// True if `levels`, and possibly `resources` or `not_done`, were omitted so that the event fits
 	// into a message.
@@ -134,16 +136,16 @@ type Event struct {
 	// The old name, if the migration has renamed the state. `from` and `to` then both have the new
 	// name.
 	RenamedFrom string `json:"renamed_from,omitempty"`
-	// True if this migration has at most added or renamed values, and has replaced, merged or dropped
-	// none.
+	// True if this migration has not replaced, merged or dropped any value. It may have added or
+	// renamed values.
 	KeepsValues bool `json:"keeps_values,omitempty"`
 	// If this `@amend` is an undo: the `seq` of the order's earliest event that it reverts.
 	Undoes int64 `json:"undoes,omitempty"`
-	// Its position in its atomic batch, from 0. The events of a batch are consecutive, and their
-	// effects follow.
+	// The position of the event's operation in its atomic batch, from 0. The events of a batch are
+	// consecutive, and their effects follow.
 	Operation int64 `json:"operation,omitempty"`
-	// The number of operations in its atomic batch or `consumer.done`; 1 for any other event, also for
-	// an effect. Both keys are missing for owners, and from nodes before 0.7.0.
+	// The number of operations in its atomic batch or `consumer.done`; 1 for any other event, including
+	// an effect. Owners receive neither this key nor `operation`.
 	Operations int64 `json:"operations,omitempty"`
 }
 
@@ -153,7 +155,7 @@ type IncludedOrder struct {
 	State string `json:"state"`
 	// The version of its last event.
 	Version int64 `json:"version"`
-	// Those of its attributes that `include` names.
+	// The attributes that the consumer's `include` lists.
 	Attributes Attributes `json:"attributes"`
 }
 
@@ -201,7 +203,7 @@ type Resource struct {
 	HeldBy string `json:"held_by,omitempty"`
 }
 
-// Hazard is one kind of consequence for orders.
+// Hazard is one kind of consequence that a migration or an amendment has for orders.
 type Hazard struct {
 	// Such as `timeout` or `stock`.
 	Kind string `json:"kind"`
@@ -209,10 +211,10 @@ type Hazard struct {
 	Orders int64 `json:"orders"`
 	// Up to five of their ids.
 	Examples []string `json:"examples"`
-	// Descriptions for people, each with its number of orders.
+	// Human-readable descriptions, each with the number of orders that it applies to.
 	Reasons map[string]int64 `json:"reasons"`
-	// The narrowest word that accepts all these reasons: `kind`, or from level 11 on `rules` if
-	// `enters` has only changed rules. Nodes before 0.7.0 omit this key.
+	// The narrowest value of `accept` that covers all these reasons. It equals `kind`, except that it
+	// is `rules` if changed rules are the only reasons for `enters`.
 	Consent string `json:"consent,omitempty"`
 }
 
@@ -272,7 +274,8 @@ type Erasure struct {
 		// Its values of the attributes in `match`.
 		Attributes Attributes `json:"attributes"`
 	} `json:"selected,omitempty"`
-	// In a dry run: the spellings among which the caller must choose. Until then, nothing is erased.
+	// In a dry run: the different spellings that `match` has found. Nothing is erased until the caller
+	// chooses among them with the parameter `spellings`.
 	Spellings []string `json:"spellings,omitempty"`
 }
 
@@ -296,7 +299,7 @@ type Machine struct {
 	Checksum string `json:"checksum"`
 	// Only from `machine.get`. The definition, in YAML.
 	Source string `json:"source,omitempty"`
-	// Only from `machine.get`. The names of its events, sorted. Nodes before 0.5.0 omit this key.
+	// Only from `machine.get`. The names of its events, sorted.
 	Events []string `json:"events,omitempty"`
 	// Only from `machine.put`. False if there was nothing to change.
 	Changed bool `json:"changed,omitempty"`
@@ -353,9 +356,9 @@ type Retention struct {
 		Machine string `json:"machine"`
 		// The period as in the definition, such as `400d`; empty: forever.
 		Keep string `json:"keep"`
-		// The first position of a feed of this machine alone.
+		// The earliest feed position from which all events of this machine still exist.
 		FirstSeq int64 `json:"first_seq"`
-		// The number of ended orders whose period is over, up to 20,000.
+		// The number of ended orders whose retention period has expired, up to 20,000.
 		Orders int `json:"orders"`
 		// False if there are more such orders.
 		Complete bool `json:"complete"`
@@ -382,7 +385,8 @@ type ConsumerChange struct {
 	Changed bool `json:"changed"`
 	// Only for a new consumer with a `url`: the version that the cluster chose, if it is not 1.
 	SecretVersion int64 `json:"secret_version,omitempty"`
-	// Sentences about removed events that the consumer misses, and about names that no definition has.
+	// Warnings about removed events that the consumer will miss, and about names that no definition
+	// has.
 	Warnings []string `json:"warnings"`
 }
 
@@ -393,10 +397,11 @@ type Consumer struct {
 	Stopped *string `msgpack:"stopped"`
 	// True if it is blocked after too many failures.
 	Blocked bool `msgpack:"blocked"`
-	// Events that are not done, up to 10,000, except those of orders that wait for a failed event.
+	// The number of unprocessed events, up to 10,000. It excludes events that wait behind a failed
+	// event of their order.
 	Lag int `msgpack:"lag"`
-	// The time of the first of these events, or of the consumer's position if the count gave up before
-	// it found one.
+	// The time of the oldest event in `lag`. If counting stopped before it found one, the time of the
+	// event at the consumer's position.
 	OldestAt time.Time `msgpack:"oldest_at"`
 	// The number of orders that wait for a retry.
 	Parked int `msgpack:"parked"`
@@ -406,7 +411,7 @@ type Consumer struct {
 	Lost int `msgpack:"lost"`
 	// The distinct `actor`s of up to 256 workers that wait for events now.
 	Waiting []string `msgpack:"waiting"`
-	// True if the count has given up or was skipped, so that `lag` may be too low.
+	// True if counting stopped early or was skipped, so that `lag` may be too low.
 	LagIncomplete bool `msgpack:"lag_incomplete,omitempty"`
 	// The leases of its workers.
 	Leases []Lease `msgpack:"leases"`
@@ -450,24 +455,25 @@ type Status struct {
 	NodeID int64 `json:"node_id"`
 	// The address of the leader, if the node knows it.
 	Leader string `json:"leader"`
-	// The term of Raft, which each election raises.
+	// The Raft term, which increases with each election.
 	Term int64 `json:"term"`
 	// The epoch of the feed.
 	Epoch int64 `json:"epoch"`
 	// The number of shards of the feed.
 	Shards int `json:"shards"`
-	// The level that this node has executed. A node that is not ready may report a lower one than the
-	// cluster has.
+	// The cluster level, according to the log entries that this node has executed. A node that is not
+	// ready may report a lower one than the cluster has.
 	Level int `json:"level"`
 	// All members.
 	Members []Member `json:"members"`
 	// A hash of all results so far.
 	Digest Digest `json:"digest"`
-	// Figures about the node's store. Their names may change between releases.
+	// Statistics of the node's store. Their names may change between releases.
 	Store map[string]int64 `json:"store"`
 	// Seconds since the node started.
 	UptimeS int64 `json:"uptime_s"`
-	// How far the time of the log is ahead of the clocks of a majority; 0 except on the leader.
+	// How far the cluster's time, as recorded in the log, is ahead of the clocks of a majority of
+	// members; 0 except on the leader.
 	TimeAheadMS int64 `json:"time_ahead_ms"`
 	// Only on the leader: the pending `member.change`.
 	Change *MemberChange `json:"change,omitempty"`
@@ -484,7 +490,7 @@ type Status struct {
 type OlderTool struct {
 	// The program.
 	Name string `json:"name"`
-	// Its release; empty before 0.4.0.
+	// Its release; empty if the tool does not report it.
 	Version string `json:"version"`
 	// The `host:port` of one of its connections.
 	Address string `json:"address"`
@@ -496,7 +502,7 @@ type Member struct {
 	ID int64 `json:"id"`
 	// Its `host:port`.
 	Address string `json:"address"`
-	// `voter`, `standby` (replicates without a vote) or `spare` (has no state yet).
+	// `voter`, `standby` (replicates without a vote) or `spare` (has no data yet).
 	Role string `json:"role"`
 	// As the leader sees it: `leader`, `follower`, `candidate`, `unreachable` or `needs_rebuild`.
 	State string `json:"state"`
@@ -510,18 +516,17 @@ type Member struct {
 	CommittedIndex int64 `json:"committed_index"`
 	// Free bytes on its disk.
 	Disk int64 `json:"disk"`
-	// The bytes that it keeps free.
+	// The disk space that it keeps free, in bytes.
 	DiskReserve int64 `json:"disk_reserve"`
 	// Milliseconds by which its clock is ahead of the median of all clocks, if known.
 	Clock int64 `json:"clock,omitempty"`
-	// While it fetches the state of another member: the bytes so far.
+	// While it fetches a snapshot from another member: the bytes received so far.
 	Fetched int64 `json:"fetched,omitempty"`
 	// The bytes to fetch in total.
 	Fetching int64 `json:"fetching,omitempty"`
 	// The bytes that it fetches per second.
 	FetchRate int64 `json:"fetch_rate,omitempty"`
-	// While its state differs from that of the called node: a log entry after which their digests
-	// differ.
+	// Only if it has diverged from the called node: a log entry after which their digests differ.
 	DiffersAt int64 `json:"differs_at,omitempty"`
 	// True if it leads only while no other voter can; otherwise missing.
 	LeadsLast bool `json:"leads_last,omitempty"`

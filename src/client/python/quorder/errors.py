@@ -70,7 +70,7 @@ class BadRequest(Refused):
 
 
 class UnknownMethod(Refused):
-    """The node does not have this method, or not at the cluster's level."""
+    """The node does not have this method, or the method needs a higher cluster level."""
 
     number, code = 101, "unknown_method"
     method: str  # The name of the method.
@@ -87,8 +87,8 @@ class Forbidden(Refused):
     """The principal is not permitted to do this."""
 
     number, code = 103, "forbidden"
-    # The missing permission, or "role", "machine" (it may not use orders of this machine) or "tls" (the node
-    # requires TLS).
+    # The name of the missing permission. It can also be "role" (a role is missing), "machine" (the principal
+    # may not use orders of this machine) or "tls" (the node requires TLS).
     needs: str
 
     @property
@@ -115,8 +115,8 @@ class AlreadyExists(Refused):
 
 
 class InvalidTransition(Refused):
-    """The state of the order does not accept the event, or only under a condition, or the machine has no such
-    event."""
+    """The state of the order does not accept the event, the event's condition is false, or the machine has no
+    such event."""
 
     number, code = 202, "invalid_transition"
     # details["from"]: The state of the order; None for a creation.
@@ -142,7 +142,9 @@ class InvalidAttribute(Refused):
     """An attribute breaks a rule of the definition."""
 
     number, code = 204, "invalid_attribute"
-    attribute: str  # The name of the attribute; in definitions without rules, the first invalid one by name.
+    # The name of the attribute. If several are invalid and the definition has no rules, the one whose name
+    # sorts first, byte by byte.
+    attribute: str
     # The rule: "missing", "type", "enum", "immutable", "not_accepted", "undeclared", "has", "min" or "max".
     why: str
 
@@ -156,7 +158,8 @@ class NotUnique(Refused):
 
 
 class RequestIdReused(Refused):
-    """The request id belongs to another request, whose event and time the message names."""
+    """The request id was already used for a different request. The message names that request's event and
+    time."""
 
     number, code = 206, "request_id_reused"
     seq: int  # The number of the event of that request.
@@ -171,8 +174,8 @@ class ResourceTaken(Refused):
 
 
 class Insufficient(Refused):
-    """The order needs more of a resource than is available, including the units that it already holds, or it
-    removes more than the capacity."""
+    """The order needs more of a resource than is available, even counting the units that it already holds, or
+    its event removes more units than exist."""
 
     number, code = 208, "insufficient"
     resource: str  # The kind and name of the resource.
@@ -222,7 +225,8 @@ class Timeout(Failed):
 
 
 class Overloaded(Failed):
-    """A queue, a rate or the disk of the cluster is at its limit. Nothing was proposed."""
+    """The cluster has reached a queue limit or a rate limit, or is low on disk space. Nothing was
+    proposed."""
 
     number, code = 400, "overloaded"
     retry_after_ms: int  # How long to wait before a retry.

@@ -64,7 +64,8 @@ class Order(Record):
     # Only from `order.amend` with `explain`, unless it is a retry. Keys: kind, orders, examples, reasons,
     # consent.
     hazards: Optional[List[Dict[str, Any]]]
-    # Only from `order.take`: 1, plus the number of consecutive takes that have failed.
+    # Only from `order.take`: the number of this attempt. It starts at 1, and increases with each consecutive
+    # failure.
     attempt: Optional[int]
     may_lack = frozenset({"applied_seq", "hazards", "attempt"})
 
@@ -88,12 +89,12 @@ class Event(Record):
     request_id: Optional[str]  # The `request_id` of the command.
     trace: Optional[str]  # The `trace` of the command.
     attributes: Dict[str, Any]  # The attributes that the event set, with None for removed ones.
-    # If this event is an effect of another order's event: that event. Keys: id, seq.
+    # Only for an effect: the other order's event that caused it. Keys: id, seq.
     cause: Optional[Dict[str, Any]]
     # The changes in free resources, such as `{"stock": {"soup": -2}}`.
     resources: Optional[Dict[str, Dict[str, int]]]
-    # The resources with counts whose capacity or held amount the event has changed. Keys: capacity, held,
-    # capacity_change, held_change.
+    # The new stock levels of each counted resource whose capacity or held amount the event has changed. Keys:
+    # capacity, held, capacity_change, held_change.
     levels: Optional[Dict[str, Dict[str, Dict[str, Any]]]]
     # The first 16 optional effects that were refused. Keys: order, event, code.
     not_done: Optional[List[Dict[str, Any]]]
@@ -102,7 +103,7 @@ class Event(Record):
     # Only from a consumer with `include`: the order when the event was leased; None if it was removed. Keys:
     # state, version, attributes.
     order: Optional[Dict[str, Any]]
-    # Next to `owners`: the owners that have lost the order through this event, if any.
+    # Only with `owners`: the actors that no longer own the order because of this event, if any.
     former_owners: Optional[List[str]]
     # True if `levels`, and possibly `resources` or `not_done`, were omitted so that the event fits into a
     # message.
@@ -110,15 +111,16 @@ class Event(Record):
     migration: Optional[bool]  # True if this `@amend` is a migration.
     # The old name, if the migration has renamed the state. `from` and `to` then both have the new name.
     renamed_from: Optional[str]
-    # True if this migration has at most added or renamed values, and has replaced, merged or dropped none.
+    # True if this migration has not replaced, merged or dropped any value. It may have added or renamed
+    # values.
     keeps_values: Optional[bool]
     # If this `@amend` is an undo: the `seq` of the order's earliest event that it reverts.
     undoes: Optional[int]
-    # Its position in its atomic batch, from 0. The events of a batch are consecutive, and their effects
-    # follow.
+    # The position of the event's operation in its atomic batch, from 0. The events of a batch are
+    # consecutive, and their effects follow.
     operation: Optional[int]
-    # The number of operations in its atomic batch or `consumer.done`; 1 for any other event, also for an
-    # effect. Both keys are missing for owners, and from nodes before 0.7.0.
+    # The number of operations in its atomic batch or `consumer.done`; 1 for any other event, including an
+    # effect. Owners receive neither this key nor `operation`.
     operations: Optional[int]
     may_lack = frozenset({"cause", "resources", "levels", "not_done", "principal", "attempt", "order",
                           "former_owners", "shortened", "migration", "renamed_from", "keeps_values", "undoes",
@@ -164,8 +166,7 @@ class Machine(Record):
     version: int  # The version of the machine.
     checksum: str  # The checksum of the definition, in hex.
     source: str  # Only from `machine.get`. The definition, in YAML.
-    # Only from `machine.get`. The names of its events, sorted. Nodes before 0.5.0 omit this key.
-    events: Optional[List[str]]
+    events: Optional[List[str]]  # Only from `machine.get`. The names of its events, sorted.
     changed: bool  # Only from `machine.put`. False if there was nothing to change.
     # Only from `machine.put`. Valid parts of the definition that may be mistakes. Keys: line, column, why.
     warnings: Optional[List[Dict[str, Any]]]
@@ -178,19 +179,20 @@ class Status(Record):
     cluster_id: str  # The id of the cluster.
     node_id: int  # The node that responded.
     leader: Optional[str]  # The address of the leader, if the node knows it.
-    term: int  # The term of Raft, which each election raises.
+    term: int  # The Raft term, which increases with each election.
     epoch: int  # The epoch of the feed.
     shards: int  # The number of shards of the feed.
     # All members. Keys: id, address, role, state, applied_index, committed_index, lag, version, disk,
     # disk_reserve, clock, fetched, fetching, fetch_rate, differs_at, leads_last.
     members: List[Dict[str, Any]]
     digest: Dict[str, Any]  # A hash of all results so far. Keys: index, value.
-    store: Dict[str, int]  # Figures about the node's store. Their names may change between releases.
+    store: Dict[str, int]  # Statistics of the node's store. Their names may change between releases.
     uptime_s: int  # Seconds since the node started.
-    # The level that this node has executed. A node that is not ready may report a lower one than the cluster
-    # has.
+    # The cluster level, according to the log entries that this node has executed. A node that is not ready
+    # may report a lower one than the cluster has.
     level: int
-    # How far the time of the log is ahead of the clocks of a majority; 0 except on the leader.
+    # How far the cluster's time, as recorded in the log, is ahead of the clocks of a majority of members; 0
+    # except on the leader.
     time_ahead_ms: int
     # Only on the leader: the pending `member.change`. Keys: action, id, address, client.
     change: Optional[Dict[str, Any]]
@@ -211,18 +213,20 @@ class Consumer(Record):
     events: Optional[List[str]]  # Only events with these names; None: all.
     lease_ms: int  # The length of a lease.
     retry_ms: List[int]  # The delay before each retry.
-    max_leases: int  # The number of leases at a time.
-    max_failures: int  # Failures in a row until it is blocked.
+    max_leases: int  # The maximum number of concurrent leases.
+    max_failures: int  # The number of consecutive failures after which the consumer is blocked.
     skip_dead: bool  # True if orders continue after dead letters.
     url: Optional[str]  # The address of the webhook; without `operate`, only its scheme, host and port.
     secret_version: int  # The version of the webhook's secret.
     stopped: Optional[str]  # The reason, if the consumer is stopped.
     blocked: bool  # True if it is blocked after too many failures.
-    lag: int  # Events that are not done, up to 10,000, except those of orders that wait for a failed event.
-    # The time of the first of these events, or of the consumer's position if the count gave up before it
-    # found one.
+    # The number of unprocessed events, up to 10,000. It excludes events that wait behind a failed event of
+    # their order.
+    lag: int
+    # The time of the oldest event in `lag`. If counting stopped before it found one, the time of the event at
+    # the consumer's position.
     oldest_at: Optional[int]
-    # True if the count has given up or was skipped, so that `lag` may be too low.
+    # True if counting stopped early or was skipped, so that `lag` may be too low.
     lag_incomplete: Optional[bool]
     parked: int  # The number of orders that wait for a retry.
     dead: int  # The number of dead letters.
@@ -233,7 +237,8 @@ class Consumer(Record):
     include: Optional[List[str]]  # The attributes in the `order` of its events; None: events have no `order`.
     concurrency: int  # Events of a lease that a worker handles at once.
     headers: Optional[Dict[str, Any]]  # The headers of the webhook; without `operate`, each value is None.
-    workers: Optional[List[str]]  # The only principals that need no `operate` to work; None: all.
+    # The principals that may act as workers without the `operate` permission; None: all.
+    workers: Optional[List[str]]
     paused_until: Optional[int]  # The end of the pause that a worker has requested.
     lost: int  # The number of failed events that retention, or the limit of dead letters, has removed.
     waiting: List[str]  # The distinct `actor`s of up to 256 workers that wait for events now.
@@ -266,7 +271,8 @@ class Erasure(Record):
     dry_run: Optional[bool]  # If true, the result is a prediction, and nothing has changed.
     # In a dry run with `match`: the orders of this page, if it has any. Keys: id, attributes.
     selected: Optional[List[Dict[str, Any]]]
-    # In a dry run: the spellings among which the caller must choose. Until then, nothing is erased.
+    # In a dry run: the different spellings that `match` has found. Nothing is erased until the caller chooses
+    # among them with the parameter `spellings`.
     spellings: Optional[List[str]]
     may_lack = frozenset({"erased", "personal", "waiting_orders", "dry_run", "selected", "spellings"})
 

@@ -33,22 +33,22 @@ public final class ConsumerConfig extends Options<ConsumerConfig> {
     return param("from_seq", fromSeq);
   }
 
-  /** The length of a lease; default: 30,000. From 1,000 to 3,600,000 ms. */
+  /** The lease duration; default: 30,000. From 1,000 to 3,600,000 ms. */
   public ConsumerConfig lease(Duration lease) {
     return param("lease_ms", lease.toMillis());
   }
 
-  /** The delay before each retry; default: 1 s, 10 s, 1 min, 10 min, 1 h. */
+  /** The backoff before each retry; default: 1 s, 10 s, 1 min, 10 min, 1 h. */
   public ConsumerConfig retries(Duration... retries) {
     return param("retry_ms", Stream.of(retries).map(Duration::toMillis).toList());
   }
 
-  /** The number of leases at a time; default: the number of shards. From 1 to 256. */
+  /** The maximum number of concurrent leases; default: the number of shards. From 1 to 256. */
   public ConsumerConfig maxLeases(int maxLeases) {
     return param("max_leases", maxLeases);
   }
 
-  /** Failures in a row until it is blocked; default: 100. From 1 to 10,000. */
+  /** Consecutive failures after which the consumer is blocked; default: 100. From 1 to 10,000. */
   public ConsumerConfig maxFailures(int maxFailures) {
     return param("max_failures", maxFailures);
   }
@@ -58,7 +58,7 @@ public final class ConsumerConfig extends Options<ConsumerConfig> {
     return param("skip_dead", skipDead);
   }
 
-  /** The address that receives the events. Gateways deliver them as webhooks. */
+  /** The webhook URL that receives the events. Gateways deliver them as webhooks. */
   public ConsumerConfig url(String url) {
     return param("url", url);
   }
@@ -73,7 +73,7 @@ public final class ConsumerConfig extends Options<ConsumerConfig> {
     return param("enters", List.of(enters));
   }
 
-  /** Omit events "@import". */
+  /** Omit "@import" events. */
   public ConsumerConfig skipImported() {
     return param("skip_imported", true);
   }
@@ -88,7 +88,7 @@ public final class ConsumerConfig extends Options<ConsumerConfig> {
     return param("include", List.of(include));
   }
 
-  /** Events of a lease that a worker handles at once; default: 1. From 1 to 256. */
+  /** Events of a lease that a worker handles concurrently; default: 1. From 1 to 256. */
   public ConsumerConfig concurrency(int concurrency) {
     return param("concurrency", concurrency);
   }
@@ -98,7 +98,10 @@ public final class ConsumerConfig extends Options<ConsumerConfig> {
     return param("headers", headers);
   }
 
-  /** The only principals that need no {@code operate} to work; default: no change. */
+  /**
+   * The only principals that may act as workers without the {@code operate} permission; default: no
+   * change.
+   */
   public ConsumerConfig workers(String... workers) {
     return param("workers", List.of(workers));
   }

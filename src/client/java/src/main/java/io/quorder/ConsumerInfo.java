@@ -14,10 +14,10 @@ import java.util.Map;
  * @param lease The length of a lease.
  * @param stopped The reason, if the consumer is stopped.
  * @param blocked True if it is blocked after too many failures.
- * @param lag Events that are not done, up to 10,000, except those of orders that wait for a failed
- *     event.
- * @param oldestAt The time of the first of these events, or of the consumer's position if the count
- *     gave up before it found one.
+ * @param lag The number of unprocessed events, up to 10,000. It excludes events that wait behind a
+ *     failed event of their order.
+ * @param oldestAt The time of the oldest event in {@code lag}. If counting stopped before it found
+ *     one, the time of the event at the consumer's position.
  * @param parked The number of orders that wait for a retry.
  * @param dead The number of dead letters.
  * @param fields All keys, as the node sent them.
@@ -69,13 +69,13 @@ public record ConsumerInfo(
     return from.durations("retry_ms");
   }
 
-  /** The number of leases at a time. */
+  /** The maximum number of concurrent leases. */
   public long maxLeases() {
     Fields from = new Fields(fields);
     return from.integer("max_leases");
   }
 
-  /** Failures in a row until it is blocked. */
+  /** The number of consecutive failures after which the consumer is blocked. */
   public long maxFailures() {
     Fields from = new Fields(fields);
     return from.integer("max_failures");
@@ -99,7 +99,7 @@ public record ConsumerInfo(
     return from.integer("secret_version");
   }
 
-  /** True if the count has given up or was skipped, so that {@code lag} may be too low. */
+  /** True if counting stopped early or was skipped, so that {@code lag} may be too low. */
   public boolean lagIncomplete() {
     Fields from = new Fields(fields);
     return from.bool("lag_incomplete");
@@ -147,7 +147,7 @@ public record ConsumerInfo(
     return from.isNil("headers") ? null : from.map("headers");
   }
 
-  /** The only principals that need no {@code operate} to work; null: all. */
+  /** The principals that may act as workers without the {@code operate} permission; null: all. */
   public List<String> workers() {
     Fields from = new Fields(fields);
     return from.isNil("workers") ? null : from.strings("workers");

@@ -12,7 +12,7 @@ public final class CountOptions extends Options<CountOptions> {
     return param("match", match);
   }
 
-  /** Lets any node answer from its own copy, which may be stale. */
+  /** Lets any node respond from its own copy, which may be stale. */
   public CountOptions local() {
     return param("consistency", "local");
   }

@@ -19,8 +19,8 @@ import java.util.Objects;
  * @param dryRun If true, the result is a prediction, and nothing has changed.
  * @param selected In a dry run with {@code match}: the orders of this page, if it has any. Keys:
  *     {@code id}, {@code attributes}.
- * @param spellings In a dry run: the spellings among which the caller must choose. Until then,
- *     nothing is erased.
+ * @param spellings In a dry run: the different spellings that {@code match} has found. Nothing is
+ *     erased until the caller chooses among them with the parameter {@code spellings}.
  */
 public record Erasure(
     long forgotten,

@@ -79,7 +79,7 @@ public record Event(
     return from.string("kind");
   }
 
-  /** If this event is an effect of another order's event: that event. If it is missing: null. */
+  /** Only for an effect: the other order's event that caused it. If it is missing: null. */
   public Cause cause() {
     Fields from = new Fields(fields);
     return from.object("cause", Cause::of);
@@ -91,7 +91,10 @@ public record Event(
     return from.mapOf("resources");
   }
 
-  /** The resources with counts whose capacity or held amount the event has changed. */
+  /**
+   * The new stock levels of each counted resource whose capacity or held amount the event has
+   * changed.
+   */
   public Map<String, Map<String, Level>> levels() {
     Fields from = new Fields(fields);
     return from.objectsByKind("levels", Level::of);
@@ -109,7 +112,10 @@ public record Event(
     return from.string("principal");
   }
 
-  /** Next to {@code owners}: the owners that have lost the order through this event, if any. */
+  /**
+   * Only with {@code owners}: the actors that no longer own the order because of this event, if
+   * any.
+   */
   public List<String> formerOwners() {
     Fields from = new Fields(fields);
     return from.strings("former_owners");
@@ -140,8 +146,8 @@ public record Event(
   }
 
   /**
-   * True if this migration has at most added or renamed values, and has replaced, merged or dropped
-   * none.
+   * True if this migration has not replaced, merged or dropped any value. It may have added or
+   * renamed values.
    */
   public boolean keepsValues() {
     Fields from = new Fields(fields);
@@ -158,8 +164,8 @@ public record Event(
   }
 
   /**
-   * Its position in its atomic batch, from 0. The events of a batch are consecutive, and their
-   * effects follow. If it is missing: 0.
+   * The position of the event's operation in its atomic batch, from 0. The events of a batch are
+   * consecutive, and their effects follow. If it is missing: 0.
    */
   public long operation() {
     Fields from = new Fields(fields);
@@ -168,8 +174,8 @@ public record Event(
 
   /**
    * The number of operations in its atomic batch or {@code consumer.done}; 1 for any other event,
-   * also for an effect. Both keys are missing for owners, and from nodes before 0.7.0. If it is
-   * missing: 0.
+   * including an effect. Owners receive neither this key nor {@code operation}. If it is missing:
+   * 0.
    */
   public long operations() {
     Fields from = new Fields(fields);

@@ -40,7 +40,7 @@ public final class FeedOptions extends Options<FeedOptions> {
     return param("shards", List.of(shards));
   }
 
-  /** Omit events "@import". */
+  /** Omit "@import" events. */
   public FeedOptions skipImported() {
     return param("skip_imported", true);
   }

@@ -13,8 +13,8 @@ public final class ForbiddenException extends RefusedException {
   }
 
   /**
-   * The missing permission, or "role", "machine" (it may not use orders of this machine) or "tls"
-   * (the node requires TLS).
+   * The name of the missing permission. It can also be "role" (a role is missing), "machine" (the
+   * principal may not use orders of this machine) or "tls" (the node requires TLS).
    */
   public String needs() {
     return fields().string("needs");

@@ -12,7 +12,7 @@ public final class ForgetOptions extends Options<ForgetOptions> {
     return param("actor", actor);
   }
 
-  /** Of the orders that a loose index finds, only those with these spellings. */
+  /** With a loose index, only the orders with these spellings. */
   public ForgetOptions spellings(String... spellings) {
     return param("spellings", List.of(spellings));
   }

@@ -15,7 +15,7 @@ public final class HistoryOptions extends Options<HistoryOptions> {
     return param("descending", true);
   }
 
-  /** Lets any node answer from its own copy, which may be stale. */
+  /** Lets any node respond from its own copy, which may be stale. */
   public HistoryOptions local() {
     return param("consistency", "local");
   }

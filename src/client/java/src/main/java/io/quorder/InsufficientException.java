@@ -3,8 +3,8 @@
 package io.quorder;
 
 /**
- * The order needs more of a resource than is available, including the units that it already holds,
- * or it removes more than the capacity.
+ * The order needs more of a resource than is available, even counting the units that it already
+ * holds, or its event removes more units than exist.
  */
 public final class InsufficientException extends RefusedException {
   private static final long serialVersionUID = 1L;

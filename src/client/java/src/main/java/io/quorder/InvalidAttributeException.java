@@ -10,7 +10,10 @@ public final class InvalidAttributeException extends RefusedException {
     super(fault);
   }
 
-  /** The name of the attribute; in definitions without rules, the first invalid one by name. */
+  /**
+   * The name of the attribute. If several are invalid and the definition has no rules, the one
+   * whose name sorts first, byte by byte.
+   */
   public String attribute() {
     return fields().string("attribute");
   }

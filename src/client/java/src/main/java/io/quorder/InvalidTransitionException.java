@@ -5,8 +5,8 @@ package io.quorder;
 import java.util.List;
 
 /**
- * The state of the order does not accept the event, or only under a condition, or the machine has
- * no such event.
+ * The state of the order does not accept the event, the event's condition is false, or the machine
+ * has no such event.
  */
 public final class InvalidTransitionException extends RefusedException {
   private static final long serialVersionUID = 1L;

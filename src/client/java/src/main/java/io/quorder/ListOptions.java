@@ -47,7 +47,7 @@ public final class ListOptions extends Options<ListOptions> {
     return param("descending", true);
   }
 
-  /** Lets any node answer from its own copy, which may be stale. */
+  /** Lets any node respond from its own copy, which may be stale. */
   public ListOptions local() {
     return param("consistency", "local");
   }

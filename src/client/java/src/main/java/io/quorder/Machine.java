@@ -16,8 +16,7 @@ import java.util.Objects;
  * @param changed Only from {@code machine.put}. False if there was nothing to change.
  * @param warnings Only from {@code machine.put}. Valid parts of the definition that may be
  *     mistakes. Keys: {@code line}, {@code column}, {@code why}.
- * @param events Only from {@code machine.get}. The names of its events, sorted. Nodes before 0.5.0
- *     omit this key.
+ * @param events Only from {@code machine.get}. The names of its events, sorted.
  */
 public record Machine(
     String machine,

@@ -24,8 +24,8 @@ import java.util.Objects;
  * @param allowed The events that its state accepts, sorted.
  * @param deadline The timeout of its state.
  * @param hazards Only from {@code order.amend} with {@code explain}, unless it is a retry.
- * @param attempt Only from {@code order.take}: 1, plus the number of consecutive takes that have
- *     failed. If it is missing: 0.
+ * @param attempt Only from {@code order.take}: the number of this attempt. It starts at 1, and
+ *     increases with each consecutive failure. If it is missing: 0.
  */
 public record Order(
     String id,
@@ -167,15 +167,15 @@ public record Order(
   }
 
   /**
-   * One kind of consequence for orders.
+   * One kind of consequence that a migration or an amendment has for orders.
    *
    * @param kind Such as {@code timeout} or {@code stock}.
    * @param orders The number of orders.
    * @param examples Up to five of their ids.
-   * @param reasons Descriptions for people, each with its number of orders.
-   * @param consent The narrowest word that accepts all these reasons: {@code kind}, or from level
-   *     11 on {@code rules} if {@code enters} has only changed rules. Nodes before 0.7.0 omit this
-   *     key. If it is missing: null.
+   * @param reasons Human-readable descriptions, each with the number of orders that it applies to.
+   * @param consent The narrowest value of {@code accept} that covers all these reasons. It equals
+   *     {@code kind}, except that it is {@code rules} if changed rules are the only reasons for
+   *     {@code enters}. If it is missing: null.
    */
   public record Hazard(
       String kind, long orders, List<String> examples, Map<String, Long> reasons, String consent) {

@@ -9,7 +9,7 @@ import java.util.Map;
  *
  * @param state The name of its state.
  * @param version The version of its last event.
- * @param attributes Those of its attributes that {@code include} names.
+ * @param attributes The attributes that the consumer's {@code include} lists.
  */
 public record OrderSnapshot(String state, long version, Map<String, Object> attributes) {
   static OrderSnapshot of(Fields from) {

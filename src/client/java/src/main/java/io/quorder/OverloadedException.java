@@ -4,7 +4,10 @@ package io.quorder;
 
 import java.time.Duration;
 
-/** A queue, a rate or the disk of the cluster is at its limit. Nothing was proposed. */
+/**
+ * The cluster has reached a queue limit or a rate limit, or is low on disk space. Nothing was
+ * proposed.
+ */
 public final class OverloadedException extends FailedException {
   private static final long serialVersionUID = 1L;
 

@@ -7,7 +7,7 @@ public final class ReadOptions extends Options<ReadOptions> {
 
   // generated: setters (tools/generator/update)
 
-  /** Lets any node answer from its own copy, which may be stale. */
+  /** Lets any node respond from its own copy, which may be stale. */
   public ReadOptions local() {
     return param("consistency", "local");
   }

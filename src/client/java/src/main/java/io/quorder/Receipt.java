@@ -111,15 +111,15 @@ public record Receipt(
   }
 
   /**
-   * One kind of consequence for orders.
+   * One kind of consequence that a migration or an amendment has for orders.
    *
    * @param kind Such as {@code timeout} or {@code stock}.
    * @param orders The number of orders.
    * @param examples Up to five of their ids.
-   * @param reasons Descriptions for people, each with its number of orders.
-   * @param consent The narrowest word that accepts all these reasons: {@code kind}, or from level
-   *     11 on {@code rules} if {@code enters} has only changed rules. Nodes before 0.7.0 omit this
-   *     key. If it is missing: null.
+   * @param reasons Human-readable descriptions, each with the number of orders that it applies to.
+   * @param consent The narrowest value of {@code accept} that covers all these reasons. It equals
+   *     {@code kind}, except that it is {@code rules} if changed rules are the only reasons for
+   *     {@code enters}. If it is missing: null.
    */
   public record Hazard(
       String kind, long orders, List<String> examples, Map<String, Long> reasons, String consent) {

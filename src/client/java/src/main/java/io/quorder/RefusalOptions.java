@@ -22,7 +22,7 @@ public final class RefusalOptions extends Options<RefusalOptions> {
     return param("codes", List.of(codes));
   }
 
-  /** Lets any node answer from its own copy, which may be stale. */
+  /** Lets any node respond from its own copy, which may be stale. */
   public RefusalOptions local() {
     return param("consistency", "local");
   }

@@ -2,7 +2,10 @@
 
 package io.quorder;
 
-/** The request id belongs to another request, whose event and time the message names. */
+/**
+ * The request id was already used for a different request. The message names that request's event
+ * and time.
+ */
 public final class RequestIdReusedException extends RefusedException {
   private static final long serialVersionUID = 1L;
 

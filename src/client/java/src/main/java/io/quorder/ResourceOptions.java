@@ -5,7 +5,7 @@ public final class ResourceOptions extends Options<ResourceOptions> {
 
   // generated: setters (tools/generator/update)
 
-  /** The capacity that it must have before. */
+  /** The capacity that the resource must have before the change. */
   public ResourceOptions expectCapacity(long expectCapacity) {
     return param("expect_capacity", expectCapacity);
   }

@@ -12,10 +12,10 @@ import java.util.Map;
  * @param clusterId The id of the cluster.
  * @param nodeId The node that responded.
  * @param leader The address of the leader, if the node knows it.
- * @param term The term of Raft, which each election raises.
+ * @param term The Raft term, which increases with each election.
  * @param epoch The epoch of the feed.
- * @param level The level that this node has executed. A node that is not ready may report a lower
- *     one than the cluster has.
+ * @param level The cluster level, according to the log entries that this node has executed. A node
+ *     that is not ready may report a lower one than the cluster has.
  * @param members All members. Keys: {@code id}, {@code address}, {@code role}, {@code state},
  *     {@code applied_index}, {@code committed_index}, {@code lag}, {@code version}, {@code disk},
  *     {@code disk_reserve}, {@code clock}, {@code fetched}, {@code fetching}, {@code fetch_rate},
@@ -55,7 +55,7 @@ public record Status(
     return from.object("digest", Digest::of);
   }
 
-  /** Figures about the node's store. Their names may change between releases. */
+  /** Statistics of the node's store. Their names may change between releases. */
   public Map<String, Long> store() {
     Fields from = new Fields(fields);
     return from.mapOf("store");
@@ -67,7 +67,10 @@ public record Status(
     return from.integer("uptime_s");
   }
 
-  /** How far the time of the log is ahead of the clocks of a majority; 0 except on the leader. */
+  /**
+   * How far the cluster's time, as recorded in the log, is ahead of the clocks of a majority of
+   * members; 0 except on the leader.
+   */
   public Duration timeAhead() {
     Fields from = new Fields(fields);
     return from.duration("time_ahead_ms");

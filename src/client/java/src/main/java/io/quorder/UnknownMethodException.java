@@ -2,7 +2,7 @@
 
 package io.quorder;
 
-/** The node does not have this method, or not at the cluster's level. */
+/** The node does not have this method, or the method needs a higher cluster level. */
 public final class UnknownMethodException extends RefusedException {
   private static final long serialVersionUID = 1L;
 

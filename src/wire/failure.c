@@ -292,7 +292,8 @@ level_sentence(const struct wire_failure *f, char *out, size_t size)
 {
     struct bytes what = f->error == QO_UNKNOWN_METHOD ? f->method : f->field;
     return snprintf(out, size,
-                    "`%.*s` needs a higher cluster level: run `quorderctl cluster upgrade`.",
+                    "`%.*s` needs a higher cluster level: run `quorderctl cluster upgrade`. That "
+                    "cannot be undone.",
                     SHOWN(what, "?"));
 }
 

@@ -28,7 +28,7 @@ records_report_ignored(const struct records *records, const char *word, struct b
         fprintf(stderr,
                 "Ignoring %s for which '%s' has no attribute: %.*s. To import one, add --map "
                 "COLUMN=ATTRIBUTE; for the times of the orders, --map COLUMN=created_at and --map "
-                "COLUMN=entered_at.\n",
+                "COLUMN=entered_at. A rerun does not change rows that were already applied.\n",
                 word, records->machine_name, BYTES_FORMAT(names));
     }
 }

@@ -29,7 +29,9 @@ records_use_file_version(struct records *records, struct record *record, json_t 
         options->find_version(options->context, records->machine_name, (uint64_t)version);
     if (machine == NULL) {
         (void)record_reject(
-            record, "cannot fetch version %lld of '%s'; store it with `quorderctl machine put`",
+            record,
+            "cannot fetch version %lld of '%s'; if it is missing, store it with `quorderctl "
+            "machine put` before any later version, or omit --keep-versions",
             version, records->machine_name);
         return;
     }

@@ -247,10 +247,11 @@ count_boot(const char *directory, struct consensus_identity *identity)
     uint8_t file[CHECKED_BYTES_MAX], next[8];
     struct bytes rest;
     if (!checked_read(directory, "boot", boot_magic, file, &rest) || rest.size != sizeof next) {
-        qo_fatal(
-            FATAL_CORRUPT,
-            "%s/boot is missing or damaged. Without it, new entries could be mistaken for old ones",
-            directory);
+        qo_fatal(FATAL_CORRUPT,
+                 "%s/boot is missing or damaged. Without it, new entries could be mistaken for old "
+                 "ones. `quorderd rebuild` does not fix this: see exit status 13 in "
+                 "docs/operate/troubleshooting.md",
+                 directory);
     }
     identity->boot = get_le64(rest.data) + 1;
     put_le64(next, identity->boot);
@@ -313,7 +314,10 @@ node_directory_open(const char *directory, struct consensus_identity *identity_o
     char path[QO_PATH_MAX];
     lock_directory(directory);
     if (!consensus_read_identity(directory, identity_out)) {
-        qo_fatal(FATAL_CORRUPT, "%s/identity is damaged", directory);
+        qo_fatal(FATAL_CORRUPT,
+                 "%s/identity is damaged. `quorderd rebuild` does not fix this: see exit status 13 "
+                 "in docs/operate/troubleshooting.md",
+                 directory);
     }
     /* Removes the marker file, which remains if the process that created this directory was killed
      * just after it wrote the identity. */

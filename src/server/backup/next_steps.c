@@ -64,9 +64,13 @@ next_steps_print(const struct next_steps *steps, const json_t *report, const cha
     }
     (void)printf("\nStart it with\n  quorderd --data %s%s\n", directory,
                  steps->needs_secret ? " --secret-file FILE" : "");
+    (void)printf("The backup has no node settings: add those that you need, such as TLS.\n");
     if (steps->needs_secret) {
         (void)printf("Access control is on, so all members need the same secret in FILE: the old "
                      "one, or a new one.\n");
+    } else if (steps->is_closed) {
+        (void)printf("To read orders while it is closed, add --secret-file to quorderd and "
+                     "quorderctl. The secret can be a new one.\n");
     }
     if (steps->lacks_tokens) {
         (void)printf("All tokens are dropped. Create new ones with\n"

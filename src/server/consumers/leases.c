@@ -269,7 +269,8 @@ deny_worker(struct node *node, struct request *request, struct bytes needs)
                           ? "The token does not cover all machines of this consumer: its "
                             "`machines` must be among those of the principal."
                           : "This needs the permission `operate`, because the consumer has a "
-                            "`url`, or `workers` that do not include this principal.";
+                            "`url`, or `workers` that do not include this principal. "
+                            "In the second case, adding it to `workers` is enough.";
     const struct wire_failure failure = {
         .error = QO_FORBIDDEN, .needs = needs, .message = bytes_text(why)};
     request_fail(node, request, &failure);

@@ -46,6 +46,10 @@ ctl_unreachable_advice(const struct ctl *ctl)
     const char *address = ctl->node != NULL ? ctl->node : ctl->endpoints.items[0];
     bool is_default =
         strcmp(address, ENDPOINTS_DEFAULT) == 0 && (ctl->node != NULL || ctl->endpoints.count == 1);
+    if (ctl->node != NULL && !is_default) { /* No other member can serve the request. */
+        return "Check the service and its log on that host (journalctl -u quorderd), then run the "
+               "command again.";
+    }
     return is_default ? "Start a node (quorderd --dev, or cluster/local start), or set the "
                         "addresses with --endpoints."
                       : "Check the service and its log on that host (journalctl -u quorderd), or "
@@ -62,7 +66,8 @@ static const struct {
      "Check the members with quorderctl cluster status, and try again when a majority is up."},
     {QO_CODE_UNAUTHORIZED,
      "Set --token-file, QUORDER_TOKEN_FILE or QUORDER_TOKEN to a valid token."},
-    {QO_CODE_FORBIDDEN, "An administrator can change this with quorderctl access put."},
+    {QO_CODE_FORBIDDEN,
+     "An administrator can change this with quorderctl access put (list the existing values too)."},
     {QO_CODE_TIMEOUT, "Try again, or allow more time with --timeout."},
     {QO_CODE_OVERLOADED, "Nothing was changed. Try again in a moment."},
     {QO_CODE_VERSION_CONFLICT,
@@ -120,8 +125,8 @@ find_advice(const struct ctl *ctl, const struct qo_failure *failure)
         return "Set --ca-file or QUORDER_CA_FILE to the CA that signed the nodes' certificates.";
     }
     if (failure->code == QO_CODE_FORBIDDEN && strcmp(failure->needs, "role") == 0) {
-        return "An administrator can change this with quorderctl access put. A role under `owners` "
-               "applies only if --actor owns the order.";
+        return "An administrator can change this with quorderctl access put (list the existing "
+               "roles too). A role under `owners` applies only if --actor owns the order.";
     }
     if (failure->code == QO_CODE_VERSION_CONFLICT && ctl->exec != NULL) {
         return "The result of the program is ignored. The job runs again if the order returns to "

@@ -659,7 +659,8 @@ report_other_versions(const struct import *import)
     if (count > 0 && !import->keeps_versions && import->ctl->machine_version == 0) {
         fprintf(stderr,
                 "Using version %u for %llu order%s with a different `machine_version` in the file. "
-                "To keep that, add --keep-versions.\n",
+                "To keep that, add --keep-versions; it does not change orders that are already "
+                "imported.\n",
                 machine_version(import->plans.machine), (unsigned long long)count,
                 count == 1 ? "" : "s");
     }

@@ -343,7 +343,10 @@ process_result(struct consuming *consuming, const struct qo_result *result)
     } else if (!json_is_string(stopped)) {
         consuming->idle_ms += next_wait_ms(consuming);
     } else if (!wait_for_start(consuming, json_string_value(stopped))) {
-        fprintf(stderr, "quorderctl: the consumer is stopped: %s\n", json_string_value(stopped));
+        fprintf(stderr,
+                "quorderctl: the consumer is stopped: %s\n"
+                "`quorderctl consumer status %s` shows how to resume it.\n",
+                json_string_value(stopped), consuming->ctl->arguments[0]);
         status = EXIT_ERROR;
     }
     consuming->is_stopped = json_is_string(stopped);

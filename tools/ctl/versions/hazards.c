@@ -53,8 +53,8 @@ hazards_check_level(struct catalog *catalog, uint32_t accepted)
     }
     fprintf(stderr,
             "quorderctl: --accept rules needs cluster level %d; upgrade all members, and run "
-            "`quorderctl cluster upgrade`. Until then, only --accept enters accepts new rules, "
-            "and it also lets orders change their state or end.\n",
+            "`quorderctl cluster upgrade`, which cannot be undone. Until then, only --accept "
+            "enters accepts new rules, and it also lets orders change their state or end.\n",
             (int)FEATURE_ACCEPT_RULES);
     return EXIT_ERROR;
 }

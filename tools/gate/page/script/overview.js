@@ -78,7 +78,7 @@ function machineTile(machine) {
 
 function drawWelcome() {
   const content = !can('read') ? ['You need the permission “read” to see orders. Ask an administrator for it.']
-    : ['There are no machines yet. A machine is a small file with the rules of its orders. To store one, run:',
+    : ['There are no machines yet. A machine is a small file with the rules of its orders. To store one, run this with the path of your file. With access control, add -H "Authorization: Bearer TOKEN".',
       element('pre', {}, `curl -T cluster/definitions/order.yaml ${location.origin}/machines`)];
   if (!$('#welcome').hasChildNodes()) $('#welcome').append(...content); // A redraw would deselect the command.
   $('#welcome').hidden = machines.size > 0;

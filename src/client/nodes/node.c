@@ -16,7 +16,8 @@
 #include "nodes/resolve.h"
 
 const char node_malformed[] = "the node sent an invalid message";
-static const char needs_tls[] = "the node requires TLS: set ca_file";
+static const char needs_tls[] =
+    "the node requires TLS: set QUORDER_CA_FILE, or the client's ca_file";
 
 /* -- Requests ---------------------------------------------------------------------------------- */
 

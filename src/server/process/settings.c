@@ -185,16 +185,15 @@ static void
 reject_name(const char *name, char *why_out)
 {
     struct nearest nearest = {.typed = bytes_text(name)};
-    int size = snprintf(why_out, CONFIG_WHY_MAX, "%.64s: unknown setting; the settings are", name);
     for (size_t i = 0; i < SETTINGS; i++) {
         nearest_try(&nearest, bytes_text(settings[i].name));
-        size += snprintf(why_out + size, CONFIG_WHY_MAX - (size_t)size, "%s %s", i > 0 ? "," : "",
-                         settings[i].name);
-        QO_ASSERT((size_t)size < CONFIG_WHY_MAX);
     }
     if (nearest.name.data != NULL) {
         (void)snprintf(why_out, CONFIG_WHY_MAX, "%.64s: unknown setting; did you mean %.*s?", name,
                        BYTES_FORMAT(nearest.name));
+    } else {
+        (void)snprintf(why_out, CONFIG_WHY_MAX,
+                       "%.64s: unknown setting; `quorderd --help` lists the settings", name);
     }
 }
 

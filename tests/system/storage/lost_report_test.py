@@ -173,7 +173,7 @@ class Erasures(Restoring):
         self.restore("--closed", "--until", until)
         self.create("lost", "send")
         words = "--accept-loss", "--except=live", "--start-consumers"
-        self.assertIn("were sent again (1)", self.open(*words, status=1).stderr)
+        self.assertIn("were recreated (1)", self.open(*words, status=1).stderr)
         self.assertTrue(self.call("cluster.status")["closed"])
         self.open(*words, "--recreated")
         self.assertFalse(self.has_address("lost"))

@@ -52,7 +52,7 @@ rejects_with_position_and_reason(void **state)
         {"a secret that others can read", "data: /d\nsecret_file: /etc/passwd\n",
          "can be read or written by users other than its owner"},
         {"unknown", "data: /d\ncolour: x\n",
-         ":2:1: colour: unknown setting; the settings are data"},
+         ":2:1: colour: unknown setting; `quorderd --help` lists"},
         {"misspelt", "data: /d\nlog-byte: 1\n",
          ":2:1: log-byte: unknown setting; did you mean log_bytes?"},
         {"not a number", "data: /d\nlog_bytes: many\n",

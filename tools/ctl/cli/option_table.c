@@ -207,7 +207,7 @@ const struct option_spec option_specs[] = {
     {KEY_EXCEPT, 0, "except", "KIND,...",
      "omit these restrictions: holds, access, erasures, scheduled, live,\nconsumers, retention, "
      "personal"},
-    {KEY_RECREATED, 0, "recreated", NULL, "also erase lost orders that were sent again"},
+    {KEY_RECREATED, 0, "recreated", NULL, "also erase lost orders that were recreated"},
     {KEY_WITHOUT_REPORT, 0, "without-report", NULL, "open without reapplying any restriction"},
 };
 const uint32_t option_specs_count = sizeof option_specs / sizeof option_specs[0];

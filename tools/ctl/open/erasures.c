@@ -298,7 +298,7 @@ opening_plan_erasures(struct opening *opening)
     }
     if (opening->is_closed && opening->unapplied > 0) {
         json_add(opening->obstacles,
-                 json_sprintf("Erased orders were sent again (%zu); add --recreated.",
+                 json_sprintf("Erased orders were recreated (%zu); add --recreated.",
                               opening->unapplied));
     }
     if (missing > 0) {

@@ -140,8 +140,13 @@ leftovers_print(struct ctl *ctl, const char *id, uint64_t version)
                 "Note: any effects of earlier events remain; not all events could be read.\n");
     }
     if (leftovers.has_any) {
-        fprintf(stderr,
-                "To revert an event together with its effects, use `quorderctl order undo`.\n");
+        fprintf(stderr, "If the amendment makes these orders wrong, amend them too, before a "
+                        "worker takes them.\n");
+    }
+    /* After an amendment, `order undo` would skip the order. */
+    if (leftovers.has_any && ctl->dry_run) {
+        fprintf(stderr, "If you have not tried it yet, `quorderctl order undo` reverts an event "
+                        "together with its effects.\n");
     }
     qo_result_free(history);
 }

@@ -132,7 +132,10 @@ report_loss(struct copy *copy, bool may_start_over, const char *problem)
     if (may_start_over) {
         relay_log("%s; starting over", problem);
     } else {
-        relay_log("%s; run the relay with --start-over, which copies all orders again", problem);
+        relay_log("%s; run the relay with --start-over, which copies all orders again, and deletes "
+                  "any that a restore has lost. To keep a record of those, first save the schema "
+                  "with pg_dump",
+                  problem);
         copy->status = EXIT_ERROR;
     }
     copy->is_lost = copy->holds_everything = false;

@@ -199,6 +199,7 @@ class People(harness.Test):
                 (1, ("order", "list", "odrer"), "there is no machine 'odrer'; did you mean 'order'?"),
                 (2, ("order", "list", "order", "--limit", "5", "--limit", "6"),
                  "--limit is given twice"),
+                (2, ("consumer", "update", "mail", "--include=a", "--include=b"), "its values with commas"),
                 (2, ("order", "lst", "order"), "did you mean 'order list'?")):
             _, err = self.ctl(*words, status=status)
             self.assertIn(sentence, err)

@@ -477,8 +477,7 @@ stop_import(struct import *import, const struct record *record, const struct qo_
     if (import->status == EXIT_OK) {
         fprintf(stderr,
                 "quorderctl: import stopped at line %llu: %s: %s\n"
-                "Fix the error, then run the command again to continue; orders that are already "
-                "imported do not change.\n",
+                "Fix the error, then rerun the command; imported orders do not change.\n",
                 (unsigned long long)record->line, qo_code_name(failure->code), failure->message);
         import->status = ctl_exit_status(qo_result_outcome(result), failure->code);
     }
@@ -610,11 +609,10 @@ import_all(struct import *import)
     }
     const char *failure = records_failure(import->records);
     if (failure != NULL && import->status == EXIT_OK) {
-        fprintf(
-            stderr,
-            "quorderctl: '%s' %s.\n"
-            "The orders before that are imported. Correct the file, then run the command again.\n",
-            import->options.path, failure);
+        fprintf(stderr,
+                "quorderctl: '%s' %s.\n"
+                "The orders before that are imported. Correct the file, then rerun the command.\n",
+                import->options.path, failure);
         import->status = EXIT_ERROR;
     }
 }
@@ -659,8 +657,7 @@ report_other_versions(const struct import *import)
     if (count > 0 && !import->keeps_versions && import->ctl->machine_version == 0) {
         fprintf(stderr,
                 "Using version %u for %llu order%s with a different `machine_version` in the file. "
-                "To keep that, add --keep-versions; it does not change orders that are already "
-                "imported.\n",
+                "--keep-versions keeps it, but only for orders that are not yet imported.\n",
                 machine_version(import->plans.machine), (unsigned long long)count,
                 count == 1 ? "" : "s");
     }

@@ -79,7 +79,7 @@ summary_print_unknown(const json_t *report)
                      json_string_value(json_array_get(reasons, i)));
     }
     if (json_array_size(reasons) > 0) {
-        (void)printf("If orders that were lost then are sent again, or already were, run "
+        (void)printf("If you recreate the orders that were lost then, or already have, run "
                      "`quorderctl order forget` for the erased ones. The earlier " REPORT_FILE
                      " or your own records list them.\n");
     }

@@ -133,7 +133,7 @@ class Runbooks(Hosts):
 
     def test_add_a_member(self):
         output = self.follow_section("add-a-member.md", "Add a member")
-        self.assertIn("Member 4 votes", output[1])
+        self.assertRegex(output[1], "Member 4 is (now|already) a voter")
         self.follow_section("add-a-member.md", "Remove a member")
         self.assertEqual(self.members()[0], [1, 2, 3])
         self.assertFalse((self.host(4) / "data" / "node").exists())

@@ -217,11 +217,11 @@ note_inherited(struct opening *opening, const json_t *items)
                          json_string_value(json_array_get(reasons, i))));
     }
     if (json_array_size(reasons) > 0) {
-        json_add(
-            opening->notes,
-            json_string(
-                "If orders that were lost then are sent again, or already were, run `order forget` "
-                "for the erased ones. The earlier lost.json or your own records list them."));
+        json_add(opening->notes,
+                 json_string(
+                     "If you recreate the orders that were lost then, or already have, run `order "
+                     "forget` "
+                     "for the erased ones. The earlier lost.json or your own records list them."));
         opening->may_miss_erasures = opening_has_option(opening, KEY_RECREATED);
     }
     for (size_t i = 0; opening->is_closed && i < json_array_size(items); i++) {

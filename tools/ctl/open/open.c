@@ -225,8 +225,8 @@ plan_and_apply(struct opening *opening)
     if (opening->unapplied > 0) {
         fprintf(stderr,
                 "quorderctl: no consumer was started, because erasures in the report are not "
-                "applied (%zu). Add --force for restored orders, --recreated for those that were "
-                "sent again, or `--except erasures` if that is intended.\n",
+                "applied (%zu). Add --force for restored orders, --recreated for those that you "
+                "have recreated, or `--except erasures` if that is intended.\n",
                 opening->unapplied);
     }
     return opening_leaves_erased(opening) ? EXIT_ERROR : EXIT_OK;

@@ -34,7 +34,7 @@ find_usage_error(const struct ctl *ctl)
     }
     if (ctl->reason == NULL ? !ctl->dry_run
                             : ctl->reason[0] == '\0' || strlen(ctl->reason) > QO_REASON_MAX) {
-        return "requires a --reason of 1 to 256 bytes, which the histories show";
+        return "requires a --reason of 1 to 256 bytes, which is stored in each order's history";
     }
     for (uint32_t i = 0; i < ctl->ends_count; i++) {
         size_t size = strcspn(ctl->ends[i], "=");

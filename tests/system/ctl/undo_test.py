@@ -196,7 +196,7 @@ class Rules(Undoing):
         for words in ["--dry-run"], []:
             done = self.node.ctl("order", "amend", "a", "--state=PAID", "--reason=test", *words)
             self.assertIn("it created refund 'a.refund.3'", done.stderr)
-            self.assertIn("amend them too", done.stderr)
+            self.assertIn("also amend their other orders", done.stderr)
             self.assertEqual("order undo" in done.stderr, "--dry-run" in words)
         done = self.node.ctl("order", "amend", "a", "-atracking_id=t", "--dry-run")
         self.assertNotIn("effect", done.stderr)

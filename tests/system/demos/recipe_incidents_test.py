@@ -189,23 +189,10 @@ class RefundingConsumer(Purchases):
     def cancel_rightly(self, order):
         self.q.amend(order, "by phone", state="CANCELLED", actor="c-7")
 
-    def setUp(self):
-        super().setUp()
+    def test_the_worker_drops_only_undone_events(self):
         (self.folder / "refund").write_text("#!/bin/sh\njq -r '.id[:3] + \" by \" + .actor' >>calls\n")
         (self.folder / "refund").chmod(0o755)
         self.q.put_consumer("refunds", **self.filters, retry_ms=[1000])
-
-    def test_the_worker_drops_events_that_were_reverted_by_hand(self):
-        seq = self.buy_and_cancel(17, "cleanup").seq
-        self.operator.run("--state PAID", {"355": str(seq)})
-        self.operator.run("--state VOID", {"356": str(seq + 1)})
-        self.q.send("o-17", "cancel", actor="c-7")
-        self.operator.run("cat >unless-undone")
-        self.operator.run("consumer run", {"NAME": "refunds --limit 2"})
-        self.assertEqual(self.calls("by .+"), ["by c-7"])
-        self.wait_for("refund", DUE=1, VOID=1)
-
-    def test_the_worker_drops_only_undone_events(self):
         wrong = [self.buy_and_cancel(1, "cleanup")]
         self.ctl("consumer", "run", "refunds", "--exec", "./refund", "--limit", 1, cwd=self.folder)
         wrong.append(self.buy_and_cancel(2, "cleanup"))

@@ -7,7 +7,6 @@ import textwrap
 import harness
 
 PAGE = (harness.ROOT / "docs/operate/runbooks/incidents.md").read_text().partition("## A bad deployment")[2]
-PAGE += (harness.ROOT / "docs/operate/undo.md").read_text().partition("## Revert a step by hand")[2]
 
 
 class Operator:

@@ -218,10 +218,9 @@ note_inherited(struct opening *opening, const json_t *items)
     }
     if (json_array_size(reasons) > 0) {
         json_add(opening->notes,
-                 json_string(
-                     "If you recreate the orders that were lost then, or already have, run `order "
-                     "forget` "
-                     "for the erased ones. The earlier lost.json or your own records list them."));
+                 json_string("If you recreate the orders that were lost then, or already have, run "
+                             "`order forget` for the erased ones. The earlier lost.json or your "
+                             "own records list them."));
         opening->may_miss_erasures = opening_has_option(opening, KEY_RECREATED);
     }
     for (size_t i = 0; opening->is_closed && i < json_array_size(items); i++) {

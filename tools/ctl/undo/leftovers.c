@@ -140,8 +140,8 @@ leftovers_print(struct ctl *ctl, const char *id, uint64_t version)
                 "Note: any effects of earlier events remain; not all events could be read.\n");
     }
     if (leftovers.has_any) {
-        fprintf(stderr, "If the amendment makes these orders wrong, amend them too, before a "
-                        "worker takes them.\n");
+        fprintf(stderr, "If this amendment reverses these events, also amend their other orders, "
+                        "before a worker takes them.\n");
     }
     /* After an amendment, `order undo` would skip the order. */
     if (leftovers.has_any && ctl->dry_run) {

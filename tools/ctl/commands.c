@@ -118,7 +118,7 @@ const struct command commands[] = {
      "  quorderctl order undo --since '1h ago' --id o-1 --event pack --reason 'wrong order'\n\n"
      "A step is an event with its effects, or an atomic batch. Each step is undone completely,\n"
      "or skipped, for example if one of its orders has moved on. The exit status is then 1.\n"
-     "A rerun is safe; with --until, it selects no newer events.\n",
+     "A rerun undoes no step twice; with --until, it selects no newer events.\n",
      run_order_undo},
     {"order", "refusals", "", 0, 0,
      READS | OWN(KEY_MACHINE) | OWN(KEY_ID) | OWN(KEY_CODE) | OWN(KEY_LIMIT) | OWN(KEY_CURSOR) |

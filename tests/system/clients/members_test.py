@@ -88,7 +88,7 @@ class Members(harness.Test):
         asked = self.begin("promote", "2", "--timeout", "2m")
         self.cluster.start()
         told, _ = asked.communicate(timeout=harness.HANG)
-        self.assertRegex(ending(told), "^Member 2 votes (already|now).\n$")
+        self.assertRegex(ending(told), "^Member 2 is (already|now) a voter.\n$")
 
     def test_b_second_change(self):
         address = self.cluster.address(19)

@@ -389,8 +389,7 @@ final class Cluster {
     } else if (now - leaderlessSince >= LEADERLESS_MS && !loggedNoLeader) {
       loggedNoLeader = true;
       LOG.log(
-          Level.WARNING,
-          "No node knows a leader; calls that need one wait until their deadline.");
+          Level.WARNING, "No node knows a leader; calls that need one wait until their deadline.");
     }
   }
 

@@ -780,7 +780,8 @@ public final class QuorderClient implements AutoCloseable {
         throw new IllegalArgumentException("token and tokenFile are mutually exclusive");
       }
       if (sslContext != null && (caFile != null || certFile != null)) {
-        throw new IllegalArgumentException("sslContext cannot be combined with caFile or certificate");
+        throw new IllegalArgumentException(
+            "sslContext cannot be combined with caFile or certificate");
       }
       String secret = tokenFile == null ? orVariable(token, "QUORDER_TOKEN") : null;
       Path secretFile = secret == null ? orFile(tokenFile, "QUORDER_TOKEN_FILE") : null;

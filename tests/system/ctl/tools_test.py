@@ -255,10 +255,11 @@ class Tools(harness.Test):
         dead = self.cluster.others(self.cluster.leader())[0]
         self.cluster.kill_at_once([dead])
         began = time.monotonic()
-        for option, timeout in ("--node", "30s"), ("--endpoints", "1s"):
+        for option, timeout, advice in (("--node", "30s", "then run the command again"),
+                                        ("--endpoints", "1s", "try another member")):
             _, err = self.ctl("cluster", "status", option, self.cluster.address(dead),
                               "--timeout", timeout, status=3)
-            self.assertIn("try another member", err)
+            self.assertIn(advice, err)
         self.ctl("ping", "--timeout", "30s", status=3)
         self.assertLess(time.monotonic() - began, SOON,
                         "a refused connection ends the command immediately")

@@ -25,11 +25,17 @@ records_report_ignored(const struct records *records, const char *word, struct b
         fprintf(stderr, "Ignoring %s that resources do not have: %.*s.\n", word,
                 BYTES_FORMAT(names));
     } else if (names.size > 0) {
+        /* Without request ids, `order send` identifies a row by its time and values. */
+        bool may_repeat =
+            records->options->rows_are_steps && !records->options->rows_are_transitions;
         fprintf(stderr,
                 "Ignoring %s for which '%s' has no attribute: %.*s. To import one, add --map "
                 "COLUMN=ATTRIBUTE; for the times of the orders, --map COLUMN=created_at and --map "
-                "COLUMN=entered_at. A rerun does not change rows that were already applied.\n",
-                word, records->machine_name, BYTES_FORMAT(names));
+                "COLUMN=entered_at. %s\n",
+                word, records->machine_name, BYTES_FORMAT(names),
+                may_repeat ? "Do not resend applied rows with another --map, because they can be "
+                             "applied twice."
+                           : "A rerun does not change rows that were already applied.");
     }
 }
 

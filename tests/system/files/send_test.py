@@ -99,6 +99,18 @@ class Send(Bills):
         self.send(DATED + "@a,PART,5,2025-02-09T10:20:30Z", PAY, moved=1)
         self.send(DATED + "@a,PART,5,2025-02-09T10:20:00Z", PAY, refused=1)
 
+    def test_ignored_column_is_no_reason_to_resend(self) -> None:
+        rows = CYCLE.replace("entered_at", "Date")
+        messages = self.send(rows, moved=2)
+        self.assertIn("Do not resend applied rows with another --map", messages)
+        self.assertNotIn("A rerun does not change", messages)
+        self.client.call("order.create", id=self.name + "b", machine=self.name)
+        rows, words = "id,cents,Date,Tx @b,7,2025-03-01,t-1", "--event pay --request-id-column Tx"
+        self.assertIn("A rerun does not change", self.send(rows, words, moved=1))
+        self.ctl("order", "send", "-", "-m", self.name, *words.split(), "--map", "Date=entered_at",
+                 input=self.table(rows))
+        self.assertEqual(self.paid("b"), 7)
+
     def test_skipped_row_stays_skipped_until_a_run_sends_it(self) -> None:
         rows = CYCLE + "@a,PART,300,2025-02-10 @a,LATE,,2025-03-01"
         self.assertIn("needs both --event and --request-id-column",

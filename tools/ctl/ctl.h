@@ -238,6 +238,7 @@ struct ctl {
     const char *subject_id, *subject_machine;
     uint64_t subject_version;
     const char *subject_state, *subject_event; /* For `order take` and `order list --failed`. */
+    const char *subject_hold;                  /* For `keep hold`. */
 };
 
 #endif

@@ -145,3 +145,16 @@ class Settings(harness.Test):
             self.assertEqual(self.ctl(*hold, *seq, "--machine", "sale").stderr, "")
         self.assertIn("area instead of sale", self.ctl(*hold, "--machine", "area").stderr)
         self.assertIn("all machines instead of area", self.ctl(*hold, 0).stderr)
+
+
+class LateHold(harness.Test):
+    nodes = 1
+    machines = ("{machine: cart, version: 1, keep: 1s, initial: CLOSED, states: {CLOSED: {final: true}},"
+                " events: {}}",)
+
+    def test_advice_for_removed_events(self):
+        client = self.enterContext(self.cluster.client())
+        client.call("order.create", id="c-1", machine="cart")
+        harness.eventually(lambda: not client.call("order.count", machine="cart")["states"], what="retention")
+        self.assertIn("Omit SEQ", self.ctl("keep", "hold", "late", 0, status=1).stderr)
+        self.ctl("keep", "hold", "late")

@@ -132,6 +132,9 @@ find_advice(const struct ctl *ctl, const struct qo_failure *failure)
         return "The result of the program is ignored. The job runs again if the order returns to "
                "its queue, for example after its timeout.";
     }
+    if (failure->code == QO_CODE_POSITION_LOST && ctl->subject_hold != NULL) {
+        return "Nothing was changed. Omit SEQ to hold all remaining data.";
+    }
     if (is_out_of_disk(failure)) {
         return "Nothing was changed. Free up disk space first: quorderctl cluster status names the "
                "affected members, and quorderctl member list shows their free space.";

@@ -932,17 +932,19 @@ class Restoring(Base):
                     check=True, capture_output=True)
 
     def restore(self, cluster_id=None):
+        """Returns the output of `quorderd restore`."""
         old_id = self.call("hello")["cluster_id"]
         description = self.cluster.directory / "cluster"
         description.write_text(description.read_text().replace(old_id, cluster_id or old_id))
         options = ["--cluster", cluster_id] if cluster_id else []
         self.cluster.stop()
         shutil.rmtree(self.cluster.data(1))
-        harness.run([relay.QUORDERD, "restore", "--from", self.backup, "--data", self.cluster.data(1),
-                     "--id", "1", f"--member=1={self.cluster.address(1)}", *options],
-                    check=True, capture_output=True)
+        done = harness.run([relay.QUORDERD, "restore", "--from", self.backup, "--data", self.cluster.data(1),
+                            "--id", "1", f"--member=1={self.cluster.address(1)}", *options],
+                           check=True, capture_output=True, text=True)
         self.cluster.start()
         self.client.close()
+        return done.stdout
 
     def delete_lost_events(self):
         self.sql(re.search("^DELETE FROM shop.events.*?;", MANUAL, re.M | re.S)[0].replace("shop.", "@."))
@@ -961,6 +963,32 @@ class EmptyCluster(Restoring):
         self.caught_up()
         self.delete_lost_events()
         self.assertEqual(self.sql("SELECT string_agg(DISTINCT id, ' ') FROM @.events"), "y-1 y-2")
+
+
+class AbandonedEpoch(Restoring):
+    def start_over(self, order):
+        running = self.copy("--start-over")
+        self.sale(order)
+        self.caught_up()
+        running.stop()
+        self.delete_lost_events()
+
+    def test_restore_to_a_discarded_point(self):
+        self.sale("a-1")
+        self.back_up()
+        early = self.backup
+        self.start_over("a-2")
+        self.back_up()
+        late, self.backup = self.backup, early
+        self.restore()
+        self.start_over("abandoned")
+        eventually(lambda: time.time() > self.call("hello")["epoch"] + 1)  # The next epoch must differ.
+        self.backup = late
+        restored_time = re.search(r"up to event \d+ of (\S+)\.$", self.restore(), re.M)[1]
+        self.start_over("a-3")
+        statement = re.search("^DELETE FROM shop.events.*'TIME';", MANUAL, re.M)[0]
+        self.sql(statement.replace("shop.", "@.").replace("TIME", restored_time))
+        self.check_equal()
 
 
 class Restore(Restoring):

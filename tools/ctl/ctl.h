@@ -238,7 +238,9 @@ struct ctl {
     const char *subject_id, *subject_machine;
     uint64_t subject_version;
     const char *subject_state, *subject_event; /* For `order take` and `order list --failed`. */
-    const char *subject_hold;                  /* For `keep hold`. */
+
+    /* Replaces the advice for `position_lost`, which is meant for feed readers. May be NULL. */
+    const char *position_advice;
 };
 
 #endif

@@ -207,6 +207,10 @@ class OneNode(Base):
         self.remove_letters(self.create("missed", "letter", shop="north") + 1)
         self.assertEqual(self.listed("lost", "stopped"), [1, "position_lost"])
         self.assertIn("consumer reset", self.manage("status"))
+        self.assertIn("consumer reset", self.manage("start", status=1))
+        # A feed reader's lost position is no reason to reset consumers, which would repeat their work.
+        advice = self.run_ctl("feed", "tail", "--epoch", 1, "--from-seq", 2, "--no-follow", status=1)
+        self.assertRegex(advice, r"continue from the given position\.$")
 
     def test_a_start_after_removed_events_warns(self):
         self.remove_letters(self.create("old", "letter") + 1)

@@ -75,9 +75,7 @@ static const struct {
     {QO_CODE_REQUEST_ID_REUSED,
      "Check with quorderctl order history whether this was done already. Only a separate action "
      "needs a new request id."},
-    {QO_CODE_POSITION_LOST,
-     "Read the orders again, then continue from the given position. For an existing consumer, run "
-     "quorderctl consumer reset NAME --from-seq N, then consumer start NAME."},
+    {QO_CODE_POSITION_LOST, "Read the orders again, then continue from the given position."},
 };
 
 static bool
@@ -132,8 +130,8 @@ find_advice(const struct ctl *ctl, const struct qo_failure *failure)
         return "The result of the program is ignored. The job runs again if the order returns to "
                "its queue, for example after its timeout.";
     }
-    if (failure->code == QO_CODE_POSITION_LOST && ctl->subject_hold != NULL) {
-        return "Nothing was changed. Omit SEQ to hold all remaining data.";
+    if (failure->code == QO_CODE_POSITION_LOST && ctl->position_advice != NULL) {
+        return ctl->position_advice;
     }
     if (is_out_of_disk(failure)) {
         return "Nothing was changed. Free up disk space first: quorderctl cluster status names the "

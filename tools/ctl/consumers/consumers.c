@@ -440,6 +440,9 @@ run_consumer_stop(struct ctl *ctl)
 int
 run_consumer_start(struct ctl *ctl)
 {
+    ctl->position_advice =
+        "Retention has removed events that the consumer needed. Run quorderctl consumer reset with "
+        "--from-seq or --since, then start it again.";
     return consumer_call(ctl, consumer_request(ctl, "consumer.start", QO_EFFECT_WRITE), no_keys);
 }
 

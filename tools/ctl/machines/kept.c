@@ -121,7 +121,7 @@ run_keep_hold(struct ctl *ctl)
     struct qo_request *list = qo_request_new("keep.status", QO_EFFECT_NONE);
     struct qo_result *before = ctl_look_up(ctl, list);
     qo_request_free(list);
-    ctl->subject_hold = ctl->arguments[0];
+    ctl->position_advice = "Nothing was changed. Omit SEQ to hold all remaining data.";
     struct qo_result *result = ctl_call(ctl, request);
     int status = ctl_check_result(ctl, result);
     if (status == EXIT_OK) {

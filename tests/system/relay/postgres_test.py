@@ -10,6 +10,7 @@ import itertools
 import os
 import random
 import re
+import shlex
 import shutil
 import signal
 import sys
@@ -932,24 +933,30 @@ class Restoring(Base):
                     check=True, capture_output=True)
 
     def restore(self, cluster_id=None):
-        """Returns the output of `quorderd restore`."""
         old_id = self.call("hello")["cluster_id"]
         description = self.cluster.directory / "cluster"
         description.write_text(description.read_text().replace(old_id, cluster_id or old_id))
         options = ["--cluster", cluster_id] if cluster_id else []
         self.cluster.stop()
         shutil.rmtree(self.cluster.data(1))
-        done = harness.run([relay.QUORDERD, "restore", "--from", self.backup, "--data", self.cluster.data(1),
-                            "--id", "1", f"--member=1={self.cluster.address(1)}", *options],
-                           check=True, capture_output=True, text=True)
+        harness.run([relay.QUORDERD, "restore", "--from", self.backup, "--data", self.cluster.data(1),
+                     "--id", "1", f"--member=1={self.cluster.address(1)}", *options],
+                    check=True, capture_output=True)
         self.cluster.start()
         self.client.close()
-        return done.stdout
 
     def delete_lost_events(self):
         self.sql(re.search("^DELETE FROM shop.events.*?;", MANUAL, re.M | re.S)[0].replace("shop.", "@."))
 
+    def delete_abandoned_events(self):
+        command = re.search("^quorderctl feed tail.*?(?=```)", MANUAL, re.M | re.S)[0]
+        command = command.replace("psql reports", shlex.join(map(str, server.psql())))
+        command = command.replace("quorderctl", f"{relay.QUORDERCTL} -e {self.cluster.address(1)}")
+        harness.run(["bash", "-o", "pipefail", "-c", command.replace("shop.", f'"{self.name}".')],
+                    env=server.environment, check=True, capture_output=True)
 
+
+@pytest.mark.needs("jq")
 class EmptyCluster(Restoring):
     def test_start_over_keeps_all_orders_and_events(self):
         self.back_up()
@@ -962,33 +969,34 @@ class EmptyCluster(Restoring):
         self.sale("y-2")
         self.caught_up()
         self.delete_lost_events()
+        self.delete_abandoned_events()
         self.assertEqual(self.sql("SELECT string_agg(DISTINCT id, ' ') FROM @.events"), "y-1 y-2")
 
 
-class AbandonedEpoch(Restoring):
-    def start_over(self, order):
+@pytest.mark.needs("jq")
+class AbandonedEpochs(Restoring):
+    def continue_from(self, backup, order):
+        """Restores a backup, creates an order, follows the manual, and returns a new backup."""
+        eventually(lambda: time.time() > self.call("hello")["epoch"] + 1)  # The next epoch must differ.
+        self.backup = backup
+        self.restore()
         running = self.copy("--start-over")
         self.sale(order)
         self.caught_up()
         running.stop()
         self.delete_lost_events()
+        self.delete_abandoned_events()
+        self.check_equal()
+        self.back_up()
+        return self.backup
 
-    def test_restore_to_a_discarded_point(self):
+    def test_restores_to_discarded_points(self):
         self.sale("a-1")
         self.back_up()
         early = self.backup
-        self.start_over("a-2")
-        self.back_up()
-        late, self.backup = self.backup, early
-        self.restore()
-        self.start_over("abandoned")
-        eventually(lambda: time.time() > self.call("hello")["epoch"] + 1)  # The next epoch must differ.
-        self.backup = late
-        restored_time = re.search(r"up to event \d+ of (\S+)\.$", self.restore(), re.M)[1]
-        self.start_over("a-3")
-        statement = re.search("^DELETE FROM shop.events.*'TIME';", MANUAL, re.M)[0]
-        self.sql(statement.replace("shop.", "@.").replace("TIME", restored_time))
-        self.check_equal()
+        first, second = self.continue_from(early, "a-2"), self.continue_from(early, "b-2")
+        self.continue_from(first, "a-3")
+        self.continue_from(second, "b-3")
 
 
 class Restore(Restoring):

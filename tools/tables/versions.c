@@ -31,7 +31,7 @@ records_use_file_version(struct records *records, struct record *record, json_t 
         (void)record_reject(
             record,
             "cannot fetch version %lld of '%s'; if it is missing, store it with `quorderctl "
-            "machine put` before any later version, or omit --keep-versions",
+            "machine put` before any later version",
             version, records->machine_name);
         return;
     }

@@ -200,6 +200,7 @@ class People(harness.Test):
                 (2, ("order", "list", "order", "--limit", "5", "--limit", "6"),
                  "--limit is given twice"),
                 (2, ("consumer", "update", "mail", "--include=a", "--include=b"), "its values with commas"),
+                (2, ("order", "create", "o-1", "ride", "--first-of=a=1", "--first-of=b=2"), "remove one of"),
                 (2, ("order", "lst", "order"), "did you mean 'order list'?")):
             _, err = self.ctl(*words, status=status)
             self.assertIn(sentence, err)

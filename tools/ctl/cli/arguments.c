@@ -273,8 +273,9 @@ read_command_option(struct ctl *ctl, int key, const char *value)
     /* A second value is an error, because ignoring one of the two might surprise the user. Global
      * options have no such check, so that users can override the options of a shell alias. */
     if (spec->argument != NULL && !is_repeatable && (ctl->given & OWN(key)) != 0) {
-        bool takes_list =
-            strchr(spec->argument, ',') != NULL || strcmp(spec->argument, "LIST") == 0;
+        /* The list of --first-of has the candidates for one attribute. */
+        bool takes_list = key != KEY_FIRST_OF && (strchr(spec->argument, ',') != NULL ||
+                                                  strcmp(spec->argument, "LIST") == 0);
         fprintf(stderr, "quorderctl: %s is given twice; %s.\n", name,
                 takes_list ? "separate its values with commas" : "remove one of them");
         return false;

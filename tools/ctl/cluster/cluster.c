@@ -384,7 +384,7 @@ run_ping(struct ctl *ctl)
 {
     static const struct table_column columns[] = {
         {"ENDPOINT", "endpoint", TABLE_PLAIN},
-        {"ANSWERS", "answers", TABLE_PLAIN},
+        {"RESPONDS", "answers", TABLE_PLAIN},
         {"MICROSECONDS", "round_trip_us", TABLE_PLAIN},
         {"LAST ENTRY", "at", TABLE_TIME},
         {"CLOCK", "clock", TABLE_TIME},

@@ -259,6 +259,36 @@ class Http(gate.GateTest):
                 connection.close()
             self.assertEqual(limited.stop(), 0)
 
+    # -- Unknown outcomes ------------------------------------------------------------------------
+
+    def post_without_response(self, path, body, **headers):
+        """Returns the body of a response with status 504."""
+        def attempt():
+            if self.gate.ask("GET", "/machines").status != 200:
+                return None
+            self.cluster.suspend([1])
+            try:
+                answer = self.gate.ask("POST", path, body, Prefer="wait=1", **headers)
+            finally:
+                self.cluster.resume([1])
+            return answer.status != 503 and answer  # With 503, the request was not sent.
+
+        answer = eventually(attempt, what="a request that reaches the node")
+        self.assertEqual(answer.status, 504, answer)
+        return answer.json
+
+    def test_only_a_request_id_makes_a_retry_safe(self):
+        take = {"machine": "bench", "state": "B", "event": "back", "match": {"note": "none"}}
+        problem = self.post_without_response("/take", take, Idempotency_Key="ignored")
+        self.assertEqual(problem["detail"], "The outcome is unknown. Check the result before you retry.")
+
+        self.gate.ask("POST", "/orders", {"id": "unknown", "machine": "bench"})
+        path = "/orders/unknown/events/go"
+        problem = self.post_without_response(path, {})
+        self.assertIn("this response's `request_id`", problem["detail"])
+        receipt = self.gate.ask("POST", path, {}, Idempotency_Key=problem["request_id"]).json
+        self.assertEqual(receipt["version"], 2)
+
     # -- Stopping --------------------------------------------------------------------------------
 
     def test_a_gateway_that_stops_finishes_its_requests(self):

@@ -112,13 +112,16 @@ details_of(const struct qo_failure *failure, enum qo_outcome outcome)
     return details;
 }
 
+/* Methods without a request id, such as order.take, ignore an Idempotency-Key. */
 static const char *
-error_message_of(const struct qo_failure *failure, enum qo_outcome outcome)
+error_message_of(const struct qo_failure *failure, enum qo_outcome outcome, bool has_request_id)
 {
-    return outcome == QO_OUTCOME_UNKNOWN
-               ? "The outcome is unknown. If you sent an Idempotency-Key or `request_id`, retry "
-                 "with the same one to find out. Otherwise, check the result before you retry."
-               : failure->message;
+    if (outcome != QO_OUTCOME_UNKNOWN) {
+        return failure->message;
+    }
+    return has_request_id ? "The outcome is unknown. To find out, retry with this response's "
+                            "`request_id` as the Idempotency-Key."
+                          : "The outcome is unknown. Check the result before you retry.";
 }
 
 void
@@ -137,7 +140,7 @@ problem_of_result(const struct qo_result *result, bool if_match, struct problem 
     }
     json_t *object = json_object();
     json_t *details = details_of(failure, outcome);
-    set_common(object, status, error_message_of(failure, outcome));
+    set_common(object, status, error_message_of(failure, outcome, request_id != NULL));
     (void)json_object_update(object, details);
     json_decref(details);
     if (outcome == QO_OUTCOME_UNKNOWN && request_id != NULL) {
@@ -180,7 +183,7 @@ problems_results(const struct qo_item *items, size_t count)
             enum qo_code code = unknown ? QO_CODE_UNKNOWN_OUTCOME : item->failure->code;
             json_t *error = json_array();
             json_add(error, json_natural((uint64_t)code));
-            json_add(error, json_text(error_message_of(item->failure, item->outcome)));
+            json_add(error, json_text(error_message_of(item->failure, item->outcome, false)));
             json_add(error, details_of(item->failure, item->outcome));
             json_set(one, "error", error);
         }

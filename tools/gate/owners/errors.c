@@ -100,7 +100,7 @@ owner_limit_problem(const struct exchange *exchange, struct problem *problem)
         problem->json =
             problem_make(problem->status, "unavailable",
                          "The cluster is not ready for owners: it needs access control, and a "
-                         "completed upgrade (`quorderctl cluster upgrade`).");
+                         "completed upgrade.");
     } else {
         problem->json = limit_error(exchange, problem->status, full);
     }

@@ -16,7 +16,7 @@ call_until_final(struct copy *copy, const struct qo_request *request)
         if (qo_result_code(result) == QO_CODE_WRONG_CLUSTER) {
             relay_log("%s If the cluster was restored with a new id, start the relay again with "
                       "--start-over. That deletes the orders that the restore has lost, so first "
-                      "save the schema with pg_dump",
+                      "follow the steps in docs/operate/postgres.md",
                       qo_result_failure(result)->message);
             qo_result_free(result);
             copy->status = EXIT_ERROR;

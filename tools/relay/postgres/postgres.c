@@ -133,8 +133,8 @@ report_loss(struct copy *copy, bool may_start_over, const char *problem)
         relay_log("%s; starting over", problem);
     } else {
         relay_log("%s; run the relay with --start-over, which copies all orders again, and deletes "
-                  "any that a restore has lost. To keep a record of those, first save the schema "
-                  "with pg_dump",
+                  "any that a restore has lost. After a restore, first follow the steps in "
+                  "docs/operate/postgres.md",
                   problem);
         copy->status = EXIT_ERROR;
     }

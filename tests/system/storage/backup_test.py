@@ -664,8 +664,8 @@ class Follows(WithBackups):
         harness.eventually(is_confirmed, what="a digest after the events")
         follower.kill()
         follower.wait()
-        (digests,) = self.directory.glob("*.digests")
-        digests.write_bytes(bytes(byte ^ 1 for byte in digests.read_bytes()))
+        for digests in self.directory.glob("*.digests"):
+            digests.write_bytes(bytes(byte ^ 1 for byte in digests.read_bytes()))
         self.assertIn("no digest", self.restore(*until).stdout)
 
     def restore_one_of_two(self, n):

@@ -925,6 +925,24 @@ class Retention(Base):
         self.assertEqual({row["id"] for row in self.rows(re.findall("SELECT .*", again.log())[-1])}, kept)
         self.assertEqual(self.sql("SELECT id FROM @.events WHERE id > 'n-5' AND id < 'o'"), "n-6")
 
+    def test_the_manual_completes_an_erasure_that_a_lost_position_missed(self):
+        running = self.copy()
+        self.create("o-17", "hour", attributes={"a": "missed"})
+        self.send("o-17", "end")
+        self.caught_up()
+        running.stop()
+        self.release()
+        self.call("order.forget", id="o-17", reason="request")
+        self.cluster.advance(7200)
+        running.start()
+        running.fails("can leave erased personal data in the copy, so first read the steps in docs/operate/")
+        self.copy("--start-over")
+        self.caught_up()
+        self.assertIn("missed", server.dump(self.name))
+        for statement in re.findall("^UPDATE shop.*", MANUAL, re.M):
+            self.sql(statement.replace("shop.", "@.").replace("'address'", "'a'"))
+        self.assertNotIn("missed", server.dump(self.name))
+
 
 class Restoring(Base):
     def back_up(self):

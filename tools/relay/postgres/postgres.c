@@ -133,8 +133,8 @@ report_loss(struct copy *copy, bool may_start_over, const char *problem)
         relay_log("%s; starting over", problem);
     } else {
         relay_log("%s; run the relay with --start-over, which copies all orders again, and deletes "
-                  "any that a restore has lost. After a restore, first follow the steps in "
-                  "docs/operate/postgres.md",
+                  "any that a restore has lost. That alone can leave erased personal data in the "
+                  "copy, so first read the steps in docs/operate/postgres.md",
                   problem);
         copy->status = EXIT_ERROR;
     }

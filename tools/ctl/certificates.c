@@ -91,6 +91,13 @@ write_pair(const struct ctl *ctl, const char *directory, const char *name,
     return EXIT_OK;
 }
 
+static bool
+has_ca_file(const char *directory, const char *suffix)
+{
+    char path[QO_PATH_MAX];
+    return make_path(directory, "ca", suffix, path) && access(path, F_OK) == 0;
+}
+
 static int
 read_pem(const char *directory, const char *suffix, struct buf *out)
 {
@@ -105,8 +112,9 @@ read_pem(const char *directory, const char *suffix, struct buf *out)
         if (error == ENOENT) {
             fprintf(stderr, "Use the directory that has ca.pem and ca.key.\n");
         }
-        /* If only the key is missing, `cert ca` would replace a certificate that clients trust. */
-        if (error == ENOENT && strcmp(suffix, "pem") == 0) {
+        /* `cert ca` refuses to replace a key, and would replace a certificate that clients
+         * trust. */
+        if (error == ENOENT && !has_ca_file(directory, "pem") && !has_ca_file(directory, "key")) {
             fprintf(stderr, "If you have no CA yet, create one: quorderctl cert ca %s\n",
                     directory);
         }

@@ -76,5 +76,7 @@ class Authorities(harness.Test):
 
         self.assertIn(f"quorderctl cert ca {directory}", advice())
         harness.run([CTL, "cert", "ca", directory], check=True)
-        (directory / "ca.key").unlink()
-        self.assertRegex(advice(), r"Use the directory that has ca.pem and ca.key.\n$")
+        for name in "ca.key", "ca.pem":
+            (directory / name).rename(directory / "moved")
+            self.assertRegex(advice(), r"Use the directory that has ca.pem and ca.key.\n$")
+            (directory / "moved").rename(directory / name)

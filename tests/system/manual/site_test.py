@@ -106,7 +106,8 @@ class Site(unittest.TestCase):
         """Clicks the copy button of a `pre` element, and returns the copied text."""
         self.browser.run("window.copied = null; "
                          "addEventListener('copy', event => { copied = event.target.value }, {once: true})")
-        self.browser.run(f"var block = {block}; block.scrollIntoView()")
+        # The theme adds the button only to a fully visible block. At the top, rounding can hide its edge.
+        self.browser.run(f"var block = {block}; block.scrollIntoView({{block: 'center'}})")
         button = "block.querySelector('button')"
         self.wait_for(f"!!{button}")
         self.browser.call("Runtime.evaluate", expression=f"{button}.click()", userGesture=True)

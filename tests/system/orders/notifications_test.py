@@ -8,6 +8,7 @@ workers, a restart, a rebuild and a restore on three nodes.
 import hashlib
 import hmac
 import json
+import re
 import secrets
 import subprocess
 import time
@@ -211,6 +212,36 @@ class OneNode(Base):
         # A feed reader's lost position is no reason to reset consumers, which would repeat their work.
         advice = self.run_ctl("feed", "tail", "--epoch", 1, "--from-seq", 2, "--no-follow", status=1)
         self.assertRegex(advice, r"continue from the given position\.$")
+
+    def test_the_manual_delivers_the_events_that_a_reset_would_skip(self):
+        self.act("put", machines=["letter", "parcel"])
+        self.create("done")
+        self.drain()
+        self.cluster.advance(1)
+        failed = self.create("failed")
+        self.fail_next(final=True)
+        self.cluster.advance(1)
+        pending = self.create("pending")
+        self.remove_letters(self.create("missed", "letter") + 1)
+        later = [self.create("later", "letter"), self.create("last")]
+        for advice in self.manage("status"), self.manage("start", status=1):
+            self.assertIn("first read docs/build/retention.md", advice)
+
+        self.run_ctl("keep", "hold", self.name)
+        self.addCleanup(self.run_ctl, "keep", "release", self.name)
+        since = re.search(r"\d{4}-\S+Z", self.run_ctl("order", "history", f"{self.name}/failed"))[0]
+        delivered = []
+        for machine in "letter", "parcel":
+            self.manage("update", "--machine", machine)
+            self.manage("reset", "--since", since)
+            self.manage("start")
+            delivered += self.seqs()
+            self.assertEqual(self.listed("lag", "parked", "dead"), [0, 0, 0])
+        self.assertEqual(sorted(delivered), [failed, pending, *later])
+        self.manage("update", "--machine", "letter", "--machine", "parcel")
+        self.manage("reset", "--from-seq", 1)
+        self.manage("start")
+        self.assertEqual(self.seqs(), later)
 
     def test_a_start_after_removed_events_warns(self):
         self.remove_letters(self.create("old", "letter") + 1)

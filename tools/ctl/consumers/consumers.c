@@ -442,7 +442,8 @@ run_consumer_start(struct ctl *ctl)
 {
     ctl->position_advice =
         "Retention has removed events that the consumer needed. Run quorderctl consumer reset with "
-        "--from-seq or --since, then start it again.";
+        "--from-seq or --since, then start it again. If it covers several machines, first read "
+        "docs/build/retention.md, because a reset can skip events that still exist.";
     return consumer_call(ctl, consumer_request(ctl, "consumer.start", QO_EFFECT_WRITE), no_keys);
 }
 

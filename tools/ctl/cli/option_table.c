@@ -15,8 +15,8 @@ const struct option_spec option_specs[] = {
     {KEY_TIMEOUT, 't', "timeout", "DURATION",
      "time limit, such as 500ms or 1m (default 5s). For feed tail it\n"
      "limits only the first connection; for member changes, only the\n"
-     "time without a leader. Even with a shorter limit, order import\n"
-     "and order undo can wait 1m for a response"},
+     "time without a leader. Even with a shorter limit, some commands,\n"
+     "such as order import, can wait 1m for a response"},
     {KEY_NODE, 0, "node", "HOST:PORT",
      "send requests only to this node, even if it is not the leader"},
     OPTION_CLUSTER(KEY_CLUSTER),

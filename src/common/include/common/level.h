@@ -19,10 +19,11 @@
 #define LEVEL_8 8u   /* Release 0.4.0, commit ec3dee1d. */
 #define LEVEL_9 9u   /* Release 0.5.0, commit c886e4b0. */
 #define LEVEL_10 10u /* Release 0.6.0, commit 7cb9c5e1. */
-#define LEVEL_11 11u /* Release 0.7.0. */
+#define LEVEL_11 11u /* Release 0.7.0, commit 290362cf. */
+#define LEVEL_12 12u /* Release 0.8.0. */
 
 /* The highest level that this build supports, which is the level of a new cluster. */
-#define LEVEL_NEWEST LEVEL_11
+#define LEVEL_NEWEST LEVEL_12
 
 /* -- Features: the first level of each. Their comments become the list in PROTOCOL.md. --------- */
 
@@ -137,5 +138,8 @@
 
 /* A migration can accept `rules`, a narrower consent than `enters`. */
 #define FEATURE_ACCEPT_RULES LEVEL_11
+
+/* A new index is filled from the lists of its machine, and not from the events of all machines. */
+#define FEATURE_INDEX_FROM_LISTS LEVEL_12
 
 #endif

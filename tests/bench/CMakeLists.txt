@@ -1,16 +1,16 @@
 # tests/bench/shop links this program itself, with the libraries of each version. The target lets
 # tests/lint-new check it.
-add_executable(qo_cost_lives EXCLUDE_FROM_ALL lives.c)
+add_executable(qo_cost_lives EXCLUDE_FROM_ALL workloads/lives.c)
 target_link_libraries(qo_cost_lives PRIVATE qo_apply qo_store qo_machine qo_wire qo_common qo_flags)
 
-add_executable(wire_benchmark wire.c)
+add_executable(wire_benchmark workloads/wire.c)
 target_link_libraries(wire_benchmark PRIVATE qo_wire qo_common qo_flags)
 
-add_executable(qo_handshakes handshakes.c)
+add_executable(qo_handshakes workloads/handshakes.c)
 target_link_libraries(qo_handshakes PRIVATE qo_tls qo_common qo_flags)
 set_target_properties(qo_handshakes PROPERTIES OUTPUT_NAME handshakes)
 
-add_executable(qo_gate_bearers gate/bearers.c gate/keepalive.c)
+add_executable(qo_gate_bearers workloads/gate/bearers.c workloads/gate/keepalive.c)
 target_link_libraries(qo_gate_bearers PRIVATE qo_common qo_flags)
 set_target_properties(qo_gate_bearers PROPERTIES OUTPUT_NAME bearers)
 

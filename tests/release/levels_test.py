@@ -9,8 +9,9 @@ import shutil
 
 import harness
 from harness import BUILD, Client, eventually
-from release import guarded_update_test, updates
+from release import updates
 from release.updates import LEVEL, SINCE, TABLES, old_build
+from release.upgrades import guarded_update_test
 
 RELEASE = "1c09339"
 RELEASE_LEVEL = 4

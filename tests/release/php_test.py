@@ -9,7 +9,7 @@ import shlex
 import pytest
 
 from harness import ROOT, gate, jvm
-from system.gate.description_test import SEAT
+from system.gate.api.description_test import SEAT
 from system.gate.issuer import Company
 from system.manual import page, reader
 

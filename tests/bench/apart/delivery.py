@@ -12,7 +12,7 @@ import time
 import uuid
 
 import msgpack
-from builds import PROGRAM
+from common.builds import PROGRAM
 
 SALE = """
 machine: sale

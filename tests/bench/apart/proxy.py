@@ -6,7 +6,7 @@ import subprocess
 import sys
 import time
 
-from builds import PROGRAM
+from common.builds import PROGRAM
 
 DETOUR = 40  # The proxy forwards the port P + DETOUR to P.
 PINGS = 21

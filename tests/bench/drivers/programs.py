@@ -12,7 +12,7 @@ import sys
 import time
 from typing import Callable, NamedTuple
 
-from builds import PROGRAM, cpu_seconds
+from common.builds import PROGRAM, cpu_seconds
 from harness import BUILD, ROOT, jvm
 
 HERE = pathlib.Path(__file__).resolve().parent

@@ -12,7 +12,7 @@ import sys
 import tempfile
 import time
 
-from builds import PROGRAM, ROOT, WARMUP_S
+from common.builds import PROGRAM, ROOT, WARMUP_S
 
 HERE = pathlib.Path(__file__).resolve().parent
 STANDBYS = ("standby1", "standby2")

@@ -10,7 +10,7 @@ import uuid
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
-from builds import PROGRAM
+from common.builds import PROGRAM
 from harness import Cluster, Connection, Refused
 
 BATCH, IN_FLIGHT = 1000, 4

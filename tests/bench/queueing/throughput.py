@@ -18,7 +18,7 @@ import sys
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
-from builds import AREA, ROOT, Build, unpack
+from common.builds import AREA, ROOT, Build, unpack
 from drivers import programs
 from harness import Cluster, reserve_ports
 from postgres_shop.postgres import Postgres

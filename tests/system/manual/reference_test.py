@@ -19,9 +19,9 @@ from pages import REFERENCE
 
 # These keys appear only while a member fetches the state of another one, or has a different state.
 RARE_KEYS = {"member.fetched", "member.fetching", "member.fetch_rate", "member.differs_at"}
-# This key needs 1 MiB of consumers: see tests/system/gate/deliveries_test.py.
+# This key needs 1 MiB of consumers: see tests/system/gate/outbound/deliveries_test.py.
 RARE_KEYS.add("Consumers.cursor")
-# Only the notifications of a subscription have these keys: see tests/system/gate/owners_test.py.
+# Only the notifications of a subscription have these keys: see tests/system/gate/access/owners_test.py.
 RARE_KEYS |= {"Event.owners", "Event.former_owners"}
 # This key needs thousands of resources: see tests/system/orders/costly_test.py.
 RARE_KEYS.add("Event.shortened")

@@ -17,7 +17,7 @@ from harness import eventually, gate, jvm, relay
 from harness.quorderctl import ctl
 from system.clients import players
 from system.clients.scenarios_test import Player
-from system.gate import webhooks_test
+from system.gate.outbound import webhooks_test
 
 SALE = """
 machine: sale

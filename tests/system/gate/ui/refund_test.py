@@ -12,8 +12,8 @@ import pytest
 
 from harness import eventually, gate
 from harness.browser import Browser
-from system.gate import page
 from system.gate.issuer import Company
+from system.gate.ui import page
 
 MARKUP = "<img src=x>"
 SALE = """

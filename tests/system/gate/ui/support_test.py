@@ -10,7 +10,7 @@ import pytest
 
 import harness
 from harness import eventually
-from system.gate import page
+from system.gate.ui import page
 
 SALE = """
 machine: sale

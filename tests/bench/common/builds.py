@@ -10,7 +10,7 @@ import subprocess
 import sys
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+ROOT = pathlib.Path(__file__).resolve().parents[3]
 AREA = ROOT / "run" / "compare"
 PROGRAM = f"tests/bench/{pathlib.Path(sys.argv[0]).name}"
 WARMUP_S = 1

@@ -10,8 +10,9 @@ import re
 import urllib.parse
 
 import harness
-from system.gate import market, traces_test, webhooks_test
+from system.gate import market
 from system.gate.market import MARKER, NUMBER
+from system.gate.outbound import traces_test, webhooks_test
 
 OTHER, BILL = f"{MARKER}-order", f"{MARKER}-bill"
 OPEN = {"GET /orders": {"machine", "state", "states", "descending", "limit", "cursor", "new_names"},

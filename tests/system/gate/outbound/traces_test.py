@@ -14,7 +14,8 @@ import time
 import pytest
 
 from harness import eventually, gate
-from system.gate import market, webhooks_test
+from system.gate import market
+from system.gate.outbound import webhooks_test
 from system.relay import brokers
 
 TRACE, PARENT = "4bf92f3577b34da6a3ce929d0e0e4736", "00f067aa0ba902b7"

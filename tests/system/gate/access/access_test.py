@@ -14,7 +14,7 @@ import unittest.mock
 
 import harness
 from harness import gate
-from system.gate import page
+from system.gate.ui import page
 
 TICKET = """
 machine: ticket

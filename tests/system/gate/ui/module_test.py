@@ -16,7 +16,8 @@ import pytest
 import harness
 from harness import eventually
 from harness.browser import Browser
-from system.gate import market, silence
+from system.gate import market
+from system.gate.ui import silence
 
 JWT_TOLERANCE_S = 60
 APP = """import('/browser.js').then(({owner}) => {

@@ -11,7 +11,7 @@ import time
 import pytest
 
 from harness import eventually, gate
-from system.gate import page, silence
+from system.gate.ui import page, silence
 
 MARKUP = '<img src=x onerror="window.hurt=1"><script>window.hurt=1</script>\'"&amp;'
 

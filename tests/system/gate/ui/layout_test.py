@@ -9,8 +9,9 @@ import pytest
 
 from harness import eventually, gate
 from harness.browser import Browser
-from system.gate import packages, page
+from system.gate import packages
 from system.gate.issuer import Company
+from system.gate.ui import page
 
 MARKUP = "<img src=x>"
 LONG = "W" * 120

@@ -12,9 +12,9 @@ import pytest
 import harness
 from harness import gate
 from harness.browser import Browser
-from system.gate import page
 from system.gate.issuer import Company
-from system.gate.webhooks_test import Receiver
+from system.gate.outbound.webhooks_test import Receiver
+from system.gate.ui import page
 
 SALE = """
 machine: {name}

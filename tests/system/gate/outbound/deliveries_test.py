@@ -13,7 +13,7 @@ import threading
 
 import harness
 from harness import CTL, eventually, gate
-from system.gate.webhooks_test import KEY, Receiver
+from system.gate.outbound.webhooks_test import KEY, Receiver
 
 TRACE = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"
 

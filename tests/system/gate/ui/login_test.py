@@ -11,14 +11,14 @@ import pytest
 
 import harness
 from harness.browser import Browser
-from system.gate import page
 from system.gate.issuer import Company
+from system.gate.ui import page
 
 PLACE = harness.ROOT / "run" / "gate-provider"
 
 
 def install():
-    shutil.copytree(harness.ROOT / "tests/system/gate/provider", PLACE, dirs_exist_ok=True)
+    shutil.copytree(harness.ROOT / "tests/system/gate/ui/provider", PLACE, dirs_exist_ok=True)
     done = harness.run([harness.ROOT / "tests" / "support" / "npm-install", "--no-package-lock",
                         "--prefer-offline"], cwd=PLACE, check=False)
     if done.returncode == 77:

@@ -13,7 +13,7 @@ import urllib.request
 
 from harness import eventually
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+ROOT = pathlib.Path(__file__).resolve().parents[3]
 
 BUILD = pathlib.Path(os.environ.get("QUORDER_BUILD", ROOT / "build" / "release")).resolve()
 SERVER = BUILD / "src" / "server" / "quorderd"

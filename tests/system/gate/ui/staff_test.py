@@ -11,8 +11,8 @@ import pytest
 
 from harness import eventually, gate
 from harness.browser import Browser
-from system.gate import page
 from system.gate.issuer import Company
+from system.gate.ui import page
 
 MARKUP = '<img src=x onerror="window.hurt=1">'
 SHOP = """# <b>A comment</b>

@@ -4,7 +4,7 @@ Method: a browser shows the page while the only node is restored, and a version 
 """
 
 import harness
-from system.gate import page
+from system.gate.ui import page
 
 NOTE = """
 machine: note

@@ -8,7 +8,7 @@ import socket
 
 from harness import gate
 from harness.websocket import WebSocket
-from system.gate.bodies_test import MACHINE
+from system.gate.server.bodies_test import MACHINE
 
 ORDERS = 300
 

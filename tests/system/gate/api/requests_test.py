@@ -18,9 +18,9 @@ import pytest
 
 import harness
 from harness import gate
-from system.gate import odd
+from system.gate.api import odd
 from system.gate.issuer import Company, Issuer, Key, encode
-from system.gate.webhooks_test import KEY, Receiver
+from system.gate.outbound.webhooks_test import KEY, Receiver
 
 RNG = harness.seed()
 METHODS = ["GET", "HEAD", "POST", "PUT", "DELETE", "PATCH", "OPTIONS", "TRACE", "CONNECT", "get", "BREW"]

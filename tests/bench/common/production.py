@@ -8,7 +8,7 @@ import subprocess
 import time
 import urllib.request
 
-from builds import Build
+from common.builds import Build
 from harness import eventually
 
 COPY = ('rclone copy --immutable --size-only "$1" vault:quorder '

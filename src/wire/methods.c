@@ -203,6 +203,9 @@
 #define SOURCES                                                                                    \
     KEY("sources", OF_SOURCES(TYPE_TO(TEXTS, 0, QO_PLAN_SOURCES_MAX)), REQUEST(sources),           \
         "The versions after the latest stored one, in YAML.")
+#define SKIP_ENDED                                                                                 \
+    KEY("skip_ended", TYPE(BOOLEAN), REQUEST(skip_ended),                                          \
+        "Do not read or count ended orders, unless `sources` affects them.")
 
 /* The feed. */
 #define FROM_SEQ                                                                                   \

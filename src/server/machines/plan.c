@@ -35,6 +35,7 @@ struct plan {
     /* The planned versions have an unsafe change. Those of stored versions were reported by their
      * own plans, and must not fail every later plan while old orders finish. */
     bool is_unsafe;
+    bool skips_ended;
     struct machine_budget budget;
     struct arena arena; /* For one order. */
     struct hazard_report report;
@@ -171,6 +172,9 @@ plan_order(struct plan *plan, struct bytes id, const struct order_record *record
     struct migration migration;
     struct outcome refusal = {.error = QO_OK};
     bool has_ended = machine_state_final(input.from, record->state);
+    if (has_ended && plan->skips_ended) {
+        return; /* Its state is live in another version. */
+    }
     plan->counts[record->definition].ended += has_ended;
     plan->counts[record->definition].live += !has_ended;
     plan->budget.spent += record->attributes.size;
@@ -189,16 +193,33 @@ plan_order(struct plan *plan, struct bytes id, const struct order_record *record
     arena_reset(&plan->arena);
 }
 
+/* Opens the lists of all states, or only of those that can have live orders. */
+static struct store_list *
+open_orders(const struct plan *plan, uint64_t position)
+{
+    const struct reading *reading = plan->reading;
+    uint16_t machine = plan->stored->machine_number;
+    uint32_t count = registry_states_count(reading->registry, REGISTRY_PUBLISHED, machine);
+    uint16_t *states = arena_alloc(&reading->job->arena, count * sizeof *states);
+    struct store_listing listing = {.machine = machine, .states = states, .behind_seq = position};
+    for (uint32_t i = 0; i < count; i++) {
+        if (!plan->skips_ended ||
+            !registry_state_ends(reading->registry, REGISTRY_PUBLISHED, machine, (uint16_t)i)) {
+            states[listing.states_count++] = (uint16_t)i;
+        }
+    }
+    return store_list_open(reading->view, &listing);
+}
+
 /* Returns true if no orders follow the new `position`. */
 static bool
 plan_page(struct plan *plan, uint64_t *position)
 {
-    struct store_list *list =
-        store_list_begin(plan->reading->view, plan->stored->machine_number, RECORD_NONE, *position);
     struct bytes id;
     struct bytes encoded;
     bool is_last = false;
     upload_begin(&plan->upload, plan->reading->view, plan->stored, plan->target, plan->now);
+    plan->skips_ended = plan->reading->wire->skip_ended && !upload_affects_ended(&plan->upload);
     changes_find(&plan->changes, plan->stored->machine, plan->target);
     plan->is_unsafe = plan->changes.count > 0 && plan->level >= FEATURE_SAFE_LIST;
     if (*position == 0) {
@@ -206,6 +227,7 @@ plan_page(struct plan *plan, uint64_t *position)
         upload_check_events(&plan->upload, plan->reading->view, &hazards);
         hazard_report_add(&plan->report, BYTES_NONE, hazards.first);
     }
+    struct store_list *list = open_orders(plan, *position);
     while (plan->budget.spent <= PLAN_PAGE_COST_MAX && store_list_next(list, &id, &encoded)) {
         struct order_record record;
         reading_decode(id, encoded, &record);
@@ -254,13 +276,17 @@ answer_plan(struct plan *plan, uint64_t position)
     bool is_last = plan_page(plan, &position);
     cursor_write(position, cursor);
     wire_put_result(reading->out, reading->wire->msgid);
-    wire_put_map(reading->out, 5);
+    wire_put_map(reading->out, plan->skips_ended ? 6 : 5);
     wire_put_key(reading->out, "versions");
     put_versions(reading->out, plan);
     wire_put_key(reading->out, "hazards");
     hazard_report_put(reading->out, &plan->report);
     wire_put_key(reading->out, "samples");
     plan_samples_put(reading->out, &plan->samples);
+    if (plan->skips_ended) {
+        wire_put_key(reading->out, "ended_skipped");
+        wire_put_boolean(reading->out, true);
+    }
     wire_put_key(reading->out, "cursor");
     wire_put_text(reading->out, is_last ? BYTES_NONE : bytes_text(cursor));
     wire_put_key(reading->out, "applied_seq");

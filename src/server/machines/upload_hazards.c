@@ -4,6 +4,7 @@
 #include "apply/personal.h"
 #include "common/arena.h"
 #include "common/attributes.h"
+#include "machine/changes.h"
 #include "machine/lineage.h"
 #include "machine/owners.h"
 #include "store/keep.h"
@@ -66,6 +67,15 @@ upload_begin(struct upload *upload, struct store_view *view, const struct defini
             upload->lost[upload->lost_count++] = lineage_last_name(before, LINEAGE_ATTRIBUTE, name);
         }
     }
+}
+
+bool
+upload_affects_ended(const struct upload *upload)
+{
+    const struct machine *before = upload->stored->machine;
+    return upload->lost_count > 0 || upload->erased_count > 0 ||
+           changes_affect_owners(before, upload->target) ||
+           changes_affect_retention(before, upload->target);
 }
 
 static bool

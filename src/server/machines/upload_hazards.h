@@ -27,6 +27,10 @@ struct upload {
 void upload_begin(struct upload *upload, struct store_view *view, const struct definition *stored,
                   const struct machine *target, int64_t now);
 
+/* Reports whether the upload can have a hazard for an ended order. This depends only on the
+ * definitions, so that all pages of a plan agree. */
+bool upload_affects_ended(const struct upload *upload);
+
 void upload_check_order(const struct upload *upload, struct bytes id,
                         const struct order_record *record, bool has_ended, struct hazards *hazards);
 

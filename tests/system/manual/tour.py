@@ -203,6 +203,7 @@ class Tour:
         self.show("machine.plan", machine="bag")
         personal = first.replace("1", "3").replace("NEW", "OPEN").replace("string", "string, personal: true")
         self.call("machine.plan", machine="bag", sources=[personal])
+        self.call("machine.plan", machine="bag", skip_ended=True)
         self.fail("not_found", "machine.plan", machine="none")
         self.fail("invalid_machine", "machine.plan", machine="bag", sources=[first])
         both: dict[str, Any] = {"machine": "bag", "ids": ["b-1", "b-2"]}

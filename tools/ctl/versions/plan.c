@@ -16,6 +16,8 @@
 #include "versions/upload.h"
 #include "wire/writer.h"
 
+#include <string.h>
+
 struct planning {
     struct ctl *ctl;
     struct upload upload;
@@ -29,6 +31,7 @@ struct machine_plan {
     const struct machine *from, *to; /* `from` is NULL for a new machine. */
     json_t *changes, *samples;
     json_t *versions; /* As in the result of machine.plan, ascending. */
+    bool ended_skipped;
     struct hazard_report report;
 };
 
@@ -75,15 +78,59 @@ add_version_counts(json_t *sums, const struct qo_result *result)
     json_decref(page);
 }
 
+/* Nodes before 0.8.0 reject `skip_ended`. Any page may come from one, because the leader can change
+ * during a rolling upgrade. */
+static bool
+rejects_skip_ended(const struct qo_result *result)
+{
+    const char *field =
+        qo_result_code(result) == QO_CODE_BAD_REQUEST ? qo_result_failure(result)->field : NULL;
+    return field != NULL && strcmp(field, "skip_ended") == 0;
+}
+
+/* The pages of a plan. `skipping` is `full` with `skip_ended`, or NULL if that is not used. */
+struct plan_requests {
+    struct qo_request *full, *skipping;
+};
+
+static struct qo_result *
+fetch_page(struct ctl *ctl, struct plan_requests *requests)
+{
+    if (requests->skipping != NULL) {
+        struct qo_result *result = ctl_call(ctl, requests->skipping);
+        if (!rejects_skip_ended(result)) {
+            return result;
+        }
+        qo_result_free(result);
+        qo_request_free(requests->skipping);
+        requests->skipping = NULL;
+    }
+    return ctl_call(ctl, requests->full);
+}
+
+/* Returns false after the last page. */
+static bool
+turn_page(struct plan_requests *requests, const struct qo_result *result)
+{
+    return pages_continue(requests->full, result) &&
+           (requests->skipping == NULL || pages_continue(requests->skipping, result));
+}
+
 static int
 scan_orders(struct planning *planning, struct machine_plan *plan, struct hazards *guessed)
 {
-    struct qo_request *request = make_plan_request(&planning->upload.catalog, plan);
+    struct plan_requests requests = {.full = make_plan_request(&planning->upload.catalog, plan)};
     int status = EXIT_OK;
+    if (planning->ctl->format == FORMAT_TABLE) { /* JSON has the exact number of ended orders. */
+        requests.skipping = make_plan_request(&planning->upload.catalog, plan);
+        (void)qo_request_set_boolean(requests.skipping, "skip_ended", true);
+    }
     for (bool more = true; more;) {
-        struct qo_result *result = ctl_call(planning->ctl, request);
+        struct qo_result *result = fetch_page(planning->ctl, &requests);
         enum qo_code code = qo_result_code(result);
         if (code == QO_CODE_OK) {
+            struct qo_value skipped;
+            plan->ended_skipped |= qo_result_value(result, "ended_skipped", &skipped);
             add_version_counts(plan->versions, result);
             samples_collect(plan->samples, result);
             status = hazards_collect(&plan->report, result);
@@ -95,10 +142,11 @@ scan_orders(struct planning *planning, struct machine_plan *plan, struct hazards
         } else {
             status = ctl_check_result(planning->ctl, result);
         }
-        more = code == QO_CODE_OK && status == EXIT_OK && pages_continue(request, result);
+        more = code == QO_CODE_OK && status == EXIT_OK && turn_page(&requests, result);
         qo_result_free(result);
     }
-    qo_request_free(request);
+    qo_request_free(requests.full);
+    qo_request_free(requests.skipping);
     return status;
 }
 
@@ -125,8 +173,13 @@ print_machine_plan(const struct machine_plan *plan, uint32_t accepted)
     }
     for (size_t i = 0; i < json_array_size(plan->versions); i++) {
         const json_t *sum = json_array_get(plan->versions, i);
-        printf("  orders of version %lld: %lld live, %lld ended\n", json_integer_at(sum, "version"),
-               json_integer_at(sum, "live"), json_integer_at(sum, "ended"));
+        json_int_t version = json_integer_at(sum, "version"), live = json_integer_at(sum, "live");
+        if (!plan->ended_skipped) {
+            printf("  orders of version %lld: %lld live, %lld ended\n", version, live,
+                   json_integer_at(sum, "ended"));
+        } else if (live > 0) {
+            printf("  orders of version %lld: %lld live\n", version, live);
+        }
     }
     samples_print(plan->samples);
     hazards_print(stdout, &plan->report, accepted);

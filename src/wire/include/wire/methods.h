@@ -131,7 +131,7 @@ enum wire_repeat {
     X(WIRE_MACHINE_PUT, "machine.put", WRITE, IDEMPOTENT, 1, OPERATE, RECORDED,                    \
       PARAMS({SOURCE, REQUIRED}))                                                                  \
     X(WIRE_MACHINE_PLAN, "machine.plan", LINEARIZABLE, NONE, 8, READ, SILENT,                      \
-      PARAMS({MACHINE, REQUIRED}, {SOURCES}, {CURSOR}, READ))                                      \
+      PARAMS({MACHINE, REQUIRED}, {SOURCES}, {CURSOR}, {SKIP_ENDED}, READ))                        \
     X(WIRE_MACHINE_GET, "machine.get", LINEARIZABLE, NONE, 1, READ, SILENT,                        \
       PARAMS({MACHINE, REQUIRED}, {VERSION}))                                                      \
     X(WIRE_MACHINE_LIST, "machine.list", LINEARIZABLE, NONE, 1, READ, SILENT, NO_PARAMS)           \

@@ -165,6 +165,7 @@ struct wire_request {
     struct wire_names
         accept; /* order.migrate, which also has `ids`, and one operation without `id`. */
     struct wire_texts sources; /* machine.plan */
+    bool skip_ended;           /* machine.plan */
 
     bool has_from_seq; /* feed.* */
     uint64_t from_seq;

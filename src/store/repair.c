@@ -47,6 +47,22 @@ has_rows(struct store *store, enum family family, struct key first, size_t size)
     return found;
 }
 
+/* Selects the rows of the indexes that are being filled. */
+static void
+select_interrupted(struct store *store)
+{
+    const struct key first = key_filling(0, 0), end = key_behind_prefix(&first, 1);
+    const struct rocks_range range = {.family = FAMILY_META, .end = &end};
+    struct rocks_walk *rows = rocks_walk(store->rocks, &range);
+    for (bool found = rocks_seek(rows, &first); found; found = rocks_next(rows)) {
+        const struct key filling = key_copy(rocks_row(rows).key);
+        const struct key prefix =
+            key_values('V', get_be16(filling.bytes + 1), get_be16(filling.bytes + 3));
+        buf_append(&store->repair.checked, &prefix, sizeof prefix);
+    }
+    rocks_walk_end(rows);
+}
+
 void
 repair_open(struct store *store)
 {
@@ -66,8 +82,13 @@ repair_open(struct store *store)
         repair_put_overflow(store, false);
         rocks_write(store->rocks, &store->batch);
     }
-    /* If the filling of an index was interrupted, it may not have corrected its last rows. */
-    repair->checks_indexes = due || has_rows(store, FAMILY_META, key_filling(0, 0), 1);
+    if (due) {
+        const struct key all = key_copy(bytes_text("V"));
+        buf_append(&repair->checked, &all, sizeof all);
+    } else {
+        select_interrupted(store);
+    }
+    repair->checks_indexes = repair->checked.size > 0;
     if (due &&
         (store_first_kept(store, UINT16_MAX) > 0 ||
          has_rows(store, FAMILY_INDEX, key_forget(STORE_FORGOTTEN, BYTES_NONE), KEY_FORGET_ID))) {
@@ -80,6 +101,7 @@ void
 repair_close(struct store *store)
 {
     pthread_mutex_destroy(&store->repair.writing);
+    buf_free(&store->repair.checked);
 }
 
 void
@@ -143,9 +165,9 @@ delete_if_stale(struct store *store, struct bytes key, struct buf *encoded)
 
 /* Returns the number of deleted rows. */
 static uint64_t
-delete_stale_rows(struct store *store)
+delete_stale_rows(struct store *store, const struct key *prefix)
 {
-    struct key next = key_values('V', 0, 0), end = key_behind_prefix(&next, 1);
+    struct key next = *prefix, end = key_behind_prefix(prefix, prefix->size);
     const struct rocks_range range = {.family = FAMILY_INDEX, .end = &end, .passing = true};
     struct buf encoded = {0};
     uint64_t deleted = 0;
@@ -172,7 +194,12 @@ repair_indexes(struct store *store)
     if (!repair->checks_indexes) {
         return;
     }
-    uint64_t deleted = delete_stale_rows(store);
+    uint64_t deleted = 0;
+    for (size_t at = 0; at < repair->checked.size; at += sizeof(struct key)) {
+        struct key prefix;
+        memcpy(&prefix, repair->checked.data + at, sizeof prefix);
+        deleted += delete_stale_rows(store, &prefix);
+    }
     bool cleans = atomic_load(&repair->cleans);
     repair->checks_indexes = false;
     write_due(store, cleans);

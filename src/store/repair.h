@@ -15,6 +15,9 @@
  * A repair is also due if the node has stopped between a commit and the deletions of index rows
  * that did not fit into it (lists/late.h).
  *
+ * If the filling of an index was interrupted, it may not have corrected its last rows. Then step 1
+ * is due for that index only.
+ *
  * Thread: see each function.
  */
 #ifndef STORE_REPAIR_H
@@ -24,11 +27,14 @@
 #include <stdatomic.h>
 #include <stdbool.h>
 
+#include "common/bytes.h"
+
 struct store;
 struct applied_point;
 
 struct repair {
     bool checks_indexes; /* Step 1 is due. */
+    struct buf checked;  /* Its rows: those with one of these prefixes (struct key). */
     _Atomic bool cleans; /* Step 2 is due. */
     /* Held while a commit is written, and while a stale row is checked and deleted. Otherwise the
      * order could get its old value again in between, and would lose its valid row. */

@@ -18,6 +18,7 @@
 
 #include "common/assert.h"
 #include "common/attributes.h"
+#include "common/level.h"
 #include "common/log.h"
 #include "late.h"
 #include "machine/machine.h"
@@ -370,28 +371,32 @@ fill_with_events(struct store_view *view, struct batch *batch, struct buf *fille
     return next;
 }
 
-/* Replaces fill_with_events() if the machine's oldest events were removed: finds the orders in the
- * lists that the store keeps for each state, and adds their index rows. The lists are sorted by the
- * seq at which an order entered its state, so an order that changes its state meanwhile moves to
- * the end. Therefore the filling must continue to the end of the lists, and cannot stop at a fixed
- * seq. */
+/* Finds the orders in the lists that the store keeps for each state, and adds their index rows. The
+ * lists are sorted by the seq at which an order entered its state, so an order that changes its
+ * state meanwhile moves to the end. Therefore the filling must continue to the end of the lists,
+ * and cannot stop at a fixed seq. It can continue the work of fill_with_events(), because no order
+ * enters a state before its creation. */
 static uint64_t
 fill_with_lists(struct store_view *view, struct batch *batch, struct buf *filled,
                 struct store_indexed *row, uint64_t next, uint64_t *last, uint32_t *budget)
 {
     struct store_list *list = store_list_begin(view, row->machine, RECORD_NONE, next - 1);
     const struct machine_index *index = index_of(view->store, row->machine, row->attribute);
-    struct bytes id, encoded;
-    struct order_record record;
+    struct buf encoded = {0};
+    struct list_key listed;
+    struct bytes id;
     bool end;
-    while (*budget > 0 && store_list_next(list, &id, &encoded)) {
-        bool decoded = order_record_decode(encoded, &record);
+    while (*budget > 0 && list_next_row(list, &listed, &id)) {
+        struct order_record record;
+        bool has_rows = list_row_alive(view, &listed, id, &encoded);
+        bool decoded = !has_rows || order_record_decode(buf_bytes(&encoded), &record);
         QO_ASSERT(decoded);
-        spend(budget, put_index_rows(batch, filled, row, index, id, &record));
+        spend(budget, has_rows ? put_index_rows(batch, filled, row, index, id, &record) : 0);
     }
     next = store_list_position(list, &end) + 1;
     *last = end ? next - 1 : view->applied.seq;
     store_list_end(list);
+    buf_free(&encoded);
     return next;
 }
 
@@ -461,6 +466,16 @@ log_build(const struct store *store, const struct store_indexed *row, uint64_t b
     }
 }
 
+/* Below FEATURE_INDEX_FROM_LISTS, an earlier release may continue the filling after a rollback. It
+ * reads the events unless some were removed, and would miss the orders that were created before the
+ * position in the lists, but have entered their state after it. */
+static bool
+fills_from_lists(struct store_view *view, uint16_t machine)
+{
+    return view->applied.level >= FEATURE_INDEX_FROM_LISTS ||
+           keep_first(store_view_keep(view), machine) > 0;
+}
+
 /* Continues to fill the index that a row of `meta` describes. */
 static void
 fill_index(struct store *store, struct store_view *view, struct key *key, struct bytes value,
@@ -472,9 +487,9 @@ fill_index(struct store *store, struct store_view *view, struct key *key, struct
     uint64_t next = get_le64(value.data + 1), last = get_le64(value.data + 9);
     const uint64_t before = next;
     struct buf filled = {0};
-    next = keep_first(store_view_keep(view), row.machine) == 0
-               ? fill_with_events(view, &batch, &filled, &row, next, last, budget)
-               : fill_with_lists(view, &batch, &filled, &row, next, &last, budget);
+    next = fills_from_lists(view, row.machine)
+               ? fill_with_lists(view, &batch, &filled, &row, next, &last, budget)
+               : fill_with_events(view, &batch, &filled, &row, next, last, budget);
     rocks_write(store->rocks, &batch);
     for (uint32_t round = 0; filled.size > 0 && round < QO_INDEX_CORRECTIONS_MAX; round++) {
         correct_rows(store, &row, &filled, true);

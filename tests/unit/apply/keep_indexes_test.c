@@ -1,13 +1,13 @@
 /*
  * Goal: a new index is correct even if orders are removed or changed while it is being filled.
- * Method: wrappers of two functions of the store execute commands during the filling.
+ * Method: wrappers of functions of the store execute commands during the filling.
  */
 #include "support/test.h"
 
 #include "keep_support.h"
 
 /* store_fill_indexes() reads the orders, writes their index rows, and reads the orders again to
- * correct these rows. The two functions below change `world` once, at the end of the first or the
+ * correct these rows. The wrappers below change `world` once, at the end of the first or the
  * second reading. */
 static struct {
     struct world *world;
@@ -26,6 +26,8 @@ interrupt_once(void (**interruption)(struct world *world))
 
 void __real_store_events_end(struct store_events *events);
 void __wrap_store_events_end(struct store_events *events);
+void __real_store_list_end(struct store_list *list);
+void __wrap_store_list_end(struct store_list *list);
 bool __real_store_view_get_order(struct store_view *view, struct bytes id, struct buf *out);
 bool __wrap_store_view_get_order(struct store_view *view, struct bytes id, struct buf *out);
 
@@ -36,12 +38,29 @@ __wrap_store_events_end(struct store_events *events)
     interrupt_once(&filling.after_reading);
 }
 
+void
+__wrap_store_list_end(struct store_list *list)
+{
+    __real_store_list_end(list);
+    interrupt_once(&filling.after_reading);
+}
+
 bool
 __wrap_store_view_get_order(struct store_view *view, struct bytes id, struct buf *out)
 {
     bool found = __real_store_view_get_order(view, id, out);
     interrupt_once(&filling.after_rereading);
     return found;
+}
+
+/* `state` points to the cluster's level, which decides how the filling finds the orders. */
+static void
+open_at_level(struct world *world, void **state)
+{
+    const struct command raise = {.kind = COMMAND_LEVEL, .level = *(const uint8_t *)*state};
+    open_world(world);
+    (void)world_outcome(world, &raise);
+    assert_int_equal(store_applied(world->store)->level, raise.level);
 }
 
 /* Adds an index of `size` and fills it. Returns the number of its rows with the value 1, including
@@ -92,8 +111,7 @@ leaves_no_index_row_of_an_order_that_is_removed_during_filling(void **state)
 {
     struct world world;
     uint32_t found;
-    (void)state;
-    open_world(&world);
+    open_at_level(&world, state);
     assert_applied(world_create(&world, "gone", "job", "size=1", NULL));
     assert_applied(world_send(&world, "gone", "lose", "", NULL));
     assert_applied(world_create(&world, "reused", "job", "size=1", NULL));
@@ -130,11 +148,10 @@ change_size_and_restore_it_later(struct world *world)
 static void
 corrects_the_index_row_of_a_value_that_changes_during_filling(void **state)
 {
-    (void)state;
     for (uint32_t returns = 0; returns <= 1; returns++) {
         struct world world;
         uint32_t found;
-        open_world(&world);
+        open_at_level(&world, state);
         assert_applied(world_create(&world, "o", "job", "size=1", NULL));
         assert_applied(world_send(&world, "o", "start", "", NULL));
         uint32_t rows =
@@ -210,9 +227,16 @@ filling_ends_if_the_newest_events_were_removed(void **state)
 int
 main(void)
 {
+    static uint8_t events = LEVEL_5, lists = FEATURE_INDEX_FROM_LISTS;
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(leaves_no_index_row_of_an_order_that_is_removed_during_filling),
-        cmocka_unit_test(corrects_the_index_row_of_a_value_that_changes_during_filling),
+        cmocka_unit_test_prestate(leaves_no_index_row_of_an_order_that_is_removed_during_filling,
+                                  &events),
+        cmocka_unit_test_prestate(leaves_no_index_row_of_an_order_that_is_removed_during_filling,
+                                  &lists),
+        cmocka_unit_test_prestate(corrects_the_index_row_of_a_value_that_changes_during_filling,
+                                  &events),
+        cmocka_unit_test_prestate(corrects_the_index_row_of_a_value_that_changes_during_filling,
+                                  &lists),
         cmocka_unit_test(new_indexes_share_the_budget_of_one_call),
         cmocka_unit_test(filling_ends_if_the_newest_events_were_removed),
     };

@@ -90,6 +90,36 @@ deletes_only_stale_rows_and_needs_no_cleaning_without_erasures(void **state)
 }
 
 static void
+checks_only_the_index_whose_filling_was_interrupted(void **state)
+{
+    struct world world;
+    uint64_t seed = seed_init();
+    (void)state;
+    open_visits(&world, LEVEL_NEWEST);
+    const struct marker *phone = set_phone(&world, &markers, &seed, "o", NULL);
+    assert_true(world_define(&world, "machine: visit\nversion: 2\ninitial: OPEN\n"
+                                     "attributes: {room: {type: integer, indexed: true}}\n"
+                                     "states: {OPEN: {}, DONE: {final: true}}\n"
+                                     "events: {end: {from: OPEN, to: DONE}}\n")
+                    ->changed);
+    const struct machine_indexes *indexes =
+        registry_indexes(store_registry(world.store), REGISTRY_PUBLISHED, 0);
+    const struct key unchecked = key_of_phone(phone, world.time, "missing");
+    const struct key stale =
+        key_indexed(&(struct store_indexed){.attribute = indexes->items[1].number,
+                                            .value = bytes_text("\x01"),
+                                            .created_at = world.time,
+                                            .id = bytes_text("o")});
+    write_row(&world, &unchecked);
+    write_row(&world, &stale);
+    world_reopen(&world);
+    store_find_unclean(world.store);
+    assert_false(has_row(&world, &stale));
+    assert_true(has_row(&world, &unchecked));
+    world_close(&world);
+}
+
+static void
 repeats_a_cleaning_that_was_wrongly_recorded(void **state)
 {
     struct world world;
@@ -183,6 +213,7 @@ main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(deletes_only_stale_rows_and_needs_no_cleaning_without_erasures),
+        cmocka_unit_test(checks_only_the_index_whose_filling_was_interrupted),
         cmocka_unit_test(repeats_a_cleaning_that_was_wrongly_recorded),
         cmocka_unit_test(survives_the_upgrade_of_the_level),
         cmocka_unit_test(finds_the_id_after_every_kind_of_value),

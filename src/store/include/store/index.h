@@ -61,9 +61,10 @@ struct store_index_builds {
     uint64_t count, backlog;
 };
 struct store_index_builds store_index_builds(struct store_view *view);
-/* Continues to fill new indexes. To find the existing orders, it scans the events, or the state
- * lists if old events were removed. One call reads at most `events_max` events or orders, and
- * writes about that many rows at most. Returns false if all indexes were complete already.
+/* Continues to fill new indexes. To find the existing orders, it scans the machine's state lists.
+ * Below FEATURE_INDEX_FROM_LISTS, it scans the events of all machines instead, unless old ones were
+ * removed. One call reads at most `events_max` events or orders, and writes about that many rows at
+ * most. Returns false if all indexes were complete already.
  * Thread: any, one at a time; the state thread may write meanwhile. */
 bool store_fill_indexes(struct store *store, uint32_t events_max);
 

@@ -96,7 +96,8 @@ light_yields(struct apply *apply, const struct change *first)
     }
     apply->yields = light_is_exceeded(apply);
     for (const struct change *change = first; change != NULL; change = change->next) {
-        apply->yields = apply->yields || change->spill != NULL; /* Its write reads a page. */
+        /* These writes read a page of request ids, or the imports of a day. */
+        apply->yields = apply->yields || change->spill != NULL || change->imported;
     }
     if (apply->yields) {
         events_drop(apply);

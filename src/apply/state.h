@@ -120,6 +120,7 @@ struct change {
     bool entered;
     bool renames_state; /* A migration gives the state another name. */
     bool imported;      /* The client has set the time at which the order entered the state. */
+    int64_t entered_at; /* As in the order's new record. */
     /* The previous state, by its number in `left`. RECORD_NONE for a creation. */
     uint16_t from;
     uint16_t state;      /* The new state, by its number in `definition`. */

@@ -274,6 +274,23 @@ key_census(uint16_t machine)
 }
 
 struct key
+key_imports(enum imports_key kind)
+{
+    struct key key = key_meta(META_LAST_IMPORTED);
+    key.bytes[key.size++] = (uint8_t)kind;
+    return key;
+}
+
+struct key
+key_imports_of_day(uint16_t machine, uint64_t day)
+{
+    struct key key = key_imports(IMPORTS_OF_DAY);
+    key_add_16(&key, machine);
+    key_add_64(&key, day);
+    return key;
+}
+
+struct key
 key_cleaned(uint16_t machine)
 {
     struct key key = key_meta(META_KEEP);

@@ -30,7 +30,7 @@
  *           'N', 'N' machine:be16                               numbers of orders (census.h)
  *           'O', 'P', 'Q'                                       the repair (repair.c)
  *           'R'                                                 members (members.c)
- *           'T'                                                 seq:le64 (list.c)
+ *           'T', 'T' kind:u8, 'T' 0 machine:be16 day:be64       seqs of imports (imports.c)
  *           'U'                                                 at:le64 (removal.c)
  *           'W'                                                 the pause of timeouts (store.c)
  *           'X' machine:be16 attribute:be16                     an index being filled (index.c)
@@ -122,6 +122,10 @@ struct consumer_key;
 struct key key_consumer(const struct consumer_key *part);
 struct key key_definition(uint32_t number);
 struct key key_census(uint16_t machine);
+/* The rows that locate imports: see lists/imports.c. */
+enum imports_key { IMPORTS_OF_DAY, IMPORTS_RECORDED, IMPORTS_UNDATED };
+struct key key_imports(enum imports_key kind);
+struct key key_imports_of_day(uint16_t machine, uint64_t day);
 struct key key_cleaned(uint16_t machine);
 struct key key_forget_mark(uint16_t machine);
 /* Returns the key of the row that records when order.forget last rewrote a run of events whose

@@ -187,6 +187,7 @@ store_close(struct store *store)
     buf_free(&store->event_run);
     buf_free(&store->listed);
     buf_free(&store->listed_ids);
+    buf_free(&store->imported);
     buf_free(&store->list_run);
     mem_free(store->directory);
     mem_free(store);
@@ -530,6 +531,7 @@ store_commit(struct store *store, const struct applied_point *applied)
         replaced_events_commit(store);
     }
     put_listed(store);
+    imports_commit(store);
     deadlines_commit(store, applied);
     late_commit(store, applied->seq);
     resource_journal_commit(store, applied);

@@ -53,6 +53,7 @@ struct store {
     uint64_t event_run_seq, event_run_count;
     /* The list rows of the open batch (struct listed_row), and the ids of their orders. */
     struct buf listed, listed_ids;
+    struct buf imported; /* The imports among these rows: lists/imports.c. */
     struct buf list_run; /* Scratch memory of store_commit(). */
     struct buf scratch;  /* Scratch memory for one value. */
     /* Older events that the open batch replaces, and their new bytes: see forget.c. */
@@ -140,6 +141,9 @@ uint64_t census_seq(const struct store_view *view);
 /* Records which indexes are new with this definition, so that store_fill_indexes() fills them.
  * Thread: state. */
 void index_defined(struct store *store, const struct definition *definition);
+
+/* Adds the rows that locate the imports of the open batch (store/imports.h). Thread: state. */
+void imports_commit(struct store *store);
 
 /* Makes the first kept seqs of `keep` visible to all threads, for store_first_kept(). */
 void keep_publish(struct store *store, const struct store_keep *keep);

@@ -9,6 +9,7 @@
 
 #include "common/assert.h"
 #include "store/activity.h"
+#include "store/imports.h"
 
 static void
 write_list(struct apply *apply, const struct change *change)
@@ -27,7 +28,8 @@ write_list(struct apply *apply, const struct change *change)
                             definition->state_numbers[change->state], change->seq);
     }
     if (change->imported) {
-        store_put_imported(apply->store, change->seq);
+        store_put_imported(apply->store, change->seq, definition->machine_number,
+                           change->entered_at);
     }
 }
 

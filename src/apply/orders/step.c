@@ -119,6 +119,7 @@ change_entered(const struct apply *apply, struct order_record *record,
         change->deadline_put = change->deadline_left = 0;
     }
     change->entered_version = record->entered_version;
+    change->entered_at = record->entered_at;
 }
 
 /* Like change_entered(), for a migration. */
@@ -153,6 +154,7 @@ change_migrated(const struct apply *apply, struct order_record *record,
         record->entered_at = apply->applied.time;
     }
     change->entered_version = record->entered_version;
+    change->entered_at = record->entered_at;
 }
 
 /* Stores the fingerprint (a short hash) of the request id in the record. The record has

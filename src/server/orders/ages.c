@@ -5,6 +5,7 @@
 #include "machine/lineage.h"
 #include "machine/machine.h"
 #include "requests/reading.h"
+#include "store/imports.h"
 #include "store/registry.h"
 
 struct oldest {

@@ -44,7 +44,7 @@ count_live(struct matching *matching, uint16_t machine, int64_t *counts, uint32_
     struct order_record record;
     const struct store_listing live =
         select_live_states(matching->reading, machine, counts, states_count);
-    if (live.states_count == 0 || !matching_narrow(matching, &live, UINT64_MAX, LIVE_LOOK_MAX)) {
+    if (live.states_count == 0 || !matching_narrow(matching, &live, NULL, LIVE_LOOK_MAX)) {
         return;
     }
     while (matching_next(matching, &id, &record)) {

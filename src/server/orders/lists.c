@@ -3,8 +3,8 @@
  * The store lists the orders of each state by the seq of the event with which they entered it. Time
  * never goes back in the log, so the list is also sorted by the time at which the orders entered
  * the state. Imported orders are the exception: their time was supplied by the importer, and may be
- * earlier than their position suggests. If the request has `match` or `owner`, orders are sorted
- * by time of creation instead (matching.h). */
+ * earlier than their position suggests (store/imports.h). If the request has `match` or `owner`,
+ * orders are sorted by time of creation instead (matching.h). */
 #include <stdio.h>
 #include <string.h>
 
@@ -13,6 +13,7 @@
 #include "orders/matching.h"
 #include "orders/owned.h"
 #include "requests/handler.h"
+#include "store/imports.h"
 #include "store/keep.h"
 
 /* -- Cursors of `match` ------------------------------------------------------------------------ */
@@ -138,17 +139,26 @@ find_range_start(struct reading *reading)
     return wire->has_entered_after ? find_last_event_until(reading, wire->entered_after) : 0;
 }
 
-/* Returns a seq before which all orders with the requested `entered_before` have entered their
- * state. `last_imported` is the seq of the last event that imported an order. Up to that seq, the
- * list may not be sorted by time (see the top of this file). */
-static uint64_t
-find_range_end(struct reading *reading, uint64_t last_imported)
+/* Returns the seqs at which orders can have entered their state within the requested range. `start`
+ * is the result of find_range_start(). */
+static struct store_spans
+find_range_spans(struct reading *reading, uint16_t machine, uint64_t start)
 {
-    if (!reading->wire->has_entered_before) {
-        return UINT64_MAX;
+    const struct wire_request *wire = reading->wire;
+    struct store_period period = {
+        .machine = machine, .from = INT64_MIN, .to = INT64_MAX, .events = {start + 1, UINT64_MAX}};
+    if ((wire->has_entered_after && wire->entered_after == INT64_MAX) ||
+        (wire->has_entered_before && wire->entered_before == INT64_MIN)) {
+        return (struct store_spans){.count = 0};
     }
-    uint64_t end = find_first_event_from(reading, reading->wire->entered_before);
-    return end > last_imported ? end : last_imported + 1;
+    if (wire->has_entered_after) {
+        period.from = wire->entered_after + 1;
+    }
+    if (wire->has_entered_before) {
+        period.to = wire->entered_before - 1;
+        period.events.last = find_first_event_from(reading, wire->entered_before) - 1;
+    }
+    return store_find_period(reading->view, &period, &reading->job->arena);
 }
 
 static bool
@@ -159,7 +169,7 @@ entered_in_range(const struct wire_request *wire, const struct order_record *rec
 }
 
 /* Returns whether this order and all that follow it entered their state outside the requested
- * range. */
+ * range. `last_imported` is the seq up to which the list may not be sorted by time. */
 static bool
 range_is_over(const struct wire_request *wire, const struct order_record *record,
               uint64_t last_imported)
@@ -171,11 +181,13 @@ range_is_over(const struct wire_request *wire, const struct order_record *record
 }
 
 /* Appends a page of orders and moves `*position` to the last one that was read. Returns true if no
- * orders follow. */
+ * orders follow. The spans of the range cost two searches in the events, and most pages have no
+ * order outside the range. So the first such order narrows the list, unless `is_narrowed`. */
 static bool
-append_page(struct reading *reading, struct store_list *rows, uint64_t last_imported,
+append_page(struct reading *reading, struct store_list *rows, uint16_t machine, bool is_narrowed,
             struct wire_list *list, uint64_t *position)
 {
+    const uint64_t last_imported = store_view_last_imported(reading->view);
     struct bytes id, encoded;
     bool at_end;
     while (store_list_next(rows, &id, &encoded)) {
@@ -191,6 +203,9 @@ append_page(struct reading *reading, struct store_list *rows, uint64_t last_impo
                 return false;
             }
             wire_list_added(list);
+        } else if (!is_narrowed) {
+            store_list_narrow(rows, find_range_spans(reading, machine, find_range_start(reading)));
+            is_narrowed = true;
         }
         *position = store_list_position(rows, &at_end);
     }
@@ -198,21 +213,38 @@ append_page(struct reading *reading, struct store_list *rows, uint64_t last_impo
     return at_end;
 }
 
+/* Sets the seq at which the list begins if the request has no cursor, and opens the list. */
+static struct store_list *
+open_range(struct reading *reading, struct store_listing *listing, bool *is_narrowed_out)
+{
+    const struct wire_request *wire = reading->wire;
+    const bool is_first = wire->cursor.data == NULL;
+    *is_narrowed_out = is_first && listing->descending && wire->has_entered_before;
+    if (!*is_narrowed_out) {
+        if (is_first) {
+            listing->behind_seq = listing->descending ? UINT64_MAX : find_range_start(reading);
+        }
+        return store_list_open(reading->view, listing);
+    }
+    const struct store_spans spans =
+        find_range_spans(reading, listing->machine, find_range_start(reading));
+    listing->behind_seq = spans.count == 0 ? 0 : spans.items[spans.count - 1].last + 1;
+    struct store_list *rows = store_list_open(reading->view, listing);
+    store_list_narrow(rows, spans);
+    return rows;
+}
+
 static void
 list_by_state(struct reading *reading, struct store_listing *listing)
 {
     char cursor[QO_CURSOR_MAX + 1];
+    bool is_narrowed;
     QO_PRE(reading->wire->match.data == NULL);
-    uint64_t last_imported = store_view_last_imported(reading->view);
-    if (reading->wire->cursor.data == NULL) {
-        listing->behind_seq = listing->descending ? find_range_end(reading, last_imported)
-                                                  : find_range_start(reading);
-    }
+    struct store_list *rows = open_range(reading, listing, &is_narrowed);
     uint64_t position = listing->behind_seq;
     wire_put_result(reading->out, reading->wire->msgid);
     struct wire_list list = wire_begin_list(reading->out, WIRE_LIST_ORDERS);
-    struct store_list *rows = store_list_open(reading->view, listing);
-    bool at_end = append_page(reading, rows, last_imported, &list, &position);
+    bool at_end = append_page(reading, rows, listing->machine, is_narrowed, &list, &position);
     store_list_end(rows);
     QO_ASSERT(list.count <= reading->wire->limit);
     cursor_write(position, cursor);
@@ -277,8 +309,8 @@ narrow_to_filters(struct matching *matching, struct store_listing listing)
     }
     listing.descending = false;
     listing.behind_seq = find_range_start(reading);
-    uint64_t end_seq = find_range_end(reading, store_view_last_imported(reading->view));
-    return matching_narrow(matching, &listing, end_seq, QO_LIST_LOOK_MAX);
+    const struct store_spans spans = find_range_spans(reading, listing.machine, listing.behind_seq);
+    return matching_narrow(matching, &listing, &spans, QO_LIST_LOOK_MAX);
 }
 
 /* Appends a page of matching orders and sets the cursor. Returns true if this is the last page. */

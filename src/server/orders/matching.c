@@ -213,13 +213,13 @@ matching_place(const struct matching *matching, struct matching_place *place_out
 }
 
 bool
-matching_narrow(struct matching *matching, const struct store_listing *listing, uint64_t end_seq,
-                uint32_t looks)
+matching_narrow(struct matching *matching, const struct store_listing *listing,
+                const struct store_spans *spans, uint32_t looks)
 {
     struct matching_place last;
     QO_PRE(matching->sieve == NULL);
     if (matching_place(matching, &last)) {
-        matching->sieve = store_sieve_open(matching->reading->view, listing, end_seq);
+        matching->sieve = store_sieve_open(matching->reading->view, listing, spans);
     }
     if (matching->sieve == NULL) {
         return false;

@@ -53,10 +53,10 @@ bool matching_begin_newest(struct matching *matching, struct reading *reading, u
 bool matching_next(struct matching *matching, struct bytes *id_out,
                    struct order_record *record_out);
 /* Call this once, after matching_next() has returned false. If candidates remain, allows `looks`
- * more of them, and skips most that are not selected by `listing` and `end_seq` (store/sieve.h).
+ * more of them, and skips most that are not selected by `listing` and `spans` (store/sieve.h).
  * Returns false if no candidates remain, or if too many orders are selected. */
 bool matching_narrow(struct matching *matching, const struct store_listing *listing,
-                     uint64_t end_seq, uint32_t looks);
+                     const struct store_spans *spans, uint32_t looks);
 /* Returns the position of the last candidate, which may not have matched, so that the client can
  * continue after it. Returns false if there are no further candidates. */
 bool matching_place(const struct matching *matching, struct matching_place *place_out);

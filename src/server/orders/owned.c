@@ -160,7 +160,7 @@ owned_narrow(struct owned *owned, const struct store_listing *listing)
     if (owned->sieve != NULL) {
         return false;
     }
-    owned->sieve = store_sieve_open(owned->reading->view, listing, UINT64_MAX);
+    owned->sieve = store_sieve_open(owned->reading->view, listing, NULL);
     for (uint32_t i = 0; i < owned->count; i++) {
         if (owned->sources[i].rows != NULL) {
             store_matches_narrow(owned->sources[i].rows, owned->sieve);

@@ -40,6 +40,8 @@ struct store_list {
     uint8_t *marks; /* By the number of a state. */
     uint32_t marks_count;
     bool descending;
+    bool is_narrowed; /* To `spans`. */
+    struct store_spans spans;
     uint32_t looked, looked_max;
     uint64_t position;
     struct buf record;
@@ -254,6 +256,64 @@ list_open_committed(struct store *store, const struct store_listing *listing)
     return list;
 }
 
+/* Finds the first seq in the list's spans that is not before `seq` in the list's direction. Returns
+ * false if there is none. */
+static bool
+find_in_spans(const struct store_list *list, uint64_t seq, uint64_t *found_out)
+{
+    const struct store_span *spans = list->spans.items;
+    uint32_t low = 0, high = list->spans.count;
+    while (low < high) { /* Finds the first span that does not end below `seq`. */
+        uint32_t middle = low + (high - low) / 2;
+        if (spans[middle].last < seq) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    if (low < list->spans.count && spans[low].first <= seq) {
+        *found_out = seq;
+    } else if (list->descending && low > 0) {
+        *found_out = spans[low - 1].last;
+    } else if (!list->descending && low < list->spans.count) {
+        *found_out = spans[low].first;
+    } else {
+        return false;
+    }
+    return true;
+}
+
+/* Moves a cursor whose row is outside the list's spans to its next row inside them. */
+static void
+cursor_enter_spans(struct store_list *list, struct list_cursor *cursor)
+{
+    while (list->is_narrowed && !cursor->ended) {
+        const struct list_key row = cursor->row;
+        uint64_t seq = 0;
+        cursor->ended = !find_in_spans(list, row.entered_seq, &seq);
+        if (cursor->ended || seq == row.entered_seq) {
+            return;
+        }
+        rocks_walk_end(cursor->runs);
+        cursor->runs = NULL;
+        if (list->descending) {
+            cursor_begin_descending(cursor, list->view, row.machine, row.state, seq + 1);
+        } else {
+            cursor_begin(cursor, list->view, row.machine, row.state, seq - 1);
+        }
+    }
+}
+
+void
+store_list_narrow(struct store_list *list, struct store_spans spans)
+{
+    list->is_narrowed = true;
+    list->spans = spans;
+    for (uint32_t i = 0; i < list->cursors_count; i++) {
+        cursor_enter_spans(list, &list->cursors[i]);
+    }
+}
+
 /* Returns the cursor that has the next row, or NULL if all cursors have ended. */
 static struct list_cursor *
 next_cursor(const struct store_list *list)
@@ -287,6 +347,7 @@ list_next_row(struct store_list *list, struct list_key *row_out, struct bytes *i
     } else {
         cursor_advance(cursor);
     }
+    cursor_enter_spans(list, cursor);
     list->position = row_out->entered_seq;
     return true;
 }
@@ -357,22 +418,4 @@ store_get_listed(struct store *store, uint16_t machine, uint16_t state, uint64_t
     }
     rocks_walk_end(cursor.runs);
     return count;
-}
-
-/* -- Imported orders ----------------------------------------------------------------------- */
-
-void
-store_put_imported(struct store *store, uint64_t seq)
-{
-    struct key key = key_meta(META_LAST_IMPORTED);
-    uint8_t value[8];
-    put_le64(value, seq);
-    row_put_value(store, FAMILY_META, &key, bytes_make(value, sizeof value));
-}
-
-uint64_t
-store_view_last_imported(struct store_view *view)
-{
-    struct key key = key_meta(META_LAST_IMPORTED);
-    return row_get_number(view->store->rocks, view->snapshot, &key);
 }

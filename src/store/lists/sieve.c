@@ -30,8 +30,8 @@ first_slot(const struct store_sieve *sieve, uint64_t fingerprint)
 
 /* Appends an item for each selected row. Returns false if there are too many. */
 static bool
-collect_items(struct store_view *view, const struct store_listing *listing, uint64_t end_seq,
-              struct buf *items)
+collect_items(struct store_view *view, const struct store_listing *listing,
+              const struct store_spans *spans, struct buf *items)
 {
     uint32_t states =
         listing->states != NULL
@@ -44,7 +44,10 @@ collect_items(struct store_view *view, const struct store_listing *listing, uint
             store_list_begin(view, listing->machine, state, listing->behind_seq);
         struct list_key row;
         struct bytes id;
-        while (fits && list_next_row(list, &row, &id) && row.entered_seq < end_seq) {
+        if (spans != NULL) {
+            store_list_narrow(list, *spans);
+        }
+        while (fits && list_next_row(list, &row, &id)) {
             fits = items->size / 8 < STORE_SIEVE_ROWS_MAX;
             buf_put_le64(items, fingerprint_of(id) << STATE_BITS | state);
         }
@@ -64,12 +67,13 @@ insert_item(struct store_sieve *sieve, uint64_t item)
 }
 
 struct store_sieve *
-store_sieve_open(struct store_view *view, const struct store_listing *listing, uint64_t end_seq)
+store_sieve_open(struct store_view *view, const struct store_listing *listing,
+                 const struct store_spans *spans)
 {
     QO_PRE(!listing->descending);
     struct buf items = {0};
     struct store_sieve *sieve = NULL;
-    if (collect_items(view, listing, end_seq, &items)) {
+    if (collect_items(view, listing, spans, &items)) {
         size_t count = items.size / 8, slots = 2;
         while (slots < 2 * count) {
             slots *= 2;

@@ -184,6 +184,9 @@ the_loop_executes_a_shop_until_a_row_is_only_on_disk(void **state)
         ON_LOOP);
     const struct operation same_code = create_of("c", "sale", list_of(&arena, "code=c"));
     assert_int_equal(path_of(&world, same_code, NULL, QO_NOT_UNIQUE), YIELDED);
+    struct operation import = create_of("d", "sale", BYTES_NONE);
+    import.since = 1;
+    assert_int_equal(path_of(&world, import, NULL, QO_OK), YIELDED); /* Reads its day's row. */
 
     world_reopen(&world);
     assert_int_equal(path_of_event(&world, "a", "rest", NULL), ON_THREAD);

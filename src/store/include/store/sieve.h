@@ -22,10 +22,10 @@
 
 struct store_sieve;
 
-/* Selects the rows of the ascending `listing` whose `entered_seq` is below `end_seq`. Returns NULL
- * if there are more than STORE_SIEVE_ROWS_MAX. */
+/* Selects the rows of the ascending `listing` that are in `spans`, or all if that is NULL. Returns
+ * NULL if there are more than STORE_SIEVE_ROWS_MAX. */
 struct store_sieve *store_sieve_open(struct store_view *view, const struct store_listing *listing,
-                                     uint64_t end_seq);
+                                     const struct store_spans *spans);
 bool store_sieve_passes(const struct store_sieve *sieve, struct bytes id);
 /* Stops the orders of a state from passing. */
 void store_sieve_drop(struct store_sieve *sieve, uint16_t state);

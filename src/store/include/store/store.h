@@ -108,9 +108,6 @@ uint64_t store_last_renamed(const struct store *store);
  * together. */
 void store_remove_listed(struct store *store, uint16_t machine, uint16_t state,
                          uint64_t entered_seq);
-/* Records that event `seq` has imported an order from another system. Such an order entered its
- * state before the time of the event. */
-void store_put_imported(struct store *store, uint64_t seq);
 void store_put_deadline(struct store *store, int64_t deadline, struct bytes id, uint32_t shard,
                         uint64_t entered_version);
 /* Records that an order no longer has this deadline. The record that store_put_deadline() wrote for
@@ -260,12 +257,6 @@ struct store_events *store_events_begin(struct store_view *view, uint64_t from, 
 bool store_events_next(struct store_events *events, uint64_t *seq_out, struct bytes *event_out);
 void store_events_end(struct store_events *events);
 
-/* Returns the seq of the last event that imported an order (store_put_imported()), or 0. Lists are
- * sorted by `entered_seq`. The rows after the returned seq are therefore also sorted by the time at
- * which their orders entered the state. Earlier rows may not be, because an imported order can have
- * entered its state at any earlier time. */
-uint64_t store_view_last_imported(struct store_view *view);
-
 /* Selects rows of lists. */
 struct store_listing {
     uint16_t machine;
@@ -285,6 +276,16 @@ struct store_list *store_list_open(struct store_view *view, const struct store_l
  * all states. */
 struct store_list *store_list_begin(struct store_view *view, uint16_t machine, uint16_t state,
                                     uint64_t after_seq);
+/* Ranges of seqs that include both ends. They are ascending, and do not overlap. */
+struct store_span {
+    uint64_t first, last;
+};
+struct store_spans {
+    const struct store_span *items;
+    uint32_t count;
+};
+/* From now on, skips the rows outside `spans`, whose items are borrowed. */
+void store_list_narrow(struct store_list *list, struct store_spans spans);
 /* Returns false at the end, or after reading QO_LIST_LOOK_MAX records. In the second case, open a
  * new list at store_list_position() to continue. */
 bool store_list_next(struct store_list *list, struct bytes *id_out, struct bytes *record_out);

@@ -5,7 +5,9 @@ Method: run it at a tiny size. It must end normally and print figures, whose val
 
 import os
 import re
+import select
 import shlex
+import signal
 import subprocess
 import unittest
 
@@ -47,7 +49,8 @@ TINY = {
     "restart": "--orders 1000 --seconds 1 --data {data}",
     "scrapes": "1",
     "shop": "HEAD 1 5000",
-    "size": "--orders 1000 --data {data}",
+    "size": "--orders 1000 --data {data}, "
+            "--realistic 6000,9000 --tiny 6000,30000 --seconds 1 --data {data}",
     "speed": "reads-during-writes backups",
     "start": "2",
     "sustained": "--build {build} --minutes 4 --minute-seconds 1 --chart {data}.svg",
@@ -84,6 +87,17 @@ class Tiny(unittest.TestCase):
 
     def test_wire(self):
         self.check(BUILD / "tests" / "bench" / "wire_benchmark")
+
+    def test_size_deletes_its_data_after_an_interruption(self):
+        data = harness.directory("bench-interrupted") / "data"
+        process = harness.Process([FOLDER / "size", "--tiny", "6000,30000", "--data", data], cwd=ROOT)
+        harness.eventually((data / "purchase@2.yaml").exists, what="the plan")
+        node = os.pidfd_open(int((data / "node-1.pid").read_text()))
+        self.addCleanup(os.close, node)
+        process.terminate()
+        self.assertEqual(process.wait(), 128 + signal.SIGTERM)
+        self.assertEqual(select.select([node], [], [], 0)[0], [node], "the node still runs")
+        self.assertFalse(data.exists())
 
 
 for each in TINY:

@@ -24,6 +24,7 @@ MIB = 1 << 20
 EVENTS_PER_ORDER = 4
 LOAD_SECONDS_MAX = 60
 START_SECONDS_MAX = 120
+ENDINGS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 PROBE = """
 machine: probe
 version: 1
@@ -52,23 +53,39 @@ class Cluster:
         self.environment = {
             **os.environ, "QUORDER_BUILD": str(BUILD), "QUORDER_POINTER": str(self.data / "pointer"),
             "QUORDER_ENDPOINTS": ",".join(f"127.0.0.1:{PORT + n}" for n in range(1, nodes + 1))}
+        self.started = []
         self.events = self.loads = 0
         self.longest_ms = 0.0  # Of a request in the last grow().
 
     def __enter__(self):
         self.data.mkdir(parents=True)
-        self.local("start", "--nodes", self.nodes, "--base-port", PORT, "--", *self.flags)
-        (self.data / "probe.yaml").write_text(PROBE)
-        self.run(CTL, "machine", "put", self.data / "probe.yaml")
+        try:
+            self.local("start", "--nodes", self.nodes, "--base-port", PORT, "--", *self.flags)
+            (self.data / "probe.yaml").write_text(PROBE)
+            self.run(CTL, "machine", "put", self.data / "probe.yaml")
+        except BaseException:
+            self.__exit__()
+            raise
         return self
 
     def __exit__(self, *_):
-        self.local("stop")
-        shutil.rmtree(self.data)
+        """Ends all programs and deletes the data. A second Ctrl-C does not interrupt this."""
+        handlers = {ending: signal.signal(ending, signal.SIG_IGN) for ending in ENDINGS}
+        try:
+            for process in self.started:
+                process.kill()
+                process.wait()
+            self.local("stop")
+        finally:
+            shutil.rmtree(self.data)
+            for ending, handler in handlers.items():
+                signal.signal(ending, handler)
 
-    def start(self, *words):
+    def start(self, *words, stdout=subprocess.PIPE):
         """Starts a program that knows the cluster's endpoints."""
-        return subprocess.Popen([str(word) for word in words], env=self.environment, stdout=subprocess.PIPE)
+        process = subprocess.Popen([str(word) for word in words], env=self.environment, stdout=stdout)
+        self.started.append(process)
+        return process
 
     def run(self, *words):
         process = self.start(*words)

@@ -40,7 +40,7 @@ RELEASED = {
     "Event": "seq epoch id machine machine_version shard version event from to at actor reason request_id "
              "trace attributes attempt order fields",
     "FailedEvent": "seq id attempts error retry_at",
-    "Hazard": "kind orders examples reasons",
+    "Hazard": "kind orders examples reasons | consent",
     "Lease": "shard lease actor until",
     "Level": "capacity held capacity_change held_change",
     "Machine": "machine version checksum source changed warnings | events",

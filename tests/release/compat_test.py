@@ -58,6 +58,9 @@ class Levels(unittest.TestCase):
     def test_level10(self):
         check_programs("level10")
 
+    def test_level11(self):
+        check_programs("level11")
+
 
 class Programs(unittest.TestCase):
     @pytest.mark.needs("node")

@@ -297,13 +297,6 @@ on_tick(uv_timer_t *timer)
     }
 }
 
-static uint64_t
-default_disk_reserve(uint64_t disk_bytes)
-{
-    uint64_t share = disk_bytes / 20;
-    return share < QO_DISK_RESERVE_MAX ? share : QO_DISK_RESERVE_MAX;
-}
-
 /* Measures the free disk space. While it is below `disk_reserve`, ordinary writes are rejected. The
  * first half of the reserve is for making room. The log and the store need the second half to
  * finish the accepted writes. */
@@ -318,7 +311,7 @@ check_disk(uv_timer_t *timer)
     uint64_t size = (uint64_t)disk.f_blocks * disk.f_frsize;
     uint64_t reserve = node.options.disk_reserve;
     if (reserve == UINT64_MAX) {
-        reserve = default_disk_reserve(size);
+        reserve = node_default_disk_reserve(size);
     }
     uint64_t free_bytes = (uint64_t)disk.f_bavail * disk.f_frsize;
     bool low = free_bytes < reserve;
@@ -371,7 +364,7 @@ start_sweep(uv_timer_t *timer)
     }
     uv_timer_stop(timer);
     sweep_free_bytes = node.disk_free;
-    sweep_margin_bytes = default_disk_reserve(node.disk_size);
+    sweep_margin_bytes = node_default_disk_reserve(node.disk_size);
     int failed = uv_queue_work(&node.loop, &work, sweep_store, on_swept);
     QO_ASSERT(failed == 0);
 }

@@ -130,6 +130,13 @@ node_reads_bytes_max(const struct node *node)
     return node->options.queue_bytes != 0 ? 2 * node->options.queue_bytes : QO_READS_BYTES_MAX;
 }
 
+static inline uint64_t
+node_default_disk_reserve(uint64_t disk_bytes)
+{
+    uint64_t share = disk_bytes / 20;
+    return share < QO_DISK_RESERVE_MAX ? share : QO_DISK_RESERVE_MAX;
+}
+
 /* Returns the free disk space below which even the remedies for a full disk are rejected. */
 static inline uint64_t
 node_disk_floor(const struct node *node)

@@ -8,10 +8,9 @@
  */
 #include "checkpoint.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
+#include <string.h>
 
 #include "common/assert.h"
 #include "common/clock.h"
@@ -22,11 +21,13 @@
 #include "store_state.h"
 
 #define CHECKPOINTS "checkpoints"
-#define HALF_MADE "new.tmp"
+#define VERIFIED "new.tmp"
 #define FLUSHED "flushed.tmp"
 #define STOPPED "stopped.tmp"
 #define UPGRADED "upgraded.tmp"
 #define EARLY "early.tmp"
+
+enum { NUMBERED_NAME_MAX = sizeof "18446744073709551615" };
 
 void
 checkpoint_path(char path[CHECKPOINT_PATH_MAX], const char *directory, const char *name)
@@ -55,6 +56,29 @@ remove_checkpoint_for(const char *directory, enum store_receiver receiver)
     }
 }
 
+/* Releases up to 0.7.0 kept two checkpoints, each named after the index of its last log entry. */
+static void
+find_numbered(void *name_out, const char *name)
+{
+    if (name[strspn(name, "0123456789")] == '\0' && strlen(name) < NUMBERED_NAME_MAX) {
+        (void)snprintf(name_out, NUMBERED_NAME_MAX, "%s", name);
+    }
+}
+
+static void
+remove_numbered(const char *checkpoints)
+{
+    for (;;) {
+        char name[NUMBERED_NAME_MAX] = "", path[CHECKPOINT_PATH_MAX];
+        directory_names(checkpoints, find_numbered, name);
+        if (name[0] == '\0') {
+            return;
+        }
+        checkpoint_path(path, checkpoints, name);
+        directory_remove(path);
+    }
+}
+
 void
 checkpoint_prepare(const char *directory)
 {
@@ -64,50 +88,14 @@ checkpoint_prepare(const char *directory)
     remove_checkpoint_for(directory, STORE_FOR_MEMBER);
     remove_checkpoint_for(directory, STORE_FOR_BACKUP);
     /* While RocksDB creates a checkpoint, it adds .tmp to the checkpoint's name. */
-    static const char *const half_made[] = {HALF_MADE, HALF_MADE ".tmp", FLUSHED,  FLUSHED ".tmp",
-                                            STOPPED,   STOPPED ".tmp",   UPGRADED, UPGRADED ".tmp",
-                                            EARLY,     EARLY ".tmp"};
+    static const char *const half_made[] = {VERIFIED, VERIFIED ".tmp", FLUSHED,  FLUSHED ".tmp",
+                                            STOPPED,  STOPPED ".tmp",  UPGRADED, UPGRADED ".tmp",
+                                            EARLY,    EARLY ".tmp"};
     for (size_t i = 0; i < sizeof half_made / sizeof half_made[0]; i++) {
         checkpoint_path(name, path, half_made[i]);
         directory_remove(name);
     }
-}
-
-struct made {
-    uint32_t count;
-    uint64_t oldest;
-};
-
-/* Called for each name in the directory of checkpoints. Counts the name if it is a number, because
- * a checkpoint is named after the index of its last log entry. */
-static void
-count_checkpoint(void *context, const char *name)
-{
-    struct made *made = context;
-    char *end;
-    errno = 0;
-    uint64_t index = strtoull(name, &end, 10);
-    if (name[0] >= '0' && name[0] <= '9' && *end == '\0' && errno == 0) {
-        made->count++;
-        made->oldest = index < made->oldest ? index : made->oldest;
-    }
-}
-
-/* Removes the oldest checkpoints until only `kept` are left. */
-static void
-prune_checkpoints(const char *checkpoints, uint32_t kept)
-{
-    char path[CHECKPOINT_PATH_MAX], name[32];
-    for (;;) {
-        struct made made = {.oldest = UINT64_MAX};
-        directory_names(checkpoints, count_checkpoint, &made);
-        if (made.count <= kept) {
-            return;
-        }
-        (void)snprintf(name, sizeof name, "%" PRIu64, made.oldest);
-        checkpoint_path(path, checkpoints, name);
-        directory_remove(path);
-    }
+    remove_numbered(path);
 }
 
 /* Reads the checkpoint's applied point, which names the last log entry in its state (see
@@ -144,24 +132,15 @@ committed_index(struct store *store)
 void
 store_checkpoint(struct store *store, struct applied_point *applied_out)
 {
-    char checkpoints[CHECKPOINT_PATH_MAX], half_made[CHECKPOINT_PATH_MAX];
-    char path[CHECKPOINT_PATH_MAX], name[32];
+    char checkpoints[CHECKPOINT_PATH_MAX], path[CHECKPOINT_PATH_MAX];
     checkpoint_path(checkpoints, store->directory, CHECKPOINTS);
-    checkpoint_path(half_made, checkpoints, HALF_MADE);
+    checkpoint_path(path, checkpoints, VERIFIED);
     int64_t begun_us = clock_monotonic_us();
     uint64_t index_before = committed_index(store);
-    rocks_checkpoint(store->rocks, half_made);
-    files_applied(half_made, store->shards, applied_out);
+    rocks_checkpoint(store->rocks, path);
+    files_applied(path, store->shards, applied_out);
     QO_ASSERT(applied_out->index >= index_before);
-    (void)snprintf(name, sizeof name, "%" PRIu64, applied_out->index);
-    checkpoint_path(path, checkpoints, name);
-    if (!directory_rename(half_made, path)) {
-        /* No entry was executed since the last checkpoint, so the new one is equal to it. */
-        directory_remove(half_made);
-    }
-    /* Old checkpoints are removed only now, when the new one is checked and its name is durable. */
-    prune_checkpoints(checkpoints,
-                      atomic_load(&store->replaces_checkpoints) ? 1 : CHECKPOINTS_KEPT);
+    directory_remove(path);
     atomic_fetch_add(&store->checkpoints, 1);
     log_line(LOG_INFO, "checkpoint", "applied_index=%" PRIu64 " seq=%" PRIu64 " took_ms=%" PRId64,
              applied_out->index, applied_out->seq, (clock_monotonic_us() - begun_us) / 1000);

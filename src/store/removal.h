@@ -46,9 +46,7 @@ struct removal {
     struct store_keep awaited;
     bool is_awaited;
 
-    /* Set by store_check_room(): see store_room_for_cleaning(). */
-    _Atomic uint64_t cleaning_bytes;
-    _Atomic bool lacks_room;
+    _Atomic bool lacks_room; /* store_check_room() has found less than half of the margin. */
 
     pthread_mutex_t cleaning;
     /* For each machine: its removed events below this seq are no longer in the files. */

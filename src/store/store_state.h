@@ -25,6 +25,7 @@
 #include "removal.h"
 #include "repair.h"
 #include "resources/journal.h"
+#include "rocks/rewrite.h"
 #include "rocks/rocks.h"
 #include "store/activity.h"
 #include "store/closure.h"
@@ -81,8 +82,7 @@ struct store {
     _Atomic uint64_t machine_activity[ACTIVITY_MACHINE_SLOTS];
     _Atomic uint64_t consumer_activity[ACTIVITY_CONSUMER_SLOTS];
     struct left left;
-    _Atomic uint64_t checkpoints;      /* Number of checkpoints since the store was opened. */
-    _Atomic bool replaces_checkpoints; /* See store_replace_checkpoints(). */
+    _Atomic uint64_t checkpoints; /* Number of checkpoints since the store was opened. */
     /* When order.forget erased data, and when retention removed data. */
     struct erasures erased, removed;
     struct principals principals;
@@ -96,8 +96,10 @@ struct store {
     struct sweeper sweeper;
 
     /* Used only by the thread that deletes erased data from the files (store/clean.h).
-     * `clean_begun_s` is in seconds since 1970, or 0 while no cleaning is in progress. */
-    int64_t clean_begun_s;
+     * `clean_begun_us` is a wall-clock time, or 0 while no cleaning is in progress. */
+    int64_t clean_begun_us;
+    uint64_t clean_forgotten; /* The forgotten orders that the cleaning covers. */
+    struct rewrite rewrite;
     uint64_t clean_table;         /* The newest table file at the end of store_clean(). */
     struct store_keep clean_keep; /* The removals that the cleaning covers. */
     uint64_t clean_seq; /* After the cleaning, no file has data that was erased up to this seq. */

@@ -7,13 +7,14 @@
 #include "apply/refusals.h"
 #include "common/assert.h"
 #include "common/limits.h"
+#include "common/log.h"
 #include "consensus/host.h"
 #include "consensus/parcels.h"
 #include "process/log_time.h"
 #include "requests/handler.h"
 #include "requests/wait.h"
+#include "retention/clean_delay.h"
 #include "store/clean.h"
-#include "store/room.h"
 #include "wire/response.h"
 #include "wire/writer.h"
 
@@ -49,9 +50,12 @@ struct cleans {
     bool working; /* `work` is in progress. */
     bool done;    /* Whether `work` has succeeded. */
     struct host_work work;
-    int64_t next_us;    /* When to try the step again. */
-    uint64_t run;       /* The number of the current run, or of the last one. */
-    uint64_t questions; /* Number of questions to the leader so far. */
+    struct store_clean_room room; /* Of the current or last attempt to rewrite the files. */
+    bool is_requested;            /* A keep.clean was waiting at the start of this attempt. */
+    bool lacks_room;              /* `cleaning_waits` was logged, and still applies. */
+    int64_t next_us;              /* When to try the step again. */
+    uint64_t run;                 /* The number of the current run, or of the last one. */
+    uint64_t questions;           /* Number of questions to the leader so far. */
     /* When the leader was last asked. In STEP_LOG, a question serves only to get new log entries.
      * So if new entries are executed anyway, this time is reset to delay the next question. */
     int64_t asked_us;
@@ -78,15 +82,6 @@ cleans_unclean_us(const struct node *node)
     int64_t since_us = store_unclean_since(node->store);
     int64_t age_us = log_time_estimate(node->view->time) - since_us;
     return since_us == 0 ? 0 : age_us > 0 ? age_us : 1;
-}
-
-/* Returns how many more bytes must be free before the store's files can be rewritten. */
-static uint64_t
-missing_room(const struct node *node)
-{
-    uint64_t needed = store_room_for_cleaning(node->store);
-    needed = needed > node_disk_floor(node) ? needed : node_disk_floor(node);
-    return needed > node->disk_free ? needed - node->disk_free : 0;
 }
 
 /* -- Questions to the leader ------------------------------------------------------------------- */
@@ -258,12 +253,12 @@ advance_goal(struct cleans *cleans, struct goal *goal, int64_t now_us)
 }
 
 static void
-reject_for_room(struct node *node, struct request *request)
+reject_for_room(struct node *node, struct request *request, uint64_t missing_bytes)
 {
     char message[128];
     (void)snprintf(message, sizeof message,
                    "Member %u needs %llu MiB more free disk space to clean its files.",
-                   node->identity->node_id, (unsigned long long)(missing_room(node) >> 20) + 1);
+                   node->identity->node_id, (unsigned long long)(missing_bytes >> 20) + 1);
     const struct wire_failure failure = {.error = QO_OVERLOADED,
                                          .has_retry_after_ms = true,
                                          .retry_after_ms = QO_CLEAN_RETRY_MS,
@@ -272,15 +267,25 @@ reject_for_room(struct node *node, struct request *request)
     request_refuse(node, request, &failure);
 }
 
-/* Answers and releases requests that are done, or that would wait for room on the disk. Returns
- * whether any goal needs another run. */
+/* Rejects the requests that would wait for room on the disk. */
+static void
+reject_waiting(struct cleans *cleans, uint64_t missing_bytes)
+{
+    LIST_EACH (struct request, request, &cleans->waiting->requests, wait.link) {
+        const struct goal *goal = request->state;
+        if (goal->run != 0) {
+            wait_unpark(request);
+            reject_for_room(cleans->node, request, missing_bytes);
+        }
+    }
+}
+
+/* Answers and releases requests that are done. Returns whether any goal needs another run. */
 static bool
 review_goals(struct cleans *cleans, int64_t now_us)
 {
     struct node *node = cleans->node;
     bool wanted = false;
-    bool is_stuck = (cleans->step == STEP_IDLE || cleans->step == STEP_STORE) && !cleans->working &&
-                    missing_room(node) > 0;
     for (uint32_t i = 0; i < QO_CLEANS_WAITING_MAX; i++) {
         wanted = advance_goal(cleans, &cleans->named[i].goal, now_us) || wanted;
     }
@@ -291,12 +296,20 @@ review_goals(struct cleans *cleans, int64_t now_us)
             wait_unpark(request);
             wire_put_map(request_result_begin(node, request), 0);
             request_finish(node, request);
-        } else if (is_stuck && goal->run != 0) {
-            wait_unpark(request);
-            reject_for_room(node, request);
         }
     }
     return wanted;
+}
+
+/* Reports whether a keep.clean waits for a run, or will when its client retries it. */
+static bool
+has_pending_goal(const struct cleans *cleans)
+{
+    bool has = cleans->waiting->requests.count > 0;
+    for (uint32_t i = 0; i < QO_CLEANS_WAITING_MAX; i++) {
+        has = has || cleans->named[i].goal.is_pending;
+    }
+    return has;
 }
 
 /* -- Steps ------------------------------------------------------------------------------------- */
@@ -325,7 +338,7 @@ static void
 run_clean(struct host_work *work)
 {
     struct cleans *cleans = work->owner;
-    cleans->done = store_clean(cleans->node->store, is_of_removed);
+    cleans->done = store_clean(cleans->node->store, is_of_removed, &cleans->room);
 }
 
 static void
@@ -335,6 +348,23 @@ run_end(struct host_work *work)
     cleans->done = store_cleaned(cleans->node->store);
 }
 
+/* Reports an attempt to rewrite the files that has found too little disk space. */
+static void
+report_room(struct cleans *cleans)
+{
+    const struct store_clean_room *room = &cleans->room;
+    bool lacks_room = room->needed_bytes > 0;
+    if (lacks_room && !cleans->lacks_room) {
+        log_line(LOG_WARN, "cleaning_waits", "free_bytes=%llu needed_bytes=%llu copy=%s",
+                 (unsigned long long)room->free_bytes, (unsigned long long)room->needed_bytes,
+                 room->waits_for_copy ? "yes" : "no");
+    }
+    cleans->lacks_room = lacks_room;
+    if (lacks_room && cleans->is_requested && !room->waits_for_copy) {
+        reject_waiting(cleans, room->needed_bytes - room->free_bytes);
+    }
+}
+
 static void
 work_done(struct host_work *work)
 {
@@ -342,14 +372,15 @@ work_done(struct host_work *work)
     struct node *node = cleans->node;
     QO_ASSERT(cleans->working);
     cleans->working = false;
+    if (cleans->step == STEP_STORE) {
+        report_room(cleans);
+    }
     if (!cleans->done) {
         cleans->next_us = node_now_us(node) + (int64_t)QO_CLEAN_RETRY_MS * 1000;
     } else if (cleans->step == STEP_STORE) {
-        store_replace_checkpoints(node->store, true);
         consensus_clean(node->consensus);
         cleans->step = STEP_LOG;
     } else {
-        store_replace_checkpoints(node->store, false);
         cleans->step = STEP_IDLE;
     }
 }
@@ -361,6 +392,27 @@ start_work(struct cleans *cleans, void (*run)(struct host_work *work))
     cleans->working = true;
     cleans->work = (struct host_work){.run = run, .done = work_done, .owner = cleans};
     host->work(host->context, &cleans->work);
+}
+
+/* An automatic cleaning must not cause rejected writes. But as the remedy for a full disk, a
+ * cleaning may use the reserve, down to half of the default one. */
+static void
+start_rewriting(struct cleans *cleans)
+{
+    const struct node *node = cleans->node;
+    uint64_t floor_bytes = node_default_disk_reserve(node->disk_size) / 2;
+    cleans->is_requested = has_pending_goal(cleans);
+    bool uses_reserve = cleans->is_requested || node->disk_low || node->disk_reserve < floor_bytes;
+    cleans->room = (struct store_clean_room){
+        .reserve_bytes = node->disk_reserve > floor_bytes ? node->disk_reserve : floor_bytes,
+        .kept_bytes = uses_reserve ? floor_bytes : node->disk_reserve,
+        .free_bytes = node->disk_free};
+    if (node->disk_free >= node_disk_floor(node)) {
+        start_work(cleans, run_clean);
+    } else {
+        cleans->room.needed_bytes = node_disk_floor(node);
+        report_room(cleans);
+    }
 }
 
 /* Starts the next step of the run. */
@@ -375,9 +427,7 @@ take_step(struct cleans *cleans, int64_t now_us)
     case STEP_IDLE:
         return;
     case STEP_STORE:
-        if (missing_room(node) == 0) {
-            start_work(cleans, run_clean);
-        }
+        start_rewriting(cleans);
         return;
     case STEP_LOG:
         if (consensus_is_clean(node->consensus)) {
@@ -395,14 +445,29 @@ take_step(struct cleans *cleans, int64_t now_us)
     }
 }
 
+static bool
+is_due(struct node *node)
+{
+    int64_t unclean_us = cleans_unclean_us(node);
+    if (unclean_us <= CLEAN_DELAY_MIN_US) {
+        return false;
+    }
+    struct consensus_status status;
+    consensus_status(node->consensus, &status);
+    uint32_t rank = 0, others = 0;
+    for (uint32_t i = 0; i < status.members_count; i++) {
+        rank += status.members[i].id < node->identity->node_id;
+        others += status.members[i].id != node->identity->node_id;
+    }
+    return unclean_us > clean_delay_us(store_unclean_since(node->store), rank, others + 1);
+}
+
 void
 cleans_tick(struct node *node, int64_t now_us)
 {
     struct cleans *cleans = node->cleans;
     bool wanted = review_goals(cleans, now_us);
-    bool due = cleans_unclean_us(node) > (int64_t)QO_CLEAN_AFTER_MS * 1000 ||
-               store_needs_repair(node->store);
-    if (cleans->step == STEP_IDLE && (wanted || due) && missing_room(node) == 0) {
+    if (cleans->step == STEP_IDLE && (wanted || store_needs_repair(node->store) || is_due(node))) {
         cleans->run++;
         cleans->step = STEP_STORE;
     }

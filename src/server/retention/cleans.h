@@ -1,7 +1,7 @@
 /*
  * cleans: rewrites the files of this node until they no longer contain data that was erased or
  * removed (store/clean.h). One such cleaning is called a run. A run starts when a client calls
- * keep.clean, QO_CLEAN_AFTER_MS after an erasure, or at once if the store needs a repair.
+ * keep.clean, some hours after an erasure (clean_delay.h), or at once if the store needs a repair.
  *
  * A run first rewrites the files of the store. Then the Raft log, whose commands also contain the
  * data, deletes all segments that exist at that time. The log can do this only after new entries
@@ -15,8 +15,8 @@
  * next run. If the request times out, the run continues. A repeat with the same `request_id` waits
  * for the same run, or it would never be answered while orders are being erased.
  *
- * A run makes room, so it may use the first half of the disk's reserve. While the disk has too
- * little room for it (store/room.h), requests fail with `overloaded` instead of waiting.
+ * While the disk has too little room for a run, requests fail with `overloaded` instead of waiting.
+ * They do wait for a backup or a transfer that keeps old files.
  *
  * Messages between members (PARCEL_CLEAN in consensus/parcels.h; integers are little-endian)
  *   question  0:u8 number:u64            propose an entry, and return the last index

@@ -490,8 +490,7 @@ sample_certificate_expiry(const struct metrics_sources *r)
       "1 while free space is below the reserve. If this node leads, it rejects writes.",           \
       sample_integer(r, n->disk_low))                                                              \
     X("compaction_waits", "gauge",                                                                 \
-      "1 while compaction of orders is suspended, because the disk has no space for a copy of "    \
-      "them.",                                                                                     \
+      "1 while compaction of orders is suspended, because the disk has too little space.",         \
       sample_integer(r, store_lacks_room(n->store)))                                               \
     X("disk_slow", "gauge",                                                                        \
       "1 while this node's log appends take ten times as long as those of the other members.",     \

@@ -2,12 +2,11 @@
  * does not use this file. Thread: each function of the header names its own. */
 #include "store/clean.h"
 
-#include <sys/stat.h>
-
 #include "checkpoint.h"
 #include "common/assert.h"
 #include "common/clock.h"
 #include "common/log.h"
+#include "rewrite.h"
 #include "rocks_private.h"
 #include "rows.h"
 #include "store/files.h"
@@ -86,71 +85,6 @@ store_find_unclean(struct store *store)
 
 /* -- Rewriting files ----------------------------------------------------------------------- */
 
-/* Appends to `blocks_out` the numbers (uint64_t) of the blocks of events in which order.forget has
- * rewritten a run since the last cleaning, in ascending order. See key_rewritten(). */
-static void
-find_rewritten_blocks(struct store *store, struct buf *blocks_out)
-{
-    struct store_view *view = store_view_begin(store);
-    uint64_t clean_seq = read_clean_seq(view);
-    struct key first = key_rewritten(0), end = key_behind_prefix(&first, 1);
-    const struct rocks_range range = {
-        .family = FAMILY_META, .snapshot = view->snapshot, .end = &end};
-    struct rocks_walk *rows = rocks_walk(store->rocks, &range);
-    for (bool more = rocks_seek(rows, &first); more; more = rocks_next(rows)) {
-        struct key key = key_copy(rocks_row(rows).key);
-        if (row_get_number(store->rocks, view->snapshot, &key) > clean_seq) {
-            uint64_t block = get_be64(key.bytes + 1);
-            buf_append(blocks_out, &block, sizeof block);
-        }
-    }
-    rocks_walk_end(rows);
-    store_view_end(view);
-}
-
-/* Compacts the events that order.forget has rewritten. Adjacent blocks share a compaction. */
-static bool
-compact_rewritten_events(struct store *store)
-{
-    struct buf blocks = {0};
-    struct key from = {.size = 0};
-    bool succeeded = true;
-    find_rewritten_blocks(store, &blocks);
-    for (size_t at = 0; succeeded && at < blocks.size; at += sizeof(uint64_t)) {
-        uint64_t block, next = 0;
-        memcpy(&block, blocks.data + at, sizeof block);
-        if (at + sizeof next < blocks.size) {
-            memcpy(&next, blocks.data + at + sizeof next, sizeof next);
-        }
-        if (from.size == 0) {
-            from = key_event(block * REWRITTEN_BLOCK_EVENTS);
-        }
-        if (next != block + 1) {
-            struct key end = key_event((block + 1) * REWRITTEN_BLOCK_EVENTS);
-            succeeded = rocks_compact(store->rocks, FAMILY_EVENTS, &from, &end);
-            from.size = 0;
-        }
-    }
-    buf_free(&blocks);
-    return succeeded;
-}
-
-/* Erased values are in many kinds of rows of the family `index`: in indexes, unique values,
- * resources, refusals and the errors of consumers. So the whole family is compacted. */
-static bool
-compact_index(struct store *store)
-{
-#if defined(QO_MUTANT_MARKER_ABOVE_LAST_LEVEL)
-    bool succeeded = true;
-    for (const char *kind = "CFUVW"; *kind != '\0'; kind++) {
-        const struct key from = {{(uint8_t)*kind}, 1}, end = key_behind_prefix(&from, 1);
-        succeeded = succeeded && rocks_compact(store->rocks, FAMILY_INDEX, &from, &end);
-    }
-    return succeeded;
-#endif
-    return rocks_compact_family(store->rocks, FAMILY_INDEX);
-}
-
 /* Erases the refusals of forgotten and removed orders. The value of a refusal begins with at:le64
  * id:bytes8 (apply/orders/refusals.c). The rows are emptied instead of deleted, so that their
  * numbers are not used again: after a restart, the next refusal gets the number of the newest row
@@ -209,20 +143,6 @@ may_drop_removed(struct store *store)
     return removal_may_drop(store, &store->clean_keep);
 }
 
-/* Rewrites the files that may contain forgotten orders and, if `removes` is set, removed ones.
- * Returns false if a compaction has failed. */
-static bool
-compact_unclean(struct store *store, bool removes)
-{
-    bool has_events = store_needs_repair(store) ? rocks_compact_family(store->rocks, FAMILY_EVENTS)
-                                                : compact_rewritten_events(store);
-    /* RocksDB can only compact all orders together, even if only one was erased. They come last,
-     * because a manifest still has the first and last keys of the files that its last change has
-     * deleted, and keys of orders contain no values. */
-    return has_events && (!removes || removal_clean(store)) && compact_index(store) &&
-           rocks_compact_family(store->rocks, FAMILY_ORDERS);
-}
-
 /* Determines which erasures this cleaning covers. Later erasures need another cleaning. */
 static void
 begin_cleaning(struct store *store, store_judge_refusal *is_of_removed)
@@ -233,73 +153,64 @@ begin_cleaning(struct store *store, store_judge_refusal *is_of_removed)
     store_get_keep(store, &store->clean_keep);
     struct store_view *view = store_view_begin(store);
     store->clean_seq = store_view_applied(view)->seq;
+    store->rewrite = (struct rewrite){.clean_seq = read_clean_seq(view),
+                                      .all_events = store_needs_repair(store)};
     erase_refusals(store, view, is_of_removed);
     store_view_end(view);
     /* Waits for the deletions of index rows that may still follow the view's last commit. */
     pthread_mutex_lock(&store->repair.writing);
     pthread_mutex_unlock(&store->repair.writing);
-    store->clean_begun_s = clock_wall_us() / 1000000;
+    store->clean_begun_us = clock_wall_us();
+    store->clean_forgotten = count_unclean(store).orders;
 }
 
 bool
-store_clean(struct store *store, store_judge_refusal *is_of_removed)
+store_clean(struct store *store, store_judge_refusal *is_of_removed, struct store_clean_room *room)
 {
-    int64_t begun_us = clock_wall_us();
-    if (store->clean_begun_s == 0) {
+    room->needed_bytes = 0;
+    room->waits_for_copy = false;
+    if (store->clean_begun_us == 0) {
         begin_cleaning(store, is_of_removed);
     }
     bool removes = atomic_load(&store->removed.since) != 0;
-    if (atomic_load(&store->rocks->room) != ROOM_ENOUGH || rocks_compaction_pauses(store->rocks) ||
-        has_snapshot_from(store, store->clean_begun_s) || (removes && !may_drop_removed(store))) {
+    if (rocks_compaction_pauses(store->rocks) ||
+        has_snapshot_from(store, store->clean_begun_us / 1000000) ||
+        (removes && !may_drop_removed(store))) {
         return false;
     }
-    uint64_t forgotten = count_unclean(store).orders;
-    if (forgotten > 0 || store_unclean_since(store) != 0) {
-        if (!compact_unclean(store, removes)) {
-            log_line(LOG_WARN, "cleaning_failed", "log=%s/%s/LOG", store->directory,
-                     STORE_DATABASE);
+    if (store->clean_forgotten > 0 || store_unclean_since(store) != 0) {
+        if (!rewrite_continue(store, &store->rewrite, room)) {
+            if (rocks_compaction_pauses(store->rocks)) { /* Only a failure causes this. */
+                log_line(LOG_WARN, "cleaning_failed", "log=%s/%s/LOG", store->directory,
+                         STORE_DATABASE);
+            }
             return false;
         }
         log_line(LOG_INFO, "store_cleaned", "forgotten=%llu removed=%s took_ms=%lld",
-                 (unsigned long long)forgotten, removes ? "yes" : "no",
-                 (long long)(clock_wall_us() - begun_us) / 1000);
+                 (unsigned long long)store->clean_forgotten, removes ? "yes" : "no",
+                 (long long)(clock_wall_us() - store->clean_begun_us) / 1000);
     }
     char database[CHECKPOINT_PATH_MAX];
     checkpoint_path(database, store->directory, STORE_DATABASE);
     store->clean_table = rocks_newest_table(database);
-    store->clean_begun_s = 0;
+    store->clean_begun_us = 0;
     atomic_fetch_add(&store->rewrites, 1);
     return true;
 }
 
 /* -- Other copies -------------------------------------------------------------------------- */
 
-void
-store_replace_checkpoints(struct store *store, bool on)
-{
-    atomic_store(&store->replaces_checkpoints, on);
-}
-
 /* Returns whether a member or a backup has a checkpoint, complete or not, that was begun before
  * store_clean() ended. */
 static bool
 has_older_copy(const struct store *store)
 {
-    /* In the order in which a checkpoint has these names, so that no renaming hides it. */
-    static const struct {
-        enum store_receiver receiver;
-        const char *name;
-    } copies[] = {{STORE_FOR_MEMBER, CHECKPOINT_FOR_MEMBER ".tmp"},
-                  {STORE_FOR_MEMBER, CHECKPOINT_FOR_MEMBER},
-                  {STORE_FOR_BACKUP, CHECKPOINT_FOR_BACKUP ".tmp"},
-                  {STORE_FOR_BACKUP, CHECKPOINT_FOR_BACKUP}};
-    char path[CHECKPOINT_PATH_MAX];
-    struct stat status;
     bool older = false;
-    for (size_t i = 0; i < sizeof copies / sizeof copies[0]; i++) {
-        uint64_t rewrites = atomic_load(&store->rewrites_of_copy[copies[i].receiver]);
-        checkpoint_path(path, store->directory, copies[i].name);
-        older = older || (rewrites < atomic_load(&store->rewrites) && stat(path, &status) == 0);
+    for (enum store_receiver receiver = STORE_FOR_MEMBER; receiver <= STORE_FOR_BACKUP;
+         receiver++) {
+        uint64_t rewrites = atomic_load(&store->rewrites_of_copy[receiver]);
+        older = older ||
+                (rewrites < atomic_load(&store->rewrites) && rewrite_has_copy(store, receiver));
     }
     return older;
 }

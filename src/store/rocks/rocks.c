@@ -11,7 +11,7 @@
 #include "common/assert.h"
 #include "common/clock.h"
 
-static const char *const family_names[FAMILIES] = {
+const char *const rocks_family_names[FAMILIES] = {
     [FAMILY_META] = "default",
     [FAMILY_ORDERS] = "orders",
     [FAMILY_EVENTS] = "events",
@@ -115,12 +115,13 @@ rocks_open(const char *directory, const struct rocks_options *options)
             rocksdb_compactionfilter_create(rocks, no_destructor, filter_event, filter_name);
         rocksdb_options_set_compaction_filter(families[FAMILY_EVENTS], rocks->filter);
     }
-    rocks->db = options->read_only
-                    ? rocksdb_open_for_read_only_column_families(given[FAMILY_META], directory,
-                                                                 FAMILIES, family_names, given,
-                                                                 rocks->families, 0, &error)
-                    : rocksdb_open_column_families(given[FAMILY_META], directory, FAMILIES,
-                                                   family_names, given, rocks->families, &error);
+    rocks->db =
+        options->read_only
+            ? rocksdb_open_for_read_only_column_families(given[FAMILY_META], directory, FAMILIES,
+                                                         rocks_family_names, given, rocks->families,
+                                                         0, &error)
+            : rocksdb_open_column_families(given[FAMILY_META], directory, FAMILIES,
+                                           rocks_family_names, given, rocks->families, &error);
     check_error(error, directory);
     QO_POST(rocks->db != NULL);
     for (uint32_t family = 0; family < FAMILIES; family++) {
@@ -577,7 +578,8 @@ find_deepest_level(struct rocks *rocks, enum family family, struct bytes from, s
         last.data = (const uint8_t *)rocksdb_livefiles_largestkey(files, i, &last.size);
         int level = rocksdb_livefiles_level(files, i);
         if (level < deepest ||
-            strcmp(rocksdb_livefiles_column_family_name(files, i), family_names[family]) != 0 ||
+            strcmp(rocksdb_livefiles_column_family_name(files, i), rocks_family_names[family]) !=
+                0 ||
             bytes_compare(last, from) < 0 || (end.size > 0 && bytes_compare(first, end) >= 0)) {
             continue;
         }
@@ -613,19 +615,16 @@ compact_all_levels(struct rocks *rocks, enum family family, struct bytes from, s
     return succeeded;
 }
 
+/* RocksDB takes a null pointer for a range without a limit. */
+static struct bytes
+limit_of(const struct key *key)
+{
+    return key->size > 0 ? bytes_make(key->bytes, key->size) : BYTES_NONE;
+}
+
 bool
 rocks_compact(struct rocks *rocks, enum family family, const struct key *from,
               const struct key *end)
 {
-    QO_PRE(family != FAMILY_ORDERS);
-    return compact_all_levels(rocks, family, bytes_make(from->bytes, from->size),
-                              bytes_make(end->bytes, end->size));
-}
-
-bool
-rocks_compact_family(struct rocks *rocks, enum family family)
-{
-    /* RocksDB merges all tiers of `orders` in a single compaction. */
-    return family == FAMILY_ORDERS ? compact_once(rocks, family, BYTES_NONE, BYTES_NONE)
-                                   : compact_all_levels(rocks, family, BYTES_NONE, BYTES_NONE);
+    return compact_all_levels(rocks, family, limit_of(from), limit_of(end));
 }

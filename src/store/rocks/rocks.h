@@ -134,9 +134,9 @@ void rocks_checkpoint(struct rocks *rocks, const char *directory);
 
 /* Compacts the files with keys from `from` up to `end`, exclusive. In the family `events`, the
  * filter sees all their rows. Afterwards the files contain no deleted or overwritten rows, except
- * those that an open snapshot shows. Not for `orders`, of which RocksDB can only compact all files
- * together. Returns false if a compaction has failed, for example on a full disk: the old rows may
- * then remain. Blocks; writes continue meanwhile. */
+ * those that an open snapshot shows. An empty key means no limit. Returns false if a compaction has
+ * failed, for example on a full disk: the old rows may then remain. Blocks; writes continue
+ * meanwhile. */
 bool rocks_compact(struct rocks *rocks, enum family family, const struct key *from,
                    const struct key *end);
 

@@ -23,20 +23,22 @@ enum {
     FILE_BYTES_PER_FILTER_BYTE = 64,
     /* A running store could soon outgrow less memory for filters. This is for 16 million orders. */
     HELD_FILTERS_MIN_MIB = 64,
-    ORDERS_TIERS_MERGED_MIN = 4, /* In one compaction. */
-    /* All tiers are merged when the newer ones together reach this share of the oldest. */
-    ORDERS_NEWER_PERCENT = 100,
-    /* Flushed files of a family with levels at which writes are slowed, and stopped. RocksDB's
+    /* Flushed files of the other families at which writes are slowed, and stopped. RocksDB's
      * defaults suit larger memtables: with ours, one long compaction would exceed them. */
     FLUSHED_FILES_SLOWED = 64,
     FLUSHED_FILES_STOPPED = 128,
     INDEX_FLUSHES_MERGED = 8, /* In one compaction. Until then, an iterator reads each of them. */
-    INDEX_FIRST_LEVEL_MEMTABLES = 4,
-    INDEX_LEVEL_GROWTH = 5,
     INDEX_FILES_PER_MEMTABLE = 4,
-    INDEX_FILE_GROWTH = 2, /* From one level to the next. */
-    /* One flush and two compactions. Merging all tiers of `orders` can take minutes, which must
-     * not delay the other compactions. RocksDB starts the second one only if files pile up. */
+    /* In the first two levels. Files of the last level then reach 512 MiB, so that OPEN_FILES_MAX
+     * is enough for about a terabyte of orders. */
+    ORDERS_MEMTABLES_PER_FILE = 2,
+    FIRST_LEVEL_MEMTABLES = 4, /* The next three are for `index` and `orders`. */
+    LEVEL_GROWTH = 5,
+    FILE_GROWTH = 2,               /* From one level to the next. */
+    EVENTS_MEMTABLES_PER_FILE = 4, /* A step of a cleaning rewrites at least one file. */
+    EVENTS_FIRST_LEVEL_MEMTABLES = 16,
+    /* One flush and two compactions, so that a long compaction does not delay the others. RocksDB
+     * starts the second one only if files pile up. */
     BACKGROUND_JOBS = 3,
     /* The log's appends wait behind the bytes of one sync, so it is small: see decision 0014. */
     SYNC_BYTES = MIB / 8,
@@ -53,11 +55,9 @@ enum {
 static void
 options_of_database(rocksdb_options_t *options)
 {
-    rocksdb_env_t *env = rocksdb_create_default_env();
-    /* Compactions get low priority, flushes do not: writes stop if a flush takes too long. */
-    rocksdb_env_lower_thread_pool_cpu_priority(env);
-    rocksdb_env_lower_thread_pool_io_priority(env);
-    rocksdb_options_set_env(options, env);
+    /* Compactions keep the normal priority. With a lower one, they starve on a busy host until
+     * writes stop, and an unprivileged process cannot raise it again. limiter.h bounds their I/O.
+     */
     rocksdb_options_set_create_if_missing(options, 1);
     rocksdb_options_set_create_missing_column_families(options, 1);
     rocksdb_options_set_paranoid_checks(options, 1);
@@ -74,7 +74,6 @@ options_of_database(rocksdb_options_t *options)
     rocksdb_options_set_keep_log_file_num(options, INFO_LOGS);
     rocksdb_options_set_stats_dump_period_sec(options, 0);
     rocksdb_options_set_stats_persist_period_sec(options, 0);
-    rocksdb_env_destroy(env); /* The options keep a reference to it. */
 }
 
 /* The size of a memtable's Bloom filter, as a fraction of the size of the memtable. */
@@ -120,41 +119,32 @@ no_state(void *state)
     (void)state;
 }
 
-/* Every flush has orders from the whole range of keys, so merging it into a level would rewrite all
- * rows of this level. Therefore `orders` uses RocksDB's universal compaction, which keeps tiers
- * ("sorted runs"), and merges tiers of similar size. Only the oldest tier lives long enough for
- * compression to be worth the time. Decision 0005 has the measurements. */
+/* A flush of `index` or `orders` is small, but has keys from the whole range, so its compaction
+ * rewrites most of the first level. Therefore many flushes share a compaction, and the levels grow
+ * slowly. The last level has most of the rows, so only that one is compressed. */
 static void
-options_of_tiers(rocksdb_options_t *options)
+options_of_scattered_keys(rocksdb_options_t *options, uint64_t memtable_bytes)
 {
-    rocksdb_universal_compaction_options_t *tiers = rocksdb_universal_compaction_options_create();
-    rocksdb_universal_compaction_options_set_min_merge_width(tiers, ORDERS_TIERS_MERGED_MIN);
-    rocksdb_universal_compaction_options_set_max_size_amplification_percent(tiers,
-                                                                            ORDERS_NEWER_PERCENT);
-    rocksdb_options_set_compaction_style(options, rocksdb_universal_compaction);
-    rocksdb_options_set_universal_compaction_options(options, tiers);
-    rocksdb_universal_compaction_options_destroy(tiers);
-    rocksdb_options_set_level0_file_num_compaction_trigger(options, ORDERS_TIERS_MERGED);
-    rocksdb_options_set_level0_slowdown_writes_trigger(options, ORDERS_TIERS_SLOWED);
-    rocksdb_options_set_level0_stop_writes_trigger(options, ORDERS_TIERS_STOPPED);
+    rocksdb_options_set_max_bytes_for_level_base(options, FIRST_LEVEL_MEMTABLES * memtable_bytes);
+    rocksdb_options_set_max_bytes_for_level_multiplier(options, LEVEL_GROWTH);
+    rocksdb_options_set_target_file_size_multiplier(options, FILE_GROWTH);
     rocksdb_options_set_compression(options, rocksdb_no_compression);
     rocksdb_options_set_bottommost_compression(options, rocksdb_lz4_compression);
 }
 
-/* A flush of `index` is small, but has keys from the whole range, so its compaction rewrites most
- * of the first level. Therefore many flushes share a compaction, and the levels grow slowly. The
- * last level has most of the rows, so only that one is compressed. */
 static void
-options_of_index_levels(rocksdb_options_t *options, uint64_t memtable_bytes)
+options_of_order_levels(rocksdb_options_t *options, uint64_t memtable_bytes)
 {
-    rocksdb_options_set_level0_file_num_compaction_trigger(options, INDEX_FLUSHES_MERGED);
-    rocksdb_options_set_max_bytes_for_level_base(options,
-                                                 INDEX_FIRST_LEVEL_MEMTABLES * memtable_bytes);
-    rocksdb_options_set_max_bytes_for_level_multiplier(options, INDEX_LEVEL_GROWTH);
-    rocksdb_options_set_target_file_size_base(options, memtable_bytes / INDEX_FILES_PER_MEMTABLE);
-    rocksdb_options_set_target_file_size_multiplier(options, INDEX_FILE_GROWTH);
-    rocksdb_options_set_compression(options, rocksdb_no_compression);
-    rocksdb_options_set_bottommost_compression(options, rocksdb_lz4_compression);
+    options_of_scattered_keys(options, memtable_bytes);
+    rocksdb_options_set_level0_file_num_compaction_trigger(options, ORDERS_FLUSHES_MERGED);
+    rocksdb_options_set_level0_slowdown_writes_trigger(options, ORDERS_FLUSHES_SLOWED);
+    rocksdb_options_set_level0_stop_writes_trigger(options, ORDERS_FLUSHES_STOPPED);
+    rocksdb_options_set_target_file_size_base(options, ORDERS_MEMTABLES_PER_FILE * memtable_bytes);
+    rocksdb_options_set_max_compaction_bytes(options, COMPACTION_MEMTABLES * memtable_bytes);
+    /* Releases up to 0.7.0 kept orders in tiers, which look like overfull levels. That backlog can
+     * be several times the size of the store, and must not stall writes. */
+    rocksdb_options_set_soft_pending_compaction_bytes_limit(options, SIZE_MAX);
+    rocksdb_options_set_hard_pending_compaction_bytes_limit(options, SIZE_MAX);
 }
 
 static void
@@ -163,13 +153,27 @@ options_of_levels(rocksdb_options_t *options, enum family family, uint64_t memta
     /* Flushed files are compacted soon, so compressing them is not worth the time. */
     static const int compression[] = {rocksdb_no_compression, rocksdb_lz4_compression};
     rocksdb_options_set_level_compaction_dynamic_level_bytes(options, 1);
+    if (family == FAMILY_ORDERS) {
+        options_of_order_levels(options, memtable_bytes);
+        return;
+    }
     rocksdb_options_set_level0_slowdown_writes_trigger(options, FLUSHED_FILES_SLOWED);
     rocksdb_options_set_level0_stop_writes_trigger(options, FLUSHED_FILES_STOPPED);
     if (family == FAMILY_INDEX) {
-        options_of_index_levels(options, memtable_bytes);
+        options_of_scattered_keys(options, memtable_bytes);
+        rocksdb_options_set_level0_file_num_compaction_trigger(options, INDEX_FLUSHES_MERGED);
+        rocksdb_options_set_target_file_size_base(options,
+                                                  memtable_bytes / INDEX_FILES_PER_MEMTABLE);
     } else {
         rocksdb_options_set_compression(options, rocksdb_lz4_compression);
         rocksdb_options_set_compression_per_level(options, compression, 2);
+        rocksdb_options_set_target_file_size_base(options,
+                                                  EVENTS_MEMTABLES_PER_FILE * memtable_bytes);
+        rocksdb_options_set_max_bytes_for_level_base(options,
+                                                     EVENTS_FIRST_LEVEL_MEMTABLES * memtable_bytes);
+        /* An erasure changes a few old events in many files, which must not share a compaction. */
+        rocksdb_options_set_max_compaction_bytes(options,
+                                                 EVENTS_FIRST_LEVEL_MEMTABLES * memtable_bytes);
     }
 }
 
@@ -216,7 +220,7 @@ options_of_files(rocksdb_options_t *options, enum family family, const struct ro
     }
     if (family == FAMILY_ORDERS && holds_filters(given)) {
         /* Each open file of orders keeps its index and filter in memory, outside the cache. Reading
-         * one order checks a filter in each tier, and finding each in the cache would be slow. */
+         * one order checks a filter in each level, and finding each in the cache would be slow. */
         rocksdb_block_based_options_set_cache_index_and_filter_blocks(table, 0);
     } else {
         cache_indexes(table);
@@ -230,11 +234,7 @@ options_of_family(rocksdb_options_t *options, enum family family, const struct r
                   uint64_t memtable_bytes, rocksdb_cache_t *cache)
 {
     options_of_files(options, family, given, cache);
-    if (family == FAMILY_ORDERS) {
-        options_of_tiers(options);
-    } else {
-        options_of_levels(options, family, memtable_bytes);
-    }
+    options_of_levels(options, family, memtable_bytes);
     rocksdb_options_set_max_write_buffer_number(options, MEMTABLES_MAX);
     rocksdb_options_set_write_buffer_size(
         options, family == FAMILY_META ? (size_t)MEMTABLE_META_MIB * MIB : (size_t)memtable_bytes);
@@ -276,7 +276,7 @@ set_by_name(rocksdb_options_t **options, const char *settings)
     return true;
 }
 
-/* When tiers pile up, RocksDB "slows" writes to the rate of its limiter, which they never reach. So
+/* When files pile up, RocksDB "slows" writes to the rate of its limiter, which they never reach. So
  * they would continue at full speed, and then stop for the rest of a long merge. */
 static void
 set_slowed_rate(rocksdb_options_t **options)

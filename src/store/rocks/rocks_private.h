@@ -13,8 +13,14 @@
 /* Orders are compacted only with ROOM_ENOUGH (store/room.h). */
 enum room { ROOM_ENOUGH, ROOM_LACKING, ROOM_NOT_CHECKED };
 
-/* The number of tiers of `orders` at which RocksDB merges some, slows writes, and stops them. */
-enum { ORDERS_TIERS_MERGED = 12, ORDERS_TIERS_SLOWED = 48, ORDERS_TIERS_STOPPED = 96 };
+/* The flushed files of `orders` at which RocksDB merges them, slows writes, and stops writes. */
+enum { ORDERS_FLUSHES_MERGED = 12, ORDERS_FLUSHES_SLOWED = 48, ORDERS_FLUSHES_STOPPED = 96 };
+/* The size that no compaction aims to exceed, as a multiple of `memtable_bytes`. The files at both
+ * ends of its range can add to it. */
+enum { COMPACTION_MEMTABLES = 32 };
+enum { ROCKS_LEVELS = 7 }; /* RocksDB's default. */
+
+extern const char *const rocks_family_names[FAMILIES];
 
 struct rocks {
     rocksdb_t *db;
@@ -32,8 +38,8 @@ struct rocks {
     rocks_filter_fn judge;
     void *judge_context;
     _Atomic(enum room) room;
-    /* Added to the limits of tiers while RocksDB catches up. Only room.c uses it. */
-    uint32_t extra_tiers;
+    /* Added to the limits of flushed files while RocksDB catches up. Only room.c uses it. */
+    uint32_t extra_flushes;
     _Atomic int64_t pause_end_us; /* On the monotonic clock: see rocks_compaction_pauses(). */
     char *read_only;              /* The directory of a read-only database; otherwise NULL. */
 };
@@ -44,8 +50,8 @@ struct rocks {
 enum { COMPACTION_PAUSE_MS = 10 * 1000 };
 bool rocks_compaction_pauses(const struct rocks *rocks);
 
-/* Like rocks_compact(), for all keys of a family. */
-bool rocks_compact_family(struct rocks *rocks, enum family family);
+/* Implemented in rocks_sizes.c. Returns the size of the family's current files. */
+uint64_t rocks_family_bytes(struct rocks *rocks, enum family family);
 
 /* Implemented in obsolete.c. A table file that a compaction has replaced stays on the disk while an
  * iterator or another compaction may still read it. Table files are numbered in the order of their

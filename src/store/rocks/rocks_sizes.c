@@ -41,6 +41,15 @@ count_flushes(const struct rocks *rocks, enum family family)
     return count;
 }
 
+uint64_t
+rocks_family_bytes(struct rocks *rocks, enum family family)
+{
+    uint64_t bytes = 0;
+    (void)rocksdb_property_int_cf(rocks->db, rocks->families[family], "rocksdb.live-sst-files-size",
+                                  &bytes);
+    return bytes;
+}
+
 void
 rocks_sizes(struct rocks *rocks, void (*each)(void *context, const char *name, uint64_t bytes),
             void *context)

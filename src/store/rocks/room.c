@@ -10,9 +10,8 @@
 #include "rocks_private.h"
 #include "store_state.h"
 
-/* Each file of level 0 is a tier. The other levels add at most six tiers. */
 static uint32_t
-count_flushed_tiers(struct rocks *rocks)
+count_flushed_files(struct rocks *rocks)
 {
     char *files = rocksdb_property_value_cf(rocks->db, rocks->families[FAMILY_ORDERS],
                                             "rocksdb.num-files-at-level0");
@@ -22,70 +21,66 @@ count_flushed_tiers(struct rocks *rocks)
     return count;
 }
 
-/* Turns the compaction of orders on or off, and raises the limits of tiers by `extra_tiers`.
+/* Turns the compaction of orders on or off, and raises the limits of flushed files by
+ * `extra_flushes`.
  *
  * RocksDB ignores these limits while compactions are off, and applies them as soon as they are on
- * again. It would then stop all writes until it has merged the tiers that have piled up. So the
+ * again. It would then stop all writes until it has merged the files that have piled up. So the
  * limits are raised in the same call. */
 static void
-compact_orders(struct rocks *rocks, bool on, uint32_t extra_tiers)
+compact_orders(struct rocks *rocks, bool on, uint32_t extra_flushes)
 {
     static const char *const options[] = {
         "disable_auto_compactions", "level0_slowdown_writes_trigger", "level0_stop_writes_trigger"};
     char slowed[16], stopped[16], *error = NULL;
-#if defined(QO_MUTANT_TIERS_STOP_WRITES)
-    extra_tiers = 0;
+#if defined(QO_MUTANT_FLUSHES_STOP_WRITES)
+    extra_flushes = 0;
 #endif
-    (void)snprintf(slowed, sizeof slowed, "%u", (unsigned)(ORDERS_TIERS_SLOWED + extra_tiers));
-    (void)snprintf(stopped, sizeof stopped, "%u", (unsigned)(ORDERS_TIERS_STOPPED + extra_tiers));
+    (void)snprintf(slowed, sizeof slowed, "%u", (unsigned)(ORDERS_FLUSHES_SLOWED + extra_flushes));
+    (void)snprintf(stopped, sizeof stopped, "%u",
+                   (unsigned)(ORDERS_FLUSHES_STOPPED + extra_flushes));
     const char *const values[] = {on ? "false" : "true", slowed, stopped};
     rocksdb_set_options_cf(rocks->db, rocks->families[FAMILY_ORDERS],
                            sizeof options / sizeof options[0], options, values, &error);
     if (error != NULL) {
         qo_fatal(FATAL_STORAGE, "changing an option of the store: %s", error);
     }
-    rocks->extra_tiers = extra_tiers;
+    rocks->extra_flushes = extra_flushes;
 }
 
+/* Estimates the output of the largest automatic compaction of orders. It is higher while RocksDB
+ * has a backlog: after compactions were off, or while it rearranges the tiers of 0.7.0. */
 static uint64_t
-family_bytes(struct rocks *rocks, enum family family)
+largest_compaction_bytes(struct rocks *rocks)
 {
-    uint64_t bytes = 0;
-    (void)rocksdb_property_int_cf(rocks->db, rocks->families[family], "rocksdb.live-sst-files-size",
-                                  &bytes);
-    return bytes;
+    uint64_t orders = rocks_family_bytes(rocks, FAMILY_ORDERS), backlog = 0;
+    (void)rocksdb_property_int_cf(rocks->db, rocks->families[FAMILY_ORDERS],
+                                  "rocksdb.estimate-pending-compaction-bytes", &backlog);
+    uint64_t largest = backlog + rocks->memtable_bytes * COMPACTION_MEMTABLES;
+    return largest < orders ? largest : orders;
 }
 
 void
 store_check_room(struct store *store, uint64_t free_bytes, uint64_t margin_bytes)
 {
     struct rocks *rocks = store->rocks;
-    uint64_t orders_bytes = family_bytes(rocks, FAMILY_ORDERS);
-    uint64_t needed_bytes = orders_bytes + margin_bytes;
-    bool lacks = orders_bytes > margin_bytes && free_bytes < needed_bytes;
-    uint64_t copy_bytes = orders_bytes + family_bytes(rocks, FAMILY_INDEX) + margin_bytes / 2;
-    bool orders_need_more = orders_bytes > margin_bytes && needed_bytes > copy_bytes;
-    atomic_store(&store->removal.cleaning_bytes, orders_need_more ? needed_bytes : copy_bytes);
+    uint64_t compaction_bytes = largest_compaction_bytes(rocks);
+    uint64_t needed_bytes = compaction_bytes + margin_bytes;
+    bool lacks = compaction_bytes > margin_bytes && free_bytes < needed_bytes;
     atomic_store(&store->removal.lacks_room, free_bytes < margin_bytes / 2);
     enum room now = lacks ? ROOM_LACKING : ROOM_ENOUGH;
     enum room before = atomic_exchange(&rocks->room, now);
-    uint32_t tiers = count_flushed_tiers(rocks);
-    uint32_t extra_tiers = tiers > ORDERS_TIERS_MERGED ? tiers : 0;
-    bool caught_up = !lacks && rocks->extra_tiers > 0 && extra_tiers == 0;
+    uint32_t flushes = count_flushed_files(rocks);
+    uint32_t extra_flushes = flushes > ORDERS_FLUSHES_MERGED ? flushes : 0;
+    bool caught_up = !lacks && rocks->extra_flushes > 0 && extra_flushes == 0;
     if ((now == ROOM_ENOUGH) != (before == ROOM_ENOUGH) || caught_up) {
-        compact_orders(rocks, !lacks, extra_tiers);
+        compact_orders(rocks, !lacks, extra_flushes);
     }
     if (lacks != (before == ROOM_LACKING)) {
         log_line(lacks ? LOG_WARN : LOG_INFO, lacks ? "compaction_waits" : "compaction_resumes",
                  "free_bytes=%llu needed_bytes=%llu", (unsigned long long)free_bytes,
                  (unsigned long long)needed_bytes);
     }
-}
-
-uint64_t
-store_room_for_cleaning(const struct store *store)
-{
-    return atomic_load(&store->removal.cleaning_bytes);
 }
 
 bool

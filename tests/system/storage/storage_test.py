@@ -142,7 +142,7 @@ class SmallDisks(Storage):
                 file.truncate(file.tell() - leave)
 
     def leave_only(self, free_bytes):
-        """Grows the filler, because compactions and checkpoints may have freed some space."""
+        """Grows the filler, because compactions may have freed some space."""
         disk = os.statvfs(self.cluster.data(1))
         excess = disk.f_bavail * disk.f_frsize - free_bytes
         with open(self.cluster.data(1) / "filler", "ab") as file:

@@ -1,4 +1,5 @@
 qo_unit_test(server/address)
+qo_unit_test(server/clean_delay)
 qo_unit_test(server/http)
 qo_unit_test(server/join_role)
 qo_unit_test(server/metrics LINKS PkgConfig::UV qo_wire)

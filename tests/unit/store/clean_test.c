@@ -29,7 +29,7 @@ waits_for_a_copy_that_has_the_old_files(void **state)
     struct marker *phone = create_ended(&world, &seed, "o");
     store_checkpoint_for(world.store, STORE_FOR_MEMBER, &applied, copy);
     assert_int_equal(forget(&world, "o", "request").forget, FORGET_DONE);
-    assert_true(store_clean(world.store, is_of_no_removed_order));
+    assert_true(rewrite_files(&world));
     assert_false(store_cleaned(world.store));
 
     /* A new copy replaces the old one, and may stay. */
@@ -52,7 +52,7 @@ waits_for_a_reader_that_keeps_a_replaced_file(void **state)
     assert_int_equal(forget(&world, "o", "request").forget, FORGET_DONE);
     struct rocks_walk *reader =
         rocks_walk(world.store->rocks, &(struct rocks_range){.family = FAMILY_EVENTS});
-    assert_true(store_clean(world.store, is_of_no_removed_order));
+    assert_true(rewrite_files(&world));
     assert_false(store_cleaned(world.store));
     assert_true(is_in_files(&world, &markers, phone));
     rocks_walk_end(reader);

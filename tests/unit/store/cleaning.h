@@ -49,10 +49,17 @@ is_of_no_removed_order(struct store_view *view, struct bytes refusal)
     return false;
 }
 
+/* Calls store_clean() without a reserve. */
+static inline bool
+rewrite_files(struct world *world)
+{
+    return store_clean(world->store, is_of_no_removed_order, &(struct store_clean_room){0});
+}
+
 static inline void
 clean_store(struct world *world)
 {
-    assert_true(store_clean(world->store, is_of_no_removed_order));
+    assert_true(rewrite_files(world));
     while (!store_cleaned(world->store)) {
     }
     assert_int_equal(store_unclean_since(world->store), 0);

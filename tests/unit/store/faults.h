@@ -48,17 +48,6 @@ skip_fdatasync(int fd)
     return skip_fsync(fd);
 }
 
-/* The test waits for compactions, which would hardly run with a low priority on a busy host. */
-__typeof__(rocksdb_env_lower_thread_pool_cpu_priority)
-    wrap_rocksdb_env_lower_thread_pool_cpu_priority __asm__(
-        "__wrap_rocksdb_env_lower_thread_pool_cpu_priority");
-
-void
-wrap_rocksdb_env_lower_thread_pool_cpu_priority(rocksdb_env_t *env)
-{
-    (void)env;
-}
-
 /* -- A full disk --------------------------------------------------------------------------- */
 
 static bool

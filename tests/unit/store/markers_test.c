@@ -448,16 +448,20 @@ is_of_removed(struct store_view *view, struct bytes encoded)
     return removed;
 }
 
+static bool
+rewrite_files(void)
+{
+    return store_clean(test.world.store, is_of_removed, &(struct store_clean_room){0});
+}
+
 /* Does the steps of store/clean.h that follow store_clean(). */
 static void
 finish_cleaning(void)
 {
     struct store *store = test.world.store;
     struct applied_point applied;
-    create_visit(); /* A new checkpoint needs a new entry. */
-    store_replace_checkpoints(store, true);
+    create_visit(); /* A snapshot of the log needs a new entry. */
     store_checkpoint(store, &applied);
-    store_replace_checkpoints(store, false);
     while (!store_cleaned(store)) {
     }
     test.cleanings++;
@@ -472,7 +476,7 @@ clean_files(void)
     void (*const changes[])(void) = {NULL, NULL, create_visit, change_visit};
     markers_advance(&test.markers, MARKER_ERASED, MARKER_COVERED);
     faults.before_flush = changes[seed_below(&test.seed, sizeof changes / sizeof changes[0])];
-    while (!store_clean(test.world.store, is_of_removed)) {
+    while (!rewrite_files()) {
     }
     faults.before_flush = NULL;
     if (one_in(3)) {
@@ -491,7 +495,7 @@ forget_account_alone(void)
     assert_int_equal(forget(&test.world, account->id, "request").forget, FORGET_DONE);
     erase_markers_of(account);
     markers_advance(&test.markers, MARKER_ERASED, MARKER_COVERED);
-    while (!store_clean(test.world.store, is_of_removed)) {
+    while (!rewrite_files()) {
     }
     finish_cleaning();
 }
@@ -536,7 +540,7 @@ kill_during_cleaning(void)
     (void)world_outcome(&test.world, &nothing);
     faults.before_flush = write_before_flush;
     faults.after_flush = kill_after_flush;
-    (void)store_clean(test.world.store, is_of_removed);
+    (void)rewrite_files();
     faults.before_flush = faults.after_flush = NULL;
     restart();
 }
@@ -549,15 +553,15 @@ clean_on_full_disk(void)
     }
     markers_advance(&test.markers, MARKER_ERASED, MARKER_COVERED);
     faults.fills_disk = true;
-    bool cleaned = store_clean(test.world.store, is_of_removed);
+    bool cleaned = rewrite_files();
     faults.fills_disk = false;
     if (!cleaned) {
         /* The store pauses its cleanings. A restart ends this pause. */
-        assert_false(store_clean(test.world.store, is_of_removed));
+        assert_false(rewrite_files());
         test.failed_cleanings++;
         kill_node();
         assert_true(store_unclean_since(test.world.store) != 0);
-        assert_true(store_clean(test.world.store, is_of_removed));
+        assert_true(rewrite_files());
     }
     finish_cleaning();
 }
@@ -579,23 +583,28 @@ orders_have_stalled(void)
     return stalled;
 }
 
-/* Tiers of orders pile up while the disk has no room to merge them. */
+/* Flushed files of orders pile up while the disk has no room to merge them. */
 static void
 run_short_of_room(void)
 {
     restart();
+    use_account();
+    struct order *account = &test.orders[test.orders_count - 1];
+    assert_int_equal(forget(&test.world, account->id, "request").forget, FORGET_DONE);
+    erase_markers_of(account);
+    markers_advance(&test.markers, MARKER_ERASED, MARKER_COVERED);
     store_check_room(test.world.store, 0, 0);
-    for (uint32_t i = 0; i < ORDERS_TIERS_SLOWED; i++) {
+    for (uint32_t i = 0; i < ORDERS_FLUSHES_SLOWED; i++) {
         create_visit();
         store_flush(test.world.store);
     }
-    assert_false(store_clean(test.world.store, is_of_removed));
+    struct store_clean_room room = {.kept_bytes = UINT64_MAX / 2};
+    assert_false(store_clean(test.world.store, is_of_removed, &room));
     store_check_room(test.world.store, UINT64_MAX, 0);
     if (orders_have_stalled()) {
         fail_msg("writes wait when the disk has room again");
     }
-    markers_advance(&test.markers, MARKER_ERASED, MARKER_COVERED);
-    while (!store_clean(test.world.store, is_of_removed)) {
+    while (!rewrite_files()) {
     }
     finish_cleaning();
 }
@@ -730,7 +739,7 @@ erase_contacts(void)
         erase_markers_of(contacts[i]);
     }
     markers_advance(&test.markers, MARKER_ERASED, MARKER_COVERED);
-    while (!store_clean(test.world.store, is_of_removed)) {
+    while (!rewrite_files()) {
     }
     finish_cleaning();
     test.world.time += 11 * SECOND;
@@ -759,7 +768,8 @@ create_store(void)
     assert_false(world_put_consumer(&test.world, "mail", &mail, "visit").failed);
     /* Afterwards a file of the last level spans the keys of unique values, without having any.
      * With 6,000 parcels, a file would end exactly before these keys. */
-    assert_true(rocks_compact_family(test.world.store->rocks, FAMILY_INDEX));
+    const struct key no_limit = {.size = 0};
+    assert_true(rocks_compact(test.world.store->rocks, FAMILY_INDEX, &no_limit, &no_limit));
 }
 
 /* Checks that the run has reached its rare moments, and that the search is not blind. */

@@ -15,6 +15,7 @@
 #include "common/assert.h"
 #include "common/level.h"
 #include "common/log.h"
+#include "store/files.h"
 #include "world.h"
 
 enum { MIB = 1024 * 1024, SMALL_MEMTABLE = 256 * 1024, CHILD_SECONDS_MAX = 600 };
@@ -154,12 +155,27 @@ a_killed_process_leaves_whole_entries(void **state)
     assert_true(kept > 0); /* Otherwise nothing was flushed, and the test proves nothing. */
 }
 
+static uint32_t
+count_checkpoints(const char *directory)
+{
+    char path[600];
+    uint32_t found = 0;
+    snprintf(path, sizeof path, "%s/checkpoints", directory);
+    DIR *checkpoints = opendir(path);
+    assert_non_null(checkpoints);
+    for (struct dirent *entry; (entry = readdir(checkpoints)) != NULL;) {
+        found += entry->d_name[0] != '.';
+    }
+    closedir(checkpoints);
+    return found;
+}
+
 static void
 a_checkpoint_is_a_complete_store(void **state)
 {
     uint64_t seed = seed_init();
-    char directory[256], copy[256], path[600], database[600];
-    struct applied_point points[4];
+    char directory[256], copy[256], path[QO_PATH_MAX + 1], database[600];
+    struct applied_point point;
     (void)state;
     world_directory(directory);
     world_directory(copy);
@@ -169,35 +185,32 @@ a_checkpoint_is_a_complete_store(void **state)
         for (uint32_t n = 0; n < 25; n++) {
             world_entry(world);
         }
-        store_checkpoint(store, &points[i]);
-        world_check_applied(world, &points[i]);
-        store_checkpoint(store, &points[i]); /* Again, without a new entry. */
-        world_check_applied(world, &points[i]);
+        store_checkpoint(store, &point);
+        world_check_applied(world, &point);
+        store_checkpoint(store, &point); /* Again, without a new entry. */
+        world_check_applied(world, &point);
+        assert_int_equal(count_checkpoints(directory), 0);
     }
-    /* Only the last two checkpoints remain. No incomplete checkpoint is left. */
-    uint32_t found = 0;
-    snprintf(path, sizeof path, "%s/checkpoints", directory);
-    DIR *checkpoints = opendir(path);
-    assert_non_null(checkpoints);
-    for (struct dirent *entry; (entry = readdir(checkpoints)) != NULL;) {
-        found += entry->d_name[0] != '.';
-    }
-    closedir(checkpoints);
-    assert_int_equal(found, 2);
+    store_checkpoint_for(store, STORE_FOR_BACKUP, &point, path);
+    world_entry(world);
     world_end(world);
     store_close(store);
 
-    for (uint32_t i = 2; i < 4; i++) {
-        snprintf(path, sizeof path, "%s/checkpoints/%llu", directory,
-                 (unsigned long long)points[i].index);
-        snprintf(database, sizeof database, "%s/" STORE_DATABASE, copy);
-        world_copy(path, database);
-        store = world_store(copy, 0);
-        assert_int_equal(store_applied(store)->index, points[i].index);
-        check_against_model(seed, store);
-        store_close(store);
-        world_copy(database, NULL);
+    snprintf(database, sizeof database, "%s/" STORE_DATABASE, copy);
+    world_copy(path, database);
+    store = world_store(copy, 0);
+    assert_int_equal(store_applied(store)->index, point.index);
+    check_against_model(seed, store);
+    store_close(store);
+
+    /* Releases up to 0.7.0 have left two. */
+    for (uint64_t index = point.index - 1; index <= point.index; index++) {
+        snprintf(path, sizeof path, "%s/checkpoints/%llu", directory, (unsigned long long)index);
+        world_copy(database, path);
     }
+    assert_int_equal(count_checkpoints(directory), 2);
+    store_close(world_store(directory, 0));
+    assert_int_equal(count_checkpoints(directory), 0);
     world_copy(directory, NULL);
     world_copy(copy, NULL);
 }

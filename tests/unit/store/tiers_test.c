@@ -1,39 +1,38 @@
 /*
- * Goal: the store merges the tiers of `orders` without changing any order, also if an earlier
- *     release has spread the orders over several levels. It merges none while the disk has no room
- *     for a copy of all orders.
- * Method: a real RocksDB is compared with a model. The linker's --wrap gives the store the leveled
- *     compaction of the releases 5fa66b4 and 1c09339 when a test needs it.
+ * Goal: the store keeps `orders` in levels, and continues with the tiers of an earlier release
+ *     without changing any order. Such a release continues with the levels. The store merges no
+ *     files while the disk has no room for that.
+ * Method: a real RocksDB is compared with a model. The linker's --wrap gives the store the
+ * universal compaction of the releases from 2556c6c0 to 0.7.0 when a test needs it.
  */
 #include "support/test.h"
 
 #include "rocks/rocks_private.h"
-#include "store/clean.h"
 #include "store/room.h"
 #include "store_state.h"
 #include "world.h"
 
-enum { LEVELS = 7, LEVEL_BYTES = 2048, FLUSHES_MAX = 400 };
+enum { LEVELS = ROCKS_LEVELS, LEVEL_BYTES = 2048, FLUSHES_MAX = 400 };
 
-/* Earlier releases fill the last level first. Filling the first ones makes a later merge visible.
- */
-static enum { TIERS, LEVELS_FROM_FIRST, LEVELS_FROM_LAST } layout;
+static enum { LEVELS_AS_SHIPPED, TINY_LEVELS, TIERS } layout;
 
 rocksdb_options_t *__real_rocks_options_of(enum family family, const struct rocks_options *given,
                                            rocksdb_cache_t *cache);
 rocksdb_options_t *__wrap_rocks_options_of(enum family family, const struct rocks_options *given,
                                            rocksdb_cache_t *cache);
 
-/* The levels are tiny, so that a few orders fill several of them. */
+/* Tiny levels let a few orders fill several of them. */
 rocksdb_options_t *
 __wrap_rocks_options_of(enum family family, const struct rocks_options *given,
                         rocksdb_cache_t *cache)
 {
     rocksdb_options_t *options = __real_rocks_options_of(family, given, cache);
-    if (layout != TIERS && family == FAMILY_ORDERS) {
-        rocksdb_options_set_compaction_style(options, rocksdb_level_compaction);
-        rocksdb_options_set_level_compaction_dynamic_level_bytes(options,
-                                                                 layout == LEVELS_FROM_LAST);
+    if (layout == TIERS && family == FAMILY_ORDERS) {
+        rocksdb_options_set_compaction_style(options, rocksdb_universal_compaction);
+        rocksdb_options_set_level_compaction_dynamic_level_bytes(options, 0);
+        rocksdb_options_set_level0_file_num_compaction_trigger(options, 6);
+    }
+    if (layout == TINY_LEVELS && family == FAMILY_ORDERS) {
         rocksdb_options_set_level0_file_num_compaction_trigger(options, 2);
         rocksdb_options_set_max_bytes_for_level_base(options, 2 * LEVEL_BYTES);
         rocksdb_options_set_max_bytes_for_level_multiplier(options, 2);
@@ -89,59 +88,56 @@ reopen(struct world *world, bool checks_room)
     world_check(world, world->store);
 }
 
+/* Adds flushes until a compaction has reduced the number of files in level 0. */
 static void
-merges_the_levels_of_an_earlier_release(void **state)
+await_merge(struct world *world, uint32_t *flushes)
+{
+    uint32_t before;
+    do {
+        before = count_files(world->store, 0);
+        add_flush(world, flushes);
+    } while (count_files(world->store, 0) > before);
+    world_check(world, world->store);
+}
+
+static void
+merges_the_tiers_of_an_earlier_release(void **state)
 {
     uint32_t flushes = 0;
     (void)state;
-    layout = LEVELS_FROM_FIRST;
+    layout = TIERS;
+    struct world *world = world_open(seed_init(), 0);
+    while (count_levels(world->store) < 2 || count_files(world->store, 0) == 0) {
+        add_flush(world, &flushes);
+    }
+    layout = LEVELS_AS_SHIPPED;
+    reopen(world, false);
+    await_merge(world, &flushes);
+    world_close(world);
+}
+
+/* After a rollback, or when a member with an earlier release fetches the state of a newer one. */
+static void
+an_earlier_release_continues_with_levels(void **state)
+{
+    uint32_t flushes = 0;
+    (void)state;
+    layout = TINY_LEVELS;
     struct world *world = world_open(seed_init(), 0);
     while (count_levels(world->store) < 3) {
         add_flush(world, &flushes);
     }
     layout = TIERS;
     reopen(world, false);
-
-    /* Leveled compaction has left the last level empty. Only a merge of all tiers writes to it. */
-    assert_int_equal(count_files(world->store, LEVELS - 1), 0);
-    while (count_files(world->store, LEVELS - 1) == 0) {
-        add_flush(world, &flushes);
-    }
-    world_check(world, world->store);
+    await_merge(world, &flushes);
+    layout = LEVELS_AS_SHIPPED;
     world_close(world);
-}
-
-/* During a rolling update, a member with an earlier release may fetch the state of a newer one. */
-static void
-an_earlier_release_continues_with_tiers(void **state)
-{
-    uint32_t flushes = 0;
-    (void)state;
-    struct world *world = world_open(seed_init(), 0);
-    while (count_levels(world->store) == 0 || count_files(world->store, 0) < 4) {
-        add_flush(world, &flushes);
-    }
-    layout = LEVELS_FROM_LAST;
-    reopen(world, false);
-    layout = TIERS;
-    while (count_levels(world->store) < 2) {
-        add_flush(world, &flushes);
-    }
-    world_check(world, world->store);
-    world_close(world);
-}
-
-static bool
-is_of_no_removed_order(struct store_view *view, struct bytes refusal)
-{
-    (void)view, (void)refusal;
-    return false;
 }
 
 /* The flushes exceed the number at which RocksDB would stop writes if it waited for a compaction.
  */
 static void
-compacts_orders_only_with_room_for_a_copy(void **state)
+compacts_orders_only_with_room(void **state)
 {
     enum { MANY = 70, MARGIN = 100 };
     uint32_t flushes = 0;
@@ -160,7 +156,6 @@ compacts_orders_only_with_room_for_a_copy(void **state)
     }
     assert_int_equal(count_levels(store), 0);
     assert_false(store_stalls(store));
-    assert_false(store_clean(store, is_of_no_removed_order));
     world_check(world, store);
 
     store_check_room(store, UINT32_MAX, MARGIN);
@@ -178,9 +173,9 @@ int
 main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(merges_the_levels_of_an_earlier_release),
-        cmocka_unit_test(an_earlier_release_continues_with_tiers),
-        cmocka_unit_test(compacts_orders_only_with_room_for_a_copy),
+        cmocka_unit_test(merges_the_tiers_of_an_earlier_release),
+        cmocka_unit_test(an_earlier_release_continues_with_levels),
+        cmocka_unit_test(compacts_orders_only_with_room),
     };
     return cmocka_run_group_tests_name("store/tiers", tests, NULL, NULL);
 }

@@ -3,11 +3,10 @@
  *
  * order.forget erases personal data from rows (store/forget.h), and old data is removed if the
  * definition of its machine sets a retention period with `keep` (store/keep.h). In both cases, the
- * bytes stay in the files of RocksDB, in checkpoints, and in the commands of the Raft log. A
- * cleaning deletes them in three steps:
+ * bytes stay in the files of RocksDB, and in the commands of the Raft log. A cleaning
+ * deletes them in three steps:
  *   1. store_clean() rewrites the files of RocksDB.
- *   2. The caller turns store_replace_checkpoints() on. Then it makes the Raft log take a new
- *      checkpoint of the store and delete the old files of the log.
+ *   2. The caller makes the Raft log take a snapshot and delete its old files.
  *   3. store_cleaned() records that the data is gone.
  * If the process ends before step 3, the cleaning must begin with step 1 again after the restart.
  *
@@ -42,16 +41,23 @@ void store_find_unclean(struct store *store);
 /* Reports whether a refusal, the encoded record of a refused operation (apply/refusals.h), belongs
  * to a removed order. */
 typedef bool store_judge_refusal(struct store_view *view, struct bytes refusal);
+
+/* The disk space of a cleaning. The caller sets the first two fields, store_clean() the others. */
+struct store_clean_room {
+    uint64_t reserve_bytes; /* With less free space, the node rejects writes. */
+    uint64_t kept_bytes;    /* Each step must leave this much free. */
+    uint64_t free_bytes;
+    uint64_t needed_bytes; /* The free space that the next step needs if it does not fit, else 0. */
+    bool waits_for_copy;   /* The step would fit if no backup or member were reading old files. */
+};
 /* Rewrites all files that may contain data that was erased before the call. Takes as long as it
- * takes to read and write these files. Returns false if the disk has too little room
- * (store/room.h), if a compaction has failed, or if an older view (a snapshot, see store/store.h),
- * which shows the old data, is still open: call the function again later. Thread: background, one
- * at a time. */
-bool store_clean(struct store *store, store_judge_refusal *is_of_removed);
-/* Normally, the store keeps several checkpoints, and a new one replaces only the oldest. While `on`
- * is set, a new checkpoint replaces all earlier ones. Thread: any. */
-void store_replace_checkpoints(struct store *store, bool on);
-/* Records that the data is gone. Called when the log and the checkpoints are clean, too. Returns
+ * takes to read and write these files. Returns false if the disk has too little room, if a
+ * compaction has failed, or if an older view (a snapshot, see store/store.h), which shows the old
+ * data, is still open. Call the function again later, and it continues at the same place. Thread:
+ * background, one at a time. */
+bool store_clean(struct store *store, store_judge_refusal *is_of_removed,
+                 struct store_clean_room *room);
+/* Records that the data is gone. Called when the log is clean, too. Returns
  * false if a member or a backup still reads a checkpoint from before the end of store_clean(), or
  * if a reader still keeps a replaced file on the disk: call the function again later. Thread:
  * background. */

@@ -34,8 +34,7 @@
 
 struct store;
 
-/* The live database is <directory>/db, checkpoints are <directory>/checkpoints/<index>. To roll the
- * store back to a checkpoint, move the checkpoint to `db` while the store is closed. */
+/* The live database is <directory>/db. src/store/checkpoint.h lists the other directories. */
 #define STORE_DATABASE "db"
 
 struct store_options {
@@ -308,9 +307,8 @@ uint64_t store_state_entered(const struct store *store, uint16_t machine, uint16
 
 /* -- Checkpoints and maintenance: background ----------------------------------------------- */
 
-/* Creates the checkpoint <directory>/checkpoints/<applied index>, which makes the committed state
- * durable. Keeps the previous checkpoint and removes older ones. Returns the applied point of the
- * new one. Blocks on disk. Thread: any, one at a time. */
+/* Makes the committed state durable with a checkpoint, verifies the checkpoint, and removes it.
+ * Returns its applied point. Blocks on disk. Thread: any, one at a time. */
 void store_checkpoint(struct store *store, struct applied_point *applied_out);
 /* Makes the committed state durable, so that the next start does not execute its entries again.
  * Blocks on disk. Thread: any, one at a time. */

@@ -208,7 +208,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} has too little disk space to compact its orders"
-          description: "Writes continue, but reads become slower, and erased data stays in the files. The log line `compaction_waits` shows how many bytes must be free."
+          description: "Writes continue, but reads become slower. The log line `compaction_waits` shows how many bytes must be free."
 
       - alert: QuorderMemberBehind
         expr: quorder_member_lag_entries > 10000
@@ -494,6 +494,15 @@ groups:
         annotations:
           summary: "Data of the machine {{ $labels.machine }} is kept {{ $value | humanizeDuration }} too long"
           description: "`quorderctl keep status` lists the retention holds. If an archive or `backup follow --hold` has stopped, start it again, or release its hold. During a legal hold, silence this alert."
+
+      # A cleaning starts within 12 hours after an erasure, and the data must be gone after 24.
+      - alert: QuorderCleaningLate
+        expr: quorder_keep_unclean_seconds > 18 * 3600 <= 86400
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has not yet purged data that was erased {{ $value | humanizeDuration }} ago"
+          description: "Its cleaning cannot start, keeps pausing, or is slow. The log line `cleaning_waits` shows how many bytes must be free, and `copy=yes` that a backup or transfer keeps the old files. Without that line, wait for these to end, or raise `compaction_bytes_per_s`."
 
       - alert: QuorderUnclean
         expr: quorder_keep_unclean_seconds > 86400

@@ -14,7 +14,7 @@ from production.manual import adapt
 FIRE_SECONDS = 75  # Nearly 20 minutes of the shipped rules.
 # These report a past period, so they can outlast their step, and are no evidence for the next one.
 RETROSPECTIVE = {"QuorderLeaderChanges", "QuorderSlow", "QuorderDiskSlow", "QuorderTimersLate",
-                 "QuorderOverdue", "QuorderUnclean"}
+                 "QuorderOverdue", "QuorderCleaningLate", "QuorderUnclean"}
 # The shortened period of this alert does not exceed the real minute between two copies.
 UNWATCHED = {"QuorderBackupCopyStalled"}
 

@@ -32,6 +32,7 @@ tests:
       - {series: 'quorder_clock_offset_seconds{job="quorder", instance="a"}', values: '-0.1x60'}
       - {series: 'quorder_feed_lag_events{job="quorder", instance="a"}', values: '5000x60'}
       - {series: 'quorder_keep_overdue_seconds{job="quorder", instance="a", machine="parcel"}', values: '4x60'}
+      - {series: 'quorder_keep_unclean_seconds{job="quorder", instance="a"}', values: '55000x60'}
       - {series: 'quorder_log_append_duration_seconds_bucket{job="quorder", instance="a", le="0.01"}', values: '0+3000x60'}
       - {series: 'quorder_log_append_duration_seconds_bucket{job="quorder", instance="a", le="+Inf"}', values: '0+3000x60'}
       - {series: 'quorder_timer_lateness_seconds_bucket{job="quorder", instance="a", le="0.1"}', values: '0+30x60'}
@@ -68,6 +69,7 @@ tests:
       - {series: 'quorder_clock_offset_seconds{job="quorder", instance="c"}', values: '-30x60'}
       - {series: 'quorder_feed_lag_events{job="quorder", instance="a"}', values: '200000x60'}
       - {series: 'quorder_keep_unclean_seconds{job="quorder", instance="a"}', values: '90000x60'}
+      - {series: 'quorder_keep_unclean_seconds{job="quorder", instance="b"}', values: '66000x60'}
       - {series: 'quorder_keep_overdue_seconds{job="quorder", instance="a", machine="parcel"}', values: '90000x60'}
       - {series: 'quorder_log_append_duration_seconds_bucket{job="quorder", instance="a", le="0.25"}', values: '0+90x60'}
       - {series: 'quorder_log_append_duration_seconds_bucket{job="quorder", instance="a", le="0.5"}', values: '0+100x60'}
@@ -80,6 +82,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="QuorderCatchingUp"}', value: 1}
           - {labels: '{alertname="QuorderCertificateExpires"}', value: 1}
+          - {labels: '{alertname="QuorderCleaningLate"}', value: 1}
           - {labels: '{alertname="QuorderClockOff"}', value: 1}
           - {labels: '{alertname="QuorderCompactionWaits"}', value: 1}
           - {labels: '{alertname="QuorderDiskFills"}', value: 1}

@@ -34,4 +34,7 @@ enum {
 /* Fetched files are removed if the leader has not asked for a rebuild for this time. */
 enum { UNUSED_MS = 2 * PAUSE_MS };
 
+/* The longest wait for a sender whose files the receiver has: ten minutes, enough for a reboot. */
+enum { SENDER_WAIT_MS_MAX = 10 * IDLE_MS };
+
 #endif

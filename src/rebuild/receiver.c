@@ -62,8 +62,23 @@ check_receiver(const struct receiver *receiver)
 
 /* -- Senders ----------------------------------------------------------------------------------- */
 
-/* Returns the next member to ask, in round-robin order, or 0 if there is no other member. The
- * leader comes last, because it has the most other work. */
+/* Each member has different files, so a change of sender discards all that were fetched. After a
+ * failure, the receiver therefore waits for this sender as long as its transfer has taken. */
+static void
+prefer_sender(struct receiver *receiver)
+{
+    uint64_t now_ms = receiver_now_ms(receiver);
+    if (receiver->preferred != receiver->from) {
+        receiver->preferred = receiver->from;
+        receiver->preferred_since_ms = receiver->round_ms;
+    }
+    uint64_t wait_ms = ANSWER_MS + now_ms - receiver->preferred_since_ms;
+    receiver->preferred_until_ms =
+        now_ms + (wait_ms < SENDER_WAIT_MS_MAX ? wait_ms : SENDER_WAIT_MS_MAX);
+}
+
+/* Returns the preferred sender, or else the next member in round-robin order, or 0 if there is no
+ * other member. The leader comes last, because it has the most other work. */
 static uint32_t
 choose_sender(struct receiver *receiver)
 {
@@ -72,6 +87,9 @@ choose_sender(struct receiver *receiver)
     consensus_status(receiver->options.consensus, &status);
     for (uint32_t i = 0; i < status.members_count; i++) {
         uint32_t id = status.members[i].id;
+        if (id == receiver->preferred && receiver_now_ms(receiver) < receiver->preferred_until_ms) {
+            return id;
+        }
         if (id != receiver->self && id != status.leader_id) {
             others[count++] = id;
         }
@@ -181,6 +199,11 @@ receiver_refused(struct receiver *receiver, uint32_t from, uint64_t session, str
                         receiver->state == RECEIVER_FETCHING;
     if (is_current(receiver, from, session) && needs_sender) {
         bool known = reason >= REFUSED_BUSY && reason <= REFUSED_DISPUTED;
+        /* The other refusals are usual after a restart. A sender is also busy while it makes the
+         * checkpoint for this receiver's previous request. */
+        if (reason == REFUSED_DISPUTED && from == receiver->preferred) {
+            receiver->preferred = 0;
+        }
         try_next_sender(receiver, known ? reasons[reason] : "unknown");
     }
 }
@@ -317,6 +340,9 @@ piece_written(struct host_work *work)
     }
     receiver->bytes += piece->bytes.size;
     receiver->fetched += piece->bytes.size;
+    if (receiver->preferred == receiver->from) {
+        prefer_sender(receiver);
+    }
     count_received(receiver, piece->bytes.size);
     request_pieces(receiver);
 }
@@ -492,6 +518,7 @@ file_finished(struct host_work *work)
         return;
     }
     receiver->files[receiver->number - 1].complete = true;
+    prefer_sender(receiver);
     receiver->answered_ms = receiver_now_ms(receiver);
     fetch_next_file(receiver);
     request_pieces(receiver);
@@ -539,6 +566,7 @@ state_checked(struct host_work *work)
     struct receiver *receiver = work->owner;
     receiver->working = false;
     if (!receiver->worked) {
+        receiver->preferred = 0;
         pause_after_error(receiver, "checking the snapshot", receiver->error);
         return;
     }
@@ -600,6 +628,7 @@ files_removed(struct host_work *work)
     }
     receiver->state = RECEIVER_IDLE;
     receiver->has_files = false;
+    receiver->preferred = 0;
 }
 
 /* Removes the files of an unfinished rebuild if the member turns out not to need them. They may

@@ -50,6 +50,10 @@ struct receiver {
     uint64_t least; /* The state must include this entry of the log. */
     uint32_t from;  /* The sender. */
     uint32_t turn;  /* Counts the senders that were asked. */
+    /* The sender of the complete files on this disk, or 0; when their transfer began; and until
+     * when no other sender is asked. */
+    uint32_t preferred;
+    uint64_t preferred_since_ms, preferred_until_ms;
     uint64_t session;
     /* When the transfer last made progress. If it is 0, the next sender is asked at once. */
     uint64_t answered_ms;

@@ -15,7 +15,7 @@
 #include "receiver.h"
 #include "support/folder.h"
 
-enum { PIECES = 3 * QO_REBUILD_PIECES, REQUESTS_MAX = 16, STEPS_MAX = 500, SENDER = 2 };
+enum { PIECES = 3 * QO_REBUILD_PIECES, REQUESTS_MAX = 16, STEPS_MAX = 500, SENDER = 2, OTHER = 3 };
 
 static const struct store_file file = {
     .name = "000007.sst", .size = (uint64_t)PIECES * PIECE_BYTES, .mark = 5};
@@ -33,7 +33,9 @@ static struct {
     bool full; /* The disk is full. */
     bool written[PIECES], finished;
     uint32_t leader;
-    bool removed; /* The directory of the fetched database was removed. */
+    bool has_other; /* The cluster has a third member. */
+    uint32_t to;    /* The recipient of the last message. */
+    bool removed;   /* The directory of the fetched database was removed. */
 } world;
 
 /* -- The functions that the receiver calls ----------------------------------------------------- */
@@ -85,6 +87,9 @@ __wrap_consensus_status(const struct consensus *consensus, struct consensus_stat
 {
     (void)consensus;
     *out = (struct consensus_status){.members_count = 2, .members = {{.id = 1}, {.id = SENDER}}};
+    if (world.has_other) {
+        out->members[out->members_count++].id = OTHER;
+    }
     out->leader_id = world.leader;
 }
 
@@ -98,7 +103,8 @@ __wrap_consensus_send_parcel(struct consensus *consensus, uint32_t to, uint8_t k
     uint8_t word = cursor_u8(&cursor);
     (void)consensus;
     (void)kind;
-    assert_int_equal(to, SENDER);
+    assert_true(to == SENDER || (to == OTHER && world.has_other));
+    world.to = to;
     world.session = cursor_le64(&cursor);
     world.asks = word == REBUILD_ASK;
     if (word == REBUILD_READ) {
@@ -431,6 +437,63 @@ only_lost_pieces_are_requested_again(void **state)
     }
 }
 
+static void
+send_refusal(struct receiver *receiver, uint8_t reason)
+{
+    struct cursor rest = cursor_of(bytes_make(&reason, 1));
+    receiver_refused(receiver, SENDER, world.session, &rest);
+}
+
+/* Fetches the first of two files in `took_ms`. Then the sender refuses with `reason`, and again at
+ * each retry. Returns the time until the receiver asks another member. */
+static uint64_t
+wait_for_sender(uint64_t took_ms, uint8_t reason)
+{
+    static struct receiver receiver;
+    const struct rebuild_options options = {.directory = "node"};
+    struct buf listing = {0};
+    memset(&world, 0, sizeof world);
+    world.has_other = true;
+    listing_put(&listing, &file);
+    listing_put(&listing, &(struct store_file){.name = "000008.sst", .size = 1});
+    receiver_open(&receiver, &options);
+    (void)begin_listing(&receiver, &listing);
+    send_piece(&receiver, &listing, 0, 0);
+    world.requests_count = 0;
+    world.now_ms += took_ms;
+    receiver.answered_ms = world.now_ms;
+    while (!world.finished) {
+        pass_time(&receiver, QO_TICK_MS);
+        if (world.requests_count > 0) {
+            send_piece(&receiver, &listing, 1, world.requests[--world.requests_count].offset);
+            run_works();
+        }
+    }
+    uint64_t failed_ms = world.now_ms;
+    while (world.to == SENDER) {
+        assert_true(world.now_ms - failed_ms < 2 * SENDER_WAIT_MS_MAX);
+        send_refusal(&receiver, reason);
+        pass_time(&receiver, QO_REBUILD_RETRY_MS + QO_TICK_MS);
+    }
+    buf_free(&listing);
+    return world.now_ms - failed_ms;
+}
+
+static void
+the_receiver_waits_for_the_sender_of_its_files(void **state)
+{
+    enum { SLACK_MS = 4 * QO_REBUILD_RETRY_MS, TOOK_MS = SENDER_WAIT_MS_MAX / 4 };
+    static const uint8_t reasons[] = {REFUSED_LOST, REFUSED_BEHIND, REFUSED_BUSY};
+    (void)state;
+    for (size_t i = 0; i < sizeof reasons; i++) {
+        assert_in_range(wait_for_sender(TOOK_MS, reasons[i]), TOOK_MS + ANSWER_MS,
+                        TOOK_MS + ANSWER_MS + SLACK_MS);
+    }
+    assert_in_range(wait_for_sender(5 * SENDER_WAIT_MS_MAX, REFUSED_LOST), SENDER_WAIT_MS_MAX,
+                    SENDER_WAIT_MS_MAX + SLACK_MS);
+    assert_in_range(wait_for_sender(TOOK_MS, REFUSED_DISPUTED), 0, SLACK_MS);
+}
+
 /* A file name must not lead out of the directory. */
 static void
 an_invalid_listing_is_rejected(void **state)
@@ -466,6 +529,7 @@ main(void)
         cmocka_unit_test(a_requested_rebuild_is_retried),
         cmocka_unit_test(only_lost_pieces_are_requested_again),
         cmocka_unit_test(unused_files_are_removed),
+        cmocka_unit_test(the_receiver_waits_for_the_sender_of_its_files),
     };
     LEAKS_IGNORE();
     return cmocka_run_group_tests_name("rebuild/receiver", tests, NULL, NULL);

@@ -25,8 +25,9 @@
  * Failures  A message may be lost: the receiver repeats its request, and after a while asks another
  *           sender. Both timeouts grow with the time that the link needs for a piece.
  *           Complete files stay on the disk, even across a restart, and are reused if they
- *           are in the next listing. If the member turns out not to need a rebuild, they are
- *           removed after a minute.
+ *           are in the next listing. Only the same sender lists them again, so the receiver waits
+ *           for it as long as the transfer has taken, up to ten minutes. If the member turns out
+ *           not to need a rebuild, the files are removed after a minute.
  * Thread    The loop. Files are read and written on other threads (consensus/host.h).
  */
 #ifndef REBUILD_REBUILD_H

@@ -47,6 +47,8 @@ spec:
                  --copy, 'rclone copy --immutable --size-only "$1" vault:quorder
                           ${QUORDER_COPY_LIST:+--no-traverse --files-from "$QUORDER_COPY_LIST"}']
           env:
+            # A second run of that command copies the log while a full backup uploads.
+            - {name: QUORDER_COPY_CONCURRENT, value: "1"}
             - {name: QUORDER_CLUSTER, value: orders}
             - name: QUORDER_ENDPOINTS
               value: quorder-0.quorder:7401,quorder-1.quorder:7401,quorder-2.quorder:7401

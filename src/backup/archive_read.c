@@ -5,13 +5,14 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "backup/archive.h"
 #include "common/assert.h"
 #include "tar.h"
 
-enum { PIECE_BYTES = 1024 * 1024, MANIFEST_BYTES_MAX = 64 * 1024 * 1024, SECOND_US = 1000000 };
+enum { PIECE_BYTES = 1024 * 1024, SECOND_US = 1000000 };
 
 struct reader {
     const char *path;
@@ -180,7 +181,7 @@ read_manifest(struct reader *reader, struct manifest *manifest_out)
 {
     const char *why;
     uint64_t at = reader->at;
-    if (reader->file.size > MANIFEST_BYTES_MAX) {
+    if (reader->file.size > ARCHIVE_MANIFEST_BYTES_MAX) {
         return report_failure(reader, "its manifest, at byte %" PRIu64 ", is too large", at);
     }
     if (!read_piece(reader, (size_t)reader->file.size)) {
@@ -252,4 +253,49 @@ archive_read(const char *path, enum archive_pass pass, const struct archive_sink
     buf_free(&reader.text);
     buf_free(&reader.found);
     return right;
+}
+
+/* -- The manifest alone ------------------------------------------------------------------------ */
+
+bool
+archive_find_manifest(struct bytes tail, struct bytes *text_out)
+{
+    for (size_t rest = TAR_BLOCK; rest <= tail.size; rest += TAR_BLOCK) {
+        const uint8_t *head = tail.data + tail.size - rest;
+        struct tar_file file;
+        struct manifest manifest;
+        const char *ignored;
+        if (!tar_read_head(head, &file)) {
+            continue;
+        }
+        *text_out = bytes_make(head + TAR_BLOCK, (size_t)file.size);
+        bool is_intact =
+            strcmp(file.name, "manifest") == 0 &&
+            rest == file.size + tar_padding(file.size) + (size_t)TAR_BLOCK * (1 + TAR_END_BLOCKS) &&
+            manifest_read(*text_out, &manifest, &ignored);
+        if (is_intact) {
+            manifest_free(&manifest);
+        }
+        return is_intact;
+    }
+    return false;
+}
+
+bool
+archive_read_manifest(const char *path, struct manifest *manifest_out)
+{
+    char why[ARCHIVE_WHY_MAX];
+    const char *ignored;
+    struct stat found;
+    struct reader reader = {.path = path, .why = why};
+    reader.fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    if (reader.fd < 0) {
+        return false;
+    }
+    bool is_read = fstat(reader.fd, &found) == 0 && found.st_size <= ARCHIVE_MANIFEST_BYTES_MAX &&
+                   read_piece(&reader, (size_t)found.st_size) &&
+                   manifest_read(buf_bytes(&reader.piece), manifest_out, &ignored);
+    (void)close(reader.fd);
+    buf_free(&reader.piece);
+    return is_read;
 }

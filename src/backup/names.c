@@ -56,6 +56,12 @@ name_is_archive(const char *name)
     return name[0] != '.' && name_ends_with(name, ".tar");
 }
 
+bool
+name_is_omitted(const char *name)
+{
+    return name[0] != '.' && name_ends_with(name, ".tar" SERIES_OMITTED);
+}
+
 void
 name_read_archive(const char *name, uint64_t *created_s_out, uint64_t *seq_out)
 {

@@ -6,6 +6,7 @@
 
 bool name_ends_with(const char *name, const char *end);
 bool name_is_archive(const char *name);
+bool name_is_omitted(const char *name);
 /* Parses CLUSTER-20260131T180000Z-SEQ.tar. Returns zeros for any other name. */
 void name_read_archive(const char *name, uint64_t *created_s_out, uint64_t *seq_out);
 bool name_read_segment(const char *name, struct series_segment *segment_out);

@@ -91,6 +91,16 @@ ensure_directory(const char *path)
     return mkdir(path, 0700) == 0 || errno == EEXIST;
 }
 
+/* Writes the path of the subdirectory with the links. The series must have a full backup. */
+static void
+subdirectory_path(const struct series *series, uint64_t lineage, char out[LINK_PATH_MAX])
+{
+    const struct manifest *newest = &series->states[series->states_count - 1].manifest;
+    (void)snprintf(out, LINK_PATH_MAX, "%s/" SEALED_DIRECTORY "/%s" INFIX "%" PRIu64,
+                   series->directory, series->cluster_id,
+                   lineage != SEALED_LINEAGE_UNKNOWN ? lineage : newest->lineage);
+}
+
 bool
 sealed_link(const struct series *series, uint64_t lineage, struct buf *added, char *why_out)
 {
@@ -104,8 +114,7 @@ sealed_link(const struct series *series, uint64_t lineage, struct buf *added, ch
     bool is_known = lineage != SEALED_LINEAGE_UNKNOWN || newest->lineage != 0 ||
                     newest->level < FEATURE_LINEAGE;
     series_path(series, SEALED_DIRECTORY, parent);
-    (void)snprintf(path, sizeof path, "%s/%s" INFIX "%" PRIu64, parent, series->cluster_id,
-                   lineage != SEALED_LINEAGE_UNKNOWN ? lineage : newest->lineage);
+    subdirectory_path(series, lineage, path);
     if (!is_known || (ensure_directory(parent) && ensure_directory(path))) {
         linking.fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     }
@@ -121,6 +130,39 @@ sealed_link(const struct series *series, uint64_t lineage, struct buf *added, ch
                        strerror(linking.error));
     }
     return linking.error == 0;
+}
+
+/* Appends the path of a link below sealed/ to `list`. Returns false if there is no such link. */
+static bool
+list_link(const char *subdirectory, const char *name, struct buf *list)
+{
+    char path[LINK_PATH_MAX + SERIES_NAME_MAX + 2];
+    (void)snprintf(path, sizeof path, "%s/%s", subdirectory, name);
+    bool exists = access(path, F_OK) == 0;
+    if (exists) {
+        buf_format(list, "%s/%s\n", strrchr(subdirectory, '/') + 1, name);
+    }
+    return exists;
+}
+
+void
+sealed_list_log(const struct series *series, uint64_t lineage, size_t bytes_max,
+                struct sealed_position *position, struct buf *list)
+{
+    char subdirectory[LINK_PATH_MAX], digests[SERIES_NAME_MAX + 1];
+    if (series->states_count == 0) {
+        return;
+    }
+    subdirectory_path(series, lineage, subdirectory);
+    for (uint32_t i = 0; i < series->segments_count && list->size < bytes_max; i++) {
+        const struct series_segment *segment = &series->segments[i];
+        if (segment->epoch == position->epoch && segment->first <= position->next &&
+            segment->last >= position->next && list_link(subdirectory, segment->name, list)) {
+            name_write(segment->cluster_id, segment->epoch, segment->first, ".digests", digests);
+            (void)list_link(subdirectory, digests, list);
+            position->next = segment->last + 1;
+        }
+    }
 }
 
 /* -- Pruning ----------------------------------------------------------------------------------- */
@@ -205,7 +247,7 @@ has_backup_files(const char *directory)
         return true;
     }
     for (const char *name; !found && (name = directory_next(listing, &error)) != NULL;) {
-        found = name_is_archive(name) || name_read_segment(name, &segment);
+        found = name_is_archive(name) || name_is_omitted(name) || name_read_segment(name, &segment);
     }
     (void)closedir(listing);
     return found || error != 0;
@@ -217,7 +259,7 @@ describe_subdirectory(const char *path, const char *name, struct buf *out)
     char ignored[ARCHIVE_WHY_MAX], time[MOMENT_TEXT_SIZE];
     struct series series;
     buf_format(out, "\n  %s", name);
-    if (!series_open(path, &series, ignored)) {
+    if (!series_open_with_omitted(path, &series, ignored)) {
         return;
     }
     if (series.states_count > 0) {

@@ -92,6 +92,32 @@ add_state(struct series *series, const char *name, struct buf *states, char *why
     return check_cluster(series, state.manifest.cluster_id, why_out);
 }
 
+/* Like add_state(), but also adds an omitted full backup, unless it has been fetched since. */
+static bool
+add_state_or_omitted(struct series *series, const char *name, struct buf *states, char *why_out)
+{
+    char path[SERIES_PATH_MAX], why[ARCHIVE_WHY_MAX];
+    struct stat found;
+    struct series_state state = {.is_omitted = true};
+    if (!name_is_omitted(name)) {
+        return add_state(series, name, states, why_out);
+    }
+    memcpy(state.name, name, strlen(name) - strlen(SERIES_OMITTED));
+    series_path(series, state.name, path);
+    if (lstat(path, &found) == 0) {
+        return true;
+    }
+    (void)snprintf(why, sizeof why, "%.400s: its download has failed", path);
+    series_path(series, name, path);
+    if (!archive_read_manifest(path, &state.manifest)) {
+        state.manifest = (struct manifest){0};
+        add_damaged(series, &state, why);
+        return true;
+    }
+    buf_append(states, &state, sizeof state);
+    return check_cluster(series, state.manifest.cluster_id, why_out);
+}
+
 /* Adds the file to `segments` if it is a segment. */
 static bool
 add_segment(struct series *series, const char *name, struct buf *segments, char *why_out)
@@ -185,8 +211,8 @@ add_all(struct series *series, DIR *listing,
     return error == 0;
 }
 
-bool
-series_open(const char *directory, struct series *series, char *why_out)
+static bool
+open_series(const char *directory, bool has_omitted, struct series *series, char *why_out)
 {
     struct buf states = {0}, segments = {0};
     *series = (struct series){0};
@@ -197,7 +223,8 @@ series_open(const char *directory, struct series *series, char *why_out)
                        strerror(errno));
         return false;
     }
-    bool right = add_all(series, listing, add_state, &states, why_out);
+    bool right =
+        add_all(series, listing, has_omitted ? add_state_or_omitted : add_state, &states, why_out);
     /* The first pass has found the cluster id, which is part of the mark's name. The segments are
      * listed after the mark is read. Otherwise `backup follow` could begin and mark a segment in
      * between, and its entries would seem to be lost. */
@@ -217,6 +244,18 @@ series_open(const char *directory, struct series *series, char *why_out)
         series_close(series);
     }
     return right;
+}
+
+bool
+series_open(const char *directory, struct series *series, char *why_out)
+{
+    return open_series(directory, false, series, why_out);
+}
+
+bool
+series_open_with_omitted(const char *directory, struct series *series, char *why_out)
+{
+    return open_series(directory, true, series, why_out);
 }
 
 void

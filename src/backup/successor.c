@@ -76,7 +76,7 @@ examine_sibling(const struct series *series, uint64_t epoch, const char *ids, co
 {
     char why[ARCHIVE_WHY_MAX];
     struct series other;
-    if (!series_open(path, &other, why)) {
+    if (!series_open_with_omitted(path, &other, why)) {
         note_damage(successors, why);
         return;
     }

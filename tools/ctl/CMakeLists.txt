@@ -1,7 +1,8 @@
 # All sources except main.c, for the unit tests.
 add_library(qo_ctl STATIC
     calls.c certificates.c children.c commands.c program.c root.c
-    backup/backup.c backup/copy.c backup/fetch.c backup/follow.c backup/keep.c backup/report.c
+    backup/backup.c backup/copy.c backup/download.c backup/fetch.c backup/follow.c backup/keep.c
+    backup/report.c
     bulk/report.c bulk/selection.c bulk/tally.c bulk/window.c
     cli/arguments.c cli/attributes.c cli/completion.c cli/delays.c cli/failures.c cli/help.c cli/hints.c
     cli/known.c cli/option_table.c cli/output.c cli/pages.c cli/repeat.c

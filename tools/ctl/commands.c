@@ -530,8 +530,17 @@ const struct command commands[] = {
      "  quorderctl backup follow /backups --hold backup   keeps data until it is backed up\n\n"
      "Rerun the command to resume after an interruption. `quorderd restore --from /backups\n"
      "--until TIME` restores any point in time in the backup.\n"
-     "If $QUORDER_COPY_LIST is set, that file lists the paths in $1 that are not yet copied.\n",
+     "If $QUORDER_COPY_LIST is set, that file lists the paths in $1 that are not yet copied.\n"
+     "With QUORDER_COPY_CONCURRENT=1, a second run of the command copies the log while a full\n"
+     "backup uploads. The command must then copy only the listed paths.\n",
      run_backup_follow},
+    {"backup", "download", "REMOTE DIR", 2, 2, 0,
+     "Download an off-site copy with rclone, without its older full backups.",
+     "  RCLONE_CONFIG=rclone.conf quorderctl backup download vault:quorder download\n\n"
+     "Downloads the whole log, and the newest full backup of each cluster. Of the others, it\n"
+     "saves only the manifests, as NAME.omitted. If `quorderd restore` needs one of them, it\n"
+     "names the file: fetch it with `rclone copy --include NAME REMOTE DIR`.\n",
+     run_backup_download},
     {"backup", "verify", "PATH", 1, 1, 0,
      "Verify a backup, or all backups in a directory, without a server.",
      "  quorderctl backup verify orders.tar\n"

@@ -47,6 +47,8 @@ struct replay {
     struct arena arena;
     struct progress progress;
     uint64_t executed; /* For `progress`. */
+    /* If set, this is a dry run, which only lists the omitted full backups that it would load. */
+    struct buf *omitted;
 };
 
 /* Returns false if an earlier attempt has crashed at this step. */
@@ -138,6 +140,19 @@ replay_log(struct replay *replay, struct store *store)
     store_remove_copy(store);
 }
 
+/* Takes the place of replay_log() in a dry run. */
+static void
+skip_log(struct replay *replay)
+{
+    for (uint32_t i = 0; i < replay->ranges.count; i++) {
+        const struct range *range = &replay->ranges.items[i];
+        if (range->epoch == replay->epoch && range->first <= replay->index &&
+            replay->index < range->last) {
+            replay->index = range->last;
+        }
+    }
+}
+
 /* -- Full backups ------------------------------------------------------------------------------ */
 
 static struct store *
@@ -174,6 +189,10 @@ continue_restored(struct replay *replay)
 {
     char path[PATH_BYTES];
     const struct replay_job *job = replay->job;
+    if (replay->omitted != NULL) {
+        skip_log(replay);
+        return;
+    }
     clear_copy(job, path);
     struct store *store = job->start[0] != '\0'
                               ? load_full_backup(replay, job->start)
@@ -202,6 +221,26 @@ is_related(struct store *restored, struct store *other)
     return own != NULL && its != NULL && own->at == its->at;
 }
 
+/* Returns true if the full backup cannot be loaded, because this is a dry run, or the restore is
+ * going to fail for lack of an omitted one. */
+static bool
+skip_full_backup(struct replay *replay, const struct series_state *state, const char *archive)
+{
+    struct replay_job *job = replay->job;
+    if (replay->omitted == NULL && !state->is_omitted && job->omitted[0] == '\0') {
+        return false;
+    }
+    if (state->is_omitted && replay->omitted != NULL) {
+        buf_format(replay->omitted, "%s\n", archive);
+    } else if (state->is_omitted && job->omitted[0] == '\0') {
+        (void)snprintf(job->omitted, sizeof job->omitted, "%s", archive);
+    }
+    replay->epoch = state->manifest.epoch;
+    replay->index = state->manifest.index;
+    skip_log(replay);
+    return true;
+}
+
 static void
 continue_from(struct replay *replay, const struct series_state *state)
 {
@@ -209,6 +248,9 @@ continue_from(struct replay *replay, const struct series_state *state)
     const struct manifest *manifest = &state->manifest;
     bool is_new_epoch = manifest->epoch != replay->epoch;
     series_path(replay->series, state->name, archive);
+    if (skip_full_backup(replay, state, archive)) {
+        return;
+    }
     struct store *store =
         begin_step(replay, (struct replay_step){manifest->epoch, manifest->index, true})
             ? load_full_backup(replay, archive)
@@ -268,7 +310,7 @@ check_neighbours(struct replay *replay)
 {
     char path[SERIES_PATH_MAX], ignored[ARCHIVE_WHY_MAX];
     memcpy(path, replay->job->start, sizeof path);
-    if (path[0] == '\0' || !series_open(dirname(path), replay->series, ignored)) {
+    if (path[0] == '\0' || !series_open_with_omitted(dirname(path), replay->series, ignored)) {
         return;
     }
     ranges_find(replay->series, &replay->ranges);
@@ -385,6 +427,7 @@ inherit_epoch(const struct replay *parent, struct series *series, struct ancesto
 {
     struct replay replay = {.job = parent->job,
                             .restored = parent->restored,
+                            .omitted = parent->omitted,
                             .report = report_new(),
                             .epoch = branch.epoch,
                             .shared_seq = branch.seq};
@@ -493,7 +536,7 @@ replay_run(struct replay_job *job)
     }
     if (job->backup[0] == '\0') {
         check_neighbours(&replay);
-    } else if (series_open(job->backup, &own, replay.why)) {
+    } else if (series_open_with_omitted(job->backup, &own, replay.why)) {
         replay_directories(&replay, &own);
     }
     if (own.states_count > 0) {
@@ -517,4 +560,23 @@ replay_run(struct replay_job *job)
     arena_free(&replay.arena);
     store_close(replay.restored);
     return replay.report;
+}
+
+void
+replay_list_omitted(struct series *series, const struct manifest *start, const char *successors,
+                    struct store *store, struct buf *paths)
+{
+    struct replay_job job = {.successors = successors};
+    struct replay replay = {.job = &job,
+                            .report = report_new(),
+                            .restored = store,
+                            .epoch = start->epoch,
+                            .index = start->index,
+                            .omitted = paths};
+    replay_directories(&replay, series);
+    if (store != NULL) {
+        inherit_erasures(&replay, series);
+    }
+    ranges_free(&replay.ranges);
+    json_decref(replay.report);
 }

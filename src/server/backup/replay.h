@@ -39,9 +39,17 @@ struct replay_job {
     uint32_t attempt; /* Counted from 0. */
     /* The current step of each attempt. Earlier attempts have crashed there, so it is skipped. */
     struct replay_step steps[REPLAY_ATTEMPTS_MAX];
+    /* An omitted full backup that the replay needed, or "". The report is then incomplete. */
+    char omitted[SERIES_PATH_MAX];
 };
 
 /* Exits the process if the backup or the disk makes the store fail. */
 json_t *replay_run(struct replay_job *job);
+
+/* Predicts which omitted full backups (backup/series.h) a replay after `start` needs, and appends a
+ * line with each one's path to `paths`. Executes nothing, so it cannot foresee damage. If `store`
+ * has the state of `start`, includes the earlier epochs; it may be NULL. */
+void replay_list_omitted(struct series *series, const struct manifest *start,
+                         const char *successors, struct store *store, struct buf *paths);
 
 #endif

@@ -127,7 +127,7 @@ replayer_prepare(struct replayer *replayer, struct store *store,
 }
 
 json_t *
-replayer_run(struct replayer *replayer, bool inherits)
+replayer_run(struct replayer *replayer, bool inherits, struct buf *omitted)
 {
     json_t *report = NULL;
     replayer->job.inherits = inherits;
@@ -136,6 +136,9 @@ replayer_run(struct replayer *replayer, bool inherits)
             report = report_load(replayer->job.scratch);
         }
         replayer->supervisor = 0;
+    }
+    if (replayer->job.omitted[0] != '\0') {
+        buf_format(omitted, "%s\n", replayer->job.omitted);
     }
     (void)tree_remove(replayer->job.scratch);
     return report;

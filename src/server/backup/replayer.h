@@ -25,7 +25,8 @@ void replayer_close(struct replayer *replayer);
 void replayer_prepare(struct replayer *replayer, struct store *store,
                       const struct store_options *options, uint64_t cache_bytes, const char *backup,
                       const char *start);
-/* Returns the report, or NULL if all attempts have failed. Removes the copy. */
-json_t *replayer_run(struct replayer *replayer, bool inherits);
+/* Returns the report, or NULL if all attempts have failed. Removes the copy. If the replay needed
+ * an omitted full backup, appends a line with its path to `omitted`. */
+json_t *replayer_run(struct replayer *replayer, bool inherits, struct buf *omitted);
 
 #endif

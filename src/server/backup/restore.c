@@ -55,6 +55,9 @@ struct restore {
     uint64_t closure;  /* Its id, or 0 without --closed. */
     bool has_ancestry; /* Set only with --closed. */
     json_t *report;    /* May be NULL without --closed. */
+    /* The paths of the omitted full backups that the restore needs, one in each line. If there are
+     * any, it fails. */
+    struct buf omitted;
     char *why;
 };
 
@@ -66,13 +69,56 @@ fail_restore(struct restore *restore, const char *reason)
     return false;
 }
 
+/* -- Omitted full backups ---------------------------------------------------------------------- */
+
+/* Sets `manifest`. If a download has omitted the selected full backup, adds it to `omitted`. */
+static bool
+read_selected_manifest(struct restore *restore)
+{
+    const struct series_state *state =
+        restore->is_directory ? &restore->series.states[restore->selection.state] : NULL;
+    manifest_free(&restore->manifest);
+    if (state == NULL || !state->is_omitted) {
+        return archive_read(restore->archive, ARCHIVE_SKIM, NULL, &restore->manifest, restore->why);
+    }
+    restore->manifest = state->manifest;
+    restore->manifest.files = (struct buf){0};
+    buf_format(&restore->omitted, "%s\n", restore->archive);
+    return true;
+}
+
+/* Finds the omitted full backups that the report needs, before the log is executed, which can take
+ * hours. `store` is the extracted one, or NULL. */
+static void
+predict_omitted(struct restore *restore, struct store *store)
+{
+    const struct restore_options *options = restore->options;
+    if (restore->is_directory && options->replayer != NULL && !restore->is_probe) {
+        replay_list_omitted(&restore->series, &restore->manifest, options->successors,
+                            options->closed ? store : NULL, &restore->omitted);
+    }
+}
+
+static void
+report_omitted(struct restore *restore)
+{
+    selection_print(&restore->selection); /* A damaged file may be the reason. */
+    (void)fprintf(stderr, "quorderd: the restore needs these full backups:\n%.*s",
+                  BYTES_FORMAT(restore->omitted));
+    (void)fail_restore(restore, "the download has omitted the full backups above: fetch them from "
+                                "the off-site copy, and restore again. If one no longer exists "
+                                "there, delete its " SERIES_OMITTED " file");
+}
+
 /* -- The report -------------------------------------------------------------------------------- */
 
 static void
 make_report(struct restore *restore)
 {
     struct replayer *replayer = restore->options->replayer;
-    restore->report = replayer != NULL ? replayer_run(replayer, restore->options->closed) : NULL;
+    restore->report = replayer != NULL
+                          ? replayer_run(replayer, restore->options->closed, &restore->omitted)
+                          : NULL;
     if (restore->report == NULL && (replayer != NULL || restore->options->closed)) {
         restore->report = report_new();
         report_add_unread(restore->report, restore->point.time, 0,
@@ -140,6 +186,11 @@ restore_state(struct restore *restore)
     (void)snprintf(options.cluster_id, sizeof options.cluster_id, "%s", manifest->cluster_id);
     struct store *store = store_open(&options);
     const struct applied_point *point = store_applied(store);
+    predict_omitted(restore, store);
+    if (restore->omitted.size > 0) {
+        store_close(store);
+        return false;
+    }
     bool right = point->index == manifest->index && point->seq == manifest->seq &&
                  memcmp(&point->digest, &manifest->digest, sizeof point->digest) == 0;
     right = right ? execute_log(store, &restore->series, restore->selection.until,
@@ -244,7 +295,7 @@ open_backup(struct restore *restore)
     (void)snprintf(restore->archive, sizeof restore->archive, "%s", options->from);
     if (stat(options->from, &found) == 0 && S_ISDIR(found.st_mode)) {
         if (!sealed_locate(options->from, directory, restore->why) ||
-            !series_open(directory, &restore->series, restore->why)) {
+            !series_open_with_omitted(directory, &restore->series, restore->why)) {
             return false;
         }
         restore->is_directory = true;
@@ -268,8 +319,7 @@ open_archive(struct restore *restore)
         series_path(&restore->series, restore->series.states[restore->selection.state].name,
                     restore->archive);
     }
-    manifest_free(&restore->manifest);
-    if (!archive_read(restore->archive, ARCHIVE_SKIM, NULL, &restore->manifest, restore->why)) {
+    if (!read_selected_manifest(restore)) {
         return false;
     }
     if (restore->manifest.level > LEVEL_NEWEST) {
@@ -389,6 +439,10 @@ restore_into(struct restore *restore)
 {
     char room[QO_PATH_MAX + 1];
     const char *directory = restore->options->directory;
+    if (restore->omitted.size > 0) {
+        predict_omitted(restore, NULL);
+        return false;
+    }
     if (!consensus_begin_restore(directory, room, restore->why)) {
         return false;
     }
@@ -404,7 +458,7 @@ restore_into(struct restore *restore)
     }
     if (restored) {
         make_report(restore);
-        restored = create_node(restore);
+        restored = restore->omitted.size == 0 && create_node(restore);
     }
     if (!restored) {
         consensus_cancel_restore(directory);
@@ -423,6 +477,10 @@ select_writer(struct restore *restore)
     int64_t writer_time = 0;
     restore->is_probe = true;
     while (open_archive(restore)) {
+        if (restore->omitted.size > 0) { /* Only looks for more of them. */
+            selection->below_epoch = selection->range.epoch;
+            continue;
+        }
         restore->point = (struct applied_point){0};
         bool is_reached = restore_into(restore);
         if (restore->point.index == 0) {
@@ -451,7 +509,7 @@ select_writer(struct restore *restore)
     }
     restore->is_probe = false;
     selection->below_epoch = below_epoch;
-    return true;
+    return restore->omitted.size == 0;
 }
 
 static bool
@@ -479,7 +537,7 @@ try_full_backups(struct restore *restore)
             return true;
         }
         bool has_begun = restore->store[0] != '\0'; /* The node directory was usable. */
-        if (!restore->is_directory || !has_begun ||
+        if (!restore->is_directory || !has_begun || restore->omitted.size > 0 ||
             !selection_retry(&restore->selection, &restore->point)) {
             return false;
         }
@@ -512,6 +570,9 @@ restore_member(const struct restore_options *options, char *why_out)
     print_instant(options);
     bool restored = open_backup(&restore) && try_full_backups(&restore);
     manifest_free(&restore.manifest);
+    if (restore.omitted.size > 0) {
+        report_omitted(&restore);
+    }
     if (restored) {
         print_summary(&restore);
         if (restore.is_directory) {
@@ -524,6 +585,7 @@ restore_member(const struct restore_options *options, char *why_out)
         next_steps_print(&restore.next_steps, restore.report, options->directory,
                          options->identity.members_count);
     }
+    buf_free(&restore.omitted);
     json_decref(restore.report);
     next_steps_free(&restore.next_steps);
     series_close(&restore.series);

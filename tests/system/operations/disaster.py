@@ -152,10 +152,23 @@ class Disaster(Hosts):
         self.assertIn("The backup is intact", self.follow([verify]))
 
     def check_the_new_backup(self, orders):
-        """The new backup host uploads to the same bucket, which then passes the rehearsal of drills.md."""
+        """The new backup host uploads to the same bucket, which then passes the rehearsal of drills.md.
+        Returns the number of full backups that the rehearsal has downloaded."""
         harness.eventually(lambda: list(self.host(4).glob("backup/*/sealed/*/*.tar")), what="a new backup")
         compare = ("rclone --config /etc/quorder/rclone.conf check --one-way --size-only "
                    "/var/lib/quorder-backup/orders-eu/sealed vault:quorder || echo FAILED")
         harness.eventually(lambda: "FAILED" not in self.run_on(4, compare), what="its upload")
-        self.follow(DRILLS[:1])
+        self.rehearse_a_restore()
+        downloaded = len(list(self.host(4).glob("data/rehearsal/backup/*/*.tar")))
         self.assertRegex(self.follow_with_test_node([]), rf"PAID +{orders}\b")
+        return downloaded
+
+    def rehearse_a_restore(self):
+        """Also follows the page if the restore names further full backups."""
+        _, block = DRILLS[0]
+        output = self.run_on(4, f"{block.rstrip()} || echo FAILED")
+        if names := re.findall(r"^backup/.*/(.*\.tar)$", output, re.M):
+            (fetch,) = re.findall(r"`(rclone .*? NAME .*?)`", (PAGES.parent / "drills.md").read_text())
+            self.run_on(4, "\n".join(["cd /var/lib/quorder/rehearsal",
+                                      *(fetch.replace("NAME", name) for name in names),
+                                      block.splitlines()[-1]]))

@@ -14,6 +14,7 @@ import pytest
 
 import harness
 from harness.backups import BackupTest
+from harness.units import read_assignments
 
 pytestmark = pytest.mark.needs("rclone")
 
@@ -185,3 +186,30 @@ class LastMinute(WithBucket):
             harness.eventually(lambda: any(path.stat().st_size for path in self.uploaded(f"*0{end}.log")),
                                within=120, what="the last segment")
         self.assertEqual(self.restored_seq(self.bucket), last)
+
+
+@pytest.mark.long
+@pytest.mark.slow
+class SlowUpload(WithBucket):
+    def test_the_log_passes_a_full_backup(self):
+        """Uses the settings of first-cluster.md, and holds back the run that has no list."""
+        settings = read_assignments((harness.ROOT / "docs/operate/first-cluster.md").read_text())
+        gate, uploads = self.place / "gate", self.place / "rclone.log"
+        shipped = settings["BACKUP_COPY"].replace("vault:quorder", f"{self.bucket} -v --log-file {uploads}")
+        command = f'until [ "$QUORDER_COPY_LIST" ] || [ -e {gate} ]; do sleep 0.1; done; {shipped}'
+        variable = f"QUORDER_COPY_CONCURRENT={settings['QUORDER_COPY_CONCURRENT']}"
+        self.copy()
+        self.write()
+        self.ctl("backup", "create", self.backups)
+        with self.follow("--keep", "14d", "--copy", command, program=("env", variable, harness.CTL)):
+            harness.eventually(lambda: len(list(self.backups.glob("sealed/*/*.tar"))) == 2, what="the upload")
+            last = self.write()
+            harness.eventually(lambda: uploads.exists() and "Elapsed" in uploads.read_text(), within=120,
+                               what="a run for the log")
+            self.assertEqual((len(self.uploaded("*.tar")), self.restored_seq(self.bucket)), (1, last))
+            before = self.counted("copy")
+            gate.touch()
+            harness.eventually(lambda: self.counted("copy") > before, what="the full backup")
+        copied = re.findall(r"(\S+): Copied", uploads.read_text())
+        self.assertCountEqual(copied, set(copied))
+        self.assertEqual((len(self.uploaded("*.tar")), self.restored_seq(self.bucket)), (2, last))

@@ -1,11 +1,13 @@
 /*
  * Goal: the command of --copy runs hourly when idle, is retried after a failure, is killed when it
- *     hangs, and counts only if the backup is restorable. Its lists omit no file.
+ *     hangs, and counts only if the backup is restorable. Its lists omit no file. On request, the
+ *     log passes a full backup, but never leaves a gap in the bucket.
  * Method: real shell commands run, while the test supplies the time.
  */
 #include "support/test.h"
 
 #include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/wait.h>
@@ -23,16 +25,22 @@ static char directory[64];
 static struct copy copy;
 
 static void
-add_backup(const char *name)
+add_backup_at(const char *name, uint32_t epoch, uint64_t index)
 {
     char path[320];
-    struct manifest manifest = {.cluster_id = "c", .epoch = 1, .index = 1};
+    struct manifest manifest = {.cluster_id = "c", .epoch = epoch, .index = index};
     struct archive archive;
     (void)snprintf(path, sizeof path, "%s/%s.tar", directory, name);
     int fd = open(path, O_WRONLY | O_CREAT, 0600);
     archive_begin(&archive, fd, &manifest);
     assert_true(archive_end(&archive));
     assert_int_equal(close(fd), 0);
+}
+
+static void
+add_backup(const char *name)
+{
+    add_backup_at(name, 1, 1);
 }
 
 static int
@@ -42,6 +50,7 @@ set_up(void **state)
     (void)snprintf(directory, sizeof directory, "/tmp/quorder copy-XXXXXX");
     folder_make(directory);
     add_backup("a");
+    assert_int_equal(unsetenv("QUORDER_COPY_CONCURRENT"), 0);
     return 0;
 }
 
@@ -60,7 +69,7 @@ start_at(int minute, bool is_restorable)
 {
     copy_round(&copy, 7, is_restorable, minute * MINUTE_US);
     assert_false(copy_poll(&copy, minute * MINUTE_US));
-    return copy.process != 0;
+    return copy.main.process != 0;
 }
 
 /* Waits for the command, and returns whether it counts. */
@@ -68,8 +77,8 @@ static bool
 finish(void)
 {
     siginfo_t info;
-    assert_int_equal(waitid(P_PID, (id_t)copy.process, &info, WEXITED | WNOWAIT), 0);
-    return copy_poll(&copy, copy.started_us);
+    assert_int_equal(waitid(P_PID, (id_t)copy.main.process, &info, WEXITED | WNOWAIT), 0);
+    return copy_poll(&copy, copy.main.started_us);
 }
 
 static void
@@ -103,8 +112,9 @@ a_hung_command_is_killed_and_then_gets_more_time(void **state)
     copy_open(&copy, "sleep 600 | cat", directory, 0);
     for (int start = 0, limit = 60; limit <= 120; start += limit + 2, limit *= 2) {
         assert_true(start_at(start, true));
-        pid_t process = copy.process;
-        assert_true(start_at(start + limit, true) && copy.process == process && !copy.is_killed);
+        pid_t process = copy.main.process;
+        assert_true(start_at(start + limit, true) && copy.main.process == process &&
+                    !copy.main.is_killed);
         assert_true(start_at(start + limit + 1, true) && !finish());
     }
 }
@@ -154,6 +164,153 @@ any_doubt_causes_a_full_copy(void **state)
     assert_true(succeeds_at(360, IS_FULL));
 }
 
+/* -- Concurrent runs --------------------------------------------------------------------------- */
+
+#define LOG(range) "c.lineage-7/c.1." range ".log"
+#define HANGS "exec sleep 600"
+
+static void
+add_segment(const char *epoch_and_range)
+{
+    char path[320];
+    (void)snprintf(path, sizeof path, "%s/c.%s.log", directory, epoch_and_range);
+    assert_int_equal(close(open(path, O_WRONLY | O_CREAT, 0600)), 0);
+}
+
+/* Waits for the log run, and returns whether it counts. */
+static bool
+finish_log(void)
+{
+    siginfo_t info;
+    assert_int_not_equal(copy.log.process, 0);
+    assert_int_equal(waitid(P_PID, (id_t)copy.log.process, &info, WEXITED | WNOWAIT), 0);
+    return copy_poll(&copy, copy.log.started_us);
+}
+
+/* Returns whether the round starts a log run. */
+static bool
+starts_log_at(int minute, const char *command)
+{
+    copy.command = command;
+    (void)start_at(minute, true);
+    return copy.log.process != 0;
+}
+
+static void
+fail_upload(void)
+{
+    assert_int_equal(kill(copy.main.process, SIGKILL), 0);
+    assert_false(finish());
+}
+
+static void
+open_concurrent(void)
+{
+    assert_int_equal(setenv("QUORDER_COPY_CONCURRENT", "1", 1), 0);
+    copy_open(&copy, "", directory, 0);
+}
+
+/* Copies the first full backup, and starts an upload of the second one that never ends. */
+static void
+begin_second_upload(uint32_t epoch)
+{
+    assert_true(succeeds_at(0, IS_FULL));
+    add_backup_at("b", epoch, 3);
+    assert_false(starts_log_at(1, HANGS));
+}
+
+static void
+the_log_waits_by_default(void **state)
+{
+    (void)state;
+    copy_open(&copy, "", directory, 0);
+    begin_second_upload(1);
+    add_segment("1.2-3");
+    assert_false(starts_log_at(2, "true"));
+    fail_upload();
+}
+
+static void
+the_log_precedes_and_passes_a_full_backup(void **state)
+{
+    (void)state;
+    open_concurrent();
+    assert_true(succeeds_at(0, IS_FULL));
+    add_segment("1.2-3");
+    add_backup_at("b", 1, 3);
+    assert_true(starts_log_at(1, LISTS(LOG("2-3"))) && copy.main.process == 0 && finish_log());
+    copy.command = LISTS("c.lineage-7/b.tar") " && until test -e \"$1/done\"; do sleep 0.01; done";
+    assert_false(copy_poll(&copy, MINUTE_US));
+    add_segment("1.4-4");
+    assert_true(starts_log_at(2, "false") && !finish_log());
+    add_segment("1.5-6");
+    assert_true(starts_log_at(3, LISTS(LOG("4-4") "\n" LOG("5-6"))) && finish_log());
+    assert_false(starts_log_at(4, "true"));
+    assert_true(starts_log_at(200, LISTS("")) && finish_log() && !copy.main.is_killed);
+    char path[320];
+    (void)snprintf(path, sizeof path, "%s/sealed/done", directory);
+    assert_int_equal(close(open(path, O_WRONLY | O_CREAT, 0600)), 0);
+    assert_true(finish());
+    add_segment("1.7-7");
+    assert_true(succeeds_at(201, LISTS(LOG("7-7"))));
+}
+
+static void
+the_log_never_leaves_a_gap(void **state)
+{
+    (void)state;
+    open_concurrent();
+    begin_second_upload(2);
+    add_segment("2.4-4");
+    add_segment("1.3-3");
+    assert_false(starts_log_at(2, "true"));
+    add_segment("1.2-2");
+    /* Pruning removes a listed file before the command has read it. */
+    assert_true(starts_log_at(3, "rm \"$1/" LOG("2-2") "\" \"$1/../c.1.2-2.log\"") &&
+                !finish_log());
+    add_segment("1.4-4");
+    assert_false(starts_log_at(4, "true"));
+    add_segment("1.2-2");
+    /* This run succeeds, but the latest writes are in the next epoch. */
+    assert_true(starts_log_at(5, LISTS(LOG("2-2") "\n" LOG("3-3") "\n" LOG("4-4"))) &&
+                !finish_log());
+    assert_int_equal(copy.copied.next, 5);
+    fail_upload();
+}
+
+static void
+the_log_does_not_hide_a_failing_upload(void **state)
+{
+    (void)state;
+    open_concurrent();
+    begin_second_upload(1);
+    fail_upload();
+    add_segment("1.2-3");
+    assert_true(starts_log_at(2, LISTS(LOG("2-3"))) && !finish_log());
+    assert_int_equal(copy.copied.next, 4);
+    copy.command = IS_FULL;
+    assert_false(copy_poll(&copy, 2 * MINUTE_US));
+    assert_true(finish());
+}
+
+static void
+the_log_passes_after_a_restart(void **state)
+{
+    (void)state;
+    add_segment("1.2-3");
+    add_backup_at("b", 1, 3);
+    open_concurrent();
+    assert_int_equal(chdir(directory), 0);
+    copy.directory = ".";
+    assert_false(starts_log_at(0, HANGS));
+    add_segment("1.4-4");
+    /* It does not count, because no run has shown that the bucket has a full backup. */
+    assert_true(starts_log_at(1, "cd / && " LISTS(LOG("2-3") "\n" LOG("4-4"))) && !finish_log());
+    assert_int_equal(copy.copied.next, 5);
+    fail_upload();
+    assert_int_equal(chdir("/"), 0);
+}
+
 int
 main(void)
 {
@@ -165,6 +322,12 @@ main(void)
         cmocka_unit_test_setup_teardown(only_new_files_are_listed_between_daily_full_copies, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(any_doubt_causes_a_full_copy, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_log_waits_by_default, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_log_precedes_and_passes_a_full_backup, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(the_log_never_leaves_a_gap, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_log_does_not_hide_a_failing_upload, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_log_passes_after_a_restart, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

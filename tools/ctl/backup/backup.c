@@ -375,9 +375,24 @@ drop_damaged_states(struct series *series, const json_t *rows)
             has_row = strcmp(json_string_value(json_object_get(json_array_get(rows, i), "file")),
                              path) == 0;
         }
-        if (!has_row) {
+        if (!has_row && !series->states[at].is_omitted) {
             (void)series_check_state(series, at);
         }
+    }
+}
+
+static void
+print_omitted(const struct series *series)
+{
+    unsigned count = 0;
+    for (uint32_t at = 0; at < series->states_count; at++) {
+        count += series->states[at].is_omitted ? 1 : 0;
+    }
+    if (count > 0) {
+        fprintf(stderr,
+                "quorderctl: the download has omitted %u of %u full backups; they are not "
+                "verified, but count for the ranges.\n",
+                count, series->states_count);
     }
 }
 
@@ -388,7 +403,8 @@ verify_log(const char *directory, json_t *rows, bool has_damaged_archive)
 {
     struct series series;
     char why[ARCHIVE_WHY_MAX], path[SERIES_PATH_MAX];
-    bool opened = series_open(directory, &series, why);
+    bool opened = series_open_with_omitted(directory, &series, why);
+    print_omitted(&series);
     drop_damaged_states(&series, rows);
     bool is_valid = opened && series_verify(&series, why);
     if (!is_valid) {

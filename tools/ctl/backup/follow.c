@@ -452,8 +452,7 @@ copy_before_exit(struct follow *follow)
     int64_t end_us = clock_monotonic_us() + LAST_COPY_US;
     follow->copy.next_round_us = 0;
     update_copy(follow);
-    while ((follow->copy.process != 0 || follow->copy.is_pending) &&
-           clock_monotonic_us() < end_us) {
+    while (copy_is_busy(&follow->copy) && clock_monotonic_us() < end_us) {
         (void)poll(NULL, 0, PAUSE_MS);
         (void)copy_poll(&follow->copy, clock_monotonic_us());
     }

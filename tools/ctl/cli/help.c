@@ -31,7 +31,7 @@ static const struct noun {
     {NULL, "feed", "Follow all events."},
     {NULL, "consumer", "Deliver events to workers and webhooks."},
     {"Data and security", "keep", "Manage retention, and remove erased data from disk."},
-    {NULL, "backup", "Create, follow and verify backups."},
+    {NULL, "backup", "Create, follow, download and verify backups."},
     {NULL, "access", "Manage principals, their permissions and their tokens."},
     {NULL, "audit", "Show the audit log."},
     {NULL, "cert", "Create TLS certificates."},

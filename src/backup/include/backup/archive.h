@@ -21,6 +21,7 @@
 #include "common/bytes.h"
 
 #define ARCHIVE_STORE "store/"
+enum { ARCHIVE_MANIFEST_BYTES_MAX = 64 * 1024 * 1024 };
 
 /* -- Writing ----------------------------------------------------------------------------------- */
 
@@ -68,5 +69,11 @@ enum archive_pass {
  * (ARCHIVE_WHY_MAX bytes). On success the caller frees the manifest. */
 bool archive_read(const char *path, enum archive_pass pass, const struct archive_sink *sink,
                   struct manifest *manifest_out, char *why_out);
+
+/* Finds the text of an intact manifest in the last bytes of an archive. `tail` must have a whole
+ * number of tar blocks. Returns false if the manifest is damaged, or begins before `tail`. */
+bool archive_find_manifest(struct bytes tail, struct bytes *text_out);
+/* Reads a file that has only this text. On success the caller frees the manifest. */
+bool archive_read_manifest(const char *path, struct manifest *manifest_out);
 
 #endif

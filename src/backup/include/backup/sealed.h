@@ -19,6 +19,18 @@ bool sealed_is_subdirectory(const char *name);
 /* Creates the missing links, and appends a line with each one's path below sealed/ to `added`, also
  * after a failure. */
 bool sealed_link(const struct series *series, uint64_t lineage, struct buf *added, char *why_out);
+
+/* The place in the log before entry `next`. */
+struct sealed_position {
+    uint64_t epoch, next;
+};
+
+/* Appends the paths of the linked segments that continue the log at `position`, and of their
+ * digests, to `list`. Advances `position` past them. Stops at a gap, or once the list has
+ * `bytes_max`. */
+void sealed_list_log(const struct series *series, uint64_t lineage, size_t bytes_max,
+                     struct sealed_position *position, struct buf *list);
+
 /* Removes the link to a file, if there is one. On failure, returns false and sets errno. */
 bool sealed_unlink(const struct series *series, const char *name);
 /* Removes links that are older than `horizon_us` and whose originals are gone. */

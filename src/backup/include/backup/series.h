@@ -9,6 +9,7 @@
  *   CLUSTER.followed                   the mark, which names the last durable entry:
  *                                      `EPOCH INDEX TIME CHECKSUM`
  *   *.tar.damaged                      a damaged full backup that has been replaced (scrub.h)
+ *   *.tar.omitted                      the manifest of a full backup that a download has omitted
  *   sealed/                            links to the files that no longer change (sealed.h)
  *
  * A restore starts from a saved state, and executes the entries after it to reach a later moment.
@@ -25,10 +26,12 @@
 #include "backup/journal.h"
 
 enum { SERIES_NAME_MAX = 255 };
+#define SERIES_OMITTED ".omitted"
 
 struct series_state {
     char name[SERIES_NAME_MAX + 1];
     struct manifest manifest;
+    bool is_omitted; /* The directory has only the manifest; see series_open_with_omitted(). */
 };
 
 /* A full backup that cannot be used. */
@@ -76,6 +79,9 @@ struct series {
  * caller closes the series. Omits a growing segment that has a sealed twin: a copy that never
  * deletes has the file under both names. */
 bool series_open(const char *directory, struct series *series_out, char *why_out);
+/* Also lists the full backups that a download has omitted. A restore then decides exactly as with a
+ * complete download, and can name the files that it needs. */
+bool series_open_with_omitted(const char *directory, struct series *series_out, char *why_out);
 void series_close(struct series *series);
 /* series_path() writes the path DIRECTORY/NAME to `out`. */
 #define SERIES_PATH_MAX (QO_PATH_MAX + SERIES_NAME_MAX + 2u)

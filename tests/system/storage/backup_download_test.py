@@ -1,0 +1,197 @@
+"""
+Goal: `backup download` omits old full backups. A restore from it gives the same lost.json as one from the
+whole bucket, or names exactly the files that it needs.
+Method: uploads a backup to an encrypted directory, and restores a partial and a complete download of it.
+"""
+
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import time
+
+import pytest
+
+import harness
+from harness.backups import corrupt
+from system.storage.closed import Restoring
+
+pytestmark = pytest.mark.needs("rclone")
+
+
+class Downloading(Restoring):
+    has_secret = False
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.sealed = self.cluster.directory / "sealed"
+        self.backup = self.sealed / "first.lineage-1"
+        self.sealed.mkdir()
+        self.partial = self.cluster.directory / "partial"
+        self.environment = dict(os.environ, RCLONE_CONFIG=str(self.cluster.directory / "rclone.conf"))
+        self.rclone("config", "create", "vault", "crypt", f"remote={self.cluster.directory}/bucket",
+                    "password=test")
+
+    def program(self, *words: object) -> subprocess.CompletedProcess[str]:
+        done: subprocess.CompletedProcess[str] = harness.run(
+            list(map(str, words)), env=self.environment, capture_output=True, text=True,
+            timeout=harness.HANG, check=False)
+        return done
+
+    def rclone(self, *words: object) -> None:
+        done = self.program("rclone", *words)
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+    def full_backup(self) -> str:
+        return pathlib.Path(json.loads(self.root("backup", "create", self.backup, "-ojson").stdout)["file"]).name
+
+    def erase_an_order(self, order: str) -> int:
+        """Returns the time of its creation."""
+        created: int = self.call("order.create", id=order, machine="parcel", attributes={"address": "x"})["at"]
+        self.call("order.transition", id=order, event="send")
+        self.forget(order)
+        return created
+
+    def begin_epoch(self, *words: object) -> None:
+        epoch = self.call("hello")["epoch"]
+        harness.eventually(lambda: time.time() > epoch + 1, what="the next second")
+        self.restore(*words)
+
+    def download(self) -> set[str]:
+        """Returns the names of the downloaded full backups."""
+        self.rclone("copy", "--exclude=*.followed", self.sealed, "vault:")
+        for mark in self.sealed.glob("*/*.followed"):
+            mark.unlink()
+        done = self.program(harness.CTL, "backup", "download", "vault:", self.partial, "-ojson")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        names = {pathlib.Path(row["file"]).name for row in json.loads(done.stdout) if row["downloaded"]}
+        self.assertEqual(names, {path.name for path in self.partial.glob("*/*.tar")})
+        return names
+
+    def restore_copy(self, copy: pathlib.Path, *words: object) -> tuple[list[str], object]:
+        """Returns the full backups that the restore has named, or else its result."""
+        data = self.cluster.directory / "restored"
+        shutil.rmtree(data, ignore_errors=True)
+        done = self.program(harness.SERVER, "restore", "--from", copy / self.backup.name, "--data", data,
+                            "--closed", "--id=1", "--member=1=127.0.0.1:1", *words)
+        if done.returncode != 0:
+            self.assertIn("the download has omitted", done.stderr)
+            self.assertEqual(list(data.glob("*")), [])
+            return re.findall(r"^/.*/(.*\.tar)$", done.stderr, re.M), None
+        report = json.loads((data / "lost.json").read_text().replace(str(copy), ""))
+        del report["closure"]
+        return [], (re.findall(r"up to event .*", done.stdout), report)
+
+    def check(self, *words: object) -> list[set[str]]:
+        """Returns the files that each attempt has named."""
+        _, expected = self.restore_copy(self.sealed, *words)
+        fetched, rounds = [], []
+        while True:
+            names, result = self.restore_copy(self.partial, *words)
+            if not names:
+                break
+            rounds.append(set(names))
+            self.rclone("copy", *(f"--include={name}" for name in names), "vault:", self.partial)
+            fetched += [next(self.partial.glob(f"*/{name}")) for name in names]
+        self.assertEqual(result, expected)
+        for path in fetched:
+            path.unlink()
+        return rounds
+
+
+class OneEpoch(Downloading):
+    def test_a_rewind_needs_its_start_and_the_end_of_each_gap(self) -> None:
+        self.follow()
+        self.erase_an_order("first")
+        start = self.full_backup()
+        until = self.erase_an_order("second")
+        self.full_backup()
+        self.finish_backup()
+        self.erase_an_order("unlogged")
+        after_gap = self.full_backup()
+        self.erase_an_order("last")
+        newest = self.full_backup()
+
+        self.assertEqual(self.download(), {newest})
+        self.assertEqual(self.check(), [])
+        self.assertEqual(self.check("--until", until), [{start, after_gap}])
+        verified, whole = (self.ctl("backup", "verify", copy) for copy in (self.partial, self.sealed))
+        self.assertIn("omitted 4 of 5 full backups", verified.stderr)
+        self.assertEqual(*(re.findall("Restorable.*", done.stdout) for done in (verified, whole)))
+        self.assertEqual(self.partial.stat().st_mode & 0o077, 0)
+
+
+class Damage(Downloading):
+    def test_the_replay_names_a_file_that_only_damage_makes_necessary(self) -> None:
+        self.follow()
+        (first,) = self.backup.glob("*.tar")
+        until = self.erase_an_order("first")
+        self.finish_backup()
+        self.erase_an_order("unlogged")
+        damaged, spare = self.full_backup(), "spare.tar"
+        shutil.copy(self.backup / damaged, self.backup / spare)
+        self.erase_an_order("truncated")
+        truncated = self.full_backup()
+        self.erase_an_order("last")
+        newest = self.full_backup()
+        corrupt(self.backup / damaged)
+        os.truncate(self.backup / truncated, 2048)
+
+        self.assertEqual(self.download(), {truncated, newest})
+        self.assertEqual(self.check("--until", until), [{first.name, damaged}, {spare}])
+
+
+class WrongRemote(Downloading):
+    def test_an_empty_or_unknown_remote_fails(self) -> None:
+        for remote, message in (self.sealed, "contains no full backup"), ("typo:", "cannot list"):
+            done = self.program(harness.CTL, "backup", "download", remote, self.partial)
+            self.assertEqual((done.returncode, message in done.stderr), (1, True), done.stderr)
+
+
+class Epochs(Downloading):
+    def test_erasures_of_earlier_and_later_epochs(self) -> None:
+        self.follow()
+        self.create("early")
+        before_branch = self.full_backup()
+        until = self.call("order.create", id="branch", machine="parcel")["at"]
+        self.erase_an_order("lost")
+        self.full_backup()
+        self.finish_backup()
+        self.begin_epoch("--until", until)
+        earlier = set(self.backup.glob("*.tar"))
+        self.follow()
+        (second_epoch,) = (path.name for path in set(self.backup.glob("*.tar")) - earlier)
+        seq = self.create("reused")
+        self.erase_an_order("again")
+        newest = self.full_backup()
+        self.finish_backup()
+
+        self.assertEqual(self.download(), {newest})
+        self.assertEqual(self.check(), [{before_branch}])
+        self.assertIn("lost", (self.cluster.directory / "restored/lost.json").read_text())
+        self.assertEqual(self.check("--until", until), [{before_branch, second_epoch}])
+        self.assertEqual(self.restore_copy(self.partial, "--until", seq)[0], [second_epoch, before_branch])
+
+
+class NewClusterId(Downloading):
+    def test_the_directory_of_the_other_id_is_checked(self) -> None:
+        self.follow()
+        (first,) = self.backup.glob("*.tar")
+        until = self.call("order.create", id="branch", machine="parcel")["at"]
+        self.erase_an_order("lost")
+        old_newest, original = self.full_backup(), self.backup
+        self.finish_backup()
+        self.begin_epoch("--until", until, "--cluster=renamed")
+        self.backup = self.sealed / "renamed.lineage-1"
+        self.follow()
+        (renamed_first,) = self.backup.glob("*.tar")
+        self.erase_an_order("again")
+        newest = self.full_backup()
+        self.finish_backup()
+
+        self.assertEqual(self.download(), {old_newest, newest})
+        self.assertEqual(self.check(), [{first.name}])
+        self.backup = original
+        self.assertEqual(self.check("--successor=renamed"), [{renamed_first.name}])

@@ -3,6 +3,8 @@ Goal: lists by time, new indexes and plans are right during an upgrade from 0.7.
 Method: the members change their release in turn, while orders are imported and an index is filled.
 """
 
+import signal
+
 import harness
 from harness import BUILD, eventually
 from release import updates
@@ -13,8 +15,18 @@ OLD = updates.old_build(RELEASE)
 pytestmark = updates.needs(RELEASE)
 
 
-class Periods(updates.Updates):
+class Members(updates.Updates):
     release = RELEASE
+
+    def replace(self, n, build):
+        """Keeps all rows of the previous build. After a crash, the next one would write them again."""
+        self.cluster.signal(n, signal.SIGTERM)
+        eventually(lambda: self.cluster.ended(n), what=f"the end of node {n}")
+        self.cluster.run("restart", str(n), environment={"QUORDER_BUILD": str(build)})
+        self.cluster.caught_up()
+
+
+class Periods(Members):
     flags = harness.CALM
 
     def work(self, sales):
@@ -29,29 +41,30 @@ class Periods(updates.Updates):
         file = self.cluster.directory / "sale.yaml"
         file.write_text(SALE.format(name="sale", version=2, paid="READY"))
         return harness.run([BUILD / "tools/ctl/quorderctl", "-e", self.cluster.address(n), "machine", "plan",
-                            file], capture_output=True, text=True, check=True).stdout
+                            file], capture_output=True, text=True, check=False).stdout
 
     def test_imports_by_both_releases(self):
         sales = Sales(self, self.enterContext(self.cluster.client(self.rng)).call)
         sales.create("sale", 1)
         self.work(sales)
-        self.restart_with(1, BUILD)
-        self.lead([2, 3])
-        for n in 1, 2:
+        first, second = self.cluster.others(self.cluster.leader())
+        self.replace(first, BUILD)
+        self.lead(self.cluster.others(first))
+        for n in first, second:
             self.assertRegex(self.plan(n), r"version 1: \d+ live, \d+ ended")
         for build in OLD, BUILD, OLD:
             self.work(sales)
-            self.restart_with(1, build)
+            self.replace(first, build)
         self.work(sales)
-        self.stop_and_update()
+        for n in self.cluster.all():
+            self.replace(n, BUILD)
         sales.check(30)  # No member has recorded the latest imports.
         self.assertRegex(self.plan(1), r"version 1: \d+ live\n")
         eventually(self.upgrade)
         self.work(sales)
 
 
-class NewIndex(updates.Updates):
-    release = RELEASE
+class NewIndex(Members):
     nodes = 1
     ORDERS = 30_000  # With two events each, they need two steps of the filling.
 
@@ -78,18 +91,17 @@ class NewIndex(updates.Updates):
 
     def test_rollback_and_upgrade_during_the_filling(self):
         self.add_index(1)
-        self.restart_with(1, BUILD)
+        self.replace(1, BUILD)
         ids = [f"s{i}" for i in range(self.ORDERS)]
         self.send([{"op": "create", "id": order, "machine": "sale", "attributes": {"a": i % 2, "b": i % 2}}
                    for i, order in enumerate(ids)])
         self.send([{"op": "transition", "id": order, "event": "end"} for order in ids])
         self.add_index(2, "a")
         self.wait_for_first_step("a")
-        self.cluster.stop()  # Unlike a crash, this keeps the progress.
-        self.cluster.run("restart", "1", environment={"QUORDER_BUILD": str(OLD)})
+        self.replace(1, OLD)
         self.check("a")
 
-        self.restart_with(1, BUILD)
+        self.replace(1, BUILD)
         self.add_index(3, "a", "b")
         self.wait_for_first_step("b")
         eventually(self.upgrade)

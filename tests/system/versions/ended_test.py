@@ -56,7 +56,8 @@ class Ended(bags.Test):
                          else [{"version": 2, "live": 1, "ended": 0}] * live)
         self.assertEqual((short["hazards"], short["samples"]), (full["hazards"], full["samples"]))
         path = self.yaml(*definition)
-        table, exact = (self.ctl("machine", "plan", path, *words, status=None) for words in ((), ("-o", "json")))
+        table = self.ctl("machine", "plan", path, status=None)
+        exact = self.ctl("machine", "plan", path, "-o", "json", status=None)
         self.assertEqual(table.returncode, exact.returncode)
         self.assertEqual(re.findall(r"orders of version 2: (.*)", table.stdout),
                          [f"{live} live, 2 ended"] if affects else ["1 live"] * live)

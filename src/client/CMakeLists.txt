@@ -55,7 +55,8 @@ file(RELATIVE_PATH QO_PC_UP "/${CMAKE_INSTALL_LIBDIR}/pkgconfig" "/")
 configure_file(cmake/quorder.pc.in quorder.pc @ONLY)
 configure_file(cmake/quorder-config.cmake.in quorder-config.cmake @ONLY)
 include(CMakePackageConfigHelpers)
-write_basic_package_version_file(quorder-config-version.cmake COMPATIBILITY SameMajorVersion)
+# Programs keep working with later major versions too (docs/reference/compatibility.md).
+write_basic_package_version_file(quorder-config-version.cmake COMPATIBILITY AnyNewerVersion)
 
 install(TARGETS quorder EXPORT quorder-targets COMPONENT client
     LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT client NAMELINK_COMPONENT client)

@@ -60,6 +60,8 @@ class Installed(harness.Test):
             "--no-warn-script-location", "--prefix", prefix, what, cwd="/")
         found = list(prefix.rglob("quorder/py.typed"))
         self.assertEqual(len(found), 1)
+        (metadata,) = prefix.rglob("quorder-*.dist-info/METADATA")
+        self.assertIn("Classifier: License :: OSI Approved :: Apache Software License", metadata.read_text())
         return found[0].parent.parent
 
     def check(self, path, order):

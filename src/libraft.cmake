@@ -3,23 +3,18 @@
 #
 # Defines the target PkgConfig::RAFT, and LIBRAFT_NOTICE: the file with libraft's licence notice.
 
+include("${CMAKE_CURRENT_LIST_DIR}/debian.cmake")
+
 set(QUORDER_LIBRAFT_PACKAGE "" CACHE FILEPATH
     "Local copy of libraft-dev_0.15.0-1_ARCH.deb, for a build without a network")
-set(QUORDER_DEBIAN_MIRROR "" CACHE STRING
-    "Debian mirror to download libraft from; empty: the host's mirrors, then QUORDER_DEBIAN_ARCHIVE")
-set(QUORDER_DEBIAN_ARCHIVE "https://snapshot.debian.org/archive/debian/20250520T000000Z" CACHE STRING
-    "Debian's permanent archive, for hosts whose mirrors do not have libraft 0.15")
 # The environment reaches builds that scripts start, such as that of cluster/quickstart.
-foreach(name QUORDER_LIBRAFT_PACKAGE QUORDER_DEBIAN_MIRROR)
-    if(NOT ${name})
-        set(${name} "$ENV{${name}}")
-    endif()
-endforeach()
+if(NOT QUORDER_LIBRAFT_PACKAGE)
+    set(QUORDER_LIBRAFT_PACKAGE "$ENV{QUORDER_LIBRAFT_PACKAGE}")
+endif()
 
 set(libraft_version 0.15.0)
 set(libraft_sha256_amd64 d0883ccee61281e1f406dcef1a6a296d6bd80f81abd725d24c704d7950ed4fcc)
 set(libraft_sha256_arm64 f9e6468465f90365b1039ea780ac4cd4705db83d708b58006afba1c9d4b4d305)
-set(libraft_download_seconds 60)
 string(CONCAT libraft_reason
     "Quorder needs exactly libraft ${libraft_version}: it works around the faults of this version, "
     "and later versions have other faults that endanger acknowledged writes "
@@ -46,76 +41,6 @@ function(libraft_find_installed)
     endif()
 endfunction()
 
-function(libraft_is_intact file sha256 result)
-    set(actual "")
-    if(EXISTS "${file}" AND NOT IS_DIRECTORY "${file}")
-        file(SHA256 "${file}" actual)
-    endif()
-    string(COMPARE EQUAL "${actual}" "${sha256}" ${result})
-    return(PROPAGATE ${result})
-endfunction()
-
-# Sets `mirrors` to the Debian mirrors that apt uses on this host.
-function(libraft_host_mirrors)
-    execute_process(COMMAND apt-get indextargets --format "$(REPO_URI)" "Label: Debian"
-        OUTPUT_VARIABLE mirrors OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
-    string(REPLACE "\n" ";" mirrors "${mirrors}")
-    list(REMOVE_DUPLICATES mirrors)
-    return(PROPAGATE mirrors)
-endfunction()
-
-# Downloads `url` to `file`, and sets `problem` to the reason of a failure. With `use_apt`, apt
-# downloads the file, because it knows the proxies, passwords and mirror lists of its own sources.
-function(libraft_fetch url file use_apt)
-    set(problem "")
-    file(REMOVE "${file}")
-    if(use_apt)
-        execute_process(COMMAND /usr/lib/apt/apt-helper download-file "${url}" "${file}"
-            TIMEOUT ${libraft_download_seconds} RESULT_VARIABLE status OUTPUT_QUIET ERROR_QUIET)
-        set(reason "apt cannot download it")
-    else()
-        file(DOWNLOAD "${url}" "${file}" TIMEOUT ${libraft_download_seconds} STATUS result)
-        list(POP_FRONT result status reason)
-    endif()
-    if(NOT status EQUAL 0)
-        set(problem "${reason}")
-    endif()
-    return(PROPAGATE problem)
-endfunction()
-
-function(libraft_download name sha256 file)
-    set(mirrors "")
-    set(sources "${QUORDER_DEBIAN_MIRROR}")
-    if(NOT sources)
-        libraft_host_mirrors()
-        set(sources ${mirrors} "${QUORDER_DEBIAN_ARCHIVE}")
-    endif()
-    set(attempts "")
-    foreach(source IN LISTS sources)
-        string(REGEX REPLACE "/+$" "" url "${source}")
-        string(APPEND url "/pool/main/r/raft/${name}")
-        string(REGEX REPLACE "//[^/]*@" "//" url_without_password "${url}")
-        message(STATUS "Downloading ${url_without_password}")
-        if(source IN_LIST mirrors)
-            libraft_fetch("${url}" "${file}" TRUE)
-        else()
-            libraft_fetch("${url}" "${file}" FALSE)
-        endif()
-        libraft_is_intact("${file}" ${sha256} intact)
-        if(intact)
-            return()
-        elseif(NOT problem)
-            set(problem "the file has the wrong SHA-256")
-        endif()
-        string(APPEND attempts "  ${url_without_password}: ${problem}\n")
-    endforeach()
-    file(REMOVE "${file}")
-    message(FATAL_ERROR "Cannot download libraft ${libraft_version}:\n${attempts}"
-        "Set QUORDER_DEBIAN_MIRROR to the address of a mirror that has Debian 12, or "
-        "QUORDER_LIBRAFT_PACKAGE to the path of a copy of ${name}. Both work with -D and in the "
-        "environment. ${libraft_reason}")
-endfunction()
-
 # Sets libraft_library, libraft_headers and LIBRAFT_NOTICE to the files of Debian 12's package.
 function(libraft_unpack_package)
     if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|amd64)$")
@@ -132,10 +57,10 @@ function(libraft_unpack_package)
     set(directory "${PROJECT_BINARY_DIR}/libraft")
     set(package "${directory}/${name}")
     file(MAKE_DIRECTORY "${directory}")
-    libraft_is_intact("${package}" ${sha256} intact)
+    debian_is_intact("${package}" ${sha256} intact)
     if(NOT intact AND QUORDER_LIBRAFT_PACKAGE)
         file(REAL_PATH "${QUORDER_LIBRAFT_PACKAGE}" given EXPAND_TILDE)
-        libraft_is_intact("${given}" ${sha256} intact)
+        debian_is_intact("${given}" ${sha256} intact)
         if(NOT EXISTS "${given}")
             message(FATAL_ERROR "QUORDER_LIBRAFT_PACKAGE: there is no file ${given}.")
         elseif(NOT intact)
@@ -144,7 +69,11 @@ function(libraft_unpack_package)
         endif()
         file(COPY_FILE "${given}" "${package}")
     elseif(NOT intact)
-        libraft_download(${name} ${sha256} "${package}")
+        string(CONCAT advice
+            "Set QUORDER_DEBIAN_MIRROR to the address of a mirror that has Debian 12, or "
+            "QUORDER_LIBRAFT_PACKAGE to the path of a copy of ${name}. Both work with -D and in the "
+            "environment. ${libraft_reason}")
+        debian_download(r/raft/${name} ${sha256} "${package}" "${advice}")
     endif()
     # The files keep the times that they have in the package, so unpacking again rebuilds nothing.
     file(ARCHIVE_EXTRACT INPUT "${package}" DESTINATION "${directory}")

@@ -60,11 +60,11 @@ class Relay:
     numbers = itertools.count(1)
     running = set()
 
-    def __init__(self, cluster, *arguments, token_file="", watched=False, with_clock=False):
+    def __init__(self, cluster, *arguments, token_file="", watched=False, with_clock=False, program=PROGRAM):
         self.port = cluster.base + 11  # For --metrics-listen; one relay at a time can use it.
         if watched:
             arguments += ("--metrics-listen", f"127.0.0.1:{self.port}")
-        self.line = dying_with_parent([PROGRAM, *arguments])
+        self.line = dying_with_parent([program, *arguments])
         self.environment = dict(os.environ, QUORDER_ENDPOINTS=",".join(cluster.addresses()),
                                 QUORDER_TOKEN_FILE=str(token_file))
         self.path = cluster.directory / f"relay-{next(self.numbers)}.log"
@@ -168,6 +168,7 @@ class Test(harness.Test):
     make_cluster = staticmethod(functools.partial(harness.Cluster, options=("--secret",)))
     nodes = 1
     machines = (harness.TOGGLE, PARCEL)
+    program = PROGRAM
 
     @classmethod
     def setUpClass(cls):
@@ -178,7 +179,7 @@ class Test(harness.Test):
         return self.client.call(method, **params)
 
     def relay(self, *arguments, **options):
-        relay = Relay(self.cluster, *arguments, **options)
+        relay = Relay(self.cluster, *arguments, program=self.program, **options)
         self.addCleanup(relay.end)
         return relay
 

@@ -32,6 +32,8 @@ struct relay {
     _Atomic int64_t signal_us; /* When SIGTERM or SIGINT arrived, or 0. */
     /* When the events that the worker is publishing become invalid (out/leases.h), or 0. */
     _Atomic int64_t deadline_us;
+    /* The last login to Kafka may have failed because of a bug in librdkafka (kafka/client.c). */
+    _Atomic bool suspects_scram_bug;
 
     /* Only the worker uses the following fields. */
     void *connection;        /* The open sink or source (out/sink.h, in/source.h), or NULL. */

@@ -1,7 +1,7 @@
 """
 Goal: a build gets exactly libraft 0.15.0 from each documented source, rejects other files and unsafe
 versions of RocksDB with a reason, and names what is missing on a system without dpkg. A release rejects
-outdated packages.
+outdated packages, and another source of librdkafka. find_package(quorder) accepts later major versions.
 Method: configure a small project with Quorder's CMake modules. pkg-config reads files that the test
 writes, and a local server is the mirror. Only the host's own mirror provides the real package.
 """
@@ -10,6 +10,7 @@ import functools
 import http.server
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import tempfile
@@ -70,7 +71,7 @@ class Base(unittest.TestCase):
         return str(links)
 
 
-class Libraft(Base):
+class WithMirror(Base):
     def setUp(self):
         super().setUp()
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0),
@@ -80,6 +81,8 @@ class Libraft(Base):
         self.addCleanup(server.shutdown)
         self.url = f"http://127.0.0.1:{server.server_port}"
 
+
+class Libraft(WithMirror):
     def fetch(self, **environment):
         """Configures without the package of an earlier call, on a system with libraft 0.22."""
         shutil.rmtree(self.folder / "build/libraft", ignore_errors=True)
@@ -115,6 +118,41 @@ class Libraft(Base):
         self.expect(self.fetch(PATH=without_apt), 0, f"Downloading {self.url}/archive/")
         os.remove(archived)  # The build directory keeps the package.
         self.expect(self.configure("libraft", "raft 0.22.1", PATH=without_apt), 0, used)
+
+
+class Librdkafka(WithMirror):
+    def test_another_source_is_rejected(self):
+        def configure():
+            return self.run_program("cmake", "-S", ROOT / "cluster/packaging/librdkafka", "-G", "Ninja",
+                                    "-B", self.folder / "build", QUORDER_DEBIAN_MIRROR=self.url)
+
+        result = configure()
+        self.expect(result, 1, "Set QUORDER_DEBIAN_MIRROR")
+        path = self.folder / re.search(r"pool/\S+", result[1])[0]
+        path.parent.mkdir(parents=True)
+        path.write_text("another source")
+        self.expect(configure(), 1, "has the wrong SHA-256")
+
+
+class FindPackage(Base):
+    def test_a_later_major_version_is_accepted(self):
+        source, package = self.folder / "source", self.folder / "package"
+        source.mkdir()
+        for name in "src", "include":
+            (source / name).symlink_to(ROOT / name)
+        (source / "CMakeLists.txt").write_text(
+            re.sub(r"(?<=project\(quorder VERSION )\S+", "7.1.0", (ROOT / "CMakeLists.txt").read_text()))
+        self.expect(self.run_program("cmake", "-S", source, "-B", self.folder / "build", "-G", "Ninja",
+                                     "-DQUORDER_CLIENT_ONLY=ON"), 0, "Configuring done")
+        package.mkdir()
+        shutil.copy(self.folder / "build/src/client/quorder-config-version.cmake", package)
+        (package / "quorder-config.cmake").touch()  # The real one needs the compiled library.
+        for wanted, status in ("0.1", 0), ("1.0", 0), ("7.1", 0), ("7.2", 1):
+            (self.folder / "CMakeLists.txt").write_text(
+                "cmake_minimum_required(VERSION 3.25)\nproject(stranger NONE)\n"
+                f'find_package(quorder {wanted} REQUIRED PATHS "{package}" NO_DEFAULT_PATH)\n')
+            result = self.run_program("cmake", "-S", self.folder, "-B", self.folder / wanted, "-G", "Ninja")
+            self.expect(result, status, "version: 7.1.0" if status else "Configuring done")
 
 
 class RocksDB(Base):

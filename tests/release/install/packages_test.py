@@ -233,6 +233,8 @@ class Debian(unittest.TestCase):
         self.assertEqual(self.process["user"], {"uid": 7401, "gid": 7401})
         self.assertFalse((self.debian / "etc/hostname").exists(), "the name of the build host")
         self.assertIn("rclone v", self.inside("rclone", "version"))  # For kubernetes-backup.yaml.
+        kafka = self.inside("dpkg-query", "--show", "--showformat=${Version}", "librdkafka1")
+        run("dpkg", "--compare-versions", kafka, "ge", "2.6.1")  # For SCRAM with Kafka 4.
 
     def check_service(self):
         self.assertEqual(self.inside("stat", "-c", "%U %a", "/var/lib/quorder"), "quorder 700\n")

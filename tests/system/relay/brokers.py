@@ -26,6 +26,7 @@ from harness.relay import HANG, Message, dying_with_parent, eventually
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "quorder"
 KAFKA_VERSION = "4.1.1"
 USER, PASSWORD = "relay", "open sesame"
+SCRAM = ("SCRAM-SHA-256", "SCRAM-SHA-512")
 
 POM = f"""<project>
   <modelVersion>4.0.0</modelVersion>
@@ -48,9 +49,13 @@ controller.quorum.voters=1@127.0.0.1:{controller}
 controller.listener.names=CONTROLLER
 listeners=PLAINTEXT://127.0.0.1:{port},SASL_SSL://127.0.0.1:{tls_port},CONTROLLER://127.0.0.1:{controller}
 listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SASL_SSL:SASL_SSL,CONTROLLER:PLAINTEXT
-sasl.enabled.mechanisms=PLAIN
+sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512
 listener.name.sasl_ssl.plain.sasl.jaas.config=\\
     org.apache.kafka.common.security.plain.PlainLoginModule required user_{user}="{password}";
+listener.name.sasl_ssl.scram-sha-256.sasl.jaas.config=\\
+    org.apache.kafka.common.security.scram.ScramLoginModule required;
+listener.name.sasl_ssl.scram-sha-512.sasl.jaas.config=\\
+    org.apache.kafka.common.security.scram.ScramLoginModule required;
 ssl.keystore.type=PEM
 ssl.keystore.location={directory}/keystore.pem
 log.dirs={directory}/data
@@ -156,8 +161,9 @@ class Kafka(Broker):
         (directory / "keystore.pem").write_text(
             self.certificates.key("broker").read_text() + self.certificates.cert("broker").read_text())
         self.write_settings("server.properties", KAFKA_SETTINGS)
+        users = [f'--add-scram={mechanism}=[name={USER},password="{PASSWORD}"]' for mechanism in SCRAM]
         harness.run([*self.java, "kafka.tools.StorageTool", "format", "-t", "cXVvcmRlci1yZWxheS10ZQ", "-c",
-                     directory / "server.properties"], check=True, stdout=subprocess.DEVNULL)
+                     directory / "server.properties", *users], check=True, stdout=subprocess.DEVNULL)
 
     @staticmethod
     def install():

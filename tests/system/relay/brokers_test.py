@@ -11,6 +11,7 @@ import re
 import signal
 import time
 
+import confluent_kafka
 import pytest
 
 import harness
@@ -343,17 +344,18 @@ class Common:
 class Kafka(Common, incoming.Kafka, relay.Test):
     make_broker = brokers.Kafka
     wrong_password = "Authentication failed"
+    has_scram_bug = confluent_kafka.libversion()[1] < 0x02060100  # Both use the system's librdkafka.
 
     def options_of_in(self):
         """A short session, so that the group does not wait long for a killed relay."""
         return "--kafka-config", self.file("in.conf", "session.timeout.ms=3000\nheartbeat.interval.ms=300\n"
                                                       "topic.metadata.refresh.interval.ms=500\n")
 
-    def secured(self, name, host, authority, password):
-        settings = self.file("tls.conf", f"""security.protocol=sasl_ssl
+    def secured(self, name, host, authority, password, mechanism="PLAIN"):
+        settings = self.file(f"{mechanism}.conf", f"""security.protocol=sasl_ssl
             ssl.ca.location={self.broker.certificates.cert(authority)}
             broker.address.family=v4
-            sasl.mechanism=PLAIN
+            sasl.mechanism={mechanism}
             sasl.username={brokers.USER}
             sasl.password={password}""")
         return f"kafka://{host}:{self.broker.tls_port}/{name}", ("--kafka-config", settings)
@@ -374,6 +376,37 @@ class Kafka(Common, incoming.Kafka, relay.Test):
 
     def options_without_pipelining(self):
         return "--kafka-config", self.file("serial.conf", "max.in.flight=1\nbatch.num.messages=1\n")
+
+    def log_in(self, name, mechanism, password=brokers.PASSWORD):
+        """Starts a relay for each direction. The incoming one finds a message that creates an order."""
+        for topic in name, f"{name}.in":
+            self.broker.create(topic)
+        self.call("consumer.put", name=name)
+        self.send(f"{name}.in", line(name))
+        address, options = self.secured(name, "127.0.0.1", "authority", password, mechanism)
+        return self.out(name, *options, to=address), self.into(f"{name}.in", *options, source=f"{address}.in")
+
+    def test_scram_logs_in_or_names_the_bug(self):
+        advice = ("SCRAM login failed: either the password is wrong, or Kafka 4 rejects this librdkafka "
+                  "(older than 2.6.1); if so, use the relay of the release archive or image")
+        for mechanism in brokers.SCRAM:
+            name = mechanism.lower()
+            relays = self.log_in(name, mechanism)
+            if self.has_scram_bug:
+                self.wait_for_reason(name, f".*{re.escape(advice)}")
+                for running in relays:
+                    running.says(advice)
+            else:
+                self.wait_for_order(name)
+                self.check_delivery(name, self.feed(ids=[name]))
+            for running in relays:
+                running.kill()
+                self.assertNotIn("sesame", running.log())
+
+    def test_other_failed_logins_do_not_blame_the_library(self):
+        for running in self.log_in("denied", "PLAIN" if self.has_scram_bug else "SCRAM-SHA-512", "wrong"):
+            running.says(self.wrong_password)
+            self.assertNotIn("librdkafka", running.log())
 
     def test_backlog_is_split_for_a_small_topic(self):
         self.broker.create("narrow", **{"max.message.bytes": "3000"})

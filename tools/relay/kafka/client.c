@@ -1,17 +1,36 @@
 /* See client.h. Thread: the worker; log_from_library() runs on the threads of librdkafka. */
 #include "kafka/client.h"
 
+#include <string.h>
 #include <sys/socket.h>
 
 #include "kafka/settings.h"
+
+/* `consumer status` shows only the first 160 bytes of a problem. */
+static const char scram_advice[] =
+    "SCRAM login failed: either the password is wrong, or Kafka 4 rejects this librdkafka (older "
+    "than 2.6.1); if so, use the relay of the release archive or image";
+
+/* Before 2.6.1, librdkafka sends its SCRAM nonce twice. Kafka 4 responds as to a wrong password.
+ * Only the log reports this at once: the error callback waits for a poll. */
+static bool
+may_be_scram_bug(const char *text)
+{
+    enum { FIXED_VERSION = 0x02060100 };
+    return rd_kafka_version() < FIXED_VERSION &&
+           strstr(text, "SASL authentication error") != NULL && strstr(text, "SCRAM") != NULL;
+}
 
 static void
 log_from_library(const rd_kafka_t *handle, int level, const char *facility, const char *text)
 {
     enum { SYSLOG_DEBUG = 7 };
-    (void)handle;
     if (level == SYSLOG_DEBUG) { /* The user has set `debug`. */
         relay_log("Kafka: %s: %s", facility, text);
+    } else if (may_be_scram_bug(text)) {
+        const struct kafka *kafka = rd_kafka_opaque(handle);
+        kafka->relay->suspects_scram_bug = true;
+        relay_problem(SUBJECT_LIBRARY, "Kafka: %s; %s", text, scram_advice);
     } else {
         relay_problem(SUBJECT_LIBRARY, "Kafka: %s", text);
     }
@@ -22,7 +41,10 @@ handle_error(rd_kafka_t *handle, int error, const char *text, void *context)
 {
     struct kafka *kafka = context;
     (void)handle;
-    if (error == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN || error == RD_KAFKA_RESP_ERR__FATAL) {
+    if (error == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN && kafka->relay->suspects_scram_bug) {
+        relay_problem(SUBJECT_BROKER, "%s", scram_advice);
+        kafka->is_broken = true;
+    } else if (error == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN || error == RD_KAFKA_RESP_ERR__FATAL) {
         relay_problem(SUBJECT_BROKER, "waiting for Kafka at %s: %s", kafka->relay->address.brokers,
                       text);
         kafka->is_broken = true;
@@ -34,6 +56,10 @@ kafka_report_topic(const struct kafka *kafka, rd_kafka_resp_err_t error)
 {
     static const char hint[] = "check the address, and TLS and SASL in --kafka-config";
     bool is_outage = error == RD_KAFKA_RESP_ERR__TRANSPORT;
+    if (is_outage && kafka->relay->suspects_scram_bug) {
+        relay_problem(SUBJECT_BROKER, "%s", scram_advice);
+        return;
+    }
     relay_problem(SUBJECT_BROKER, "waiting for the topic '%s' at %s: %s%s", kafka->topic,
                   kafka->relay->address.brokers, is_outage ? "no broker responds; " : "",
                   is_outage ? relay_explain_outage(kafka->relay, hint) : rd_kafka_err2str(error));
@@ -144,6 +170,7 @@ look_up_topic(const struct kafka *kafka, int *partitions_count_out)
         rd_kafka_metadata(kafka->handle, 0, topic, &metadata, RELAY_CALL_MS);
     if (error == RD_KAFKA_RESP_ERR_NO_ERROR) {
         kafka->relay->has_reached_broker = true;
+        kafka->relay->suspects_scram_bug = false;
         bool is_listed = metadata->topic_cnt == 1;
         error = is_listed ? metadata->topics[0].err : RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART;
         *partitions_count_out = is_listed ? metadata->topics[0].partition_cnt : 0;

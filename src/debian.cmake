@@ -1,0 +1,80 @@
+# Downloads files from Debian's pool, and checks their SHA-256.
+
+set(QUORDER_DEBIAN_MIRROR "" CACHE STRING
+    "Debian mirror to download from; empty: the host's mirrors, then QUORDER_DEBIAN_ARCHIVE")
+set(QUORDER_DEBIAN_ARCHIVE "https://snapshot.debian.org/archive/debian/20250520T000000Z" CACHE STRING
+    "Debian's permanent archive, for files that the host's mirrors do not have")
+# The environment reaches builds that scripts start, such as that of cluster/quickstart.
+if(NOT QUORDER_DEBIAN_MIRROR)
+    set(QUORDER_DEBIAN_MIRROR "$ENV{QUORDER_DEBIAN_MIRROR}")
+endif()
+set(debian_download_seconds 60)
+
+function(debian_is_intact file sha256 result)
+    set(actual "")
+    if(EXISTS "${file}" AND NOT IS_DIRECTORY "${file}")
+        file(SHA256 "${file}" actual)
+    endif()
+    string(COMPARE EQUAL "${actual}" "${sha256}" ${result})
+    return(PROPAGATE ${result})
+endfunction()
+
+# Sets `mirrors` to the Debian mirrors that apt uses on this host.
+function(debian_host_mirrors)
+    execute_process(COMMAND apt-get indextargets --format "$(REPO_URI)" "Label: Debian"
+        OUTPUT_VARIABLE mirrors OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
+    string(REPLACE "\n" ";" mirrors "${mirrors}")
+    list(REMOVE_DUPLICATES mirrors)
+    return(PROPAGATE mirrors)
+endfunction()
+
+# Downloads `url` to `file`, and sets `problem` to the reason of a failure. With `use_apt`, apt
+# downloads the file, because it knows the proxies, passwords and mirror lists of its own sources.
+function(debian_fetch url file use_apt)
+    set(problem "")
+    file(REMOVE "${file}")
+    if(use_apt)
+        execute_process(COMMAND /usr/lib/apt/apt-helper download-file "${url}" "${file}"
+            TIMEOUT ${debian_download_seconds} RESULT_VARIABLE status OUTPUT_QUIET ERROR_QUIET)
+        set(reason "apt cannot download it")
+    else()
+        file(DOWNLOAD "${url}" "${file}" TIMEOUT ${debian_download_seconds} STATUS result)
+        list(POP_FRONT result status reason)
+    endif()
+    if(NOT status EQUAL 0)
+        set(problem "${reason}")
+    endif()
+    return(PROPAGATE problem)
+endfunction()
+
+# Downloads pool/main/`path` to `file`. If no source has it, fails with a message that ends in `advice`.
+function(debian_download path sha256 file advice)
+    set(mirrors "")
+    set(sources "${QUORDER_DEBIAN_MIRROR}")
+    if(NOT sources)
+        debian_host_mirrors()
+        set(sources ${mirrors} "${QUORDER_DEBIAN_ARCHIVE}")
+    endif()
+    set(attempts "")
+    foreach(source IN LISTS sources)
+        string(REGEX REPLACE "/+$" "" url "${source}")
+        string(APPEND url "/pool/main/${path}")
+        string(REGEX REPLACE "//[^/]*@" "//" url_without_password "${url}")
+        message(STATUS "Downloading ${url_without_password}")
+        if(source IN_LIST mirrors)
+            debian_fetch("${url}" "${file}" TRUE)
+        else()
+            debian_fetch("${url}" "${file}" FALSE)
+        endif()
+        debian_is_intact("${file}" ${sha256} intact)
+        if(intact)
+            return()
+        elseif(NOT problem)
+            set(problem "the file has the wrong SHA-256")
+        endif()
+        string(APPEND attempts "  ${url_without_password}: ${problem}\n")
+    endforeach()
+    file(REMOVE "${file}")
+    get_filename_component(name "${path}" NAME)
+    message(FATAL_ERROR "Cannot download ${name}:\n${attempts}${advice}")
+endfunction()

@@ -125,7 +125,7 @@ set(CPACK_DEBIAN_QUORDER_PACKAGE_SECTION database)
 # quorder-gate verifies the receivers of webhooks with ca-certificates.
 set(CPACK_DEBIAN_QUORDER_PACKAGE_DEPENDS "adduser, ca-certificates")
 set(CPACK_DEBIAN_QUORDER_PACKAGE_RECOMMENDS "tzdata") # For `quorderctl order import --time-zone`.
-set(CPACK_DEBIAN_QUORDER_PACKAGE_SUGGESTS "rclone, jq") # The runbooks use them.
+set(CPACK_DEBIAN_QUORDER_PACKAGE_SUGGESTS "rclone, jq, python3") # The runbooks use them.
 set(CPACK_DEBIAN_QUORDER_PACKAGE_CONTROL_EXTRA
     "${CMAKE_CURRENT_SOURCE_DIR}/preinst;${CMAKE_CURRENT_SOURCE_DIR}/postinst"
     "${CMAKE_CURRENT_SOURCE_DIR}/prerm;${CMAKE_CURRENT_SOURCE_DIR}/postrm")

@@ -4,7 +4,9 @@ Method: set up simulated hosts with the commands of first-cluster.md, with a dir
 each disaster, and run only the pages' commands. release/s3_test.py uses an S3 server instead.
 """
 
+import contextlib
 import datetime
+import os
 import re
 import unittest
 
@@ -23,6 +25,15 @@ pytestmark = [pytest.mark.namespaces("net", "mount"), pytest.mark.needs("rclone"
               pytest.mark.slow, pytest.mark.slow_sanitized]
 
 ODD_ADDRESS = "O'Neil's \"Caf\u00e9\"\n$HOME \\ 2"
+LARGE_ID = 1234567890123456789  # A double cannot hold it.
+ACCOUNTS = """
+machine: account
+version: 1
+initial: CLOSED
+attributes: {address: {type: string, personal: true}, customer_id: {type: integer, personal: true}}
+states: {CLOSED: {final: true}}
+events: {}
+"""
 LOOK_AT_SURVIVOR, VERIFY_BACKUP, RECOVER = blocks_of((PAGES / "no-majority.md").read_text())
 (_, SAVE_ERASURES), (_, REAPPLY_ERASURES) = FORGET[-2:]
 
@@ -108,6 +119,8 @@ class PointInTime(Disaster):
         (self.folder / "payments.csv").write_text("id,payment_id,TransactionId\no-2,p-2,002\no-1,p-1,001\n")
         copy, show, create, pay, apply, amend, capacity = LOST_WRITES
         oldest = min(self.host(member).glob("data/node.old-*")).name
+        with contextlib.suppress(OSError):  # Without root, the namespace has only one user.
+            os.chown(self.host(member) / "data" / oldest, 7401, 7401)
         self.follow([adapt(adapt(copy, "10.0.0.2", f"10.0.0.{member}"), "node.old-1", oldest)])
         output = self.follow_with_test_node([adapt(show, "70013", str(point.seq + 1))])
         for lost in "the-mistake", "o-2", "checkout", "missed-hold":
@@ -192,11 +205,13 @@ class Repair(Disaster):
         with self.client() as q:
             for n in range(3, 10):
                 q.create(f"o-{n}", "order", {"address": f"{n} Hill Road", "customer_id": f"c-{n}"})
+            q.create("numbered", "account", {"address": "1 Hill Road", "customer_id": LARGE_ID})
             self.operate("quorderctl order forget o-4 --reason request")
             point = q.create("-it's odd", "order", {"address": ODD_ADDRESS})
         self.operate("""quorderctl order forget o-5 --reason request
             quorderctl order list order --all -o jsonl | jq -r .id |
                 quorderctl order forget - --reason 'nightly cleanup'
+            quorderctl order forget numbered --reason 'nightly cleanup'
             quorderctl order forget o-6 --reason request
             quorderctl order forget --machine order --match customer_id=c-7 --reason request
             quorderctl order amend o-8 -a address='New Road' --reason moved""")
@@ -204,10 +219,16 @@ class Repair(Disaster):
         return point
 
     def test_repair_from_a_backup(self):
+        (self.folder / "account.yaml").write_text(ACCOUNTS)
+        self.operate("quorderctl machine put account.yaml")
         restore, forget, prepare, send, exempt = REPAIR
+        exempt = adapt(exempt, "/srv/quorder", "/srv/quorder/new")  # No earlier step creates it.
         self.follow([restore], until(self.erase_wrongly()))
         output = self.follow_with_test_node([forget, prepare, send, send, exempt])  # A rerun is harmless.
+        self.run_on(4, "mv /srv/quorder/new/* /srv/quorder")
         self.assertEqual(output.count("version_conflict"), 2)
+        with self.client() as q:
+            self.assertEqual(q.get("numbered").attributes["customer_id"], LARGE_ID)
         expected = {f"o-{n}": f"{n} Hill Road" for n in (3, 9)}
         expected |= {"o-8": "New Road", "-it's odd": ODD_ADDRESS}
         self.assertEqual(self.addresses(), expected)
@@ -229,10 +250,12 @@ class Repair(Disaster):
 class EmptiedBucket(Disaster):
     def test_a_restart_copies_everything(self):
         self.create_backed_up("o-1")
+        self.run_on(4, "set -a; . /etc/quorder/backup-follow; test $QUORDER_COPY_CONCURRENT = 1\n"
+                       "quorderctl backup create /var/lib/quorder-backup/orders-eu")
         self.bucket.rename(self.directory / "old-bucket")
         self.bucket.mkdir()
         self.run_on(4, "systemctl restart quorder-backup-follow")
-        self.check_the_new_backup(1)
+        self.assertEqual(self.check_the_new_backup(1), 1, "the drill needs only one full backup")
 
 
 class AllHostsLost(Disaster):

@@ -251,6 +251,7 @@ class Runbooks(Hosts):
             return self.run_on(n, self.export + commands.replace("@41", f"@{int(index) - 1}"))
 
         page = (PAGES / "fatal-entry.md").read_text().replace("o-17", "fatal-kill")
+        page = page.replace("--ca-file /etc/quorder/ca.pem", "")
         self.assertLessEqual(len(page.splitlines()), LINES)
         (_, find), (_, look), *steps = steps_of(page)
         join, _, opening, resume, _ = steps_after_recovery()

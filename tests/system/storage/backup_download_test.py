@@ -45,14 +45,15 @@ class Downloading(Restoring):
         self.assertEqual(done.returncode, 0, done.stderr)
 
     def full_backup(self) -> str:
-        return pathlib.Path(json.loads(self.root("backup", "create", self.backup, "-ojson").stdout)["file"]).name
+        created = json.loads(self.root("backup", "create", self.backup, "-ojson").stdout)
+        return pathlib.Path(created["file"]).name
 
     def erase_an_order(self, order: str) -> int:
         """Returns the time of its creation."""
-        created: int = self.call("order.create", id=order, machine="parcel", attributes={"address": "x"})["at"]
+        at: int = self.call("order.create", id=order, machine="parcel", attributes={"address": "x"})["at"]
         self.call("order.transition", id=order, event="send")
         self.forget(order)
-        return created
+        return at
 
     def begin_epoch(self, *words: object) -> None:
         epoch = self.call("hello")["epoch"]

@@ -5,10 +5,12 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "client/effect.h"
 #include "client/guide.h"
 #include "common/assert.h"
 #include "common/entropy.h"
 #include "common/level.h"
+#include "common/limits.h"
 #include "tools/results.h"
 
 /* The time limit of one attempt; --timeout limits all attempts together. */
@@ -52,6 +54,17 @@ ctl_set_consistency(const struct ctl *ctl, struct qo_request *request)
     }
 }
 
+/* A slow read starts again with each attempt, so only a longer attempt lets it succeed. The client
+ * still fails over if the node stops responding. A write keeps short attempts, because its refusal
+ * is final only after all lost attempts have expired. */
+static uint32_t
+attempt_timeout_ms(const struct ctl *ctl, const struct qo_request *request)
+{
+    bool is_long = ctl->has_timeout && effect_of(request) == QO_EFFECT_NONE;
+    uint32_t limit_ms = is_long ? QO_TIMEOUT_MS_MAX : ATTEMPT_TIMEOUT_MS;
+    return ctl->timeout_ms < limit_ms ? ctl->timeout_ms : limit_ms;
+}
+
 struct qo_result *
 ctl_call(struct ctl *ctl, struct qo_request *request)
 {
@@ -60,8 +73,7 @@ ctl_call(struct ctl *ctl, struct qo_request *request)
         return NULL;
     }
     request->deadline_ms = ctl->timeout_ms;
-    request->timeout_ms =
-        ctl->timeout_ms < ATTEMPT_TIMEOUT_MS ? ctl->timeout_ms : ATTEMPT_TIMEOUT_MS;
+    request->timeout_ms = attempt_timeout_ms(ctl, request);
     request->node = request->node != NULL ? request->node : ctl->node;
     request->trace = ctl->trace;
     if (request->method != QO_METHOD_NAMED) {

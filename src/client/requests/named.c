@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "client/effect.h"
 #include "common/assert.h"
 #include "common/entropy.h"
 #include "requests/attributes.h"
@@ -59,6 +60,18 @@ qo_request_free(struct qo_request *request)
     buf_free(&named->params);
     buf_free(&named->value);
     mem_free(named);
+}
+
+enum qo_effect
+effect_of(const struct qo_request *request)
+{
+    enum qo_method method = request->method;
+    if (method == QO_METHOD_NAMED) {
+        return ((const struct named_request *)(const void *)request->source)->effect;
+    }
+    bool is_write = method == QO_METHOD_CREATE || method == QO_METHOD_TRANSITION ||
+                    method == QO_METHOD_BATCH || method == QO_METHOD_MACHINE_PUT;
+    return is_write ? QO_EFFECT_WRITE : QO_EFFECT_NONE;
 }
 
 /* -- Parameters -------------------------------------------------------------------------------- */

@@ -179,8 +179,8 @@ scan_events(struct forgets *forgets, struct store_view *view)
 }
 
 /* Adds commands for orders whose period `forget` is over. The machines take turns at being first,
- * so that a backlog of one does not delay the others. */
-static void
+ * so that a backlog of one does not delay the others. Returns whether there is a backlog. */
+static bool
 scan_periods(struct forgets *forgets, struct store_view *view)
 {
     uint32_t machines =
@@ -198,6 +198,7 @@ scan_periods(struct forgets *forgets, struct store_view *view)
         forgets->commands[forgets->count] =
             (struct command){.kind = COMMAND_KEEP, .keep = &forgets->keeps[forgets->count]};
     }
+    return search.has_backlog;
 }
 
 /* Reports whether any definition has `forget`. */
@@ -224,10 +225,11 @@ run_scan(struct host_work *work)
     forgets->count = 0;
     scan_rows(forgets, view, STORE_WAITING,
               forgets->examines_all ? UINT32_MAX : QO_FORGET_LOOK_MAX);
-    if (!forgets->is_paused && has_periods(forgets, store_registry(engine->store))) {
-        scan_periods(forgets, view);
-    }
-    if (forgets->level >= FEATURE_FULL_ERASURE && store_view_keep(view)->machines_count > 0) {
+    bool has_backlog = !forgets->is_paused && has_periods(forgets, store_registry(engine->store)) &&
+                       scan_periods(forgets, view);
+    /* A backlog takes one scan for each entry, and these rows can cost far more reads than it. */
+    if (!has_backlog && forgets->level >= FEATURE_FULL_ERASURE &&
+        store_view_keep(view)->machines_count > 0) {
         scan_rows(forgets, view, STORE_FORGOTTEN, QO_FORGOTTEN_LOOK_MAX);
         if (forgets->count == 0) {
             scan_events(forgets, view);

@@ -38,11 +38,13 @@ struct keeping {
     uint32_t level; /* The cluster's level when the search began. */
     struct host_work work;
     bool found;
-    bool is_repeat; /* The previous search has found the same removal. */
-    /* All removals of one search are the same command, which is proposed `count` times. Each
-     * execution continues where the previous one ended. */
+    bool is_repeat; /* The previous search has found the same removals. */
+    /* The `count` removals of one search differ from `keep` only in their seqs, which are in
+     * `ends`. Each execution continues where the previous one ended. */
     struct keep keep;
     uint32_t count;
+    uint64_t ends[QO_KEEP_REMOVALS_MAX];
+    struct keep proposed; /* The result of keeping_next_removal(). */
     struct spread spread;
     /* For each machine: see overdue_us(). It is -1 if the machine has no `keep`. */
     int64_t overdue_us[QO_DEFINITIONS_MAX];
@@ -167,6 +169,7 @@ search_lowering(struct keeping *keeping, struct store_view *view, uint16_t machi
     const struct definition *latest = latest_definition(registry, machine);
     QO_ASSERT(latest != NULL);
     keeping->count = 1;
+    keeping->ends[0] = first;
     keeping->keep = (struct keep){.action = KEEP_LOWER,
                                   .machine = machine_name(latest->machine),
                                   .has_seq = true,
@@ -216,14 +219,14 @@ search_removal(struct keeping *keeping, struct store_view *view, uint16_t machin
     if (end == 0) {
         return false;
     }
-    bool complete;
-    uint32_t ended =
-        keep_count_ended(view, machine, end, QO_KEEP_REMOVALS_MAX * QO_KEEP_ORDERS_MAX, &complete);
-    keeping->count = ended == 0 ? 1 : (ended + QO_KEEP_ORDERS_MAX - 1) / QO_KEEP_ORDERS_MAX;
     const struct definition *latest = latest_definition(registry, machine);
     QO_ASSERT(latest != NULL);
     if (latest->at > keeping->until) {
         return false; /* `period` does not include this definition. The next round will. */
+    }
+    if (keeping->leads) {
+        keeping->count = keep_split_ended(view, machine, end, keeping->ends, QO_KEEP_REMOVALS_MAX);
+        end = keeping->ends[keeping->count - 1];
     }
     keeping->keep = (struct keep){.action = KEEP_REMOVE,
                                   .machine = machine_name(latest->machine),
@@ -295,10 +298,16 @@ stop_round(struct engine *engine)
 void
 keeping_removal_executed(struct engine *engine, bool executed)
 {
-    if (!executed) {
+    struct keeping *keeping = engine->keeping;
+    if (executed) {
+        spread_removal_executed(&keeping->spread);
+    } else {
+        spread_removal_failed(&keeping->spread);
+    }
+    /* A leader retries, because under heavy load a cut could end each round after one removal. */
+    if (!executed && !(engine->view.ready && keeping->in_round)) {
         stop_round(engine);
     }
-    spread_removal_executed(&engine->keeping->spread);
     continue_round(engine);
 }
 
@@ -317,8 +326,11 @@ keeping_awaits_erasure(const struct engine *engine)
 struct command
 keeping_next_removal(struct engine *engine)
 {
-    spread_removal_proposed(&engine->keeping->spread);
-    return (struct command){.kind = COMMAND_KEEP, .keep = &engine->keeping->keep};
+    struct keeping *keeping = engine->keeping;
+    keeping->proposed = keeping->keep;
+    keeping->proposed.seq = keeping->ends[keeping->count - keeping->spread.left];
+    spread_removal_proposed(&keeping->spread);
+    return (struct command){.kind = COMMAND_KEEP, .keep = &keeping->proposed};
 }
 
 void

@@ -6,8 +6,9 @@
  * Every QO_KEEP_EVERY_MS, a background thread (consensus/host.h) visits the machines whose
  * definition has `keep`. If a machine has old data, the leader deletes it with many small commands,
  * called removals, which it spreads over many entries (spread.h). Once these are executed, the
- * search continues. Followers search as well, but propose nothing. They do so to compute the metric
- * `keep_overdue_seconds`, and to load the orders that will be removed into RocksDB's block cache.
+ * search continues. The leader's search reads the orders one by one, so its state thread finds them
+ * in RocksDB's block cache, and a backlog occupies the disk with only one read at a time. Followers
+ * search only to compute the metric `keep_overdue_seconds`.
  *
  * Removals make room, so they continue below the disk's reserve, until the disk is exhausted.
  *
@@ -27,7 +28,7 @@ bool keeping_removal_due(const struct engine *engine);
 /* Returns whether the last search has found a removal that waits for forgets.h. */
 bool keeping_awaits_erasure(const struct engine *engine);
 /* Returns the removal for the entry that is being made. Call it only if keeping_removal_due(). The
- * result is valid until the removal was executed. */
+ * result is valid until the next call. */
 struct command keeping_next_removal(struct engine *engine);
 /* Called when a removal has ended. `executed` is false if the removal was never proposed or its
  * outcome is unknown (own_done_fn in pending.h). */

@@ -2,7 +2,7 @@
 #include "spread.h"
 
 #include "common/assert.h"
-#include "common/limits.h"
+#include "store/keep.h"
 
 void
 spread_begin(struct spread *spread, uint32_t removals)
@@ -14,7 +14,7 @@ spread_begin(struct spread *spread, uint32_t removals)
 bool
 spread_is_due(const struct spread *spread)
 {
-    return spread->left > 0 && (spread->in_flight == 0 || spread->operations >= QO_KEEP_ORDERS_MAX);
+    return spread->left > 0 && (spread->in_flight == 0 || spread->operations >= KEEP_RANGE_ORDERS);
 }
 
 void
@@ -23,7 +23,8 @@ spread_removal_proposed(struct spread *spread)
     QO_PRE(spread_is_due(spread));
     spread->left--;
     spread->in_flight++;
-    spread->operations = 0;
+    spread->operations -=
+        spread->operations < KEEP_RANGE_ORDERS ? spread->operations : KEEP_RANGE_ORDERS;
 }
 
 void
@@ -37,6 +38,14 @@ spread_removal_executed(struct spread *spread)
 {
     QO_PRE(spread->in_flight > 0);
     spread->in_flight--;
+}
+
+void
+spread_removal_failed(struct spread *spread)
+{
+    QO_PRE(spread->in_flight > 0);
+    spread->in_flight--;
+    spread->left++;
 }
 
 bool

@@ -243,9 +243,9 @@ may_propose(struct engine *engine, struct engine_request *request, int64_t now_u
 #endif
 }
 
-/* Adds a command that removes old data (keeping.h) to batch->entry. The command may delete
- * QO_KEEP_ORDERS_MAX orders, which takes as long as that many operations. So it counts as that many
- * towards the entry's limit of operations. */
+/* Adds a command that removes old data (keeping.h) to batch->entry. It leaves room for few
+ * operations, because the store must write all index rows of this entry at once
+ * (store/lists/late.c). */
 static void
 add_removal(struct engine *engine, struct batch *batch, struct entry_header *header)
 {
@@ -335,7 +335,8 @@ collect_commands(struct engine *engine, struct batch *batch, struct entry_header
     }
     bool is_full = !collect_class(engine, PENDING_BULK, batch, header, now_us);
     writes->bulk_goes_first = is_full && batch->bulk_operations == 0;
-    keeping_operations_proposed(engine, batch->operations - of_removal);
+    batch->operations -= of_removal; /* Otherwise is_worth_an_entry() would delay other writes. */
+    keeping_operations_proposed(engine, batch->operations);
 }
 
 static void
@@ -541,7 +542,7 @@ put_slot_back(struct engine *engine, const struct batch *batch, const struct slo
 {
     const struct proposer *proposer = &slot->part.proposer;
     /* Since an open batch, later writes of its connections may have reached another leader. A
-     * removal has no queue, and its next round repeats it. */
+     * removal has no queue, so keeping.c retries it. */
     if (batch->open || proposer->done == keeping_removal_executed) {
         fail_proposer(engine, proposer, QO_UNAVAILABLE);
         return;

@@ -3,6 +3,7 @@
 
 #include "batch.h"
 #include "common/assert.h"
+#include "common/clock.h"
 #include "machine/machine.h"
 #include "rows.h"
 #include "store_state.h"
@@ -296,6 +297,24 @@ store_ended_begin(struct store *store, uint16_t machine, uint64_t from)
     return list;
 }
 
+void
+store_prefetch_ended(struct store *store, uint16_t machine, uint64_t from, uint64_t end)
+{
+    struct store_order_key keys[KEEP_RANGE_ORDERS];
+    struct bytes records[KEEP_RANGE_ORDERS];
+    struct arena arena = {0};
+    struct store_list *list = store_ended_begin(store, machine, from);
+    struct store_listed row;
+    uint32_t count = 0;
+    while (count < KEEP_RANGE_ORDERS && store_list_next_row(list, &row) && row.entered_seq < end) {
+        keys[count++] =
+            (struct store_order_key){arena_copy(&arena, row.id), hash_shard(row.id, store->shards)};
+    }
+    store_list_end(list);
+    store_get_orders(store, keys, count, &arena, records);
+    arena_free(&arena);
+}
+
 /* -- Periods ------------------------------------------------------------------------------- */
 
 int64_t
@@ -429,11 +448,11 @@ keep_find_last(struct store_view *view, uint16_t machine, bool missing_count, ui
     return false;
 }
 
-uint32_t
-keep_count_ended(struct store_view *view, uint16_t machine, uint64_t first, uint32_t max,
-                 bool *complete_out)
+/* Like store_ended_begin(), for the orders that a view has not removed. */
+static struct store_list *
+list_ended(struct store_view *view, uint16_t machine)
 {
-    uint32_t states_count, count = 0;
+    uint32_t states_count;
     uint64_t from = keep_first(store_view_keep(view), machine);
     uint16_t *states =
         list_final_states(view->store->registry, REGISTRY_PUBLISHED, machine, &states_count);
@@ -442,8 +461,19 @@ keep_count_ended(struct store_view *view, uint16_t machine, uint64_t first, uint
                                           .states_count = states_count,
                                           .behind_seq = from == 0 ? 0 : from - 1};
     struct store_list *list = store_list_open(view, &listing);
+    mem_free(states);
+    return list;
+}
+
+uint32_t
+keep_count_ended(struct store_view *view, uint16_t machine, uint64_t first, uint32_t max,
+                 int64_t until_us, bool *complete_out)
+{
+    enum { READS_PER_CLOCK_CHECK = 16 };
+    struct store_list *list = list_ended(view, machine);
     struct bytes id, encoded;
     struct order_record record = {.entered_seq = 0};
+    uint32_t count = 0, reads = 0;
     while (count < max && record.entered_seq < first && store_list_next(list, &id, &encoded)) {
         bool decoded = order_record_decode(encoded, &record);
         QO_ASSERT(decoded);
@@ -451,10 +481,37 @@ keep_count_ended(struct store_view *view, uint16_t machine, uint64_t first, uint
             registry_get(view->store->registry, REGISTRY_PUBLISHED, record.definition);
         count +=
             record.entered_seq < first && machine_state_final(definition->machine, record.state);
+        if (++reads % READS_PER_CLOCK_CHECK == 0 && clock_monotonic_us() >= until_us) {
+            break;
+        }
     }
-    (void)store_list_position(list, complete_out);
-    *complete_out = *complete_out || record.entered_seq >= first;
+    struct store_listed next;
+    *complete_out = !store_list_next_row(list, &next) || next.entered_seq >= first;
     store_list_end(list);
-    mem_free(states);
+    return count;
+}
+
+uint32_t
+keep_split_ended(struct store_view *view, uint16_t machine, uint64_t end, uint64_t *ends_out,
+                 uint32_t max)
+{
+    QO_PRE(max >= 1);
+    struct store_list *list = list_ended(view, machine);
+    struct store_listed row;
+    struct buf record = {0};
+    uint32_t count = 0, rows = 0;
+    /* Stale rows count too, because the removal reads their orders as well. */
+    while (count < max && store_list_next_row(list, &row) && row.entered_seq < end) {
+        buf_clear(&record);
+        (void)store_view_get_order(view, row.id, &record);
+        if (++rows % KEEP_RANGE_ORDERS == 0) {
+            ends_out[count++] = row.entered_seq + 1;
+        }
+    }
+    if (count < max && (count == 0 || ends_out[count - 1] < end)) {
+        ends_out[count++] = end;
+    }
+    buf_free(&record);
+    store_list_end(list);
     return count;
 }

@@ -146,6 +146,22 @@ add_command(struct forget_search *search, const struct definition *latest, uint6
                                                       .from = ending};
 }
 
+/* Loads the order's events up to `seq` into RocksDB's block cache, as far as one entry can rewrite
+ * them. They are spread over the files, and the state thread would read them one by one. */
+static void
+prefetch_events(struct store_view *view, uint64_t seq, struct buf *bytes)
+{
+    for (uint32_t left = store_replaced_max(); left > 0; left--) {
+        struct event_record event;
+        buf_clear(bytes);
+        if (!store_view_get_event(view, seq, bytes) || bytes->size == 0) {
+            return;
+        }
+        decode_event(seq, buf_bytes(bytes), &event);
+        seq = event.prev;
+    }
+}
+
 /* Adds the commands for the events from `start` to before `end`. Stops when the orders have about
  * as many events as one log entry may rewrite. */
 static void
@@ -173,9 +189,11 @@ search_events(struct store_view *view, const struct versions_summary *versions, 
         if (more > 0) {
             erased += more;
             marked = next;
+            prefetch_events(view, seq, &bytes);
             add_command(search, versions->latest, seq, next);
         }
     }
+    search->has_backlog |= next < end && erased > 0;
     if (search->count < search->room &&
         (next - marked >= MARK_EVERY || (search->looks == 0 && next > marked))) {
         add_command(search, versions->latest, 0, next);

@@ -289,6 +289,7 @@ remove_data(struct apply *apply, uint32_t number, const struct keep *command)
         end = limit < end ? limit : end;
         end = apply->first_seq < end ? apply->first_seq : end;
         if (end > first && is_removal_due(apply, machine, end)) {
+            store_prefetch_ended(apply->store, machine, first, end);
             first = remove_ended(apply, machine, first, end);
             consumers_before_removal(apply, machine, command->from, first);
             keep_set_first(&apply->keep, machine, first);

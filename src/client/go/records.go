@@ -360,7 +360,7 @@ type Retention struct {
 		FirstSeq int64 `json:"first_seq"`
 		// The number of ended orders whose retention period has expired, up to 20,000.
 		Orders int `json:"orders"`
-		// False if there are more such orders.
+		// False if there may be more: the count stops at 20,000, or after a quarter of `timeout_ms`.
 		Complete bool `json:"complete"`
 	} `json:"machines"`
 	// The holds.

@@ -97,17 +97,20 @@ count_live(void *context, struct bytes name)
 
 /* -- Orders that a shorter `keep` removes ------------------------------------------------------ */
 
+/* A warning counts at most this many orders, because each can cost a disk read. */
+enum { WARNING_ORDERS_MAX = 1000 };
+
 /* Adds a warning if the new definition has a shorter `keep` or `forget` than the previous version,
- * and some ended orders are already older than the new period. `declared` reads the period from a
- * definition. */
+ * and some ended orders are, or may be, older than the new period already. `declared` reads the
+ * period from a definition. */
 static void
-warn_of_period(struct store_view *view, const struct machine *machine,
+warn_of_period(const struct reading *reading, const struct machine *machine,
                int64_t (*declared)(const struct machine *machine, struct bytes *text_out),
                const char *consequence, struct machine_findings *found)
 {
-    const struct registry *registry = store_registry(store_view_store(view));
+    struct store_view *view = reading->view;
     const struct definition *last =
-        registry_find(registry, REGISTRY_PUBLISHED, machine_name(machine), 0);
+        registry_find(reading->registry, REGISTRY_PUBLISHED, machine_name(machine), 0);
     struct bytes text;
     int64_t period_us = declared(machine, &text), oldest;
     int64_t last_us = last == NULL ? 0 : declared(last->machine, &text);
@@ -117,25 +120,25 @@ warn_of_period(struct store_view *view, const struct machine *machine,
         int64_t now = log_time_estimate(store_view_applied(view)->time);
         uint64_t end = keep_find_time(view, first, now - period_us, &oldest);
         bool complete;
-        uint32_t count =
-            keep_count_ended(view, last->machine_number, end, QO_KEEP_COUNT_MAX, &complete);
+        uint32_t count = keep_count_ended(view, last->machine_number, end, WARNING_ORDERS_MAX,
+                                          reading_count_deadline_us(reading), &complete);
         struct machine_error *warning = &found->warnings[found->warnings_count];
         *warning = (struct machine_error){.line = machine_version_line(machine),
                                           .column = machine_version_column(machine)};
         (void)snprintf(warning->why, sizeof warning->why,
                        "within 24 hours, the new %s %u%s ended orders", consequence, count,
                        complete ? "" : " or more");
-        found->warnings_count += count > 0;
+        found->warnings_count += count > 0 || !complete;
     }
 }
 
 static void
-warn_of_removal(struct store_view *view, const struct machine *machine,
+warn_of_removal(const struct reading *reading, const struct machine *machine,
                 struct machine_findings *found)
 {
-    warn_of_period(view, machine, machine_keep, "`keep` period removes", found);
-    warn_of_period(view, machine, machine_forget, "`forget` period applies to the personal data of",
-                   found);
+    warn_of_period(reading, machine, machine_keep, "`keep` period removes", found);
+    warn_of_period(reading, machine, machine_forget,
+                   "`forget` period applies to the personal data of", found);
 }
 
 /* -- Compiling --------------------------------------------------------------------------------- */
@@ -167,7 +170,7 @@ compile_definition(struct reading *reading)
         struct machine *machine = machine_open(buf_bytes(&job->out));
         QO_ASSERT(machine != NULL);
         compilation->adds_index = registry_would_add_index(reading->registry, machine);
-        warn_of_removal(reading->view, machine, &found);
+        warn_of_removal(reading, machine, &found);
         machine_close(machine);
         append_warnings(&compilation->warnings, &found);
     }

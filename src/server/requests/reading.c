@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/assert.h"
+#include "common/clock.h"
 #include "common/level.h"
 #include "common/limits.h"
 #include "common/thread.h"
@@ -85,6 +86,13 @@ reading_run_cached(struct read_job *job, struct store *store)
     }
     run_job(job, store, NULL, store_applied(store)->seq);
     return true;
+}
+
+int64_t
+reading_count_deadline_us(const struct reading *reading)
+{
+    enum { TIMEOUT_SHARE = 4 };
+    return clock_monotonic_us() + (int64_t)reading->wire->timeout_ms * 1000 / TIMEOUT_SHARE;
 }
 
 void

@@ -39,6 +39,10 @@ void reading_run(struct read_job *job, struct store *store, struct store_view *v
  * Thread: loop, while the state thread is idle. */
 bool reading_run_cached(struct read_job *job, struct store *store);
 
+/* Returns the time of clock_monotonic_us() at which a count that begins now should stop, so that
+ * the request does not time out on a slow disk. */
+int64_t reading_count_deadline_us(const struct reading *reading);
+
 /* These functions replace the response by an error. `not_found` becomes `unavailable` if this node
  * may be missing log entries, because the object may then exist on other nodes. */
 void reading_fail(struct reading *reading, const struct wire_failure *failure);

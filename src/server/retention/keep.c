@@ -29,9 +29,9 @@ latest_definition(const struct reading *reading, uint16_t machine)
 
 /* Appends the status of one machine, including the number of its ended orders that are old enough
  * to be removed. If `dry_run_us` is not 0, the count uses this period instead of the machine's
- * `keep`. */
+ * `keep`. The count stops at `until_us`. */
 static void
-append_kept(struct reading *reading, uint16_t machine, int64_t dry_run_us)
+append_kept(struct reading *reading, uint16_t machine, int64_t dry_run_us, int64_t until_us)
 {
     const struct definition *latest = latest_definition(reading, machine);
     int64_t now = log_time_estimate(store_view_applied(reading->view)->time);
@@ -46,8 +46,8 @@ append_kept(struct reading *reading, uint16_t machine, int64_t dry_run_us)
     if (period > 0) {
         int64_t oldest;
         uint64_t end = keep_find_time(reading->view, first, now - period + 1, &oldest);
-        kept.orders =
-            keep_count_ended(reading->view, machine, end, QO_KEEP_COUNT_MAX, &kept.complete);
+        kept.orders = keep_count_ended(reading->view, machine, end, QO_KEEP_COUNT_MAX, until_us,
+                                       &kept.complete);
     }
     wire_put_kept(reading->out, &kept);
 }
@@ -95,8 +95,9 @@ read_keep_status(struct reading *reading)
     }
     wire_put_result(reading->out, wire->msgid);
     wire_begin_keep(reading->out, machines - first);
+    int64_t until_us = reading_count_deadline_us(reading);
     for (uint32_t machine = first; machine < machines; machine++) {
-        append_kept(reading, (uint16_t)machine, dry_run_us);
+        append_kept(reading, (uint16_t)machine, dry_run_us, until_us);
     }
     append_holds(reading);
 }

@@ -8,6 +8,7 @@
 
 #include "common/limits.h"
 #include "spread.h"
+#include "store/keep.h"
 
 static void
 removes_one_after_the_other_without_load(void **state)
@@ -26,12 +27,12 @@ removes_one_after_the_other_without_load(void **state)
     assert_true(spread_has_ended(&spread));
 }
 
-/* No removal is executed during the test, as if the log were slow. Between the removals, clients
- * send entries with different numbers of operations. */
+/* No removal is executed during the test, as if the log were slow. Whenever no removal is due,
+ * clients send an entry with the same number of operations. */
 static void
 keeps_pace_with_operations_under_load(void **state)
 {
-    static const uint32_t sizes[] = {QO_KEEP_ORDERS_MAX, QO_ENTRY_OPERATIONS_MAX, 100, 1};
+    static const uint32_t sizes[] = {QO_ENTRY_OPERATIONS_MAX, KEEP_RANGE_ORDERS, 100, 1};
     (void)state;
     for (size_t i = 0; i < sizeof sizes / sizeof sizes[0]; i++) {
         struct spread spread = {0};
@@ -41,14 +42,27 @@ keeps_pace_with_operations_under_load(void **state)
             if (spread_is_due(&spread)) {
                 spread_removal_proposed(&spread);
                 removals++;
-                /* The next removal is due only after more operations. */
-                assert_false(spread_is_due(&spread));
+            } else {
+                assert_int_equal(removals, 1 + operations / KEEP_RANGE_ORDERS);
+                spread_operations_proposed(&spread, sizes[i]);
+                operations += sizes[i];
             }
-            spread_operations_proposed(&spread, sizes[i]);
-            operations += sizes[i];
-            assert_true((uint64_t)(removals + 1) * QO_ENTRY_OPERATIONS_MAX >= operations);
         }
     }
+}
+
+static void
+retries_a_failed_removal(void **state)
+{
+    struct spread spread = {0};
+    (void)state;
+    spread_begin(&spread, 1);
+    spread_removal_proposed(&spread);
+    spread_removal_failed(&spread);
+    assert_false(spread_has_ended(&spread));
+    spread_removal_proposed(&spread);
+    spread_removal_executed(&spread);
+    assert_true(spread_has_ended(&spread));
 }
 
 int
@@ -57,6 +71,7 @@ main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(removes_one_after_the_other_without_load),
         cmocka_unit_test(keeps_pace_with_operations_under_load),
+        cmocka_unit_test(retries_a_failed_removal),
     };
     return cmocka_run_group_tests_name("engine/spread", tests, NULL, NULL);
 }

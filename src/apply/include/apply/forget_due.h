@@ -23,6 +23,7 @@ struct forget_search {
      * and in one log entry unless nothing else is executed in between. */
     struct keep *commands;
     uint32_t count, room;
+    bool has_backlog; /* The search has found orders, and has stopped at a limit. */
 };
 
 /* Adds the next commands for one machine to `search`. */

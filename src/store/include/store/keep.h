@@ -21,6 +21,10 @@
 #include "store/registry.h"
 #include "store/store.h"
 
+/* The leader divides a removal into ranges with this many ended orders, one for each log entry. An
+ * order that is in no cache costs a disk read, and the next entries wait for these reads. */
+enum { KEEP_RANGE_ORDERS = 128 };
+
 struct store_hold {
     char name[QO_NAME_MAX + 1];
     bool one_machine; /* Otherwise the hold covers all machines. */
@@ -70,6 +74,9 @@ void store_delete_order(struct store *store, struct bytes id, uint32_t shard, ui
  * machine. Changes since the last store_commit() are ignored. Results are valid until the next
  * call. Thread: state. */
 struct store_list *store_ended_begin(struct store *store, uint16_t machine, uint64_t from);
+/* Reads the first KEEP_RANGE_ORDERS orders of that list before the seq `end` in parallel, so that
+ * the list finds them in a cache. Invalidates the results of store_get_orders(). Thread: state. */
+void store_prefetch_ended(struct store *store, uint16_t machine, uint64_t from, uint64_t end);
 
 /* Deletes removed events from the files by compacting a range of events. Does so only if the files
  * still have at least QO_CLEAN_EVENTS removed events of one machine. If `all` is set, a single
@@ -112,9 +119,15 @@ int64_t keep_find_oldest(struct store_view *view, uint16_t machine, uint64_t *fr
 bool keep_find_last(struct store_view *view, uint16_t machine, bool missing_count, uint64_t from,
                     uint64_t *end, uint64_t *looks);
 /* Counts the ended orders that would be deleted if `first` became the machine's first kept seq.
- * Stops at `max`. `complete_out` reports whether all such orders were counted. Also loads their
- * records into RocksDB's block cache. Thread: the view's. */
+ * Stops at `max`, or a few reads after the time `until_us` of clock_monotonic_us(). `complete_out`
+ * reports whether all such orders were counted. Thread: the view's. */
 uint32_t keep_count_ended(struct store_view *view, uint16_t machine, uint64_t first, uint32_t max,
-                          bool *complete_out);
+                          int64_t until_us, bool *complete_out);
+/* Divides the machine's seqs before `end` into ranges with at most KEEP_RANGE_ORDERS ended orders,
+ * and loads these orders into RocksDB's block cache. Writes the ends of the first ranges to
+ * `ends_out`, and returns their number, from 1 to `max`. Each of them is `end`, or the seq after an
+ * event of the machine. Thread: the view's. */
+uint32_t keep_split_ended(struct store_view *view, uint16_t machine, uint64_t end,
+                          uint64_t *ends_out, uint32_t max);
 
 #endif

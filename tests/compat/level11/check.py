@@ -92,7 +92,7 @@ def start_single(store):
 
 
 def check_cleaning(store):
-    """Checks that this build finishes the release's cleaning, which must reach the old checkpoints too."""
+    """Checks that `keep.clean` completes the release's cleaning, and reaches the old checkpoints too."""
     directory = store.nodes.directory
     store.compare("erased bytes before the start", bool(kit.files_with(directory, story.ERASED)), True)
     start_single(store)

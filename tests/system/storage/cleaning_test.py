@@ -68,7 +68,8 @@ class NearlyFull(Erasing, storage_test.SmallDisks):
                 texts = (base64.b64encode(cls.rng.randbytes(storage_test.NOTE_BYTES * 3 // 4))
                          for _ in range(25))
                 client.call("order.batch", atomic=True, operations=[
-                    {"op": "create", "id": f"l-{n}", "machine": "letter", "attributes": {"text": text.decode()}}
+                    {"op": "create", "id": f"l-{n}", "machine": "letter",
+                     "attributes": {"text": text.decode()}}
                     for n, text in enumerate(texts, first)])
         cls.erase_a_name()
         cls.ctl("keep", "clean")  # Leaves no compactions that would free space later.

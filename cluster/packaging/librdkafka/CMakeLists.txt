@@ -53,7 +53,11 @@ set_target_properties(rdkafka PROPERTIES EXCLUDE_FROM_ALL OFF)
 # -- Package ---------------------------------------------------------------------------------------
 
 install(TARGETS rdkafka LIBRARY DESTINATION lib/${CMAKE_LIBRARY_ARCHITECTURE} NAMELINK_SKIP)
-install(FILES "${PROJECT_BINARY_DIR}/debian/copyright" DESTINATION share/doc/librdkafka1)
+# Debian's notice omits two bundled libraries, which upstream's includes.
+file(READ "${PROJECT_BINARY_DIR}/debian/copyright" debian_notice)
+file(READ "${PROJECT_BINARY_DIR}/librdkafka-${PROJECT_VERSION}/LICENSES.txt" upstream_notice)
+file(WRITE "${PROJECT_BINARY_DIR}/copyright" "${debian_notice}\n${upstream_notice}")
+install(FILES "${PROJECT_BINARY_DIR}/copyright" DESTINATION share/doc/librdkafka1)
 
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_NAME librdkafka1)

@@ -213,7 +213,7 @@ enum progress { PROGRESS_DONE, PROGRESS_MADE, PROGRESS_FAILED };
  * picks the longest range, and compacts up to CLEAN_EVENTS seqs at its start. It skips a range with
  * fewer than CLEAN_EVENTS seqs, unless `all` is set. */
 static enum progress
-clean_some(struct store *store, bool all)
+clean_some(struct store *store, bool all, removal_has_room *has_room, void *context)
 {
     struct removal *removal = &store->removal;
     if (atomic_load(&removal->highest) == 0) {
@@ -236,7 +236,7 @@ clean_some(struct store *store, bool all)
         struct key first = key_event(from > RUN_EVENTS_MAX ? from - RUN_EVENTS_MAX : 0);
         struct key behind = key_event(end);
         progress = PROGRESS_FAILED;
-        if (!atomic_load(&removal->lacks_room) &&
+        if (has_room(context, &first, &behind) &&
             rocks_compact(store->rocks, FAMILY_EVENTS, &first, &behind)) {
             note_cleaned(store, from, end, droppable);
             progress = PROGRESS_MADE;
@@ -246,6 +246,14 @@ clean_some(struct store *store, bool all)
     return progress;
 }
 
+static bool
+is_not_paused(void *context, const struct key *first, const struct key *end)
+{
+    const struct removal *removal = context;
+    (void)first, (void)end;
+    return !atomic_load(&removal->waits);
+}
+
 bool
 store_clean_events(struct store *store, bool all)
 {
@@ -253,7 +261,7 @@ store_clean_events(struct store *store, bool all)
     if (pthread_mutex_trylock(&store->removal.cleaning) != 0) {
         return false;
     }
-    bool done = clean_some(store, all) == PROGRESS_DONE;
+    bool done = clean_some(store, all, is_not_paused, &store->removal) == PROGRESS_DONE;
     pthread_mutex_unlock(&store->removal.cleaning);
     return done;
 }
@@ -271,12 +279,12 @@ removal_may_drop(struct store *store, const struct store_keep *keep)
 }
 
 bool
-removal_clean(struct store *store)
+removal_clean(struct store *store, removal_has_room *has_room, void *context)
 {
     enum progress progress = PROGRESS_MADE;
     pthread_mutex_lock(&store->removal.cleaning);
     while (progress == PROGRESS_MADE) {
-        progress = clean_some(store, true);
+        progress = clean_some(store, true, has_room, context);
     }
     pthread_mutex_unlock(&store->removal.cleaning);
     return progress == PROGRESS_DONE;

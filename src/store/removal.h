@@ -46,7 +46,7 @@ struct removal {
     struct store_keep awaited;
     bool is_awaited;
 
-    _Atomic bool lacks_room; /* store_check_room() has found less than half of the margin. */
+    _Atomic bool waits; /* store_check_room() has paused store_clean_events(). */
 
     pthread_mutex_t cleaning;
     /* For each machine: its removed events below this seq are no longer in the files. */
@@ -63,9 +63,12 @@ void removal_put_time(struct store *store, int64_t at);
 /* Reports whether the filter may drop all events that are removed by `keep`. Returns false if the
  * removal is not durable yet, or if an older view is still open. */
 bool removal_may_drop(struct store *store, const struct store_keep *keep);
-/* Deletes the droppable events from the files. If store_clean_events() is running, waits until it
- * has finished. Returns false if a compaction has failed, or has no room. */
-bool removal_clean(struct store *store);
+/* Reports whether the events from `first` up to `end`, exclusive, may be compacted now. */
+typedef bool removal_has_room(void *context, const struct key *first, const struct key *end);
+/* Deletes the droppable events from the files, and calls `has_room` before each range. If
+ * store_clean_events() is running, waits until it has finished. Returns false if a compaction has
+ * failed, or has no room. */
+bool removal_clean(struct store *store, removal_has_room *has_room, void *context);
 
 /* Counts a new view, and returns its generation for removal_view_ends(). Must be called before the
  * snapshot of the view is created. */

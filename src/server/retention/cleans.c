@@ -52,10 +52,11 @@ struct cleans {
     struct host_work work;
     struct store_clean_room room; /* Of the current or last attempt to rewrite the files. */
     bool is_requested;            /* A keep.clean was waiting at the start of this attempt. */
-    bool lacks_room;              /* `cleaning_waits` was logged, and still applies. */
-    int64_t next_us;              /* When to try the step again. */
-    uint64_t run;                 /* The number of the current run, or of the last one. */
-    uint64_t questions;           /* Number of questions to the leader so far. */
+    struct store_clean_room
+        logged;         /* In the last `cleaning_waits`; zero unless it still applies. */
+    int64_t next_us;    /* When to try the step again. */
+    uint64_t run;       /* The number of the current run, or of the last one. */
+    uint64_t questions; /* Number of questions to the leader so far. */
     /* When the leader was last asked. In STEP_LOG, a question serves only to get new log entries.
      * So if new entries are executed anyway, this time is reset to delay the next question. */
     int64_t asked_us;
@@ -354,12 +355,17 @@ report_room(struct cleans *cleans)
 {
     const struct store_clean_room *room = &cleans->room;
     bool lacks_room = room->needed_bytes > 0;
-    if (lacks_room && !cleans->lacks_room) {
+    if (!lacks_room) {
+        cleans->logged = (struct store_clean_room){0};
+    } else if (room->needed_bytes > cleans->logged.needed_bytes ||
+               room->waits_for_copy != cleans->logged.waits_for_copy) {
+        cleans->logged = *room;
+        cleans->logged.needed_bytes += room->needed_bytes / 8; /* The need grows with the store. */
         log_line(LOG_WARN, "cleaning_waits", "free_bytes=%llu needed_bytes=%llu copy=%s",
-                 (unsigned long long)room->free_bytes, (unsigned long long)room->needed_bytes,
+                 (unsigned long long)room->free_bytes,
+                 (unsigned long long)cleans->logged.needed_bytes,
                  room->waits_for_copy ? "yes" : "no");
     }
-    cleans->lacks_room = lacks_room;
     if (lacks_room && cleans->is_requested && !room->waits_for_copy) {
         reject_waiting(cleans, room->needed_bytes - room->free_bytes);
     }

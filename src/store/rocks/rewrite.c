@@ -29,6 +29,8 @@ struct rewriting {
     struct rewrite *rewrite;
     struct store_clean_room *room;
     struct buf blocks; /* See find_blocks(). */
+    /* The removed events that are dropped next, or NULL in other parts. */
+    const struct key *removed_first, *removed_end;
 };
 
 static struct bytes
@@ -150,6 +152,12 @@ rewrite_has_copy(const struct store *store, enum store_receiver receiver)
     return exists;
 }
 
+bool
+rewrite_has_any_copy(const struct store *store)
+{
+    return rewrite_has_copy(store, STORE_FOR_MEMBER) || rewrite_has_copy(store, STORE_FOR_BACKUP);
+}
+
 static void
 measure_free_space(struct rewriting *rewriting)
 {
@@ -199,32 +207,33 @@ needed_bytes_of_orders(struct rocks *rocks)
     return needed_bytes(rocks, FAMILY_ORDERS, &step);
 }
 
+/* Of the removed events, only the next range counts. */
+static bool
+is_remaining(const struct rewriting *rewriting, const struct table *table)
+{
+    const struct rewrite *rewrite = rewriting->rewrite;
+    if (rewriting->removed_first != NULL &&
+        bytes_compare(table->last, bytes_of_key(rewriting->removed_first)) >= 0 &&
+        bytes_compare(table->first, bytes_of_key(rewriting->removed_end)) < 0) {
+        return true;
+    }
+    return bytes_compare(table->last, bytes_of_key(&rewrite->from)) >= 0 &&
+           (rewrite->part > REWRITE_FORGOTTEN || rewrite->all_events ||
+            has_block(rewriting, table));
+}
+
 /* Returns the size of all files that are still to be rewritten. `tables` is the current family. */
 static uint64_t
 remaining_bytes(const struct rewriting *rewriting, const struct tables *tables)
 {
-    const struct rewrite *rewrite = rewriting->rewrite;
+    enum rewrite_part part = rewriting->rewrite->part;
     struct rocks *rocks = rewriting->store->rocks;
-    bool takes_all = rewrite->part != REWRITE_FORGOTTEN || rewrite->all_events;
-    uint64_t bytes =
-        (rewrite->part < REWRITE_INDEX ? rocks_family_bytes(rocks, FAMILY_INDEX) : 0) +
-        (rewrite->part < REWRITE_ORDERS ? rocks_family_bytes(rocks, FAMILY_ORDERS) : 0);
+    uint64_t bytes = (part < REWRITE_INDEX ? rocks_family_bytes(rocks, FAMILY_INDEX) : 0) +
+                     (part < REWRITE_ORDERS ? rocks_family_bytes(rocks, FAMILY_ORDERS) : 0);
     for (uint32_t i = 0; i < tables->count; i++) {
-        const struct table *table = &tables->list[i];
-        if (bytes_compare(table->last, bytes_of_key(&rewrite->from)) >= 0 &&
-            (takes_all || has_block(rewriting, table))) {
-            bytes += table->bytes;
-        }
+        bytes += is_remaining(rewriting, &tables->list[i]) ? tables->list[i].bytes : 0;
     }
     return bytes;
-}
-
-static void
-record_missing_room(struct rewriting *rewriting, uint64_t step_bytes)
-{
-    uint64_t orders_bytes = needed_bytes_of_orders(rewriting->store->rocks);
-    rewriting->room->needed_bytes =
-        rewriting->room->kept_bytes + (step_bytes > orders_bytes ? step_bytes : orders_bytes);
 }
 
 /* Reports whether a step that needs `step_bytes` fits. If not, records the reason in `room`. */
@@ -233,11 +242,12 @@ has_room(struct rewriting *rewriting, const struct tables *tables, uint64_t step
 {
     struct store_clean_room *room = rewriting->room;
     if (room->kept_bytes + step_bytes > room->free_bytes) {
-        record_missing_room(rewriting, step_bytes);
+        uint64_t orders_bytes = needed_bytes_of_orders(rewriting->store->rocks);
+        room->needed_bytes =
+            room->kept_bytes + (step_bytes > orders_bytes ? step_bytes : orders_bytes);
         return false;
     }
-    if (rewrite_has_copy(rewriting->store, STORE_FOR_MEMBER) ||
-        rewrite_has_copy(rewriting->store, STORE_FOR_BACKUP)) {
+    if (rewrite_has_any_copy(rewriting->store)) {
         uint64_t held = remaining_bytes(rewriting, tables);
         uint64_t needed = room->reserve_bytes + step_bytes + held + held / HELD_BYTES_PER_FREE_BYTE;
         room->waits_for_copy = needed > room->free_bytes;
@@ -286,7 +296,6 @@ rewrite_forgotten_events(struct rewriting *rewriting)
     if (rewriting->rewrite->all_events) {
         return rewrite_family(rewriting, FAMILY_EVENTS);
     }
-    find_blocks(rewriting);
     for (struct key end; advance_to_blocks(rewriting, &end);) {
         if (!take_step(rewriting, FAMILY_EVENTS, &end)) {
             return false;
@@ -314,16 +323,20 @@ rewrite_index(struct rewriting *rewriting)
     return rewrite_family(rewriting, FAMILY_INDEX);
 }
 
-/* Dropping events frees more space than it takes, so it does not wait for a copy. */
+/* The files of removed events also have those of other machines, which are written again. */
 static bool
-drop_removed_events(struct rewriting *rewriting)
+has_room_for_removal(void *context, const struct key *first, const struct key *end)
 {
-    measure_free_space(rewriting);
-    if (rewriting->room->free_bytes < rewriting->room->kept_bytes) {
-        record_missing_room(rewriting, 0);
-        return false;
-    }
-    return atomic_load(&rewriting->store->removed.since) == 0 || removal_clean(rewriting->store);
+    struct rewriting rewriting = *(const struct rewriting *)context;
+    struct rocks *rocks = rewriting.store->rocks;
+    rewriting.removed_first = first;
+    rewriting.removed_end = end;
+    measure_free_space(&rewriting);
+    struct tables tables = tables_open(rocks, FAMILY_EVENTS);
+    const struct tables_step step = tables_step(&tables, bytes_of_key(first), bytes_of_key(end), 0);
+    bool fits = has_room(&rewriting, &tables, needed_bytes(rocks, FAMILY_EVENTS, &step));
+    tables_close(&tables);
+    return fits;
 }
 
 static bool
@@ -331,7 +344,8 @@ rewrite_part(struct rewriting *rewriting)
 {
     switch (rewriting->rewrite->part) {
     case REWRITE_REMOVED:
-        return drop_removed_events(rewriting);
+        return atomic_load(&rewriting->store->removed.since) == 0 ||
+               removal_clean(rewriting->store, has_room_for_removal, rewriting);
     case REWRITE_FORGOTTEN:
         return rewrite_forgotten_events(rewriting);
     case REWRITE_INDEX:
@@ -349,6 +363,7 @@ bool
 rewrite_continue(struct store *store, struct rewrite *rewrite, struct store_clean_room *room)
 {
     struct rewriting rewriting = {.store = store, .rewrite = rewrite, .room = room};
+    find_blocks(&rewriting);
     while (rewrite_part(&rewriting)) {
         rewrite->part++;
         rewrite->from.size = 0;

@@ -40,5 +40,6 @@ bool rewrite_continue(struct store *store, struct rewrite *rewrite, struct store
 
 /* Reports whether the receiver has a copy, complete or not, which keeps replaced files. */
 bool rewrite_has_copy(const struct store *store, enum store_receiver receiver);
+bool rewrite_has_any_copy(const struct store *store);
 
 #endif

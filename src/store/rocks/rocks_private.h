@@ -40,6 +40,7 @@ struct rocks {
     _Atomic(enum room) room;
     /* Added to the limits of flushed files while RocksDB catches up. Only room.c uses it. */
     uint32_t extra_flushes;
+    uint64_t logged_need;         /* In the last `compaction_waits`, or 0. Only room.c uses it. */
     _Atomic int64_t pause_end_us; /* On the monotonic clock: see rocks_compaction_pauses(). */
     char *read_only;              /* The directory of a read-only database; otherwise NULL. */
 };

@@ -7,8 +7,10 @@
 
 #include "common/assert.h"
 #include "common/log.h"
+#include "rewrite.h"
 #include "rocks_private.h"
 #include "store_state.h"
+#include "tables.h"
 
 static uint32_t
 count_flushed_files(struct rocks *rocks)
@@ -48,26 +50,56 @@ compact_orders(struct rocks *rocks, bool on, uint32_t extra_flushes)
     rocks->extra_flushes = extra_flushes;
 }
 
-/* Estimates the output of the largest automatic compaction of orders. It is higher while RocksDB
- * has a backlog: after compactions were off, or while it rearranges the tiers of 0.7.0. */
+/* Estimates the output of the largest automatic compaction of orders. That of the flushed files has
+ * no limit: it takes all of them and the first level, which can be a tier of 0.7.0. */
 static uint64_t
 largest_compaction_bytes(struct rocks *rocks)
 {
-    uint64_t orders = rocks_family_bytes(rocks, FAMILY_ORDERS), backlog = 0;
-    (void)rocksdb_property_int_cf(rocks->db, rocks->families[FAMILY_ORDERS],
-                                  "rocksdb.estimate-pending-compaction-bytes", &backlog);
-    uint64_t largest = backlog + rocks->memtable_bytes * COMPACTION_MEMTABLES;
+    uint64_t first_level = 0, flushed = 0;
+    (void)rocksdb_property_int_cf(rocks->db, rocks->families[FAMILY_ORDERS], "rocksdb.base-level",
+                                  &first_level);
+    struct tables tables = tables_open(rocks, FAMILY_ORDERS);
+    for (const struct table *table = tables.list; table < tables.list + tables.count; table++) {
+        flushed += (uint64_t)table->level <= first_level ? table->bytes : 0;
+    }
+    tables_close(&tables);
+    return flushed + rocks->memtable_bytes * COMPACTION_MEMTABLES;
+}
+
+/* Returns the space for the largest compaction of orders. Lists their files only if a whole copy
+ * would not fit into `spare_bytes`. */
+static uint64_t
+compaction_room(struct rocks *rocks, uint64_t spare_bytes)
+{
+    uint64_t orders = rocks_family_bytes(rocks, FAMILY_ORDERS);
+    uint64_t largest = orders > spare_bytes ? largest_compaction_bytes(rocks) : orders;
     return largest < orders ? largest : orders;
+}
+
+/* The need grows with each flush. So the logged one is an eighth higher, and is logged again once
+ * it is too low. */
+static void
+log_room(struct rocks *rocks, bool lacks, uint64_t free_bytes, uint64_t needed_bytes)
+{
+    if (lacks ? needed_bytes > rocks->logged_need : rocks->logged_need > 0) {
+        rocks->logged_need = lacks ? needed_bytes + needed_bytes / 8 : 0;
+        log_line(lacks ? LOG_WARN : LOG_INFO, lacks ? "compaction_waits" : "compaction_resumes",
+                 "free_bytes=%llu needed_bytes=%llu", (unsigned long long)free_bytes,
+                 (unsigned long long)(lacks ? rocks->logged_need : needed_bytes));
+    }
 }
 
 void
 store_check_room(struct store *store, uint64_t free_bytes, uint64_t margin_bytes)
 {
     struct rocks *rocks = store->rocks;
-    uint64_t compaction_bytes = largest_compaction_bytes(rocks);
+    uint64_t compaction_bytes =
+        compaction_room(rocks, free_bytes > margin_bytes ? free_bytes - margin_bytes : 0);
     uint64_t needed_bytes = compaction_bytes + margin_bytes;
     bool lacks = compaction_bytes > margin_bytes && free_bytes < needed_bytes;
-    atomic_store(&store->removal.lacks_room, free_bytes < margin_bytes / 2);
+    /* While a copy keeps the old files, dropping events frees nothing. */
+    atomic_store(&store->removal.waits,
+                 free_bytes < margin_bytes / 2 || rewrite_has_any_copy(store));
     enum room now = lacks ? ROOM_LACKING : ROOM_ENOUGH;
     enum room before = atomic_exchange(&rocks->room, now);
     uint32_t flushes = count_flushed_files(rocks);
@@ -76,11 +108,7 @@ store_check_room(struct store *store, uint64_t free_bytes, uint64_t margin_bytes
     if ((now == ROOM_ENOUGH) != (before == ROOM_ENOUGH) || caught_up) {
         compact_orders(rocks, !lacks, extra_flushes);
     }
-    if (lacks != (before == ROOM_LACKING)) {
-        log_line(lacks ? LOG_WARN : LOG_INFO, lacks ? "compaction_waits" : "compaction_resumes",
-                 "free_bytes=%llu needed_bytes=%llu", (unsigned long long)free_bytes,
-                 (unsigned long long)needed_bytes);
-    }
+    log_room(rocks, lacks, free_bytes, needed_bytes);
 }
 
 bool

@@ -29,6 +29,7 @@ attributes: {name: {type: string, personal: true, indexed: true}, text: {type: s
 states: {OPEN: {}, SENT: {final: true}}
 events: {touch: {from: OPEN}, send: {from: OPEN, to: SENT}}
 """
+CART = "{machine: cart, version: 1, keep: 1h, initial: CLOSED, states: {CLOSED: {final: true}}, events: {}}"
 
 
 class Erasing(harness.Test):
@@ -58,6 +59,7 @@ class Erasing(harness.Test):
 @pytest.mark.namespaces("mount")
 class NearlyFull(Erasing, storage_test.SmallDisks):
     nodes = 1
+    machines = (LETTER, CART)
     flags = ("--disk-reserve", str(RESERVE), "--log-bytes", "1048576", "--memtable-bytes", "1048576")
 
     @classmethod
@@ -71,6 +73,7 @@ class NearlyFull(Erasing, storage_test.SmallDisks):
                     {"op": "create", "id": f"l-{n}", "machine": "letter",
                      "attributes": {"text": text.decode()}}
                     for n, text in enumerate(texts, first)])
+                client.call("order.create", id=f"c-{first}", machine="cart")
         cls.erase_a_name()
         cls.ctl("keep", "clean")  # Leaves no compactions that would free space later.
 
@@ -98,12 +101,17 @@ class NearlyFull(Erasing, storage_test.SmallDisks):
         self.assertEqual(self.files_with(name), [])
 
     def test_a_cleaning_waits_for_a_backup_whose_files_would_not_fit(self):
+        """Each file of events also has carts, which retention removes."""
         name = self.erase_a_name()
+        self.clock.move(self.clock.now + 2 * HOUR_US)
+        eventually(lambda: not self.cluster.call(1, "order.count", machine="cart")["states"],
+                   what="the removal")
         with concurrent.futures.ThreadPoolExecutor() as pool, self.cluster.connect(1) as backup:
             backup.call("backup.begin", backup=1)
             self.leave_only(RESERVE + ORDERS_BYTES * 2 // 3)
             cleaning = pool.submit(self.ctl, "keep", "clean")
             eventually(lambda: self.has_logged("cleaning_waits"), what="the pause")
+            self.assertRegex(self.cluster.log(1).read_text(), r"cleaning_waits .* copy=yes")
             backup.call("backup.end", backup=1)
             cleaning.result()
         self.assertFalse(self.has_logged("disk_low"))

@@ -181,13 +181,13 @@ class RoomForCompaction(SmallDisks):
     def logged(self, event):
         return self.cluster.log(1).read_text().count(f" {event} ")
 
-    def test_writes_continue_without_room_for_a_copy_of_all_orders(self):
+    def test_writes_continue_without_room_for_a_compaction_of_orders(self):
         margin = SMALL // 20
         for _ in range(3 * margin // 2 // NOTE_BYTES):
             self.create()
         self.cluster.kill(1)
-        # A copy of the orders, or of their events, would fit, but would leave less than the margin.
-        short = margin * 9 // 4
+        # A compaction of 32 memtables would fit, but would leave less than the margin.
+        short = margin * 15 // 8
         self.leave_only(short)
         self.cluster.restart(1)
         harness.eventually(lambda: self.leave_only(short) and self.logged("compaction_waits"),

@@ -20,8 +20,8 @@ struct store;
 
 /* Stops or resumes the compaction of orders. `margin_bytes` of the `free_bytes` must remain during
  * a compaction. One that needs less than the margin always runs, since the margin is meant for such
- * work. Below half of the margin, removed events are not dropped either (store/keep.h). Call it
- * about once per second. Blocks on disk. Thread: background, one at a time. */
+ * work. Below half of the margin, and during a backup or a transfer, store_clean_events() pauses
+ * too. Call it about once per second. Blocks on disk. Thread: background, one at a time. */
 void store_check_room(struct store *store, uint64_t free_bytes, uint64_t margin_bytes);
 
 /* Returns whether the last check has found too little room. Thread: any. */

@@ -36,5 +36,7 @@ enum { UNUSED_MS = 2 * PAUSE_MS };
 
 /* The longest wait for a sender whose files the receiver has: ten minutes, enough for a reboot. */
 enum { SENDER_WAIT_MS_MAX = 10 * IDLE_MS };
+/* The receiver stops waiting for a sender after this many of its transfers have failed. */
+enum { SENDER_FAILURES_MAX = 3 };
 
 #endif

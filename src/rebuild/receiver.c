@@ -71,6 +71,7 @@ prefer_sender(struct receiver *receiver)
     if (receiver->preferred != receiver->from) {
         receiver->preferred = receiver->from;
         receiver->preferred_since_ms = receiver->round_ms;
+        receiver->preferred_failures = 0;
     }
     uint64_t wait_ms = ANSWER_MS + now_ms - receiver->preferred_since_ms;
     receiver->preferred_until_ms =
@@ -84,10 +85,12 @@ choose_sender(struct receiver *receiver)
 {
     struct consensus_status status;
     uint32_t others[QO_MEMBERS_MAX], count = 0;
+    bool keeps_failing = receiver->preferred_failures >= SENDER_FAILURES_MAX;
     consensus_status(receiver->options.consensus, &status);
     for (uint32_t i = 0; i < status.members_count; i++) {
         uint32_t id = status.members[i].id;
-        if (id == receiver->preferred && receiver_now_ms(receiver) < receiver->preferred_until_ms) {
+        if (id == receiver->preferred && !keeps_failing &&
+            receiver_now_ms(receiver) < receiver->preferred_until_ms) {
             return id;
         }
         if (id != receiver->self && id != status.leader_id) {
@@ -96,6 +99,9 @@ choose_sender(struct receiver *receiver)
     }
     if (status.leader_id != 0 && status.leader_id != receiver->self) {
         others[count++] = status.leader_id;
+    }
+    if (keeps_failing && count > 0 && others[receiver->turn % count] == receiver->from) {
+        receiver->turn++; /* Skips the sender that has just failed. */
     }
     return count == 0 ? 0 : others[receiver->turn++ % count];
 }
@@ -137,6 +143,9 @@ static void
 try_next_sender(struct receiver *receiver, const char *reason)
 {
     log_line(LOG_INFO, "state_not_given", "member=%u reason=\"%s\"", receiver->from, reason);
+    if (receiver->state != RECEIVER_ASKING && receiver->from == receiver->preferred) {
+        receiver->preferred_failures++;
+    }
     cancel_pieces(receiver);
     receiver->state = RECEIVER_ASKING;
     receiver->answered_ms = 0;

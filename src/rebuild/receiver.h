@@ -54,6 +54,7 @@ struct receiver {
      * when no other sender is asked. */
     uint32_t preferred;
     uint64_t preferred_since_ms, preferred_until_ms;
+    uint32_t preferred_failures; /* Its sessions that have failed after an offer. */
     uint64_t session;
     /* When the transfer last made progress. If it is 0, the next sender is asked at once. */
     uint64_t answered_ms;

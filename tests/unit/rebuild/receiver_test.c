@@ -494,6 +494,49 @@ the_receiver_waits_for_the_sender_of_its_files(void **state)
     assert_in_range(wait_for_sender(TOOK_MS, REFUSED_DISPUTED), 0, SLACK_MS);
 }
 
+/* Each session completes a file and then fails, as if the sender could not read the next one. */
+static void
+a_sender_that_keeps_failing_is_replaced(void **state)
+{
+    static struct receiver receiver;
+    const struct rebuild_options options = {.directory = "node"};
+    struct buf listing = {0};
+    (void)state;
+    listing_put(&listing, &file);
+    listing_put(&listing, &(struct store_file){.name = "000008.sst", .size = 1});
+    for (uint32_t turn = 0; turn < 2; turn++) {
+        memset(&world, 0, sizeof world);
+        world.has_other = true;
+        receiver_open(&receiver, &options);
+        (void)begin_listing(&receiver, &listing);
+        receiver.turn = turn;
+        for (uint32_t failures = 0; failures < SENDER_FAILURES_MAX; failures++) {
+            assert_int_equal(world.to, SENDER);
+            if (failures > 0) {
+                send_offer(&receiver, &listing);
+                receiver_tick(&receiver);
+            }
+            send_piece(&receiver, &listing, 0, 0);
+            world.requests_count = 0;
+            world.finished = false;
+            memset(world.written, 0, sizeof world.written);
+            while (!world.finished) {
+                pass_time(&receiver, QO_TICK_MS);
+                if (world.requests_count > 0) {
+                    send_piece(&receiver, &listing, 1,
+                               world.requests[--world.requests_count].offset);
+                    run_works();
+                }
+            }
+            send_refusal(&receiver, REFUSED_LOST);
+            world.requests_count = 0;
+            pass_time(&receiver, QO_REBUILD_RETRY_MS + QO_TICK_MS);
+        }
+        assert_int_equal(world.to, OTHER);
+    }
+    buf_free(&listing);
+}
+
 /* A file name must not lead out of the directory. */
 static void
 an_invalid_listing_is_rejected(void **state)
@@ -530,6 +573,7 @@ main(void)
         cmocka_unit_test(only_lost_pieces_are_requested_again),
         cmocka_unit_test(unused_files_are_removed),
         cmocka_unit_test(the_receiver_waits_for_the_sender_of_its_files),
+        cmocka_unit_test(a_sender_that_keeps_failing_is_replaced),
     };
     LEAKS_IGNORE();
     return cmocka_run_group_tests_name("rebuild/receiver", tests, NULL, NULL);

@@ -26,8 +26,9 @@
  *           sender. Both timeouts grow with the time that the link needs for a piece.
  *           Complete files stay on the disk, even across a restart, and are reused if they
  *           are in the next listing. Only the same sender lists them again, so the receiver waits
- *           for it as long as the transfer has taken, up to ten minutes. If the member turns out
- *           not to need a rebuild, the files are removed after a minute.
+ *           for it as long as the transfer has taken, up to ten minutes, unless three of its
+ *           transfers have failed. If the member turns out not to need a rebuild, the files are
+ *           removed after a minute.
  * Thread    The loop. Files are read and written on other threads (consensus/host.h).
  */
 #ifndef REBUILD_REBUILD_H

@@ -4,7 +4,9 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -301,4 +303,26 @@ sealed_locate(const char *directory, char out[QO_PATH_MAX + 1], char *why_out)
     }
     buf_free(&list);
     return count <= 1 && !is_mixed;
+}
+
+bool
+sealed_check_download(const char *path, char *why_out)
+{
+    char marker[PATH_MAX + sizeof "/" SEALED_INCOMPLETE];
+    if (realpath(path, marker) == NULL) {
+        return true; /* The caller reports that it cannot open the path. */
+    }
+    for (char *end = marker + strlen(marker); end != NULL; end = strrchr(marker, '/')) {
+        memcpy(end, "/" SEALED_INCOMPLETE, sizeof "/" SEALED_INCOMPLETE);
+        if (access(marker, F_OK) == 0) {
+            (void)snprintf(why_out, ARCHIVE_WHY_MAX,
+                           "the download is incomplete: run `quorderctl backup download` again. If "
+                           "a file in the bucket is permanently damaged, delete %.300s to use "
+                           "the other files",
+                           marker);
+            return false;
+        }
+        *end = '\0';
+    }
+    return true;
 }

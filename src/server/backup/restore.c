@@ -103,11 +103,19 @@ static void
 report_omitted(struct restore *restore)
 {
     selection_print(&restore->selection); /* A damaged file may be the reason. */
-    (void)fprintf(stderr, "quorderd: the restore needs these full backups:\n%.*s",
-                  BYTES_FORMAT(restore->omitted));
-    (void)fail_restore(restore, "the download has omitted the full backups above: fetch them from "
-                                "the off-site copy, and restore again. If one no longer exists "
-                                "there, delete its " SERIES_OMITTED " file");
+    (void)fprintf(stderr, "quorderd: the restore needs these full backups:\n");
+    /* The filters of rclone match a base name in any subdirectory, but not a local path. */
+    for (size_t at = 0, name = 0; at < restore->omitted.size; at++) {
+        const char *paths = (const char *)restore->omitted.data;
+        if (paths[at] == '\n') {
+            (void)fprintf(stderr, "%.*s\n", (int)(at - name), paths + name);
+        }
+        name = paths[at] == '/' || paths[at] == '\n' ? at + 1 : name;
+    }
+    (void)fail_restore(restore, "the download has omitted the full backups above: fetch each with "
+                                "`rclone copy --include NAME REMOTE DIR`, where REMOTE and DIR are "
+                                "those of `backup download`, and restore again. If one no longer "
+                                "exists in the off-site copy, delete its " SERIES_OMITTED " file");
 }
 
 /* -- The report -------------------------------------------------------------------------------- */
@@ -293,6 +301,9 @@ open_backup(struct restore *restore)
     struct stat found;
     const struct restore_options *options = restore->options;
     (void)snprintf(restore->archive, sizeof restore->archive, "%s", options->from);
+    if (!sealed_check_download(options->from, restore->why)) {
+        return false;
+    }
     if (stat(options->from, &found) == 0 && S_ISDIR(found.st_mode)) {
         if (!sealed_locate(options->from, directory, restore->why) ||
             !series_open_with_omitted(directory, &restore->series, restore->why)) {

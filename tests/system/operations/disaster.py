@@ -167,7 +167,7 @@ class Disaster(Hosts):
         """Also follows the page if the restore names further full backups."""
         _, block = DRILLS[0]
         output = self.run_on(4, f"{block.rstrip()} || echo FAILED")
-        if names := re.findall(r"^backup/.*/(.*\.tar)$", output, re.M):
+        if names := re.findall(r"^\S+\.tar$", output, re.M):
             (fetch,) = re.findall(r"`(rclone .*? NAME .*?)`", (PAGES.parent / "drills.md").read_text())
             self.run_on(4, "\n".join(["cd /var/lib/quorder/rehearsal",
                                       *(fetch.replace("NAME", name) for name in names),

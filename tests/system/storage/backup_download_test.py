@@ -80,7 +80,7 @@ class Downloading(Restoring):
         if done.returncode != 0:
             self.assertIn("the download has omitted", done.stderr)
             self.assertEqual(list(data.glob("*")), [])
-            return re.findall(r"^/.*/(.*\.tar)$", done.stderr, re.M), None
+            return re.findall(r"^.*\.tar$", done.stderr, re.M), None
         report = json.loads((data / "lost.json").read_text().replace(str(copy), ""))
         del report["closure"]
         return [], (re.findall(r"up to event .*", done.stdout), report)
@@ -142,6 +142,48 @@ class Damage(Downloading):
 
         self.assertEqual(self.download(), {truncated, newest})
         self.assertEqual(self.check("--until", until), [{first.name, damaged}, {spare}])
+
+
+class Failures(Downloading):
+    def download_with(self, case: str) -> subprocess.CompletedProcess[str]:
+        """Runs the download with an rclone that first executes one branch of a shell `case`."""
+        wrapper = self.cluster.directory / "bin/rclone"
+        wrapper.parent.mkdir(exist_ok=True)
+        wrapper.write_text(f'#!/bin/sh\ncase $1 in {case};; esac\nexec {shutil.which("rclone")} "$@"\n')
+        wrapper.chmod(0o700)
+        return self.program("env", f"PATH={wrapper.parent}:{os.environ['PATH']}", harness.CTL, "backup",
+                            "download", self.sealed, self.partial)
+
+    def test_a_failed_download_is_not_restored_and_can_be_repeated(self) -> None:
+        self.backup.mkdir()
+        self.create("first")
+        old = self.full_backup()
+        self.create("second")
+        newest = self.full_backup()
+        inner = self.partial / self.backup.name
+
+        self.assertIn("run the command again", self.download_with("cat) exit 1").stderr)
+        self.assertEqual(list(inner.glob("*.tar")), [])
+        self.assertIn("download is incomplete", self.program(harness.CTL, "backup", "verify", inner).stderr)
+        self.assertEqual(self.download_with("none) true").returncode, 0)
+        self.assertEqual(self.download_with("copy) exit 1").returncode, 1)
+        for source in self.partial, inner, inner / newest:
+            for done in (self.program(harness.CTL, "backup", "verify", source),
+                         self.program(harness.SERVER, "restore", "--from", source, "--id=1",
+                                      "--member=1=127.0.0.1:1", "--data", self.cluster.directory / "new")):
+                self.assertNotEqual(done.returncode, 0)
+                self.assertIn("run `quorderctl backup download` again", done.stderr)
+
+        manifest = (inner / f"{old}.omitted").read_bytes()
+        self.assertEqual(self.download_with("cat) exit 1").returncode, 1)
+        self.assertEqual((inner / f"{old}.omitted").read_bytes(), manifest)
+        self.assertEqual(self.download_with("none) true").returncode, 0)
+        self.assertEqual([path.name for path in inner.glob("*.tar")], [newest])
+        self.assertEqual(self.check(), [])
+
+        done = self.download_with("lsf) printf '9;%s.tar\\n' ../out /root a//b ./c")
+        self.assertEqual((done.returncode, done.stderr.count("invalid path")), (1, 4), done.stderr)
+        self.assertEqual(list(self.cluster.directory.glob("out.tar*")), [])
 
 
 class WrongRemote(Downloading):

@@ -464,6 +464,11 @@ int
 run_backup_verify(struct ctl *ctl)
 {
     const char *path = ctl->arguments[0];
+    char why[ARCHIVE_WHY_MAX];
+    if (!sealed_check_download(path, why)) {
+        fprintf(stderr, "quorderctl: %s.\n", why);
+        return EXIT_ERROR;
+    }
     json_t *rows = json_array();
     bool is_valid =
         is_directory(path) ? verify_directory(path, rows) : verify_archive(path, rows, true);

@@ -7,6 +7,7 @@
  * Thread: main.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <spawn.h>
 #include <stdio.h>
@@ -17,7 +18,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "backup/series.h"
+#include "backup/sealed.h"
 #include "cli/output.h"
 #include "commands.h"
 #include "tools/json.h"
@@ -25,12 +26,11 @@
 /* The first read covers the manifest of about 2,500 files. */
 enum { TAIL_BYTES_MIN = 256 * 1024, TAIL_GROWTH = 16, READ_BYTES = 64 * 1024, WORDS_MAX = 12 };
 
-extern char **environ;
-
 struct full_backup {
     const char *path; /* Below the remote and the directory. */
     int64_t size;
     uint64_t epoch, index; /* Zeros if the manifest is unreadable. */
+    bool is_unreachable;   /* rclone has failed to read the manifest. */
 };
 
 struct download {
@@ -109,6 +109,22 @@ join_path(const char *base, const char *path, const char *suffix, struct buf *ou
 
 /* -- Full backups ------------------------------------------------------------------------------ */
 
+/* Rejects empty, `.` and `..` components, with which a path could lead out of the directory. */
+static bool
+is_plain_path(const char *path)
+{
+    for (;; path++) {
+        size_t size = strcspn(path, "/");
+        if (size <= 2 && strspn(path, ".") == size) {
+            return false;
+        }
+        path += size;
+        if (*path == '\0') {
+            return true;
+        }
+    }
+}
+
 static bool
 list_full_backups(struct download *download)
 {
@@ -126,7 +142,11 @@ list_full_backups(struct download *download)
          line = strtok_r(NULL, "\n", &rest)) {
         char *end;
         struct full_backup backup = {.size = strtoll(line, &end, 10)};
-        if (*end == ';') {
+        if (*end == ';' && !is_plain_path(end + 1)) {
+            fprintf(stderr, "quorderctl: skipping the invalid path '%s'; remove it from %s.\n",
+                    end + 1, download->remote);
+            download->has_failed = true;
+        } else if (*end == ';') {
             backup.path = end + 1;
             buf_append(&backups, &backup, sizeof backup);
         }
@@ -139,9 +159,10 @@ list_full_backups(struct download *download)
     return download->count > 0;
 }
 
-/* Returns the text of the manifest, which belongs to `tail`, or nothing if it is unreadable. */
+/* Returns the text of the manifest, which belongs to `tail`, or nothing if it is unreadable. Sets
+ * `is_unreachable`. */
 static struct bytes
-fetch_manifest(const struct download *download, const struct full_backup *backup, struct buf *tail)
+fetch_manifest(const struct download *download, struct full_backup *backup, struct buf *tail)
 {
     struct buf source = {0};
     struct bytes text = BYTES_NONE;
@@ -158,7 +179,12 @@ fetch_manifest(const struct download *download, const struct full_backup *backup
         from = backup->size > size ? backup->size - size : 0;
         (void)snprintf(offset, sizeof offset, "--offset=%" PRId64, from);
         buf_clear(tail);
-        is_found = run_rclone(words, tail) && archive_find_manifest(buf_bytes(tail), &text);
+        if (!run_rclone(words, tail)) {
+            fprintf(stderr, "quorderctl: rclone cannot read %s.\n", (const char *)source.data);
+            backup->is_unreachable = true;
+            break;
+        }
+        is_found = archive_find_manifest(buf_bytes(tail), &text);
     }
     buf_free(&source);
     return is_found ? text : BYTES_NONE;
@@ -183,15 +209,17 @@ write_file(char *path, struct bytes text)
     return true;
 }
 
-/* Saves the manifest, and sets `epoch` and `index`. If it is unreadable, saves an empty file, so
- * that a restore never overlooks the full backup. */
+/* Saves the manifest, and sets `epoch` and `index`. If it is unreadable, keeps the one from an
+ * earlier run, or else saves an empty file, so that a restore never overlooks the full backup. */
 static bool
 save_manifest(const struct download *download, struct full_backup *backup)
 {
     struct buf target = {0}, tail = {0};
     struct manifest manifest;
     const char *path = join_path(download->directory, backup->path, SERIES_OMITTED, &target);
-    bool is_saved = write_file((char *)target.data, fetch_manifest(download, backup, &tail));
+    struct bytes text = fetch_manifest(download, backup, &tail);
+    bool is_saved =
+        (text.size == 0 && access(path, F_OK) == 0) || write_file((char *)target.data, text);
     if (is_saved && archive_read_manifest(path, &manifest)) {
         backup->epoch = manifest.epoch;
         backup->index = manifest.index;
@@ -218,10 +246,13 @@ is_newer(const struct full_backup *one, const struct full_backup *other)
                                         : strcmp(one->path, other->path) > 0;
 }
 
-/* A file without a readable manifest is downloaded too, so that a restore can judge its damage. */
+/* A file with a damaged manifest is downloaded too, so that a restore can judge its damage. */
 static bool
 is_wanted(const struct download *download, const struct full_backup *backup)
 {
+    if (backup->is_unreachable && backup->index == 0) {
+        return false;
+    }
     for (size_t i = 0; i < download->count && backup->index != 0; i++) {
         const struct full_backup *other = &download->backups[i];
         if (bytes_equal(parent_of(other), parent_of(backup)) && is_newer(other, backup)) {
@@ -255,19 +286,58 @@ fetch_full_backup(struct download *download, const struct full_backup *backup)
 
 /* -- The command ------------------------------------------------------------------------------- */
 
-/* The full backups come last, so that an interrupted download cannot be restored by mistake. A file
- * that cannot be downloaded does not stop the others, because it may be damaged for good. */
+/* Makes everything durable that this process and rclone have written to the directory. */
 static bool
-fetch_files(struct download *download, json_t *rows)
+sync_download(const struct download *download)
+{
+    int fd = open(download->directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    bool is_synced = fd >= 0 && syncfs(fd) == 0;
+    if (!is_synced) {
+        fprintf(stderr, "quorderctl: cannot sync %s: %s.\n", download->directory, strerror(errno));
+    }
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return is_synced;
+}
+
+/* Fetches the manifests and the log. `marker` exists until all of them are on the disk. Returns
+ * false after a local error. */
+static bool
+fetch_manifests_and_log(struct download *download, char *marker)
 {
     const char *const words[] = {"copy",           "--exclude=*.tar",   "--",
                                  download->remote, download->directory, NULL};
+    bool has_manifests = true;
+    if (!write_file(marker, BYTES_NONE) || !sync_download(download)) {
+        return false;
+    }
     for (size_t i = 0; i < download->count; i++) {
         if (!save_manifest(download, &download->backups[i])) {
             return false;
         }
+        has_manifests = has_manifests && !download->backups[i].is_unreachable;
     }
-    download->has_failed = !run_rclone(words, NULL);
+    if (!run_rclone(words, NULL) || !has_manifests || !sync_download(download)) {
+        download->has_failed = true;
+    } else if (unlink(marker) != 0) {
+        fprintf(stderr, "quorderctl: cannot remove %s: %s.\n", marker, strerror(errno));
+        return false;
+    }
+    return true;
+}
+
+/* A file that cannot be downloaded does not stop the others, because it may be damaged for good. */
+static bool
+fetch_files(struct download *download, json_t *rows)
+{
+    struct buf marker = {0};
+    (void)join_path(download->directory, SEALED_INCOMPLETE, "", &marker);
+    bool is_writable = fetch_manifests_and_log(download, (char *)marker.data);
+    buf_free(&marker);
+    if (!is_writable) {
+        return false;
+    }
     for (size_t i = 0; i < download->count; i++) {
         json_add(rows, fetch_full_backup(download, &download->backups[i]));
     }

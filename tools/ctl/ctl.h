@@ -73,6 +73,7 @@ enum ctl_key {
     KEY_SHARD,
     KEY_NO_FOLLOW,
     KEY_MAP,
+    KEY_WHERE,
     KEY_ENCODING,
     KEY_DECIMAL_MARK,
     KEY_DATE_ORDER,
@@ -189,6 +190,8 @@ struct ctl {
     /* Options of `order import`. */
     const char *maps[FILTERS_MAX]; /* "column=attribute" */
     uint32_t maps_count;
+    const char *wheres[FILTERS_MAX]; /* "column=value" */
+    uint32_t wheres_count;
     const char *encoding, *refused_path;
     char decimal_mark;   /* '.' or ','; 0 if it is not given. */
     uint32_t date_order; /* An `enum date_order` (tables/dates.h). */

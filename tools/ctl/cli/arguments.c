@@ -89,6 +89,7 @@ static const struct binding bindings[KEYS_END] = {
     [KEY_MACHINE] = LIST(machines, FILTERS_MAX),
     [KEY_SHARD] = OTHER,
     [KEY_MAP] = LIST(maps, FILTERS_MAX),
+    [KEY_WHERE] = LIST(wheres, FILTERS_MAX),
     [KEY_ENCODING] = STRING(encoding),
     [KEY_DECIMAL_MARK] = OTHER,
     [KEY_DATE_ORDER] = OTHER,

@@ -84,6 +84,8 @@ const struct option_spec option_specs[] = {
     {KEY_MAP, 0, "map", "COLUMN=ATTRIBUTE",
      "import a column or JSON key as an attribute, id, state, created_at\nor entered_at; COLUMN= "
      "ignores it; repeatable"},
+    {KEY_WHERE, 0, "where", "COLUMN=VALUE",
+     "use only the rows with this value; if repeated, any value of a\ncolumn, and all columns"},
     {KEY_ENCODING, 0, "encoding", "NAME",
      "encoding of the file, such as windows-1252 (default: detected)"},
     {KEY_DECIMAL_MARK, 0, "decimal-mark", "MARK",

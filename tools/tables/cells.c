@@ -233,7 +233,9 @@ is_money(const struct records *records, const struct field *field)
 static const char *
 suggest_factor(const struct records *records, const struct field *field)
 {
-    return is_money(records, field) ? MONEY_FACTOR : "*100";
+    return is_money(records, field) ? money_factor(field->is_negated)
+           : field->is_negated      ? "*-100"
+                                    : "*100";
 }
 
 /* Rejects the record if the values of the attribute have two currencies, but one factor. */
@@ -243,13 +245,15 @@ check_currencies(const struct records *records, struct record *record, const str
     int32_t attribute = field->content;
     const struct survey_currencies *found = &survey_of(records)->currencies[attribute];
     if (found->lines[1] != 0 && field->zeros != ZEROS_OF_MONEY) {
+        char remedy[VALUE_WHY_SIZE];
+        (void)snprintf(remedy, sizeof remedy, "use the factor %s in its --map",
+                       money_factor(field->is_negated));
         (void)record_reject(
             record, "`%.*s` has two currencies, %s in line %llu and %s in line %llu; %s",
             BYTES_FORMAT(machine_attribute_name(records->machine, (uint16_t)attribute)),
             found->names[0], (unsigned long long)found->lines[0], found->names[1],
             (unsigned long long)found->lines[1],
-            is_money(records, field) ? "use the factor " MONEY_FACTOR " in its --map"
-                                     : "import each currency from a separate file");
+            is_money(records, field) ? remedy : "import each currency from a separate file");
     }
 }
 
@@ -354,6 +358,22 @@ has_exponent(struct bytes text)
     return found;
 }
 
+/* Takes ownership of `number`. Returns NULL with the problem in `why`. */
+static json_t *
+negate_number(json_t *number, char why[VALUE_WHY_SIZE])
+{
+    json_t *negated = NULL;
+    if (json_is_real(number)) {
+        negated = json_real(0 - json_real_value(number)); /* A unary minus would give -0.0. */
+    } else if (json_integer_value(number) != INT64_MIN) {
+        negated = json_integer(-json_integer_value(number));
+    } else {
+        (void)snprintf(why, VALUE_WHY_SIZE, "is too large");
+    }
+    json_decref(number);
+    return negated;
+}
+
 /* Reads a number with a decimal point, and multiplies it by 10^zeros. For a column with the option
  * `--map Total*100=total_cents`, `zeros` is 2. */
 static json_t *
@@ -385,14 +405,15 @@ read_multiplied(const struct records *records, const struct field *field, struct
                        "has more decimals than its currency ('%.*s'); round it",
                        BYTES_FORMAT(number));
     } else if (value == NULL && zeros > 0 && amount_has_fraction(product)) {
-        (void)snprintf(why, VALUE_WHY_SIZE,
-                       "must be a whole number, but '%.*s' has more than %u decimals; round it%s",
-                       BYTES_FORMAT(number), zeros,
-                       is_money(records, field) ? ", or use the factor " MONEY_FACTOR
-                                                : ", or use a larger factor");
+        (void)snprintf(
+            why, VALUE_WHY_SIZE,
+            "must be a whole number, but '%.*s' has more than %u decimals; round it, or use %s%s",
+            BYTES_FORMAT(number), zeros,
+            is_money(records, field) ? "the factor " : "a larger factor",
+            is_money(records, field) ? money_factor(field->is_negated) : "");
     }
     buf_free(&shifted);
-    return value;
+    return value != NULL && field->is_negated ? negate_number(value, why) : value;
 }
 
 /* How numbers are read depends on the survey, an earlier reading of the whole table (survey.h).
@@ -539,7 +560,7 @@ read_number_member(const struct records *records, const struct member *member,
                        BYTES_FORMAT(number));
     } else if (currency[0] != '\0') {
         value = read_multiplied(records, &member->field, amount_plain(&style, number, &plain), why);
-    } else if (member->field.zeros > 0 || member->field.has_name) {
+    } else if (member->field.zeros > 0 || member->field.is_negated || member->field.has_name) {
         value = read_multiplied(records, &member->field, number, why);
     } else {
         value = convert_member(records, member, why);

@@ -9,7 +9,7 @@
 #include "tables/counts.h"
 #include "tables/csv.h"
 
-enum { NAME_SIZE = (int)QO_NAME_MAX + 16, FACTOR_ZEROS_MAX = 9 };
+enum { NAME_SIZE = (int)QO_NAME_MAX + 16 };
 #define ATTRIBUTE_PREFIX "attributes."
 
 bool
@@ -111,25 +111,59 @@ find_content(const struct columns *columns, struct bytes name, int32_t *content_
     return *content_out >= 0;
 }
 
-/* Removes a factor such as `*100` from the name of a column. Returns the number of its zeros. */
-static uint8_t
-cut_factor(struct bytes *name)
+/* Moves a factor such as `*100` or `*-1` from the name of a column to the field. */
+static void
+cut_factor(struct bytes *name, struct field *field)
 {
-    size_t zeros = 0, word = sizeof MONEY_FACTOR - 1;
-    if (name->size > word && memcmp(name->data + name->size - word, MONEY_FACTOR, word) == 0) {
-        name->size -= word;
-        return ZEROS_OF_MONEY;
+    size_t start = name->size;
+    while (start > 0 && name->data[start - 1] != '*') {
+        start--;
     }
-    while (zeros < name->size && name->data[name->size - zeros - 1] == '0') {
-        zeros++;
+    if (start < 2 || start == name->size) {
+        return;
     }
-    size_t factor = zeros + 2;
-    if (zeros < 1 || zeros > FACTOR_ZEROS_MAX || name->size <= factor ||
-        memcmp(name->data + name->size - factor, "*1", 2) != 0) {
-        return 0;
+    size_t sign = name->data[start] == '-' ? 1 : 0;
+    struct bytes factor = bytes_make(name->data + start + sign, name->size - start - sign);
+    if (bytes_equal(factor, bytes_text(MONEY_WORD))) {
+        field->zeros = ZEROS_OF_MONEY;
+    } else if (factor.size + sign > 1 && factor.size < sizeof LARGEST_FACTOR &&
+               memcmp(factor.data, LARGEST_FACTOR, factor.size) == 0) {
+        field->zeros = (uint8_t)(factor.size - 1);
+    } else {
+        return;
     }
-    name->size -= factor;
-    return (uint8_t)zeros;
+    field->is_negated = sign > 0;
+    name->size = start - 1;
+}
+
+/* Reports whether the text has a minus before its first word or at its end. */
+static bool
+has_outer_minus(struct bytes text)
+{
+    size_t at = 0;
+    while (at < text.size && (text.data[at] == ' ' || text.data[at] == '(')) {
+        at++;
+    }
+    return at < text.size && (text.data[at] == '-' || text.data[text.size - 1] == '-');
+}
+
+bool
+columns_check_sign(const struct columns *columns, uint32_t name, struct bytes title)
+{
+    bool is_number =
+        field_is_number(columns->machine, &(struct field){.content = columns->contents[name]});
+    for (uint32_t i = 0; i < columns->items_count; i++) {
+        is_number = is_number || columns->items[i].source == name;
+    }
+    if (!is_number || !has_outer_minus(bytes_text(columns->names[name])) ||
+        has_outer_minus(title)) {
+        return true;
+    }
+    fprintf(stderr,
+            "--map: there is no column '%s'. To change the sign, use a negative factor, as in "
+            "'%.*s*-100' or '%.*s*-1'.\n",
+            columns->names[name], BYTES_FORMAT(title), BYTES_FORMAT(title));
+    return false;
 }
 
 static void
@@ -189,11 +223,15 @@ add_map_field(struct columns *columns, struct field field)
          machine_attribute_money(columns->machine, (uint16_t)field.content).data == NULL)) {
         return MONEY_FACTOR " needs a column of numbers, and an attribute that declares `money`";
     }
+    if (field.is_negated && !field_is_number(columns->machine, &field)) {
+        return "a negative factor needs a column of numbers";
+    }
     if (field.has_name || field.is_sum) {
         columns->items[columns->items_count++] = field;
     } else if (*content == COLUMN_IGNORED) {
         *content = field.content;
         columns->zeros[field.source] = field.zeros;
+        columns->is_negated[field.source] = field.is_negated;
     } else if (*content != field.content && field.content != COLUMN_IGNORED) {
         return "another --map already assigns this column";
     }
@@ -221,7 +259,9 @@ add_map(struct columns *columns, const struct record_options *options, const cha
     }
     field.is_sum = name.size > 1 && equals[-1] == '+' && field_is_number(columns->machine, &field);
     name.size -= field.is_sum ? 1 : 0;
-    field.zeros = field.content >= 0 ? cut_factor(&name) : 0;
+    if (field.content >= 0) {
+        cut_factor(&name, &field);
+    }
     field.source = use_name(columns, name);
     const char *problem =
         field.is_sum && options->rows_are_resources
@@ -309,6 +349,15 @@ add_resource_columns(struct columns *columns)
     }
 }
 
+/* Adds a column that another option uses, so that it is not reported as ignored. */
+static void
+add_known_name(struct columns *columns, struct bytes name)
+{
+    if (csv_find_name(name, (const char *const *)columns->names, columns->count) < 0) {
+        add_name(columns, name, COLUMN_IGNORED);
+    }
+}
+
 bool
 columns_make(struct columns *columns, const struct machine *machine,
              const struct record_options *options)
@@ -324,6 +373,8 @@ columns_make(struct columns *columns, const struct machine *machine,
     } else {
         add_field(columns, bytes_text(columns->id_name), COLUMN_ID);
         add_field(columns, bytes_text("machine"), COLUMN_MACHINE);
+    }
+    if (!options->rows_are_resources && !options->rows_are_creations) {
         add_field(columns, bytes_text("state"), COLUMN_STATE);
         add_time(columns, "created_at", COLUMN_CREATED);
         add_time(columns, "entered_at", COLUMN_ENTERED);
@@ -331,10 +382,11 @@ columns_make(struct columns *columns, const struct machine *machine,
     for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
         add_attribute_column(columns, i);
     }
-    if (options->rows_are_transitions &&
-        csv_find_name(bytes_text(options->request_id_column), (const char *const *)columns->names,
-                      columns->count) < 0) {
-        add_name(columns, bytes_text(options->request_id_column), COLUMN_IGNORED);
+    if (options->rows_are_transitions) {
+        add_known_name(columns, bytes_text(options->request_id_column));
+    }
+    for (uint32_t i = 0; i < options->wheres_count; i++) {
+        add_known_name(columns, bytes_make(options->wheres[i], strcspn(options->wheres[i], "=")));
     }
     return true;
 }
@@ -348,8 +400,8 @@ columns_free(struct columns *columns)
     columns->count = 0;
 }
 
-int32_t
-columns_of_key(const struct columns *columns, const char *key, bool is_inner)
+static int32_t
+content_of_key(const struct columns *columns, const char *key, bool is_inner)
 {
     int32_t name =
         csv_find_name(bytes_text(key), (const char *const *)columns->names, columns->count);
@@ -364,10 +416,12 @@ columns_of_key(const struct columns *columns, const char *key, bool is_inner)
     return is_computed ? COLUMN_IGNORED : COLUMN_UNKNOWN;
 }
 
-uint8_t
-columns_zeros_of_key(const struct columns *columns, const char *key)
+struct field
+columns_field_of_key(const struct columns *columns, const char *key, bool is_inner)
 {
     int32_t name =
         csv_find_name(bytes_text(key), (const char *const *)columns->names, columns->maps_count);
-    return name >= 0 ? columns->zeros[name] : 0;
+    return (struct field){.content = content_of_key(columns, key, is_inner),
+                          .zeros = name >= 0 ? columns->zeros[name] : 0,
+                          .is_negated = name >= 0 && columns->is_negated[name]};
 }

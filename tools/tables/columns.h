@@ -33,11 +33,15 @@ enum {
     COLUMN_REQUEST_ID = -8 /* A table's column of request ids, unless it has another content too. */
 };
 
-enum { COLUMNS_MAX = 2 * RECORD_MAPS_MAX + 6 + 2 * (int)QO_DECLARED_ATTRIBUTES_MAX };
+enum {
+    COLUMNS_MAX = 2 * RECORD_MAPS_MAX + RECORD_WHERES_MAX + 6 + 2 * (int)QO_DECLARED_ATTRIBUTES_MAX
+};
 
+#define LARGEST_FACTOR "1000000000"
 /* The factor that depends on the order's currency, and its value in `zeros`. Such numbers have
  * MONEY_DECIMALS_MAX decimals until record_convert_money(). */
-#define MONEY_FACTOR "*money"
+#define MONEY_WORD "money"
+#define MONEY_FACTOR "*" MONEY_WORD
 enum { ZEROS_OF_MONEY = UINT8_MAX, MONEY_DECIMALS_MAX = 4 };
 
 /* One use of a column or key. */
@@ -47,9 +51,17 @@ struct field {
      * layout of a table (rows.h), its columns. */
     uint32_t source, name_source;
     uint8_t zeros;
+    bool is_negated; /* The factor is negative, as in `Gross*-100`. */
     bool has_name, is_sum;
     bool skips_unnamed; /* `goods[SKU?]`: a row without a name is not an item. */
 };
+
+/* Returns the factor that messages suggest for money, with the sign of the user's factor. */
+static inline const char *
+money_factor(bool is_negated)
+{
+    return is_negated ? "*-" MONEY_WORD : MONEY_FACTOR;
+}
 
 bool field_is_number(const struct machine *machine, const struct field *field);
 bool field_is_time(const struct machine *machine, const struct field *field);
@@ -58,8 +70,9 @@ struct columns {
     const struct machine *machine;
     const char *id_name; /* "id", or "name" for resources. */
     char *names[COLUMNS_MAX];
-    int32_t contents[COLUMNS_MAX];       /* The content of each name in `names`. */
-    uint8_t zeros[COLUMNS_MAX];          /* For each name, the zeros of its factor: 2 for `*100`. */
+    int32_t contents[COLUMNS_MAX]; /* The content of each name in `names`. */
+    uint8_t zeros[COLUMNS_MAX];    /* For each name, the zeros of its factor: 2 for `*100`. */
+    bool is_negated[COLUMNS_MAX];
     uint32_t count, maps_count;          /* The first `maps_count` names come from the maps. */
     struct field items[RECORD_MAPS_MAX]; /* The item maps. */
     uint32_t items_count;
@@ -74,13 +87,13 @@ void columns_free(struct columns *columns);
 /* Returns whether a map adds up the values of the attribute. */
 bool columns_is_sum(const struct columns *columns, int32_t attribute);
 
-/* Returns which part of an order a JSON key contains: an attribute's index or a COLUMN_* value.
- * `is_inner` means that the key is inside the nested object `attributes`, where `id` and `state`
- * are attributes like all others. */
-int32_t columns_of_key(const struct columns *columns, const char *key, bool is_inner);
-/* Returns the number of zeros of the factor in the key's map: 2 for `Total*100`. Returns 0 if there
- * is no factor. */
-uint8_t columns_zeros_of_key(const struct columns *columns, const char *key);
+/* Returns the content and the factor of a JSON key. `is_inner` means that the key is inside the
+ * nested object `attributes`, where `id` and `state` are attributes like all others. */
+struct field columns_field_of_key(const struct columns *columns, const char *key, bool is_inner);
+
+/* Titles match without their punctuation, so `-Gross*100` would lose its sign. Returns false after
+ * printing the problem if `name`, an index in `names`, has a minus that `title` does not have. */
+bool columns_check_sign(const struct columns *columns, uint32_t name, struct bytes title);
 
 /* Returns whether the name is a field that an import ignores: one that only the cluster sets, such
  * as `version`, or the column with the reason that `order import --refused` adds to each refused

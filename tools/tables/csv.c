@@ -396,6 +396,20 @@ csv_column(const struct csv *csv, uint32_t name)
     return csv->columns[name];
 }
 
+int32_t
+csv_find_column(const struct csv *csv, const char *name)
+{
+    int32_t found = -1;
+    for (uint32_t i = 0; i < csv->columns_count; i++) {
+        struct bytes title = csv_title(csv, i);
+        if (bytes_equal(title, bytes_text(name)) ||
+            (found < 0 && csv_find_name(title, &name, 1) >= 0)) {
+            found = (int32_t)i;
+        }
+    }
+    return found;
+}
+
 const uint64_t *
 csv_lines_above(const struct csv *csv)
 {
@@ -462,6 +476,15 @@ csv_next(struct csv *csv, struct csv_row *row_out)
                                 .cells = csv->cells,
                                 .count = csv->count};
     return true;
+}
+
+void
+csv_rewind(struct csv *csv)
+{
+    restart_csv(csv, csv->delimiter);
+    for (uint32_t row = 0; row < csv->header_rows; row++) {
+        (void)read_row(csv);
+    }
 }
 
 const char *

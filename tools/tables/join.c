@@ -125,8 +125,10 @@ records_put_sum_map(const struct records *records, uint16_t attribute, struct bu
 {
     const struct field *field = find_field(records, attribute);
     char rest[QO_NAME_MAX + 32];
-    (void)snprintf(rest, sizeof rest, "%.*s+=%.*s", field->zeros > 0 ? field->zeros + 2 : 0,
-                   field->zeros == ZEROS_OF_MONEY ? MONEY_FACTOR : "*1000000000",
+    const char *times = field->is_negated ? "*-" : field->zeros > 0 ? "*" : "";
+    (void)snprintf(rest, sizeof rest, "%s%.*s+=%.*s", times,
+                   times[0] != '\0' ? field->zeros + 1 : 0,
+                   field->zeros == ZEROS_OF_MONEY ? MONEY_WORD : LARGEST_FACTOR,
                    BYTES_FORMAT(machine_attribute_name(records->machine, attribute)));
     records_put_word(out, csv_title(records->csv, field->source), rest);
 }

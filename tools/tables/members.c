@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "tables/csv.h"
+
 struct visitor {
     void (*visit)(void *context, const struct member *member);
     void *context;
@@ -176,14 +178,33 @@ visit_keys(const struct columns *columns, json_t *object, bool is_inner, struct 
     json_t *value = NULL;
     json_object_foreach(object, key, value)
     {
-        const struct member member = {.key = key,
-                                      .field = {.content = columns_of_key(columns, key, is_inner),
-                                                .zeros = columns_zeros_of_key(columns, key)},
-                                      .value = value};
+        const struct member member = {
+            .key = key, .field = columns_field_of_key(columns, key, is_inner), .value = value};
         if (is_inner || strcmp(key, "attributes") != 0 || !json_is_object(value)) {
             visitor.visit(visitor.context, &member);
         }
     }
+}
+
+json_t *
+members_find(json_t *object, const char *path)
+{
+    const char *key = NULL;
+    json_t *value = json_object_get(object, path);
+    if (value != NULL) {
+        return value;
+    }
+    json_object_foreach(object, key, value)
+    {
+        if (csv_find_name(bytes_text(key), &path, 1) >= 0) {
+            return value;
+        }
+    }
+    for (const char *dot = strchr(path, '.'); dot != NULL; dot = strchr(path, '.')) {
+        object = json_object_getn(object, path, (size_t)(dot - path));
+        path = dot + 1;
+    }
+    return json_object_get(object, path);
 }
 
 void
@@ -197,8 +218,10 @@ members_visit(const struct columns *columns, json_t *object,
     visit_keys(columns, object, false, visitor);
     visit_keys(columns, json_object_get(object, "attributes"), true, visitor);
     for (uint32_t i = 0; i < columns->maps_count; i++) {
-        const struct field field = {
-            .source = i, .content = columns->contents[i], .zeros = columns->zeros[i]};
+        const struct field field = {.source = i,
+                                    .content = columns->contents[i],
+                                    .zeros = columns->zeros[i],
+                                    .is_negated = columns->is_negated[i]};
         if (field.content != COLUMN_IGNORED && strchr(columns->names[i], '.') != NULL &&
             json_object_get(object, columns->names[i]) == NULL) {
             visit_path(columns, object, field, visitor);

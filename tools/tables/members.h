@@ -25,6 +25,9 @@ struct member {
     bool is_repeated; /* The path has several values, but the attribute takes only one. */
 };
 
+/* Returns the value of a key, which matches like a column's title, or else of a path, or NULL. */
+json_t *members_find(json_t *object, const char *path);
+
 /* Calls `visit` for each value, also for null and for unknown keys. */
 void members_visit(const struct columns *columns, json_t *object,
                    void (*visit)(void *context, const struct member *member), void *context);

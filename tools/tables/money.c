@@ -15,6 +15,7 @@ enum { CODE_LENGTH = 3, CODE_SIZE, UNKNOWN_CURRENCY = -1 };
 struct money_note {
     uint16_t attribute;
     uint8_t zeros;
+    bool is_negated;
     char sign[AMOUNT_CURRENCY_SIZE]; /* The sign or code next to the number, or "". */
 };
 
@@ -140,6 +141,7 @@ records_note_money(const struct records *records, struct record *record, const s
     if (field_is_number(records->machine, field)) {
         struct buf narrow = {0}, bare = {0};
         note.zeros = field->zeros;
+        note.is_negated = field->is_negated;
         (void)amount_cut_currency(value_half_width(text, &narrow), note.sign, &bare);
         buf_free(&narrow);
         buf_free(&bare);
@@ -170,8 +172,9 @@ check_note(struct record *record, const struct money_note *note, json_t *stored)
     } else if (note->zeros != ZEROS_OF_MONEY && note->zeros != decimals) {
         (void)record_reject(record,
                             "`%.*s` is in %s, which has %d decimals, so the factor %.*s is wrong; "
-                            "use the factor " MONEY_FACTOR " in its --map",
-                            BYTES_FORMAT(name), code, decimals, note->zeros + 1, "1000000000");
+                            "use the factor %s in its --map",
+                            BYTES_FORMAT(name), code, decimals, note->zeros + 1, LARGEST_FACTOR,
+                            money_factor(note->is_negated));
     }
 }
 

@@ -116,6 +116,9 @@ set_id(const struct records *records, struct record *record, struct bytes text)
         (void)record_reject(record, "the %s %s", word, why);
     } else if (text.size > QO_ID_MAX) {
         (void)record_reject(record, "the %s is longer than %u bytes", word, QO_ID_MAX);
+    } else if (records->options->rows_are_creations && cell_is_missing_reference(text)) {
+        (void)record_reject(record, "the id '%s' is a placeholder; write the real value",
+                            record->id);
     }
 }
 
@@ -323,6 +326,30 @@ skips_row(const struct records *records, const struct csv_row *row, enum row_rol
     return what != NULL;
 }
 
+static bool
+next_selected_row(const struct records *records, struct csv *csv, struct csv_row *row_out)
+{
+    while (csv_next(csv, row_out)) {
+        if (selection_has_row(&records->selection, row_out)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+next_selected_item(const struct records *records, struct items *items, struct item *item_out)
+{
+    while (items_next(items, item_out)) {
+        if (selection_has_object(&records->selection, item_out->value)) {
+            return true;
+        }
+        json_decref(item_out->value);
+        item_out->value = NULL;
+    }
+    return false;
+}
+
 /* Reads the next row or object. */
 static bool
 read_next(struct records *records, struct record *record_out)
@@ -331,8 +358,8 @@ read_next(struct records *records, struct record *record_out)
     struct item item;
     enum row_role role = ROW_ORDER;
     do {
-        if (records->csv != NULL ? !csv_next(records->csv, &row)
-                                 : !items_next(records->items, &item)) {
+        if (records->csv != NULL ? !next_selected_row(records, records->csv, &row)
+                                 : !next_selected_item(records, records->items, &item)) {
             return false;
         }
     } while (records->csv != NULL && skips_row(records, &row, &role));
@@ -548,14 +575,15 @@ records_next(struct records *records, struct record *record_out)
     if (record_out->state < 0 && state != NULL) {
         set_state(records, record_out, bytes_text(state));
     }
-    bool needs_state = record_out->state < 0 && !records->options->rows_are_transitions;
+    bool needs_state = record_out->state < 0 && !records->options->rows_are_transitions &&
+                       !records->options->rows_are_creations;
     if (needs_state) {
         (void)record_reject(record_out, records->options->columns_are_fixed
                                             ? "the state is missing"
                                             : "the state is missing; --state STATE sets it for all "
                                               "such orders");
     }
-    if (joins || records->options->rows_are_resources) {
+    if (joins || records->options->rows_are_resources || records->options->rows_are_creations) {
         reject_doubtful_id(records, record_out);
     } else if (!records->options->rows_are_steps) {
         reject_repeated(records, record_out);
@@ -570,6 +598,12 @@ records_failure(const struct records *records)
     return records->csv != NULL ? csv_failure(records->csv) : items_failure(records->items);
 }
 
+uint64_t
+records_excluded(const struct records *records)
+{
+    return records->excluded;
+}
+
 double
 records_fraction_read(const struct records *records)
 {
@@ -578,32 +612,55 @@ records_fraction_read(const struct records *records)
 
 /* -- Opening --------------------------------------------------------------------------------- */
 
-/* Copies to `out` the string that the first record has in the column or key `name`, or "" if there
- * is none. */
 static void
-read_first(const struct records *records, const char *name, char *out, size_t out_size)
+read_first_member(const struct records *records, const char *name, char *out, size_t out_size)
 {
-    struct bytes value = {(const uint8_t *)"", 0};
-    struct item item = {.value = NULL};
-    struct csv *csv = NULL;
-    QO_PRE(records->machine == NULL);
-    if (items_look_like_json(records->input)) {
-        struct items *items = items_open(records->input);
-        const char *text =
-            items_next(items, &item) ? json_string_value(json_object_get(item.value, name)) : NULL;
-        items_close(items);
-        value = text != NULL ? bytes_text(text) : value;
-    } else {
-        char why[CSV_WHY_SIZE];
-        struct csv_row row;
-        csv = csv_open(records->input, &name, 1, why);
-        if (csv != NULL && csv_next(csv, &row) && csv_column(csv, 0) >= 0) {
-            value = row.cells[csv_column(csv, 0)];
+    struct items *items = items_open(records->input);
+    struct item item;
+    bool is_selected = false;
+    while (!is_selected && items_next(items, &item)) {
+        const char *text = json_string_value(json_object_get(item.value, name));
+        is_selected = selection_has_object(&records->selection, item.value);
+        if (text != NULL && (is_selected || out[0] == '\0')) {
+            (void)snprintf(out, out_size, "%s", text);
+        }
+        json_decref(item.value);
+    }
+    items_close(items);
+}
+
+static void
+read_first_cell(struct records *records, const char *name, char *out, size_t out_size)
+{
+    char why[CSV_WHY_SIZE];
+    struct csv *csv = csv_open(records->input, &name, 1, why);
+    struct csv_row row;
+    bool is_selected = false;
+    if (csv == NULL) {
+        return;
+    }
+    selection_find_columns(&records->selection, csv);
+    while (!is_selected && csv_column(csv, 0) >= 0 && csv_next(csv, &row)) {
+        is_selected = selection_has_row(&records->selection, &row);
+        if (is_selected || out[0] == '\0') {
+            (void)snprintf(out, out_size, "%.*s", BYTES_FORMAT(row.cells[csv_column(csv, 0)]));
         }
     }
-    (void)snprintf(out, out_size, "%.*s", BYTES_FORMAT(value));
-    json_decref(item.value);
     csv_close(csv);
+}
+
+/* Copies to `out` the string that the first selected record has in the column or key `name`, or "".
+ * If no record is selected, uses another one, so that records_begin() can report the cause. */
+static void
+read_first(struct records *records, const char *name, char *out, size_t out_size)
+{
+    QO_PRE(records->machine == NULL);
+    out[0] = '\0';
+    if (items_look_like_json(records->input)) {
+        read_first_member(records, name, out, out_size);
+    } else {
+        read_first_cell(records, name, out, out_size);
+    }
 }
 
 const char *
@@ -614,7 +671,7 @@ records_machine_name(struct records *records)
 }
 
 void
-records_first_id(const struct records *records, char out[QO_ID_MAX + 1])
+records_first_id(struct records *records, char out[QO_ID_MAX + 1])
 {
     char name[QO_ID_MAX + 1] = "id";
     for (uint32_t i = 0; i < records->options->maps_count; i++) {
@@ -658,6 +715,7 @@ survey_items(struct records *records)
     struct survey *survey = records->items_survey = mem_zalloc(sizeof *survey);
     struct items *items = open_items(records);
     survey->input = records->input;
+    survey->selection = &records->selection;
     survey_read_items(survey, items, columns);
     items_close(items);
     bool is_present[COLUMNS_MAX] = {false};
@@ -670,6 +728,9 @@ survey_items(struct records *records)
                                      columns->maps_count);
         if (name >= 0) {
             is_present[name] = true;
+            if (!columns_check_sign(columns, (uint32_t)name, bytes_text(key))) {
+                return false;
+            }
         }
     }
     for (uint32_t i = 0; i < columns->items_count; i++) {
@@ -711,6 +772,9 @@ records_begin(struct records *records, const struct machine *machine)
         if (!records->options->columns_are_fixed && !keeps_versions && !survey_items(records)) {
             return EXIT_USAGE;
         }
+        if (!records_check_selection(records, -1)) {
+            return EXIT_USAGE;
+        }
         records->items = open_items(records);
         return EXIT_OK;
     }
@@ -733,6 +797,7 @@ records_open(const struct record_options *options)
     struct records *records = mem_zalloc(sizeof *records);
     records->options = options;
     records->input = input;
+    selection_make(&records->selection, options, &records->layout);
     return records;
 }
 
@@ -745,6 +810,7 @@ records_close(struct records *records)
     for (uint32_t i = 0; i < QO_STATES_MAX; i++) {
         mem_free(records->states[i]);
     }
+    selection_free(&records->selection);
     columns_free(&records->columns);
     seen_free(&records->seen);
     json_decref(records->distant_rows);

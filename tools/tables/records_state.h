@@ -1,6 +1,6 @@
 /*
  * records_state: the fields of `struct records`, for records.c, table.c, cells.c, join.c,
- * versions.c, request_ids.c and refused.c.
+ * versions.c, request_ids.c, selection_checks.c and refused.c.
  *
  * A survey is a first pass over the user's whole file (survey.h). It finds problems that no single
  * record shows, such as two ids that differ only in their leading zeros.
@@ -31,6 +31,9 @@ struct records {
     struct items *items; /* NULL if the file is a table. */
     const struct machine *machine;
     char machine_name[QO_NAME_MAX + 1];
+
+    struct selection selection;
+    uint64_t excluded; /* The rows that are not selected. */
 
     struct columns columns;
     struct layout layout;        /* Of a table. */
@@ -98,8 +101,10 @@ void records_read_refused_id(const struct records *records, struct record *recor
 void records_read_request_id_cell(const struct records *records, struct record *record,
                                   const struct csv_row *row);
 void records_read_request_id_member(const struct records *records, struct record *record);
-/* Returns the table's column of request ids, or -1. */
-int32_t records_find_request_id_column(const struct records *records);
+/* Returns false after printing that --where names an unknown column, or must name the status
+ * column. `id_column` is -1 for JSON. A table must be at its first row, and is there again
+ * afterwards. */
+bool records_check_selection(struct records *records, int32_t id_column);
 /* Merges `more`, which is the next row of the same order, into `record`. */
 void records_join(struct records *records, struct record *record, struct record *more);
 /* Reads the rest of the table to fill `distant_rows`. */

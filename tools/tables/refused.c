@@ -88,16 +88,19 @@ holds_numbers(const struct records *records, uint32_t column)
     return false;
 }
 
-/* Reports whether a spreadsheet would drop leading zeros or digits of the request id in this cell.
- * The row would then count again when a later file has its real id. */
+/* Reports whether a spreadsheet would drop leading zeros or digits of the payment's id in this
+ * cell. The row would then count again when a later file has its real id. */
 static bool
-is_fragile_request_id(const struct records *records, uint32_t column, const char *cell)
+is_fragile_id(const struct records *records, uint32_t column, const char *cell)
 {
     enum { EXACT_DIGITS_MAX = 11 }; /* Longer numbers are saved with an exponent. */
     size_t size = strlen(cell);
-    return records->options->rows_are_transitions && !records->layout.is_exact &&
-           (int32_t)column == records->request_id_column &&
-           size > (cell[0] == '0' ? 2 : EXACT_DIGITS_MAX) && strspn(cell, "0123456789") == size;
+    bool is_id = records->options->rows_are_creations
+                     ? records->layout.fields[column].content == COLUMN_ID
+                     : records->options->rows_are_transitions &&
+                           (int32_t)column == records->request_id_column;
+    return is_id && !records->layout.is_exact && size > (cell[0] == '0' ? 2 : EXACT_DIGITS_MAX) &&
+           strspn(cell, "0123456789") == size;
 }
 
 /* Appends a row and the reason why it was refused. A number such as `1.250` can mean 1.25 or 1250,
@@ -117,7 +120,7 @@ put_refused_row(const struct records *records, json_t *cells, const char *id, co
             cell = amount_unambiguous(&records->survey->style, value_half_width(cell, &narrow),
                                       &number);
         }
-        if (is_aligned && is_fragile_request_id(records, i, json_string_value(value))) {
+        if (is_aligned && is_fragile_id(records, i, json_string_value(value))) {
             buf_put_u8(out, '\''); /* row_cell() removes it. */
         }
         if (!is_aligned || !has_old_problems(records, i)) {

@@ -5,37 +5,6 @@
 #include "records_state.h"
 #include "tables/values.h"
 
-/* Returns the value of a key, which matches like a column's title, or else of a path. */
-static json_t *
-find_member(json_t *object, const char *path)
-{
-    const char *key = NULL;
-    json_t *value = json_object_get(object, path);
-    if (value != NULL) {
-        return value;
-    }
-    json_object_foreach(object, key, value)
-    {
-        if (csv_find_name(bytes_text(key), &path, 1) >= 0) {
-            return value;
-        }
-    }
-    for (const char *dot = strchr(path, '.'); dot != NULL; dot = strchr(path, '.')) {
-        object = json_object_getn(object, path, (size_t)(dot - path));
-        path = dot + 1;
-    }
-    return json_object_get(object, path);
-}
-
-/* Several payments would share such an id, and all but the first would count as duplicates. */
-static bool
-is_placeholder(struct bytes text)
-{
-    static const char *const words[] = {"NOTPROVIDED", "NONREF"}; /* SEPA and MT940. */
-    return cell_is_placeholder(text) ||
-           csv_find_name(text, words, sizeof words / sizeof words[0]) >= 0;
-}
-
 /* `raw` is the id before value_from_sheet(). */
 static void
 set_request_id(const struct records *records, struct record *record, struct bytes raw,
@@ -56,7 +25,7 @@ set_request_id(const struct records *records, struct record *record, struct byte
     } else if (strspn(record->request_id, " ") == id.size) {
         (void)record_reject(record, "the request id in '%s' is missing",
                             records->options->request_id_column);
-    } else if (is_placeholder(raw)) {
+    } else if (cell_is_missing_reference(raw)) {
         (void)record_reject(record, "the request id '%s' is a placeholder; write the real value",
                             record->request_id);
     } else if (id.data[0] == ' ' || id.data[id.size - 1] == ' ') {
@@ -85,7 +54,7 @@ records_read_request_id_member(const struct records *records, struct record *rec
         return;
     }
     char digits[sizeof "-9223372036854775808"] = "";
-    json_t *value = find_member(record->source, name);
+    json_t *value = members_find(record->source, name);
     if (json_is_integer(value)) {
         (void)snprintf(digits, sizeof digits, "%lld", (long long)json_integer_value(value));
     } else if (value != NULL && !json_is_null(value) && !json_is_string(value) &&
@@ -96,19 +65,4 @@ records_read_request_id_member(const struct records *records, struct record *rec
                           ? bytes_make(json_string_value(value), json_string_length(value))
                           : bytes_text(digits);
     set_request_id(records, record, id, id);
-}
-
-int32_t
-records_find_request_id_column(const struct records *records)
-{
-    const char *name = records->options->request_id_column;
-    int32_t found = -1;
-    for (uint32_t i = 0; name != NULL && i < csv_columns_count(records->csv); i++) {
-        struct bytes title = csv_title(records->csv, i);
-        if (bytes_equal(title, bytes_text(name)) ||
-            (found < 0 && csv_find_name(title, &name, 1) >= 0)) {
-            found = (int32_t)i;
-        }
-    }
-    return found;
 }

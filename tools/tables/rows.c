@@ -96,6 +96,14 @@ cell_is_placeholder(struct bytes cell)
 }
 
 bool
+cell_is_missing_reference(struct bytes cell)
+{
+    static const char *const words[] = {"NOTPROVIDED", "NONREF"}; /* SEPA and MT940. */
+    return cell_is_placeholder(cell) ||
+           csv_find_name(cell, words, sizeof words / sizeof words[0]) >= 0;
+}
+
+bool
 cell_is_unknown_number(struct bytes cell)
 {
     static const char *const words[] = {"na", "nan", "ka"};

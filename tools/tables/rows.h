@@ -53,6 +53,9 @@ bool cell_is_rule(struct bytes cell);
 /* Returns whether a program may have written the cell in place of a missing value. Unlike NULL,
  * such a cell may also be a real string. */
 bool cell_is_placeholder(struct bytes cell);
+/* Also recognises the placeholders of banks. Several payments would share such an id, and all but
+ * the first would count as duplicates. */
+bool cell_is_missing_reference(struct bytes cell);
 /* Returns whether the cell stands for a number that is not known, as `n/a` does. A dash, `none` and
  * NULL often stand for 0. */
 bool cell_is_unknown_number(struct bytes cell);

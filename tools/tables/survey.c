@@ -333,7 +333,8 @@ survey_read(struct survey *survey, struct csv *csv, const struct layout *layout)
         enum row_role role = row_role(layout, csv, &row, &is_detailed);
         survey->header_line = role == ROW_OTHER_HEADER ? row.line : 0;
         survey->has_repeated_header = survey->has_repeated_header || role == ROW_HEADER;
-        if (role == ROW_TOTALS || role == ROW_HEADER || role == ROW_FOOTER || role == ROW_RULE) {
+        if (role == ROW_TOTALS || role == ROW_HEADER || role == ROW_FOOTER || role == ROW_RULE ||
+            !selection_has_row(survey->selection, &row)) {
             continue;
         }
         for (uint32_t i = 0; i < layout->count; i++) {
@@ -442,11 +443,10 @@ observe_json_gaps(struct survey *survey, const struct member *member, uint64_t l
 }
 
 static void
-observe_member(void *context, const struct member *member)
+observe_key(void *context, const struct member *member)
 {
     struct observer *observer = context;
     struct survey *survey = observer->survey;
-    const struct machine *machine = observer->columns->machine;
     json_t *keys =
         member->field.content == COLUMN_UNKNOWN ? survey->unknown_keys : survey->known_keys;
     if (member->value != NULL && json_object_size(keys) < CSV_COLUMNS_MAX) {
@@ -456,6 +456,15 @@ observe_member(void *context, const struct member *member)
         (void)json_object_set_new(keys, observer->columns->names[member->field.name_source],
                                   json_null());
     }
+}
+
+static void
+observe_member(void *context, const struct member *member)
+{
+    struct observer *observer = context;
+    struct survey *survey = observer->survey;
+    const struct machine *machine = observer->columns->machine;
+    observe_key(observer, member);
     observe_json_gaps(survey, member, observer->item.line);
     const char *text = json_string_value(member->value);
     if (field_is_number(machine, &member->field)) {
@@ -475,7 +484,9 @@ survey_read_items(struct survey *survey, struct items *items, const struct colum
     survey->known_keys = json_object();
     while (items_next(items, &observer.item)) {
         print_survey_progress(survey);
-        members_visit(columns, observer.item.value, observe_member, &observer);
+        bool is_selected = selection_has_object(survey->selection, observer.item.value);
+        members_visit(columns, observer.item.value, is_selected ? observe_member : observe_key,
+                      &observer);
         json_decref(observer.item.value);
     }
 }

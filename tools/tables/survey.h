@@ -22,6 +22,7 @@
 #include "columns.h"
 #include "common/bytes.h"
 #include "rows.h"
+#include "selection.h"
 #include "tables/csv.h"
 #include "tables/dates.h"
 #include "tables/items.h"
@@ -49,6 +50,8 @@ struct survey_gaps {
 };
 
 struct survey {
+    /* Set by the caller. The survey ignores the rows that are not selected. */
+    const struct selection *selection;
     const struct input *input; /* Set by the caller, for progress messages. */
     int64_t progress_due_us;   /* When the next one is due; 0 before the first row. */
     struct amount_style style;

@@ -24,6 +24,9 @@ records_report_ignored(const struct records *records, const char *word, struct b
     if (names.size > 0 && records->options->rows_are_resources) {
         fprintf(stderr, "Ignoring %s that resources do not have: %.*s.\n", word,
                 BYTES_FORMAT(names));
+    } else if (names.size > 0 && records->options->rows_are_creations) {
+        fprintf(stderr, "Ignoring %s for which '%s' has no attribute: %.*s.\n", word,
+                records->machine_name, BYTES_FORMAT(names));
     } else if (names.size > 0) {
         /* Without request ids, `order send` identifies a row by its time and values. */
         bool may_repeat =
@@ -135,9 +138,13 @@ open_csv(struct records *records)
         if (column >= 0) {
             records->layout.fields[column].content = content;
             records->layout.fields[column].zeros = columns->zeros[i];
+            records->layout.fields[column].is_negated = columns->is_negated[i];
         }
     }
-    int32_t ids = records->request_id_column = records_find_request_id_column(records);
+    selection_find_columns(&records->selection, records->csv);
+    const char *ids_name = records->options->request_id_column;
+    int32_t ids = records->request_id_column =
+        ids_name != NULL ? csv_find_column(records->csv, ids_name) : -1;
     if (records->options->rows_are_transitions && ids >= 0 &&
         records->layout.fields[ids].content == COLUMN_IGNORED) {
         /* A payment without an order must not be mistaken for a row of totals. */
@@ -195,8 +202,8 @@ has_required_columns(const struct records *records)
 {
     const struct record_options *options = records->options;
     bool has_id = find_column(records, COLUMN_ID) >= 0;
-    bool has_state =
-        find_column(records, COLUMN_STATE) >= 0 || records_default_state(options) != NULL;
+    bool has_state = options->rows_are_creations || find_column(records, COLUMN_STATE) >= 0 ||
+                     records_default_state(options) != NULL;
     if (has_id && (options->rows_are_transitions ? records->request_id_column >= 0 : has_state)) {
         return true;
     }
@@ -268,7 +275,12 @@ apply_maps(struct records *records)
     const struct columns *columns = &records->columns;
     bool is_present[COLUMNS_MAX] = {false};
     for (uint32_t i = 0; i < columns->maps_count; i++) {
-        is_present[i] = csv_column(records->csv, i) >= 0;
+        int32_t column = csv_column(records->csv, i);
+        is_present[i] = column >= 0;
+        if (column >= 0 &&
+            !columns_check_sign(columns, i, csv_title(records->csv, (uint32_t)column))) {
+            return false;
+        }
     }
     if (!records_check_maps(records, "column", is_present)) {
         return false;
@@ -351,6 +363,7 @@ survey_table(struct records *records)
 {
     struct survey *survey = records->survey = mem_zalloc(sizeof *survey);
     survey->input = records->input;
+    survey->selection = &records->selection;
     survey_read(survey, records->csv, &records->layout);
     if (survey->header_line != 0) {
         fprintf(stderr,
@@ -414,5 +427,8 @@ records_open_table(struct records *records)
     }
     report_lines_above(records);
     records->is_export = records->layout.is_exact = has_export_columns(records);
+    if (!records_check_selection(records, find_column(records, COLUMN_ID))) {
+        return EXIT_USAGE;
+    }
     return survey_table(records) ? EXIT_OK : EXIT_ERROR;
 }

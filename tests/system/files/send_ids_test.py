@@ -108,6 +108,16 @@ class RequestIds(NewBills):
         self.send(rows, IDS, refused=1)
         self.assertEqual(self.paid(), 12)
 
+    def test_redo_keeps_the_payment_id(self) -> None:
+        rows, words = ROWS + "@a,7,0417", " --map Tx=bank"
+        self.send(rows, IDS + words, moved=1)
+        self.ctl("order", "undo", "--since=2026-01-01", "--event=pay", "-m", self.name, "--reason=r")
+        self.assertIn("add a column with '0417.redo'", self.send(rows, IDS + words, refused=1))
+        for moved in 1, 0:
+            self.send("id,cents,Tx,Redo @a,7,0417,0417.redo", IDS.replace("Tx", "Redo") + words, moved)
+        self.assertEqual(self.client.call("order.get", id=self.name + "a")["attributes"],
+                         {"bank": "0417", "cents": 7, "paid": 7})
+
     def test_erasure(self) -> None:
         rows = "id,cents,payer,Tx @a,5,eva,t-1"
         self.send(rows, IDS, moved=1)

@@ -27,6 +27,7 @@
 #include "common/hash.h"
 #include "common/level.h"
 #include "ctl.h"
+#include "files/excluded.h"
 #include "files/expired.h"
 #include "files/forecast.h"
 #include "files/refused.h"
@@ -674,6 +675,7 @@ print_sums(struct import *import)
         json_set(sums, "there_already", json_natural(import->existing));
         json_set(sums, "refused", json_natural(import->refused.skips.count));
         json_set(sums, "dry_run", json_boolean(ctl->dry_run));
+        excluded_add_to_json(ctl, import->records, sums);
         expired_add_to_json(&import->expired, sums);
         ctl_print_json(ctl, sums);
         json_decref(sums);
@@ -681,14 +683,15 @@ print_sums(struct import *import)
     }
     printf("%llu order%s: ", (unsigned long long)import->rows, import->rows == 1 ? "" : "s");
     if (ctl->dry_run) {
-        printf("%llu can be imported, %llu exist already, %llu refused\n",
+        printf("%llu can be imported, %llu exist already, %llu refused",
                (unsigned long long)import->imported, (unsigned long long)import->existing,
                (unsigned long long)import->refused.skips.count);
     } else {
-        printf("%llu imported, %llu existed already, %llu refused\n",
+        printf("%llu imported, %llu existed already, %llu refused",
                (unsigned long long)import->imported, (unsigned long long)import->existing,
                (unsigned long long)import->refused.skips.count);
     }
+    excluded_end_line(ctl, import->records);
     if (import->refused.skips.count > 0 && import->refused.skips.file != NULL) {
         struct buf again = {0};
         repeat_put_import(ctl, &again);
@@ -756,12 +759,14 @@ run_order_import(struct ctl *ctl)
                                               .date_order = (enum date_order)ctl->date_order,
                                               .maps = ctl->maps,
                                               .states = ctl->states,
+                                              .wheres = ctl->wheres,
                                               .maps_count = ctl->maps_count,
-                                              .states_count = ctl->states_count};
+                                              .states_count = ctl->states_count,
+                                              .wheres_count = ctl->wheres_count};
     import->options.keeps_equal_rows = (ctl->given & OWN(KEY_KEEP_EQUAL_ROWS)) != 0;
     import->cache.ctl = ctl;
     import->expired.is_json = ctl->format != FORMAT_TABLE;
-    import->status = open_records(import);
+    import->status = records_check_wheres(&import->options) ? open_records(import) : EXIT_USAGE;
     if (import->status == EXIT_OK &&
         !refused_open(&import->refused, ctl, import->records, import->options.path)) {
         import->status = EXIT_ERROR;

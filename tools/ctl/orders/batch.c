@@ -298,7 +298,10 @@ add_batch_line(struct batch *batch, const struct item *item)
     const struct line *line = &batch->list.lines[batch->list.count];
     operations_add(&batch->list, item);
     if (batch->has_unprinted_id && line->request_id[0] != '\0') {
-        fprintf(stderr, "to retry this batch safely, add --request-id %s\n",
+        fprintf(stderr,
+                "to retry this batch, add --request-id %s\n"
+                "correct lines only in place: if you add, remove or move one, others can be "
+                "applied twice\n",
                 batch->ctl->request_id);
         batch->has_unprinted_id = false;
     }
@@ -355,7 +358,7 @@ print_batch_summary(struct batch *batch, int status)
         repeat_put_command(batch->ctl, batch->ctl->request_id, &command);
         fprintf(stderr,
                 "quorderctl: the outcome of some operations is unknown. Run the command again with "
-                "the same request id:\n"
+                "the unchanged file and the same request id:\n"
                 "  %.*s\n",
                 BYTES_FORMAT(command));
         buf_free(&command);

@@ -80,10 +80,11 @@ sending_read_orders(struct sending *sending, struct row *const *rows, uint32_t c
     return status;
 }
 
-struct lookup {
+struct histories {
     struct sending *sending;
-    struct row *rows[QO_IDS_MAX];
-    json_t *orders;
+    struct row **rows;
+    history_visitor *visit;
+    void *context;
     int status;
 };
 
@@ -98,13 +99,13 @@ history_request(const struct sending *sending, const struct row *row, uint64_t f
 
 /* Appends a page to `history`. Returns the first version of the next page, or 0. */
 static uint64_t
-add_history_page(struct lookup *lookup, const struct qo_result *page, json_t *history)
+add_history_page(struct histories *read, const struct qo_result *page, json_t *history)
 {
     size_t count = 0;
-    if (lookup->status != EXIT_OK || qo_result_code(page) == QO_CODE_NOT_FOUND) {
+    if (read->status != EXIT_OK || qo_result_code(page) == QO_CODE_NOT_FOUND) {
         return 0;
     }
-    lookup->status = ctl_check_result(lookup->sending->ctl, page);
+    read->status = ctl_check_result(read->sending->ctl, page);
     const struct qo_event *events = qo_result_events(page, &count);
     for (size_t i = 0; i < count; i++) {
         json_add(history, json_of_event(&events[i]));
@@ -113,36 +114,60 @@ add_history_page(struct lookup *lookup, const struct qo_result *page, json_t *hi
 }
 
 static void
-compare_rows(struct sending *sending, struct row *first, json_t *order, json_t *history)
-{
-    used_ids_find(sending, first, order, history);
-    if (sending->ctl->request_id_column == NULL) {
-        repeats_find(sending, first, order, history);
-    }
-}
-
-static void
 finish_history(void *context, void *item, const struct qo_result *result)
 {
-    struct lookup *lookup = context;
+    struct histories *read = context;
     struct row **row = (struct row **)item;
     json_t *history = json_array();
-    for (uint64_t next = add_history_page(lookup, result, history); next != 0;) {
-        struct qo_request request = history_request(lookup->sending, *row, next);
-        struct qo_result *page = bulk_call(lookup->sending->ctl, &request);
-        next = add_history_page(lookup, page, history);
+    for (uint64_t next = add_history_page(read, result, history); next != 0;) {
+        struct qo_request request = history_request(read->sending, *row, next);
+        struct qo_result *page = bulk_call(read->sending->ctl, &request);
+        next = add_history_page(read, page, history);
         qo_result_free(page);
     }
-    compare_rows(lookup->sending, *row,
-                 json_array_get(lookup->orders, (size_t)(row - lookup->rows)), history);
+    if (read->status == EXIT_OK) {
+        read->visit(read->context, (uint32_t)(row - read->rows), history);
+    }
     json_decref(history);
+}
+
+int
+sending_read_histories(struct sending *sending, struct row **rows, uint32_t count,
+                       history_visitor *visit, void *context)
+{
+    struct histories read = {.sending = sending, .rows = rows, .visit = visit, .context = context};
+    struct bulk_window window = {.ctl = sending->ctl, .finish = finish_history, .context = &read};
+    for (uint32_t i = 0; i < count && read.status == EXIT_OK; i++) {
+        if (rows[i] != NULL) {
+            struct qo_request request = history_request(sending, rows[i], 0);
+            bulk_send(&window, &request, (void *)&rows[i]);
+        }
+    }
+    bulk_drain(&window);
+    return read.status;
+}
+
+struct lookup {
+    struct sending *sending;
+    struct row *rows[QO_IDS_MAX];
+    json_t *orders;
+};
+
+static void
+compare_rows(void *context, uint32_t index, json_t *history)
+{
+    const struct lookup *lookup = context;
+    json_t *order = json_array_get(lookup->orders, index);
+    used_ids_find(lookup->sending, lookup->rows[index], order, history);
+    if (lookup->sending->ctl->request_id_column == NULL) {
+        repeats_find(lookup->sending, lookup->rows[index], order, history);
+    }
 }
 
 int
 sending_look_up(struct sending *sending, struct row *first)
 {
     struct lookup lookup = {.sending = sending, .orders = json_array()};
-    struct bulk_window window = {.ctl = sending->ctl, .finish = finish_history, .context = &lookup};
     const struct row *end = sending->rows.list + sending->rows.count;
     uint32_t count = 0;
     for (struct row *row = first; row < end && count < QO_IDS_MAX; row++) {
@@ -153,19 +178,19 @@ sending_look_up(struct sending *sending, struct row *first)
             }
         }
     }
-    lookup.status = sending_read_orders(sending, lookup.rows, count, lookup.orders);
-    for (uint32_t i = 0; i < count && lookup.status == EXIT_OK; i++) {
+    int status = sending_read_orders(sending, lookup.rows, count, lookup.orders);
+    for (uint32_t i = 0; i < count && status == EXIT_OK; i++) {
         json_t *order = json_array_get(lookup.orders, i);
         /* The first event is never a row, but it may be an import. */
-        if (versions_own(&sending->versions, order) &&
-            (json_integer_at(order, "version") > 1 || sending->ctl->request_id_column != NULL)) {
-            struct qo_request request = history_request(sending, lookup.rows[i], 0);
-            bulk_send(&window, &request, (void *)&lookup.rows[i]);
-        } else {
-            compare_rows(sending, lookup.rows[i], order, NULL);
+        if (!versions_own(&sending->versions, order) ||
+            (json_integer_at(order, "version") <= 1 && sending->ctl->request_id_column == NULL)) {
+            compare_rows(&lookup, i, NULL);
+            lookup.rows[i] = NULL;
         }
     }
-    bulk_drain(&window);
+    if (status == EXIT_OK) {
+        status = sending_read_histories(sending, lookup.rows, count, compare_rows, &lookup);
+    }
     json_decref(lookup.orders);
-    return lookup.status;
+    return status;
 }

@@ -8,6 +8,7 @@
 #define CTL_SEND_ROWS_H
 
 #include "send/row_id.h"
+#include "tables/plan.h"
 #include "tables/seen.h"
 
 /* The result of comparing a row with its order's history (repeats.h). */
@@ -42,6 +43,8 @@ struct id_use {
     enum replay_forecast { REPLAY_REFUSED, REPLAY_EXPECTED, REPLAY_UNKNOWN } replay; /* ID_USED. */
     uint64_t version; /* The event with the id, or 0. */
     int64_t at_us;    /* The time of that event, or up to which ids are hidden. */
+    /* The attributes that were sent with the id, which a retry needs even if they are immutable. */
+    struct attribute_set sent;
 };
 
 static inline bool

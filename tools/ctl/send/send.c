@@ -1,8 +1,9 @@
 /*
  * The command `order send`. It reads a user's whole file (rows.h), and sends an event for each row
- * to an existing order. It has two forms:
+ * to its order. It has three forms:
  *
- * - With --request-id-column, as for a bank's payments, the user names the event, and the node
+ * - With --event create, as for a provider's payments, each row creates its order (creations.c).
+ * - With --request-id-column, as for refunds, the user names the event, and the node
  *   detects duplicates (transitions.c).
  * - Otherwise each row names a state, as in a carrier's list of shipments. The command finds the
  *   rows that were sent before (repeats.h), chooses an event for each other row (steps.c), and
@@ -13,6 +14,7 @@
  * Thread: main.
  */
 #include <stdio.h>
+#include <string.h>
 
 #include "bulk/window.h"
 #include "calls.h"
@@ -21,9 +23,17 @@
 #include "commands.h"
 #include "common/assert.h"
 #include "common/level.h"
+#include "files/excluded.h"
 #include "send/sending.h"
 #include "tools/json.h"
 #include "tools/results.h"
+
+/* No machine can have an event with this name. */
+static bool
+creates_orders(const struct ctl *ctl)
+{
+    return ctl->events_count == 1 && strcmp(ctl->events[0], "create") == 0;
+}
 
 static int64_t
 cluster_level(struct ctl *ctl)
@@ -39,6 +49,10 @@ cluster_level(struct ctl *ctl)
 static void
 report_times(struct sending *sending)
 {
+    if (creates_orders(sending->ctl) && (sending->rows.has_created || sending->rows.has_entered)) {
+        fprintf(stderr, "Ignoring the times of the rows; their orders get the current time.\n");
+        return;
+    }
     if (sending->rows.has_created) {
         fprintf(stderr, "Ignoring `created_at`, which an event cannot change.\n");
     }
@@ -68,17 +82,19 @@ print_sums(const struct sending *sending)
         json_set(sums, "refused", json_natural(sending->refused.skips.count));
         json_set(sums, "events", json_incref(sending->events));
         json_set(sums, "dry_run", json_boolean(ctl->dry_run));
+        excluded_add_to_json(ctl, sending->records, sums);
         ctl_print_json(ctl, sums);
         json_decref(sums);
         return;
     }
-    bool has_ids = ctl->request_id_column != NULL;
-    printf("%llu row%s: %llu %s%s, %llu %s, %llu refused\n",
-           (unsigned long long)sending->rows.count, sending->rows.count == 1 ? "" : "s",
-           (unsigned long long)sending->moved, ctl->dry_run ? "can be " : "",
-           has_ids ? "sent" : "moved", (unsigned long long)sending->unchanged,
+    bool has_ids = ctl->request_id_column != NULL || creates_orders(ctl);
+    printf("%llu row%s: %llu %s%s, %llu %s, %llu refused", (unsigned long long)sending->rows.count,
+           sending->rows.count == 1 ? "" : "s", (unsigned long long)sending->moved,
+           ctl->dry_run ? "can be " : "", has_ids ? "sent" : "moved",
+           (unsigned long long)sending->unchanged,
            has_ids ? "already sent" : "in or past that state already",
            (unsigned long long)sending->refused.skips.count);
+    excluded_end_line(ctl, sending->records);
     if (has_ids) {
         return;
     }
@@ -139,6 +155,10 @@ open_rows(struct sending *sending, const struct record_options *options)
     const char *name =
         ctl->machines_count > 0 ? ctl->machines[0] : records_machine_name(sending->records);
     int status = EXIT_OK;
+    if (name[0] == '\0' && creates_orders(ctl)) {
+        fprintf(stderr, "quorderctl: --event create needs --machine NAME.\n");
+        return EXIT_USAGE;
+    }
     if (name[0] == '\0') {
         status = find_machine_name(sending, found);
         if (status != EXIT_OK) {
@@ -190,7 +210,12 @@ send_file(struct sending *sending)
     bool has_ids = ctl->request_id_column != NULL;
     sending->level = ctl->dry_run || sending->rows.has_entered ? cluster_level(ctl) : 0;
     sending->forecast = ctl->dry_run ? forecast_open(ctl, sending->level) : NULL;
-    int status = has_ids ? sending_run_transitions(sending) : sending_run(sending);
+    int status = creates_orders(ctl) ? sending_run_creations(sending)
+                 : has_ids           ? sending_run_transitions(sending)
+                                     : sending_run(sending);
+    if (status != EXIT_OK && !ctl->dry_run && (has_ids || creates_orders(ctl))) {
+        fprintf(stderr, "Some rows may not have been sent. It is safe to rerun the command.\n");
+    }
     const char *failure = records_failure(sending->records);
     if (failure != NULL) {
         fprintf(stderr, "quorderctl: '%s' %s.\n", ctl->arguments[0], failure);
@@ -217,6 +242,11 @@ find_usage_problem(const struct ctl *ctl)
     if (ctl->run != NULL && ctl->run[0] == '\0') {
         return "--run needs a name, such as 2026-03";
     }
+    if (creates_orders(ctl) && (ctl->request_id_column != NULL || ctl->run != NULL ||
+                                (ctl->given & OWN(KEY_ASSUME_NEW)) != 0)) {
+        return "--event create identifies a row by its order's id; use --map COLUMN=id instead of "
+               "--request-id-column, --assume-new or --run";
+    }
     if (ctl->request_id_column == NULL) {
         return (ctl->given & OWN(KEY_ASSUME_NEW)) != 0 ? "--assume-new needs --request-id-column"
                                                        : NULL;
@@ -228,6 +258,30 @@ find_usage_problem(const struct ctl *ctl)
         return "--request-id-column replaces --run; remove that option";
     }
     return ctl->events_count != 1 ? "--request-id-column needs exactly one --event" : NULL;
+}
+
+static struct record_options
+make_record_options(const struct ctl *ctl)
+{
+    bool has_ids = ctl->request_id_column != NULL;
+    return (struct record_options){.program = "quorderctl",
+                                   .path = ctl->arguments[0],
+                                   .encoding = ctl->encoding,
+                                   .decimal_mark = ctl->decimal_mark,
+                                   .date_order = (enum date_order)ctl->date_order,
+                                   .maps = ctl->maps,
+                                   .states = ctl->states,
+                                   .wheres = ctl->wheres,
+                                   .maps_count = ctl->maps_count,
+                                   .states_count = ctl->states_count,
+                                   .wheres_count = ctl->wheres_count,
+                                   .rows_are_steps = true,
+                                   .rows_are_transitions = has_ids,
+                                   .rows_are_creations = creates_orders(ctl),
+                                   .checks_status = true,
+                                   .request_id_column =
+                                       has_ids ? ctl->request_id_column : "request_id",
+                                   .has_refused_ids = !has_ids && !creates_orders(ctl)};
 }
 
 int
@@ -242,22 +296,11 @@ run_order_send(struct ctl *ctl)
         fprintf(stderr, "warning: --run is deprecated, because it can duplicate or drop a payment; "
                         "use --request-id-column.\n");
     }
-    bool has_ids = ctl->request_id_column != NULL;
+    const struct record_options options = make_record_options(ctl);
+    if (!records_check_wheres(&options)) {
+        return EXIT_USAGE;
+    }
     struct sending *sending = mem_zalloc(sizeof *sending);
-    const struct record_options options = {.program = "quorderctl",
-                                           .path = ctl->arguments[0],
-                                           .encoding = ctl->encoding,
-                                           .decimal_mark = ctl->decimal_mark,
-                                           .date_order = (enum date_order)ctl->date_order,
-                                           .maps = ctl->maps,
-                                           .states = ctl->states,
-                                           .maps_count = ctl->maps_count,
-                                           .states_count = ctl->states_count,
-                                           .rows_are_steps = true,
-                                           .rows_are_transitions = has_ids,
-                                           .request_id_column =
-                                               has_ids ? ctl->request_id_column : "request_id",
-                                           .has_refused_ids = !has_ids};
     if (ctl->dry_run) {
         forecast_limit_log();
     }

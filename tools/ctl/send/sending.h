@@ -69,6 +69,11 @@ int64_t sending_expired_us(const struct sending *sending);
 /* Appends the orders of up to QO_IDS_MAX rows to `orders`, with null for each missing one. */
 int sending_read_orders(struct sending *sending, struct row *const *rows, uint32_t count,
                         json_t *orders);
+/* Reads the histories of up to QO_IDS_MAX rows' orders, and calls `visit` with the index of each
+ * row and its events. Skips the rows that are NULL. */
+typedef void history_visitor(void *context, uint32_t index, json_t *history);
+int sending_read_histories(struct sending *sending, struct row **rows, uint32_t count,
+                           history_visitor *visit, void *context);
 /* Compares the rows of the next QO_IDS_MAX orders with their histories, from the row `first` on. */
 int sending_look_up(struct sending *sending, struct row *first);
 
@@ -81,5 +86,10 @@ int sending_run(struct sending *sending);
 
 /* Like sending_run(), with --request-id-column. */
 int sending_run_transitions(struct sending *sending);
+
+/* -- creations.c -- */
+
+/* Like sending_run(), with --event create. */
+int sending_run_creations(struct sending *sending);
 
 #endif

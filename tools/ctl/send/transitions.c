@@ -14,7 +14,7 @@
 #include "common/assert.h"
 #include "machine/outline.h"
 #include "send/sending.h"
-#include "tables/plan.h"
+#include "send/stored.h"
 #include "tools/json.h"
 #include "tools/text.h"
 
@@ -27,6 +27,7 @@ struct transition {
     struct record record; /* The row is refused if this has a problem. */
     /* The version whose attribute names are sent. NULL once the row has its result. */
     const struct machine *names;
+    struct attribute_set added; /* The immutable attributes that the row gives its order. */
     bool is_replayed;
 };
 
@@ -47,6 +48,18 @@ reject_reused(struct record *record)
                         "order '%s' has used the request id '%s' for another event or other "
                         "values; compare the row with `order history`, and keep its id",
                         record->id, record->request_id);
+}
+
+/* The column of the request id may also fill an attribute, which must keep the bank's id. */
+static void
+reject_undone(const struct row *row, struct record *record)
+{
+    (void)record_reject(
+        record,
+        "the event with the request id '%s' was undone (version %llu of order "
+        "'%s'); to apply the row after all, keep its cells, add a column with '%.58s.redo', and "
+        "send only this row with that column as --request-id-column",
+        record->request_id, (unsigned long long)row->use.version, record->id, record->request_id);
 }
 
 static void
@@ -111,14 +124,15 @@ plan_transition(struct sending *sending, struct transition *one, json_t *order)
         !record_convert_money(record, json_object_get(order, "attributes"))) {
         return;
     }
+    one->added = stored_remove_immutable(&sending->versions, sending->ctl->events[0], record, order,
+                                         &use->sent);
+    if (record->problem != NULL) {
+        return;
+    }
     bool is_expiring = use->at_us <= sending_expired_us(sending) + EXPIRY_MARGIN_US;
     bool is_predicted = use->status == ID_USED && (sending->forecast != NULL || is_expiring);
     if (use->status == ID_UNDONE) {
-        (void)record_reject(record,
-                            "the event with the request id '%s' was undone (version %llu of order "
-                            "'%s'); to apply the row after all, send it once as '%.58s.redo'",
-                            record->request_id, (unsigned long long)use->version, record->id,
-                            record->request_id);
+        reject_undone(one->row, record);
     } else if (use->status == ID_OF_OTHER_EVENT ||
                (is_predicted && use->replay == REPLAY_REFUSED)) {
         reject_reused(record);
@@ -136,6 +150,30 @@ plan_transition(struct sending *sending, struct transition *one, json_t *order)
     }
 }
 
+static bool
+adds_immutable(const struct transition *one)
+{
+    static const struct attribute_set none;
+    return one->record.problem == NULL && memcmp(&one->added, &none, sizeof none) != 0;
+}
+
+/* `stored` is the row's order in the cluster. */
+static const struct transition *
+add_transition(struct transitions *batch, struct row *row, json_t *stored)
+{
+    struct sending *sending = batch->sending;
+    struct transition *one = &batch->list[batch->count++];
+    json_t *predicted = NULL;
+    *one = (struct transition){.row = row, .record = rows_record(&sending->rows, row)};
+    if (sending->forecast != NULL && json_is_object(stored)) {
+        forecast_note_deadline(sending->forecast, stored);
+        predicted = forecast_order(sending->forecast, one->record.id);
+    }
+    plan_transition(sending, one, predicted != NULL ? predicted : stored);
+    json_decref(predicted);
+    return one;
+}
+
 /* Fills the batch with the rows from `first` on. Returns an exit status. */
 static int
 plan_transitions(struct transitions *batch, struct row *first)
@@ -145,23 +183,23 @@ plan_transitions(struct transitions *batch, struct row *first)
     struct row *rows[BATCH_ROWS_MAX];
     uint32_t count = 0;
     size_t bytes = 0;
+    /* After a batch that ended early, most orders of a full one would be read in vain. */
+    uint32_t limit =
+        batch->count > 0 && batch->count < BATCH_ROWS_MAX / 2 ? 2 * batch->count : BATCH_ROWS_MAX;
     int status = first->match == MATCH_UNKNOWN ? sending_look_up(sending, first) : EXIT_OK;
-    for (struct row *row = first;
-         row < end && row->match != MATCH_UNKNOWN && count < BATCH_ROWS_MAX &&
-         (count == 0 || bytes + row->size <= BATCH_BYTES_MAX);
+    for (struct row *row = first; row < end && row->match != MATCH_UNKNOWN && count < limit &&
+                                  (count == 0 || bytes + row->size <= BATCH_BYTES_MAX);
          row++) {
         rows[count++] = row;
         bytes += row->size;
     }
     json_t *orders = json_array();
     status = status == EXIT_OK ? sending_read_orders(sending, rows, count, orders) : status;
-    batch->count = status == EXIT_OK ? count : 0;
-    for (uint32_t i = 0; i < batch->count; i++) {
-        batch->list[i] =
-            (struct transition){.row = rows[i], .record = rows_record(&sending->rows, rows[i])};
-        plan_transition(sending, &batch->list[i], json_array_get(orders, i));
-        if (sending->forecast != NULL) {
-            forecast_note_deadline(sending->forecast, json_array_get(orders, i));
+    batch->count = 0;
+    for (uint32_t i = 0; i < count && rows[i] < end && status == EXIT_OK; i++) {
+        const struct transition *one = add_transition(batch, rows[i], json_array_get(orders, i));
+        if (adds_immutable(one) && rows[i]->next != NULL && rows[i]->next < end) {
+            end = rows[i]->next; /* The content of that row depends on the result of this one. */
         }
     }
     json_decref(orders);
@@ -179,6 +217,17 @@ format_key(const struct record *record, char out[KEY_SIZE])
     return out;
 }
 
+/* Makes later rows with the same request id retries of this one. */
+static void
+share_added(const struct rows *rows, const struct transition *one)
+{
+    for (struct row *later = one->row->next; later != NULL; later = later->next) {
+        if (strcmp(rows_request_id(rows, later), one->record.request_id) == 0) {
+            later->use.sent = one->added;
+        }
+    }
+}
+
 static void
 count_result(struct transitions *batch, const struct transition *one)
 {
@@ -192,6 +241,9 @@ count_result(struct transitions *batch, const struct transition *one)
     if (seen_add(&batch->ids, format_key(record, key), record->line) != 0) {
         sending_warn(sending, record->line,
                      "an earlier row has the same order and request id; such rows count once");
+    }
+    if (adds_immutable(one)) {
+        share_added(&sending->rows, one);
     }
     if (one->is_replayed) {
         sending->unchanged++;
@@ -219,23 +271,6 @@ find_older_names(const struct versions *versions, const struct transition *one)
     }
     json_decref(tried);
     return found;
-}
-
-/* Returns the attributes to send, or NULL after rejecting the row. */
-static struct qo_attributes *
-make_attributes(const struct versions *versions, struct transition *one)
-{
-    struct plan_step all = {.event = 0};
-    char why[PLAN_WHY_SIZE];
-    memset(&all.brings, 0xff, sizeof all.brings);
-    json_t *named = versions_translate(versions, one->names, one->record.attributes);
-    struct qo_attributes *attributes = plan_step_attributes(one->names, &all, named, 0, why);
-    json_decref(named);
-    if (attributes == NULL) {
-        (void)record_reject(&one->record, "%s", why);
-        one->names = NULL;
-    }
-    return attributes;
 }
 
 /* Returns false if the item is neither a receipt nor a refusal. */
@@ -271,7 +306,8 @@ send_pending(struct transitions *batch, uint32_t *count_out)
     struct ctl *ctl = batch->sending->ctl;
     uint32_t count = 0;
     for (struct transition *one = batch->list; one < batch->list + batch->count; one++) {
-        attributes[count] = one->names != NULL ? make_attributes(versions, one) : NULL;
+        attributes[count] =
+            one->names != NULL ? versions_attributes(versions, one->names, &one->record) : NULL;
         if (attributes[count] != NULL) {
             operations[count] = (struct qo_operation){.method = QO_METHOD_TRANSITION,
                                                       .id = one->record.id,
@@ -281,6 +317,8 @@ send_pending(struct transitions *batch, uint32_t *count_out)
                                                       .actor = ctl->actor,
                                                       .reason = ctl->reason};
             sent[count++] = one;
+        } else {
+            one->names = NULL;
         }
     }
     *count_out = count;
@@ -402,9 +440,6 @@ sending_run_transitions(struct sending *sending)
         for (uint32_t i = 0; i < batch->count; i++) {
             record_release(&batch->list[i].record);
         }
-    }
-    if (status != EXIT_OK && sending->forecast == NULL) {
-        fprintf(stderr, "Some rows may not have been sent. It is safe to rerun the command.\n");
     }
     seen_free(&batch->ids);
     seen_free(&batch->commands);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "machine/outline.h"
+#include "send/stored.h"
 #include "tools/json.h"
 
 static const char *
@@ -128,7 +129,8 @@ index_events(json_t *history)
 /* Predicts whether the node replays the row. The history does not show values that `set` has
  * overwritten, or parameters such as `expect_version`. After an erasure, any values match. */
 static enum replay_forecast
-predict_replay(const struct sending *sending, const struct row *row, json_t *order, json_t *event)
+predict_replay(const struct sending *sending, const struct row *row, json_t *order, json_t *event,
+               const struct attribute_set *original)
 {
     const struct machine *machine = versions_of(&sending->versions, event);
     int32_t index =
@@ -139,6 +141,8 @@ predict_replay(const struct sending *sending, const struct row *row, json_t *ord
     struct record record = rows_record(&sending->rows, row);
     bool is_same = record.problem == NULL &&
                    record_convert_money(&record, json_object_get(order, "attributes"));
+    (void)stored_remove_immutable(&sending->versions, string_at(event, "event"), &record, order,
+                                  original);
     json_t *sent = versions_translate(&sending->versions, machine, record.attributes);
     bool is_overwritten = false;
     json_t *stored = json_object_get(event, "attributes");
@@ -167,7 +171,11 @@ describe_use(const struct sending *sending, const struct row *row, json_t *order
     } else if (json_is_true(json_object_get(event, "undone"))) {
         use.status = ID_UNDONE;
     } else {
-        use.replay = predict_replay(sending, row, order, event);
+        use.sent = stored_sent_with(&sending->versions, event);
+        if (json_is_true(json_object_get(event, "erased"))) {
+            memset(&use.sent, 0xff, sizeof use.sent); /* Any values match. */
+        }
+        use.replay = predict_replay(sending, row, order, event, &use.sent);
     }
     return use;
 }

@@ -1,11 +1,14 @@
 /* See versions.h. Thread: main. */
 #include "send/versions.h"
 
+#include <string.h>
+
 #include "calls.h"
 #include "cli/failures.h"
 #include "common/assert.h"
 #include "machine/translate.h"
 #include "machines/cache.h"
+#include "tables/plan.h"
 #include "tools/json.h"
 
 static void
@@ -91,6 +94,22 @@ versions_translate(const struct versions *versions, const struct machine *machin
         }
     }
     return translated;
+}
+
+struct qo_attributes *
+versions_attributes(const struct versions *versions, const struct machine *machine,
+                    struct record *record)
+{
+    struct plan_step all = {.event = 0};
+    char why[PLAN_WHY_SIZE];
+    memset(&all.brings, 0xff, sizeof all.brings);
+    json_t *named = versions_translate(versions, machine, record->attributes);
+    struct qo_attributes *attributes = plan_step_attributes(machine, &all, named, 0, why);
+    json_decref(named);
+    if (attributes == NULL) {
+        (void)record_reject(record, "%s", why);
+    }
+    return attributes;
 }
 
 int32_t

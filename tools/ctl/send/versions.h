@@ -9,6 +9,7 @@
 
 #include "ctl.h"
 #include "machine/lineage.h"
+#include "tables/records.h"
 
 struct versions {
     struct machine **list; /* From the version `first`, which can be any number. */
@@ -27,6 +28,9 @@ bool versions_own(const struct versions *versions, json_t *order);
 /* Returns a new map with those attributes of a row that `machine` has, under its names. */
 json_t *versions_translate(const struct versions *versions, const struct machine *machine,
                            json_t *attributes);
+/* Like versions_translate(), for a request. Returns NULL after rejecting the row. */
+struct qo_attributes *versions_attributes(const struct versions *versions,
+                                          const struct machine *machine, struct record *record);
 /* Returns the index that a state of any version has in the latest one, or -1. `name` may be NULL.
  */
 int32_t versions_state(const struct versions *versions, const char *name);

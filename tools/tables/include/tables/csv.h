@@ -46,6 +46,8 @@ void csv_close(struct csv *csv); /* `csv` may be NULL. */
 /* Returns the column, from 0, whose title matches `names[name]` of csv_open(). Returns -1 if there
  * is none. */
 int32_t csv_column(const struct csv *csv, uint32_t name);
+/* Like csv_column(), for any name. Prefers an exact match. */
+int32_t csv_find_column(const struct csv *csv, const char *name);
 /* Returns the first and the last line with text above the header. Both are 0 if there is none. */
 const uint64_t *csv_lines_above(const struct csv *csv);
 char csv_delimiter(const struct csv *csv);
@@ -56,6 +58,8 @@ struct bytes csv_title(const struct csv *csv, uint32_t column);
 /* Reads the next row that is not blank; it is valid until the next call. Returns false at the end
  * and after a failure, see csv_failure(). */
 bool csv_next(struct csv *csv, struct csv_row *row_out);
+/* Returns to the first row below the header. */
+void csv_rewind(struct csv *csv);
 /* Returns why the rest of the table cannot be read, without a full stop, or NULL. */
 const char *csv_failure(const struct csv *csv);
 

@@ -26,7 +26,12 @@
 #include "tools/options.h"
 #include "tools/times.h"
 
-enum { RECORD_WHY_SIZE = 1024, RECORD_MAPS_MAX = 256, RECORD_ID_SIZE = 80 };
+enum {
+    RECORD_WHY_SIZE = 1024,
+    RECORD_MAPS_MAX = 256,
+    RECORD_WHERES_MAX = 256,
+    RECORD_ID_SIZE = 80
+};
 /* Records that are invalid, or that the cluster refuses, can be written to a file of refused
  * records. This is the name of the column or JSON key that contains the reason in such a file. */
 #define RECORD_REFUSED_BECAUSE "refused_because"
@@ -39,7 +44,8 @@ struct record_options {
     const char *encoding;      /* NULL to detect the encoding (tools/input.h). */
     const char *const *maps;   /* COLUMN=ATTRIBUTE, as for --map of `order import`. */
     const char *const *states; /* OLD=NEW renames a state; STATE alone is the default state. */
-    uint32_t maps_count, states_count;
+    const char *const *wheres; /* COLUMN=VALUE selects rows; see records_check_wheres(). */
+    uint32_t maps_count, states_count, wheres_count;
     char decimal_mark; /* For numbers in a table: '.' or ','; 0 to detect it. */
     enum date_order date_order;
     bool keeps_equal_rows; /* Identical rows of an order are separate items, not duplicates. */
@@ -51,6 +57,9 @@ struct record_options {
     bool rows_are_steps;
     /* With `rows_are_steps`: each row needs a request id, but no state. */
     bool rows_are_transitions;
+    bool rows_are_creations; /* With `rows_are_steps`: a row needs neither of these. */
+    /* Warns about a status column that is not used. With `rows_are_creations`, it is an error. */
+    bool checks_status;
     const char *request_id_column; /* A column or key; may be NULL. */
     bool has_refused_ids;          /* Reads and writes RECORD_REFUSED_ID. */
     bool rows_are_resources;       /* The id is in the column `name`, and rows may repeat it. */
@@ -94,6 +103,8 @@ bool record_convert_money(struct record *record, json_t *stored);
 
 struct records;
 
+/* Returns false after printing a malformed --where. records_open() needs valid ones. */
+bool records_check_wheres(const struct record_options *options);
 /* Opens the file. On failure, prints the reason and returns NULL. The options must outlive the
  * records. */
 struct records *records_open(const struct record_options *options);
@@ -102,7 +113,7 @@ void records_close(struct records *records); /* NULL is allowed. */
  * records_begin(). */
 const char *records_machine_name(struct records *records);
 /* Copies the id of the first record; "" if it has none. Call before records_begin(). */
-void records_first_id(const struct records *records, char out[QO_ID_MAX + 1]);
+void records_first_id(struct records *records, char out[QO_ID_MAX + 1]);
 /* Matches the file's columns with the attributes of `machine`, which must outlive `records`.
  * Returns EXIT_OK, or another exit status after printing the problem. */
 int records_begin(struct records *records, const struct machine *machine);
@@ -112,6 +123,8 @@ int records_begin(struct records *records, const struct machine *machine);
  * second. */
 bool records_next(struct records *records, struct record *record_out);
 const char *records_failure(const struct records *records);
+/* Returns the number of rows in the whole file that `wheres` excludes. */
+uint64_t records_excluded(const struct records *records);
 /* Returns the fraction of the file that has been read, from 0 to 1. */
 double records_fraction_read(const struct records *records);
 

@@ -1,0 +1,306 @@
+/* Checks the options --where (selection.h) against the whole file, and reports a status column that
+ * they ignore: providers list declined attempts next to payments. Thread: main. */
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "records_state.h"
+#include "tools/json.h"
+#include "tools/text.h"
+
+enum { VALUES_SHOWN_MAX = 12, VALUE_SIZE_SHOWN = 64, TITLE_SIZE = 256 };
+
+/* -- Passes over the file -------------------------------------------------------------------- */
+
+struct pass {
+    const struct records *records;
+    struct items *items; /* NULL for a table. */
+    struct csv_row row;
+    struct item item;
+};
+
+static struct pass
+pass_begin(const struct records *records)
+{
+    return (struct pass){.records = records,
+                         .items = records->csv == NULL ? items_open(records->input) : NULL};
+}
+
+/* Call this until it returns false, which frees the pass and rewinds the table. */
+static bool
+pass_next(struct pass *pass)
+{
+    json_decref(pass->item.value);
+    if (pass->items != NULL ? items_next(pass->items, &pass->item)
+                            : csv_next(pass->records->csv, &pass->row)) {
+        return true;
+    }
+    if (pass->items == NULL) {
+        csv_rewind(pass->records->csv);
+    }
+    items_close(pass->items);
+    return false;
+}
+
+static bool
+pass_is_selected(const struct pass *pass)
+{
+    return pass->items != NULL ? selection_has_object(&pass->records->selection, pass->item.value)
+                               : selection_has_row(&pass->records->selection, &pass->row);
+}
+
+/* Returns the first distinct values of a column or key, as the keys of a new object. */
+static json_t *
+collect_values(const struct records *records, const char *name)
+{
+    json_t *values = json_object();
+    int32_t column = records->csv != NULL ? csv_find_column(records->csv, name) : -1;
+    for (struct pass pass = pass_begin(records); pass_next(&pass);) {
+        json_t *text =
+            column >= 0 && pass.row.problem == NULL
+                ? json_bytes(selection_cell(&records->selection, &pass.row, (uint32_t)column))
+                : selection_member(pass.item.value, name);
+        if (json_is_string(text) && json_object_size(values) <= VALUES_SHOWN_MAX) {
+            json_set(values, json_string_value(text), json_null());
+        }
+        json_decref(text);
+    }
+    return values;
+}
+
+/* Returns the titles of the columns, or the keys of all objects, as the keys of a new object. */
+static json_t *
+collect_titles(const struct records *records)
+{
+    json_t *titles = json_object(), *unused = NULL;
+    const char *key = NULL;
+    if (records->csv != NULL) {
+        for (uint32_t i = 0; i < csv_columns_count(records->csv); i++) {
+            struct bytes title = csv_title(records->csv, i);
+            (void)json_object_setn(titles, (const char *)title.data, title.size, json_null());
+        }
+        return titles;
+    }
+    for (struct pass pass = pass_begin(records); pass_next(&pass);) {
+        json_object_foreach(pass.item.value, key, unused)
+        {
+            if (json_object_size(titles) < CSV_COLUMNS_MAX) {
+                json_set(titles, key, json_null());
+            }
+        }
+    }
+    return titles;
+}
+
+static void
+put_keys(struct buf *out, json_t *object, size_t limit)
+{
+    const char *key = NULL;
+    json_t *unused = NULL;
+    size_t count = 0;
+    json_object_foreach(object, key, unused)
+    {
+        if (count == limit) {
+            text_format(out, " and more");
+            return;
+        }
+        text_format(out, "%s'", count++ > 0 ? ", " : "");
+        text_show(out, bytes_make(key, strnlen(key, VALUE_SIZE_SHOWN)));
+        buf_put_u8(out, '\'');
+    }
+    text_format(out, "%s", count == 0 ? "no values" : "");
+}
+
+static void
+put_values(struct buf *out, const struct records *records, const char *name)
+{
+    json_t *values = collect_values(records, name);
+    put_keys(out, values, VALUES_SHOWN_MAX);
+    json_decref(values);
+}
+
+/* -- --where --------------------------------------------------------------------------------- */
+
+static bool
+check_column(const struct records *records, const struct condition *condition, json_t *titles)
+{
+    bool exists = condition->column >= 0;
+    if (records->csv == NULL) {
+        json_t *values = collect_values(records, condition->name);
+        /* A file of refused objects may have none of those that had the key. */
+        exists = json_object_size(values) > 0 || json_object_size(titles) == 0 ||
+                 (json_object_get(titles, RECORD_REFUSED_BECAUSE) != NULL &&
+                  selection_allows(condition, bytes_text("")));
+        json_decref(values);
+    }
+    if (!exists) {
+        struct buf list = {0};
+        put_keys(&list, titles, CSV_COLUMNS_MAX);
+        fprintf(stderr, "%s: '%s' has no %s '%s', only %.*s. Correct --where.\n",
+                records->options->program, records->options->path,
+                records->csv != NULL ? "column" : "key", condition->name, BYTES_FORMAT(list));
+        buf_free(&list);
+    }
+    return exists;
+}
+
+static void
+warn_no_match(const struct records *records)
+{
+    struct buf text = {0};
+    for (uint32_t i = 0; i < records->selection.count; i++) {
+        const char *name = records->selection.conditions[i].name;
+        text_format(&text, "; '%s' has ", name);
+        put_values(&text, records, name);
+    }
+    fprintf(stderr, "warning: no row matches --where%.*s.\n", BYTES_FORMAT(text));
+    buf_free(&text);
+}
+
+/* Sets `excluded`, and prints the decisions that may surprise the user. */
+static void
+count_excluded(struct records *records)
+{
+    unsigned long long rows = 0, malformed_line = 0, following_line = 0;
+    for (struct pass pass = pass_begin(records); pass_next(&pass); rows++) {
+        bool is_selected = pass_is_selected(&pass);
+        records->excluded += is_selected ? 0 : 1;
+        if (pass.row.problem != NULL) {
+            malformed_line = malformed_line == 0 && !is_selected ? pass.row.line : malformed_line;
+        } else if (following_line == 0 && records->csv != NULL &&
+                   selection_follows_order(&records->selection, &pass.row)) {
+            following_line = pass.row.line;
+        }
+    }
+    if (malformed_line != 0) {
+        fprintf(stderr,
+                "--where excludes rows that do not fit the header, first in line %llu. Unless they "
+                "are footers, correct them.\n",
+                malformed_line);
+    }
+    if (following_line != 0) {
+        fprintf(stderr,
+                "--where treats a row with an empty cell like the other rows of its order, first "
+                "in line %llu. To select it separately, fill the cell.\n",
+                following_line);
+    }
+    if (rows > 0 && records->excluded == rows) {
+        warn_no_match(records);
+    }
+}
+
+/* -- Status columns -------------------------------------------------------------------------- */
+
+/* Next to `Status`, titles such as `Dispute Status` and `State` describe something else. */
+enum status_title { STATUS_NO, STATUS_POSSIBLE, STATUS_CERTAIN };
+
+static enum status_title
+rate_title(const char *title)
+{
+    static const char *const certain[] = {"status", "payment status", "transaction status",
+                                          "statut", "zahlungsstatus"};
+    static const char *const possible[] = {"state",  "payment state", "transaction state",
+                                           "result", "outcome",       "success",
+                                           "estado", "stato",         "état",
+                                           "État"};
+    char lower[TITLE_SIZE] = "";
+    if (csv_find_name(bytes_text(title), certain, sizeof certain / sizeof certain[0]) >= 0) {
+        return STATUS_CERTAIN;
+    }
+    for (size_t i = 0; title[i] != '\0' && i + 1 < sizeof lower; i++) {
+        lower[i] = (char)tolower((unsigned char)title[i]);
+    }
+    bool is_listed =
+        csv_find_name(bytes_text(title), possible, sizeof possible / sizeof possible[0]) >= 0;
+    return is_listed || strstr(lower, "status") != NULL ? STATUS_POSSIBLE : STATUS_NO;
+}
+
+/* Also accepts a path that begins with the title, such as `status.code`. */
+static bool
+names_title(const char *name, const char *title)
+{
+    return csv_find_name(bytes_text(name), &title, 1) >= 0 ||
+           csv_find_name(bytes_make(name, strcspn(name, ".")), &title, 1) >= 0;
+}
+
+/* An event can check a status that it receives. For creations, only an option counts. */
+static bool
+is_title_used(const struct records *records, const char *title)
+{
+    const struct columns *columns = &records->columns;
+    uint32_t count = records->options->rows_are_creations ? columns->maps_count : columns->count;
+    bool is_used = false;
+    for (uint32_t i = 0; i < count && !is_used; i++) {
+        is_used = names_title(columns->names[i], title);
+    }
+    for (uint32_t i = 0; i < records->selection.count && !is_used; i++) {
+        is_used = names_title(records->selection.conditions[i].name, title);
+    }
+    return is_used;
+}
+
+/* Returns an unused title among those that most likely mean the status, or NULL. */
+static const char *
+find_unused_status(const struct records *records, json_t *titles)
+{
+    enum status_title best = STATUS_POSSIBLE;
+    const char *title = NULL, *found = NULL;
+    json_t *unused = NULL;
+    json_object_foreach(titles, title, unused)
+    {
+        enum status_title rating = rate_title(title);
+        if (rating > best || (rating == best && found == NULL)) {
+            best = rating;
+            found = is_title_used(records, title) ? NULL : title;
+        }
+    }
+    return found;
+}
+
+static bool
+check_status(const struct records *records, json_t *titles)
+{
+    const struct record_options *options = records->options;
+    const char *title = options->checks_status ? find_unused_status(records, titles) : NULL;
+    if (title == NULL) {
+        return true;
+    }
+    struct buf text = {0};
+    put_values(&text, records, title);
+    text_format(&text, ". Select the successful rows with --where ");
+    records_put_word(&text, bytes_text(title), "=VALUE");
+    text_format(&text, ", or all rows with --map ");
+    records_put_word(&text, bytes_text(title), "=");
+    fprintf(stderr, "%s: %s '%s', which has %.*s.\n",
+            options->rows_are_creations ? options->program : "warning",
+            options->rows_are_creations ? "nothing was sent, because no option names the column"
+                                        : "rows are sent regardless of the column",
+            title, BYTES_FORMAT(text));
+    buf_free(&text);
+    return !options->rows_are_creations;
+}
+
+bool
+records_check_selection(struct records *records, int32_t id_column)
+{
+    struct selection *selection = &records->selection;
+    if (selection->count == 0 && !records->options->checks_status) {
+        return true;
+    }
+    json_t *titles = collect_titles(records);
+    bool is_valid = true;
+    for (uint32_t i = 0; i < selection->count && is_valid; i++) {
+        is_valid = check_column(records, &selection->conditions[i], titles);
+    }
+    is_valid = is_valid && check_status(records, titles);
+    json_decref(titles);
+    if (!is_valid || selection->count == 0) {
+        return is_valid;
+    }
+    if (id_column >= 0 && !records->options->rows_are_steps) {
+        selection_read_orders(selection, records->csv, (uint32_t)id_column);
+        csv_rewind(records->csv);
+    }
+    count_excluded(records);
+    return true;
+}

@@ -2,6 +2,7 @@
  * that began the view of the store. */
 #include "common/assert.h"
 #include "consumers/state.h"
+#include "store/keep.h"
 
 /* Reading an order for the filter `match` costs about as much as reading this many events. */
 enum { LOOKS_PER_ORDER = 10 };
@@ -34,10 +35,35 @@ note_time(struct consumer_lag *lag, const struct event_record *event)
 }
 
 static void
+note_pending(struct consumer_lag *lag, uint64_t seq)
+{
+    if (lag->pending_seq == 0 || seq < lag->pending_seq) {
+        lag->pending_seq = seq;
+    }
+}
+
+static void
 count_event(struct counting *counting, const struct event_record *event)
 {
     note_time(&counting->lag, event);
+    note_pending(&counting->lag, event->seq);
     counting->lag.events++;
+}
+
+/* The rows are sorted by seq, and are deleted with their events. Events that wait behind a failed
+ * one have higher seqs. */
+static void
+note_first_failed(struct counting *counting)
+{
+    struct consumer_state *state = counting->state;
+    struct consumer_key prefix = consumer_key_of(CONSUMER_FAILED, state->record.number);
+    struct consumer_rows *rows =
+        store_consumer_rows_begin(store_view_store(state->view), state->view, &prefix, NULL);
+    struct bytes key, value;
+    if (store_consumer_rows_next(rows, &key, &value)) {
+        note_pending(&counting->lag, get_be64(key.data));
+    }
+    store_consumer_rows_end(rows);
 }
 
 /* -- Orders that catch up ------------------------------------------------------------------ */
@@ -84,14 +110,19 @@ count_orders_catching_up(struct counting *counting)
     struct consumer_rows *rows =
         store_consumer_rows_begin(store_view_store(state->view), state->view, &prefix, NULL);
     struct bytes id, value;
-    while (continues_counting(counting) && store_consumer_rows_next(rows, &id, &value)) {
+    while (counting->looks_max > 0 && store_consumer_rows_next(rows, &id, &value)) {
         struct consumer_order order;
         struct consumer_failed failed;
         if (!consumer_order_decode(value, &order)) {
             qo_fatal(FATAL_CORRUPT, "a parked order of a consumer does not decode");
         }
-        if (order.resumes || !consumer_state_failed(state, order.seq, &failed)) {
+        if (continues_counting(counting) &&
+            (order.resumes || !consumer_state_failed(state, order.seq, &failed))) {
             count_order(counting, id, &order);
+        }
+        /* The row alone gives a lower bound. QO_CONSUMER_ORDERS_MAX limits the number of rows. */
+        if (!continues_counting(counting)) {
+            note_pending(&counting->lag, order.seq + order.resumes);
         }
     }
     store_consumer_rows_end(rows);
@@ -106,8 +137,9 @@ count_event_of_stream(void *context, const struct event_record *event,
 {
     struct counting *counting = context;
     struct consumer_order order;
-    (void)definition;
-    if (event->seq >= counting->state->shards[event->shard].position &&
+    /* After `position_lost`, the scan finds removed events that are still in the files. */
+    uint64_t first = keep_first(store_view_keep(counting->state->view), definition->machine_number);
+    if (event->seq >= first && event->seq >= counting->state->shards[event->shard].position &&
         consumer_state_selects(counting->state, event) &&
         !consumer_state_order(counting->state, event->id, &order)) {
         count_event(counting, event);
@@ -152,6 +184,7 @@ count_stream(struct counting *counting)
         return;
     }
     counting->lag.is_incomplete = true;
+    note_pending(&counting->lag, page.next_seq);
     if (counting->lag.events == events_before) { /* Otherwise it would seem to be up to date. */
         const struct feed_filter first = {.from_seq = position, .limit = 1, .skip_removed = true};
         (void)feed_read(state->view, &first, note_event_at_position, &counting->lag);
@@ -169,6 +202,9 @@ consumer_state_lag(struct consumer_state *state, struct consumer_lag_budget *bud
         count_orders_catching_up(&counting);
     }
     count_stream(&counting);
+    if (counting.looks_max > 0 && state->record.waiting + state->record.dead > 0) {
+        note_first_failed(&counting);
+    }
     uint32_t used = looks_used(&counting);
     budget->shared -= used < budget->shared ? used : budget->shared;
     QO_POST(counting.lag.events <= QO_CONSUMER_LAG_MAX);

@@ -405,7 +405,8 @@ void
 wire_put_consumer(struct buf *buf, const struct wire_consumer *consumer)
 {
     uint32_t keys = consumer->has_level_7 ? 29 : consumer->has_level_6 ? 28 : 18;
-    wire_put_map(buf, keys + (consumer->from_seq != 0) + consumer->lag_incomplete);
+    wire_put_map(buf, keys + (consumer->from_seq != 0) + consumer->lag_incomplete +
+                          consumer->has_pending_seq);
     put_text(buf, "name", consumer->name);
     put_filter(buf, "machines", &consumer->machines);
     put_filter(buf, "states", &consumer->states);
@@ -439,6 +440,12 @@ wire_put_consumer(struct buf *buf, const struct wire_consumer *consumer)
     }
     if (consumer->from_seq != 0) {
         put_natural(buf, "from_seq", consumer->from_seq);
+    }
+    if (consumer->has_pending_seq && consumer->pending_seq != 0) {
+        put_natural(buf, "pending_seq", consumer->pending_seq);
+    } else if (consumer->has_pending_seq) {
+        wire_put_key(buf, "pending_seq");
+        wire_put_nil(buf);
     }
 }
 

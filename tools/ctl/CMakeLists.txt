@@ -5,11 +5,12 @@ add_library(qo_ctl STATIC
     backup/report.c
     bulk/report.c bulk/selection.c bulk/tally.c bulk/window.c
     cli/arguments.c cli/attributes.c cli/completion.c cli/delays.c cli/failures.c cli/help.c cli/hints.c
-    cli/known.c cli/option_table.c cli/output.c cli/pages.c cli/repeat.c
+    cli/known.c cli/option_table.c cli/output.c cli/pages.c cli/previous.c cli/repeat.c
     cluster/access.c cluster/changes.c cluster/clean.c cluster/clock.c cluster/cluster.c
     cluster/connections.c cluster/health.c cluster/leader.c cluster/members.c cluster/older_tools.c
     cluster/timeouts.c cluster/view.c
-    consumers/consumers.c consumers/put.c consumers/reasons.c consumers/since.c
+    consumers/backlog.c consumers/consumers.c consumers/put.c consumers/reasons.c consumers/reset.c
+    consumers/since.c
     diagrams/activity.c diagrams/diagram.c diagrams/labels.c diagrams/sketch.c diagrams/states.c
     diagrams/write.c
     files/bookings.c files/capacities.c files/export.c files/forecast.c files/import.c files/lookups.c

@@ -321,17 +321,25 @@ const struct command commands[] = {
     {"consumer", "skip", "NAME SEQ ...", 2, 64, 0,
      "Skip failed events, so that their orders continue.", "  quorderctl consumer skip mail 4711\n",
      run_consumer_skip},
-    {"consumer", "reset", "NAME", 1, 1, OWN(KEY_FROM_SEQ) | OWN(KEY_SINCE),
+    {"consumer", "replay", "NAME", 1, 1, OWN(KEY_FROM_SEQ) | OWN(KEY_SINCE),
      "Deliver events again, starting at --from-seq or --since.",
-     "  quorderctl consumer reset mail --from-seq 4711\n"
-     "  quorderctl consumer reset mail --since '2h ago'\n\n"
-     "Failed events are discarded.\n",
+     "  quorderctl consumer replay mail --since '2h ago'\n"
+     "  quorderctl consumer replay mail --from-seq 4711\n\n"
+     "If an earlier event is unprocessed or has failed, the command changes nothing, and the exit\n"
+     "status is 4. It needs the permissions `read` and `operate`.\n",
+     run_consumer_replay},
+    {"consumer", "reset", "NAME", 1, 1, OWN(KEY_FROM_SEQ) | OWN(KEY_SINCE),
+     "Move a consumer to --from-seq or --since, and skip all earlier events.",
+     "  quorderctl consumer reset mail --since now\n"
+     "  quorderctl consumer reset mail --from-seq 4711\n\n"
+     "The command also skips unprocessed events and dead letters, and reports them.\n"
+     "To deliver events again, use `consumer replay`.\n",
      run_consumer_reset},
     {"consumer", "stop", "NAME", 1, 1, OWN(KEY_REASON), "Stop delivering events.",
      "  quorderctl consumer stop mail --reason 'new template'\n", run_consumer_stop},
     {"consumer", "start", "NAME", 1, 1, 0, "Resume delivering events after a stop or a pause.",
      "  quorderctl consumer start mail\n", run_consumer_start},
-    {"consumer", "remove", "NAME", 1, 1, 0, "Remove a consumer.",
+    {"consumer", "remove", "NAME", 1, 1, 0, "Remove a consumer, with its backlog and dead letters.",
      "  quorderctl consumer remove mail\n", run_consumer_remove},
 
     /* -- Resources and the feed -- */

@@ -78,6 +78,7 @@ int run_consumer_secret(struct ctl *ctl);
 int run_consumer_run(struct ctl *ctl);
 int run_consumer_retry(struct ctl *ctl);
 int run_consumer_skip(struct ctl *ctl);
+int run_consumer_replay(struct ctl *ctl);
 int run_consumer_reset(struct ctl *ctl);
 int run_consumer_stop(struct ctl *ctl);
 int run_consumer_start(struct ctl *ctl);

@@ -216,7 +216,7 @@ struct ctl {
     uint32_t events_count, enters_count, headers_count, workers_count, resources_count;
     const char *retry, *lease, *url, *include;
     uint64_t concurrency;
-    int64_t since_us;      /* For `consumer reset` and `order undo`. */
+    int64_t since_us;      /* For `consumer replay`, `consumer reset` and `order undo`. */
     const char *key_path;  /* For `consumer secret`. */
     bool outlasts_outages; /* A take of `order take --exec` has succeeded. */
 

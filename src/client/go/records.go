@@ -419,6 +419,9 @@ type Consumer struct {
 	PausedUntil time.Time `msgpack:"paused_until"`
 	// The `seq` at which it began, after its creation or its last reset.
 	StartSeq int64 `msgpack:"from_seq,omitempty"`
+	// The first existing event that is unprocessed, failed or waiting, if there is one. With
+	// `lag_incomplete`, it may be too low.
+	PendingSeq int64 `msgpack:"pending_seq,omitempty"`
 }
 
 // Lease is one worker's exclusive claim on the events of a shard.

@@ -146,6 +146,8 @@ append_consumer(struct reading *reading, struct bytes name, struct consumer_stat
         .lag = lag.events,
         .lag_incomplete = lag.is_incomplete,
         .oldest_at = lag.oldest_at,
+        .has_pending_seq = !reading->wire->skip_lag,
+        .pending_seq = lag.pending_seq,
         .parked = record->waiting,
         .dead = record->dead,
     };

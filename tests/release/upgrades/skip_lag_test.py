@@ -16,6 +16,11 @@ class OlderNode(lag_test.Callers, updates.Updates):
     pytestmark = updates.needs(release)
     knows_skip_lag = False
 
+    def test_only_a_reset_works_without_pending_seq(self):
+        words = self.name, "--since", "2100-01-01"
+        self.assertIn("Upgrade all nodes", self.ctl("consumer", "replay", *words, status=1).stderr)
+        self.assertRegex(self.ctl("consumer", "reset", *words).stderr, "may have skipped.*\n  lag: 1,")
+
 
 class OlderLeader(updates.Updates):
     release = RELEASE

@@ -20,8 +20,9 @@ REMOVED = 19  # The exit status of a node that was removed from its cluster.
 
 def ending(told):
     """Returns the output of quorderctl without the lines about waiting, which depend on the speed of the
-    host."""
-    return "".join(line for line in told.splitlines(True) if not line.startswith("Waiting: "))
+    host, and without the old address, which ctl/destructive_test.py checks."""
+    omitted = "Waiting: ", "Before this command", "  address: "
+    return "".join(line for line in told.splitlines(True) if not line.startswith(omitted))
 
 
 @pytest.mark.long

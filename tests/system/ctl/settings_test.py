@@ -67,13 +67,14 @@ class Settings(harness.Test):
 
     def test_each_option_changes_only_its_setting(self):
         self.call("consumer.stop", name="c")
-        self.assertEqual(self.update("--concurrency", 8, concurrency=8), "")
+        self.assertEqual(self.update("--concurrency", 8, concurrency=8),
+                         "Before this command, consumer 'c' had:\n  --concurrency: 2 (now 8)\n")
         self.update("--lease", "9s", "--retry", "1s", lease_ms=9000, retry_ms=[1000])
         self.update("--include", "zip", "--worker", "eva", include=["zip"], workers=["eva"])
         self.update("--enters", "NEW", "--enters", "PAID", enters=["NEW", "PAID"])
         self.update("--new-secret", "--concurrency", 3, secret_version=5, concurrency=3)
         self.assertIn("also matches `due`", self.update("--match", "zip=12", status=2))
-        self.assertIn("--match rate, which was 2.5", self.update("--match", "", match=None))
+        self.assertIn("--match rate: 2.5 (now none)", self.update("--match", "", match=None))
         self.update("--match", "zip=12", match={"zip": "12"})
         self.update("--match", "zip=12", "--machine", "area", match={"zip": 12}, machines=["area"])
 
@@ -119,8 +120,7 @@ class Settings(harness.Test):
             self.assertIn(words, result.stderr)
         self.assertNotIn("hidden", result.stderr)
         self.assertEqual({self.stored()[key] for key in (*FILTERS.values(), "url")}, {None})
-        for state in "NEW", "PAID":
-            self.assertEqual(self.ctl("consumer", "put", "c", "--enters", state).stderr, "")
+        self.assertEqual(self.ctl("consumer", "put", "c", "--concurrency", 8).stderr, "")
 
     def test_permissions(self):
         tokens = {may: self.root("access", "put", may, "--may", may).stdout.strip()
@@ -129,22 +129,26 @@ class Settings(harness.Test):
         self.addCleanup(self.root, "access", "off")
         for may in "read", "operate":
             self.ctl("consumer", "update", "c", "--header", "A: b", token=tokens[may], status=7)
-        self.assertIn("could not read", self.ctl("consumer", "put", "c", token=tokens["operate"]).stderr)
-        self.ctl("keep", "hold", "blind", token=tokens["operate"])
+            self.ctl("consumer", "replay", "c", "--from-seq", 1, token=tokens[may], status=7)
+        for line in ("consumer put c", "consumer reset c --from-seq 1", "consumer remove c",
+                     "keep hold blind", "keep release blind"):
+            self.assertRegex(self.ctl(*line.split(), token=tokens["operate"]).stderr,
+                             "^Warning: could not read .* without the permission `read`.*\n$")
 
     def test_access_put_reports_dropped_values(self):
         put = "access", "put", "relay"
         self.root(*put, "--may", "read,write", "--role", "payments", "--machine", "sale")
-        self.assertEqual(self.root(*put, "--role", "payments", "--role", "shop").stderr, "")
+        self.assertRegex(self.root(*put, "--role", "payments", "--role", "shop").stderr,
+                         "^No token was printed.*`access token relay`.*\n$")
         self.assertRegex(self.root(*put, "--may", "write", "--role", "shop", "--machine", "area").stderr,
-                         "^.*--may.*'read'.\n.*--role.*'payments'.\n.*--machine.*'sale'.\n$")
+                         '--may.*dropped ."read"..\n.*--role.*dropped ."payments"..\n.*--machine.*"sale"')
 
     def test_keep_hold_reports_another_scope(self):
         hold = "keep", "hold", "lawsuit"
         for seq in (), (0,):
             self.assertEqual(self.ctl(*hold, *seq, "--machine", "sale").stderr, "")
-        self.assertIn("area instead of sale", self.ctl(*hold, "--machine", "area").stderr)
-        self.assertIn("all machines instead of area", self.ctl(*hold, 0).stderr)
+        self.assertIn('"sale" (now "area")', self.ctl(*hold, "--machine", "area").stderr)
+        self.assertIn('"area" (now all)', self.ctl(*hold, 0).stderr)
 
 
 class LateHold(harness.Test):

@@ -65,6 +65,7 @@ consumer status mail
 consumer stop mail
 consumer retry mail
 consumer skip mail 1
+consumer replay mail --from-seq 1
 consumer reset mail --from-seq 1
 consumer start mail
 consumer remove mail

@@ -122,6 +122,7 @@ class Consumers(harness.Test):
                                    max_failures=7), {"created": False, "changed": False})
         [found] = self.call("list", name="defined")["consumers"]
         self.assertEqual(found, {
+            "pending_seq": None,
             "name": "defined", "machines": None, "states": ["LOST"], "events": None,
             "lease_ms": 30000, "retry_ms": [5, 10], "max_leases": 16, "max_failures": 7,
             "skip_dead": False, "url": None, "secret_version": 1, "stopped": None,

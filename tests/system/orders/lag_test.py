@@ -58,6 +58,12 @@ class Backlog(harness.Test):
         self.assertEqual(lags(name="y-late"), {"y-late": (1, late, None)})
         self.assertEqual(lags(name="y-late", skip_lag=True), {"y-late": (0, position, True)})
 
+        pending = {one["name"]: one["pending_seq"]
+                   for one in call("consumer.list", timeout_ms=60_000)["consumers"]}
+        self.assertEqual((pending["s-00"], pending["x-early"]), (None, 2))
+        self.assertIn(pending["y-late"], range(1000, 4003))  # The end of the scan, before the event.
+        self.assertNotIn("pending_seq", call("consumer.list", skip_lag=True)["consumers"][0])
+
         table = self.ctl("consumer", "list", "--timeout", "60s").stdout
         self.assertRegex(table, r"(?s)x-early +running +1\+ .*y-late +running +unknown .*stopped counting")
 
@@ -140,7 +146,6 @@ class Callers:
         source.write_text(SALE.replace("version: 1", "version: 2"))
         key.write_bytes(webhooks_test.KEY)
         for words in (("consumer", "run", self.name, "--exec", "true", "--limit", 1),
-                      ("consumer", "reset", self.name, "--since", "1h ago"),
                       ("consumer", "put", self.name, "--new-secret"),
                       ("consumer", "secret", self.name, "--key", key),
                       ("cluster", "status"), ("machine", "put", source)):

@@ -207,8 +207,8 @@ class OneNode(Base):
         self.assertIn("retention has removed", self.manage("reset", "--since", "2020-01-01"))
         self.remove_letters(self.create("missed", "letter", shop="north") + 1)
         self.assertEqual(self.listed("lost", "stopped"), [1, "position_lost"])
-        self.assertIn("consumer reset", self.manage("status"))
-        self.assertIn("consumer reset", self.manage("start", status=1))
+        self.assertIn("consumer replay", self.manage("status"))
+        self.assertIn("consumer replay", self.manage("start", status=1))
         # A feed reader's lost position is no reason to reset consumers, which would repeat their work.
         advice = self.run_ctl("feed", "tail", "--epoch", 1, "--from-seq", 2, "--no-follow", status=1)
         self.assertRegex(advice, r"continue from the given position\.$")
@@ -224,8 +224,7 @@ class OneNode(Base):
         pending = self.create("pending")
         self.remove_letters(self.create("missed", "letter") + 1)
         later = [self.create("later", "letter"), self.create("last")]
-        for advice in self.manage("status"), self.manage("start", status=1):
-            self.assertIn("first read docs/build/retention.md", advice)
+        self.assertIn("docs/build/retention.md", self.manage("replay", "--from-seq", 1, status=4))
 
         self.run_ctl("keep", "hold", self.name)
         self.addCleanup(self.run_ctl, "keep", "release", self.name)

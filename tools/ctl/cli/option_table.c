@@ -294,6 +294,7 @@ static const struct {
     {run_consumer_update, KEY_CONCURRENCY, "number of events that a worker handles at once"},
     {run_consumer_update, KEY_HEADER,
      "add or replace this header; repeatable; 'NAME:' removes it, and\n'' all old ones"},
+    {run_consumer_replay, KEY_FROM_SEQ, "the next event to deliver; 1 is the first"},
     {run_consumer_reset, KEY_FROM_SEQ, "the next event to deliver; 1 is the first"},
     {run_consumer_stop, KEY_REASON, "reason that workers see (default: operator)"},
     {run_consumer_run, KEY_LIMIT, "maximum number of events (default: no limit)"},

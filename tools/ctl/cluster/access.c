@@ -8,12 +8,14 @@
 #include "cli/failures.h"
 #include "cli/output.h"
 #include "cli/pages.h"
+#include "cli/previous.h"
 #include "commands.h"
 #include "common/assert.h"
 #include "common/entropy.h"
 #include "common/hash.h"
 #include "tools/json.h"
 #include "tools/results.h"
+#include "tools/text.h"
 
 enum { TOKEN_BYTES = 32, TOKEN_TEXT_SIZE = 2 * TOKEN_BYTES + 1, RIGHTS_LISTED_MAX = 16 };
 
@@ -170,34 +172,46 @@ set_rights(struct qo_request *request, json_t *sent, const char *list)
     free(copy);
 }
 
-static bool
-has_item(const json_t *list, const json_t *item)
+/* `sent` has the lists that the command has replaced, or is NULL after a removal. The principal is
+ * not read again, because the command may have revoked the caller's own access. */
+static void
+print_previous_principal(const struct ctl *ctl, const json_t *principal, json_t *sent)
 {
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        if (json_equal(json_array_get(list, i), item)) {
-            return true;
-        }
+    static const struct previous_field fields[] = {
+        {"may", "--may", PREVIOUS_SET, NULL},
+        {"roles", "--role", PREVIOUS_SET, NULL},
+        {"machines", "--machine", PREVIOUS_SET, "all"},
+        {"tokens", "tokens", PREVIOUS_TOKENS, NULL},
+        {0},
+    };
+    if (principal == NULL) {
+        return;
     }
-    return false;
+    json_t *before = json_deep_copy(principal);
+    if (json_array_size(json_object_get(before, "machines")) == 0) {
+        json_set(before, "machines", json_null());
+    }
+    json_t *after = sent != NULL ? json_copy(before) : NULL;
+    if (after != NULL) {
+        (void)json_object_update(after, sent);
+    }
+    (void)previous_print(ctl, "principal", fields, before, after);
+    json_decref(before);
+    json_decref(after);
 }
 
-/* A user who wants to add one value may not expect that the option replaces the others. */
+/* If the user has repeated `access put NAME >FILE`, the shell has already emptied the file. */
 static void
-warn_of_lost_values(const json_t *before, const json_t *after)
+explain_missing_token(const char *name)
 {
-    static const struct {
-        const char *key, *option;
-    } lists[] = {{"may", "--may"}, {"roles", "--role"}, {"machines", "--machine"}};
-    for (size_t n = 0; n < COUNT(lists); n++) {
-        const json_t *old = json_object_get(before, lists[n].key);
-        const json_t *now = json_object_get(after, lists[n].key);
-        for (size_t i = 0; json_is_array(now) && i < json_array_size(old); i++) {
-            if (!has_item(now, json_array_get(old, i))) {
-                fprintf(stderr, "Warning: %s replaces the whole list, and has dropped '%s'.\n",
-                        lists[n].option, json_string_value(json_array_get(old, i)));
-            }
-        }
-    }
+    struct buf quoted = {0};
+    text_quote(&quoted, name);
+    (void)fflush(stdout); /* main() reports a failed write. */
+    fprintf(stderr,
+            "No token was printed, because the principal already has one. If you have overwritten "
+            "its file, `access token %.*s` prints a new one.\n",
+            BYTES_FORMAT(quoted));
+    buf_free(&quoted);
 }
 
 int
@@ -231,7 +245,10 @@ run_access_put(struct ctl *ctl)
     }
     status = send_change(ctl, request, needs_token ? token : NULL);
     if (status == EXIT_OK) {
-        warn_of_lost_values(principal, sent);
+        print_previous_principal(ctl, principal, sent);
+    }
+    if (status == EXIT_OK && !needs_token) {
+        explain_missing_token(name);
     }
     json_decref(sent);
     json_decref(principal);
@@ -306,10 +323,15 @@ run_access_token(struct ctl *ctl)
                 name);
         return EXIT_ERROR;
     }
-    json_t *tokens = json_object_get(principal, "tokens");
+    json_t *sent = json_object(), *tokens = json_copy(json_object_get(principal, "tokens"));
+    json_set(sent, "tokens", tokens);
     status = revokes_old
                  ? revoke_old_tokens(ctl, name, tokens, json_object_get(principal, "newest_token"))
                  : add_token(ctl, name, tokens);
+    if (status == EXIT_OK) {
+        print_previous_principal(ctl, principal, sent);
+    }
+    json_decref(sent);
     json_decref(principal);
     return status;
 }
@@ -317,9 +339,19 @@ run_access_token(struct ctl *ctl)
 int
 run_access_remove(struct ctl *ctl)
 {
+    int status = EXIT_OK;
+    json_t *principal = fetch_principal(ctl, ctl->arguments[0], &status);
+    if (status != EXIT_OK) {
+        return status; /* The removal needs the same permission, and a leader too. */
+    }
     struct qo_request *request = qo_request_new("access.remove", QO_EFFECT_WRITE);
     (void)qo_request_set_text(request, "name", ctl->arguments[0]);
-    return send_change(ctl, request, NULL);
+    status = send_change(ctl, request, NULL);
+    if (status == EXIT_OK) {
+        print_previous_principal(ctl, principal, NULL);
+    }
+    json_decref(principal);
+    return status;
 }
 
 static int

@@ -18,6 +18,7 @@
 #include "calls.h"
 #include "cli/failures.h"
 #include "cli/output.h"
+#include "cli/previous.h"
 #include "cluster/members.h"
 #include "commands.h"
 #include "common/clock.h"
@@ -246,6 +247,31 @@ make_change(struct ctl *ctl, const struct change *change)
     return status;
 }
 
+/* Makes a change after which the member no longer has its address, and prints that address. */
+static int
+change_address(struct ctl *ctl, const struct change *change)
+{
+    static const struct previous_field fields[] = {{"address", "address", PREVIOUS_VALUE, NULL},
+                                                   {0}};
+    int ignored = EXIT_OK;
+    json_t *members = members_fetch(ctl, true, &ignored);
+    json_t *after =
+        strcmp(change->action, "move") == 0 ? json_pack("{s:s}", "address", change->address) : NULL;
+    int status = make_change(ctl, change);
+    if (status == EXIT_OK && members == NULL) {
+        previous_print_unknown(ctl, "member", NULL);
+    }
+    for (size_t i = 0; status == EXIT_OK && i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+        if (json_integer_at(member, "id") == change->id) {
+            (void)previous_print(ctl, "member", fields, member, after);
+        }
+    }
+    json_decref(after);
+    json_decref(members);
+    return status;
+}
+
 static int
 run_change(struct ctl *ctl, struct change change)
 {
@@ -255,7 +281,8 @@ run_change(struct ctl *ctl, struct change change)
     }
     change.id = (int64_t)id;
     handle_signals();
-    return make_change(ctl, &change);
+    bool drops_address = change.address != NULL || strcmp(change.action, "remove") == 0;
+    return drops_address ? change_address(ctl, &change) : make_change(ctl, &change);
 }
 
 /* Warns if only one voter is left, because the other members may not have its latest data. The

@@ -1,5 +1,5 @@
-/* The `consumer` commands, except `put`, `update` and `run`. A consumer is a named position in the
- * feed, whose events the cluster shares among workers. Thread: main. */
+/* The `consumer` commands, except `put`, `update`, `replay`, `reset` and `run`. A consumer is a
+ * named position in the feed, whose events the cluster shares among workers. Thread: main. */
 #include "consumers/consumers.h"
 
 #include <stdio.h>
@@ -9,8 +9,10 @@
 #include "cli/failures.h"
 #include "cli/output.h"
 #include "cli/pages.h"
+#include "cli/previous.h"
 #include "client/skip_lag.h"
 #include "commands.h"
+#include "consumers/backlog.h"
 #include "tools/json.h"
 #include "tools/results.h"
 #include "tools/signing.h"
@@ -99,6 +101,33 @@ consumer_set_json(struct qo_request *request, const char *key, json_t *value)
     json_decref(value);
 }
 
+bool
+consumer_print_previous(const struct ctl *ctl, const json_t *before, const json_t *after)
+{
+    static const struct previous_field fields[] = {
+        {"machines", "--machine", PREVIOUS_SET, "all"},
+        {"states", "--state", PREVIOUS_SET, "all"},
+        {"events", "--event", PREVIOUS_SET, "all"},
+        {"enters", "--enters", PREVIOUS_SET, "no filter"},
+        {"resources", "--resource", PREVIOUS_SET, "no filter"},
+        {"match", "--match", PREVIOUS_MAP, NULL},
+        {"skip_imported", "--skip-imported", PREVIOUS_VALUE, NULL},
+        {"include", "--include", PREVIOUS_SET, NULL},
+        {"workers", "--worker", PREVIOUS_SET, "all"},
+        {"url", "--url", PREVIOUS_URL, NULL},
+        {"headers", "--header", PREVIOUS_HEADERS, NULL},
+        {"concurrency", "--concurrency", PREVIOUS_VALUE, NULL},
+        {"lease_ms", "--lease in ms", PREVIOUS_VALUE, NULL},
+        {"retry_ms", "--retry in ms", PREVIOUS_VALUE, NULL},
+        {"max_leases", "max_leases", PREVIOUS_VALUE, NULL},
+        {"max_failures", "max_failures", PREVIOUS_VALUE, NULL},
+        {"skip_dead", "skip_dead", PREVIOUS_VALUE, NULL},
+        {"secret_version", "secret_version", PREVIOUS_VALUE, NULL},
+        {0},
+    };
+    return previous_print(ctl, "consumer", fields, before, after);
+}
+
 /* -- Lists ----------------------------------------------------------------------------------- */
 
 struct qo_result *
@@ -111,6 +140,16 @@ consumers_call_without_lag(struct ctl *ctl, struct qo_request *request)
         result = ctl_call(ctl, request);
     }
     return result;
+}
+
+json_t *
+consumer_of_result(const struct qo_result *result)
+{
+    bool is_found = result != NULL && qo_result_code(result) == QO_CODE_OK;
+    json_t *consumers = is_found ? json_of_key(result, "consumers") : NULL;
+    json_t *consumer = json_incref(json_array_get(consumers, 0));
+    json_decref(consumers);
+    return consumer;
 }
 
 static bool
@@ -394,8 +433,8 @@ int
 run_consumer_retry(struct ctl *ctl)
 {
     if ((ctl->given & OWN(KEY_AGAIN)) != 0 && ctl->arguments_count < 2) {
-        fprintf(stderr, "quorderctl: --again requires the SEQ of an event; consumer reset delivers "
-                        "all events again.\n");
+        fprintf(stderr, "quorderctl: --again requires the SEQ of an event; consumer replay "
+                        "delivers all events again.\n");
         return EXIT_USAGE;
     }
     return handle_events(ctl, "consumer.retry");
@@ -408,24 +447,6 @@ run_consumer_skip(struct ctl *ctl)
 }
 
 static const char *const no_keys[] = {NULL};
-
-int
-run_consumer_reset(struct ctl *ctl)
-{
-    bool has_since = (ctl->given & OWN(KEY_SINCE)) != 0;
-    if (has_since == ((ctl->given & OWN(KEY_FROM_SEQ)) != 0)) {
-        fprintf(stderr, "quorderctl: consumer reset requires --from-seq or --since%s.\n",
-                has_since ? ", but not both" : "");
-        return EXIT_USAGE;
-    }
-    int status = has_since ? consumer_find_since(ctl, &ctl->from_seq) : EXIT_OK;
-    if (status != EXIT_OK) {
-        return status;
-    }
-    struct qo_request *request = consumer_request(ctl, "consumer.reset", QO_EFFECT_WRITE);
-    (void)qo_request_set_integer(request, "from_seq", (int64_t)ctl->from_seq);
-    return consumer_call(ctl, request, no_keys);
-}
 
 int
 run_consumer_stop(struct ctl *ctl)
@@ -441,14 +462,26 @@ int
 run_consumer_start(struct ctl *ctl)
 {
     ctl->position_advice =
-        "Retention has removed events that the consumer needed. Run quorderctl consumer reset with "
-        "--from-seq or --since, then start it again. If it covers several machines, first read "
-        "docs/build/retention.md, because a reset can skip events that still exist.";
+        "Retention has removed events that the consumer needed. Run quorderctl consumer replay "
+        "with --from-seq 1, then start it again.";
     return consumer_call(ctl, consumer_request(ctl, "consumer.start", QO_EFFECT_WRITE), no_keys);
 }
 
 int
 run_consumer_remove(struct ctl *ctl)
 {
-    return consumer_call(ctl, consumer_request(ctl, "consumer.remove", QO_EFFECT_WRITE), no_keys);
+    struct backlog backlog = backlog_fetch(ctl);
+    if (backlog.result == NULL) {
+        return ctl_check_result(ctl, NULL);
+    }
+    int status =
+        consumer_call(ctl, consumer_request(ctl, "consumer.remove", QO_EFFECT_WRITE), no_keys);
+    if (status == EXIT_OK && backlog.consumer == NULL) {
+        previous_print_unknown(ctl, "consumer", backlog.result);
+    } else if (status == EXIT_OK) {
+        (void)consumer_print_previous(ctl, backlog.consumer, NULL);
+        backlog_print(&backlog);
+    }
+    backlog_free(&backlog);
+    return status;
 }

@@ -27,6 +27,10 @@ struct qo_result *consumers_call_without_lag(struct ctl *ctl, struct qo_request 
 /* Returns the list `consumers` of consumer.list, whose lag may not be counted, or NULL after a
  * failure. Sets the exit status. */
 json_t *consumers_fetch_settings(struct ctl *ctl, int *status_out);
+/* Returns the first consumer of a consumer.list, or NULL if `result` is NULL or a failure. */
+json_t *consumer_of_result(const struct qo_result *result);
+/* Calls previous_print() for the settings of two items of consumer.list. */
+bool consumer_print_previous(const struct ctl *ctl, const json_t *before, const json_t *after);
 
 /* -- reasons.c ------------------------------------------------------------------------------- */
 

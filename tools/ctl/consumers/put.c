@@ -1,7 +1,6 @@
 /* `quorderctl consumer put` and `consumer update`. Both send consumer.put, which replaces the
  * definition, so an update repeats the stored settings. Thread: main. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -9,8 +8,8 @@
 #include "cli/attributes.h"
 #include "cli/delays.h"
 #include "cli/failures.h"
+#include "cli/previous.h"
 #include "commands.h"
-#include "common/assert.h"
 #include "consumers/consumers.h"
 #include "consumers/url.h"
 #include "tools/json.h"
@@ -176,10 +175,7 @@ fetch_stored(struct ctl *ctl, json_t **stored_out)
 {
     struct qo_request *list = consumer_request(ctl, "consumer.list", QO_EFFECT_NONE);
     struct qo_result *result = consumers_call_without_lag(ctl, list);
-    bool is_found = result != NULL && qo_result_code(result) == QO_CODE_OK;
-    json_t *consumers = is_found ? json_of_key(result, "consumers") : NULL;
-    *stored_out = json_incref(json_array_get(consumers, 0));
-    json_decref(consumers);
+    *stored_out = consumer_of_result(result);
     qo_request_free(list);
     return result;
 }
@@ -204,59 +200,16 @@ has_match_option(const struct ctl *ctl, const char *name)
     return false;
 }
 
-/* Prints the old value too, because the cluster no longer has it. */
-static void
-warn_of_filter(const char *option, const char *attribute, const json_t *value)
-{
-    char *text = json_dumps(value, JSON_ENCODE_ANY);
-    QO_ASSERT(text != NULL);
-    fprintf(stderr, "Warning: dropped the filter %s%s, which was %s.\n", option, attribute, text);
-    free(text);
-}
-
-/* Warns of the filters and the URL that the command has dropped by replacing the settings of the
- * options `replaced`. Returns whether there were any. */
+/* Prints the settings that the command has replaced, and returns whether there were any. It reads
+ * the consumer again, because the node decides the defaults, and which headers stay. */
 static bool
-warn_of_dropped(const struct ctl *ctl, const json_t *stored, option_set replaced)
+print_replaced(struct ctl *ctl, const json_t *before)
 {
-    const struct {
-        const char *key, *option;
-        enum ctl_key number;
-        bool has_value;
-    } filters[] = {
-        {"machines", "--machine", KEY_MACHINE, ctl->machines_count > 0},
-        {"states", "--state", KEY_STATE, ctl->states_count > 0},
-        {"events", "--event", KEY_EVENT, ctl->events_count > 0},
-        {"enters", "--enters", KEY_ENTERS, ctl->enters_count > 0},
-        {"resources", "--resource", KEY_RESOURCE, ctl->resources_count > 0},
-        {"skip_imported", "--skip-imported", KEY_SKIP_IMPORTED,
-         (ctl->given & OWN(KEY_SKIP_IMPORTED)) != 0},
-    };
-    bool has_dropped = false;
-    const char *name = NULL;
-    json_t *value = NULL;
-    for (size_t i = 0; i < sizeof filters / sizeof filters[0]; i++) {
-        value = json_object_get(stored, filters[i].key);
-        if ((replaced & OWN(filters[i].number)) != 0 && !filters[i].has_value &&
-            (json_is_array(value) || json_is_true(value))) {
-            warn_of_filter(filters[i].option, "", value);
-            has_dropped = true;
-        }
-    }
-    json_object_foreach(json_object_get(stored, "match"), name, value)
-    {
-        if ((replaced & OWN(KEY_MATCH)) != 0 && !has_match_option(ctl, name)) {
-            warn_of_filter("--match ", name, value);
-            has_dropped = true;
-        }
-    }
-    /* The URL is not printed, since it may contain a password. */
-    if ((replaced & OWN(KEY_URL)) != 0 && ctl->url == NULL &&
-        json_is_string(json_object_get(stored, "url"))) {
-        fprintf(stderr, "Warning: dropped the URL (--url), so no gateway delivers the events.\n");
-        has_dropped = true;
-    }
-    return has_dropped;
+    json_t *after = NULL;
+    qo_result_free(fetch_stored(ctl, &after));
+    bool has_replaced = consumer_print_previous(ctl, before, after);
+    json_decref(after);
+    return has_replaced;
 }
 
 enum put_outcome { PUT_UNCHANGED, PUT_CHANGED, PUT_CREATED };
@@ -495,7 +448,7 @@ update_stored(struct ctl *ctl, struct qo_request *request)
                         "has created a new one; remove it with `consumer remove`.\n");
         status = EXIT_ERROR;
     } else if (status == EXIT_OK) {
-        (void)warn_of_dropped(ctl, stored, ctl->given);
+        (void)print_replaced(ctl, stored);
     }
     json_decref(stored);
     return status;
@@ -530,8 +483,8 @@ replace_stored(struct ctl *ctl, struct qo_request *request)
     bool rotates = (ctl->given & OWN(KEY_NEW_SECRET)) != 0 && result != NULL &&
                    qo_result_code(result) != QO_CODE_NOT_FOUND;
     int status = result == NULL || rotates ? ctl_check_result(ctl, result) : EXIT_OK;
-    qo_result_free(result);
     if (status != EXIT_OK) {
+        qo_result_free(result);
         return status;
     }
     if (rotates) {
@@ -539,12 +492,12 @@ replace_stored(struct ctl *ctl, struct qo_request *request)
     }
     status = send_definition(ctl, request, &outcome);
     if (stored == NULL && outcome == PUT_CHANGED) {
-        fprintf(stderr, "Warning: could not read the old definition, which needs the permission "
-                        "`read`. Any omitted filter or URL was dropped.\n");
-    } else if (status == EXIT_OK && warn_of_dropped(ctl, stored, ~(option_set)0)) {
+        previous_print_unknown(ctl, "consumer", result);
+    } else if (status == EXIT_OK && stored != NULL && print_replaced(ctl, stored)) {
         fprintf(stderr, "`consumer put` replaces the whole definition. To change individual "
                         "settings, or to set these again, use `consumer update`.\n");
     }
+    qo_result_free(result);
     json_decref(stored);
     return status;
 }

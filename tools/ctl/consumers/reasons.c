@@ -21,9 +21,7 @@ explain_stop(const char *stopped)
 {
     if (strcmp(stopped, "position_lost") == 0) {
         return "It is stopped, because retention has removed events that it needed: run `consumer "
-               "reset` with --from-seq or --since, then `consumer start`. If it covers several "
-               "machines, first read docs/build/retention.md, because a reset can skip events that "
-               "still exist.";
+               "replay` with --from-seq 1, then `consumer start`.";
     }
     if (strcmp(stopped, "restored") == 0) {
         return "It is stopped, because the cluster was restored from a backup: run `consumer "

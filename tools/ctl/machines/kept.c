@@ -6,6 +6,7 @@
 #include "calls.h"
 #include "cli/failures.h"
 #include "cli/output.h"
+#include "cli/previous.h"
 #include "commands.h"
 #include "tools/json.h"
 #include "tools/results.h"
@@ -78,21 +79,35 @@ run_keep_status(struct ctl *ctl)
     return status;
 }
 
-/* Warns if the command has replaced a hold that covered other machines. `before` is the earlier
- * result of keep.status, or NULL if that has failed. */
-static void
-warn_of_changed_scope(const struct ctl *ctl, const struct qo_result *before)
+/* Returns the result of keep.status, like ctl_ask(). */
+static struct qo_result *
+fetch_holds(struct ctl *ctl)
 {
-    static const char all[] = "all machines";
-    const char *now = ctl->machines_count > 0 ? ctl->machines[0] : all;
-    json_t *holds = before != NULL ? json_of_key(before, "holds") : NULL;
+    struct qo_request *request = qo_request_new("keep.status", QO_EFFECT_NONE);
+    struct qo_result *result = ctl_ask(ctl, request);
+    qo_request_free(request);
+    return result;
+}
+
+/* `before` is the result of fetch_holds(). `after` is the new hold, or NULL after its release. */
+static void
+print_previous_hold(const struct ctl *ctl, const struct qo_result *before, const json_t *after)
+{
+    static const struct previous_field fields[] = {
+        {"machine", "--machine", PREVIOUS_VALUE, "all"},
+        {"seq", "SEQ", PREVIOUS_VALUE, NULL},
+        {0},
+    };
+    if (before == NULL || qo_result_code(before) != QO_CODE_OK) {
+        previous_print_unknown(ctl, "hold", before);
+        return;
+    }
+    json_t *holds = json_of_key(before, "holds");
     for (size_t i = 0; i < json_array_size(holds); i++) {
         const json_t *hold = json_array_get(holds, i);
         const char *name = json_string_value(json_object_get(hold, "name"));
-        const char *old = json_string_value(json_object_get(hold, "machine"));
-        old = old != NULL ? old : all;
-        if (name != NULL && strcmp(name, ctl->arguments[0]) == 0 && strcmp(old, now) != 0) {
-            fprintf(stderr, "Warning: the hold now covers %s instead of %s.\n", now, old);
+        if (name != NULL && strcmp(name, ctl->arguments[0]) == 0) {
+            (void)previous_print(ctl, "hold", fields, hold, after);
         }
     }
     json_decref(holds);
@@ -118,9 +133,7 @@ run_keep_hold(struct ctl *ctl)
     if (ctl->machines_count > 0) {
         (void)qo_request_set_text(request, "machine", ctl->machines[0]);
     }
-    struct qo_request *list = qo_request_new("keep.status", QO_EFFECT_NONE);
-    struct qo_result *before = ctl_look_up(ctl, list);
-    qo_request_free(list);
+    struct qo_result *before = fetch_holds(ctl);
     ctl->position_advice = "Nothing was changed. Omit SEQ to hold all remaining data.";
     struct qo_result *result = ctl_call(ctl, request);
     int status = ctl_check_result(ctl, result);
@@ -129,8 +142,9 @@ run_keep_hold(struct ctl *ctl)
         json_t *object = json_object();
         json_set(object, "seq", json_of_key(result, "seq"));
         ctl_print_object(ctl, object, COLUMNS(columns));
+        json_set(object, "machine", json_text(ctl->machines_count > 0 ? ctl->machines[0] : NULL));
+        print_previous_hold(ctl, before, object);
         json_decref(object);
-        warn_of_changed_scope(ctl, before);
     }
     qo_result_free(before);
     qo_result_free(result);
@@ -143,13 +157,18 @@ run_keep_release(struct ctl *ctl)
 {
     struct qo_request *request = qo_request_new("keep.release", QO_EFFECT_WRITE);
     (void)qo_request_set_text(request, "name", ctl->arguments[0]);
-    struct qo_result *result = ctl_call(ctl, request);
+    struct qo_result *before = fetch_holds(ctl);
+    struct qo_result *result = before != NULL ? ctl_call(ctl, request) : NULL;
     int status = ctl_check_result(ctl, result);
     if (status == EXIT_OK && ctl->format != FORMAT_TABLE) {
         json_t *empty = json_object();
         ctl_print_json(ctl, empty);
         json_decref(empty);
     }
+    if (status == EXIT_OK) {
+        print_previous_hold(ctl, before, NULL);
+    }
+    qo_result_free(before);
     qo_result_free(result);
     qo_request_free(request);
     return status;

@@ -244,7 +244,10 @@ class Consumer(Record):
     waiting: List[str]  # The distinct `actor`s of up to 256 workers that wait for events now.
     resources: Optional[List[str]]  # Only events with `levels` of these kinds or resources; None: all.
     from_seq: Optional[int]  # The `seq` at which it began, after its creation or its last reset.
-    may_lack = frozenset({"lag_incomplete", "from_seq"})
+    # The first existing event that is unprocessed, failed or waiting, if there is one. With `lag_incomplete`,
+    # it may be too low.
+    pending_seq: Optional[int]
+    may_lack = frozenset({"lag_incomplete", "from_seq", "pending_seq"})
 
 
 class FailedEvent(Record):

@@ -46,6 +46,9 @@ struct consumer_lag {
     /* The time of the oldest counted event, or 0. If the count gave up before it found an event in
      * the feed, the event at the consumer's position counts too. */
     int64_t oldest_at;
+    /* The first event that is unprocessed, failed or waiting, or 0. If the count has given up, it
+     * may be too low, but never too high. Meaningless if the budget was zero. */
+    uint64_t pending_seq;
 };
 
 /* The events that the counts for a list of consumers may examine. If zeroed, nothing is counted. */

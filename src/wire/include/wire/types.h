@@ -150,6 +150,8 @@ struct wire_consumer {
     uint64_t lag, parked, dead;
     bool lag_incomplete; /* If false, the key is omitted. */
     int64_t oldest_at;   /* 0 is encoded as nil. */
+    bool has_pending_seq;
+    uint64_t pending_seq; /* 0 is encoded as nil. */
     const struct wire_lease *leases;
     uint32_t leases_count;
     bool has_level_6; /* If false, the keys of the following fields are omitted. */

@@ -186,6 +186,15 @@ public record ConsumerInfo(
   }
 
   /**
+   * The first existing event that is unprocessed, failed or waiting, if there is one. With {@code
+   * lag_incomplete}, it may be too low. If it is missing: null.
+   */
+  public Long pendingSeq() {
+    Fields from = new Fields(fields);
+    return from.isNil("pending_seq") ? null : from.integer("pending_seq");
+  }
+
+  /**
    * One worker's exclusive claim on the events of a shard.
    *
    * @param shard The shard.

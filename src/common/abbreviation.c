@@ -33,3 +33,10 @@ abbreviation_means(const char *list, struct bytes typed, const char *name)
     }
     return false;
 }
+
+struct bytes
+abbreviation_typed_as_value(char *const *argv, int next, const char *value)
+{
+    bool is_separate = value != NULL && value == argv[next - 1];
+    return is_separate ? abbreviation_next_typed(next, argv, next - 1) : bytes_text("");
+}

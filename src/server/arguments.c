@@ -127,24 +127,39 @@ static const char abbreviations[] =
     "lo[g-level] di[sk-reserve] log-b[ytes] ca[che-bytes] b[lock-cache-bytes] memt[able-bytes] "
     "com[paction-bytes-per-s] tr[ansfer-bytes-per-s] hea[rtbeat-ms] e[lection-ms]";
 
-/* Returns the result of getopt_long() for the next option, and sets `name_out` to its full name. */
+/* Returns the option that `typed` means. If there is none, its name is NULL. */
+static struct option
+resolve_option(struct bytes typed)
+{
+    struct option option, abbreviated = {0};
+    for (size_t i = 0; (option = option_at(i)).name != NULL; i++) {
+        if (bytes_equal(typed, bytes_text(option.name))) {
+            return option;
+        }
+        if (abbreviation_means(abbreviations, typed, option.name)) {
+            abbreviated = option;
+        }
+    }
+    return abbreviated;
+}
+
+/* Returns the result of getopt_long() for the next option, and sets `name_out` to its full name.
+ * Exits if the option has swallowed another one. */
 static int
 next_option(int count, char **values, const char **name_out)
 {
-    struct bytes typed = abbreviation_next_typed(count, values, optind);
-    struct option meant[2] = {{0}};
-    struct option option;
-    for (size_t i = 0; (option = option_at(i)).name != NULL; i++) {
-        if (bytes_equal(typed, bytes_text(option.name))) {
-            meant[0] = option;
-            break;
-        }
-        if (abbreviation_means(abbreviations, typed, option.name)) {
-            meant[0] = option;
-        }
+    const struct option meant[2] = {resolve_option(abbreviation_next_typed(count, values, optind))};
+    const char *name = meant[0].name;
+    int chosen = getopt_long(count, values, "", meant, NULL);
+    const char *swallowed =
+        resolve_option(abbreviation_typed_as_value(values, optind, optarg)).name;
+    if (name != NULL && swallowed != NULL) {
+        char why[CONFIG_WHY_MAX];
+        (void)snprintf(why, sizeof why, ABBREVIATION_SWALLOWED, name, swallowed, name);
+        arguments_reject(why, NULL);
     }
-    *name_out = meant[0].name;
-    return getopt_long(count, values, "", meant, NULL);
+    *name_out = name;
+    return chosen;
 }
 
 void

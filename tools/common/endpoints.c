@@ -70,13 +70,15 @@ endpoints_add(struct endpoints *endpoints, struct bytes endpoint)
 bool
 endpoints_parse(const char *text, struct endpoints *endpoints_out)
 {
+    /* A list from a configuration file can end with a line break. */
+    static const char between[] = ", \t\r\n";
     const char *from = "--endpoints";
     if (text == NULL) {
         text = getenv("QUORDER_ENDPOINTS");
         from = "QUORDER_ENDPOINTS";
+    } else if (text[strspn(text, between)] == '\0') {
+        return true;
     }
-    static const char between[] =
-        ", \t\r\n"; /* A list from a configuration file can end with a line break. */
     if (text == NULL || text[strspn(text, between)] == '\0') {
         text = ENDPOINTS_DEFAULT;
     }

@@ -28,6 +28,12 @@ find_spec(const struct options *options, int found)
     return NULL;
 }
 
+static bool
+is_offered(const struct options *options, const struct option_spec *spec)
+{
+    return options->has_option == NULL || options->has_option(spec->key, options->command);
+}
+
 /* Returns the long option that `typed` means, or NULL. */
 static const struct option_spec *
 resolve_name(const struct options *options, struct bytes typed)
@@ -45,9 +51,7 @@ resolve_name(const struct options *options, struct bytes typed)
     if (exact == NULL || abbreviated == NULL) {
         return exact != NULL ? exact : abbreviated;
     }
-    bool has_exact =
-        options->has_option == NULL || options->has_option(exact->key, options->command);
-    return has_exact ? exact : abbreviated;
+    return is_offered(options, exact) ? exact : abbreviated;
 }
 
 /* Returns the result of getopt_long() for the next option. */
@@ -154,6 +158,13 @@ options_next(struct options *options, int argc, char **argv)
         return OPTIONS_WRONG;
     }
     options->value = spec->argument != NULL ? optarg : NULL;
+    const struct option_spec *swallowed =
+        resolve_name(options, abbreviation_typed_as_value(argv, optind, options->value));
+    if (swallowed != NULL && is_offered(options, swallowed)) {
+        fprintf(stderr, "%s: " ABBREVIATION_SWALLOWED ".\n", options->program, spec->name,
+                swallowed->name, spec->name);
+        return OPTIONS_WRONG;
+    }
     return spec->key;
 }
 

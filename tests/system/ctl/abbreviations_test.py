@@ -131,7 +131,7 @@ class Rules(unittest.TestCase):
         self.assertNotIn("--output must be", output(CTL, "--out", "x", "machine", "generate", "--help"))
 
     def test_values_and_arguments_are_not_options(self) -> None:
-        self.assertIn("not '--time'", output(CTL, "--out", "--time", "machine", "list"))
+        self.assertIn("not '--time'", output(CTL, "--out=--time", "machine", "list"))
         self.assertIn("unexpected argument '--out'", output(CTL, "machine", "list", "--", "--out"))
         self.assertEqual(meaning(CTL, "-hojson", "machine", "-", "--time"), "timeout")
 

@@ -23,4 +23,15 @@ struct bytes abbreviation_next_typed(int argc, char *const *argv, int from);
 /* Reports whether `list` has `typed` as a spelling of the option `name`. */
 bool abbreviation_means(const char *list, struct bytes typed, const char *name);
 
+/* In `--reason $EMPTY --dry-run`, getopt_long() takes the next option as the value. Call this with
+ * its `optind` and `optarg`. If the value is a separate word that looks like a long option, returns
+ * that name, like abbreviation_next_typed(). Otherwise the result is empty. */
+struct bytes abbreviation_typed_as_value(char *const *argv, int next, const char *value);
+
+/* The error if the command has that option. It takes the names of the first option, of the
+ * swallowed one, and of the first again. */
+#define ABBREVIATION_SWALLOWED                                                                     \
+    "option '--%s' needs a value, but the option '--%s' follows it; if that is the value, write "  \
+    "--%s=VALUE"
+
 #endif

@@ -20,9 +20,10 @@ struct endpoints {
     uint32_t count;
 };
 
-/* Reads a list separated by commas, spaces or line breaks. If `text` is NULL, reads the environment
- * variable QUORDER_ENDPOINTS instead. A missing or empty list means ENDPOINTS_DEFAULT. If the list
- * is invalid, prints a message and returns false. */
+/* Reads a list separated by commas, spaces or line breaks. An empty list counts as an omitted
+ * option, and leaves `endpoints_out` unchanged. If `text` is NULL, reads QUORDER_ENDPOINTS instead,
+ * or ENDPOINTS_DEFAULT if that variable is missing or empty. If the list is invalid, prints a
+ * message and returns false. */
 bool endpoints_parse(const char *text, struct endpoints *endpoints_out);
 
 /* Adds an address, unless it is invalid, already in the list, or the list is full. */

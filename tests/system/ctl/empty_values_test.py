@@ -1,0 +1,65 @@
+"""Goal: an empty shell variable neither swallows the next option nor selects another cluster.
+
+Method: each program gets the words that such a variable leaves. QUORDER_CLUSTER is invalid, so a tool that
+accepts them still exits before it connects.
+"""
+import os
+import pathlib
+import tempfile
+import unittest
+
+import harness
+from harness import BUILD, CTL, ROOT, SERVER
+
+RELAY = BUILD / "tools/relay/quorder-relay"
+TOOLS = [(CTL, "ping"), (BUILD / "tools/gate/quorder-gate",), (BUILD / "tools/bench/quorder-bench",),
+         (BUILD / "tools/replay/quorder-replay", "--made", "1"),
+         *([(RELAY, "out", "all", "--to", "dir:all")] if RELAY.exists() else [])]
+FORGET = CTL, "order", "forget", "o-1"
+ACCEPTED = "must be the id of a cluster"
+
+
+class EmptyValues(unittest.TestCase):
+    def usage_error(self, *words: str | pathlib.Path, endpoints: str = "") -> str:
+        variables = dict(os.environ, QUORDER_CLUSTER="not an id", QUORDER_ENDPOINTS=endpoints)
+        with tempfile.TemporaryDirectory() as directory:
+            done = harness.run(words, env=variables, cwd=directory, capture_output=True, text=True,
+                               timeout=harness.HANG)
+        self.assertEqual(done.returncode, 2, (words, done.stderr))
+        return str(done.stderr)
+
+    def test_no_tool_swallows_an_option(self) -> None:
+        for tool in TOOLS:
+            self.assertIn("'--server-name' needs a value, but the option '--help' follows",
+                          self.usage_error(*tool, "--server-name", "--help"))
+            self.assertIn(ACCEPTED, self.usage_error(*tool, "--server-name=--help"))
+
+    def test_every_spelling_counts(self) -> None:
+        for words in ("--reason", "--dry-run"), ("--rea", "--dry"), ("-e", "--dry-run"):
+            self.assertIn("'--dry-run' follows", self.usage_error(*FORGET, *words))
+            self.assertIn("'--dry-run' follows", self.usage_error(CTL, *words, *FORGET[1:]))
+        message = self.usage_error(*FORGET, "--reason", "--actor=private")
+        self.assertIn("'--actor' follows", message)
+        self.assertNotIn("private", message)
+
+    def test_other_values_may_begin_with_dashes(self) -> None:
+        for value in "", "-", "--", "-5", "--atomic", "--dry-run was fine":
+            self.assertIn(ACCEPTED, self.usage_error(*FORGET, "--reason", value))
+
+    def test_the_server_swallows_no_option(self) -> None:
+        for words in ("--cluster", "--look"), ("--config", "--loo"), ("--secret-file", "--look"):
+            self.assertIn("'--look' follows", self.usage_error(SERVER, "recover", "--data", "node", *words))
+        self.assertIn("unexpected argument", self.usage_error(SERVER, "recover", "--data=--look", "extra"))
+
+    def test_no_script_swallows_an_option(self) -> None:
+        for script, option in (("local", "--tls"), ("quickstart", "--help"),
+                               ("packaging/archive/quorder-local", "--base-port=1")):
+            self.assertIn("--data needs a",
+                          self.usage_error(ROOT / "cluster" / script, "--data", option, "--unknown"))
+
+    def test_empty_endpoints_count_as_omitted(self) -> None:
+        for tool in TOOLS:
+            self.assertIn("QUORDER_ENDPOINTS must be", self.usage_error(*tool, "-e", "", endpoints="no-port"))
+        for option in "-e", "--node":
+            self.assertIn(ACCEPTED, self.usage_error(*FORGET, option, "a:1", "-e", "", endpoints="no-port"))
+        self.assertIn("--node must be", self.usage_error(*FORGET, "--node", ""))

@@ -119,7 +119,7 @@ static bool
 is_host_name(const char *host)
 {
     size_t size = strlen(host);
-    return size > 0 && size <= 253 &&
+    return size > 0 && size <= TLS_HOST_MAX &&
            host[strspn(
                host, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._*")] == '\0';
 }
@@ -255,4 +255,61 @@ tls_issue(const struct tls_pair *ca, const char *name, const char *const *hosts,
     X509_free(issuer);
     EVP_PKEY_free(issuer_key);
     return limit_s > now_s;
+}
+
+/* -- Hosts of an existing certificate ---------------------------------------------------------- */
+
+/* Returns false unless `name` is a host name or an IP address. */
+static bool
+format_host(const GENERAL_NAME *name, char out[TLS_HOST_MAX + 1])
+{
+    if (name->type != GEN_DNS && name->type != GEN_IPADD) {
+        return false;
+    }
+    const ASN1_STRING *value = GENERAL_NAME_get0_value(name, NULL);
+    const unsigned char *data = ASN1_STRING_get0_data(value);
+    int size = ASN1_STRING_length(value);
+    if (name->type == GEN_IPADD) {
+        return (size == 4 || size == 16) &&
+               inet_ntop(size == 4 ? AF_INET : AF_INET6, data, out, TLS_HOST_MAX + 1) != NULL;
+    }
+    return size > 0 && size <= TLS_HOST_MAX &&
+           snprintf(out, TLS_HOST_MAX + 1, "%.*s", size, (const char *)data) == size &&
+           is_host_name(out);
+}
+
+bool
+tls_read_hosts(const struct buf *pem, struct tls_hosts *hosts_out)
+{
+    BIO *source = open_pem(pem);
+    QO_ASSERT(source != NULL);
+    X509 *certificate = PEM_read_bio_X509(source, NULL, NULL, NULL);
+    bool is_valid = certificate != NULL;
+    GENERAL_NAMES *names =
+        is_valid ? X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL) : NULL;
+    *hosts_out = (struct tls_hosts){0};
+    for (int i = 0; i < sk_GENERAL_NAME_num(names); i++) {
+        GENERAL_NAME *name = sk_GENERAL_NAME_value(names, i);
+        if (hosts_out->count < TLS_HOSTS_MAX &&
+            format_host(name, hosts_out->items[hosts_out->count])) {
+            hosts_out->count++;
+        } else {
+            BIO *text = BIO_new(BIO_s_mem());
+            QO_ASSERT(text != NULL);
+            (void)BIO_puts(text, " ");
+            (void)GENERAL_NAME_print(text, name);
+            move_pem(text, &hosts_out->others);
+        }
+    }
+    GENERAL_NAMES_free(names);
+    X509_free(certificate);
+    (void)BIO_free(source);
+    ERR_clear_error();
+    return is_valid;
+}
+
+void
+tls_hosts_free(struct tls_hosts *hosts)
+{
+    buf_free(&hosts->others);
 }

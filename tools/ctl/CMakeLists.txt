@@ -1,6 +1,6 @@
 # All sources except main.c, for the unit tests.
 add_library(qo_ctl STATIC
-    calls.c certificates.c children.c commands.c program.c root.c
+    calls.c certificates.c children.c commands.c program.c replace_file.c root.c
     backup/backup.c backup/copy.c backup/download.c backup/fetch.c backup/follow.c backup/keep.c
     backup/report.c
     bulk/report.c bulk/selection.c bulk/tally.c bulk/window.c

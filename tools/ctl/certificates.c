@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -12,6 +13,7 @@
 #include "commands.h"
 #include "common/clock.h"
 #include "ctl.h"
+#include "replace_file.h"
 #include "tls/issue.h"
 #include "tools/json.h"
 
@@ -35,28 +37,6 @@ make_path(const char *directory, const char *name, const char *suffix, char out[
         return false;
     }
     return true;
-}
-
-/* Replaces the file atomically: a program that reads it at this time finds either the old or the
- * new content. */
-static bool
-replace_file(const char *path, struct bytes content, mode_t mode)
-{
-    char draft[QO_PATH_MAX + 8];
-    (void)snprintf(draft, sizeof draft, "%s.XXXXXX", path);
-    int fd = mkstemp(draft);
-    if (fd < 0) {
-        return false;
-    }
-    bool written = write(fd, content.data, content.size) == (ssize_t)content.size &&
-                   fchmod(fd, mode) == 0 && fsync(fd) == 0;
-    written = close(fd) == 0 && written && rename(draft, path) == 0;
-    if (!written) {
-        int error = errno;
-        (void)unlink(draft);
-        errno = error;
-    }
-    return written;
 }
 
 static int
@@ -95,7 +75,22 @@ static bool
 has_ca_file(const char *directory, const char *suffix)
 {
     char path[QO_PATH_MAX];
-    return make_path(directory, "ca", suffix, path) && access(path, F_OK) == 0;
+    struct stat found;
+    return make_path(directory, "ca", suffix, path) && lstat(path, &found) == 0;
+}
+
+/* Returns 0 or an errno. */
+static int
+load_pem(const char *path, struct buf *out)
+{
+    FILE *file = fopen(path, "re");
+    if (file == NULL) {
+        return errno;
+    }
+    out->size = fread(buf_reserve(out, PEM_MAX), 1, PEM_MAX, file);
+    int error = ferror(file) != 0 ? errno : 0;
+    (void)fclose(file);
+    return error;
 }
 
 static int
@@ -105,23 +100,19 @@ read_pem(const char *directory, const char *suffix, struct buf *out)
     if (!make_path(directory, "ca", suffix, path)) {
         return EXIT_USAGE;
     }
-    FILE *file = fopen(path, "re");
-    if (file == NULL) {
-        int error = errno;
+    int error = load_pem(path, out);
+    if (error != 0) {
+        errno = error;
         (void)report_errno(path);
         if (error == ENOENT) {
             fprintf(stderr, "Use the directory that has ca.pem and ca.key.\n");
         }
-        /* `cert ca` refuses to replace a key, and would replace a certificate that clients
-         * trust. */
         if (error == ENOENT && !has_ca_file(directory, "pem") && !has_ca_file(directory, "key")) {
             fprintf(stderr, "If you have no CA yet, create one: quorderctl cert ca %s\n",
                     directory);
         }
         return EXIT_ERROR;
     }
-    out->size = fread(buf_reserve(out, PEM_MAX), 1, PEM_MAX, file);
-    (void)fclose(file);
     return EXIT_OK;
 }
 
@@ -140,10 +131,11 @@ run_cert_ca(struct ctl *ctl)
     if (mkdir(directory, 0700) != 0 && errno != EEXIST) {
         return report_errno(directory);
     }
-    if (!make_path(directory, "ca", "key", path)) {
+    const char *suffix = has_ca_file(directory, "key") ? "key" : "pem";
+    if (!make_path(directory, "ca", suffix, path)) {
         return EXIT_USAGE;
     }
-    if (access(path, F_OK) == 0) {
+    if (has_ca_file(directory, suffix)) {
         fprintf(stderr,
                 "quorderctl: %s already exists. Certificates from a new CA would be rejected by "
                 "nodes and clients that trust the old one; choose another directory.\n",
@@ -173,11 +165,95 @@ is_valid_name(const char *name)
     return false;
 }
 
+static bool
+names_hosts(const struct ctl *ctl)
+{
+    return ctl->arguments_count > 2;
+}
+
+/* Reads the hosts of the certificate that `cert make` is about to replace, if there is one. */
+static int
+read_old_hosts(const struct ctl *ctl, struct tls_hosts *hosts_out)
+{
+    char path[QO_PATH_MAX];
+    struct buf pem = {0};
+    if (!make_path(ctl->arguments[0], ctl->arguments[1], "pem", path)) {
+        return EXIT_USAGE;
+    }
+    int error = load_pem(path, &pem);
+    bool is_known =
+        error == ENOENT || (error == 0 && (pem.size == 0 || tls_read_hosts(&pem, hosts_out)));
+    buf_free(&pem);
+    if (is_known) {
+        return EXIT_OK;
+    }
+    const char *why = error != 0 ? strerror(error) : "it is not a valid certificate";
+    if (names_hosts(ctl)) {
+        fprintf(stderr, "quorderctl: warning: cannot read the old hosts in %s: %s.\n", path, why);
+        return EXIT_OK;
+    }
+    fprintf(stderr,
+            "quorderctl: cannot keep the hosts in %s: %s. List them after NAME, or repeat NAME if "
+            "there are none.\n",
+            path, why);
+    return EXIT_ERROR;
+}
+
+/* Returns the number of hosts. NAME is the first, because a node is usually named after its
+ * computer. */
+static size_t
+choose_hosts(const struct ctl *ctl, const struct tls_hosts *old, const char *out[1 + TLS_HOSTS_MAX])
+{
+    size_t count = 0;
+    for (int i = 1; i < ctl->arguments_count; i++) {
+        out[count++] = ctl->arguments[i];
+    }
+    for (size_t i = 0; i < old->count && !names_hosts(ctl); i++) {
+        if (strcasecmp(old->items[i], ctl->arguments[1]) != 0) {
+            out[count++] = old->items[i];
+        }
+    }
+    return count;
+}
+
+/* Compares with the new certificate instead of the arguments, because an address has many
+ * spellings. */
+static void
+report_old_hosts(const struct ctl *ctl, const struct tls_hosts *old, const struct tls_pair *pair)
+{
+    struct tls_hosts current;
+    struct buf kept = {0}, dropped = {0};
+    (void)tls_read_hosts(&pair->cert, &current);
+    for (size_t i = 0; i < old->count; i++) {
+        bool is_kept = false;
+        for (size_t j = 0; j < current.count && !is_kept; j++) {
+            is_kept = strcasecmp(old->items[i], current.items[j]) == 0;
+        }
+        buf_format(is_kept ? &kept : &dropped, " %s", old->items[i]);
+    }
+    if (!names_hosts(ctl) && current.count > 1) {
+        fprintf(stderr, "The certificate keeps its hosts:%.*s\n", BYTES_FORMAT(buf_bytes(&kept)));
+    }
+    if (dropped.size > 0) {
+        fprintf(stderr, "quorderctl: warning: the certificate no longer has these hosts:%.*s\n",
+                BYTES_FORMAT(buf_bytes(&dropped)));
+    }
+    if (old->others.size > 0) {
+        fprintf(stderr, "quorderctl: warning: this command cannot keep these names:%.*s\n",
+                BYTES_FORMAT(buf_bytes(&old->others)));
+    }
+    tls_hosts_free(&current);
+    buf_free(&kept);
+    buf_free(&dropped);
+}
+
 int
 run_cert_make(struct ctl *ctl)
 {
     const char *directory = ctl->arguments[0], *name = ctl->arguments[1];
     struct tls_pair ca = {0}, pair = {0};
+    struct tls_hosts old = {0};
+    const char *hosts[1 + TLS_HOSTS_MAX];
     char why[TLS_WHY_MAX];
     const int64_t issued_s = now_s();
     if (!is_valid_name(name)) {
@@ -185,23 +261,27 @@ run_cert_make(struct ctl *ctl)
     }
     int status = read_pem(directory, "pem", &ca.cert);
     status = status == EXIT_OK ? read_pem(directory, "key", &ca.key) : status;
-    /* The list of host names begins with `name` itself, because a node is usually named after its
-     * computer. */
-    if (status == EXIT_OK && !tls_issue(&ca, name, (const char *const *)ctl->arguments + 1,
-                                        (size_t)ctl->arguments_count - 1, issued_s, &pair, why)) {
+    status = status == EXIT_OK ? read_old_hosts(ctl, &old) : status;
+    size_t hosts_count = choose_hosts(ctl, &old, hosts);
+    if (status == EXIT_OK && !tls_issue(&ca, name, hosts, hosts_count, issued_s, &pair, why)) {
         fprintf(stderr, "quorderctl: %s.\n", why);
         status = EXIT_USAGE;
     }
     if (status == EXIT_OK) {
         status = write_pair(ctl, directory, name, &pair);
     }
+    if (status == EXIT_OK) {
+        report_old_hosts(ctl, &old, &pair);
+    }
     if (status == EXIT_OK && pair.expiry_s < issued_s + (int64_t)TLS_VALID_DAYS * 24 * 3600) {
         fprintf(stderr,
                 "quorderctl: warning: that is less than a year, because the CA expires then. "
                 "Before that day, create a new CA in another directory (quorderctl cert ca), add "
-                "its ca.pem to the file that clients trust, and renew all certificates with it.\n");
+                "its ca.pem to the file that clients trust, and create all certificates there, "
+                "with their hosts.\n");
     }
     tls_pair_free(&ca);
     tls_pair_free(&pair);
+    tls_hosts_free(&old);
     return status;
 }

@@ -19,7 +19,7 @@
 #include "common/bytes.h"
 #include "tls/context.h"
 
-enum { TLS_VALID_DAYS = 365, TLS_CA_VALID_DAYS = 3653, TLS_HOSTS_MAX = 64 };
+enum { TLS_VALID_DAYS = 365, TLS_CA_VALID_DAYS = 3653, TLS_HOSTS_MAX = 64, TLS_HOST_MAX = 253 };
 
 struct tls_pair {
     struct buf cert, key; /* PEM. */
@@ -37,5 +37,17 @@ void tls_issue_ca(int64_t now_s, struct tls_pair *ca_out);
  * the reason. */
 bool tls_issue(const struct tls_pair *ca, const char *name, const char *const *hosts,
                size_t hosts_count, int64_t now_s, struct tls_pair *pair_out, char *why_out);
+
+/* The subject alternative names of a certificate. */
+struct tls_hosts {
+    char items[TLS_HOSTS_MAX][TLS_HOST_MAX + 1]; /* Hosts that tls_issue() accepts. */
+    size_t count;
+    struct buf
+        others; /* The remaining names, such as URIs, for a message. A space precedes each. */
+};
+void tls_hosts_free(struct tls_hosts *hosts);
+
+/* Reads the first certificate in `pem`. If there is none, returns false and no hosts. */
+bool tls_read_hosts(const struct buf *pem, struct tls_hosts *hosts_out);
 
 #endif

@@ -186,7 +186,11 @@ prune_file(struct round *round, const char *name)
     char path[SERIES_PATH_MAX];
     series_path(&round->series, name, path);
     /* The original goes first, so that sealed_link() cannot link it again. */
-    if ((unlink(path) != 0 && errno != ENOENT) || !sealed_unlink(&round->series, name)) {
+    bool is_deleted = unlink(path) == 0;
+    if (is_deleted) {
+        round->scrub->on_deleted(path);
+    }
+    if ((!is_deleted && errno != ENOENT) || !sealed_unlink(&round->series, name)) {
         (void)snprintf(round->scrub->result.why, ARCHIVE_WHY_MAX, "cannot remove %.400s: %s", path,
                        strerror(errno));
     }
@@ -339,7 +343,7 @@ expire_leftovers(struct round *round)
         }
     }
     (void)closedir(listing);
-    sealed_expire(&round->series, round->horizon_us);
+    sealed_expire(&round->series, round->horizon_us, round->scrub->on_deleted);
 }
 
 void
@@ -361,9 +365,12 @@ scrub_run(struct scrub *scrub)
         const struct range *last = &ranges.items[ranges.count - 1];
         result->is_restorable = last->epoch == scrub->epoch && is_log_sealed(&round);
     }
-    prune_epochs(&round, &ranges);
+    if (!scrub->keeps_all) {
+        prune_epochs(&round, &ranges);
+    }
     retire_damaged(&round);
-    if (result->is_restorable && llabs(scrub->now_us - scrub->expired_us) > EXPIRY_INTERVAL_US) {
+    if (!scrub->keeps_all && result->is_restorable &&
+        llabs(scrub->now_us - scrub->expired_us) > EXPIRY_INTERVAL_US) {
         scrub->expired_us = scrub->now_us;
         expire_leftovers(&round);
     }

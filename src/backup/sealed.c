@@ -203,7 +203,8 @@ sealed_unlink(const struct series *series, const char *name)
 }
 
 static void
-expire_links(const struct series *series, const char *subdirectory, int64_t horizon_us)
+expire_links(const struct series *series, const char *subdirectory, int64_t horizon_us,
+             void (*on_deleted)(const char *path))
 {
     int error;
     DIR *listing = opendir(subdirectory);
@@ -216,22 +217,24 @@ expire_links(const struct series *series, const char *subdirectory, int64_t hori
         series_path(series, name, original);
         if (access(original, F_OK) != 0 && errno == ENOENT &&
             fstatat(dirfd(listing), name, &found, 0) == 0 &&
-            found.st_mtime < horizon_us / 1000000) {
-            (void)unlinkat(dirfd(listing), name, 0);
+            found.st_mtime < horizon_us / 1000000 && unlinkat(dirfd(listing), name, 0) == 0) {
+            char path[LINK_PATH_MAX + SERIES_NAME_MAX + 1];
+            (void)snprintf(path, sizeof path, "%s/%s", subdirectory, name);
+            on_deleted(path);
         }
     }
     (void)closedir(listing);
 }
 
 void
-sealed_expire(const struct series *series, int64_t horizon_us)
+sealed_expire(const struct series *series, int64_t horizon_us, void (*on_deleted)(const char *path))
 {
     char parent[SERIES_PATH_MAX], path[LINK_PATH_MAX];
     series_path(series, SEALED_DIRECTORY, parent);
     DIR *listing = opendir(parent);
     for (const char *subdirectory; (subdirectory = next_subdirectory(listing)) != NULL;) {
         (void)snprintf(path, sizeof path, "%s/%s", parent, subdirectory);
-        expire_links(series, path, horizon_us);
+        expire_links(series, path, horizon_us, on_deleted);
     }
 }
 

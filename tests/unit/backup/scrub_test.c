@@ -22,6 +22,14 @@
 static char directory[64];
 static int directory_fd;
 static struct scrub scrub;
+static unsigned deletions;
+
+static void
+count_deletion(const char *path)
+{
+    assert_int_not_equal(access(path, F_OK), 0);
+    deletions++;
+}
 
 static int
 set_up(void **state)
@@ -30,8 +38,11 @@ set_up(void **state)
     (void)snprintf(directory, sizeof directory, "/tmp/quorder-scrub-XXXXXX");
     folder_make(directory);
     directory_fd = open(directory, O_RDONLY | O_DIRECTORY);
-    scrub =
-        (struct scrub){.directory = directory, .period_us = 14 * DAY_US, .epoch = EPOCH_OF_DAY(1)};
+    scrub = (struct scrub){.directory = directory,
+                           .period_us = 14 * DAY_US,
+                           .epoch = EPOCH_OF_DAY(1),
+                           .on_deleted = count_deletion};
+    deletions = 0;
     return 0;
 }
 
@@ -187,6 +198,24 @@ a_link_outlives_its_deleted_original_for_the_period(void **state)
     assert_true(exists(SEALED "a.tar"));
     run_on(16);
     assert_false(exists(SEALED "a.tar"));
+    assert_int_equal(deletions, 2); /* The link and the first segment. */
+}
+
+static void
+suspended_pruning_keeps_ended_epochs_and_leftovers(void **state)
+{
+    (void)state;
+    add_two_days();
+    add_full("x.tar.damaged", 30, 2);
+    scrub.epoch = EPOCH_OF_DAY(20);
+    add_full("c.tar", 16, 20);
+    scrub.keeps_all = true;
+    run_on(100);
+    assert_true(scrub.result.is_restorable && exists("a.tar") && exists("x.tar.damaged"));
+    assert_int_equal(deletions, 0);
+    scrub.keeps_all = false;
+    run_on(100);
+    assert_int_equal(deletions, 5);
 }
 
 static void
@@ -243,6 +272,8 @@ main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(damage_in_the_log_matters_unless_another_segment_covers_it,
                                         set_up, tear_down),
+        cmocka_unit_test_setup_teardown(suspended_pruning_keeps_ended_epochs_and_leftovers, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(work_grows_linearly, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -283,7 +283,8 @@ create_file(struct ctl *ctl, const char *path)
         (void)close(target.fd);
         return EXIT_ERROR;
     }
-    int status = backup_fetch_to_file(&fetch, ctl, target.fd, find_guarded_directory(path, parent));
+    const char *guarded = find_guarded_directory(path, parent);
+    int status = backup_fetch_to_file(&fetch, ctl, target.fd, guarded);
     if (status == EXIT_OK && !finish_target(&target, &fetch)) {
         status = EXIT_ERROR;
     }
@@ -297,6 +298,12 @@ create_file(struct ctl *ctl, const char *path)
             ctl_print_json(ctl, object);
         }
         json_decref(object);
+        if (guarded != NULL && !is_directory(path)) {
+            fprintf(stderr,
+                    "quorderctl: warning: `backup follow` prunes this directory, so %s will expire "
+                    "like the other backups. To keep it, copy it elsewhere.\n",
+                    path);
+        }
     } else {
         (void)unlink(target.part);
     }

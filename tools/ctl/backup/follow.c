@@ -522,6 +522,7 @@ run_backup_follow(struct ctl *ctl)
     if (!open_directory(follow.directory) || !resume_log(&follow) || !ctl_open_client(ctl)) {
         return EXIT_ERROR;
     }
+    keep_choose_policy(&follow.keep);
     copy_open(&follow.copy, ctl->copy, follow.directory, clock_monotonic_us());
     while (!check_cluster(&follow) && follow.status == EXIT_OK) {
         update_copy(&follow);

@@ -26,34 +26,34 @@
  * in an idle cluster. */
 #define LOG_BYTES_MAX (INT64_C(256) * 1024 * 1024)
 #define DAY_US (INT64_C(24) * 3600 * 1000000)
-enum { STATES_DEFAULT = 2, STATES_MAX = 10000, RETRY_US = 10000000, UNFINISHED_S = 3600 };
+enum { RETRY_US = 10000000, UNFINISHED_S = 3600 };
 /* If the cluster's clock is far behind, as in tests, each new state is already a day old. */
 enum { DAILY_PAUSE_US = 5000000 };
 enum { SCRUB_US = 10000000 };
-/* How long an ended epoch stays if --keep is a number. */
-#define ENDED_EPOCH_US (14 * DAY_US)
 /* A disk that damages every file must not fill up with replacements. */
 #define REPLACEMENT_PAUSE_US (DAY_US / 24)
 
 extern char **environ;
 
+/* Thread: any. */
+static void
+log_deletion(const char *path)
+{
+    fprintf(stderr, "quorderctl: deleted %s.\n", path);
+}
+
 bool
 keep_open(struct keep *keep, struct ctl *ctl)
 {
-    uint64_t ms = 0;
     *keep = (struct keep){.ctl = ctl,
-                          .scrub = {.directory = ctl->arguments[0],
-                                    .count = ctl->keep == NULL ? STATES_DEFAULT : 0,
-                                    .period_us = ENDED_EPOCH_US}};
-    if (ctl->keep == NULL) {
-        return true;
-    }
-    if (strspn(ctl->keep, "0123456789") == strlen(ctl->keep)) {
-        return parse_natural("--keep", ctl->keep, 1, STATES_MAX, &keep->scrub.count);
-    }
-    bool is_valid = parse_duration_ms("--keep", ctl->keep, STATES_MAX * UINT64_C(86400000), &ms);
-    keep->scrub.period_us = (int64_t)ms * 1000;
-    return is_valid;
+                          .scrub = {.directory = ctl->arguments[0], .on_deleted = log_deletion}};
+    return ctl->keep == NULL || policy_parse("--keep", ctl->keep, &keep->scrub);
+}
+
+void
+keep_choose_policy(struct keep *keep)
+{
+    policy_choose(&keep->policy, keep->ctl->keep, &keep->scrub);
 }
 
 /* -- Creating states ------------------------------------------------------------------------- */
@@ -142,8 +142,11 @@ keep_remove_unfinished(const char *directory)
         struct stat found;
         if (strncmp(entry->d_name, ".quorder-", 9) == 0 &&
             fstatat(dirfd(listing), entry->d_name, &found, 0) == 0 &&
-            clock_wall_us() / 1000000 - found.st_mtime > UNFINISHED_S) {
-            (void)unlinkat(dirfd(listing), entry->d_name, 0);
+            clock_wall_us() / 1000000 - found.st_mtime > UNFINISHED_S &&
+            unlinkat(dirfd(listing), entry->d_name, 0) == 0) {
+            char path[SERIES_PATH_MAX];
+            (void)snprintf(path, sizeof path, "%s/%s", directory, entry->d_name);
+            log_deletion(path);
         }
     }
     if (listing != NULL) {
@@ -157,6 +160,8 @@ run_scrub(void *context)
 {
     struct keep *keep = context;
     keep_remove_unfinished(keep->scrub.directory);
+    /* Not at startup, so that a run against the wrong cluster leaves the record unchanged. */
+    policy_record(&keep->policy, keep->scrub.directory);
     scrub_run(&keep->scrub);
     atomic_store(&keep->has_result, true);
     return NULL;
@@ -190,6 +195,9 @@ finish_scrub(struct keep *keep, const struct segment *segment)
         fprintf(stderr, "quorderctl: %s.\n", result->why);
     }
     memcpy(keep->reported, result->why, sizeof keep->reported);
+    if (keep->scrub.keeps_all && keep->scrub.has_replacement) {
+        policy_warn_of_suspension(keep->scrub.directory);
+    }
     if (keep->is_outdated) {
         return false;
     }

@@ -16,12 +16,14 @@
 #include <stdatomic.h>
 #include <sys/types.h>
 
+#include "backup/policy.h"
 #include "backup/scrub.h"
 #include "ctl.h"
 
 struct keep {
     struct ctl *ctl;
-    struct scrub scrub; /* Belongs to `thread` while `is_scrubbing`. */
+    struct scrub scrub;   /* Belongs to `thread` while `is_scrubbing`. */
+    struct policy policy; /* The same. */
     pthread_t thread;
     atomic_bool has_result;
     bool is_scrubbing;
@@ -42,6 +44,8 @@ struct keep {
 
 /* Reads --keep. Returns false after printing what is wrong with it. */
 bool keep_open(struct keep *keep, struct ctl *ctl);
+/* Decides which files stay (backup/policy.h). Call it once the directory is locked. */
+void keep_choose_policy(struct keep *keep);
 
 /* Starts to create a state if one is due, and removes files that are no longer needed. `segment` is
  * the newest segment, to which entries are being appended. Never blocks. Returns true once for each

@@ -28,6 +28,8 @@ struct scrub {
     const char *directory;
     uint64_t count;    /* The number of full backups to keep, or 0 to keep `period_us`. */
     int64_t period_us; /* With a count, it applies only to ended epochs and damaged files. */
+    bool keeps_all;    /* Only check the files. */
+    void (*on_deleted)(const char *path);
 
     /* The caller sets these before each round. */
     uint64_t epoch, first; /* The start of the growing segment. */

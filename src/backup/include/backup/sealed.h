@@ -34,7 +34,8 @@ void sealed_list_log(const struct series *series, uint64_t lineage, size_t bytes
 /* Removes the link to a file, if there is one. On failure, returns false and sets errno. */
 bool sealed_unlink(const struct series *series, const char *name);
 /* Removes links that are older than `horizon_us` and whose originals are gone. */
-void sealed_expire(const struct series *series, int64_t horizon_us);
+void sealed_expire(const struct series *series, int64_t horizon_us,
+                   void (*on_deleted)(const char *path));
 
 /* Writes the directory with the backup to `out`: `directory` itself, or its only subdirectory if it
  * is a copy of sealed/. If it has several, or also backup files of its own, returns false and lists

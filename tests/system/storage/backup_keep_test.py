@@ -1,0 +1,85 @@
+"""
+Goal: `backup follow` without --keep deletes no more than the run before it, and every deletion is logged.
+Method: the command runs several times on one directory, to which the test adds full backups.
+"""
+
+import re
+
+from harness.backups import BackupTest
+
+
+class KeepTest(BackupTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.record = self.backups / "keep.txt"
+        self.assertNotIn("warning", self.prune("--keep", "14d", leaves=1))
+
+    def add_full_backups(self, count: int) -> None:
+        for _ in range(count):
+            self.write()
+            self.ctl("backup", "create", self.backups)
+
+    def prune(self, *words: str, leaves: int) -> str:
+        """Returns the messages of one run."""
+        self.log.unlink(missing_ok=True)
+        before = set(self.backups.glob("*.tar"))
+        with self.follow(*words):
+            self.await_backup()
+        after, messages = set(self.backups.glob("*.tar")), self.log.read_text()
+        self.assertEqual(len(after), leaves, messages)
+        self.assertCountEqual(re.findall(r"deleted (.*\.tar)\.\n", messages), map(str, before - after))
+        return str(messages)
+
+
+class Recorded(KeepTest):
+    def test_the_last_value_applies(self) -> None:
+        self.assertIn("will expire", self.ctl("backup", "create", self.backups / "named.tar").stderr)
+        self.assertEqual(self.ctl("backup", "create", self.place / "named.tar").stderr, "")
+        self.add_full_backups(1)
+        self.assertIn("--keep 14d, as recorded", self.prune(leaves=3))
+        self.assertRegex(self.prune("--keep", "1", leaves=1), r"(?s)it was --keep 14d.*deleted \S+/named.tar")
+        self.add_full_backups(1)
+        self.prune(leaves=1)
+
+    def test_a_rejected_cluster_does_not_change_it(self) -> None:
+        self.addCleanup(self.swap_node, self.start_empty())
+        self.ctl("backup", "follow", self.backups, "--keep", "1", status=1)
+        self.assertEqual(self.record.read_text(), "14d\n")
+
+    def test_a_damaged_record_suspends_pruning(self) -> None:
+        self.add_full_backups(2)
+        for damaged in "1", "soon\n":
+            self.record.write_text(damaged)
+            self.assertRegex(self.prune(leaves=3), "keep.txt.*\n.*not pruning")
+
+    def test_pruning_does_not_depend_on_writing_it(self) -> None:
+        self.add_full_backups(1)
+        self.record.unlink()
+        self.record.mkdir()
+        self.assertIn("cannot record --keep", self.prune("--keep", "1", leaves=1))
+
+
+class Unrecorded(KeepTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.record.unlink()
+
+    def test_three_full_backups_get_the_default(self) -> None:
+        self.add_full_backups(2)
+        self.assertIn("--keep 2, the default", self.prune(leaves=2))
+        self.assertEqual(self.record.read_text(), "2\n")
+
+    def test_four_full_backups_stay_also_after_a_restore(self) -> None:
+        self.add_full_backups(3)
+        self.assertIn("restart with --keep", self.prune(leaves=4))
+        self.start_restored(self.backups)
+        self.assertIn("restart with --keep", self.prune(leaves=5))
+        self.assertFalse(self.record.exists())
+        self.add_full_backups(1)
+        self.prune("--keep", "1", leaves=5)
+
+    def test_epochs_are_counted_separately(self) -> None:
+        self.add_full_backups(1)
+        self.start_restored(self.backups)
+        self.add_full_backups(3)
+        self.prune(leaves=4)

@@ -1,0 +1,147 @@
+/* See policy.h. Thread: one at a time. */
+#include "backup/policy.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/directory.h"
+#include "replace_file.h"
+#include "tools/options.h"
+
+#define RECORD_FILE "keep.txt"
+#define DEFAULT_VALUE "2"
+#define DAY_MS UINT64_C(86400000)
+
+enum {
+    /* The default leaves two full backups, and a third until it has been checked. */
+    DEFAULT_STATES_MAX = 3,
+    STATES_MAX = 10000,
+    /* How long an ended epoch stays if --keep is a number. */
+    ENDED_EPOCH_DAYS = 14,
+    /* The service must be able to read a record that root has written. */
+    RECORD_MODE = 0644,
+};
+
+bool
+policy_parse(const char *what, const char *value, struct scrub *scrub)
+{
+    uint64_t ms = ENDED_EPOCH_DAYS * DAY_MS;
+    scrub->count = 0;
+    bool is_valid = value[strspn(value, "0123456789")] == '\0'
+                        ? parse_natural(what, value, 1, STATES_MAX, &scrub->count)
+                        : parse_duration_ms(what, value, STATES_MAX * DAY_MS, &ms);
+    scrub->period_us = (int64_t)ms * 1000;
+    return is_valid;
+}
+
+static void
+make_record_path(const char *directory, char out[SERIES_PATH_MAX])
+{
+    (void)snprintf(out, SERIES_PATH_MAX, "%s/" RECORD_FILE, directory);
+}
+
+/* Returns 0 or an errno. */
+static int
+read_policy_record(const char *path, char out[POLICY_VALUE_SIZE])
+{
+    FILE *file = fopen(path, "re");
+    if (file == NULL) {
+        return errno;
+    }
+    size_t size = fread(out, 1, POLICY_VALUE_SIZE, file);
+    int error = ferror(file) != 0 ? errno : 0;
+    (void)fclose(file);
+    /* Without the newline, "1" could be the start of "14d". */
+    if (error == 0 && (size == 0 || out[size - 1] != '\n' || memchr(out, '\0', size) != NULL)) {
+        error = EBADMSG;
+    }
+    out[error == 0 ? size - 1 : 0] = '\0';
+    return error;
+}
+
+/* Reports whether the default could have left these full backups. Ended epochs count too, because
+ * the current one is almost empty after a restore, whatever the value was. */
+static bool
+fits_default(const char *directory)
+{
+    struct series series;
+    char ignored[ARCHIVE_WHY_MAX]; /* The scrub reports it. */
+    if (!series_open_with_omitted(directory, &series, ignored)) {
+        return false;
+    }
+    const struct series_state *states = series.states;
+    bool fits = true;
+    for (uint32_t i = DEFAULT_STATES_MAX; i < series.states_count && fits; i++) {
+        fits = states[i].manifest.epoch != states[i - DEFAULT_STATES_MAX].manifest.epoch;
+    }
+    series_close(&series);
+    return fits;
+}
+
+void
+policy_choose(struct policy *policy, const char *given, struct scrub *scrub)
+{
+    char path[SERIES_PATH_MAX];
+    const char *value = given, *source = "";
+    *policy = (struct policy){0};
+    make_record_path(scrub->directory, path);
+    int error = read_policy_record(path, policy->recorded);
+    if (given == NULL && error == 0) {
+        value = policy->recorded;
+        source = ", as recorded in " RECORD_FILE;
+    } else if (given == NULL && error == ENOENT) {
+        value = fits_default(scrub->directory) ? DEFAULT_VALUE : NULL;
+        source = ", the default";
+    } else if (given == NULL) {
+        fprintf(stderr, "quorderctl: cannot read %s: %s.\n", path,
+                error == EBADMSG ? "it must have one line, such as 14d" : strerror(error));
+    }
+    scrub->keeps_all = value == NULL || !policy_parse(path, value, scrub);
+    if (scrub->keeps_all) {
+        policy_warn_of_suspension(scrub->directory);
+        return;
+    }
+    policy->value = value;
+    policy->needs_record = strcmp(value, policy->recorded) != 0;
+    if (policy->needs_record && policy->recorded[0] != '\0') {
+        fprintf(stderr, "quorderctl: pruning %s with --keep %s; it was --keep %s.\n",
+                scrub->directory, value, policy->recorded);
+    } else {
+        fprintf(stderr, "quorderctl: pruning %s with --keep %s%s.\n", scrub->directory, value,
+                source);
+    }
+}
+
+void
+policy_record(struct policy *policy, const char *directory)
+{
+    char path[SERIES_PATH_MAX];
+    struct buf line = {0};
+    if (!policy->needs_record) {
+        return;
+    }
+    make_record_path(directory, path);
+    buf_append(&line, policy->value, strlen(policy->value));
+    buf_put_u8(&line, '\n');
+    if (replace_file(path, buf_bytes(&line), RECORD_MODE) && directory_sync(directory)) {
+        policy->needs_record = false;
+    } else if (!policy->is_failure_reported) {
+        policy->is_failure_reported = true;
+        fprintf(stderr, "quorderctl: cannot record --keep in %s: %s; retrying.\n", path,
+                strerror(errno));
+        (void)unlink(path); /* An outdated record could make the next run delete too much. */
+    }
+    buf_free(&line);
+}
+
+void
+policy_warn_of_suspension(const char *directory)
+{
+    fprintf(
+        stderr,
+        "quorderctl: warning: not pruning %s, because its last --keep is unknown. It will grow, "
+        "and keep erased data. To resume pruning, restart with --keep, such as --keep 14d.\n",
+        directory);
+}

@@ -1,0 +1,35 @@
+/*
+ * policy: the value of --keep that applies to a directory of `quorderctl backup follow`.
+ *
+ * The directory records its last value, so that a run without the option deletes no more than the
+ * run before it. The record is outside sealed/, because files in an off-site copy must not change.
+ *
+ * Thread: one at a time; blocks on the disk.
+ */
+#ifndef CTL_BACKUP_POLICY_H
+#define CTL_BACKUP_POLICY_H
+
+#include "backup/scrub.h"
+
+enum { POLICY_VALUE_SIZE = 32 };
+
+struct policy {
+    const char *value;                /* NULL if unknown, which suspends pruning. */
+    char recorded[POLICY_VALUE_SIZE]; /* The record at startup, or "". */
+    bool needs_record, is_failure_reported;
+};
+
+/* Sets the limits of `scrub`. If `value` is invalid, prints a message that begins with `what`, and
+ * returns false. */
+bool policy_parse(const char *what, const char *value, struct scrub *scrub);
+
+/* Chooses the value, applies it to `scrub`, and prints it. `given` is a valid --keep, or NULL. */
+void policy_choose(struct policy *policy, const char *given, struct scrub *scrub);
+
+/* Records the value, unless the directory has it already. A failure is only reported, because
+ * pruning must continue on a full disk. The next call tries again. */
+void policy_record(struct policy *policy, const char *directory);
+
+void policy_warn_of_suspension(const char *directory);
+
+#endif

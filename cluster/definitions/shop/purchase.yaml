@@ -2,8 +2,10 @@
 #
 # PAID is the queue of the workers. If a worker dies, the timeout of PACKING returns the order to the queue.
 # Shipping removes the goods from the stock and creates the message to the customer (notice.yaml).
+# After 25 failed attempts, a purchase waits in DEAD until an operator redrives or cancels it.
 #
-# New in version 2: after 25 failed attempts, a purchase waits in DEAD until an operator redrives or cancels it.
+# New in version 3: a payment is an order (remittance.yaml), which sends `pay` with its amount, and queues
+# its own refund. For brevity, these examples send `pay` directly, which checks no amount.
 #
 # The last mug is sold once.
 #> put stock/mug 1
@@ -52,19 +54,21 @@
 #> never o-1 = DEAD and o-1 where failures != 24
 #> explore
 machine: purchase
-version: 2
+version: 3
 description: An order in a small shop
 initial: PLACED
 
 attributes:
-  customer_id: {type: string, required: true, immutable: true, indexed: true}
-  goods:       {type: counts, required: true, immutable: true}     # {mug: 2}
-  total_cents: {type: integer, required: true, immutable: true, min: 1}
-  payment_id:  {type: string, indexed: true}
-  tracking_id: {type: string, indexed: true}
-  failures:    {type: integer}      # failed attempts to pack
-  notice:      {type: string}       # ids of the orders that this one has created
-  refund:      {type: string}
+  customer_id:   {type: string, required: true, immutable: true, indexed: true}
+  goods:         {type: counts, required: true, immutable: true}     # {mug: 2}
+  total_cents:   {type: integer, required: true, immutable: true, min: 1}
+  payment_id:    {type: string, indexed: true}
+  paid_cents:    {type: integer}      # set by a remittance
+  paid_currency: {type: string}
+  tracking_id:   {type: string, indexed: true}
+  failures:      {type: integer}      # failed attempts to pack
+  notice:        {type: string}       # ids of the orders that this one has created
+  refund:        {type: string}
 
 resources:
   stock: goods
@@ -78,7 +82,14 @@ states:
   CANCELLED: {final: true}
 
 events:
-  pay:       {from: PLACED, to: PAID, requires: [payment_id]}
+  pay:
+    - {from: PLACED, to: PAID, requires: [payment_id], when: paid_cents = nil}
+    - from: PLACED
+      to: PAID
+      requires: [payment_id, paid_cents, paid_currency]
+      when: paid_cents = total_cents and paid_currency in ["EUR", "eur"]
+      roles: []
+  suspend:   {from: [PAID, PACKING], to: DEAD, roles: []}    # The provider has refunded the payment.
   pack:      {from: PAID, to: PACKING}
   give_back:
     - {from: PACKING, to: DEAD, when: failures >= 24}
@@ -92,4 +103,5 @@ events:
     then: [{create: notice, id: notice, with: {about: id, to: customer_id, text: '"shipped"'}}]
   cancel:
     - {from: PLACED, to: CANCELLED}
+    - {from: [PAID, DEAD], to: CANCELLED, when: paid_cents != nil, then: [{order: payment_id, event: release}]}
     - {from: [PAID, DEAD], to: CANCELLED, then: [{create: refund, id: refund, with: {about: id, payment_id: payment_id}}]}

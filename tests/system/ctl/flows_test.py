@@ -135,7 +135,8 @@ class Flows(unittest.TestCase):
             states = machine["states"]
             ends = {state for state, body in states.items() if body.get("final")}
             ways = [(way["from"] if isinstance(way["from"], list) else [way["from"]], way["to"])
-                    for event, body in machine["events"].items() if event not in ("cancel", "return")
+                    for event, body in machine["events"].items()
+                    if event not in ("create", "cancel", "return")
                     for way in (body if isinstance(body, list) else [body]) if "to" in way]
             for _ in states:
                 ends.update(state for sources, to in ways if to in ends for state in sources)

@@ -122,14 +122,14 @@ class Consumers(harness.Test):
                                    max_failures=7), {"created": False, "changed": False})
         [found] = self.call("list", name="defined")["consumers"]
         self.assertEqual(found, {
-            "pending_seq": None,
             "name": "defined", "machines": None, "states": ["LOST"], "events": None,
             "lease_ms": 30000, "retry_ms": [5, 10], "max_leases": 16, "max_failures": 7,
             "skip_dead": False, "url": None, "secret_version": 1, "stopped": None,
             "blocked": False, "lag": 0, "oldest_at": None, "parked": 0, "dead": 0, "leases": [],
             "enters": None, "skip_imported": False, "match": None, "include": None, "concurrency": 1,
             "headers": None, "workers": None, "paused_until": None, "lost": 0, "waiting": [],
-            "resources": None, "from_seq": len(self.cluster.feed(self.cluster.leader())) + 1})
+            "resources": None, "pending_seq": None,
+            "from_seq": len(self.cluster.feed(self.cluster.leader())) + 1})
         self.assertIn("defined", [c["name"] for c in self.call("list")["consumers"]])
         self.assertEqual(self.call("remove", name="defined"), {})
         error = self.refused(200, self.call, "list", name="defined")

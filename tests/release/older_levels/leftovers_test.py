@@ -102,6 +102,7 @@ class Consumers(updates.Updates):
                 client.call("consumer.put", name="mixed", url="http://shop.example/", secret_version=n + 1)
                 client.call("consumer.remove", name="mixed")
             self.cluster.digests()
+            before["pending_seq"] = 1  # This key depends on the release, not on the level.
             self.assertEqual(client.call("consumer.list")["consumers"], [before])
             for key, value in (("enters", ["DONE"]), ("skip_imported", True), ("match", {}),
                                ("include", ["*"]), ("concurrency", 2), ("headers", {}), ("workers", [])):

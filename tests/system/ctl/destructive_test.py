@@ -87,7 +87,7 @@ class Objects(Comparison):
         self.call("consumer.put", name=verb, retry_ms=[])
         for n in range(8):
             self.call("order.create", id=f"{verb}-{n}", machine="sale")
-        self.run_line(f"consumer run {verb} --exec false --limit 1")
+        self.ctl("consumer", "run", verb, "--exec", "false", "--limit", 1, status=1)
         self.check(backlog, f"consumer {verb} {verb} {options}")
 
     def test_consumer_put(self):

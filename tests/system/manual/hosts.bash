@@ -28,6 +28,7 @@ scp() (
 
 # ssh root@HOST COMMAND ...
 ssh() (
+    set +o noclobber # A remote shell does not inherit the reader's options.
     select_host "$1"
     cd "$HOST" && relocate | "${@:2}"
 )

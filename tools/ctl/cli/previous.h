@@ -12,7 +12,7 @@
 enum previous_kind {
     PREVIOUS_VALUE,
     PREVIOUS_SET,     /* A list. Adding an item loses nothing. */
-    PREVIOUS_MAP,     /* Each key is a value of its own. */
+    PREVIOUS_MAP,     /* Each key is compared separately. */
     PREVIOUS_HEADERS, /* A map whose values are secret. */
     PREVIOUS_URL,     /* Only the scheme, host and port are printed. */
     PREVIOUS_TOKENS,  /* A set whose items are only counted. */

@@ -46,7 +46,7 @@ def new_tokens(world, _):
     old = {name: site.token(name) for name in PRINCIPALS}
     for name in PRINCIPALS:
         site.operate(site.manual.line("security", "access token billing >",
-                                      {"billing.token": f"{name}.new", "billing": name}))
+                                      {"billing-new.token": f"{name}.new", "billing": name}))
     world.let_sales_pass(8)  # No member may lag.
     for host in list(site.network.hosts.values()):
         for name in PRINCIPALS:

@@ -73,10 +73,14 @@ check_records(struct records *records)
 void
 fuzz_one(uint8_t variant, struct bytes input)
 {
+    static const char *const wheres[] = {"Financial Status=paid", "Financial Status="};
     struct record_options options = {.program = "fuzz",
                                      .path = path,
                                      .maps = layouts[variant % LAYOUTS],
                                      .states = states,
+                                     .wheres = wheres,
+                                     .wheres_count = (variant & 128) != 0 ? 2 : 0,
+                                     .checks_status = true,
                                      .states_count = sizeof states / sizeof states[0],
                                      .encoding = (variant & 8) != 0 ? "ISO-8859-1" : NULL,
                                      .decimal_mark = (variant & 16) != 0 ? ',' : 0,

@@ -380,6 +380,7 @@ class Tools(harness.Test):
             line = json.dumps({"op": "create", "id": "r-2", "machine": "toggle", **own}) + "\n"
             _, err = self.ctl("order", "batch", "-", input=2 * line, status=4)
             self.assertEqual(err.count("add --request-id"), hints, err)
+            self.assertEqual(err.count("correct lines only in place"), hints, err)
         for words in (), ("--atomic",):
             result = self.ctl("order", "batch", "-", *words,
                               input='{"op":"create","id":"r-4","machine":"order",'

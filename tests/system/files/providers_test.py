@@ -8,6 +8,7 @@ from typing import Any
 
 import harness
 from system.files.send_test import Bills
+from system.storage import closed
 
 CHARGE = """
 initial: NEW
@@ -121,6 +122,21 @@ class Retention(Charges):
         self.event("refund", attributes={"part": 1})
         harness.eventually(lambda: len(self.client.call("order.history", id=self.name + "a")["events"]) == 1)
         self.send("id,cents @a,5000 @a,5", CREATE, refused=1)
+
+
+class Permissions(closed.Restoring):
+    def test_read_and_write_for_one_machine(self) -> None:
+        self.call("machine.put", source="machine: charge\nversion: 1" + CHARGE)
+        self.create("s-1")
+        for name, may in ("reader", ["read"]), ("writer", ["read", "write"]):
+            self.call("access.put", name=name, may=may, machines=["charge"], tokens=[closed.digest(name)])
+        self.call("access.set", enabled=True)
+        for token, rows, status, sums in (("reader", "a,5", 7, "0 sent, 0 already sent"),
+                                          ("writer", "a,5 a,5 a,6", 1, "1 sent, 1 already sent, 1 refused"),
+                                          ("writer", "s-1,5", 7, "0 sent, 0 already sent")):
+            done = self.ctl("order", "send", "-", "-m", "charge", *CREATE.split(), token=token,
+                            input=f"id,cents {rows}".replace(" ", "\n"), status=status)
+            self.assertIn(sums, done.stdout)
 
 
 class Selection(Charges):

@@ -14,8 +14,9 @@ add_library(qo_ctl STATIC
     diagrams/activity.c diagrams/diagram.c diagrams/labels.c diagrams/sketch.c diagrams/states.c
     diagrams/write.c
     files/bookings.c files/capacities.c files/export.c files/forecast.c files/import.c files/lookups.c
-    files/mirror.c files/needs.c files/new_names.c files/refused.c files/replays.c files/writes.c
-    files/excluded.c files/expired.c
+    files/mirror.c files/needs.c files/new_names.c files/reading.c files/refused.c files/replays.c
+    files/writes.c
+    files/expired.c
     send/batches.c send/creations.c send/reads.c send/repeats.c send/row_id.c send/rows.c send/send.c
     send/steps.c send/stored.c send/transitions.c send/used_ids.c send/versions.c
     flows/flow.c flows/flow_run.c flows/play.c flows/test.c

@@ -1,6 +1,5 @@
 /*
- * records_state: the fields of `struct records`, for records.c, table.c, cells.c, join.c,
- * versions.c, request_ids.c, selection_checks.c and refused.c.
+ * records_state: the fields of `struct records`, for the files that implement tables/records.h.
  *
  * A survey is a first pass over the user's whole file (survey.h). It finds problems that no single
  * record shows, such as two ids that differ only in their leading zeros.

@@ -1,14 +1,14 @@
 /* Checks the options --where (selection.h) against the whole file, and reports a status column that
  * they ignore: providers list declined attempts next to payments. Thread: main. */
-#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "records_state.h"
 #include "tools/json.h"
 #include "tools/text.h"
 
-enum { VALUES_SHOWN_MAX = 12, VALUE_SIZE_SHOWN = 64, TITLE_SIZE = 256 };
+enum { VALUES_SHOWN_MAX = 12, VALUE_SIZE_SHOWN = 64 };
 
 /* -- Passes over the file -------------------------------------------------------------------- */
 
@@ -203,16 +203,15 @@ rate_title(const char *title)
                                            "result", "outcome",       "success",
                                            "estado", "stato",         "état",
                                            "État"};
-    char lower[TITLE_SIZE] = "";
     if (csv_find_name(bytes_text(title), certain, sizeof certain / sizeof certain[0]) >= 0) {
         return STATUS_CERTAIN;
     }
-    for (size_t i = 0; title[i] != '\0' && i + 1 < sizeof lower; i++) {
-        lower[i] = (char)tolower((unsigned char)title[i]);
-    }
-    bool is_listed =
+    bool is_possible =
         csv_find_name(bytes_text(title), possible, sizeof possible / sizeof possible[0]) >= 0;
-    return is_listed || strstr(lower, "status") != NULL ? STATUS_POSSIBLE : STATUS_NO;
+    for (const char *at = title; *at != '\0' && !is_possible; at++) {
+        is_possible = strncasecmp(at, "status", strlen("status")) == 0;
+    }
+    return is_possible ? STATUS_POSSIBLE : STATUS_NO;
 }
 
 /* Also accepts a path that begins with the title, such as `status.code`. */

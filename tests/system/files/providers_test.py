@@ -209,7 +209,7 @@ class Refunds(Charges):
             for rows in f"id,Tx,Gross @a,r-1,{value}", f'{{"id": "@a", "Tx": "r-1", "Gross": {value}}}\n':
                 self.send(rows, REFUND + f"--map Gross*{factor}=part")
         self.send("id,Tx,Net,Fee @a,r-1,-11,-0.5", REFUND + "--map Net*-100+=part --map Fee*100+=part")
-        for factor, value, advice in ("-1", "-10.50", "*-money"), ("-10", "-1", "*-money"), ("-1", -2**63, ""):
+        for factor, value, advice in (-1, -10.5, "*-money"), (-10, -1, "*-money"), (-1, -2**63, "too large"):
             words = REFUND + f"--map Gross*{factor}=part"
             self.assertIn(advice, self.send(f"id,Tx,Gross @a,r-2,{value}", words, refused=1))
 

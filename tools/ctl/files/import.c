@@ -27,9 +27,9 @@
 #include "common/hash.h"
 #include "common/level.h"
 #include "ctl.h"
-#include "files/excluded.h"
 #include "files/expired.h"
 #include "files/forecast.h"
+#include "files/reading.h"
 #include "files/refused.h"
 #include "files/replays.h"
 #include "files/writes.h"
@@ -675,7 +675,7 @@ print_sums(struct import *import)
         json_set(sums, "there_already", json_natural(import->existing));
         json_set(sums, "refused", json_natural(import->refused.skips.count));
         json_set(sums, "dry_run", json_boolean(ctl->dry_run));
-        excluded_add_to_json(ctl, import->records, sums);
+        reading_add_excluded(ctl, import->records, sums);
         expired_add_to_json(&import->expired, sums);
         ctl_print_json(ctl, sums);
         json_decref(sums);
@@ -691,7 +691,7 @@ print_sums(struct import *import)
                (unsigned long long)import->imported, (unsigned long long)import->existing,
                (unsigned long long)import->refused.skips.count);
     }
-    excluded_end_line(ctl, import->records);
+    reading_end_summary(ctl, import->records);
     if (import->refused.skips.count > 0 && import->refused.skips.file != NULL) {
         struct buf again = {0};
         repeat_put_import(ctl, &again);
@@ -752,17 +752,7 @@ run_order_import(struct ctl *ctl)
         forecast_limit_log();
     }
     import->ctl = ctl;
-    import->options = (struct record_options){.program = "quorderctl",
-                                              .path = ctl->arguments[0],
-                                              .encoding = ctl->encoding,
-                                              .decimal_mark = ctl->decimal_mark,
-                                              .date_order = (enum date_order)ctl->date_order,
-                                              .maps = ctl->maps,
-                                              .states = ctl->states,
-                                              .wheres = ctl->wheres,
-                                              .maps_count = ctl->maps_count,
-                                              .states_count = ctl->states_count,
-                                              .wheres_count = ctl->wheres_count};
+    import->options = reading_options(ctl);
     import->options.keeps_equal_rows = (ctl->given & OWN(KEY_KEEP_EQUAL_ROWS)) != 0;
     import->cache.ctl = ctl;
     import->expired.is_json = ctl->format != FORMAT_TABLE;

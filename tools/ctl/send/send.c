@@ -23,7 +23,7 @@
 #include "commands.h"
 #include "common/assert.h"
 #include "common/level.h"
-#include "files/excluded.h"
+#include "files/reading.h"
 #include "send/sending.h"
 #include "tools/json.h"
 #include "tools/results.h"
@@ -82,7 +82,7 @@ print_sums(const struct sending *sending)
         json_set(sums, "refused", json_natural(sending->refused.skips.count));
         json_set(sums, "events", json_incref(sending->events));
         json_set(sums, "dry_run", json_boolean(ctl->dry_run));
-        excluded_add_to_json(ctl, sending->records, sums);
+        reading_add_excluded(ctl, sending->records, sums);
         ctl_print_json(ctl, sums);
         json_decref(sums);
         return;
@@ -94,7 +94,7 @@ print_sums(const struct sending *sending)
            (unsigned long long)sending->unchanged,
            has_ids ? "already sent" : "in or past that state already",
            (unsigned long long)sending->refused.skips.count);
-    excluded_end_line(ctl, sending->records);
+    reading_end_summary(ctl, sending->records);
     if (has_ids) {
         return;
     }
@@ -264,24 +264,13 @@ static struct record_options
 make_record_options(const struct ctl *ctl)
 {
     bool has_ids = ctl->request_id_column != NULL;
-    return (struct record_options){.program = "quorderctl",
-                                   .path = ctl->arguments[0],
-                                   .encoding = ctl->encoding,
-                                   .decimal_mark = ctl->decimal_mark,
-                                   .date_order = (enum date_order)ctl->date_order,
-                                   .maps = ctl->maps,
-                                   .states = ctl->states,
-                                   .wheres = ctl->wheres,
-                                   .maps_count = ctl->maps_count,
-                                   .states_count = ctl->states_count,
-                                   .wheres_count = ctl->wheres_count,
-                                   .rows_are_steps = true,
-                                   .rows_are_transitions = has_ids,
-                                   .rows_are_creations = creates_orders(ctl),
-                                   .checks_status = true,
-                                   .request_id_column =
-                                       has_ids ? ctl->request_id_column : "request_id",
-                                   .has_refused_ids = !has_ids && !creates_orders(ctl)};
+    struct record_options options = reading_options(ctl);
+    options.rows_are_steps = options.checks_status = true;
+    options.rows_are_transitions = has_ids;
+    options.rows_are_creations = creates_orders(ctl);
+    options.request_id_column = has_ids ? ctl->request_id_column : "request_id";
+    options.has_refused_ids = !has_ids && !creates_orders(ctl);
+    return options;
 }
 
 int

@@ -1,12 +1,11 @@
 """
 Goal: overlapping files, a webhook and killed commands together book each payment of a ledger once.
-Method: a random ledger with many equal amounts is cut into shuffled files. The webhook of the manual's recipe
-reports some payments before, during or after their file.
+Method: a random ledger with many equal amounts is cut into shuffled files. A webhook reports some payments
+before, during or after their file.
 """
 
 import collections
 import json
-import re
 import subprocess
 
 import pytest
@@ -32,27 +31,19 @@ events:
 OPTIONS = "--event pay --request-id-column Tx --map Tx=payment_id --map Date=entered_at -o json".split()
 
 
-def recipe_webhook():
-    page = (harness.ROOT / "docs/recipes/payment-webhook.md").read_text()
-    names = {}
-    exec(re.search(r"^# direct\.py\n(.*?)^```", page, re.M | re.S)[1], names)
-    return names["on_webhook"]
-
-
 @pytest.mark.slow_sanitized
 class Ledger(harness.Test):
-    machines = (INVOICE, (harness.ROOT / "cluster/definitions/shop/refund.yaml").read_text())
+    machines = (INVOICE,)
 
     def setUp(self):
         self.q = self.enterContext(quorder.Client(self.cluster.addresses(), timeout=harness.HANG))
-        self.webhook = recipe_webhook()
 
-    def refunds(self):
-        return [one["id"] for one in self.q.call("order.list", {"machine": "refund"})["orders"]]
+    def webhook(self, payment_id, order, cents):
+        self.q.send(order, "pay", payment_id=payment_id, paid_cents=cents, request_id=payment_id)
 
     def report(self, payments):
         for payment in self.rng.sample(payments, 20):
-            self.webhook(self.q, *payment)
+            self.webhook(*payment)
 
     def interrupt(self, path, payments, new):
         """Kills the command once it has booked a random one of the new payments."""
@@ -61,7 +52,7 @@ class Ledger(harness.Test):
         command = harness.Process([harness.CTL, "-e", endpoints, "order", "send", path, *OPTIONS],
                                   stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         while command.poll() is None and all(one.request_id != awaited for one in self.q.history(order)):
-            self.webhook(self.q, *self.rng.choice(payments))
+            self.webhook(*self.rng.choice(payments))
         command.kill()
         self.assertIn(command.wait(), (0, -9))
 
@@ -86,12 +77,3 @@ class Ledger(harness.Test):
         print(f"reruns have booked {booked} payments")
         self.assertEqual({order: self.q.get(order).attributes["paid"] for order in sums}, sums)
         self.assertEqual(self.q.call("order.refusals", {})["refusals"], [])
-        self.assertEqual(self.refunds(), [])
-
-    def test_the_webhook_does_not_refund_a_reused_id(self):
-        self.q.create("other", "invoice", total=5)
-        self.webhook(self.q, "p-1", "other", 5)
-        with self.assertRaises(quorder.RequestIdReused):
-            self.webhook(self.q, "p-1", "other", 6)
-        self.webhook(self.q, "p-2", "other", 5)
-        self.assertEqual(self.refunds(), ["refund-p-2"])

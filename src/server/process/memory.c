@@ -86,12 +86,10 @@ memory_limit(void)
 }
 
 /* By default, glibc gives nearly every thread its own malloc arena, whose free memory other threads
- * cannot use. Caches and memtables are filled by one thread and freed by another. With one arena
- * per thread, the process would keep growing as orders pass through the caches, although the number
- * of allocated bytes stays the same. */
+ * cannot use. The loop fills the caches while entries are small, and the state thread while they
+ * are large. So even with two arenas, each could grow to the size of all caches. */
 void
 memory_share_arenas(void)
 {
-    enum { ARENAS = 2 };
-    (void)mallopt(M_ARENA_MAX, ARENAS); /* Has no effect on the allocators of sanitizers. */
+    (void)mallopt(M_ARENA_MAX, 1); /* Has no effect on the allocators of sanitizers. */
 }

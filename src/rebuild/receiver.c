@@ -72,6 +72,7 @@ prefer_sender(struct receiver *receiver)
         receiver->preferred = receiver->from;
         receiver->preferred_since_ms = receiver->round_ms;
         receiver->preferred_failures = 0;
+        receiver->preferred_bytes = 0;
     }
     uint64_t wait_ms = ANSWER_MS + now_ms - receiver->preferred_since_ms;
     receiver->preferred_until_ms =
@@ -138,13 +139,25 @@ cancel_pieces(struct receiver *receiver)
     }
 }
 
+/* A transfer of hours can be interrupted often, so only failures at about the same place add up. */
+static void
+count_sender_failure(struct receiver *receiver)
+{
+    enum { PROGRESS_SHARE = 32 };
+    if (receiver->bytes > receiver->preferred_bytes + receiver->bytes_total / PROGRESS_SHARE) {
+        receiver->preferred_bytes = receiver->bytes;
+        receiver->preferred_failures = 0;
+    }
+    receiver->preferred_failures++;
+}
+
 /* Stops using this sender. Complete files stay on the disk. */
 static void
 try_next_sender(struct receiver *receiver, const char *reason)
 {
     log_line(LOG_INFO, "state_not_given", "member=%u reason=\"%s\"", receiver->from, reason);
     if (receiver->state != RECEIVER_ASKING && receiver->from == receiver->preferred) {
-        receiver->preferred_failures++;
+        count_sender_failure(receiver);
     }
     cancel_pieces(receiver);
     receiver->state = RECEIVER_ASKING;

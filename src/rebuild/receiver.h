@@ -54,7 +54,9 @@ struct receiver {
      * when no other sender is asked. */
     uint32_t preferred;
     uint64_t preferred_since_ms, preferred_until_ms;
-    uint32_t preferred_failures; /* Its sessions that have failed after an offer. */
+    /* Its sessions that have failed after an offer, since `bytes` reached `preferred_bytes`. */
+    uint32_t preferred_failures;
+    uint64_t preferred_bytes;
     uint64_t session;
     /* When the transfer last made progress. If it is 0, the next sender is asked at once. */
     uint64_t answered_ms;

@@ -537,6 +537,43 @@ a_sender_that_keeps_failing_is_replaced(void **state)
     buf_free(&listing);
 }
 
+/* Each session completes one more file than the previous one. */
+static void
+a_sender_that_gets_further_is_kept(void **state)
+{
+    enum { SESSIONS = 2 * SENDER_FAILURES_MAX };
+    static struct receiver receiver;
+    const struct rebuild_options options = {.directory = "node"};
+    struct buf listing = {0};
+    (void)state;
+    for (uint32_t i = 0; i <= SESSIONS; i++) {
+        listing_put(&listing, &file);
+    }
+    memset(&world, 0, sizeof world);
+    world.has_other = true;
+    receiver_open(&receiver, &options);
+    (void)begin_listing(&receiver, &listing);
+    for (uint32_t files = 1; files <= SESSIONS; files++) {
+        send_piece(&receiver, &listing, 0, 0);
+        world.requests_count = 0;
+        while (receiver.number <= files) {
+            pass_time(&receiver, QO_TICK_MS);
+            if (world.requests_count > 0) {
+                send_piece(&receiver, &listing, receiver.number,
+                           world.requests[--world.requests_count].offset);
+                run_works();
+            }
+        }
+        send_refusal(&receiver, REFUSED_LOST);
+        world.requests_count = 0;
+        pass_time(&receiver, QO_REBUILD_RETRY_MS + QO_TICK_MS);
+        assert_int_equal(world.to, SENDER);
+        send_offer(&receiver, &listing);
+        receiver_tick(&receiver);
+    }
+    buf_free(&listing);
+}
+
 /* A file name must not lead out of the directory. */
 static void
 an_invalid_listing_is_rejected(void **state)
@@ -574,6 +611,7 @@ main(void)
         cmocka_unit_test(unused_files_are_removed),
         cmocka_unit_test(the_receiver_waits_for_the_sender_of_its_files),
         cmocka_unit_test(a_sender_that_keeps_failing_is_replaced),
+        cmocka_unit_test(a_sender_that_gets_further_is_kept),
     };
     LEAKS_IGNORE();
     return cmocka_run_group_tests_name("rebuild/receiver", tests, NULL, NULL);

@@ -56,11 +56,12 @@ ctl_set_consistency(const struct ctl *ctl, struct qo_request *request)
 
 /* A slow read starts again with each attempt, so only a longer attempt lets it succeed. The client
  * still fails over if the node stops responding. A write keeps short attempts, because its refusal
- * is final only after all lost attempts have expired. */
+ * is final only after all lost attempts have expired. So does --min-seq, for which an isolated node
+ * would wait in vain. */
 static uint32_t
 attempt_timeout_ms(const struct ctl *ctl, const struct qo_request *request)
 {
-    bool is_long = ctl->has_timeout && effect_of(request) == QO_EFFECT_NONE;
+    bool is_long = ctl->has_timeout && ctl->min_seq == 0 && effect_of(request) == QO_EFFECT_NONE;
     uint32_t limit_ms = is_long ? QO_TIMEOUT_MS_MAX : ATTEMPT_TIMEOUT_MS;
     return ctl->timeout_ms < limit_ms ? ctl->timeout_ms : limit_ms;
 }

@@ -112,10 +112,12 @@ report_omitted(struct restore *restore)
         }
         name = paths[at] == '/' || paths[at] == '\n' ? at + 1 : name;
     }
-    (void)fail_restore(restore, "the download has omitted the full backups above: fetch each with "
-                                "`rclone copy --include NAME REMOTE DIR`, where REMOTE and DIR are "
-                                "those of `backup download`, and restore again. If one no longer "
-                                "exists in the off-site copy, delete its " SERIES_OMITTED " file");
+    (void)fail_restore(
+        restore,
+        "the download has omitted the full backups above: fetch each with "
+        "`rclone copy --include NAME REMOTE DIR`, where REMOTE and DIR are "
+        "those of `backup download`. Once that has succeeded, restore again. If one no longer "
+        "exists in the off-site copy, delete its " SERIES_OMITTED " file");
 }
 
 /* -- The report -------------------------------------------------------------------------------- */

@@ -174,6 +174,10 @@ class Failures(Downloading):
                 self.assertNotEqual(done.returncode, 0)
                 self.assertIn("run `quorderctl backup download` again", done.stderr)
 
+        self.download_with('copyto) truncate -s 2048 "$4"; exit 1')
+        self.assertEqual((inner / newest).stat().st_size, 2048)
+        self.assertIn("download is incomplete", self.program(harness.CTL, "backup", "verify", inner).stderr)
+
         manifest = (inner / f"{old}.omitted").read_bytes()
         self.assertEqual(self.download_with("cat) exit 1").returncode, 1)
         self.assertEqual((inner / f"{old}.omitted").read_bytes(), manifest)

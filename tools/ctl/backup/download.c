@@ -301,50 +301,44 @@ sync_download(const struct download *download)
     return is_synced;
 }
 
-/* Fetches the manifests and the log. `marker` exists until all of them are on the disk. Returns
- * false after a local error. */
+/* A file that cannot be downloaded does not stop the others, because it may be damaged for good.
+ * Returns false after a local error. */
 static bool
-fetch_manifests_and_log(struct download *download, char *marker)
+fetch_files(struct download *download, json_t *rows)
 {
     const char *const words[] = {"copy",           "--exclude=*.tar",   "--",
                                  download->remote, download->directory, NULL};
-    bool has_manifests = true;
-    if (!write_file(marker, BYTES_NONE) || !sync_download(download)) {
-        return false;
-    }
     for (size_t i = 0; i < download->count; i++) {
         if (!save_manifest(download, &download->backups[i])) {
             return false;
         }
-        has_manifests = has_manifests && !download->backups[i].is_unreachable;
+        download->has_failed |= download->backups[i].is_unreachable;
     }
-    if (!run_rclone(words, NULL) || !has_manifests || !sync_download(download)) {
-        download->has_failed = true;
-    } else if (unlink(marker) != 0) {
-        fprintf(stderr, "quorderctl: cannot remove %s: %s.\n", marker, strerror(errno));
-        return false;
+    download->has_failed |= !run_rclone(words, NULL);
+    for (size_t i = 0; i < download->count; i++) {
+        json_add(rows, fetch_full_backup(download, &download->backups[i]));
     }
     return true;
 }
 
-/* A file that cannot be downloaded does not stop the others, because it may be damaged for good. */
+/* A partial file looks like a short log or a damaged backup, so a marker blocks restores until all
+ * files are on the disk. */
 static bool
-fetch_files(struct download *download, json_t *rows)
+fetch_with_marker(struct download *download, json_t *rows)
 {
     struct buf marker = {0};
-    (void)join_path(download->directory, SEALED_INCOMPLETE, "", &marker);
-    bool is_writable = fetch_manifests_and_log(download, (char *)marker.data);
-    buf_free(&marker);
-    if (!is_writable) {
-        return false;
-    }
-    for (size_t i = 0; i < download->count; i++) {
-        json_add(rows, fetch_full_backup(download, &download->backups[i]));
-    }
-    if (download->has_failed) {
+    const char *path = join_path(download->directory, SEALED_INCOMPLETE, "", &marker);
+    bool is_complete = write_file((char *)marker.data, BYTES_NONE) && sync_download(download) &&
+                       fetch_files(download, rows) && !download->has_failed &&
+                       sync_download(download);
+    if (!is_complete) {
         fprintf(stderr, "quorderctl: the download is incomplete; run the command again.\n");
+    } else if (unlink(path) != 0) {
+        fprintf(stderr, "quorderctl: cannot remove %s: %s.\n", path, strerror(errno));
+        is_complete = false;
     }
-    return !download->has_failed;
+    buf_free(&marker);
+    return is_complete;
 }
 
 int
@@ -362,7 +356,7 @@ run_backup_download(struct ctl *ctl)
     }
     json_t *rows = json_array();
     (void)umask(077); /* The files are not encrypted. */
-    bool is_complete = list_full_backups(&download) && fetch_files(&download, rows);
+    bool is_complete = list_full_backups(&download) && fetch_with_marker(&download, rows);
     if (json_array_size(rows) > 0) {
         ctl_print_rows(ctl, rows, columns, sizeof columns / sizeof columns[0]);
     }

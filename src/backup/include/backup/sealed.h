@@ -42,8 +42,8 @@ void sealed_expire(const struct series *series, int64_t horizon_us,
  * them. */
 bool sealed_locate(const char *directory, char out[QO_PATH_MAX + 1], char *why_out);
 
-/* `backup download` keeps this file at the top of its directory until it has the whole log and all
- * manifests. A restore cannot tell a partial log from a short one. */
+/* `backup download` keeps this file at the top of its directory until it is complete. A
+ * restore cannot tell a partial log from a short one. */
 #define SEALED_INCOMPLETE "quorder-download.incomplete"
 
 /* Returns false if `path`, a directory or a file, is part of an incomplete download. */

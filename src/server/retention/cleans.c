@@ -412,6 +412,7 @@ start_rewriting(struct cleans *cleans)
     cleans->room = (struct store_clean_room){
         .reserve_bytes = node->disk_reserve > floor_bytes ? node->disk_reserve : floor_bytes,
         .kept_bytes = uses_reserve ? floor_bytes : node->disk_reserve,
+        .rejects_writes = node->disk_low,
         .free_bytes = node->disk_free};
     if (node->disk_free >= node_disk_floor(node)) {
         start_work(cleans, run_clean);

@@ -186,25 +186,30 @@ step_bytes_max(const struct rewriting *rewriting)
     return lower(spare / SPARE_BYTES_PER_STEP_BYTE, compaction * STEP_COMPACTIONS);
 }
 
-/* Returns the space that a step needs until it has deleted the files that it replaces. It is never
- * more than a copy of the orders and indexes, which the manual promises to be enough. */
+/* Returns the space that a step needs until it has deleted the files that it replaces. While writes
+ * are rejected, a cleaning is the only remedy, and dropping events may need far less than this
+ * estimate. So room for a copy of the orders and indexes is then enough to try. */
 static uint64_t
-needed_bytes(struct rocks *rocks, enum family family, const struct tables_step *step)
+needed_bytes(const struct rewriting *rewriting, enum family family, const struct tables_step *step)
 {
+    struct rocks *rocks = rewriting->store->rocks;
+    uint64_t memtables =
+        family == FAMILY_EVENTS ? EVENTS_COMPACTION_MEMTABLES : COMPACTION_MEMTABLES;
+    uint64_t bytes =
+        lower(step->bytes + rocks->memtable_bytes * memtables, rocks_family_bytes(rocks, family));
     uint64_t copy =
         rocks_family_bytes(rocks, FAMILY_ORDERS) + rocks_family_bytes(rocks, FAMILY_INDEX);
-    return lower(step->bytes + rocks->memtable_bytes * COMPACTION_MEMTABLES,
-                 lower(rocks_family_bytes(rocks, family), copy));
+    return rewriting->room->rejects_writes ? lower(bytes, copy) : bytes;
 }
 
 /* Orders have the largest files. An operator who frees space should not be asked again for them. */
 static uint64_t
-needed_bytes_of_orders(struct rocks *rocks)
+needed_bytes_of_orders(const struct rewriting *rewriting)
 {
-    struct tables tables = tables_open(rocks, FAMILY_ORDERS);
+    struct tables tables = tables_open(rewriting->store->rocks, FAMILY_ORDERS);
     const struct tables_step step = tables_step(&tables, BYTES_NONE, BYTES_NONE, 0);
     tables_close(&tables);
-    return needed_bytes(rocks, FAMILY_ORDERS, &step);
+    return needed_bytes(rewriting, FAMILY_ORDERS, &step);
 }
 
 /* Of the removed events, only the next range counts. */
@@ -242,7 +247,7 @@ has_room(struct rewriting *rewriting, const struct tables *tables, uint64_t step
 {
     struct store_clean_room *room = rewriting->room;
     if (room->kept_bytes + step_bytes > room->free_bytes) {
-        uint64_t orders_bytes = needed_bytes_of_orders(rewriting->store->rocks);
+        uint64_t orders_bytes = needed_bytes_of_orders(rewriting);
         room->needed_bytes =
             room->kept_bytes + (step_bytes > orders_bytes ? step_bytes : orders_bytes);
         return false;
@@ -268,7 +273,7 @@ take_step(struct rewriting *rewriting, enum family family, const struct key *end
     struct tables tables = tables_open(rocks, family);
     const struct tables_step step =
         tables_step(&tables, bytes_of_key(from), bytes_of_key(end), step_bytes_max(rewriting));
-    bool fits = has_room(rewriting, &tables, needed_bytes(rocks, family, &step));
+    bool fits = has_room(rewriting, &tables, needed_bytes(rewriting, family, &step));
     tables_close(&tables);
     /* RocksDB includes the end of a range, and would also rewrite the next step's first file. */
     const struct key last = step.next.size > 0 ? key_before(&step.next) : step.next;
@@ -334,7 +339,7 @@ has_room_for_removal(void *context, const struct key *first, const struct key *e
     measure_free_space(&rewriting);
     struct tables tables = tables_open(rocks, FAMILY_EVENTS);
     const struct tables_step step = tables_step(&tables, bytes_of_key(first), bytes_of_key(end), 0);
-    bool fits = has_room(&rewriting, &tables, needed_bytes(rocks, FAMILY_EVENTS, &step));
+    bool fits = has_room(&rewriting, &tables, needed_bytes(&rewriting, FAMILY_EVENTS, &step));
     tables_close(&tables);
     return fits;
 }

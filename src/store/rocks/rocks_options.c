@@ -173,7 +173,7 @@ options_of_levels(rocksdb_options_t *options, enum family family, uint64_t memta
                                                      EVENTS_FIRST_LEVEL_MEMTABLES * memtable_bytes);
         /* An erasure changes a few old events in many files, which must not share a compaction. */
         rocksdb_options_set_max_compaction_bytes(options,
-                                                 EVENTS_FIRST_LEVEL_MEMTABLES * memtable_bytes);
+                                                 EVENTS_COMPACTION_MEMTABLES * memtable_bytes);
     }
 }
 

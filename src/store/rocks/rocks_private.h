@@ -17,7 +17,7 @@ enum room { ROOM_ENOUGH, ROOM_LACKING, ROOM_NOT_CHECKED };
 enum { ORDERS_FLUSHES_MERGED = 12, ORDERS_FLUSHES_SLOWED = 48, ORDERS_FLUSHES_STOPPED = 96 };
 /* The size that no compaction aims to exceed, as a multiple of `memtable_bytes`. The files at both
  * ends of its range can add to it. */
-enum { COMPACTION_MEMTABLES = 32 };
+enum { COMPACTION_MEMTABLES = 32, EVENTS_COMPACTION_MEMTABLES = 16 };
 enum { ROCKS_LEVELS = 7 }; /* RocksDB's default. */
 
 extern const char *const rocks_family_names[FAMILIES];

@@ -218,6 +218,40 @@ pauses_only_if_the_files_of_a_backup_would_not_fit(void **state)
     finish(phone);
 }
 
+static void
+waits_for_room_for_events_that_outweigh_the_orders(void **state)
+{
+    enum { EVENTS = 200 };
+    struct store_clean_room room;
+    struct arena arena = {0};
+    (void)state;
+    open_store(MEMTABLE_BYTES);
+    assert_true(world_define(&world, "{machine: draft, version: 1, initial: A, "
+                                     "states: {A: {}, B: {final: true}}, "
+                                     "events: {edit: {from: A, requires: [text]}, "
+                                     "send: {from: A, to: B}}, "
+                                     "attributes: {text: {type: string}}}")
+                    ->changed);
+    for (uint32_t i = 0; i < EVENTS; i++) {
+        struct operation operation = i == 0 ? create_of("d", "draft", BYTES_NONE)
+                                            : transition_of("d", "edit", random_text(&arena));
+        assert_false(submit_group(&world, &operation, 1, NULL).failed);
+    }
+    arena_free(&arena);
+    const struct marker *phone = create_ended("o");
+    compact_store();
+    assert_int_equal(forget(&world, "o", "request").forget, FORGET_DONE);
+
+    uint64_t event_bytes = rocks_family_bytes(world.store->rocks, FAMILY_EVENTS);
+    assert_false(rewrite_with(event_bytes / 2, &room));
+    assert_int_equal(disk.steps[FAMILY_EVENTS], 0);
+    assert_in_range(room.needed_bytes, event_bytes / 2, RESERVE_BYTES + event_bytes);
+
+    room.rejects_writes = true;
+    assert_true(store_clean(world.store, is_of_no_removed_order, &room));
+    finish(phone);
+}
+
 /* The erased orders are in the first and in the third block. */
 static void
 skips_events_without_erased_data(void **state)
@@ -250,6 +284,7 @@ main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(pauses_on_a_full_disk_and_resumes),
         cmocka_unit_test(pauses_only_if_the_files_of_a_backup_would_not_fit),
+        cmocka_unit_test(waits_for_room_for_events_that_outweigh_the_orders),
         cmocka_unit_test(skips_events_without_erased_data),
     };
     return cmocka_run_group_tests_name("store/rewrite", tests, NULL, NULL);

@@ -42,10 +42,11 @@ void store_find_unclean(struct store *store);
  * to a removed order. */
 typedef bool store_judge_refusal(struct store_view *view, struct bytes refusal);
 
-/* The disk space of a cleaning. The caller sets the first two fields, store_clean() the others. */
+/* The disk space of a cleaning. The caller sets the first three fields, store_clean() the rest. */
 struct store_clean_room {
     uint64_t reserve_bytes; /* With less free space, the node rejects writes. */
     uint64_t kept_bytes;    /* Each step must leave this much free. */
+    bool rejects_writes;
     uint64_t free_bytes;
     uint64_t needed_bytes; /* The free space that the next step needs if it does not fit, else 0. */
     bool waits_for_copy;   /* The step would fit if no backup or member were reading old files. */

@@ -151,7 +151,9 @@ const struct command commands[] = {
      "Create and change many orders, given as one JSON object per line.",
      "  echo '{\"op\":\"transition\",\"id\":\"o-1\",\"event\":\"deliver\"}' | quorderctl order "
      "batch -\n"
-     "  quorderctl order batch operations.jsonl --atomic\n",
+     "  quorderctl order batch operations.jsonl --atomic\n\n"
+     "Without --atomic, a line that has no `request_id` gets one from --request-id and its line\n"
+     "number. Do not add, remove or move lines before a retry, or some can be applied twice.\n",
      run_order_batch},
     {"order", "import", "FILE|-", 1, 1,
      OWN(KEY_MACHINE) | OWN(KEY_MACHINE_VERSION) | OWN(KEY_STATE) | OWN(KEY_EVENTS) |
@@ -180,16 +182,19 @@ const struct command commands[] = {
     {"order", "send", "FILE|-", 1, 1,
      OWN(KEY_MACHINE) | OWN(KEY_STATE) | OWN(KEY_EVENT) | OWN(KEY_ACTOR) | OWN(KEY_REASON) |
          OWN(KEY_REQUEST_ID_COLUMN) | OWN(KEY_ASSUME_NEW) | OWN(KEY_RUN) | ORDER_TABLES,
-     "Send events to existing orders from a table (CSV) or JSON.",
+     "Send events or payments from a table (CSV) or JSON.",
      "  quorderctl order send shipped.csv --machine order --map Order=id --map Parcel=tracking_id "
      "\\\n"
      "    --map Status=state --state shipped=SHIPPED\n"
      "  quorderctl order send shipped.csv --machine order --map Order=id --state SHIPPED "
      "--dry-run\n"
-     "  quorderctl order send bank.csv --event pay --request-id-column TransactionId\n\n"
+     "  quorderctl order send payments.csv --machine remittance --event create \\\n"
+     "    --where Status=Paid --map PaymentId=id --map Order=sale --map 'Amount*money=cents'\n\n"
      "Each row sends the event that moves its order to the state, with the row's attributes.\n"
      "Orders in or past that state do not change.\n\n"
-     "For payments and refunds, use --request-id-column: each row is then one `order transition`,\n"
+     "For payments, use --event create with --machine: each row then creates its order as a\n"
+     "webhook handler does, with the request id `webhook`.\n\n"
+     "For refunds, use --request-id-column: each row is then one `order transition`,\n"
      "whose request id is the text in that column. Your service must use the same id.\n\n"
      "You can rerun the command. --machine defaults to the machine of the first order.\n",
      run_order_send},

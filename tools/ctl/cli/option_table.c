@@ -232,8 +232,8 @@ static const struct {
      "target state for rows without one; OLD=NEW renames a state from\n"
      "the file; repeatable"},
     {run_order_send, KEY_EVENT,
-     "event of all rows, with --request-id-column. Otherwise the event\nto send if several lead to "
-     "the state; repeatable"},
+     "`create`, or with --request-id-column the event of all rows.\nOtherwise the event to send if "
+     "several lead to the state; repeatable"},
     {run_resource_put, KEY_MAP,
      "read a column or JSON key as the name, kind, capacity or\nexpect_capacity; COLUMN=name? "
      "skips rows without a name; repeatable"},

@@ -571,7 +571,8 @@ const struct command commands[] = {
      "use\n"
      "  quorderctl cert make certs billing                     a client: NAME is its principal\n\n"
      "Writes DIR/NAME.pem and DIR/NAME.key, for the hosts NAME and HOST. They are valid for a\n"
-     "year, but never longer than the CA.\n",
+     "year, but never longer than the CA. A renewal without HOST keeps the hosts of DIR/NAME.pem.\n"
+     "To drop them all, repeat NAME as HOST.\n",
      run_cert_make},
     {"clock", "advance", "DURATION|TIME", 1, 1, 0, "Advance the clock of a test node.",
      "  quorderctl clock advance 30m\n"

@@ -118,7 +118,7 @@ const struct option_spec option_specs[] = {
      "fail if the resource has a different capacity"},
     {KEY_KEEP, 0, "keep", "N|DURATION",
      "number of full backups to keep, or the restore window, such as 7d\n"
-     "(default: 2 full backups)"},
+     "(default: the directory's last value, or 2 in a new one)"},
     {KEY_ID, 0, "id", "ID", "only this order; repeatable"},
     {KEY_CODE, 0, "code", "CODE", "only this error code, such as not_unique; repeatable"},
     {KEY_WAIT, 0, "wait", "DURATION",

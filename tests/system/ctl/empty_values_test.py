@@ -52,7 +52,7 @@ class EmptyValues(unittest.TestCase):
         self.assertIn("unexpected argument", self.usage_error(SERVER, "recover", "--data=--look", "extra"))
 
     def test_no_script_swallows_an_option(self) -> None:
-        for script, option in (("local", "--tls"), ("quickstart", "--help"),
+        for script, option in (("local", "--tls"), ("quickstart", "--help"), ("demo", "--check"),
                                ("packaging/archive/quorder-local", "--base-port=1")):
             self.assertIn("--data needs a",
                           self.usage_error(ROOT / "cluster" / script, "--data", option, "--unknown"))

@@ -42,8 +42,8 @@ bool tls_issue(const struct tls_pair *ca, const char *name, const char *const *h
 struct tls_hosts {
     char items[TLS_HOSTS_MAX][TLS_HOST_MAX + 1]; /* Hosts that tls_issue() accepts. */
     size_t count;
-    struct buf
-        others; /* The remaining names, such as URIs, for a message. A space precedes each. */
+    /* The remaining names, such as URIs, for a message. A space precedes each. */
+    struct buf others;
 };
 void tls_hosts_free(struct tls_hosts *hosts);
 

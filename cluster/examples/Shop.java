@@ -3,14 +3,17 @@ import com.google.gson.JsonParseException;
 import com.google.gson.annotations.SerializedName;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.quorder.AlreadyExistsException;
 import io.quorder.FailedException;
 import io.quorder.InvalidTransitionException;
 import io.quorder.Job;
 import io.quorder.JobHandler;
+import io.quorder.ListOptions;
 import io.quorder.NotFoundException;
 import io.quorder.Order;
 import io.quorder.QuorderClient;
 import io.quorder.RefusedException;
+import io.quorder.RequestIdReusedException;
 import io.quorder.UnknownOutcomeException;
 import io.quorder.WorkOptions;
 import io.quorder.WriteOptions;
@@ -25,14 +28,15 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * The backend of a small shop: checkout with stock, the webhook of a payment provider, and workers.
- * It keeps no state, so you can run several instances. Every request can be repeated, on any
- * instance.
+ * The backend of a small shop: checkout with stock, a payment provider's webhooks, and workers. It
+ * keeps no state, so you can run several instances. Every request can be repeated, on any instance.
  */
 public final class Shop {
   private static final Map<String, Long> PRICES = Map.of("mug", 1999L, "tea", 450L); // In cents.
@@ -41,7 +45,15 @@ public final class Shop {
   private record Cart(@SerializedName("customer_id") String customerId, Map<String, Long> goods) {}
 
   private record Payment(
-      @SerializedName("order_id") String orderId, @SerializedName("payment_id") String id) {}
+      @SerializedName("payment_id") String id,
+      @SerializedName("order_id") String orderId,
+      long cents,
+      String currency) {}
+
+  private record Refund(
+      @SerializedName("refund_id") String id,
+      @SerializedName("payment_id") String paymentId,
+      long cents) {}
 
   private record Answer(int status, Map<String, ?> body) {}
 
@@ -59,8 +71,10 @@ public final class Shop {
         HttpServer.create(new InetSocketAddress("127.0.0.1", Integer.parseInt(args[0])), 0);
     server.createContext("/", shop::serve);
     server.setExecutor(Executors.newFixedThreadPool(32));
+    Executors.newSingleThreadScheduledExecutor()
+        .scheduleWithFixedDelay(shop::applyPayments, 0, 2, TimeUnit.SECONDS);
     shop.startWorker("purchase", "PAID", "pack", Shop::pack, "ship", "give_back");
-    shop.startWorker("refund", "DUE", "take", Shop::payBack, "paid", "give_back");
+    shop.startWorker("refund", "DUE", "take", shop::payBack, "paid", "give_back");
     shop.startWorker("notice", "DUE", "take", Shop::write, "sent", "failed");
     Runtime.getRuntime().addShutdownHook(new Thread(shop::stop));
     server.start();
@@ -99,24 +113,70 @@ public final class Shop {
   }
 
   /**
-   * Handles the webhook of the payment provider. The provider repeats its message until it gets
-   * status 200, but only the first message has an effect.
+   * Records a payment under the provider's id. The provider repeats its message until it gets
+   * status 200. A repeat has no effect, unless it contradicts the order with that id: then a person
+   * must decide.
    */
-  private Map<String, Object> receivePayment(Payment payment) {
-    if (payment == null || payment.orderId() == null || payment.id() == null) {
-      throw new JsonParseException("expected order_id and payment_id");
+  private void receivePayment(Payment payment) {
+    if (payment == null || payment.id() == null || payment.currency() == null) {
+      throw new JsonParseException("expected payment_id, cents and currency");
     }
-    WriteOptions once = new WriteOptions().requestId(payment.id());
+    Map<String, Object> amount = Map.of("cents", payment.cents(), "currency", payment.currency());
+    Map<String, Object> values = new LinkedHashMap<>(amount);
+    values.put("sale", payment.orderId());
     try {
-      quorder.send(payment.orderId(), "pay", Map.of("payment_id", payment.id()), once);
-    } catch (InvalidTransitionException e) { // Paid twice or too late: refund the money.
-      quorder.create(
-          "refund-" + payment.id(),
-          "refund",
-          Map.of("about", payment.orderId(), "payment_id", payment.id()),
-          once);
+      WriteOptions once = new WriteOptions().requestId("webhook");
+      if (!quorder.create(payment.id(), "remittance", values, once).replayed()) {
+        apply(payment.id());
+        return;
+      }
+    } catch (AlreadyExistsException | RequestIdReusedException expected) {
+      // Compared below, like any repeat.
     }
-    return Map.of();
+    Order known = quorder.get(payment.id());
+    if (!known.machine().equals("remittance")
+        || known.state().equals("VOID")
+        || !known.attributes().entrySet().containsAll(amount.entrySet())) {
+      values.put("conflicts_with", payment.id());
+      quorder.create("conflict-" + UUID.randomUUID(), "remittance", values);
+    }
+  }
+
+  private void receiveRefund(Refund refund) {
+    if (refund == null || refund.id() == null || refund.paymentId() == null) {
+      throw new JsonParseException("expected refund_id, payment_id and cents");
+    }
+    quorder.send(
+        refund.paymentId(),
+        "record_refund",
+        Map.of("refund_id", refund.id(), "refund_cents", refund.cents()),
+        new WriteOptions().requestId(refund.id()));
+  }
+
+  /** Pays the sale. If it refuses, or the payment has changed, as by an undo, a person decides. */
+  private void apply(String paymentId) {
+    try {
+      quorder.send(paymentId, "apply", Map.of(), new WriteOptions().expectVersion(1));
+    } catch (NotFoundException expected) {
+      // The sale may still arrive.
+    } catch (RefusedException e) {
+      try {
+        quorder.send(paymentId, "escalate", Map.of(), new WriteOptions().reason(e.code()));
+      } catch (InvalidTransitionException expected) {
+        // Another instance was faster.
+      }
+    }
+  }
+
+  /** Applies the payments from early webhooks, files and brokers. */
+  private void applyPayments() {
+    try {
+      for (Order payment : quorder.orders("remittance", new ListOptions().state("RECEIVED"))) {
+        apply(payment.id());
+      }
+    } catch (RuntimeException e) { // An exception would cancel all later runs.
+      e.printStackTrace();
+    }
   }
 
   private Answer respond(String method, String path, byte[] data, String signature) {
@@ -129,10 +189,16 @@ public final class Shop {
       if (method.equals("PUT") && id != null) {
         return new Answer(200, placeOrder(id, JSON.fromJson(body, Cart.class)));
       }
-      if (method.equals("POST") && path.equals("/payments")) {
-        return isSigned(data, signature)
-            ? new Answer(200, receivePayment(JSON.fromJson(body, Payment.class)))
-            : new Answer(401, Map.of("error", "wrong signature"));
+      if (method.equals("POST") && path.matches("/payments|/refunds")) {
+        if (!isSigned(data, signature)) {
+          return new Answer(401, Map.of("error", "wrong signature"));
+        }
+        if (path.equals("/payments")) {
+          receivePayment(JSON.fromJson(body, Payment.class));
+        } else {
+          receiveRefund(JSON.fromJson(body, Refund.class));
+        }
+        return new Answer(200, Map.of());
       }
       return new Answer(404, Map.of("error", "unknown path"));
     } catch (JsonParseException | ArithmeticException e) {
@@ -213,9 +279,13 @@ public final class Shop {
   }
 
   /** The key names the payment, because the refund can have another id after a restore. */
-  private static Map<String, ?> payBack(Job job) {
-    Object paymentId = job.order().attributes().get("payment_id");
-    print("pay back %s (key %s.refund)", paymentId, paymentId);
+  private Map<String, ?> payBack(Job job) {
+    String id = (String) job.order().attributes().get("payment_id");
+    Map<String, Object> payment = quorder.get(id).attributes();
+    long cents = (Long) payment.get("cents") - (Long) payment.getOrDefault("refunded_cents", 0L);
+    if (cents > 0) {
+      print("pay back %s of %s (key %s.refund)", cents, id, id);
+    }
     return Map.of();
   }
 

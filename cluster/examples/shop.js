@@ -1,11 +1,12 @@
-// The backend of a small shop: checkout with stock, the webhook of a payment provider, and workers.
+// The backend of a small shop: checkout with stock, the webhooks of a payment provider, and workers.
 // It keeps no state, so you can run several instances. Every request can be repeated, on any instance.
 // Usage: PAYMENT_SECRET=secret node cluster/examples/shop.js 8000
 
-import { createHmac, timingSafeEqual } from 'node:crypto';
+import { createHmac, randomUUID, timingSafeEqual } from 'node:crypto';
 import { createServer } from 'node:http';
 import { buffer } from 'node:stream/consumers';
-import { Client, InvalidTransition, NotFound } from 'quorder';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { AlreadyExists, Client, InvalidTransition, NotFound, RequestIdReused } from 'quorder';
 
 const PRICES = new Map([['mug', 1999], ['tea', 450]]); // In cents.
 const { PAYMENT_SECRET } = process.env;
@@ -30,16 +31,50 @@ async function placeOrder(orderId, { customer_id, goods }) {
   return showOrder(orderId);
 }
 
-/** The payment provider resends its message until it gets status 200. The repeats have no effect. */
-async function receivePayment({ order_id, payment_id }) {
+/**
+ * Records a payment under the provider's id. The provider repeats its message until it gets status 200.
+ * A repeat has no effect, unless it contradicts the order with that id: then a person must decide.
+ */
+async function receivePayment({ payment_id, order_id = null, cents, currency }) {
+  const values = { sale: order_id, cents, currency };
   try {
-    await q.send(order_id, 'pay', { payment_id }, { requestId: payment_id });
+    const { replayed } = await q.create(payment_id, 'remittance', values, { requestId: 'webhook' });
+    if (!replayed) return await apply(payment_id);
   } catch (error) {
-    if (!(error instanceof InvalidTransition)) throw error;
-    const refund = { about: order_id, payment_id }; // Paid twice or too late: the money goes back.
-    await q.create(`refund-${payment_id}`, 'refund', refund, { requestId: payment_id });
+    if (!(error instanceof AlreadyExists || error instanceof RequestIdReused)) throw error;
   }
-  return {};
+  const { machine, state, attributes: known } = await q.get(payment_id);
+  if (machine !== 'remittance' || state === 'VOID' || known.cents !== cents || known.currency !== currency) {
+    await q.create(`conflict-${randomUUID()}`, 'remittance', { ...values, conflicts_with: payment_id });
+  }
+}
+
+const receiveRefund = ({ payment_id, refund_id, cents }) =>
+  q.send(payment_id, 'record_refund', { refund_id, refund_cents: cents }, { requestId: refund_id });
+
+/** Pays the sale. If the sale refuses, or the payment has changed, as by an undo, a person must decide. */
+async function apply(paymentId) {
+  try {
+    await q.send(paymentId, 'apply', {}, { expectVersion: 1 });
+  } catch (error) {
+    if (error instanceof NotFound) return; // The sale may still arrive.
+    if (error.outcome !== 'refused') throw error;
+    await q.send(paymentId, 'escalate', {}, { reason: error.code }).catch((late) => {
+      if (!(late instanceof InvalidTransition)) throw late; // Otherwise another instance was faster.
+    });
+  }
+}
+
+/** Applies the payments from early webhooks, files and brokers. */
+async function applyPayments() {
+  while (!signal.aborted) {
+    try {
+      for await (const { id } of q.list('remittance', { state: 'RECEIVED' })) await apply(id);
+    } catch (error) {
+      if (error.outcome !== 'failed' && error.outcome !== 'unknown') throw error;
+    }
+    await sleep(2000, null, { signal }).catch(() => {});
+  }
 }
 
 function hasSignature(data, signature = '') {
@@ -55,9 +90,11 @@ async function respond(request) {
     const data = await buffer(request);
     if (method === 'GET' && orderId) return [200, await showOrder(orderId)];
     if (method === 'PUT' && orderId) return [200, await placeOrder(orderId, JSON.parse(data.toString()))];
-    if (method === 'POST' && url === '/payments') {
+    if (method === 'POST' && (url === '/payments' || url === '/refunds')) {
       if (!hasSignature(data, headers['x-signature'])) return [401, { error: 'wrong signature' }];
-      return [200, await receivePayment(JSON.parse(data.toString()))];
+      const receive = url === '/payments' ? receivePayment : receiveRefund;
+      await receive(JSON.parse(data.toString()));
+      return [200, {}];
     }
     return [404, { error: 'unknown path' }];
   } catch (error) {
@@ -76,8 +113,10 @@ function pack({ order: { id } }) {
   return { tracking_id: `t-${id}` };
 }
 /** The key names the payment, because the refund can have another id after a restore. */
-const payBack = ({ order: { attributes: { payment_id } } }) =>
-  console.log(`pay back ${payment_id} (key ${payment_id}.refund)`);
+async function payBack({ order }) {
+  const { id, attributes: { cents, refunded_cents = 0 } } = await q.get(order.attributes.payment_id);
+  if (cents > refunded_cents) console.log(`pay back ${cents - refunded_cents} of ${id} (key ${id}.refund)`);
+}
 const write = ({ order: { id, attributes: { to, about, text } } }) =>
   console.log(`to ${to}: your order ${about} is ${text} (key ${id})`);
 
@@ -87,6 +126,7 @@ createServer(async (request, response) => {
 }).listen({ host: '127.0.0.1', port: Number(process.argv[2]), signal });
 process.once('SIGTERM', () => stop.abort()); // Closes the server. The workers finish their orders.
 await Promise.all([
+  applyPayments(),
   q.work('purchase', 'PAID', 'pack', pack, { done: 'ship', failed: 'give_back', signal }),
   q.work('refund', 'DUE', 'take', payBack, { done: 'paid', failed: 'give_back', signal }),
   q.work('notice', 'DUE', 'take', write, { done: 'sent', failed: 'failed', signal }),

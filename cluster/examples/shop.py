@@ -1,4 +1,4 @@
-"""The backend of a small shop: checkout with stock, the webhook of a payment provider, and workers.
+"""The backend of a small shop: checkout with stock, the webhooks of a payment provider, and workers.
 
     PAYMENT_SECRET=secret python3 cluster/examples/shop.py 8000
 
@@ -14,9 +14,11 @@ import os
 import signal
 import sys
 import threading
+import uuid
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from quorder import AsyncClient, Client, Failed, InvalidTransition, NotFound, Refused, UnknownOutcome
+from quorder import (AlreadyExists, AsyncClient, Client, Failed, InvalidTransition, NotFound, Refused,
+                     RequestIdReused, UnknownOutcome)
 
 PRICES = {"mug": 1999, "tea": 450}  # In cents.
 SECRET = os.environ["PAYMENT_SECRET"].encode()
@@ -39,15 +41,45 @@ def place_order(order_id, body):
 
 
 def receive_payment(body):
-    """Handles the webhook of the payment provider. The provider repeats its message until it gets status 200,
-    but only the first message has an effect."""
-    order_id, payment_id = body["order_id"], body["payment_id"]
-    try:
-        q.send(order_id, "pay", payment_id=payment_id, request_id=payment_id)
-    except InvalidTransition:  # Paid twice or too late: the customer gets the money back.
-        q.create(f"refund-{payment_id}", "refund", about=order_id, payment_id=payment_id,
-                 request_id=payment_id)
+    """Records a payment under the provider's id. The provider repeats its message until it gets status 200.
+    A repeat has no effect, unless it contradicts the order with that id: then a person must decide."""
+    payment_id = body["payment_id"]
+    values = {"sale": body.get("order_id"), "cents": body["cents"], "currency": body["currency"]}
+    with contextlib.suppress(AlreadyExists, RequestIdReused):
+        if not q.create(payment_id, "remittance", values, request_id="webhook").replayed:
+            apply(payment_id)
+            return {}
+    known = q.get(payment_id)
+    if (known.machine != "remittance" or known.state == "VOID"
+            or any(known.attributes[name] != values[name] for name in ("cents", "currency"))):
+        q.create(f"conflict-{uuid.uuid4()}", "remittance", values, conflicts_with=payment_id)
     return {}
+
+
+def receive_refund(body):
+    q.send(body["payment_id"], "record_refund", refund_id=body["refund_id"], refund_cents=body["cents"],
+           request_id=body["refund_id"])
+    return {}
+
+
+def apply(payment_id):
+    """Pays the sale. If the sale refuses, or the payment has changed, as by an undo, a person must decide."""
+    try:
+        q.send(payment_id, "apply", expect_version=1)
+    except NotFound:
+        pass  # The sale may still arrive.
+    except Refused as error:
+        with contextlib.suppress(InvalidTransition):  # Another instance was faster.
+            q.send(payment_id, "escalate", reason=error.code)
+
+
+async def apply_payments(client):
+    """Applies the payments from early webhooks, files and brokers."""
+    while True:
+        with contextlib.suppress(Failed, UnknownOutcome):
+            async for payment in client.orders("remittance", state="RECEIVED"):
+                await asyncio.to_thread(apply, payment.id)
+        await asyncio.sleep(2)
 
 
 def respond(method, path, data, signature):
@@ -58,9 +90,10 @@ def respond(method, path, data, signature):
                 return 200, show_order(order_id)
             case "PUT", ["orders", order_id]:
                 return 200, place_order(order_id, json.loads(data))
-            case "POST", ["payments"]:
+            case "POST", ["payments" | "refunds" as kind]:
+                receive = receive_payment if kind == "payments" else receive_refund
                 if hmac.compare_digest(signature, hmac.new(SECRET, data, hashlib.sha256).hexdigest()):
-                    return 200, receive_payment(json.loads(data))
+                    return 200, receive(json.loads(data))
                 return 401, {"error": "wrong signature"}
         return 404, {"error": "unknown path"}
     except (KeyError, TypeError, ValueError) as error:
@@ -96,8 +129,10 @@ def pack(job):
 
 def pay_back(job):
     """The key names the payment, because the refund can have another id after a restore."""
-    payment_id = job.order.attributes["payment_id"]
-    print(f"pay back {payment_id} (key {payment_id}.refund)", flush=True)
+    payment = q.get(job.order.attributes["payment_id"])
+    cents = payment.attributes["cents"] - payment.attributes.get("refunded_cents", 0)
+    if cents > 0:
+        print(f"pay back {cents} of {payment.id} (key {payment.id}.refund)", flush=True)
 
 
 def write(job):
@@ -111,6 +146,7 @@ async def main(port):
     server = ThreadingHTTPServer(("127.0.0.1", port), Handler)
     threading.Thread(target=server.serve_forever, daemon=True).start()
     async with AsyncClient() as client, asyncio.TaskGroup() as workers:
+        workers.create_task(apply_payments(client))
         workers.create_task(client.work("purchase", "PAID", "pack", pack, done="ship", failed="give_back"))
         workers.create_task(client.work("refund", "DUE", "take", pay_back, done="paid", failed="give_back"))
         workers.create_task(client.work("notice", "DUE", "take", write, done="sent", failed="failed"))

@@ -330,12 +330,13 @@ groups:
           description: "The cluster does not retry the effect. `quorderctl order refusals --machine {{ $labels.machine }}` lists the orders and the reasons. Correct the definitions, then send the missing commands."
 
       # Adapt this rule to your machines. The first line sets the limit of one state; copy it for others.
-      # The last line covers all states; exclude those in which orders may stay, as with {machine!="seller"}.
+      # The rest covers all states; exclude those in which orders may stay, as with {machine!="seller"}.
       # min() ignores a member that is behind, and still has an order that has moved on.
       - alert: QuorderOrderStuck
         expr: >-
           min by (cluster, job, machine, state) (quorder_oldest_order_seconds{machine="order", state="PAID"}) > 3 * 86400
-          or min by (cluster, job, machine, state) (quorder_oldest_order_seconds) > 30 * 86400
+          or min by (cluster, job, machine, state) (quorder_oldest_order_seconds
+            unless quorder_oldest_order_seconds{machine="remittance", state=~"APPLIED|REFUNDED"}) > 30 * 86400
         for: 5m
         labels: {severity: ticket}
         annotations:
@@ -353,12 +354,20 @@ groups:
 
       # This metric omits final states, whose orders cannot be redriven.
       - alert: QuorderQueueDeadLetters
-        expr: min by (cluster, job, machine, state) (quorder_oldest_order_seconds{state=~".*DEAD"}) > 0
+        expr: min by (cluster, job, machine, state) (quorder_oldest_order_seconds{machine!="remittance", state=~".*DEAD"}) > 0
         for: 5m
         labels: {severity: ticket}
         annotations:
           summary: "The machine {{ $labels.machine }} has dead letters in {{ $labels.state }}"
           description: "`quorderctl order list {{ $labels.machine }} --state {{ $labels.state }}` shows the orders, and `quorderctl order history ID` the reasons. Fix the cause, then redrive or cancel them."
+
+      # Without a delay, because the payment's sale may be about to expire or ship.
+      - alert: QuorderPaymentUnmatched
+        expr: min by (cluster, job, machine, state) (quorder_oldest_order_seconds{machine="remittance", state=~".*DEAD"}) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "A payment waits for a decision in {{ $labels.state }}"
+          description: "The web UI and `quorderctl order list remittance --state {{ $labels.state }}` show the payments. Check the provider's records and the sales before you apply, refund or void one: see docs/recipes/payment-webhook.md."
 
       - alert: QuorderFeedBehind
         expr: quorder_feed_lag_events > 100000

@@ -32,7 +32,7 @@ def definition(path):
     """Returns the definition at `path` with a shorter timeout: the orders of a lost worker go to other
     workers after three seconds, not after a minute."""
     source = path.read_text()
-    assert source.count("after: 1m") == 1, path
+    assert source.count("after: 1m") == (path.stem != "remittance"), path
     return source.replace("after: 1m", "after: 3s")
 
 
@@ -104,10 +104,35 @@ class Shop:
         self.sold.release()
         return True
 
-    def pay(self, order, payment):
+    def report(self, path, **body):
         for _ in range(2):
-            answer = self.request("POST", "/payments", {"order_id": order, "payment_id": payment})
-            self.assertEqual(answer, (200, {}))
+            self.assertEqual(self.request("POST", path, body), (200, {}))
+
+    def pay(self, order, payment, cents=1999):
+        self.report("/payments", order_id=order, payment_id=payment, cents=cents, currency="EUR")
+
+    def await_counts(self, machine, **states):
+        eventually(lambda: self.counts(machine) == states, what=f"{machine} in {states}")
+
+    def check_unmatched_payments(self, paid):
+        with self.cluster.client(self.rng) as client:
+            self.pay(paid, "p-again")
+            self.pay(None, "p-foreign")
+            for payment, sale in ("p-file", paid), ("p-early", "o-later"):
+                client.call("order.create", id=payment, machine="remittance",
+                            attributes={"sale": sale, "cents": 1999, "currency": "EUR"})
+                self.pay(sale, payment)
+            self.await_counts("remittance", APPLIED=MUGS, DEAD=3, RECEIVED=1)
+            self.assertEqual(self.counts("refund"), {})
+            self.report("/refunds", payment_id="p-again", refund_id="r-1", cents=999)
+            client.call("order.transition", id="p-again", event="refund")
+            client.call("order.transition", id="p-foreign", event="void")
+            self.pay(None, "p-foreign")
+            self.pay(paid, "p-file", cents=1)
+            self.pay(paid, paid)
+            conflicts = client.call("order.list", machine="remittance", state="CONFLICT_DEAD")["orders"]
+        self.assertEqual({one["attributes"]["conflicts_with"] for one in conflicts},
+                         {"p-foreign", "p-file", paid})
 
     def counts(self, machine):
         with self.cluster.client(self.rng) as client:
@@ -131,12 +156,10 @@ class Shop:
         self.assertEqual(len(orders), MUGS)
         self.await_backends()  # A backend that is still starting cannot handle SIGTERM yet.
 
-        self.pay(min(orders), "p-again")  # The order is already paid, so this payment must be refunded.
-
-        for machine, state, count in (("purchase", "SHIPPED", MUGS), ("notice", "SENT", MUGS),
-                                      ("refund", "PAID", 1)):
-            eventually(lambda m=machine, want={state: count}: self.counts(m) == want,
-                       what=f"{count} orders of {machine} in {state}")
+        self.await_counts("purchase", SHIPPED=MUGS)
+        self.check_unmatched_payments(min(orders))
+        self.await_counts("notice", SENT=MUGS)
+        self.await_counts("refund", PAID=1)
         # leader() returns after a new leader has executed all entries. So its feed is complete.
         self.check_events(self.cluster.leader(self.cluster.others(killed)), orders)
         self.check_messages(orders)
@@ -161,8 +184,8 @@ class Shop:
         # All languages must use the same keys, because a job can run again in another backend.
         self.assertEqual(set(re.findall(r"buy a label \(key (.*?)\)", written)),
                          {f"{order}.label" for order in orders})
-        self.assertEqual(set(re.findall(r"pay back (\S+) \(key (.*?)\)", written)),
-                         {("p-again", "p-again.refund")})
+        self.assertEqual(set(re.findall(r"pay back (\d+) of (\S+) \(key (.*?)\)", written)),
+                         {("1000", "p-again", "p-again.refund")})
 
 
 class Python(Shop, players.Python):

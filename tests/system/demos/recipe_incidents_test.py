@@ -56,10 +56,10 @@ class Incident(harness.Test):
     def send_wrongly(self, order, event):
         return self.q.send(order, event, actor="cleanup")
 
-    def undo(self, first, second, options):
+    def undo(self, first, second, options, *also_restored):
         self.operator.undo([first, second], "cleanup", options)
         self.assertEqual(self.operator.skipped, {first.id: "moved_on"})
-        self.assertEqual(self.operator.restored, {second.id})
+        self.assertEqual(self.operator.restored, {second.id, *also_restored})
 
 
 class SeveralSellers(Incident):
@@ -88,36 +88,6 @@ class SeveralSellers(Incident):
         for part in self.q.orders("part"):
             basket = self.q.get(part.attributes["basket"])
             check_never(self.folder / "part.yaml", {"b-1": basket, "b-1.north": part})
-
-
-class PaymentWebhook(Incident):
-    def test_payments_are_given_up_too_early(self):
-        functions = self.install("payment-webhook.md")["payments.py"].partition("\nwith Client()")[0]
-        exec(functions, handlers := {})
-
-        def start_workers():
-            self.start(functions + "apply_payments(Client())")
-            # The page describes this worker without showing it.
-            self.start(functions + """Client().work("incoming", "REFUND_DUE", "refund",
-                lambda job: print(f"key {job.order.id}.refund"), done="refunded", failed="give_back")""")
-
-        self.q.put_resource("stock", "mug", 3)
-        start_workers()
-        for n in ORDERS:
-            handlers["on_webhook"](self.q, f"p-{n}", f"s-{n}", 1999)
-        first = self.send_wrongly("p-1", "give_up")
-        self.wait_for("incoming", REFUNDED=1, RECEIVED=2)
-        self.stop_workers()
-        second = self.send_wrongly("p-2", "give_up")
-        self.q.send("p-3", "give_up")
-        self.undo(first, second, "--restart RECEIVED")
-        for n in ORDERS:
-            self.q.create(f"s-{n}", "web-sale", goods={"mug": 1}, total_cents=1999)
-            handlers["on_webhook"](self.q, f"p-{n}", f"s-{n}", 1999)  # A redelivery.
-        start_workers()
-        self.wait_for("incoming", REFUNDED=2, APPLIED=1)
-        self.assertEqual(self.calls(r"key (p-\d).refund"), ["p-1", "p-3"])
-        self.assertEqual([sale.id for sale in self.q.orders("web-sale", state="PAID")], ["s-2"])
 
 
 class Saga(Incident):
@@ -152,14 +122,22 @@ class Purchases(Incident):
         self.ctl("machine", "put", *ROOT.glob("cluster/definitions/shop/*.yaml"))
         self.q.put_resource("stock", "mug", 9)
 
+    def pay(self, n):
+        return {"payment_id": f"p-{n}"}
+
     def buy_and_cancel(self, n, actor):
         self.q.create(f"o-{n}", "purchase", customer_id="c-7", goods={"mug": 1}, total_cents=1999)
         # A purchase that waits in DEAD can be cancelled without a race against the packing worker.
-        self.q.amend(f"o-{n}", "paid", state="DEAD", attributes={"payment_id": f"p-{n}"})
+        self.q.amend(f"o-{n}", "paid", state="DEAD", attributes=self.pay(n))
         return self.q.send(f"o-{n}", "cancel", actor=actor)
 
 
 class ExampleShop(Purchases):
+    def pay(self, n):
+        self.q.create(f"p-{n}", "remittance", cents=1999, currency="EUR")
+        self.q.amend(f"p-{n}", "paid", state="APPLIED", attributes={"sale": f"o-{n}"})
+        return {"payment_id": f"p-{n}", "paid_cents": 1999}
+
     def test_wrong_cancellations(self):
         program = (ROOT / "cluster/examples/shop.py").read_text()
         self.variables["PAYMENT_SECRET"] = "secret"
@@ -169,15 +147,14 @@ class ExampleShop(Purchases):
         self.stop_workers()
         second = self.buy_and_cancel(2, "cleanup")
         self.buy_and_cancel(3, "c-7")
-        self.undo(first, second, "--end refund=VOID")
+        self.undo(first, second, "--end refund=VOID --restart APPLIED", "p-2")
         self.q.send("o-2", "redrive")
         self.start(program, "0")
         self.wait_for("refund", PAID=2, VOID=1)
         self.wait_for("purchase", CANCELLED=2, SHIPPED=1)
         self.assertEqual(self.calls(r"key (.-\d.(?:refund|label))"),
                          ["o-2.label", "p-1.refund", "p-3.refund"])
-        for purchase in self.q.orders("purchase"):
-            check_never(ROOT / "cluster/definitions/shop/purchase.yaml", {"o-1": purchase})
+        self.wait_for("remittance", REFUNDING=2, APPLIED=1)
 
 
 class RefundingConsumer(Purchases):

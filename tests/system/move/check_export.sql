@@ -4,6 +4,7 @@ CREATE TEMP TABLE events (line jsonb);
 CREATE TEMP TABLE resources (line jsonb);
 \copy exported FROM 'exported/orders/sale.jsonl' CSV QUOTE E'\x01' DELIMITER E'\x02'
 \copy exported FROM 'exported/orders/plan.jsonl' CSV QUOTE E'\x01' DELIMITER E'\x02'
+\copy exported FROM 'exported/orders/remittance.jsonl' CSV QUOTE E'\x01' DELIMITER E'\x02'
 \copy events FROM 'exported/events.jsonl' CSV QUOTE E'\x01' DELIMITER E'\x02'
 \copy resources FROM 'exported/resources/stock.jsonl' CSV QUOTE E'\x01' DELIMITER E'\x02'
 CREATE FUNCTION pg_temp.us(timestamptz) RETURNS jsonb LANGUAGE sql
@@ -19,7 +20,7 @@ WHERE (state, created_at AT TIME ZONE 'Europe/Berlin', pg_temp.us(entered_at),
             THEN pg_temp.us(entered_at + interval '7 days') END)
 IS DISTINCT FROM
       (line ->> 'state', to_timestamp((line -> 'created_at')::bigint / 1e6) AT TIME ZONE 'Europe/Berlin',
-       line -> 'entered_at', line -> 'attributes', line #> '{deadline,at}')
+       line -> 'entered_at', (line -> 'attributes') - '{paid_cents,paid_currency}'::text[], line #> '{deadline,at}')
 LIMIT 5;
 
 -- A timeout that was overdue when it was set has the time of that event as its deadline.
@@ -29,6 +30,13 @@ WHERE (state, jsonb_build_object('renews_at', pg_temp.us(renews_at), 'renewals',
        CASE WHEN state = 'ACTIVE' THEN greatest(
             line -> 'updated_at', pg_temp.us(renews_at - (NOT reminded)::int * interval '3 days')) END)
 IS DISTINCT FROM (line ->> 'state', line -> 'attributes', line #> '{deadline,at}')
+LIMIT 5;
+
+SELECT 'payment', r, line
+FROM outgoing.remittance r
+FULL JOIN (SELECT * FROM exported WHERE line ->> 'machine' = 'remittance') e ON id = line ->> 'id'
+WHERE (sale, cents + coalesce((line #> '{attributes,refunded_cents}')::bigint, 0))
+IS DISTINCT FROM (line #>> '{attributes,sale}', (line #> '{attributes,cents}')::bigint)
 LIMIT 5;
 
 SELECT 'stock', sku, line

@@ -4,11 +4,14 @@ customer, or losing or repeating a timeout.
 Method: run the page's commands against a real PostgreSQL, trade in between, and count every message.
 """
 
+import re
+
 import pytest
 
 import harness
 from system.manual import page
 from system.move import round_trip
+from system.move.recipe import PAGE
 
 pytestmark = pytest.mark.step("brokers")
 
@@ -21,8 +24,10 @@ class Move(harness.Test):
     def test_round_trip(self):
         with round_trip.prepared(self.cluster, orders=600) as (recipe, server, client):
             recipe.run_through("dropdb")
-            recipe.run(page.Command(0, "truncate -s 0 {sale,plan}.jsonl; bash move.sh import && echo ok",
-                                    ["…", "ok"]))
+            recipe.run(page.Command(0, "bash move.sh import --dry-run", ["…without options…"]))
+            self.assertEqual(client.call("machine.list")["machines"], [])
+            recipe.run(page.Command(0, "truncate -s 0 {sale,remittance,plan}.jsonl; "
+                                       "bash move.sh import && echo ok", ["…", "ok"]))
             shop = round_trip.Shop(client, server)
             round_trip.move_in(recipe, shop, reruns=True)
             recipe.run(page.Command(0, "jq -r .id review.jsonl", ["plan-7"]))
@@ -30,6 +35,8 @@ class Move(harness.Test):
             shop.trade()  # Waits for a renewal, so the import must not have paused the timeouts.
             self.check_late_import(recipe, client)
             client.call("order.forget", id="sale-101", reason="requested")
+            client.call("order.transition", id="p-30-1", event="record_refund",
+                        attributes={"refund_id": "r-1", "refund_cents": 1})
             self.add_foreign_keys(recipe, server)
             round_trip.move_back(recipe, shop, reruns=True)
             self.assertEqual(server.run("SELECT payment FROM refunds"), "p-102-1")
@@ -42,6 +49,7 @@ class Move(harness.Test):
             round_trip.check_export(recipe)
             shop.check_messages()
             recipe.run(page.Command(0, "sort exported/forgotten.txt", ["sale-101", "sale-50"]))
+            self.check_stock_lowered_at_checkout(recipe, server)
             self.check_guards(recipe, server, client)
 
     def check_late_import(self, recipe, client):
@@ -63,7 +71,20 @@ class Move(harness.Test):
         recipe.run(page.Command(0, REFUSED_MOVE, ["…", "…(n@example.com) is not present…"]))
         server.run("INSERT INTO customers VALUES ('n@example.com')")
 
+    def check_stock_lowered_at_checkout(self, recipe, server):
+        capacities = server.run("TABLE outgoing.stock ORDER BY 1")
+        (views,) = re.findall(r"(?s)```sql\n(CREATE VIEW outgoing.stock.*?)```", PAGE.read_text())
+        server.run("UPDATE stock SET on_hand = on_hand - capacity FROM outgoing.reserved WHERE name = sku; "
+                   f"DROP VIEW outgoing.stock, moved.stock; {views}")
+        self.assertEqual(server.run("TABLE outgoing.stock ORDER BY 1"), capacities)
+        recipe.run(page.Command(0, "bash move.sh compare", ["…"]))
+        server.run("UPDATE moved.resources SET held = 5 WHERE sku = 'oversold'")
+        recipe.run(page.Command(0, "bash move.sh compare", ["…", "reserved: 2 rows differ", "…"]))
+
     def check_guards(self, recipe, server, client):
+        client.call("order.create", id="p-new", machine="remittance",
+                    attributes={"cents": 1, "currency": "EUR"})
+        recipe.run(page.Command(0, REFUSED_MOVE, ["…", "…settle the waiting payments…", "…"]))
         source = (recipe.folder / "sale.yaml").read_text()
         client.call("machine.put", source=source.replace("version: 1", "version: 2"))
         client.call("order.create", id="sale-9999", machine="sale", attributes={"cents": 1})

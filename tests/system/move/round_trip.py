@@ -48,7 +48,15 @@ class Shop:
         self.expected.update((one, operation.get("event", "create")) for one in ids)
 
     def pay(self, ids):
-        self.write(ids, op="transition", event="pay", attributes={"payments": {"card": 1899, "voucher": 1}})
+        for start in range(0, len(ids), BATCH_SIZE // 2):
+            operations = []
+            for sale in ids[start:start + BATCH_SIZE // 2]:
+                cents = self.client.call("order.get", id=sale)["attributes"]["cents"]
+                operations += [{"op": "create", "id": f"card-{sale}", "machine": "remittance",
+                                "attributes": {"sale": sale, "cents": cents, "currency": "EUR"}},
+                               {"op": "transition", "id": f"card-{sale}", "event": "apply"}]
+            self.client.call("order.batch", atomic=True, operations=operations)
+        self.expected.update((one, "pay") for one in ids)
         self.expected.subtract((one, "cancel") for one in ids)
 
     def subscribe(self):

@@ -27,7 +27,7 @@ FROM generate_series(1::bigint, :orders) id;
 
 INSERT INTO orders
 SELECT id, status, CASE WHEN id % 31 <> 0 THEN 'customer' || id / 3 || '@example.com' END,
-       id * 1999 % 50000 / 100.0, (ARRAY[true, false])[id % 3],
+       (1 + id * 1999 % 50000) / 100.0, (ARRAY[true, false])[id % 3],
        (ARRAY['{}', '{express}', '{"a,b","NULL",NULL,007}'])[id % 7]::text[],
        CASE WHEN id = 2 THEN E'Ring\r\ntwice'
             ELSE (ARRAY['', 'NULL', E'"Back" door\n\tC:\\new', 'Grüße 🎁', '=1+1', ' 007 ', '1E+10'])[id % 23] END,

@@ -345,6 +345,23 @@ tests:
           - {labels: '{machine="holiday", state="UNDO_DEAD"}', value: 1}
       - {expr: 'count(ALERTS{alertname="QuorderQueueDeadLetters"})', eval_time: 9m}
 
+  - name: a payment waits for a person, and a refund is never reported, but settled payments are not stuck
+    interval: 1m
+    input_series:
+      - {series: 'quorder_oldest_order_seconds{job="quorder", instance="a", machine="remittance", state="DEAD"}', values: '1+60x9'}
+      - {series: 'quorder_oldest_order_seconds{job="quorder", instance="a", machine="remittance", state="REFUNDED_DEAD"}', values: '1+60x9'}
+      - {series: 'quorder_oldest_order_seconds{job="quorder", instance="a", machine="remittance", state="CONFLICT_DEAD"}', values: '0x9'}
+      - {series: 'quorder_oldest_order_seconds{job="quorder", instance="a", machine="remittance", state="APPLIED"}', values: '2600000x9'}
+      - {series: 'quorder_oldest_order_seconds{job="quorder", instance="a", machine="remittance", state="REFUNDED"}', values: '2600000x9'}
+      - {series: 'quorder_oldest_order_seconds{job="quorder", instance="a", machine="remittance", state="REFUNDING"}', values: '2600000x9'}
+    promql_expr_test:
+      - expr: 'count by (alertname, state) (ALERTS{machine="remittance", alertstate="firing"})'
+        eval_time: 8m
+        exp_samples:
+          - {labels: '{alertname="QuorderPaymentUnmatched", state="DEAD"}', value: 1}
+          - {labels: '{alertname="QuorderPaymentUnmatched", state="REFUNDED_DEAD"}', value: 1}
+          - {labels: '{alertname="QuorderOrderStuck", state="REFUNDING"}', value: 1}
+
   - name: a job overloads the cluster until the disk is the reason, and another client leaks connections
     interval: 30s
     input_series:

@@ -15,7 +15,6 @@ import pytest
 import quorder
 
 import harness
-from system.manual import page
 from system.operations.disaster import (AFTER_RECOVERY, DELETE, FORGET, JOIN, LOOK, LOST_WRITES, NEW_HOSTS,
                                         ON_NEW_HOSTS, OPEN, PLAN, REPAIR, RESTORE, RESTORE_MEMBER, RESUME,
                                         SEND, STOP, VERIFY, Disaster)
@@ -70,40 +69,34 @@ class PointInTime(Disaster):
                         request_id="checkout")
 
     def pay(self, q, n):
-        return q.send(f"o-{n}", "pay", {"payment_id": f"p-{n}"}, request_id=f"00{n}")
+        receipt = q.create(f"p-{n}", "remittance", {"sale": f"o-{n}", "cents": 900, "currency": "EUR"},
+                           request_id="webhook")
+        return receipt if receipt.replayed else q.send(f"p-{n}", "apply")
 
     def ship(self, q, n):
         self.pay(q, n)
         q.send(f"o-{n}", "pack")
         q.send(f"o-{n}", "ship", {"tracking_id": "t-1"})
 
-    def deliver_webhook(self, q):
-        return q.create("p-3", "incoming", {"sale": "s-3", "cents": 900}, request_id="webhook")
-
     def write_past_the_backup(self):
         """Returns the receipt of the restore point. After it, o-1 takes the last mug, four more arrive,
         and the lost order o-2 takes one of those. The paid o-8 and o-9 are cancelled, and o-9 is refunded."""
-        for step in page.steps_of((harness.ROOT / "docs/recipes/payment-webhook.md").read_text()):
-            if isinstance(step, page.File):
-                (self.folder / step.name).write_text(step.text)
         self.operate(f"""quorderctl machine put {harness.ROOT}/cluster/definitions/shop/*.yaml
-            quorderctl machine put incoming.yaml web-sale.yaml
             quorderctl resource put stock/mug 1; quorderctl resource put stock/cup 3
             quorderctl access put intern --may read >intern.token""")
         with self.client("shop") as q:
             q.create("early", "order", {"address": "1 Private Road"})
-            q.create("s-3", "web-sale", {"goods": {"cup": 1}, "total_cents": 900})
+            self.buy(q, "o-3", "cup")
             for n in 8, 9:
                 self.buy(q, f"o-{n}", "cup")
                 self.pay(q, n)
-            self.operate("quorderctl order amend s-3 -a total_cents:=800 --reason 'a wrong total'")
+            self.operate("quorderctl order amend o-3 -a total_cents:=800 --reason 'a wrong total'")
             point = self.buy(q, "o-1")
-            self.operate("quorderctl order amend s-3 -a total_cents:=900 --reason 'a lost correction'")
+            self.operate("quorderctl order amend o-3 -a total_cents:=900 --reason 'a lost correction'")
             for n in 8, 9:
                 q.send(f"o-{n}", "cancel")
             self.ship(q, 1)
-            self.deliver_webhook(q)
-            q.send("p-3", "apply")
+            self.pay(q, 3)
             self.operate("quorderctl order forget early --reason request; quorderctl keep hold lawsuit; "
                          "quorderctl access token intern --only; quorderctl resource put stock/mug 4")
             self.create_backed_up("the-mistake")
@@ -116,8 +109,10 @@ class PointInTime(Disaster):
         return point
 
     def reconcile(self, point, member):
-        (self.folder / "payments.csv").write_text("id,payment_id,TransactionId\no-2,p-2,002\no-1,p-1,001\n")
-        copy, show, create, pay, apply, amend, capacity = LOST_WRITES
+        (self.folder / "payments.csv").write_text(
+            "id,sale,cents,currency,Status\n" + "".join(f"p-{n},o-{n},900,EUR,Paid\n" for n in (1, 2, 3, 9)))
+        (self.folder / "refunds.csv").write_text("id,RefundId,refund_cents\np-9,r-1,900\n")
+        copy, show, create, load, apply, amend, capacity = LOST_WRITES
         oldest = min(self.host(member).glob("data/node.old-*")).name
         with contextlib.suppress(OSError):  # Without root, the namespace has only one user.
             os.chown(self.host(member) / "data" / oldest, 7401, 7401)
@@ -126,15 +121,15 @@ class PointInTime(Disaster):
         for lost in "the-mistake", "o-2", "checkout", "missed-hold":
             self.assertIn(lost, output)
         reapply_erasures(self)
-        self.assertIn("1 sent, 0 already sent, 1 refused", self.refuse(pay))
+        self.assertIn("3 sent, 1 already sent, 0 refused", self.operate(load[1]))
         self.assertIn("insufficient", self.refuse(create))
         ctl = "quorderctl --secret-file secret order"
-        self.assertIn("invalid_transition", self.refuse(apply))
-        self.operate(f"{ctl} amend s-3 -a total_cents:=900 --reason restored")
-        for _, block in (adapt(capacity, "mug 3", "mug 99"), create, pay, apply, amend,
+        self.assertIn("o-3", self.refuse(apply))
+        self.operate(f"{ctl} amend o-3 -a total_cents:=900 --reason restored")
+        for _, block in (adapt(capacity, "mug 3", "mug 99"), create, load, apply, amend,
                          adapt(amend, "o-1", "o-2"), capacity):
             self.operate(block)
-        self.operate(f"""{ctl} amend o-9 --state CANCELLED --reason restored; {ctl} transition o-8 cancel
+        self.operate(f"""{ctl} transition o-9 cancel; {ctl} transition o-8 cancel
             {ctl} create late order -a address='2 Private Road'""")
         reapply_erasures(self)
 
@@ -150,9 +145,9 @@ class PointInTime(Disaster):
                     self.assertRaises(quorder.InvalidTransition, q.send, f"o-{n}", event)
             for n in 8, 9:
                 self.assertRaises(quorder.InvalidTransition, q.send, f"o-{n}", "pack")
-            self.assertEqual([refund.id for refund in q.orders("refund")], ["o-8.refund.3"])
-            self.assertTrue(self.deliver_webhook(q).replayed)
-            self.assertEqual((q.get("p-3").state, q.get("s-3").state), ("APPLIED", "PAID"))
+            self.assertEqual([refund.id for refund in q.orders("refund")], ["p-8.refund.3"])
+            self.assertTrue(self.pay(q, 3).replayed)
+            self.assertEqual((q.get("p-3").state, q.get("o-3").state), ("APPLIED", "PAID"))
             for n in range(3):
                 self.buy(q, f"new-{n}")
             self.assertRaises(quorder.Insufficient, self.buy, q, "oversold")

@@ -1,4 +1,4 @@
-// Shop is the backend of a small shop: checkout with stock, the webhook of a payment provider, and
+// Shop is the backend of a small shop: checkout with stock, the webhooks of a payment provider, and
 // workers. It keeps no state, so you can run several instances. Every request can be repeated, on
 // any instance. See cluster/examples/README.md.
 //
@@ -15,6 +15,7 @@ import (
 	"fmt"
 	"io"
 	"log"
+	"math/rand/v2"
 	"net/http"
 	"os"
 	"os/signal"
@@ -70,28 +71,99 @@ func (s shop) placeOrder(r *http.Request, body []byte) (any, error) {
 	return s.showOrder(r, nil)
 }
 
-// receivePayment handles the provider's webhook. The provider repeats its message until it gets
-// status 200, but only the first message has an effect.
-func (s shop) receivePayment(r *http.Request, body []byte) (any, error) {
-	mac := hmac.New(sha256.New, s.secret)
-	mac.Write(body)
-	if !hmac.Equal([]byte(r.Header.Get("X-Signature")), hex.AppendEncode(nil, mac.Sum(nil))) {
-		return nil, errSignature
+// report is the body of the provider's webhooks.
+type report struct {
+	PaymentID string `json:"payment_id"`
+	OrderID   string `json:"order_id"`
+	RefundID  string `json:"refund_id"`
+	Cents     int64  `json:"cents"`
+	Currency  string `json:"currency"`
+}
+
+// webhook passes signed reports to receive. The provider repeats each until it gets status 200.
+func (s shop) webhook(receive func(context.Context, report) error) http.HandlerFunc {
+	return serve(func(r *http.Request, body []byte) (any, error) {
+		mac := hmac.New(sha256.New, s.secret)
+		mac.Write(body)
+		if !hmac.Equal([]byte(r.Header.Get("X-Signature")), hex.AppendEncode(nil, mac.Sum(nil))) {
+			return nil, errSignature
+		}
+		var message report
+		if json.Unmarshal(body, &message) != nil || message.PaymentID == "" {
+			return nil, fmt.Errorf("%w: it needs payment_id", errInvalid)
+		}
+		return struct{}{}, receive(r.Context(), message)
+	})
+}
+
+// receivePayment records a payment under the provider's id. A repeat has no effect, unless it
+// contradicts the order with that id: then a person must decide.
+func (s shop) receivePayment(ctx context.Context, r report) error {
+	if r.Currency == "" {
+		return fmt.Errorf("%w: it needs currency", errInvalid)
 	}
-	var payment struct {
-		Order string `json:"order_id"`
-		ID    string `json:"payment_id"`
+	values := quorder.Attributes{"cents": r.Cents, "currency": r.Currency}
+	if r.OrderID != "" {
+		values["sale"] = r.OrderID
 	}
-	if json.Unmarshal(body, &payment) != nil || payment.Order == "" || payment.ID == "" {
-		return nil, fmt.Errorf("%w: it needs order_id and payment_id", errInvalid)
+	receipt, err := s.q.Create(ctx, r.PaymentID, "remittance", values, quorder.WithRequestID("webhook"))
+	if err == nil && !receipt.Replayed {
+		return s.apply(ctx, r.PaymentID)
 	}
-	once := quorder.WithRequestID(payment.ID)
-	_, err := s.q.Send(r.Context(), payment.Order, "pay", quorder.Attributes{"payment_id": payment.ID}, once)
-	if errors.Is(err, quorder.ErrInvalidTransition) { // Paid twice or too late: refund the money.
-		refund := quorder.Attributes{"about": payment.Order, "payment_id": payment.ID}
-		_, err = s.q.Create(r.Context(), "refund-"+payment.ID, "refund", refund, once)
+	if err != nil && !errors.Is(err, quorder.ErrAlreadyExists) && !errors.Is(err, quorder.ErrRequestIDReused) {
+		return err
 	}
-	return struct{}{}, err
+	known, err := s.q.Get(ctx, r.PaymentID)
+	if err != nil {
+		return err
+	}
+	if known.Machine != "remittance" || known.State == "VOID" ||
+		known.Attributes["cents"] != r.Cents || known.Attributes["currency"] != r.Currency {
+		values["conflicts_with"] = r.PaymentID
+		_, err = s.q.Create(ctx, fmt.Sprintf("conflict-%x", rand.Uint64()), "remittance", values)
+	}
+	return err
+}
+
+func (s shop) receiveRefund(ctx context.Context, r report) error {
+	if r.RefundID == "" {
+		return fmt.Errorf("%w: it needs refund_id", errInvalid)
+	}
+	values := quorder.Attributes{"refund_id": r.RefundID, "refund_cents": r.Cents}
+	_, err := s.q.Send(ctx, r.PaymentID, "record_refund", values, quorder.WithRequestID(r.RefundID))
+	return err
+}
+
+// apply pays the sale. If the sale refuses, or the payment has changed, as by an undo, a person
+// must decide.
+func (s shop) apply(ctx context.Context, paymentID string) error {
+	_, err := s.q.Send(ctx, paymentID, "apply", nil, quorder.WithExpectVersion(1))
+	var e *quorder.Error
+	if !errors.As(err, &e) || e.Outcome != quorder.ErrRefused {
+		return err
+	}
+	if e.Code == quorder.ErrNotFound {
+		return nil // The sale may still arrive.
+	}
+	_, err = s.q.Send(ctx, paymentID, "escalate", nil, quorder.WithReason(string(e.Code)))
+	if errors.Is(err, quorder.ErrInvalidTransition) {
+		return nil // Another instance was faster.
+	}
+	return err
+}
+
+// applyPayments applies the payments from early webhooks, files and brokers.
+func (s shop) applyPayments(ctx context.Context) {
+	for ; ctx.Err() == nil; time.Sleep(2 * time.Second) {
+		for payment, err := range s.q.Orders(ctx, "remittance", quorder.WithStates("RECEIVED")) {
+			if err == nil {
+				err = s.apply(ctx, payment.ID)
+			}
+			if err != nil && ctx.Err() == nil {
+				log.Print(err)
+			}
+		}
+	}
 }
 
 // serve turns the result of an action into an HTTP response.
@@ -137,9 +209,17 @@ func pack(_ context.Context, job *quorder.Job) (quorder.Attributes, error) {
 }
 
 // payBack's key names the payment, because the refund can have another id after a restore.
-func payBack(_ context.Context, job *quorder.Job) (quorder.Attributes, error) {
-	paymentID := job.Order.Attributes["payment_id"]
-	fmt.Printf("pay back %s (key %s.refund)\n", paymentID, paymentID)
+func (s shop) payBack(ctx context.Context, job *quorder.Job) (quorder.Attributes, error) {
+	id, _ := quorder.Attribute[string](job.Order.Attributes, "payment_id")
+	payment, err := s.q.Get(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	cents, _ := quorder.Attribute[int64](payment.Attributes, "cents")
+	refunded, _ := quorder.Attribute[int64](payment.Attributes, "refunded_cents")
+	if cents > refunded {
+		fmt.Printf("pay back %d of %s (key %s.refund)\n", cents-refunded, id, id)
+	}
 	return nil, nil
 }
 
@@ -172,15 +252,17 @@ func main() {
 			log.Fatal(err) // Only a mistake ends a worker, such as a missing definition.
 		}
 	}
+	go s.applyPayments(stopping)
 	workers.Add(3)
 	go work("purchase", "PAID", "pack", pack, "ship", "give_back")
-	go work("refund", "DUE", "take", payBack, "paid", "give_back")
+	go work("refund", "DUE", "take", s.payBack, "paid", "give_back")
 	go work("notice", "DUE", "take", write, "sent", "failed")
 
 	mux := http.NewServeMux()
 	mux.Handle("GET /orders/{id}", serve(s.showOrder))
 	mux.Handle("PUT /orders/{id}", serve(s.placeOrder))
-	mux.Handle("POST /payments", serve(s.receivePayment))
+	mux.Handle("POST /payments", s.webhook(s.receivePayment))
+	mux.Handle("POST /refunds", s.webhook(s.receiveRefund))
 	server := &http.Server{Addr: "127.0.0.1:" + os.Args[1], Handler: mux, ReadTimeout: time.Minute}
 	context.AfterFunc(stopping, func() { _ = server.Close() })
 	if err := server.ListenAndServe(); !errors.Is(err, http.ErrServerClosed) {

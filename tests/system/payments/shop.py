@@ -1,0 +1,99 @@
+"""A shop with access control that runs the shipped definitions, and the manual's handlers and commands."""
+
+import contextlib
+import json
+import re
+import types
+
+import pytest
+
+import quorder
+
+import harness
+from system.manual import page, reader
+from system.payments.books import PRICE, Books
+from system.storage.closed import Restoring, digest
+
+DEFINITIONS = {path.stem: path.read_text() for path in harness.ROOT.glob("cluster/definitions/shop/*.yaml")}
+RECIPE = (harness.ROOT / "docs/recipes/payment-webhook.md").read_text()
+RUNBOOK = (harness.ROOT / "docs/operate/runbooks/lost-writes.md").read_text()
+LOAD_PAYMENTS, LOAD_REFUNDS, *APPLY = re.findall(r"(?m)^ +(quorderctl .*(?:remittance|new\.jsonl).*)", RUNBOOK)
+(UNDO_OPTIONS,) = re.findall(r"`(--event apply .*?)`", RECIPE)
+CART = {"customer_id": "c-7", "goods": {"mug": 1}, "total_cents": PRICE[0]}
+
+
+def handlers_of(source):
+    module = types.ModuleType("payments")
+    exec(source, vars(module))
+    return module
+
+
+@pytest.mark.needs("jq")
+@pytest.mark.slow_sanitized
+class Shop(Restoring):
+    machines = tuple(DEFINITIONS.values())
+    handlers = handlers_of(next(step.text for step in page.steps_of(RECIPE) if isinstance(step, page.File)))
+
+    def setUp(self):
+        super().setUp()
+        self.folder, self.variables = reader.prepare(self.cluster)
+        (self.folder / "secret").symlink_to(self.cluster.directory / "secret")
+        for name, more in ("shop", []), ("operator", ["amend", "operate"]):
+            self.call("access.put", name=name, may=["read", "write", *more], tokens=[digest(name)])
+        self.call("access.set", enabled=True)
+        self.call("resource.put", kind="stock", name="mug", capacity=10_000)
+        self.q = self.enterContext(quorder.Client(self.cluster.address(1), token="shop", timeout=harness.HANG))
+        self.books = Books()
+
+    def shell(self, command, token=None, statuses=(0,)):
+        """Runs a command with the token, or else with the cluster's secret."""
+        variables = self.variables
+        if token:
+            command = command.replace("--secret-file secret", "")
+            variables = dict(variables, QUORDER_TOKEN=token)
+        done = harness.run(["bash", "-ec", command], cwd=self.folder, env=variables, capture_output=True,
+                           text=True, timeout=harness.HANG)
+        self.assertIn(done.returncode, statuses, f"{command}\n{done.stdout}{done.stderr}")
+
+    def orders(self, machine, **filters):
+        return {order.id: order for order in self.q.orders(machine, **filters)}
+
+    def buy(self, sale):
+        self.q.create(sale, "purchase", CART, request_id="checkout")
+
+    def deliver(self, payment):
+        self.handlers.on_payment(self.q, payment.id, payment.sale, payment.cents, payment.currency)
+
+    def deliver_refund(self, refund):
+        with contextlib.suppress(quorder.NotFound):
+            self.handlers.on_refund(self.q, *refund)
+
+    def load(self, payments, token="shop"):
+        self.books.write_files(self.folder, payments)
+        self.shell(LOAD_PAYMENTS, token)
+        if any(one.refunded for one in payments):
+            self.shell(LOAD_REFUNDS, token)
+
+    def work(self):
+        self.handlers.apply_payments(self.q)
+        self.handlers.pay_refunds(self.q, self.books.refund)
+
+    def undo(self, order, options=UNDO_OPTIONS, statuses=(0,)):
+        self.shell(f"quorderctl order undo --since '1h ago' --id {order} {options} --reason wrong", "operator",
+                   statuses)
+
+    def import_rows(self, machine, rows):
+        (self.folder / "rows.jsonl").write_text("".join(json.dumps(row) + "\n" for row in rows))
+        self.shell(f"quorderctl order import rows.jsonl --machine {machine}", "operator")
+
+    def move_in(self, count):
+        """Imports paid sales. The first payment is partly refunded, and the import misses the last one."""
+        payments = [self.books.charge(f"old-{n}") for n in range(count)]
+        self.import_rows("purchase", [dict(CART, id=one.sale, state="PAID", payment_id=one.id,
+                                           paid_cents=one.cents) for one in payments])
+        rows = [{"id": one.id, "state": "APPLIED", "sale": one.sale, "cents": one.cents,
+                 "currency": one.currency} for one in payments[:-1]]
+        _, refund, cents = self.books.refund(payments[0].id, 500)
+        rows[0].update(refunded_cents=cents, refund_ids=[refund])
+        self.import_rows("remittance", rows)
+        return payments

@@ -1,0 +1,80 @@
+"""
+Goal: the payment recipe handles the situations in which a shop that refunds on refusal loses money.
+Method: cause each one, follow the manual, and check the states and the provider's refunds.
+"""
+
+from system.payments import shop
+
+
+class Situations(shop.Shop):
+    def sell(self, sale):
+        self.buy(sale)
+        return self.books.charge(sale)
+
+    def expect(self, payment, *expected):
+        """Repeats the webhook and the files, and runs the workers. Then compares the states of the payment
+        and its sale, and the refunded amount."""
+        self.deliver(payment)
+        self.load([payment])
+        self.work()
+        self.assertEqual((self.q.get(payment.id).state, self.q.get(payment.sale).state, payment.refunded),
+                         expected)
+
+    def check_refunded_payment_after_an_undo(self):
+        payment = self.sell("cancelled")
+        self.q.send(payment.sale, "cancel")
+        self.expect(payment, "DEAD", "CANCELLED", 0)
+        self.q.send(payment.id, "refund")
+        self.work()
+        self.undo(payment.sale, "--event cancel --restart PLACED")
+        self.expect(payment, "REFUNDED", "PLACED", 1999)
+
+    def check_undone_payment(self):
+        payment = self.sell("undone")
+        self.deliver(payment)
+        self.assertEqual(self.q.get(payment.sale).state, "PAID", "without a worker")
+        self.undo(payment.id)
+        self.expect(payment, "DEAD", "PLACED", 0)
+        self.q.send(payment.id, "apply")
+        self.expect(payment, "APPLIED", "PAID", 0)
+        self.q.send(payment.sale, "cancel")
+        self.expect(payment, "REFUNDING", "CANCELLED", 1999)
+
+    def check_declined_attempt(self):
+        payment = self.sell("declined")
+        self.books.write_files(self.folder, [payment])
+        self.shell(shop.LOAD_PAYMENTS.partition("--where")[0], statuses=(2,))
+        self.load([payment])
+        self.work()
+        self.assertEqual(list(self.orders("remittance", match={"sale": payment.sale})), [payment.id])
+        self.assertEqual(self.q.get(payment.sale).attributes["payment_id"], payment.id)
+
+    def check_payments_from_before_a_move(self):
+        imported, missed = self.move_in(2)
+        self.expect(imported, "APPLIED", "PAID", 500)
+        self.expect(missed, "DEAD", "PAID", 0)
+        self.q.send(missed.id, "mark_applied", sale=missed.sale)
+        for payment in imported, missed:
+            self.q.send(payment.sale, "cancel")
+            self.expect(payment, "REFUNDING", "CANCELLED", 1999)
+
+    def check_conflicts(self):
+        payment = self.sell("voided")
+        self.handlers.on_payment(self.q, payment.id, payment.sale, 19, "EUR")
+        self.deliver(payment)
+        self.q.send(payment.id, "void")
+        self.handlers.on_payment(self.q, payment.id, payment.sale, 19, "EUR")
+        self.handlers.on_payment(self.q, payment.sale, payment.sale, 1999, "EUR")
+        conflicts = self.q.orders("remittance", state="CONFLICT_DEAD")
+        self.assertEqual([one.attributes["conflicts_with"] for one in conflicts],
+                         [payment.id, payment.id, payment.sale])
+        self.shell(f"quorderctl order amend {payment.id} --state DEAD -a cents:=1999 --reason real", "operator")
+        self.q.send(payment.id, "apply")
+        self.expect(payment, "APPLIED", "PAID", 0)
+
+    def test_situations(self):
+        self.check_refunded_payment_after_an_undo()
+        self.check_undone_payment()
+        self.check_declined_attempt()
+        self.check_payments_from_before_a_move()
+        self.check_conflicts()

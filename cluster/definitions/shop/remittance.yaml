@@ -17,6 +17,8 @@
 #> p-3 apply {sale: o-1} -> APPLIED
 #> o-1 = PAID {payment_id: p-3}
 #> p-1 refund -> REFUNDING {refund: p-1.refund.3}
+#> p-2 record_refund {refund_id: r-1, refund_cents: 1999} -> REFUNDED_DEAD
+#> p-2 confirm_refund -> REFUNDED
 #
 # A full refund at the provider stops the packing, and the cancellation refunds nothing more.
 #> put stock/mug 1
@@ -68,7 +70,7 @@ states:
   REFUNDING:     {}    # until the provider reports the refund
   REFUNDED:      {timeout: {after: 400d, event: close}}
   DEAD:          {}    # No sale has accepted it.
-  REFUNDED_DEAD: {}    # The provider has refunded an applied payment, or too much.
+  REFUNDED_DEAD: {}    # The provider has refunded all of it without a request, or too much.
   CONFLICT_DEAD: {}    # The report contradicts the order that has the payment's id.
   VOID:          {final: true}
   CLOSED:        {final: true}
@@ -109,7 +111,7 @@ events:
       when: refunded_cents + refund_cents < cents
       requires: [refund_id, refund_cents]
       set: {refund_ids: refund_ids + refund_id, refunded_cents: refunded_cents + refund_cents}
-    - from: [RECEIVED, DEAD, REFUNDING]
+    - from: REFUNDING
       to: REFUNDED
       when: refunded_cents + refund_cents = cents
       requires: [refund_id, refund_cents]
@@ -121,6 +123,6 @@ events:
       set: {refund_ids: refund_ids + refund_id, refunded_cents: refunded_cents + refund_cents}
       then: [{order: sale, event: suspend, optional: true}]
     - from: [RECEIVED, DEAD, REFUNDING, REFUNDED, REFUNDED_DEAD]
-      to: REFUNDED_DEAD
+      to: REFUNDED_DEAD    # After an import or a restore, even an unmatched payment may have bought goods.
       requires: [refund_id, refund_cents]
       set: {refund_ids: refund_ids + refund_id, refunded_cents: refunded_cents + refund_cents}

@@ -47,9 +47,9 @@ class Move(harness.Test):
             recipe.run_through("export-all.sh")
             self.assertFalse(recipe.commands)
             round_trip.check_export(recipe)
+            self.check_stock_lowered_at_checkout(recipe, server)
             shop.check_messages()
             recipe.run(page.Command(0, "sort exported/forgotten.txt", ["sale-101", "sale-50"]))
-            self.check_stock_lowered_at_checkout(recipe, server)
             self.check_guards(recipe, server, client)
 
     def check_late_import(self, recipe, client):

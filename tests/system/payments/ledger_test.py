@@ -31,7 +31,7 @@ def on_payment(q, payment_id, sale, cents, currency):
 class History(shop.Shop):
     def setUp(self):
         super().setUp()
-        self.sales, self.cancelled, self.archive, self.noticed = [], set(), {}, set()
+        self.sales, self.cancelled, self.archive = [], set(), {}
         self.unreported = []  # Refunds that staff have made at the provider.
         self.move_in(6)
 
@@ -99,7 +99,11 @@ class History(shop.Shop):
                 self.cancelled.discard(sale.id)
 
     def decide(self):
-        """Follows the recipe's table."""
+        """Follows the recipe's tables."""
+        for order in self.pick("remittance", "REFUNDED_DEAD"):
+            sales = (self.archive | self.orders("purchase")).values()
+            if all(sale.attributes.get("payment_id") != order.id for sale in sales):
+                self.q.send(order.id, "confirm_refund")
         for order in self.pick("remittance", "DEAD"):
             payment = self.books.payments[order.id]
             sale = (self.archive | self.orders("purchase")).get(payment.sale)
@@ -126,7 +130,7 @@ class History(shop.Shop):
         while self.pick("purchase", "PAID", "PACKING"):
             self.pack()
         self.load(self.payments())
-        self.books.check_money(self.noticed | self.orders("remittance", states=["REFUNDED_DEAD"]).keys())
+        self.books.check_money(self.orders("remittance", state="REFUNDED_DEAD"))
 
 
 class Ledger(History):
@@ -141,7 +145,6 @@ class Ledger(History):
             order, values = self.call("order.get", id=sale), {"tracking_id": "t-1"}
             if "payment_id" not in order["attributes"]:
                 values["payment_id"] = payment
-                self.noticed.add(payment)
             if order["state"] != "SHIPPED":
                 self.call("order.amend", id=sale, state="SHIPPED", attributes=values, reason="restored")
         self.open("--accept-loss", "--recreated")

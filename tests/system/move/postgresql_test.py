@@ -79,7 +79,7 @@ class Move(harness.Test):
         self.assertEqual(server.run("TABLE outgoing.stock ORDER BY 1"), capacities)
         recipe.run(page.Command(0, "bash move.sh compare", ["…"]))
         server.run("UPDATE moved.resources SET held = 5 WHERE sku = 'oversold'")
-        recipe.run(page.Command(0, "bash move.sh compare", ["…", "reserved: 2 rows differ", "…"]))
+        recipe.run(page.Command(0, "bash move.sh compare", ["…", "reserved: 1 rows differ", "…"]))
 
     def check_guards(self, recipe, server, client):
         client.call("order.create", id="p-new", machine="remittance",

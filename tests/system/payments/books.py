@@ -1,4 +1,4 @@
-"""The records of a payment provider and a warehouse. They survive a restore, and check the cluster's orders."""
+"""The records of a payment provider and a warehouse. They are independent of the cluster."""
 
 import collections
 import dataclasses

@@ -138,7 +138,8 @@ class Ledger(History):
         """Follows steps 3 to 5 of lost-writes.md."""
         self.restore("--closed")
         for sale in self.sales:
-            self.call("order.create", id=sale, machine="purchase", attributes=shop.CART, request_id="checkout")
+            self.call("order.create", id=sale, machine="purchase", attributes=shop.CART,
+                      request_id="checkout")
         self.load(self.payments(), token=None)
         self.shell("\n".join(shop.APPLY), statuses=(0, 1))
         for sale, payment in self.books.shipped.items():

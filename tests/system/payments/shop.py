@@ -17,7 +17,7 @@ from system.storage.closed import Restoring, digest
 DEFINITIONS = {path.stem: path.read_text() for path in harness.ROOT.glob("cluster/definitions/shop/*.yaml")}
 RECIPE = (harness.ROOT / "docs/recipes/payment-webhook.md").read_text()
 RUNBOOK = (harness.ROOT / "docs/operate/runbooks/lost-writes.md").read_text()
-LOAD_PAYMENTS, LOAD_REFUNDS, *APPLY = re.findall(r"(?m)^ +(quorderctl .*(?:remittance|new\.jsonl).*)", RUNBOOK)
+LOAD_PAYMENTS, LOAD_REFUNDS, *APPLY = re.findall(r"(?m)^ +quorderctl .*(?:remittance|new\.jsonl).*", RUNBOOK)
 (UNDO_OPTIONS,) = re.findall(r"`(--event apply .*?)`", RECIPE)
 CART = {"customer_id": "c-7", "goods": {"mug": 1}, "total_cents": PRICE[0]}
 
@@ -42,7 +42,8 @@ class Shop(Restoring):
             self.call("access.put", name=name, may=["read", "write", *more], tokens=[digest(name)])
         self.call("access.set", enabled=True)
         self.call("resource.put", kind="stock", name="mug", capacity=10_000)
-        self.q = self.enterContext(quorder.Client(self.cluster.address(1), token="shop", timeout=harness.HANG))
+        self.q = self.enterContext(quorder.Client(self.cluster.address(1), token="shop",
+                                                  timeout=harness.HANG))
         self.books = Books()
 
     def shell(self, command, token=None, statuses=(0,)):
@@ -79,8 +80,8 @@ class Shop(Restoring):
         self.handlers.pay_refunds(self.q, self.books.refund)
 
     def undo(self, order, options=UNDO_OPTIONS, statuses=(0,)):
-        self.shell(f"quorderctl order undo --since '1h ago' --id {order} {options} --reason wrong", "operator",
-                   statuses)
+        self.shell(f"quorderctl order undo --since '1h ago' --id {order} {options} --reason wrong",
+                   "operator", statuses)
 
     def import_rows(self, machine, rows):
         (self.folder / "rows.jsonl").write_text("".join(json.dumps(row) + "\n" for row in rows))

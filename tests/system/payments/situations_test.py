@@ -68,7 +68,8 @@ class Situations(shop.Shop):
         conflicts = self.q.orders("remittance", state="CONFLICT_DEAD")
         self.assertEqual([one.attributes["conflicts_with"] for one in conflicts],
                          [payment.id, payment.id, payment.sale])
-        self.shell(f"quorderctl order amend {payment.id} --state DEAD -a cents:=1999 --reason real", "operator")
+        self.shell(f"quorderctl order amend {payment.id} --state DEAD -a cents:=1999 --reason real",
+                   "operator")
         self.q.send(payment.id, "apply")
         self.expect(payment, "APPLIED", "PAID", 0)
 

@@ -494,7 +494,7 @@ loop_run(const struct node_options *options)
 {
     (void)signal(SIGPIPE, SIG_IGN);
     consensus_prepare_process();
-    memory_share_arenas();
+    memory_configure_allocator();
     thread_declare(THREAD_LOOP, "qo-loop");
     node.options = *options;
     uint64_t limit = memory_limit(), needed = budget_divide(&node.options, limit);

@@ -259,7 +259,7 @@ run_restore(int count, char **values)
     restore.identity.shards = arguments.has_shards ? arguments.identity.shards : 0;
     check_parent(directory);
     log_set_level(LOG_WARN);
-    memory_share_arenas();
+    memory_configure_allocator();
     struct replacement replacement = {0};
     if (arguments.replace && !replace_begin(&replacement, directory, why)) {
         exit_with_reason(FATAL_DIRECTORY, why);

@@ -85,11 +85,18 @@ memory_limit(void)
     return limit;
 }
 
-/* By default, glibc gives nearly every thread its own malloc arena, whose free memory other threads
- * cannot use. The loop fills the caches while entries are small, and the state thread while they
- * are large. So even with two arenas, each could grow to the size of all caches. */
+/* These settings have no effect on the allocators of sanitizers. */
 void
-memory_share_arenas(void)
+memory_configure_allocator(void)
 {
-    (void)mallopt(M_ARENA_MAX, 1); /* Has no effect on the allocators of sanitizers. */
+    enum { MAPPED_BYTES_MIN = 256 * 1024, TRIMMED_BYTES_MIN = 32 * 1024 * 1024 };
+    /* Threads cannot use the free memory of other arenas. The loop fills the caches while entries
+     * are small, and the state thread while they are large, so each arena could hold all caches. */
+    (void)mallopt(M_ARENA_MAX, 1);
+    /* Long-lived cache items split the gaps that log entries and memtables leave in the heap, which
+     * would then grow for each new large block. By default, glibc raises this threshold to 32 MiB.
+     */
+    (void)mallopt(M_MMAP_THRESHOLD, MAPPED_BYTES_MIN);
+    /* That setting also fixes this one, at only 128 KiB. */
+    (void)mallopt(M_TRIM_THRESHOLD, TRIMMED_BYTES_MIN);
 }

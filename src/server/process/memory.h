@@ -9,8 +9,7 @@
  * parents if that is lower. */
 uint64_t memory_limit(void);
 
-/* Limits the number of malloc arenas, so that threads reuse memory that other threads have freed.
- * Call this before any thread starts. */
-void memory_share_arenas(void);
+/* Limits the free memory that malloc keeps. Call this before any thread starts. */
+void memory_configure_allocator(void);
 
 #endif

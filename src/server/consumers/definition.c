@@ -318,8 +318,9 @@ consumer_position_warnings(const struct consumer_result *result, struct consumer
         add_warning(warnings, sentence);
     }
     if (result->stopped) {
-        add_warning(warnings, "The consumer is stopped, because retention has removed events that "
-                              "its new filters select: reset it, then start it.");
+        add_warning(warnings,
+                    "The consumer is stopped, because retention has removed events that "
+                    "its new filters select. `quorderctl consumer status` has the remedy.");
     }
 }
 

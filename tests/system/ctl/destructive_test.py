@@ -188,8 +188,10 @@ class Backups(Comparison, BackupTest):
             self.write()
             self.ctl("backup", "create", self.backups)
         before = self.files()
-        with self.follow("--keep", "1"):
+        self.ctl("keep", "hold", "law", 1)
+        with self.follow("--keep", "1", "--hold", "law"):
             self.await_backup()
+            harness.eventually(lambda: "hold 'law' had:\n  SEQ: 1 " in self.log.read_text(), what="the hold")
         self.assert_named(before, self.files(), self.log.read_text())
 
 

@@ -86,6 +86,19 @@ class Replay(notifications_test.Base):
         self.cluster.advance(7200)
         self.assertEqual(self.listed("stopped", "pending_seq"), ["position_lost", parcel])
 
+    def test_the_advice_after_a_lost_position_outlasts_retention(self):
+        self.act("put", machines=["letter", "parcel"])
+        self.create("expired", "letter")
+        self.cluster.advance(7200)
+        remaining = self.create("remaining", "letter")
+        self.assertRegex(self.manage("status"), r"(?s)keep\s+hold.*--since\s+now")
+        self.ctl("keep", "hold", "catch-up")
+        self.addCleanup(self.ctl, "keep", "release", "catch-up")
+        self.follow_advice(self.refuses("--since", "2100-01-01"))  # The node's clock is not the real one.
+        self.cluster.advance(7200)
+        self.manage("start")
+        self.assertEqual(self.seqs(), [remaining])
+
     def test_pending_seq_follows_a_worker(self):
         for order in "abcd":
             self.create(order)

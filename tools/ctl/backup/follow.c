@@ -30,6 +30,7 @@
 #include "cli/failures.h"
 #include "commands.h"
 #include "common/clock.h"
+#include "machines/kept.h"
 #include "tools/results.h"
 #include "wire/reader.h"
 
@@ -196,6 +197,9 @@ move_hold(struct follow *follow)
         follow->point_seq <= follow->held_seq) {
         return;
     }
+    bool is_first = follow->held_seq == 0;
+    struct qo_result *before =
+        is_first && !follow->is_hold_reported ? kept_fetch_holds(follow->ctl) : NULL;
     struct qo_request *request = qo_request_new("keep.hold", QO_EFFECT_WRITE);
     (void)qo_request_set_text(request, "name", follow->ctl->hold);
     (void)qo_request_set_integer(request, "seq", (int64_t)follow->point_seq);
@@ -205,11 +209,17 @@ move_hold(struct follow *follow)
     if (qo_result_outcome(result) == QO_OUTCOME_OK) {
         follow->held_seq = follow->point_seq;
         follow->is_hold_reported = false;
+        if (is_first) {
+            json_t *after = json_pack("{s:n,s:I}", "machine", "seq", (json_int_t)follow->held_seq);
+            kept_print_previous_hold(follow->ctl->hold, before, after);
+            json_decref(after);
+        }
     } else if (!follow->is_hold_reported) {
         follow->is_hold_reported = true;
         fprintf(stderr, "quorderctl: cannot move the hold '%s': %s Retrying.\n", follow->ctl->hold,
                 qo_result_failure(result)->message);
     }
+    qo_result_free(before);
     qo_result_free(result);
 }
 

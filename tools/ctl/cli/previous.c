@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "consumers/url.h"
 #include "tools/json.h"
@@ -79,6 +80,20 @@ compare_value(struct comparison *comparison, const struct previous_field *field,
     json_decref(dropped);
 }
 
+static json_t *
+find_header(json_t *headers, const char *wanted)
+{
+    const char *name = NULL;
+    json_t *value = NULL;
+    json_object_foreach(headers, name, value)
+    {
+        if (strcasecmp(name, wanted) == 0) {
+            return value;
+        }
+    }
+    return NULL;
+}
+
 static void
 compare_field(struct comparison *comparison, const struct previous_field *field, json_t *old,
               json_t *now)
@@ -91,7 +106,9 @@ compare_field(struct comparison *comparison, const struct previous_field *field,
             /* The node sends null for a value that the principal may not see. */
             struct previous_field shown = *field;
             shown.unset = json_is_null(value) ? "unknown" : NULL;
-            compare_value(comparison, &shown, name, value, json_object_get(now, name));
+            compare_value(comparison, &shown, name, value,
+                          field->kind == PREVIOUS_HEADERS ? find_header(now, name)
+                                                          : json_object_get(now, name));
         }
     } else if (!is_unset(old) || (old != NULL && field->unset != NULL)) {
         compare_value(comparison, field, "", old, now);
@@ -99,7 +116,7 @@ compare_field(struct comparison *comparison, const struct previous_field *field,
 }
 
 bool
-previous_print(const struct ctl *ctl, const char *noun, const struct previous_field fields[],
+previous_print(const char *noun, const char *name, const struct previous_field fields[],
                const json_t *before, const json_t *after)
 {
     struct comparison comparison = {.has_after = after != NULL};
@@ -110,7 +127,7 @@ previous_print(const struct ctl *ctl, const char *noun, const struct previous_fi
     bool has_lost = comparison.lines.size > 0;
     if (has_lost) {
         (void)fflush(stdout); /* main() reports a failed write. */
-        fprintf(stderr, "Before this command, %s '%s' had:\n%.*s", noun, ctl->arguments[0],
+        fprintf(stderr, "Before this command, %s '%s' had:\n%.*s", noun, name,
                 BYTES_FORMAT(comparison.lines));
     }
     buf_free(&comparison.lines);
@@ -118,12 +135,12 @@ previous_print(const struct ctl *ctl, const char *noun, const struct previous_fi
 }
 
 void
-previous_print_unknown(const struct ctl *ctl, const char *noun, const struct qo_result *failed)
+previous_print_unknown(const char *noun, const char *name, const struct qo_result *failed)
 {
     bool is_forbidden = failed != NULL && qo_result_code(failed) == QO_CODE_FORBIDDEN;
     (void)fflush(stdout);
     fprintf(stderr,
             "Warning: could not read %s '%s'%s, so anything that this command has discarded is not "
             "shown.\n",
-            noun, ctl->arguments[0], is_forbidden ? " without the permission `read`" : "");
+            noun, name, is_forbidden ? " without the permission `read`" : "");
 }

@@ -25,14 +25,13 @@ struct previous_field {
 };
 
 /* Prints each value of `before` that `after` does not have, and returns whether there was one.
- * `before` is NULL for a new object. `after` is NULL if the object was removed or is unknown. The
- * command's first argument is the object's name. `fields` ends with a NULL key. */
-bool previous_print(const struct ctl *ctl, const char *noun, const struct previous_field fields[],
+ * `before` is NULL for a new object. `after` is NULL if the object was removed or is unknown.
+ * `fields` ends with a NULL key. */
+bool previous_print(const char *noun, const char *name, const struct previous_field fields[],
                     const json_t *before, const json_t *after);
 
 /* Warns that the object could not be read before the command. `failed` is that read's result, or
  * NULL. */
-void previous_print_unknown(const struct ctl *ctl, const char *noun,
-                            const struct qo_result *failed);
+void previous_print_unknown(const char *noun, const char *name, const struct qo_result *failed);
 
 #endif

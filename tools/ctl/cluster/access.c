@@ -195,7 +195,7 @@ print_previous_principal(const struct ctl *ctl, const json_t *principal, json_t 
     if (after != NULL) {
         (void)json_object_update(after, sent);
     }
-    (void)previous_print(ctl, "principal", fields, before, after);
+    (void)previous_print("principal", ctl->arguments[0], fields, before, after);
     json_decref(before);
     json_decref(after);
 }

@@ -259,12 +259,12 @@ change_address(struct ctl *ctl, const struct change *change)
         strcmp(change->action, "move") == 0 ? json_pack("{s:s}", "address", change->address) : NULL;
     int status = make_change(ctl, change);
     if (status == EXIT_OK && members == NULL) {
-        previous_print_unknown(ctl, "member", NULL);
+        previous_print_unknown("member", ctl->arguments[0], NULL);
     }
     for (size_t i = 0; status == EXIT_OK && i < json_array_size(members); i++) {
         const json_t *member = json_array_get(members, i);
         if (json_integer_at(member, "id") == change->id) {
-            (void)previous_print(ctl, "member", fields, member, after);
+            (void)previous_print("member", ctl->arguments[0], fields, member, after);
         }
     }
     json_decref(after);

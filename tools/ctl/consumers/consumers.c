@@ -125,7 +125,7 @@ consumer_print_previous(const struct ctl *ctl, const json_t *before, const json_
         {"secret_version", "secret_version", PREVIOUS_VALUE, NULL},
         {0},
     };
-    return previous_print(ctl, "consumer", fields, before, after);
+    return previous_print("consumer", ctl->arguments[0], fields, before, after);
 }
 
 /* -- Lists ----------------------------------------------------------------------------------- */
@@ -462,8 +462,7 @@ int
 run_consumer_start(struct ctl *ctl)
 {
     ctl->position_advice =
-        "Retention has removed events that the consumer needed. Run quorderctl consumer replay "
-        "with --from-seq 1, then start it again.";
+        "Retention has removed events that the consumer needed. " CONSUMER_LOST_ADVICE;
     return consumer_call(ctl, consumer_request(ctl, "consumer.start", QO_EFFECT_WRITE), no_keys);
 }
 
@@ -477,7 +476,7 @@ run_consumer_remove(struct ctl *ctl)
     int status =
         consumer_call(ctl, consumer_request(ctl, "consumer.remove", QO_EFFECT_WRITE), no_keys);
     if (status == EXIT_OK && backlog.consumer == NULL) {
-        previous_print_unknown(ctl, "consumer", backlog.result);
+        previous_print_unknown("consumer", ctl->arguments[0], backlog.result);
     } else if (status == EXIT_OK) {
         (void)consumer_print_previous(ctl, backlog.consumer, NULL);
         backlog_print(&backlog);

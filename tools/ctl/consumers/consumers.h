@@ -34,6 +34,12 @@ bool consumer_print_previous(const struct ctl *ctl, const json_t *before, const 
 
 /* -- reasons.c ------------------------------------------------------------------------------- */
 
+/* After `position_lost`. If events are unprocessed, that replay refuses, and names the latest safe
+ * start. Without the hold, retention could overtake the consumer again within seconds. */
+#define CONSUMER_LOST_ADVICE                                                                       \
+    "Pause retention with `keep hold`, run `consumer replay` with --since now, and follow its "    \
+    "advice. Then run `consumer start`, and release the hold once the workers have caught up."
+
 /* Explains why an item of consumer.list makes no progress. Returns JSON null if nothing hinders it.
  */
 json_t *consumer_reason(json_t *consumer);

@@ -492,7 +492,7 @@ replace_stored(struct ctl *ctl, struct qo_request *request)
     }
     status = send_definition(ctl, request, &outcome);
     if (stored == NULL && outcome == PUT_CHANGED) {
-        previous_print_unknown(ctl, "consumer", result);
+        previous_print_unknown("consumer", ctl->arguments[0], result);
     } else if (status == EXIT_OK && stored != NULL && print_replaced(ctl, stored)) {
         fprintf(stderr, "`consumer put` replaces the whole definition. To change individual "
                         "settings, or to set these again, use `consumer update`.\n");

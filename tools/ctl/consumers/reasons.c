@@ -20,8 +20,8 @@ static const char *
 explain_stop(const char *stopped)
 {
     if (strcmp(stopped, "position_lost") == 0) {
-        return "It is stopped, because retention has removed events that it needed: run `consumer "
-               "replay` with --from-seq 1, then `consumer start`.";
+        return "It is stopped, because retention has removed events that it "
+               "needed. " CONSUMER_LOST_ADVICE;
     }
     if (strcmp(stopped, "restored") == 0) {
         return "It is stopped, because the cluster was restored from a backup: run `consumer "

@@ -225,7 +225,8 @@ explain_refused_skip(const struct ctl *ctl, const struct survey *survey)
                 ". To include the earlier events, follow " RETENTION_STEPS ".\n",
                 survey->first);
     } else {
-        fprintf(stderr, "To include these events, and repeat all later ones, run:\n");
+        fprintf(stderr, "To deliver these events, if the filters still select them, and repeat all "
+                        "later ones, run:\n");
         print_replay_command(ctl, survey->pending);
     }
 }
@@ -317,7 +318,7 @@ static void
 report_reset(const struct ctl *ctl, const struct survey *survey)
 {
     if (survey->backlog.consumer == NULL) {
-        previous_print_unknown(ctl, "consumer", survey_last_result(survey));
+        previous_print_unknown("consumer", ctl->arguments[0], survey_last_result(survey));
     } else if (skips_pending(survey)) {
         report_skipped(ctl, survey);
     } else if (knows_pending(survey)) {

@@ -1,5 +1,7 @@
 /* The commands `keep status`, `keep hold` and `keep release`. A hold prevents the removal of old
  * data. Thread: main. */
+#include "machines/kept.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -79,9 +81,8 @@ run_keep_status(struct ctl *ctl)
     return status;
 }
 
-/* Returns the result of keep.status, like ctl_ask(). */
-static struct qo_result *
-fetch_holds(struct ctl *ctl)
+struct qo_result *
+kept_fetch_holds(struct ctl *ctl)
 {
     struct qo_request *request = qo_request_new("keep.status", QO_EFFECT_NONE);
     struct qo_result *result = ctl_ask(ctl, request);
@@ -89,9 +90,8 @@ fetch_holds(struct ctl *ctl)
     return result;
 }
 
-/* `before` is the result of fetch_holds(). `after` is the new hold, or NULL after its release. */
-static void
-print_previous_hold(const struct ctl *ctl, const struct qo_result *before, const json_t *after)
+void
+kept_print_previous_hold(const char *name, const struct qo_result *before, const json_t *after)
 {
     static const struct previous_field fields[] = {
         {"machine", "--machine", PREVIOUS_VALUE, "all"},
@@ -99,15 +99,15 @@ print_previous_hold(const struct ctl *ctl, const struct qo_result *before, const
         {0},
     };
     if (before == NULL || qo_result_code(before) != QO_CODE_OK) {
-        previous_print_unknown(ctl, "hold", before);
+        previous_print_unknown("hold", name, before);
         return;
     }
     json_t *holds = json_of_key(before, "holds");
     for (size_t i = 0; i < json_array_size(holds); i++) {
         const json_t *hold = json_array_get(holds, i);
-        const char *name = json_string_value(json_object_get(hold, "name"));
-        if (name != NULL && strcmp(name, ctl->arguments[0]) == 0) {
-            (void)previous_print(ctl, "hold", fields, hold, after);
+        const char *found = json_string_value(json_object_get(hold, "name"));
+        if (found != NULL && strcmp(found, name) == 0) {
+            (void)previous_print("hold", name, fields, hold, after);
         }
     }
     json_decref(holds);
@@ -133,7 +133,7 @@ run_keep_hold(struct ctl *ctl)
     if (ctl->machines_count > 0) {
         (void)qo_request_set_text(request, "machine", ctl->machines[0]);
     }
-    struct qo_result *before = fetch_holds(ctl);
+    struct qo_result *before = kept_fetch_holds(ctl);
     ctl->position_advice = "Nothing was changed. Omit SEQ to hold all remaining data.";
     struct qo_result *result = ctl_call(ctl, request);
     int status = ctl_check_result(ctl, result);
@@ -143,7 +143,7 @@ run_keep_hold(struct ctl *ctl)
         json_set(object, "seq", json_of_key(result, "seq"));
         ctl_print_object(ctl, object, COLUMNS(columns));
         json_set(object, "machine", json_text(ctl->machines_count > 0 ? ctl->machines[0] : NULL));
-        print_previous_hold(ctl, before, object);
+        kept_print_previous_hold(ctl->arguments[0], before, object);
         json_decref(object);
     }
     qo_result_free(before);
@@ -157,7 +157,7 @@ run_keep_release(struct ctl *ctl)
 {
     struct qo_request *request = qo_request_new("keep.release", QO_EFFECT_WRITE);
     (void)qo_request_set_text(request, "name", ctl->arguments[0]);
-    struct qo_result *before = fetch_holds(ctl);
+    struct qo_result *before = kept_fetch_holds(ctl);
     struct qo_result *result = before != NULL ? ctl_call(ctl, request) : NULL;
     int status = ctl_check_result(ctl, result);
     if (status == EXIT_OK && ctl->format != FORMAT_TABLE) {
@@ -166,7 +166,7 @@ run_keep_release(struct ctl *ctl)
         json_decref(empty);
     }
     if (status == EXIT_OK) {
-        print_previous_hold(ctl, before, NULL);
+        kept_print_previous_hold(ctl->arguments[0], before, NULL);
     }
     qo_result_free(before);
     qo_result_free(result);

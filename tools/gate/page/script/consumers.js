@@ -5,7 +5,7 @@ const PARKED_ROWS = 50; // The maximum number of failed events that are shown fo
 // -- Why a consumer makes no progress, in the words of tools/ctl/consumers/reasons.c ------------
 
 const STOPS = new Map([
-  ['position_lost', 'It is stopped, because retention has removed events that it needed: run `consumer replay` with --from-seq 1, then `consumer start`.'],
+  ['position_lost', 'It is stopped, because retention has removed events that it needed. Pause retention with `keep hold`, run `consumer replay` with --since now, and follow its advice. Then run `consumer start`, and release the hold once the workers have caught up.'],
   ['restored', 'It is stopped, because the cluster was restored from a backup: run `consumer start` once the original cluster is off.']]);
 
 const hasLevel6 = (one) => 'waiting' in one;

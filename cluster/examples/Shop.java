@@ -121,8 +121,9 @@ public final class Shop {
     if (payment == null || payment.id() == null || payment.currency() == null) {
       throw new JsonParseException("expected payment_id, cents and currency");
     }
-    Map<String, Object> amount = Map.of("cents", payment.cents(), "currency", payment.currency());
-    Map<String, Object> values = new LinkedHashMap<>(amount);
+    Map<String, Object> values = new LinkedHashMap<>();
+    values.put("cents", payment.cents());
+    values.put("currency", payment.currency());
     values.put("sale", payment.orderId());
     try {
       WriteOptions once = new WriteOptions().requestId("webhook");
@@ -136,7 +137,8 @@ public final class Shop {
     Order known = quorder.get(payment.id());
     if (!known.machine().equals("remittance")
         || known.state().equals("VOID")
-        || !known.attributes().entrySet().containsAll(amount.entrySet())) {
+        || !known.attributes().get("cents").equals(payment.cents())
+        || !payment.currency().equalsIgnoreCase((String) known.attributes().get("currency"))) {
       values.put("conflicts_with", payment.id());
       quorder.create("conflict-" + UUID.randomUUID(), "remittance", values);
     }

@@ -44,7 +44,8 @@ async function receivePayment({ payment_id, order_id = null, cents, currency }) 
     if (!(error instanceof AlreadyExists || error instanceof RequestIdReused)) throw error;
   }
   const { machine, state, attributes: known } = await q.get(payment_id);
-  if (machine !== 'remittance' || state === 'VOID' || known.cents !== cents || known.currency !== currency) {
+  if (machine !== 'remittance' || state === 'VOID' || known.cents !== cents
+      || known.currency.toUpperCase() !== String(currency).toUpperCase()) {
     await q.create(`conflict-${randomUUID()}`, 'remittance', { ...values, conflicts_with: payment_id });
   }
 }

@@ -50,8 +50,8 @@ def receive_payment(body):
             apply(payment_id)
             return {}
     known = q.get(payment_id)
-    if (known.machine != "remittance" or known.state == "VOID"
-            or any(known.attributes[name] != values[name] for name in ("cents", "currency"))):
+    if (known.machine != "remittance" or known.state == "VOID" or known.attributes["cents"] != body["cents"]
+            or known.attributes["currency"].upper() != str(body["currency"]).upper()):
         q.create(f"conflict-{uuid.uuid4()}", "remittance", values, conflicts_with=payment_id)
     return {}
 

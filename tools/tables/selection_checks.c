@@ -68,12 +68,24 @@ collect_values(const struct records *records, const char *name)
     return values;
 }
 
+static void
+add_titles(json_t *titles, json_t *object)
+{
+    const char *key = NULL;
+    json_t *unused = NULL;
+    json_object_foreach(object, key, unused)
+    {
+        if (json_object_size(titles) < CSV_COLUMNS_MAX) {
+            json_set(titles, key, json_null());
+        }
+    }
+}
+
 /* Returns the titles of the columns, or the keys of all objects, as the keys of a new object. */
 static json_t *
 collect_titles(const struct records *records)
 {
-    json_t *titles = json_object(), *unused = NULL;
-    const char *key = NULL;
+    json_t *titles = json_object();
     if (records->csv != NULL) {
         for (uint32_t i = 0; i < csv_columns_count(records->csv); i++) {
             struct bytes title = csv_title(records->csv, i);
@@ -82,12 +94,8 @@ collect_titles(const struct records *records)
         return titles;
     }
     for (struct pass pass = pass_begin(records); pass_next(&pass);) {
-        json_object_foreach(pass.item.value, key, unused)
-        {
-            if (json_object_size(titles) < CSV_COLUMNS_MAX) {
-                json_set(titles, key, json_null());
-            }
-        }
+        add_titles(titles, pass.item.value);
+        add_titles(titles, json_object_get(pass.item.value, "attributes"));
     }
     return titles;
 }
@@ -214,12 +222,14 @@ rate_title(const char *title)
     return is_possible ? STATUS_POSSIBLE : STATUS_NO;
 }
 
-/* Also accepts a path that begins with the title, such as `status.code`. */
+/* Also accepts a path through the title, such as `status.code` or `attributes.status`. */
 static bool
 names_title(const char *name, const char *title)
 {
+    static const char prefix[] = "attributes.";
+    const char *path = strncmp(name, prefix, strlen(prefix)) == 0 ? name + strlen(prefix) : name;
     return csv_find_name(bytes_text(name), &title, 1) >= 0 ||
-           csv_find_name(bytes_make(name, strcspn(name, ".")), &title, 1) >= 0;
+           csv_find_name(bytes_make(path, strcspn(path, ".")), &title, 1) >= 0;
 }
 
 /* An event can check a status that it receives. For creations, only an option counts. */

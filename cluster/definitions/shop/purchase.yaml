@@ -78,6 +78,7 @@ states:
   PAID:      {holds: [stock], has: [payment_id]}
   PACKING:   {holds: [stock], has: [payment_id], timeout: {after: 1m, event: give_back}}
   DEAD:      {holds: [stock], has: [payment_id]}
+  SUSPENDED: {holds: [stock], has: [payment_id]}    # The provider has refunded the payment.
   SHIPPED:   {final: true, has: [payment_id, tracking_id]}
   CANCELLED: {final: true}
 
@@ -89,7 +90,7 @@ events:
       requires: [payment_id, paid_cents, paid_currency]
       when: paid_cents = total_cents and paid_currency in ["EUR", "eur"]
       roles: []
-  suspend:   {from: [PAID, PACKING], to: DEAD, roles: []}    # The provider has refunded the payment.
+  suspend:   {from: [PAID, PACKING, DEAD], to: SUSPENDED, roles: []}
   pack:      {from: PAID, to: PACKING}
   give_back:
     - {from: PACKING, to: DEAD, when: failures >= 24}
@@ -103,5 +104,6 @@ events:
     then: [{create: notice, id: notice, with: {about: id, to: customer_id, text: '"shipped"'}}]
   cancel:
     - {from: PLACED, to: CANCELLED}
+    - {from: SUSPENDED, to: CANCELLED, then: [{order: payment_id, event: release}]}
     - {from: [PAID, DEAD], to: CANCELLED, when: paid_cents != nil, then: [{order: payment_id, event: release}]}
     - {from: [PAID, DEAD], to: CANCELLED, then: [{create: refund, id: refund, with: {about: id, payment_id: payment_id}}]}

@@ -29,9 +29,20 @@
 #> p-1 record_refund {refund_id: r-1, refund_cents: 999} -> APPLIED
 #> p-1 record_refund {refund_id: r-1, refund_cents: 999} -> APPLIED {refunded_cents: 999}
 #> p-1 record_refund {refund_id: r-2, refund_cents: 1000} -> REFUNDED_DEAD
-#> o-1 = DEAD
+#> o-1 = SUSPENDED
+#> o-1 redrive !! invalid_transition
 #> o-1 cancel -> CANCELLED {refund: nil}
 #> p-1 = REFUNDED {refund: nil}
+#
+# It also stops a dead letter from being redriven.
+#> put stock/mug 1
+#> o-1 create purchase {customer_id: c-1, goods: {mug: 1}, total_cents: 1999, failures: 24} -> PLACED
+#> p-1 create remittance {sale: o-1, cents: 1999, currency: EUR} -> RECEIVED
+#> p-1 apply -> APPLIED
+#> o-1 pack -> PACKING
+#> o-1 give_back -> DEAD
+#> p-1 record_refund {refund_id: r-1, refund_cents: 1999} -> REFUNDED_DEAD
+#> o-1 redrive !! invalid_transition
 #
 # A queued refund is voided if the provider has already made it. A further refund raises the alert.
 #> put stock/mug 1
@@ -89,16 +100,22 @@ events:
   close:    {from: [APPLIED, REFUNDED], to: CLOSED, roles: []}
 
   # A person's decisions, besides `apply`.
-  refund:         {from: DEAD, to: REFUNDING, then: [{create: refund, id: refund, with: {about: id, payment_id: id}}]}
+  refund:
+    from: DEAD
+    to: REFUNDING
+    set: {refund: nil}    # A voided refund keeps its id.
+    then: [{create: refund, id: refund, with: {about: id, payment_id: id}}]
   void:           {from: [DEAD, CONFLICT_DEAD], to: VOID}
-  mark_applied:   {from: DEAD, to: APPLIED, requires: [sale]}    # The sale already has this payment.
   confirm_refund: {from: REFUNDED_DEAD, to: REFUNDED}
+  # The sale already has this payment. No effect can check that, because an ended sale accepts no events.
+  dismiss_as_booked: {from: DEAD, to: APPLIED, requires: [sale]}
 
   # The sale sends this when it is cancelled.
   release:
     - from: APPLIED
       to: REFUNDING
       roles: []
+      set: {refund: nil}
       then: [{create: refund, id: refund, with: {about: sale, payment_id: id}}]
     - {from: [REFUNDED, REFUNDED_DEAD], to: REFUNDED, roles: []}
 

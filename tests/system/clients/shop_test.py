@@ -120,7 +120,7 @@ class Shop:
             self.pay(None, "p-foreign")
             for payment, sale in ("p-file", paid), ("p-early", "o-later"):
                 client.call("order.create", id=payment, machine="remittance",
-                            attributes={"sale": sale, "cents": 1999, "currency": "EUR"})
+                            attributes={"sale": sale, "cents": 1999, "currency": "eur"})
                 self.pay(sale, payment)
             self.await_counts("remittance", APPLIED=MUGS, DEAD=3, RECEIVED=1)
             self.assertEqual(self.counts("refund"), {})

@@ -151,6 +151,14 @@ class Selection(Charges):
         self.assertIn("'Status'", self.run_file("send", rows, CREATE + "--where State=TX", 2))
         self.send(rows, CREATE + "--where Status=Paid", moved=1)
 
+    def test_a_status_among_the_attributes(self) -> None:
+        rows = ('{"id": "@b", "attributes": {"cents": 5, "status": "paid"}}\n'
+                '{"id": "@c", "attributes": {"cents": 5, "status": "failed"}}\n')
+        self.assertIn("'paid', 'failed'", self.run_file("send", rows, CREATE, 2))
+        self.send(rows, CREATE + "--where status=paid", moved=1)
+        self.send(rows, CREATE + "--where attributes.status=paid", moved=0)
+        self.send(rows, CREATE + "--map status=", moved=1)
+
     def test_events_only_warn(self) -> None:
         rows = "id,part,Tx,Status @a,5,r-1,Done @a,5,r-2,Failed"
         self.assertNotIn("warning", self.send(rows, REFUND + "--where Status=Done", moved=1))

@@ -29,7 +29,9 @@ class Move(harness.Test):
             recipe.run(page.Command(0, "truncate -s 0 {sale,remittance,plan}.jsonl; "
                                        "bash move.sh import && echo ok", ["…", "ok"]))
             shop = round_trip.Shop(client, server)
+            server.run("INSERT INTO payments SELECT id, 'p-' || status, total FROM orders WHERE id IN (7, 8)")
             round_trip.move_in(recipe, shop, reruns=True)
+            self.check_unmatched_payments(client)
             recipe.run(page.Command(0, "jq -r .id review.jsonl", ["plan-7"]))
             self.check_late_import(recipe, client)
             shop.trade()  # Waits for a renewal, so the import must not have paused the timeouts.
@@ -51,6 +53,15 @@ class Move(harness.Test):
             shop.check_messages()
             recipe.run(page.Command(0, "sort exported/forgotten.txt", ["sale-101", "sale-50"]))
             self.check_guards(recipe, server, client)
+
+    def check_unmatched_payments(self, client):
+        waiting = client.call("order.list", machine="remittance", state="DEAD")["orders"]
+        self.assertCountEqual([one["id"] for one in waiting], ["p-new", "p-cancelled"])
+        for payment in waiting:
+            sale = payment["attributes"]["sale"]
+            self.assertNotIn("payment_id", client.call("order.get", id=sale)["attributes"])
+            client.call("order.transition", id=payment["id"], event="dismiss_as_booked",
+                        attributes={"sale": sale})
 
     def check_late_import(self, recipe, client):
         def capacity():
@@ -82,7 +93,7 @@ class Move(harness.Test):
         recipe.run(page.Command(0, "bash move.sh compare", ["…", "reserved: 1 rows differ", "…"]))
 
     def check_guards(self, recipe, server, client):
-        client.call("order.create", id="p-new", machine="remittance",
+        client.call("order.create", id="p-waiting", machine="remittance",
                     attributes={"cents": 1, "currency": "EUR"})
         recipe.run(page.Command(0, REFUSED_MOVE, ["…", "…settle the waiting payments…", "…"]))
         source = (recipe.folder / "sale.yaml").read_text()

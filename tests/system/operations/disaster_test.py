@@ -34,6 +34,7 @@ states: {CLOSED: {final: true}}
 events: {}
 """
 LOOK_AT_SURVIVOR, VERIFY_BACKUP, RECOVER = blocks_of((PAGES / "no-majority.md").read_text())
+LOST_PAYMENTS = blocks_of((PAGES / "lost-payments.md").read_text())
 (_, SAVE_ERASURES), (_, REAPPLY_ERASURES) = FORGET[-2:]
 
 
@@ -111,8 +112,9 @@ class PointInTime(Disaster):
     def reconcile(self, point, member):
         (self.folder / "payments.csv").write_text(
             "id,sale,cents,currency,Status\n" + "".join(f"p-{n},o-{n},900,EUR,Paid\n" for n in (1, 2, 3, 9)))
-        (self.folder / "refunds.csv").write_text("id,RefundId,refund_cents\np-9,r-1,900\n")
-        copy, show, create, load, apply, amend, capacity = LOST_WRITES
+        (self.folder / "refunds.csv").write_text("id,RefundId,refund_cents,Status\np-9,r-1,900,Succeeded\n")
+        copy, show, create, amend, capacity = LOST_WRITES
+        load, apply, escalate = LOST_PAYMENTS
         oldest = min(self.host(member).glob("data/node.old-*")).name
         with contextlib.suppress(OSError):  # Without root, the namespace has only one user.
             os.chown(self.host(member) / "data" / oldest, 7401, 7401)
@@ -120,13 +122,14 @@ class PointInTime(Disaster):
         output = self.follow_with_test_node([adapt(show, "70013", str(point.seq + 1))])
         for lost in "the-mistake", "o-2", "checkout", "missed-hold":
             self.assertIn(lost, output)
+        (self.folder / "lost.jsonl").write_text("".join(re.findall(r'(?m)^\{"seq".*\n', output)))
         reapply_erasures(self)
         self.assertIn("3 sent, 1 already sent, 0 refused", self.operate(load[1]))
         self.assertIn("insufficient", self.refuse(create))
         ctl = "quorderctl --secret-file secret order"
         self.assertIn("o-3", self.refuse(apply))
         self.operate(f"{ctl} amend o-3 -a total_cents:=900 --reason restored")
-        for _, block in (adapt(capacity, "mug 3", "mug 99"), create, load, apply, amend,
+        for _, block in (adapt(capacity, "mug 3", "mug 99"), create, load, apply, escalate, amend,
                          adapt(amend, "o-1", "o-2"), capacity):
             self.operate(block)
         self.operate(f"""{ctl} transition o-9 cancel; {ctl} transition o-8 cancel

@@ -36,19 +36,23 @@ class Books:
         return self.refunds[-1]
 
     def write_files(self, folder, payments):
-        """Each payment follows a declined attempt."""
+        """Each payment and refund follows a failed attempt."""
         rows = [f"{prefix}{one.id},{one.sale},{one.cents},{one.currency},{status}\n"
-                for one in payments for prefix, status in (("declined-", "Failed"), ("", "Paid"))]
+                for one in payments
+                for prefix, status in (("declined-", "Failed"), ("", "Refunded" if one.refunded else "Paid"))]
         (folder / "payments.csv").write_text("id,sale,cents,currency,Status\n" + "".join(rows))
-        rows = [f"{payment},{refund},{cents}\n" for payment, refund, cents in self.refunds
-                if self.payments[payment] in payments]
-        (folder / "refunds.csv").write_text("id,RefundId,refund_cents\n" + "".join(rows))
+        rows = [f"{payment},{prefix}{refund},{cents},{status}\n" for payment, refund, cents in self.refunds
+                if self.payments[payment] in payments
+                for prefix, status in (("failed-", "Failed"), ("", "Succeeded"))]
+        (folder / "refunds.csv").write_text("id,RefundId,refund_cents,Status\n" + "".join(rows))
 
     def check_money(self, alerted):
         """Uses nothing from the cluster but the ids of the payments that have raised an alert."""
-        covered = {one.sale for one in self.payments.values()
+        covered = {one.id for one in self.payments.values()
                    if (one.cents, one.currency) == PRICE and (one.remainder > 0 or one.id in alerted)}
-        assert self.shipped.keys() <= covered, f"goods and money: {self.shipped.keys() - covered}"
+        spent = set(self.shipped.values())
+        assert spent <= covered, f"goods and money: {spent - covered}"
+        assert len(spent) == len(self.shipped), f"spent twice: {self.shipped}"
         for one in self.payments.values():
             assert one.remainder >= 0, f"refunded twice: {one}"
 
@@ -58,7 +62,7 @@ class Books:
             order = remittances[one.id]
             assert order.attributes.get("refunded_cents", 0) == one.refunded, (one, order)
             if order.state == "APPLIED":
-                sale = sales[one.sale]
+                sale = sales[order.attributes["sale"]]
                 assert one.remainder > 0 and (one.cents, one.currency) == PRICE, one
                 assert sale.attributes["payment_id"] == one.id and sale.state != "CANCELLED", (one, sale)
             elif order.state == "REFUNDED":

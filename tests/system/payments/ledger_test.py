@@ -15,6 +15,7 @@ from system.payments import shop
 from system.payments.books import PRICE
 
 STEPS = harness.scale(120, 120, 600)  # In each of four periods.
+UNDO_CANCEL = "--event cancel --end refund=VOID --restart PLACED --restart APPLIED"
 DIRECT = """
 from quorder import InvalidTransition, NotFound
 
@@ -33,6 +34,7 @@ class History(shop.Shop):
         super().setUp()
         self.sales, self.cancelled, self.archive = [], set(), {}
         self.unreported = []  # Refunds that staff have made at the provider.
+        self.undone = []
         self.move_in(6)
 
     def payments(self):
@@ -84,7 +86,7 @@ class History(shop.Shop):
             self.q.send(sale.id, "pack")
 
     def cancel(self):
-        for sale in self.pick("purchase", "PLACED", "PAID", "DEAD"):
+        for sale in self.pick("purchase", "PLACED", "PAID", "SUSPENDED"):
             # Refused until staff have found the payment that the import has missed.
             with contextlib.suppress(quorder.NotFound, quorder.InvalidTransition):
                 self.q.send(sale.id, "cancel")
@@ -93,10 +95,13 @@ class History(shop.Shop):
     def undo_something(self):
         for sale in self.pick("purchase", "PAID"):
             self.undo(sale.attributes["payment_id"], statuses=(0, 1))
+            if self.q.get(sale.id).state != "PAID":
+                self.undone.append((sale.attributes["payment_id"], shop.UNDO_OPTIONS))
         for sale in self.pick("purchase", "CANCELLED"):
-            self.undo(sale.id, "--event cancel --end refund=VOID --restart PLACED --restart APPLIED", (0, 1))
+            self.undo(sale.id, UNDO_CANCEL, (0, 1))
             if self.q.get(sale.id).state != "CANCELLED":
                 self.cancelled.discard(sale.id)
+                self.undone.append((sale.id, UNDO_CANCEL))
 
     def decide(self):
         """Follows the recipe's tables."""
@@ -106,13 +111,15 @@ class History(shop.Shop):
                 self.q.send(order.id, "confirm_refund")
         for order in self.pick("remittance", "DEAD"):
             payment = self.books.payments[order.id]
-            sale = (self.archive | self.orders("purchase")).get(payment.sale)
+            paid = [sale for sale in (self.archive | self.orders("purchase")).values()
+                    if sale.attributes.get("payment_id") == payment.id and sale.state != "CANCELLED"]
+            unpaid = self.pick("purchase", "PLACED")  # Usually not the sale that the payment names.
             if payment.refunded != order.attributes.get("refunded_cents", 0):
                 self.load([payment])
-            elif sale and sale.attributes.get("payment_id") == payment.id:
-                self.q.send(payment.id, "mark_applied", sale=sale.id)
-            elif sale and sale.state == "PLACED" and (payment.cents, payment.currency) == PRICE:
-                self.q.send(payment.id, "apply")
+            elif paid:
+                self.q.send(payment.id, "dismiss_as_booked", sale=paid[0].id)
+            elif unpaid and (payment.cents, payment.currency) == PRICE and self.rng.random() < 0.7:
+                self.q.send(payment.id, "apply", sale=unpaid[0].id)
             else:
                 self.q.send(payment.id, "refund")
 
@@ -134,18 +141,29 @@ class History(shop.Shop):
 
 
 class Ledger(History):
-    def restore_and_reconcile(self):
-        """Follows steps 3 to 5 of lost-writes.md."""
-        self.restore("--closed")
+    def restore_and_reconcile(self, seq):
+        """Follows steps 2 to 5 of lost-writes.md."""
+        ended_unpaid = [sale.id for sale in self.q.orders("purchase", state="CANCELLED")
+                        if "payment_id" not in sale.attributes]
+        self.lose_events_after(seq)
+        for order, options in self.undone:
+            self.undo(order, options, (0, 1), token=None)
         for sale in self.sales:
             self.call("order.create", id=sale, machine="purchase", attributes=shop.CART,
                       request_id="checkout")
         self.load(self.payments(), token=None)
-        self.shell("\n".join(shop.APPLY), statuses=(0, 1))
+        for sale in ended_unpaid:
+            if self.call("order.get", id=sale)["state"] == "PLACED":
+                self.call("order.transition", id=sale, event="cancel")
+        self.shell(shop.APPLY, statuses=(0, 1))
+        self.shell(shop.ESCALATE)
         for sale, payment in self.books.shipped.items():
             order, values = self.call("order.get", id=sale), {"tracking_id": "t-1"}
             if "payment_id" not in order["attributes"]:
                 values["payment_id"] = payment
+            elif self.books.payments[order["attributes"]["payment_id"]].sale == sale:
+                # If the customer has paid twice, either payment can cover the goods.
+                self.books.shipped[sale] = order["attributes"]["payment_id"]
             if order["state"] != "SHIPPED":
                 self.call("order.amend", id=sale, state="SHIPPED", attributes=values, reason="restored")
         self.open("--accept-loss", "--recreated")
@@ -164,6 +182,8 @@ class Ledger(History):
 
     def remove_old_orders(self):
         """Retention removes ended sales, and half of the settled payments. The others lose their events."""
+        for sale in self.orders("purchase", state="PLACED"):
+            self.q.send(sale, "cancel")  # As its timeout would.
         self.archive = self.orders("purchase", states=["SHIPPED", "CANCELLED"])
         for order in list(self.q.orders("remittance", states=["APPLIED", "REFUNDED"]))[::2]:
             if order.attributes["sale"] in self.archive:
@@ -173,6 +193,7 @@ class Ledger(History):
         harness.eventually(lambda: not self.orders("remittance", state="CLOSED")
                            and not self.archive.keys() & self.orders("purchase").keys(), what="retention")
         self.set_retention(2, "400d")
+        self.load_statuses = (0, 1)  # Without its first event, a reassigned payment differs from its row.
 
     def check(self):
         self.settle()
@@ -183,9 +204,10 @@ class Ledger(History):
 
     def test_the_books_agree(self):
         self.trade()
-        self.root("backup", "create", f"{self.backup}/")
+        seq = self.back_up()
+        self.undone.clear()
         self.trade()
-        self.restore_and_reconcile()
+        self.restore_and_reconcile(seq)
         self.trade()
         self.check()
         self.remove_old_orders()

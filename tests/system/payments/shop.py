@@ -11,13 +11,15 @@ import quorder
 
 import harness
 from system.manual import page, reader
+from system.operations.hosts import blocks_of
 from system.payments.books import PRICE, Books
 from system.storage.closed import Restoring, digest
 
 DEFINITIONS = {path.stem: path.read_text() for path in harness.ROOT.glob("cluster/definitions/shop/*.yaml")}
 RECIPE = (harness.ROOT / "docs/recipes/payment-webhook.md").read_text()
-RUNBOOK = (harness.ROOT / "docs/operate/runbooks/lost-writes.md").read_text()
-LOAD_PAYMENTS, LOAD_REFUNDS, *APPLY = re.findall(r"(?m)^ +quorderctl .*(?:remittance|new\.jsonl).*", RUNBOOK)
+RUNBOOK = (harness.ROOT / "docs/operate/runbooks/lost-payments.md").read_text()
+LOAD, APPLY, ESCALATE = (block for _, block in blocks_of(RUNBOOK))
+LOAD_PAYMENTS, LOAD_REFUNDS = LOAD.splitlines()
 (UNDO_OPTIONS,) = re.findall(r"`(--event apply .*?)`", RECIPE)
 CART = {"customer_id": "c-7", "goods": {"mug": 1}, "total_cents": PRICE[0]}
 
@@ -32,6 +34,7 @@ def handlers_of(source):
 @pytest.mark.slow_sanitized
 class Shop(Restoring):
     machines = tuple(DEFINITIONS.values())
+    load_statuses = (0,)
     handlers = handlers_of(next(step.text for step in page.steps_of(RECIPE) if isinstance(step, page.File)))
 
     def setUp(self):
@@ -55,12 +58,17 @@ class Shop(Restoring):
         done = harness.run(["bash", "-ec", command], cwd=self.folder, env=variables, capture_output=True,
                            text=True, timeout=harness.HANG)
         self.assertIn(done.returncode, statuses, f"{command}\n{done.stdout}{done.stderr}")
+        return done.stdout
 
     def orders(self, machine, **filters):
         return {order.id: order for order in self.q.orders(machine, **filters)}
 
     def buy(self, sale):
         self.q.create(sale, "purchase", CART, request_id="checkout")
+
+    def sell(self, sale):
+        self.buy(sale)
+        return self.books.charge(sale)
 
     def deliver(self, payment):
         self.handlers.on_payment(self.q, payment.id, payment.sale, payment.cents, payment.currency)
@@ -71,7 +79,7 @@ class Shop(Restoring):
 
     def load(self, payments, token="shop"):
         self.books.write_files(self.folder, payments)
-        self.shell(LOAD_PAYMENTS, token)
+        self.shell(LOAD_PAYMENTS, token, self.load_statuses)
         if any(one.refunded for one in payments):
             self.shell(LOAD_REFUNDS, token)
 
@@ -79,9 +87,27 @@ class Shop(Restoring):
         self.handlers.apply_payments(self.q)
         self.handlers.pay_refunds(self.q, self.books.refund)
 
-    def undo(self, order, options=UNDO_OPTIONS, statuses=(0,)):
-        self.shell(f"quorderctl order undo --since '1h ago' --id {order} {options} --reason wrong",
-                   "operator", statuses)
+    def expect(self, payment, *expected):
+        """Repeats the webhook and the files, and runs the workers. Then compares the states of the payment
+        and its sale, and the refunded amount."""
+        self.deliver(payment)
+        self.load([payment])
+        self.work()
+        self.assertEqual((self.q.get(payment.id).state, self.q.get(payment.sale).state, payment.refunded),
+                         expected)
+
+    def undo(self, order, options=UNDO_OPTIONS, statuses=(0,), token="operator"):
+        self.shell(f"quorderctl --secret-file secret order undo --since '1h ago' --id {order} {options} "
+                   "--reason wrong", token, statuses)
+
+    def back_up(self):
+        """Returns the number of events in the backup."""
+        self.root("backup", "create", f"{self.backup}/")
+        return int(self.shell("quorderctl feed tail --no-follow -o jsonl | wc -l", "operator"))
+
+    def lose_events_after(self, seq):
+        self.shell(f"quorderctl feed tail --from-seq {seq + 1} --no-follow -o jsonl >lost.jsonl", "operator")
+        self.restore("--closed")
 
     def import_rows(self, machine, rows):
         (self.folder / "rows.jsonl").write_text("".join(json.dumps(row) + "\n" for row in rows))

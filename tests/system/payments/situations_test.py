@@ -3,23 +3,12 @@ Goal: the payment recipe handles the situations in which a shop that refunds on 
 Method: cause each one, follow the manual, and check the states and the provider's refunds.
 """
 
+import dataclasses
+
 from system.payments import shop
 
 
 class Situations(shop.Shop):
-    def sell(self, sale):
-        self.buy(sale)
-        return self.books.charge(sale)
-
-    def expect(self, payment, *expected):
-        """Repeats the webhook and the files, and runs the workers. Then compares the states of the payment
-        and its sale, and the refunded amount."""
-        self.deliver(payment)
-        self.load([payment])
-        self.work()
-        self.assertEqual((self.q.get(payment.id).state, self.q.get(payment.sale).state, payment.refunded),
-                         expected)
-
     def check_refunded_payment_after_an_undo(self):
         payment = self.sell("cancelled")
         self.q.send(payment.sale, "cancel")
@@ -53,7 +42,7 @@ class Situations(shop.Shop):
         imported, missed = self.move_in(2)
         self.expect(imported, "APPLIED", "PAID", 500)
         self.expect(missed, "DEAD", "PAID", 0)
-        self.q.send(missed.id, "mark_applied", sale=missed.sale)
+        self.q.send(missed.id, "dismiss_as_booked", sale=missed.sale)
         for payment in imported, missed:
             self.q.send(payment.sale, "cancel")
             self.expect(payment, "REFUNDING", "CANCELLED", 1999)
@@ -73,9 +62,52 @@ class Situations(shop.Shop):
         self.q.send(payment.id, "apply")
         self.expect(payment, "APPLIED", "PAID", 0)
 
+    def check_the_case_of_currencies(self):
+        for first, second in ("eur", "EUR"), ("EUR", "eur"):
+            payment = self.sell(first)
+            self.load([dataclasses.replace(payment, currency=first)])
+            self.expect(dataclasses.replace(payment, currency=second), "APPLIED", "PAID", 0)
+        self.assertFalse(self.orders("remittance", state="CONFLICT_DEAD"))
+
+    def check_voided_refund(self):
+        payment = self.sell("kept")
+        self.deliver(payment)
+        self.q.send(payment.sale, "cancel")
+        self.q.send(self.q.get(payment.id).attributes["refund"], "void")
+        self.expect(payment, "REFUNDING", "CANCELLED", 0)
+        self.shell(f"quorderctl order amend {payment.id} --state DEAD --reason 'refund voided'", "operator")
+        self.q.send(payment.id, "refund")
+        self.expect(payment, "REFUNDING", "CANCELLED", 1999)
+
     def test_situations(self):
+        self.check_the_case_of_currencies()
+        self.check_voided_refund()
         self.check_refunded_payment_after_an_undo()
         self.check_undone_payment()
         self.check_declined_attempt()
         self.check_payments_from_before_a_move()
         self.check_conflicts()
+
+
+class Restore(shop.Shop):
+    def test_payments_with_lost_decisions_wait(self):
+        plain, *decided = map(self.sell, ("plain", "late", "moved", "undone", "voided"))
+        late, moved, undone, voided = decided
+        seq = self.back_up()
+        self.q.send(late.sale, "cancel")
+        for payment in plain, late, undone:
+            self.deliver(payment)
+        self.load([moved, voided])
+        for payment in late, moved:
+            self.buy(f"{payment.sale}-2")
+            self.q.send(payment.id, "apply", sale=f"{payment.sale}-2")
+        self.undo(undone.id)
+        for event in "escalate", "void":
+            self.q.send(voided.id, event)
+        self.lose_events_after(seq)
+        self.load([plain, *decided], token=None)
+        self.shell(shop.APPLY + shop.ESCALATE)
+        self.open("--accept-loss", "--recreated")
+        self.expect(plain, "APPLIED", "PAID", 0)
+        for payment in decided:
+            self.expect(payment, "DEAD", "PLACED", 0)

@@ -19,6 +19,7 @@ import (
 	"net/http"
 	"os"
 	"os/signal"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -117,8 +118,9 @@ func (s shop) receivePayment(ctx context.Context, r report) error {
 	if err != nil {
 		return err
 	}
+	currency, _ := known.Attributes["currency"].(string)
 	if known.Machine != "remittance" || known.State == "VOID" ||
-		known.Attributes["cents"] != r.Cents || known.Attributes["currency"] != r.Currency {
+		known.Attributes["cents"] != r.Cents || !strings.EqualFold(currency, r.Currency) {
 		values["conflicts_with"] = r.PaymentID
 		_, err = s.q.Create(ctx, fmt.Sprintf("conflict-%x", rand.Uint64()), "remittance", values)
 	}

@@ -114,7 +114,7 @@ class PointInTime(Disaster):
             "id,sale,cents,currency,Status\n" + "".join(f"p-{n},o-{n},900,EUR,Paid\n" for n in (1, 2, 3, 9)))
         (self.folder / "refunds.csv").write_text("id,RefundId,refund_cents,Status\np-9,r-1,900,Succeeded\n")
         copy, show, create, amend, capacity = LOST_WRITES
-        load, apply, escalate = LOST_PAYMENTS
+        load, apply, escalate, find_spent = LOST_PAYMENTS
         oldest = min(self.host(member).glob("data/node.old-*")).name
         with contextlib.suppress(OSError):  # Without root, the namespace has only one user.
             os.chown(self.host(member) / "data" / oldest, 7401, 7401)
@@ -130,7 +130,7 @@ class PointInTime(Disaster):
         self.assertIn("o-3", self.refuse(apply))
         self.operate(f"{ctl} amend o-3 -a total_cents:=900 --reason restored")
         for _, block in (adapt(capacity, "mug 3", "mug 99"), create, load, apply, escalate, amend,
-                         adapt(amend, "o-1", "o-2"), capacity):
+                         adapt(amend, "o-1", "o-2"), find_spent, capacity):
             self.operate(block)
         self.operate(f"""{ctl} transition o-9 cancel; {ctl} transition o-8 cancel
             {ctl} create late order -a address='2 Private Road'""")

@@ -18,7 +18,7 @@ from system.storage.closed import Restoring, digest
 DEFINITIONS = {path.stem: path.read_text() for path in harness.ROOT.glob("cluster/definitions/shop/*.yaml")}
 RECIPE = (harness.ROOT / "docs/recipes/payment-webhook.md").read_text()
 RUNBOOK = (harness.ROOT / "docs/operate/runbooks/lost-payments.md").read_text()
-LOAD, APPLY, ESCALATE = (block for _, block in blocks_of(RUNBOOK))
+LOAD, APPLY, ESCALATE, FIND_SPENT = (block for _, block in blocks_of(RUNBOOK))
 LOAD_PAYMENTS, LOAD_REFUNDS = LOAD.splitlines()
 (UNDO_OPTIONS,) = re.findall(r"`(--event apply .*?)`", RECIPE)
 CART = {"customer_id": "c-7", "goods": {"mug": 1}, "total_cents": PRICE[0]}

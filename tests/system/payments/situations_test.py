@@ -111,3 +111,25 @@ class Restore(shop.Shop):
         self.expect(plain, "APPLIED", "PAID", 0)
         for payment in decided:
             self.expect(payment, "DEAD", "PLACED", 0)
+
+
+class RevivedRefund(shop.Shop):
+    def test_payments_that_were_spent_again_are_listed(self):
+        _, kept, moved = payments = list(map(self.sell, ("plain", "kept", "moved")))
+        for payment in payments:
+            self.deliver(payment)
+        self.q.send(kept.sale, "cancel")
+        self.lose_events_after(self.back_up())
+        for payment in kept, moved:  # After the backup, staff had applied these to other sales.
+            self.call("order.create", id=f"{payment.sale}-2", machine="purchase", attributes=shop.CART)
+            self.call("order.amend", id=f"{payment.sale}-2", state="SHIPPED", reason="restored",
+                      attributes={"payment_id": payment.id, "tracking_id": "t-1"})
+        self.assertCountEqual(self.shell(shop.FIND_SPENT).splitlines(),
+                              [f"kept-2 {kept.id}", f"moved-2 {moved.id}"])
+        for payment in kept, moved:
+            self.call("order.amend", id=payment.id, state="DEAD", reason="restored")
+        refund = self.call("order.get", id=kept.id)["attributes"]["refund"]
+        self.call("order.transition", id=refund, event="void")
+        self.assertEqual(self.shell(shop.FIND_SPENT), "")
+        self.open("--accept-loss", "--recreated")
+        self.expect(kept, "DEAD", "CANCELLED", 0)

@@ -138,6 +138,9 @@ class Flows(unittest.TestCase):
                     for event, body in machine["events"].items()
                     if event not in ("create", "cancel", "return")
                     for way in (body if isinstance(body, list) else [body]) if "to" in way]
+            if name == "purchase":  # After a refund, a cancellation is the usual end.
+                ways += [(["SUSPENDED"], way["to"]) for way in machine["events"]["cancel"]
+                         if way["from"] == "SUSPENDED"]
             for _ in states:
                 ends.update(state for sources, to in ways if to in ends for state in sources)
             if name not in endless:

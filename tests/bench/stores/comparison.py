@@ -24,7 +24,7 @@ ORDERS_MIN = 6000  # With fewer, all orders of a day could end in one log entry.
 # The targets.
 P99_MS_MAX = 100
 CPU_RATIO_MAX = 2
-DISK_RATIO_MAX = 2  # docs/operate/sizing.md asks for this multiple of the store.
+DISK_RATIO_MAX = 2  # docs/operate/sizing.md asks for this multiple of the store, plus the log.
 # A copy needs the size of the store, plus its own log and compactions, and the disk's reserve.
 COPY_RATIO = 1.2
 COPY_SPARE_BYTES = 2 << 30

@@ -175,6 +175,12 @@ lower(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
+static uint64_t
+higher(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
+
 /* Steps are sized to stay above the reserve if they can, so that writes are not rejected. */
 static uint64_t
 step_bytes_max(const struct rewriting *rewriting)
@@ -186,17 +192,31 @@ step_bytes_max(const struct rewriting *rewriting)
     return lower(spare / SPARE_BYTES_PER_STEP_BYTE, compaction * STEP_COMPACTIONS);
 }
 
+/* A compaction also rewrites neighbours of the step's files. For events, its limit leaves room for
+ * only half a file of them, but it can have two files even if the step has one. */
+static uint64_t
+largest_compaction_bytes(const struct rocks *rocks, enum family family,
+                         const struct tables_step *step)
+{
+    if (family != FAMILY_EVENTS) {
+        return step->bytes + rocks->memtable_bytes * COMPACTION_MEMTABLES;
+    }
+    uint64_t file = rocks->memtable_bytes * EVENTS_MEMTABLES_PER_FILE;
+    uint64_t neighbours = rocks->memtable_bytes * EVENTS_COMPACTION_MEMTABLES - file;
+    return higher(step->bytes, 2 * file) + neighbours;
+}
+
 /* Returns the space that a step needs until it has deleted the files that it replaces. While writes
  * are rejected, a cleaning is the only remedy, and dropping events may need far less than this
  * estimate. So room for a copy of the orders and indexes is then enough to try. */
 static uint64_t
-needed_bytes(const struct rewriting *rewriting, enum family family, const struct tables_step *step)
+needed_bytes(const struct rewriting *rewriting, enum family family, const struct tables *tables,
+             const struct tables_step *step)
 {
     struct rocks *rocks = rewriting->store->rocks;
-    uint64_t memtables =
-        family == FAMILY_EVENTS ? EVENTS_COMPACTION_MEMTABLES : COMPACTION_MEMTABLES;
-    uint64_t bytes =
-        lower(step->bytes + rocks->memtable_bytes * memtables, rocks_family_bytes(rocks, family));
+    uint64_t bytes = lower(
+        higher(largest_compaction_bytes(rocks, family, step), tables_first_level_bytes(tables)),
+        rocks_family_bytes(rocks, family));
     uint64_t copy =
         rocks_family_bytes(rocks, FAMILY_ORDERS) + rocks_family_bytes(rocks, FAMILY_INDEX);
     return rewriting->room->rejects_writes ? lower(bytes, copy) : bytes;
@@ -208,8 +228,9 @@ needed_bytes_of_orders(const struct rewriting *rewriting)
 {
     struct tables tables = tables_open(rewriting->store->rocks, FAMILY_ORDERS);
     const struct tables_step step = tables_step(&tables, BYTES_NONE, BYTES_NONE, 0);
+    uint64_t bytes = needed_bytes(rewriting, FAMILY_ORDERS, &tables, &step);
     tables_close(&tables);
-    return needed_bytes(rewriting, FAMILY_ORDERS, &step);
+    return bytes;
 }
 
 /* Of the removed events, only the next range counts. */
@@ -247,9 +268,8 @@ has_room(struct rewriting *rewriting, const struct tables *tables, uint64_t step
 {
     struct store_clean_room *room = rewriting->room;
     if (room->kept_bytes + step_bytes > room->free_bytes) {
-        uint64_t orders_bytes = needed_bytes_of_orders(rewriting);
         room->needed_bytes =
-            room->kept_bytes + (step_bytes > orders_bytes ? step_bytes : orders_bytes);
+            room->kept_bytes + higher(step_bytes, needed_bytes_of_orders(rewriting));
         return false;
     }
     if (rewrite_has_any_copy(rewriting->store)) {
@@ -273,7 +293,7 @@ take_step(struct rewriting *rewriting, enum family family, const struct key *end
     struct tables tables = tables_open(rocks, family);
     const struct tables_step step =
         tables_step(&tables, bytes_of_key(from), bytes_of_key(end), step_bytes_max(rewriting));
-    bool fits = has_room(rewriting, &tables, needed_bytes(rewriting, family, &step));
+    bool fits = has_room(rewriting, &tables, needed_bytes(rewriting, family, &tables, &step));
     tables_close(&tables);
     /* RocksDB includes the end of a range, and would also rewrite the next step's first file. */
     const struct key last = step.next.size > 0 ? key_before(&step.next) : step.next;
@@ -339,7 +359,8 @@ has_room_for_removal(void *context, const struct key *first, const struct key *e
     measure_free_space(&rewriting);
     struct tables tables = tables_open(rocks, FAMILY_EVENTS);
     const struct tables_step step = tables_step(&tables, bytes_of_key(first), bytes_of_key(end), 0);
-    bool fits = has_room(&rewriting, &tables, needed_bytes(&rewriting, FAMILY_EVENTS, &step));
+    bool fits =
+        has_room(&rewriting, &tables, needed_bytes(&rewriting, FAMILY_EVENTS, &tables, &step));
     tables_close(&tables);
     return fits;
 }

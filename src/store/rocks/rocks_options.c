@@ -34,8 +34,7 @@ enum {
     ORDERS_MEMTABLES_PER_FILE = 2,
     FIRST_LEVEL_MEMTABLES = 4, /* The next three are for `index` and `orders`. */
     LEVEL_GROWTH = 5,
-    FILE_GROWTH = 2,               /* From one level to the next. */
-    EVENTS_MEMTABLES_PER_FILE = 4, /* A step of a cleaning rewrites at least one file. */
+    FILE_GROWTH = 2, /* From one level to the next. */
     EVENTS_FIRST_LEVEL_MEMTABLES = 16,
     /* One flush and two compactions, so that a long compaction does not delay the others. RocksDB
      * starts the second one only if files pile up. */
@@ -171,7 +170,6 @@ options_of_levels(rocksdb_options_t *options, enum family family, uint64_t memta
                                                   EVENTS_MEMTABLES_PER_FILE * memtable_bytes);
         rocksdb_options_set_max_bytes_for_level_base(options,
                                                      EVENTS_FIRST_LEVEL_MEMTABLES * memtable_bytes);
-        /* An erasure changes a few old events in many files, which must not share a compaction. */
         rocksdb_options_set_max_compaction_bytes(options,
                                                  EVENTS_COMPACTION_MEMTABLES * memtable_bytes);
     }

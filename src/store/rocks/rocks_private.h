@@ -17,7 +17,11 @@ enum room { ROOM_ENOUGH, ROOM_LACKING, ROOM_NOT_CHECKED };
 enum { ORDERS_FLUSHES_MERGED = 12, ORDERS_FLUSHES_SLOWED = 48, ORDERS_FLUSHES_STOPPED = 96 };
 /* The size that no compaction aims to exceed, as a multiple of `memtable_bytes`. The files at both
  * ends of its range can add to it. */
-enum { COMPACTION_MEMTABLES = 32, EVENTS_COMPACTION_MEMTABLES = 16 };
+enum { COMPACTION_MEMTABLES = 32 };
+/* The same for events: a file and a half. An erasure changes a few old events in many files, and
+ * these must not share a compaction. But RocksDB rewrites a file above this size instead of moving
+ * it to the next level. */
+enum { EVENTS_MEMTABLES_PER_FILE = 4, EVENTS_COMPACTION_MEMTABLES = 6 };
 enum { ROCKS_LEVELS = 7 }; /* RocksDB's default. */
 
 extern const char *const rocks_family_names[FAMILIES];

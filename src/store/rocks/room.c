@@ -50,18 +50,13 @@ compact_orders(struct rocks *rocks, bool on, uint32_t extra_flushes)
     rocks->extra_flushes = extra_flushes;
 }
 
-/* Estimates the output of the largest automatic compaction of orders. That of the flushed files has
- * no limit: it takes all of them and the first level, which can be a tier of 0.7.0. */
+/* Estimates the output of the largest automatic compaction of orders. The first level can be a tier
+ * of 0.7.0. */
 static uint64_t
 largest_compaction_bytes(struct rocks *rocks)
 {
-    uint64_t first_level = 0, flushed = 0;
-    (void)rocksdb_property_int_cf(rocks->db, rocks->families[FAMILY_ORDERS], "rocksdb.base-level",
-                                  &first_level);
     struct tables tables = tables_open(rocks, FAMILY_ORDERS);
-    for (const struct table *table = tables.list; table < tables.list + tables.count; table++) {
-        flushed += (uint64_t)table->level <= first_level ? table->bytes : 0;
-    }
+    uint64_t flushed = tables_first_level_bytes(&tables);
     tables_close(&tables);
     return flushed + rocks->memtable_bytes * COMPACTION_MEMTABLES;
 }

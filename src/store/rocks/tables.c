@@ -33,6 +33,10 @@ tables_open(struct rocks *rocks, enum family family)
             QO_ASSERT(table->level < ROCKS_LEVELS);
         }
     }
+    uint64_t first_level = 0;
+    (void)rocksdb_property_int_cf(rocks->db, rocks->families[family], "rocksdb.base-level",
+                                  &first_level);
+    tables.first_level = (int)first_level;
     qsort(tables.list, tables.count, sizeof tables.list[0], compare_tables);
     return tables;
 }
@@ -42,6 +46,16 @@ tables_close(struct tables *tables)
 {
     rocksdb_livefiles_destroy(tables->files);
     mem_free(tables->list);
+}
+
+uint64_t
+tables_first_level_bytes(const struct tables *tables)
+{
+    uint64_t bytes = 0;
+    for (uint32_t i = 0; i < tables->count; i++) {
+        bytes += tables->list[i].level <= tables->first_level ? tables->list[i].bytes : 0;
+    }
+    return bytes;
 }
 
 /* Reports whether a step can end before `table`: one of its files ends earlier, and only files of

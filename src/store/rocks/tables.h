@@ -16,11 +16,16 @@ struct table {
 struct tables {
     struct table *list; /* Sorted by `first`, and then with the deepest level first. */
     uint32_t count;
+    int first_level;                  /* The level into which flushed files are compacted. */
     const rocksdb_livefiles_t *files; /* Owns the keys. */
 };
 
 struct tables tables_open(struct rocks *rocks, enum family family);
 void tables_close(struct tables *tables);
+
+/* Returns the size of the flushed files and of the first level. One compaction can take them all,
+ * whatever its limit. */
+uint64_t tables_first_level_bytes(const struct tables *tables);
 
 struct tables_step {
     struct key next; /* The first key after the step; empty if the step includes the last file. */

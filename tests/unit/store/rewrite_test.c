@@ -218,26 +218,46 @@ pauses_only_if_the_files_of_a_backup_would_not_fit(void **state)
     finish(phone);
 }
 
+/* Adds large events, which all belong to one order. */
 static void
-waits_for_room_for_events_that_outweigh_the_orders(void **state)
+edit_draft(uint32_t count)
 {
-    enum { EVENTS = 200 };
-    struct store_clean_room room;
     struct arena arena = {0};
-    (void)state;
-    open_store(MEMTABLE_BYTES);
-    assert_true(world_define(&world, "{machine: draft, version: 1, initial: A, "
-                                     "states: {A: {}, B: {final: true}}, "
-                                     "events: {edit: {from: A, requires: [text]}, "
-                                     "send: {from: A, to: B}}, "
-                                     "attributes: {text: {type: string}}}")
-                    ->changed);
-    for (uint32_t i = 0; i < EVENTS; i++) {
-        struct operation operation = i == 0 ? create_of("d", "draft", BYTES_NONE)
-                                            : transition_of("d", "edit", random_text(&arena));
+    (void)world_define(&world, "{machine: draft, version: 1, initial: A, "
+                               "states: {A: {}, B: {final: true}}, "
+                               "events: {edit: {from: A, requires: [text]}, "
+                               "send: {from: A, to: B}}, "
+                               "attributes: {text: {type: string}}}");
+    (void)world_create(&world, "d", "draft", "", NULL);
+    for (uint32_t i = 0; i < count; i++) {
+        struct operation operation = transition_of("d", "edit", random_text(&arena));
         assert_false(submit_group(&world, &operation, 1, NULL).failed);
     }
     arena_free(&arena);
+}
+
+static void
+rewrites_many_files_of_events_with_room_for_three(void **state)
+{
+    struct store_clean_room room;
+    (void)state;
+    open_store(MEMTABLE_BYTES);
+    const struct marker *phone = create_ended("o");
+    edit_draft(1000);
+    compact_store();
+    assert_int_equal(forget(&world, "o", "request").forget, FORGET_DONE);
+    assert_true(rewrite_with(UINT64_C(3) * EVENTS_MEMTABLES_PER_FILE * MEMTABLE_BYTES, &room));
+    assert_true(disk.steps[FAMILY_EVENTS] > 4);
+    finish(phone);
+}
+
+static void
+waits_for_room_for_events_that_outweigh_the_orders(void **state)
+{
+    struct store_clean_room room;
+    (void)state;
+    open_store(MEMTABLE_BYTES);
+    edit_draft(200);
     const struct marker *phone = create_ended("o");
     compact_store();
     assert_int_equal(forget(&world, "o", "request").forget, FORGET_DONE);
@@ -284,6 +304,7 @@ main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(pauses_on_a_full_disk_and_resumes),
         cmocka_unit_test(pauses_only_if_the_files_of_a_backup_would_not_fit),
+        cmocka_unit_test(rewrites_many_files_of_events_with_room_for_three),
         cmocka_unit_test(waits_for_room_for_events_that_outweigh_the_orders),
         cmocka_unit_test(skips_events_without_erased_data),
     };

@@ -12,20 +12,20 @@ enum {
      * returns at least the orders that it would return below LEVEL_10. */
     SLICE_ROWS_TO_FILL = QO_TAKE_LOOK_MAX,
     SLICE_EVENTS = 8192,
-    SLICE_FILTERS = 64,    /* Of the ready filters (agenda.h), and of those behind. */
     RANGES_MAX = 1024,     /* In one set. */
     POLL_EXACT_ROWS = 256, /* Up to this many polled orders are examined for every take. */
     IDLE_FILTERS_MAX = 4096,
+    IDLE_ROUTES_MAX = 64, /* Idle filters with one value in the table of routes.h. */
 };
 #else
 enum {
     SLICE_ROWS = 4,
     SLICE_ROWS_TO_FILL = 8,
     SLICE_EVENTS = 16,
-    SLICE_FILTERS = 1,
     RANGES_MAX = 4,
     POLL_EXACT_ROWS = 2,
     IDLE_FILTERS_MAX = 2,
+    IDLE_ROUTES_MAX = 1,
 };
 #endif
 
@@ -36,9 +36,8 @@ enum {
     SLICE_WORK = SLICE_ROWS * WORK_OF_READ,
     /* A long scan reads uncached orders, and a write may wait for the core that it occupies. */
     LONG_SCAN_WORK = SLICE_WORK / 4,
-    /* The extra work of a slice for each order that it has routed, so that the filters keep up. */
-    WORK_OF_ROUTED = 2 * WORK_OF_READ,
-    FRONT_TURN = 4, /* One in this many slices continues the long scan that has come furthest. */
+    FRONT_TURN =
+        4, /* One in this many slices advances the lagging cohort that has come furthest. */
     RESERVED_MAX = 4096,        /* Candidates in flight. Further takes wait for their results. */
     RECHECKED_ROWS_MIN = 5000,  /* Beyond the queue's length, before changes are deferred. */
     HISTORY_CHANGES_MAX = 200,  /* State changes that are read to count an order's attempts. */

@@ -44,7 +44,6 @@ cohort_advance(struct scan *scan, struct cohort *cohort, uint64_t work_end)
             cohort = merge_through(skips, cohort, scan->row.range.last - 1);
             uint32_t count = routes_deliver(scan, cohort);
             skips->has_skipped |= count < cohort->filters.count;
-            scan->routed_rows += count > 0;
         }
         cohort = merge_through(skips, cohort, scan->row.range.last);
     }
@@ -67,10 +66,14 @@ cohorts_find_lagging(const struct scan *scan, bool wants_first)
     return found;
 }
 
-/* Cohorts that are behind take turns like filters: see walk_all() in search.c. */
+/* Cohorts that are behind advance separately, so that a new worker's first scan delays no other
+ * worker. In most slices the last of them catches up, so that they come to share one scan. The
+ * other slices go to the first, so that newcomers cannot starve it. */
 void
 cohorts_advance(struct scan *scan)
 {
+    /* If filters have work, their walks would slow down a scan that advances in short steps. */
+    bool is_busy = scan->search->skips.agenda.filters[FILTER_WOKEN].count > 0;
     uint64_t work_end = scan->work + SLICE_WORK;
     /* A merge frees only the current cohort or an earlier one. */
     LIST_EACH (struct cohort, cohort, &scan->search->skips.routes.cohorts, link) {
@@ -80,6 +83,6 @@ cohorts_advance(struct scan *scan)
     }
     struct cohort *lagging = cohorts_find_lagging(scan, scan->search->slices % FRONT_TURN == 0);
     if (lagging != NULL) {
-        (void)cohort_advance(scan, lagging, scan->work + LONG_SCAN_WORK);
+        (void)cohort_advance(scan, lagging, scan->work + (is_busy ? SLICE_WORK : LONG_SCAN_WORK));
     }
 }

@@ -33,8 +33,19 @@ add_name(struct routes *routes, struct bytes name)
     buf_put_bytes8(&routes->names, name);
 }
 
-/* Chooses the value with the shortest bucket, such as the kitchen rather than its country. */
-static void
+static bool
+is_crowded(const struct list *bucket)
+{
+    uint32_t idle = 0;
+    LIST_EACH (const struct filter, filter, bucket, route.bucket_link) {
+        idle += filter->state == FILTER_UNUSED;
+    }
+    return idle >= IDLE_ROUTES_MAX;
+}
+
+/* Chooses the value with the shortest bucket, such as the kitchen rather than its country. Returns
+ * false if even that one is crowded. */
+static bool
 add_to_table(struct skips *skips, struct route *route)
 {
     struct attributes_iterator match = attributes_begin(route->match);
@@ -51,15 +62,19 @@ add_to_table(struct skips *skips, struct route *route)
         }
     }
     buf_free(&memory);
+    if (is_crowded(bucket_of_value(skips, route->hash))) {
+        return false;
+    }
     add_name(&skips->routes, name);
     list_append(bucket_of_value(skips, route->hash), &route->bucket_link);
+    return true;
 }
 
 void
 routes_add(struct skips *skips, struct filter *filter)
 {
     struct route *route = &filter->route;
-    if (attributes_count(route->match) == 0) {
+    if (attributes_count(route->match) == 0 || !add_to_table(skips, route)) {
         ranges_add(&filter->unexamined, (struct range){1, POSITION_END}, &skips->quota);
         list_append(&skips->routes.unrouted, &route->link);
         return;
@@ -71,7 +86,6 @@ routes_add(struct skips *skips, struct filter *filter)
         list_append(&skips->routes.cohorts, &route->cohort->link);
     }
     list_append(&route->cohort->filters, &route->link);
-    add_to_table(skips, route);
 }
 
 static void
@@ -144,7 +158,7 @@ deliver_by_hash(struct scan *scan, const struct cohort *cohort,
         if (indexes_match(indexes, QO_DEFINITIONS_MAX, row->record.attributes, route->match)) {
             add_position(skips, filter, row->range);
             filter->returned_rows += cohort == NULL;
-            filter->alone_slice = cohort != NULL ? 0 : filter->alone_slice;
+            filter->alone_slice = cohort != NULL && !cohort->is_behind ? 0 : filter->alone_slice;
             count++;
         }
     }

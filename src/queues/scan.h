@@ -36,7 +36,6 @@ struct scan {
     struct buf reservations;    /* See examine.c. */
     uint32_t reserved_count;
     uint32_t partly_served; /* Seekers that have some candidates, and want more. */
-    uint32_t routed_rows;   /* Orders that cohorts have given to filters. */
     uint64_t work;          /* Without that of `forecast`. */
     struct store_list *list;
     struct row row;

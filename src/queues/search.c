@@ -1,6 +1,8 @@
-/* See queues/search.h. A slice walks the queue once for all active filters, and visits only the
+/* See queues/search.h. A slice walks the queue for all active filters, and visits only the
  * positions that one of them needs. Thread: any, one at a time. */
 #include "queues/search.h"
+
+#include <stdlib.h>
 
 #include "bounds.h"
 #include "scan.h"
@@ -98,113 +100,109 @@ is_saturated(const struct scan *scan)
            forecast_assumed_cost(scan->forecast) > QO_ENTRY_COST_MAX;
 }
 
+static uint64_t
+work_done(const struct scan *scan)
+{
+    return scan->work + forecast_cost(scan->forecast);
+}
+
 static bool
 may_continue(const struct scan *scan, uint64_t work_before, uint64_t work_max, uint32_t rows)
 {
-    uint64_t work = scan->work + forecast_cost(scan->forecast) - work_before;
+    uint64_t work = work_done(scan) - work_before;
     bool fills =
         scan->partly_served > 0 && rows < SLICE_ROWS_TO_FILL && work < QO_TAKE_SKIPPED_COST_MAX;
     return (work < work_max || fills) && !is_saturated(scan);
 }
 
-/* Returns how many rows do not count as the slice's work. If those that changes have returned did,
- * a stream of changes could keep a filter from ever reaching the end of the queue. */
+struct walker {
+    struct filter *filter;
+    /* At most its next_position(): another filter's candidate may have taken the free units. */
+    uint64_t position;
+};
+
 static uint64_t
-count_extra_rows(struct filter **filters, uint32_t count)
+first_position(struct scan *scan, struct walker *walkers, uint32_t count)
 {
-    uint64_t shared = 0, routed = 0; /* Filters with `match` usually have different orders. */
-    for (uint32_t i = 0; i < count; i++) {
-        uint64_t returned = filters[i]->is_behind ? filters[i]->returned_rows : 0;
-        if (filters[i]->route.cohort != NULL) {
-            routed += returned;
-        } else if (returned > shared) {
-            shared = returned;
-        }
+    const struct walker *first = &walkers[0];
+    for (uint32_t i = 1; i < count; i++) {
+        first = walkers[i].position < first->position ? &walkers[i] : first;
     }
-    uint64_t rows = shared + routed;
-    return rows < SLICE_EVENTS ? rows : SLICE_EVENTS;
+    if (first->position == next_position(scan, first->filter)) {
+        return first->position;
+    }
+    uint64_t position = POSITION_END;
+    for (uint32_t i = 0; i < count; i++) {
+        walkers[i].position = next_position(scan, walkers[i].filter);
+        position = walkers[i].position < position ? walkers[i].position : position;
+    }
+    return position;
 }
 
-/* Walks the queue for these filters, until they have finished or have used up a slice's work. */
+/* Walks the queue until these filters have finished, or have done `work_max` after `free_rows`. */
 static void
-walk(struct scan *scan, struct filter **filters, uint32_t count, uint64_t work_max)
+walk(struct scan *scan, struct walker *walkers, uint32_t count, uint64_t work_max,
+     uint64_t free_rows)
 {
-    uint64_t work_before = scan->work + forecast_cost(scan->forecast);
-    uint64_t extra_rows = count_extra_rows(filters, count);
+    uint64_t work_before = work_done(scan);
     for (uint32_t rows = 0; may_continue(scan, work_before, work_max, rows); rows++) {
-        uint64_t first = POSITION_END;
-        for (uint32_t i = 0; i < count; i++) {
-            uint64_t position = next_position(scan, filters[i]);
-            first = position < first ? position : first;
-        }
+        uint64_t first = first_position(scan, walkers, count);
         if (first == POSITION_END) {
             return;
         }
         bool exists = rows_move_to(scan, first);
         for (uint32_t i = 0; i < count; i++) {
-            if (filters[i]->seekers.count > 0) {
-                visit_row(scan, filters[i], exists);
+            if (walkers[i].position <= scan->row.range.last) {
+                visit_row(scan, walkers[i].filter, exists);
+                walkers[i].position = next_position(scan, walkers[i].filter);
             }
         }
-        if (rows < extra_rows) {
-            work_before = scan->work + forecast_cost(scan->forecast);
-        }
+        work_before = rows < free_rows ? work_done(scan) : work_before;
     }
 }
 
-/* Returns the position of the filter that is least behind. */
-static uint64_t
-front_of_those_behind(struct scan *scan)
+/* Rows that changes have returned do not count as work. Otherwise a stream of changes could keep a
+ * filter from ever reaching the end of the queue. */
+static void
+walk_alone(struct scan *scan, struct filter *filter, uint64_t work_max)
 {
-    uint64_t front = 0;
-    LIST_EACH (struct filter, filter, scan->filters, state_link) {
-        uint64_t position = filter->is_behind ? next_position(scan, filter) : 0;
-        front = position > front && position != POSITION_END ? position : front;
-    }
-    return front;
+    uint64_t rows = filter->is_behind ? filter->returned_rows : 0;
+    filter->returned_rows = 0;
+    filter->alone_slice = scan->search->slices;
+    walk(scan, &(struct walker){filter, next_position(scan, filter)}, 1, work_max,
+         rows < SLICE_EVENTS ? rows : SLICE_EVENTS);
 }
 
-/* Filters that are behind walk separately, so that a new worker's first scan delays no other
- * worker. In most slices the last of them catches up, so that they come to share one scan. The
- * other slices go to the first, so that newcomers cannot starve it. */
+static int
+compare_alone_slices(const void *a, const void *b)
+{
+    uint64_t left = ((const struct walker *)a)->filter->alone_slice,
+             right = ((const struct walker *)b)->filter->alone_slice;
+    return (left > right) - (left < right);
+}
+
+/* The filters first walk together, so that scarce units go to the oldest order. That walk may never
+ * reach a newer order, because of a long scan or a busy blocker. So they also walk alone. */
 static void
 walk_all(struct scan *scan)
 {
-    struct filter **group = mem_alloc(scan->filters->count * sizeof(struct filter *));
-    for (int behind = 0; behind <= 1; behind++) {
-        uint64_t from =
-            behind && scan->search->slices % FRONT_TURN == 0 ? front_of_those_behind(scan) : 0;
-        uint32_t count = 0;
-        LIST_EACH (struct filter, filter, scan->filters, state_link) {
-            uint64_t position =
-                filter->is_behind == behind ? next_position(scan, filter) : POSITION_END;
-            if (position >= from && position != POSITION_END) {
-                group[count++] = filter;
-            }
-        }
-        walk(scan, group, count,
-             (behind ? LONG_SCAN_WORK : SLICE_WORK) + (uint64_t)scan->routed_rows * WORK_OF_ROUTED);
-    }
-    mem_free(group);
-}
-
-/* A busy blocker keeps returning old orders, so the shared walk may never reach a newer one. Routed
- * filters that are behind therefore also take turns walking alone, first those with new orders. */
-static void
-walk_one_alone(struct scan *scan)
-{
-    struct filter *next = NULL;
+    struct walker *walkers = mem_alloc(scan->filters->count * sizeof *walkers);
+    uint32_t count = 0;
     LIST_EACH (struct filter, filter, scan->filters, state_link) {
-        if (filter->is_behind && filter->route.cohort != NULL &&
-            (next == NULL || filter->alone_slice < next->alone_slice) &&
-            next_position(scan, filter) != POSITION_END) {
-            next = filter;
+        walkers[count] = (struct walker){filter, next_position(scan, filter)};
+        count += walkers[count].position != POSITION_END;
+    }
+    if (count == 1) {
+        walk_alone(scan, walkers->filter, walkers->filter->is_behind ? LONG_SCAN_WORK : SLICE_WORK);
+    } else if (count > 1) {
+        walk(scan, walkers, count, SLICE_WORK, 0);
+        qsort(walkers, count, sizeof *walkers, compare_alone_slices);
+        uint64_t work_end = work_done(scan) + SLICE_WORK;
+        for (uint32_t i = 0; i < count && work_done(scan) < work_end; i++) {
+            walk_alone(scan, walkers[i].filter, LONG_SCAN_WORK);
         }
     }
-    if (next != NULL) {
-        next->alone_slice = scan->search->slices;
-        walk(scan, &next, 1, LONG_SCAN_WORK);
-    }
+    mem_free(walkers);
 }
 
 static bool
@@ -218,12 +216,12 @@ needs_routed_rows(struct scan *scan, struct filter *filter)
 static void
 fill_routed(struct scan *scan)
 {
-    uint64_t work_before = scan->work + forecast_cost(scan->forecast);
+    uint64_t work_before = work_done(scan);
     uint32_t rows = 0;
     LIST_EACH (struct filter, filter, scan->filters, state_link) {
         while (needs_routed_rows(scan, filter) && may_continue(scan, work_before, 0, rows)) {
             rows += cohort_advance(scan, filter->route.cohort, scan->work + LONG_SCAN_WORK);
-            walk(scan, &filter, 1, LONG_SCAN_WORK);
+            walk_alone(scan, filter, LONG_SCAN_WORK);
         }
     }
 }
@@ -405,11 +403,10 @@ schedule_filter(struct scan *scan, struct filter *filter, bool has_work)
     }
     if (filter->seekers.count == 0) {
         agenda_move(agenda, filter, FILTER_UNUSED);
-    } else if (has_work && cohort != NULL) {
-        agenda_requeue(agenda, filter);
+    } else if (has_work) {
+        agenda_move(agenda, filter, FILTER_WOKEN);
     } else if (cohort == NULL || filter->unexamined.count > 0 || filter->changed.size > 0) {
         agenda_move(agenda, filter, FILTER_STANDING);
-        scan->slice->is_unfinished |= has_work;
     } else {
         agenda_rest(agenda, filter, scan->slice);
     }
@@ -434,13 +431,13 @@ end_filter(struct scan *scan, struct filter *filter)
     uint64_t uncovered = report_proofs(scan, filter, has_reached_end);
     if (is_finished) {
         filter->alone_slice = scan->search->slices;
+        filter->returned_rows = 0;
         force_rescans(scan, filter, uncovered);
     }
     if (filter->unexamined.count == 0) { /* Frees the memory that a rescan has needed. */
         ranges_clear(&filter->unexamined, &scan->search->skips.quota);
     }
     ranges_move(&filter->unexamined, &filter->kept, &scan->search->skips.quota);
-    filter->returned_rows = 0;
     schedule_filter(scan, filter, has_work || uncovered != 0);
 }
 
@@ -456,7 +453,6 @@ serve_seekers(struct scan *scan)
     }
     if (scan->filters->count > 0) {
         walk_all(scan);
-        walk_one_alone(scan);
         fill_routed(scan);
     }
     LIST_EACH (struct filter, filter, scan->filters, state_link) {

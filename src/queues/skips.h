@@ -2,8 +2,8 @@
  * skips: the cache of a search. It records which orders need not be examined, and until when.
  *
  * An order's *position* is its `entered_seq`. A *filter* has the skips of all takes with one key
- * (take_query_key()). At first, all its positions are `unexamined`; with `match`, only those that
- * it receives (routes.h). A skipped order moves on:
+ * (take_query_key()). At first, all its positions are `unexamined`; if it is routed, only those
+ * that it receives (routes.h). A skipped order moves on:
  *
  *   skipped for           moves to               and returns when
  *   `match`, a condition  nowhere                it changes, like every order (changes.c)
@@ -78,7 +78,7 @@ struct filter {
     struct polling polling;
     bool is_behind;          /* It has used up a slice, and has not finished since. */
     int64_t next_rescan_us;  /* See admit_rescan() in search.c. */
-    uint64_t returned_rows;  /* Skipped orders to examine again, since the filter's last slice. */
+    uint64_t returned_rows;  /* Skipped orders that have returned since `alone_slice`. */
     uint64_t rechecked_rows; /* Orders taken from blockers while `is_behind`. */
     int64_t defers_until_us; /* 0 unless it defers changes: see update_deferral() in search.c. */
     uint64_t deferred_index; /* Each deferred blocker still held at this log index, or later. */

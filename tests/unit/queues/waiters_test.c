@@ -266,7 +266,7 @@ static void
 a_busy_shared_account_starves_no_kitchen(void **state)
 {
     (void)state;
-    enum { BUSY = FRONT_TURN * SLICE_FILTERS, SAMPLE_STEP = 7 };
+    enum { BUSY = 256, SAMPLE_STEP = 7 };
     struct market *m = market_open();
     assert_true(world_define(&m->world, account_source)->changed);
     assert_applied(world_create(&m->world, "de", "account", "", NULL));
@@ -280,7 +280,7 @@ a_busy_shared_account_starves_no_kitchen(void **state)
     for (uint32_t i = 0; i < BUSY; i += SAMPLE_STEP) {
         create(m, numbered(m, "job", i), numbered(m, "size=", 10 + i));
         for (int slices = 0; seeker_stays(&m->seekers[i]); slices++) {
-            assert_true(slices < 8 * FRONT_TURN);
+            assert_true(slices < 32);
             assert_applied(world_send(&m->world, "de", "pay", "size=1", NULL));
             run_slice(m);
         }
@@ -310,12 +310,12 @@ the_longest_wait_ends_first(void **state)
     market_close(m);
 }
 
-/* A free oven wakes more kitchens than one slice visits, and each always has another order. */
+/* A free oven wakes all kitchens, and each always has another order. */
 static void
 a_shared_resource_goes_to_the_oldest_order(void **state)
 {
     (void)state;
-    enum { COUNT = SLICE_FILTERS + 8 };
+    enum { COUNT = 72 };
     struct market *m = market_open();
     for (uint32_t i = 0; i < 3 * COUNT; i++) {
         create(m, numbered(m, "job", i), numbered(m, "country=de kitchen=k", i % COUNT));
@@ -343,34 +343,98 @@ create_bill(struct market *m, const char *id, uint32_t kitchen, uint32_t size)
     create(m, id, attributes);
 }
 
-/* The oldest orders of a whole turn of kitchens are too large for the account. */
 static void
-an_unfunded_order_gives_its_kitchen_no_priority(void **state)
+create_empty_account(struct market *m)
 {
-    (void)state;
     static const char *const source =
         "machine: account\nversion: 1\ninitial: OPEN\n"
         "attributes: {size: {type: integer}, balance: {type: integer}}\n"
         "states: {OPEN: {}, CLOSED: {final: true}}\nevents:\n"
         "  pay: {from: OPEN, requires: [size], when: size <= balance, set: {balance: 0}}\n"
         "  fund: {from: OPEN, set: {balance: 1}}\n  close: {from: OPEN, to: CLOSED}\n";
-    struct market *m = market_open();
     assert_true(world_define(&m->world, source)->changed);
     assert_applied(world_create(&m->world, "de", "account", "balance=0", NULL));
-    for (uint32_t i = 0; i < SLICE_FILTERS; i++) {
+}
+
+/* The oldest orders of all kitchens but one are too large for the account. */
+static void
+an_unfunded_order_gives_its_kitchen_no_priority(void **state)
+{
+    (void)state;
+    enum { LAST = 64 };
+    struct market *m = market_open();
+    create_empty_account(m);
+    for (uint32_t i = 0; i < LAST; i++) {
         create_bill(m, numbered(m, "large", i), i, 9);
     }
-    for (uint32_t i = 0; i <= SLICE_FILTERS; i++) {
-        create_bill(m, numbered(m, "small", i), SLICE_FILTERS - i, 1);
+    for (uint32_t i = 0; i <= LAST; i++) {
+        create_bill(m, numbered(m, "small", i), LAST - i, 1);
         (void)start_take(m, i, "bill", list_of(&m->arena, numbered(m, "kitchen=k", i)));
     }
     (void)finish_search(m);
     assert_applied(world_send(&m->world, "de", "fund", "", NULL));
     run_slice(m);
-    for (uint32_t i = 0; i <= SLICE_FILTERS; i++) {
-        assert_int_equal(m->seekers[i].result == SEARCH_FOUND, i == SLICE_FILTERS);
+    for (uint32_t i = 0; i <= LAST; i++) {
+        assert_int_equal(m->seekers[i].result == SEARCH_FOUND, i == LAST);
     }
     market_close(m);
+}
+
+static void
+scarce_funds_go_to_the_oldest_order_of_many_kitchens(void **state)
+{
+    (void)state;
+    struct market *m = market_open();
+    create_empty_account(m);
+    for (uint32_t i = 0; i < KITCHENS; i++) {
+        create_bill(m, numbered(m, "bill", i), i, 1);
+        (void)start_take(m, KITCHENS - 1 - i, "bill",
+                         list_of(&m->arena, numbered(m, "kitchen=k", KITCHENS - 1 - i)));
+    }
+    (void)finish_search(m);
+    for (uint32_t i = 0; i < 10; i++) {
+        assert_applied(world_send(&m->world, "de", "fund", "", NULL));
+        run_slice(m);
+        assert_int_equal(m->slice.seekers_count, 1);
+        assert_int_equal(m->seekers[i].result, SEARCH_FOUND);
+        assert_applied(world_send(&m->world, numbered(m, "bill", i), "bill", "", NULL));
+        run_slice(m); /* The next funds arrive before the search has finished. */
+    }
+    market_close(m);
+}
+
+/* Returns the work until a new search has found the job behind the account's backlog. */
+static uint64_t
+measure_search(bool is_account_busy)
+{
+    struct market *m = market_open();
+    uint32_t slices = 0;
+    assert_true(world_define(&m->world, account_source)->changed);
+    assert_applied(world_create(&m->world, "de", "account", "", NULL));
+    for (uint32_t i = 0; i < 2 * BACKLOG; i++) {
+        create_bill(m, numbered(m, "large", i), 1 + i % (KITCHENS - 1), 9);
+    }
+    create_bill(m, "job", 0, 1);
+    for (uint32_t i = 1; i < KITCHENS; i++) {
+        (void)start_take(m, i, "bill", list_of(&m->arena, numbered(m, "kitchen=k", i)));
+    }
+    for (const struct seeker *other = start_kitchen(m, 0); other->result != SEARCH_FOUND;) {
+        assert_true(++slices < SLICES_MAX);
+        if (is_account_busy) {
+            assert_applied(world_send(&m->world, "de", "pay", "size=1", NULL));
+        }
+        run_slice(m);
+    }
+    uint64_t work = m->work;
+    market_close(m);
+    return work;
+}
+
+static void
+a_busy_blocker_does_not_stall_a_new_search(void **state)
+{
+    (void)state;
+    assert_in_range(measure_search(true), 1, measure_search(false) * 3 / 2);
 }
 
 /* The account changes before each slice, and blocks more orders than a slice examines. */
@@ -388,7 +452,7 @@ a_busy_blocker_starves_no_other_kitchen(void **state)
     }
     (void)finish_search(m);
     create_bill(m, "job", 0, 1);
-    for (uint32_t i = 0; i < 2 * KITCHENS / SLICE_FILTERS && other->result != SEARCH_FOUND; i++) {
+    for (uint32_t i = 0; i < 2 && other->result != SEARCH_FOUND; i++) {
         assert_applied(world_send(&m->world, "de", "pay", "size=1", NULL));
         run_slice(m);
     }
@@ -401,7 +465,7 @@ static void
 many_kinds_of_takes_are_served_in_turn(void **state)
 {
     (void)state;
-    enum { COUNT = SLICE_FILTERS + 8 };
+    enum { COUNT = 72 };
     struct market *m = market_open();
     for (uint32_t i = 0; i < COUNT; i++) {
         m->seekers[i].query.retry_ms[0] = i;
@@ -415,6 +479,56 @@ many_kinds_of_takes_are_served_in_turn(void **state)
         cook(m, &m->seekers[i], numbered(m, "job", i));
         (void)start_take(m, i, "cook", m->seekers[i].query.take.match);
     }
+    market_close(m);
+}
+
+/* Each take has the same `match`, but its own filter, as if it brought its own oven. */
+static void
+finished_takes_do_not_slow_down_later_ones(void **state)
+{
+    (void)state;
+    struct market *m = market_open();
+    uint64_t first_work = 0;
+    for (uint32_t i = 0; i < KITCHENS + SLICE_ROWS; i++) {
+        create(m, numbered(m, "job", i), "kitchen=k");
+    }
+    for (uint32_t i = 0; i < KITCHENS; i++) {
+        m->seekers[0].query.retry_ms[0] = i;
+        m->seekers[0].query.retries_count = 1;
+        (void)start_take(m, 0, "cook", list_of(&m->arena, "kitchen=k"));
+        run_slice(m);
+        first_work = i == 0 ? m->slice.work : first_work;
+        cook(m, &m->seekers[0], numbered(m, "job", i));
+    }
+    assert_in_range(m->slice.work, 1, first_work / 10);
+    market_close(m);
+}
+
+/* The account changes less often than slices run, and each time returns the kitchens' backlogs. */
+static void
+a_kitchen_gets_past_its_own_returning_orders(void **state)
+{
+    (void)state;
+    enum { BUSY = 16, BLOCKED = SLICE_ROWS / 4 };
+    struct market *m = market_open();
+    assert_true(world_define(&m->world, account_source)->changed);
+    assert_applied(world_create(&m->world, "de", "account", "", NULL));
+    for (uint32_t i = 0; i < BUSY * BLOCKED; i++) {
+        create_bill(m, numbered(m, "large", i), i % BUSY, 9);
+    }
+    for (uint32_t i = 0; i < BUSY; i++) {
+        (void)start_take(m, i, "bill", list_of(&m->arena, numbered(m, "kitchen=k", i)));
+    }
+    (void)finish_search(m);
+    create(m, "job", "kitchen=k7");
+    for (int slices = 0; seeker_stays(&m->seekers[7]); slices++) {
+        assert_true(slices < 4 * BUSY);
+        if (slices % 2 == 0) {
+            assert_applied(world_send(&m->world, "de", "pay", "size=1", NULL));
+        }
+        run_slice(m);
+    }
+    cook(m, &m->seekers[7], "job");
     market_close(m);
 }
 
@@ -578,8 +692,12 @@ main(void)
         cmocka_unit_test(the_longest_wait_ends_first),
         cmocka_unit_test(a_shared_resource_goes_to_the_oldest_order),
         cmocka_unit_test(an_unfunded_order_gives_its_kitchen_no_priority),
+        cmocka_unit_test(scarce_funds_go_to_the_oldest_order_of_many_kitchens),
+        cmocka_unit_test(a_busy_blocker_does_not_stall_a_new_search),
         cmocka_unit_test(a_busy_blocker_starves_no_other_kitchen),
         cmocka_unit_test(many_kinds_of_takes_are_served_in_turn),
+        cmocka_unit_test(finished_takes_do_not_slow_down_later_ones),
+        cmocka_unit_test(a_kitchen_gets_past_its_own_returning_orders),
         cmocka_unit_test(a_take_is_filled_from_behind_a_backlog),
         cmocka_unit_test(time_wakes_a_sleeping_take),
         cmocka_unit_test(the_lookup_misses_no_match),

@@ -152,6 +152,14 @@ groups:
           summary: "The gateway at {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its open files or connections"
           description: "At the limit, it closes new connections at once. Raise LimitNOFILE in its service, or start more gateways."
 
+      - alert: QuorderGatewayCrowded
+        expr: sum without (way) (rate(quorder_gate_connections_shed_total[5m])) > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The gateway at {{ $labels.instance }} closes {{ $value | printf \"%.1f\" }} keep-alive connections a second"
+          description: "More clients keep a connection than it allows, so they must reconnect, which is costly with HTTPS. Raise its --idle-connections and its memory, or start more gateways."
+
       # Like QuorderWritesFail, this rule leaves an outage of the cluster to QuorderNoLeader.
       - alert: QuorderGatewayFails
         expr: >-

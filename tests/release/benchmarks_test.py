@@ -42,6 +42,7 @@ TINY = {
     "migration": "2000",
     "move": "--orders 200 --rehearse --export",
     "owners-speed": "1 1",
+    "polling-clients": "20 100",
     "postgres-speed": "--short",
     "overview": "--orders 2000 --tabs 2 --seconds 1",
     "queues": "--scale 0.01 --rounds 1 --baseline {build} --only throughput backlog stock idle failures",

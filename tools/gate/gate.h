@@ -20,6 +20,7 @@
 #include "feed/addresses.h"
 #include "gate_limits.h"
 #include "http/proxies.h"
+#include "net/connections.h"
 #include "quorder.h"
 #include "tools/monitor.h"
 
@@ -56,6 +57,7 @@ struct gate {
     struct loop *loops[GATE_THREADS_MAX];
     struct listener *listeners[GATE_THREADS_MAX];
     uint32_t loops_count;
+    struct connection_limits idle_limits;
 
     struct qo_client *client;
     struct waiting *waiting; /* Clients for long polls (`wait_ms`) that have no token. */

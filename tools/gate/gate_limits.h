@@ -32,16 +32,19 @@
 /* The same with --oidc-client-id. The renewal of a session has its cookies in the buffer three
  * times: in the request, in libmicrohttpd's parsed copy, and in the response. */
 #define GATE_LOGIN_CONNECTION_BYTES QO_KIB(80u)
-/* Connections that wait for their clients (net/connections.h). HTTPS and --oidc-client-id each
- * halve the limit, because each about doubles the memory of a connection. */
-#define GATE_IDLE_CONNECTIONS_MAX 4096u
+/* The default soft limit of connections that wait for their clients (net/connections.h). HTTPS and
+ * --oidc-client-id each halve it, because each about doubles the memory of a connection. */
+#define GATE_IDLE_CONNECTIONS 4096u
+/* The range of --idle-connections. The hard limit is a quarter higher. */
+#define GATE_IDLE_CONNECTIONS_MIN 64u
+#define GATE_IDLE_CONNECTIONS_MAX (GATE_CONNECTIONS_MAX / 5 * 4)
 /* A new connection has this time for its handshake and first head before it can be evicted.
  * Otherwise, the connections of a burst would evict each other. */
 #define GATE_CONNECTION_GRACE_MS 2000
 /* The same for a body or response. After an election, thousands of responses can begin at once. */
 #define GATE_TRANSFER_GRACE_MS 500
-/* Evictions for each accepted connection. If many long polls end together, their connections exceed
- * the limit only briefly, so the excess is not closed at once. */
+/* Evictions for each accepted connection. If many long polls end together, their responses exceed
+ * the hard limit only briefly, so the excess is not closed at once. */
 #define GATE_EVICTIONS_MAX 4u
 /* The socket send buffer, which fills if a client is slow. The kernel's default is several MiB. */
 #define GATE_UNSENT_BYTES QO_KIB(128u)

@@ -26,6 +26,7 @@
 #include "net/connections.h"
 #include "net/heap.h"
 #include "net/https.h"
+#include "net/listener.h"
 #include "oidc/oidc.h"
 #include "owners/routes.h"
 #include "owners/settings.h"
@@ -54,6 +55,7 @@ enum {
     KEY_WRITE_RATE,
     KEY_TRUSTED_PROXY,
     KEY_STREAMS,
+    KEY_IDLE_CONNECTIONS,
     KEY_THREADS,
     KEY_STOP_DELAY,
     KEY_CERT_FILE,
@@ -114,6 +116,9 @@ static const struct option_spec specs[] = {
     {KEY_STREAMS, 0, "streams-per-address", "N",
      "limit of open streams for each client address or owner; more\nget status 429 (default: no "
      "limit; with --owners 20)"},
+    {KEY_IDLE_CONNECTIONS, 0, "idle-connections", "N",
+     "keep-alive connections to keep; above this, responses close\ntheirs (default: 4096, halved "
+     "by --cert-file and by\n--oidc-client-id)"},
     {KEY_THREADS, 0, "threads", "N",
      "threads for connections, 1 to 4 (default: half the processors)"},
     {KEY_STOP_DELAY, 0, "stop-delay", "SECONDS",
@@ -175,6 +180,7 @@ struct line {
     struct endpoints endpoints;
     const char *metrics_listen; /* host:port, or NULL. */
     uint32_t threads;
+    uint32_t idle_connections; /* 0: the default. */
     uint32_t stop_delay_s;
     uint32_t requests_per_s, requests_per_minute; /* 0: no limit. */
     uint32_t address_requests_per_minute, write_kib_per_hour;
@@ -306,6 +312,8 @@ read_number_option(struct gate *gate, struct line *line, int key, const char *va
                             GATE_OWNER_WRITE_KIB_MAX, &line->write_kib_per_hour},
         [KEY_STREAMS] = {"--streams-per-address", 1, GATE_CONNECTIONS_MAX,
                          &gate->address_streams_max},
+        [KEY_IDLE_CONNECTIONS] = {"--idle-connections", GATE_IDLE_CONNECTIONS_MIN,
+                                  GATE_IDLE_CONNECTIONS_MAX, &line->idle_connections},
         [KEY_THREADS] = {"--threads", 1, GATE_THREADS_MAX, &line->threads},
         [KEY_STOP_DELAY] = {"--stop-delay", 0, GATE_STOP_DELAY_S_MAX, &line->stop_delay_s},
     };
@@ -682,7 +690,7 @@ serve_until_signal(struct gate *gate, const struct line *line)
         !open_oidc(gate, &line->oidc) || !open_monitor(gate, line->metrics_listen)) {
         return EXIT_ERROR;
     }
-    if (!server_start(gate, line->threads)) {
+    if (!listener_set_limits(gate, line->idle_connections) || !server_start(gate, line->threads)) {
         return EXIT_ERROR;
     }
     printf("quorder-gate: %s://%s/\n", gate->cert_file != NULL ? "https" : "http", gate->listen);

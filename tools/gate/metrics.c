@@ -223,6 +223,13 @@ write_capacity(struct buf *out)
     write_gauge(out, "files", "Open files of the process.", listener_count_files());
     write_gauge(out, "files_max", "Number of open files at which new connections are rejected.",
                 listener_files_max());
+    const struct connection_closures closures = connections_count_closures();
+    monitor_describe(out, PREFIX, "connections_shed_total", "counter",
+                     "Connections that were closed because of --idle-connections.");
+    text_format(out, PREFIX "connections_shed_total{way=\"response\"} %" PRIu64 "\n",
+                closures.responses);
+    text_format(out, PREFIX "connections_shed_total{way=\"eviction\"} %" PRIu64 "\n",
+                closures.evictions);
 }
 
 void

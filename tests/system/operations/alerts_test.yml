@@ -526,6 +526,18 @@ tests:
           - {labels: '{instance="files"}', value: 1}
           - {labels: '{instance="connections"}', value: 1}
 
+  - name: a gateway with too many clients, and one with a single burst
+    interval: 1m
+    input_series:
+      - {series: 'quorder_gate_connections_shed_total{instance="crowded", way="response"}', values: '0+60x20'}
+      - {series: 'quorder_gate_connections_shed_total{instance="crowded", way="eviction"}', values: '0x20'}
+      - {series: 'quorder_gate_connections_shed_total{instance="burst", way="response"}', values: '0x3 900x17'}
+    promql_expr_test:
+      - expr: 'group by (instance) (count_over_time(ALERTS{alertname="QuorderGatewayCrowded", alertstate="firing"}[20m]))'
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{instance="crowded"}', value: 1}
+
   - name: a node rejects its first certificate, and another one only restarts
     interval: 1m
     input_series:

@@ -1,5 +1,5 @@
 /*
- * Goal: at its limit, the gateway evicts the right connections.
+ * Goal: at its limits, the gateway ends and evicts the right connections.
  * Method: a letter for each connection, oldest first. The other end of a socket pair shows whether
  * it was evicted.
  */
@@ -25,6 +25,7 @@ check_eviction(const char *states, enum age age, const char *expected)
     struct connection *connections[COUNT_MAX];
     int pairs[COUNT_MAX][2];
     char found[COUNT_MAX + 1] = "", byte = 0;
+    const struct connection_limits limits = {LIMIT / 2, LIMIT};
     size_t count = strlen(states);
     int64_t now_us = clock_monotonic_us();
     for (size_t i = 0; i < count; i++) {
@@ -37,8 +38,8 @@ check_eviction(const char *states, enum age age, const char *expected)
     if (age == AFTER_GRACE) {
         now_us = clock_monotonic_us() + GATE_CONNECTION_GRACE_MS * INT64_C(1000);
     }
-    assert_int_equal(connections_can_accept(LIMIT, now_us), expected != NULL);
-    (void)connections_evict(LIMIT, now_us);
+    assert_int_equal(connections_can_accept(limits, now_us), expected != NULL);
+    (void)connections_evict(limits, now_us);
     for (size_t i = 0; i < count; i++) {
         bool is_open = read(pairs[i][1], &byte, 1) != 0;
         found[i] = (char)(is_open ? states[i] : '.');
@@ -64,7 +65,7 @@ a_burst_waits_instead_of_evicting_itself(void **state)
     (void)state;
     check_eviction("NNNN", FRESH, NULL);
     check_eviction("TNNI", FRESH, NULL);
-    check_eviction("NIII", FRESH, "N.II");
+    check_eviction("NIII", FRESH, NULL);
     check_eviction("NNNN", AFTER_GRACE, ".NNN");
 }
 
@@ -82,8 +83,8 @@ static void
 older_connections_without_a_request_go_first(void **state)
 {
     (void)state;
-    check_eviction("ITTT", FRESH, ".TTT");
-    check_eviction("INNN", FRESH, ".NNN");
+    check_eviction("ITTT", AFTER_GRACE, ".TTT");
+    check_eviction("INNN", AFTER_GRACE, ".NNN");
     check_eviction("NIII", AFTER_GRACE, ".III");
 }
 
@@ -92,6 +93,35 @@ an_excess_is_closed_gradually(void **state)
 {
     (void)state;
     check_eviction("IIIIIIIIII", FRESH, "....IIIIII");
+}
+
+static bool
+respond(struct connection *connection)
+{
+    assert_true(connections_set_state(connection, CONNECTION_TRANSFERRING));
+    bool is_shed = connections_shed(connection, (struct connection_limits){LIMIT, 2 * LIMIT});
+    assert_true(connections_set_state(connection, is_shed ? CONNECTION_DETACHED : CONNECTION_IDLE));
+    return is_shed;
+}
+
+static void
+responses_end_newcomers_before_the_pool(void **state)
+{
+    (void)state;
+    struct connection *connections[2 * LIMIT];
+    uint64_t before = connections_count_closures().responses;
+    for (int i = 0; i <= LIMIT; i++) {
+        connections[i] = connections_add(-1, CONNECTION_NEW);
+        assert_int_equal(respond(connections[i]), i == LIMIT);
+    }
+    for (int i = LIMIT + 1; i < 2 * LIMIT; i++) {
+        connections[i] = connections_add(-1, CONNECTION_NEW);
+        assert_int_equal(respond(connections[0]), i - LIMIT > LIMIT / 2);
+    }
+    assert_int_equal(connections_count_closures().responses, before + 2);
+    for (int i = 0; i < 2 * LIMIT; i++) {
+        (void)connections_remove(connections[i]);
+    }
 }
 
 int
@@ -103,6 +133,7 @@ main(void)
         cmocka_unit_test(only_other_transfers_displace_a_transfer),
         cmocka_unit_test(older_connections_without_a_request_go_first),
         cmocka_unit_test(an_excess_is_closed_gradually),
+        cmocka_unit_test(responses_end_newcomers_before_the_pool),
     };
     return cmocka_run_group_tests_name("gate/connections", tests, NULL, NULL);
 }

@@ -17,6 +17,7 @@
 #include "login.h"
 #include "metrics.h"
 #include "net/connections.h"
+#include "net/listener.h"
 #include "owners/errors.h"
 #include "params.h"
 #include "problems.h"
@@ -267,6 +268,13 @@ release_body(struct exchange *exchange)
     exchange->received = 0;
 }
 
+static bool
+must_close(const struct exchange *exchange)
+{
+    return exchange->must_close || atomic_load(&exchange->gate->leaving) ||
+           listener_sheds(exchange->gate, connection_of(exchange->connection));
+}
+
 enum MHD_Result
 exchange_respond(struct exchange *exchange, unsigned status, struct MHD_Response *response)
 {
@@ -279,8 +287,8 @@ exchange_respond(struct exchange *exchange, unsigned status, struct MHD_Response
         (void)MHD_add_response_header(response, "Access-Control-Expose-Headers",
                                       "ETag, Link, Location, Retry-After");
     }
-    if ((exchange->must_close || atomic_load(&exchange->gate->leaving)) &&
-        status != MHD_HTTP_SWITCHING_PROTOCOLS) {
+    (void)connections_set_state(connection_of(exchange->connection), CONNECTION_TRANSFERRING);
+    if (status != MHD_HTTP_SWITCHING_PROTOCOLS && must_close(exchange)) {
         (void)MHD_add_response_header(response, "Connection", "close");
     }
     if (exchange->allow != NULL) {
@@ -288,7 +296,6 @@ exchange_respond(struct exchange *exchange, unsigned status, struct MHD_Response
     }
     span_record_request(exchange, status);
     metrics_count_request(exchange->route, status, clock_monotonic_us() - exchange->began_us);
-    (void)connections_set_state(connection_of(exchange->connection), CONNECTION_TRANSFERRING);
     enum MHD_Result queued = MHD_queue_response(exchange->connection, status, response);
     MHD_destroy_response(response);
     free_result(exchange);

@@ -13,11 +13,13 @@ struct connection {
     struct list_link link;
     int fd;
     enum connection_state state;
+    bool is_kept;     /* A response has left it open. */
     int64_t since_us; /* When it entered this state. */
 };
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; /* Also protects all connections. */
 static struct list by_state[CONNECTION_STATES];           /* Oldest first. */
+static struct connection_closures closures;
 static bool is_stopping;
 
 /* -- States ---------------------------------------------------------------------------------- */
@@ -87,13 +89,38 @@ connections_close_idle(void)
     pthread_mutex_unlock(&mutex);
 }
 
-/* -- Eviction -------------------------------------------------------------------------------- */
+/* -- Limits ---------------------------------------------------------------------------------- */
 
 static uint32_t
 count_waiting(void)
 {
     return by_state[CONNECTION_NEW].count + by_state[CONNECTION_IDLE].count +
            by_state[CONNECTION_TRANSFERRING].count;
+}
+
+/* A connection that has been kept before has a higher limit. Otherwise newcomers would take the
+ * places of a busy pool, whose connections do not count while they are being served. */
+static uint32_t
+limit_of_kept(struct connection_limits limits)
+{
+    return (limits.soft + limits.hard) / 2;
+}
+
+bool
+connections_shed(struct connection *connection, struct connection_limits limits)
+{
+    pthread_mutex_lock(&mutex);
+    bool must_close = count_waiting() > (connection->is_kept ? limit_of_kept(limits) : limits.soft);
+    connection->is_kept = !must_close;
+    closures.responses += must_close;
+    pthread_mutex_unlock(&mutex);
+    return must_close;
+}
+
+static struct connection *
+oldest_in(enum connection_state state)
+{
+    return LIST_ITEM(by_state[state].first, struct connection, link);
 }
 
 static bool
@@ -104,12 +131,24 @@ is_in_grace(const struct connection *connection, int64_t now_us)
            (connection->state == CONNECTION_TRANSFERRING && age_ms < GATE_TRANSFER_GRACE_MS);
 }
 
+static bool
+has_slow_client(enum connection_state state, int64_t now_us)
+{
+    return by_state[state].count > 0 && !is_in_grace(oldest_in(state), now_us);
+}
+
 /* Picks the oldest connection of the most common state, so that a flood in one state cannot
  * displace the active clients in another. An even older connection without a request goes first.
- * Returns NULL if the chosen one is in its grace period. */
+ * Returns NULL if the chosen one is in its grace period, or during a burst of quick clients,
+ * because their responses will soon make room. */
 static struct connection *
-choose_victim(int64_t now_us)
+choose_victim(struct connection_limits limits, int64_t now_us)
 {
+    if (by_state[CONNECTION_IDLE].count <= limit_of_kept(limits) &&
+        !has_slow_client(CONNECTION_NEW, now_us) &&
+        !has_slow_client(CONNECTION_TRANSFERRING, now_us)) {
+        return NULL;
+    }
     const struct list *longest = &by_state[CONNECTION_TRANSFERRING];
     for (int state = CONNECTION_NEW; state <= CONNECTION_IDLE; state++) {
         if (by_state[state].count >= longest->count) {
@@ -119,7 +158,7 @@ choose_victim(int64_t now_us)
     struct connection *victim = LIST_ITEM(longest->first, struct connection, link);
     QO_ASSERT(victim != NULL);
     for (int state = CONNECTION_NEW; state <= CONNECTION_IDLE; state++) {
-        struct connection *oldest = LIST_ITEM(by_state[state].first, struct connection, link);
+        struct connection *oldest = oldest_in(state);
         if (oldest != NULL && oldest->since_us < victim->since_us && !is_in_grace(oldest, now_us)) {
             victim = oldest;
         }
@@ -128,27 +167,38 @@ choose_victim(int64_t now_us)
 }
 
 bool
-connections_can_accept(uint32_t limit, int64_t now_us)
+connections_can_accept(struct connection_limits limits, int64_t now_us)
 {
     pthread_mutex_lock(&mutex);
-    bool can_accept = count_waiting() < limit || choose_victim(now_us) != NULL;
+    bool can_accept = count_waiting() < limits.hard || choose_victim(limits, now_us) != NULL;
     pthread_mutex_unlock(&mutex);
     return can_accept;
 }
 
 bool
-connections_evict(uint32_t limit, int64_t now_us)
+connections_evict(struct connection_limits limits, int64_t now_us)
 {
     uint32_t evicted = 0;
     pthread_mutex_lock(&mutex);
     for (; evicted < GATE_EVICTIONS_MAX; evicted++) {
-        struct connection *victim = count_waiting() >= limit ? choose_victim(now_us) : NULL;
+        struct connection *victim =
+            count_waiting() >= limits.hard ? choose_victim(limits, now_us) : NULL;
         if (victim == NULL) {
             break;
         }
         move_connection(victim, CONNECTION_EVICTED);
         (void)shutdown(victim->fd, SHUT_RDWR);
     }
+    closures.evictions += evicted;
     pthread_mutex_unlock(&mutex);
     return evicted > 0;
+}
+
+struct connection_closures
+connections_count_closures(void)
+{
+    pthread_mutex_lock(&mutex);
+    struct connection_closures counts = closures;
+    pthread_mutex_unlock(&mutex);
+    return counts;
 }

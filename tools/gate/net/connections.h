@@ -2,6 +2,9 @@
  * connections: limits the connections that wait for their clients, and closes the idle ones of a
  * gateway that stops (src/decisions/0030-public-gateway.md).
  *
+ * Above the soft limit, responses end their connections, so no request is lost. At the hard limit,
+ * a new client waits, or *evicts* another connection, whose request may be on its way.
+ *
  * A connection is evicted by shutting its socket down, which any thread can do. Its own loop then
  * sees the end of the socket, and frees it.
  *
@@ -27,6 +30,14 @@ enum connection_state {
     CONNECTION_STATES
 };
 
+struct connection_limits {
+    uint32_t soft, hard;
+};
+
+struct connection_closures {
+    uint64_t responses, evictions;
+};
+
 /* `fd` must stay open until connections_remove(). */
 struct connection *connections_add(int fd, enum connection_state state);
 /* Returns the last state. */
@@ -35,10 +46,16 @@ enum connection_state connections_remove(struct connection *connection);
 /* Returns false, and changes nothing, if the connection has been evicted. */
 bool connections_set_state(struct connection *connection, enum connection_state state);
 
-/* Reports whether another connection fits below `limit`, or can replace one. Thread: any. */
-bool connections_can_accept(uint32_t limit, int64_t now_us);
+/* Reports whether the response that the connection is about to send must end it, and counts that.
+ * The state must be CONNECTION_TRANSFERRING, unless it has been evicted. */
+bool connections_shed(struct connection *connection, struct connection_limits limits);
+
+/* Reports whether another connection fits below the hard limit, or can replace one. Thread: any. */
+bool connections_can_accept(struct connection_limits limits, int64_t now_us);
 /* Makes room for another connection. Returns true if it has evicted any. Thread: any. */
-bool connections_evict(uint32_t limit, int64_t now_us);
+bool connections_evict(struct connection_limits limits, int64_t now_us);
+/* Returns how many connections the limits have ended. Thread: any. */
+struct connection_closures connections_count_closures(void);
 
 /* Closes the idle connections, and those that become idle later. A proxy could otherwise send a
  * request there when the clients of the cluster are already closed. Thread: main. */

@@ -26,7 +26,7 @@ struct listener {
 
 /* -- The limit ------------------------------------------------------------------------------- */
 
-static _Atomic int64_t next_rejection_log_us, next_eviction_log_us;
+static _Atomic int64_t next_rejection_log_us, next_shedding_log_us, next_eviction_log_us;
 
 /* Reports whether it is time for the next line about a limit. */
 static bool
@@ -68,6 +68,12 @@ listener_count_files(void)
     return count;
 }
 
+static uint32_t
+files_per_connection(const struct gate *gate)
+{
+    return gate->cert_file != NULL ? 3 : 1;
+}
+
 bool
 listener_admits(const struct gate *gate, int fd)
 {
@@ -80,8 +86,7 @@ listener_admits(const struct gate *gate, int fd)
         }
         return false;
     }
-    uint32_t files_each = gate->cert_file != NULL ? 3 : 1;
-    if ((uint32_t)fd >= GATE_CONNECTIONS_MAX * files_each + GATE_FILES_SPARE) {
+    if ((uint32_t)fd >= GATE_CONNECTIONS_MAX * files_per_connection(gate) + GATE_FILES_SPARE) {
         if (may_log(&next_rejection_log_us)) {
             fprintf(stderr,
                     "quorder-gate: rejecting connections at the limit of %u; run more gateways\n",
@@ -92,21 +97,27 @@ listener_admits(const struct gate *gate, int fd)
     return true;
 }
 
-static uint32_t
-idle_connections_max(const struct gate *gate)
+bool
+listener_sheds(const struct gate *gate, struct connection *connection)
 {
-    return GATE_IDLE_CONNECTIONS_MAX / (gate->cert_file != NULL ? 2 : 1) /
-           (oidc_has_login(gate->oidc) ? 2 : 1);
+    bool sheds = connections_shed(connection, gate->idle_limits);
+    if (sheds && may_log(&next_shedding_log_us)) {
+        fprintf(stderr,
+                "quorder-gate: closing connections after their response, because more than %u are "
+                "idle or slow; raise --idle-connections, or run more gateways\n",
+                gate->idle_limits.soft);
+    }
+    return sheds;
 }
 
 static void
-evict_connections(uint32_t limit)
+evict_connections(struct connection_limits limits)
 {
-    if (connections_evict(limit, clock_monotonic_us()) && may_log(&next_eviction_log_us)) {
+    if (connections_evict(limits, clock_monotonic_us()) && may_log(&next_eviction_log_us)) {
         fprintf(stderr,
                 "quorder-gate: closing the oldest idle or slow connections at the limit of %u; "
-                "if clients need more, run more gateways\n",
-                limit);
+                "if clients need more, raise --idle-connections, or run more gateways\n",
+                limits.hard);
     }
 }
 
@@ -141,8 +152,8 @@ admit_client(const struct gate *gate, int client)
 static bool
 accept_client(const struct listener *listener)
 {
-    uint32_t limit = idle_connections_max(listener->gate);
-    if (!connections_can_accept(limit, clock_monotonic_us())) {
+    const struct connection_limits limits = listener->gate->idle_limits;
+    if (!connections_can_accept(limits, clock_monotonic_us())) {
         watcher_set(listener->watcher, 0); /* Clients wait in the backlog until the next tick. */
         return false;
     }
@@ -164,7 +175,7 @@ accept_client(const struct listener *listener)
         }
         return false;
     }
-    evict_connections(limit);
+    evict_connections(limits);
     int fd = admit_client(listener->gate, client);
     if (fd >= 0) { /* After a failure, the library has closed the socket. */
         (void)MHD_add_connection(loop_daemon(listener->loop), fd, (struct sockaddr *)&address,
@@ -187,14 +198,52 @@ accept_clients(void *context, int events)
 
 /* -- Start and stop -------------------------------------------------------------------------- */
 
-int
-listener_open_socket(const struct gate *gate)
+static uint32_t
+add_margin(uint32_t soft)
+{
+    return soft + soft / 4;
+}
+
+/* Idle connections must not use up the files, or they would lock new clients out. */
+static bool
+fit_idle_limits(struct gate *gate, uint32_t soft)
+{
+    const uint64_t spare = UINT64_C(2) * GATE_FILES_SPARE; /* Half of them may be in use. */
+    uint64_t files = read_files_limit().rlim_cur, each = files_per_connection(gate);
+    uint64_t most = files > spare ? (files - spare) / each : 0;
+    if (most <= soft + soft / 16) {
+        fprintf(stderr,
+                "quorder-gate: --idle-connections %u needs about %llu open files, but the limit is "
+                "%llu; raise it (LimitNOFILE, ulimit -Hn)\n",
+                soft, (unsigned long long)(add_margin(soft) * each + spare),
+                (unsigned long long)files);
+        return false;
+    }
+    uint32_t hard = most < add_margin(soft) ? (uint32_t)most : add_margin(soft);
+    gate->idle_limits = (struct connection_limits){soft, hard};
+    return true;
+}
+
+bool
+listener_set_limits(struct gate *gate, uint32_t idle_connections)
 {
     struct rlimit files = read_files_limit();
     if (files.rlim_cur < files.rlim_max) {
         files.rlim_cur = files.rlim_max;
         (void)setrlimit(RLIMIT_NOFILE, &files);
     }
+    if (idle_connections != 0) {
+        return fit_idle_limits(gate, idle_connections);
+    }
+    uint32_t soft = GATE_IDLE_CONNECTIONS / (gate->cert_file != NULL ? 2 : 1) /
+                    (oidc_has_login(gate->oidc) ? 2 : 1);
+    gate->idle_limits = (struct connection_limits){soft, add_margin(soft)};
+    return true;
+}
+
+int
+listener_open_socket(const struct gate *gate)
+{
     struct addrinfo *addresses = NULL;
     int unresolved = host_port_look_up(gate->listen, &addresses);
     if (unresolved != 0) {

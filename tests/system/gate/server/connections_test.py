@@ -1,6 +1,7 @@
 """
 Goal: connections that wait for their clients cannot exhaust a gateway's memory, and other clients still work.
-Method: more connections than the limit, in each state.
+No request is lost while clients are quick.
+Method: more connections than the limits, in each state.
 """
 
 import contextlib
@@ -18,6 +19,8 @@ from system.gate.issuer import Issuer, Key
 
 HEAD = b"GET /livez HTTP/1.1\r\nHost: x\r\n"
 EXCESS = 100
+OPEN = "quorder_gate_connections"
+SHED = 'quorder_gate_connections_shed_total{way="%s"}'
 
 
 def read_to_end(client):
@@ -35,6 +38,10 @@ class Crowd(gate.GateTest):
     def setUpClass(cls):
         with mock.patch.object(gate.Recording, "is_enabled", False):  # Thousands of identical responses.
             super().setUpClass()
+
+    @property
+    def hard_limit(self):
+        return self.limit * 5 // 4
 
     def setUp(self):
         resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
@@ -55,13 +62,14 @@ class Crowd(gate.GateTest):
             return list(pool.map(self.open, [data] * EXCESS))
 
     def crowd(self, data, tls=True):
-        return [self.open(data, tls) for _ in range(self.limit + EXCESS)]
+        return [self.open(data, tls) for _ in range(self.hard_limit + EXCESS)]
 
     def check_limit(self, clients):
         self.assertEqual(self.gate.ask_monitor("/livez").status, 200)
         self.assertEqual(self.gate.ask("GET", "/livez").status, 200)
-        self.assertIn(f"slow connections at the limit of {self.limit};", self.gate.log.read_text())
-        eventually(lambda: abs(self.gate.metrics()["quorder_gate_connections"] - self.limit) < EXCESS / 2)
+        self.assertIn(f"slow connections at the limit of {self.hard_limit};", self.gate.log.read_text())
+        eventually(lambda: abs(self.gate.metrics()[OPEN] - self.hard_limit) < EXCESS / 2)
+        self.assertGreater(self.gate.metrics()[SHED % "eviction"], 0)
         read_to_end(clients[0])
 
     def check_keep_alive(self):
@@ -73,12 +81,18 @@ class Crowd(gate.GateTest):
         poll.request("POST", "/consumers/mail/take", '{"wait_ms": 60000}')
         body = '{"id": "late", "machine": "bench"}'
         upload.request("POST", "/orders", body[:-1], {"Content-Length": len(body)})
-        clients = []
+        clients, before = [], self.gate.metrics()
         while len(clients) < self.limit + EXCESS:
             pooled.request("GET", "/livez")
             clients += self.open_batch(HEAD + b"\r\n")
             self.assertEqual({one.recv(12) for one in clients[-EXCESS:]}, {b"HTTP/1.1 200"})
-            self.assertEqual(gate.Answer(pooled.getresponse()).status, 200)
+            answer = gate.Answer(pooled.getresponse())
+            self.assertEqual((answer.status, answer.headers["Connection"]), (200, None))
+        self.assertGreater(self.gate.metrics()[SHED % "response"], before[SHED % "response"])
+        self.assertIn(f"more than {self.limit} are idle or slow", self.gate.log.read_text())
+        self.assertEqual(self.gate.metrics()[SHED % "eviction"], before[SHED % "eviction"])
+        for _ in range(self.hard_limit - self.limit + EXCESS):
+            self.open(b"", tls=False)
         self.check_limit(clients)
         upload.send(b"}")
         self.assertEqual(upload.getresponse().status, 201)
@@ -91,12 +105,46 @@ class Http(Crowd):
     def test_idle_connections_displace_no_active_one(self):
         self.check_keep_alive()
 
+
+class SlowHttp(Crowd):
     def test_bodies_that_never_arrive(self):
         self.check_limit(self.crowd(HEAD + b"Content-Length: 1\r\n\r\n"))
 
     @pytest.mark.long
     def test_unfinished_heads(self):
         self.check_limit(self.crowd(HEAD))
+
+
+class Terminals(Crowd):
+    """Each terminal keeps its connection, unless a response ends it."""
+
+    limit = 200
+    options = (*Crowd.options, "--idle-connections", str(limit))
+
+    def poll(self, terminals):
+        """Returns the number of responses that have ended their connections."""
+        for terminal in sorted(terminals, key=lambda one: one.sock is not None):  # First the reconnects.
+            terminal.request("GET", "/machines")
+        answers = [gate.Answer(terminal.getresponse()) for terminal in terminals]
+        self.assertEqual({answer.status for answer in answers}, {200})
+        return sum(answer.headers["Connection"] == "close" for answer in answers)
+
+    def test_every_request_is_answered(self):
+        terminals = [self.enterContext(contextlib.closing(self.gate.connect()))
+                     for _ in range(2 * self.limit)]
+        self.assertEqual([self.poll(terminals[:self.limit]) for _ in range(2)], [0, 0])
+        closed = [self.poll(terminals[:self.limit + self.limit // 5]) for _ in range(3)]
+        closed += [self.poll([terminal]) for terminal in terminals]
+        self.assertGreater(sum(closed), self.limit / 2)
+        metrics = self.gate.metrics()
+        self.assertEqual((metrics[SHED % "response"], metrics[SHED % "eviction"]), (sum(closed), 0))
+
+    def test_a_limit_that_the_files_do_not_allow(self):
+        done = harness.run(["prlimit", "--nofile=1000", self.gate.program, "--idle-connections", "1000",
+                            "--listen", f"127.0.0.1:{harness.reserve_ports(1)}",
+                            "--endpoints", self.cluster.addresses()[0]], capture_output=True, text=True)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("needs about 1442 open files, but the limit is 1000", done.stderr)
 
 
 class SecureCrowd(Crowd):
@@ -142,8 +190,8 @@ class HttpsWithLogin(SecureCrowd):
 
     def test_unread_responses(self):
         """Counts files, because a tunnel with unsent output outlives its HTTP connection."""
-        for _ in range(0, self.limit + EXCESS, EXCESS):
+        for _ in range(0, self.hard_limit + EXCESS, EXCESS):
             batch = self.open_batch(b"GET / HTTP/1.1\r\nHost: x\r\n\r\n" * 50)
             self.assertEqual({one.recv(12) for one in batch}, {b"HTTP/1.1 200"})
-        self.assertIn(f"slow connections at the limit of {self.limit};", self.gate.log.read_text())
-        eventually(lambda: self.gate.metrics()["quorder_gate_files"] < 3 * self.limit + EXCESS)
+        self.assertIn(f"slow connections at the limit of {self.hard_limit};", self.gate.log.read_text())
+        eventually(lambda: self.gate.metrics()["quorder_gate_files"] < 3 * self.hard_limit + EXCESS)

@@ -15,7 +15,7 @@ enum {
     RANGES_MAX = 1024,     /* In one set. */
     POLL_EXACT_ROWS = 256, /* Up to this many polled orders are examined for every take. */
     IDLE_FILTERS_MAX = 4096,
-    IDLE_ROUTES_MAX = 64, /* Idle filters with one value in the table of routes.h. */
+    IDLE_ROUTES_MAX = 128, /* Idle filters with one value in the table of routes.h. */
 };
 #else
 enum {
@@ -36,8 +36,7 @@ enum {
     SLICE_WORK = SLICE_ROWS * WORK_OF_READ,
     /* A long scan reads uncached orders, and a write may wait for the core that it occupies. */
     LONG_SCAN_WORK = SLICE_WORK / 4,
-    FRONT_TURN =
-        4, /* One in this many slices advances the lagging cohort that has come furthest. */
+    FRONT_TURN = 4, /* One in this many slices continues the long scan that has come furthest. */
     RESERVED_MAX = 4096,        /* Candidates in flight. Further takes wait for their results. */
     RECHECKED_ROWS_MIN = 5000,  /* Beyond the queue's length, before changes are deferred. */
     HISTORY_CHANGES_MAX = 200,  /* State changes that are read to count an order's attempts. */

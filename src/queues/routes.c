@@ -33,19 +33,8 @@ add_name(struct routes *routes, struct bytes name)
     buf_put_bytes8(&routes->names, name);
 }
 
-static bool
-is_crowded(const struct list *bucket)
-{
-    uint32_t idle = 0;
-    LIST_EACH (const struct filter, filter, bucket, route.bucket_link) {
-        idle += filter->state == FILTER_UNUSED;
-    }
-    return idle >= IDLE_ROUTES_MAX;
-}
-
-/* Chooses the value with the shortest bucket, such as the kitchen rather than its country. Returns
- * false if even that one is crowded. */
-static bool
+/* Chooses the value with the shortest bucket, such as the kitchen rather than its country. */
+static void
 add_to_table(struct skips *skips, struct route *route)
 {
     struct attributes_iterator match = attributes_begin(route->match);
@@ -62,19 +51,15 @@ add_to_table(struct skips *skips, struct route *route)
         }
     }
     buf_free(&memory);
-    if (is_crowded(bucket_of_value(skips, route->hash))) {
-        return false;
-    }
     add_name(&skips->routes, name);
     list_append(bucket_of_value(skips, route->hash), &route->bucket_link);
-    return true;
 }
 
 void
 routes_add(struct skips *skips, struct filter *filter)
 {
     struct route *route = &filter->route;
-    if (attributes_count(route->match) == 0 || !add_to_table(skips, route)) {
+    if (attributes_count(route->match) == 0) {
         ranges_add(&filter->unexamined, (struct range){1, POSITION_END}, &skips->quota);
         list_append(&skips->routes.unrouted, &route->link);
         return;
@@ -86,6 +71,7 @@ routes_add(struct skips *skips, struct filter *filter)
         list_append(&skips->routes.cohorts, &route->cohort->link);
     }
     list_append(&route->cohort->filters, &route->link);
+    add_to_table(skips, route);
 }
 
 static void

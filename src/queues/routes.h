@@ -8,10 +8,6 @@
  * A hash table has each filter under one of its values, in the loosest form that an index can have.
  * So the lookup only preselects, and indexes_match() decides.
  *
- * Each order visits all filters with its value, also idle ones. If each take brings its own tote or
- * driver, thousands of them would share a value. So beyond IDLE_ROUTES_MAX, further filters with
- * that value are not routed.
- *
  * Thread: one at a time.
  */
 #ifndef QUEUES_ROUTES_H
@@ -30,7 +26,7 @@ struct cohort {
 
 /* A part of each filter. */
 struct route {
-    struct cohort *cohort; /* NULL if the filter is not routed. */
+    struct cohort *cohort; /* NULL without `match`. */
     struct bytes match;
     uint64_t hash;
     struct list_link link; /* In the cohort, or in `unrouted`. */
@@ -38,9 +34,9 @@ struct route {
 };
 
 struct routes {
-    struct list cohorts; /* The highest position comes first. */
-    struct list unrouted;
-    struct buf names; /* The attributes of the values in the table, as bytes8. */
+    struct list cohorts;  /* The highest position comes first. */
+    struct list unrouted; /* The filters without `match`. */
+    struct buf names;     /* The attributes of the values in the table, as bytes8. */
 };
 
 struct skips;

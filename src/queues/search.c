@@ -181,6 +181,29 @@ compare_alone_slices(const void *a, const void *b)
     return (left > right) - (left < right);
 }
 
+/* The filter that has been behind longest also walks in each slice. Otherwise a long scan would get
+ * only one short step for each rotation of all others. */
+static void
+walk_in_rotation(struct scan *scan, struct walker *walkers, uint32_t count)
+{
+    struct filter *slowest = NULL;
+    uint64_t work_end = work_done(scan) + SLICE_WORK;
+    qsort(walkers, count, sizeof *walkers, compare_alone_slices);
+    for (uint32_t i = 0; i < count; i++) {
+        struct filter *filter = walkers[i].filter;
+        if (work_done(scan) < work_end) {
+            walk_alone(scan, filter, LONG_SCAN_WORK);
+        }
+        if (filter->is_behind &&
+            (slowest == NULL || filter->behind_slice < slowest->behind_slice)) {
+            slowest = filter;
+        }
+    }
+    if (slowest != NULL) {
+        walk_alone(scan, slowest, SLICE_WORK);
+    }
+}
+
 /* The filters first walk together, so that scarce units go to the oldest order. That walk may never
  * reach a newer order, because of a long scan or a busy blocker. So they also walk alone. */
 static void
@@ -196,11 +219,7 @@ walk_all(struct scan *scan)
         walk_alone(scan, walkers->filter, walkers->filter->is_behind ? LONG_SCAN_WORK : SLICE_WORK);
     } else if (count > 1) {
         walk(scan, walkers, count, SLICE_WORK, 0);
-        qsort(walkers, count, sizeof *walkers, compare_alone_slices);
-        uint64_t work_end = work_done(scan) + SLICE_WORK;
-        for (uint32_t i = 0; i < count && work_done(scan) < work_end; i++) {
-            walk_alone(scan, walkers[i].filter, LONG_SCAN_WORK);
-        }
+        walk_in_rotation(scan, walkers, count);
     }
     mem_free(walkers);
 }
@@ -419,6 +438,7 @@ end_filter(struct scan *scan, struct filter *filter)
     update_deferral(scan, filter);
     bool is_finished = is_at_end(scan, filter);
     bool has_work = next_position(scan, filter) != POSITION_END && !is_saturated(scan);
+    filter->behind_slice = filter->is_behind ? filter->behind_slice : scan->search->slices;
     filter->is_behind = !is_finished && (filter->is_behind || filter->has_examined);
     LIST_EACH (struct blocker, blocker, &filter->contended, watch_link) {
         const struct blocker_key *key = &blocker->key;

@@ -2,8 +2,8 @@
  * skips: the cache of a search. It records which orders need not be examined, and until when.
  *
  * An order's *position* is its `entered_seq`. A *filter* has the skips of all takes with one key
- * (take_query_key()). At first, all its positions are `unexamined`; if it is routed, only those
- * that it receives (routes.h). A skipped order moves on:
+ * (take_query_key()). At first, all its positions are `unexamined`; with `match`, only those that
+ * it receives (routes.h). A skipped order moves on:
  *
  *   skipped for           moves to               and returns when
  *   `match`, a condition  nowhere                it changes, like every order (changes.c)
@@ -77,6 +77,7 @@ struct filter {
     struct list contended, deferred, touched;
     struct polling polling;
     bool is_behind;          /* It has used up a slice, and has not finished since. */
+    uint64_t behind_slice;   /* With `is_behind`: the first such slice. */
     int64_t next_rescan_us;  /* See admit_rescan() in search.c. */
     uint64_t returned_rows;  /* Skipped orders that have returned since `alone_slice`. */
     uint64_t rechecked_rows; /* Orders taken from blockers while `is_behind`. */

@@ -484,23 +484,53 @@ many_kinds_of_takes_are_served_in_turn(void **state)
 
 /* Each take has the same `match`, but its own filter, as if it brought its own oven. */
 static void
-finished_takes_do_not_slow_down_later_ones(void **state)
+finished_takes_do_not_pile_up(void **state)
 {
     (void)state;
     struct market *m = market_open();
-    uint64_t first_work = 0;
-    for (uint32_t i = 0; i < KITCHENS + SLICE_ROWS; i++) {
-        create(m, numbered(m, "job", i), "kitchen=k");
-    }
+    size_t early_bytes = 0;
+    const struct seeker *waiting = start_take(m, 1, "cook", list_of(&m->arena, "size=1"));
     for (uint32_t i = 0; i < KITCHENS; i++) {
         m->seekers[0].query.retry_ms[0] = i;
         m->seekers[0].query.retries_count = 1;
         (void)start_take(m, 0, "cook", list_of(&m->arena, "kitchen=k"));
-        run_slice(m);
-        first_work = i == 0 ? m->slice.work : first_work;
+        create(m, numbered(m, "job", i), "kitchen=k");
+        (void)finish_search(m);
+        early_bytes = i == IDLE_ROUTES_MAX ? m->slice.bytes : early_bytes;
         cook(m, &m->seekers[0], numbered(m, "job", i));
     }
-    assert_in_range(m->slice.work, 1, first_work / 10);
+    assert_in_range(m->work, 1, 5 * WORK_OF_READ + 2 * IDLE_ROUTES_MAX * WORK_OF_MATCH);
+    assert_in_range(m->slice.bytes, 1, early_bytes * 5 / 4);
+    create(m, "last", "size=1");
+    (void)finish_search(m);
+    cook(m, waiting, "last");
+    market_close(m);
+}
+
+/* The kitchens keep rechecking their own orders, and a take without `match` must pass them all. */
+static void
+a_busy_blocker_starves_no_long_scan(void **state)
+{
+    (void)state;
+    enum { BUSY = 256 };
+    struct market *m = market_open();
+    assert_true(world_define(&m->world, account_source)->changed);
+    assert_applied(world_create(&m->world, "de", "account", "", NULL));
+    for (uint32_t i = 0; i < 2 * BACKLOG; i++) {
+        create_bill(m, numbered(m, "large", i), i % BUSY, 9);
+    }
+    for (uint32_t i = 0; i < BUSY; i++) {
+        (void)start_take(m, i, "bill", list_of(&m->arena, numbered(m, "kitchen=k", i)));
+    }
+    (void)finish_search(m);
+    create(m, "job", "kitchen=closed");
+    const struct seeker *scanner = start_take(m, BUSY, "bill", list_of(&m->arena, ""));
+    for (int slices = 0; scanner->result != SEARCH_FOUND; slices++) {
+        assert_true(slices < 8 * 2 * BACKLOG / SLICE_ROWS);
+        assert_applied(world_send(&m->world, "de", "pay", "size=1", NULL));
+        run_slice(m);
+    }
+    cook(m, scanner, "job");
     market_close(m);
 }
 
@@ -696,7 +726,8 @@ main(void)
         cmocka_unit_test(a_busy_blocker_does_not_stall_a_new_search),
         cmocka_unit_test(a_busy_blocker_starves_no_other_kitchen),
         cmocka_unit_test(many_kinds_of_takes_are_served_in_turn),
-        cmocka_unit_test(finished_takes_do_not_slow_down_later_ones),
+        cmocka_unit_test(finished_takes_do_not_pile_up),
+        cmocka_unit_test(a_busy_blocker_starves_no_long_scan),
         cmocka_unit_test(a_kitchen_gets_past_its_own_returning_orders),
         cmocka_unit_test(a_take_is_filled_from_behind_a_backlog),
         cmocka_unit_test(time_wakes_a_sleeping_take),

@@ -14,18 +14,18 @@
 #include "net/connections.h"
 
 enum { LIMIT = 4, COUNT_MAX = 16 };
-enum age { FRESH, AFTER_GRACE };
+enum age { FRESH, SLOW_TRANSFERS, AFTER_GRACE };
 
 static const char letters[] = "NITSD"; /* The initials of enum connection_state. */
 
 /* `expected` has a dot for each evicted connection, or is NULL if the next client must wait. */
 static void
-check_eviction(const char *states, enum age age, const char *expected)
+check_limits(struct connection_limits limits, const char *states, enum age age,
+             const char *expected)
 {
     struct connection *connections[COUNT_MAX];
     int pairs[COUNT_MAX][2];
     char found[COUNT_MAX + 1] = "", byte = 0;
-    const struct connection_limits limits = {LIMIT / 2, LIMIT};
     size_t count = strlen(states);
     int64_t now_us = clock_monotonic_us();
     for (size_t i = 0; i < count; i++) {
@@ -37,6 +37,8 @@ check_eviction(const char *states, enum age age, const char *expected)
     }
     if (age == AFTER_GRACE) {
         now_us = clock_monotonic_us() + GATE_CONNECTION_GRACE_MS * INT64_C(1000);
+    } else if (age == SLOW_TRANSFERS) {
+        now_us = clock_monotonic_us() + GATE_TRANSFER_GRACE_MS * INT64_C(1000);
     }
     assert_int_equal(connections_can_accept(limits, now_us), expected != NULL);
     (void)connections_evict(limits, now_us);
@@ -49,6 +51,12 @@ check_eviction(const char *states, enum age age, const char *expected)
         (void)close(pairs[i][1]);
     }
     assert_string_equal(found, expected != NULL ? expected : states);
+}
+
+static void
+check_eviction(const char *states, enum age age, const char *expected)
+{
+    check_limits((struct connection_limits){LIMIT, LIMIT}, states, age, expected);
 }
 
 static void
@@ -65,7 +73,7 @@ a_burst_waits_instead_of_evicting_itself(void **state)
     (void)state;
     check_eviction("NNNN", FRESH, NULL);
     check_eviction("TNNI", FRESH, NULL);
-    check_eviction("NIII", FRESH, NULL);
+    check_eviction("NIII", FRESH, "N.II");
     check_eviction("NNNN", AFTER_GRACE, ".NNN");
 }
 
@@ -83,8 +91,8 @@ static void
 older_connections_without_a_request_go_first(void **state)
 {
     (void)state;
-    check_eviction("ITTT", AFTER_GRACE, ".TTT");
-    check_eviction("INNN", AFTER_GRACE, ".NNN");
+    check_eviction("ITTT", FRESH, ".TTT");
+    check_eviction("INNN", FRESH, ".NNN");
     check_eviction("NIII", AFTER_GRACE, ".III");
 }
 
@@ -93,6 +101,17 @@ an_excess_is_closed_gradually(void **state)
 {
     (void)state;
     check_eviction("IIIIIIIIII", FRESH, "....IIIIII");
+}
+
+static void
+only_many_slow_clients_displace_a_pool(void **state)
+{
+    (void)state;
+    const struct connection_limits limits = {6, 14};
+    check_limits(limits, "IIIIIIINNNNNNN", FRESH, NULL);
+    check_limits(limits, "IIIIIIITNNNNNN", SLOW_TRANSFERS, NULL);
+    check_limits(limits, "IIIIIIITTNNNNN", SLOW_TRANSFERS, ".IIIIIITTNNNNN");
+    check_limits(limits, "IIIIIIIIIIINNN", FRESH, ".IIIIIIIIIINNN");
 }
 
 static bool
@@ -133,6 +152,7 @@ main(void)
         cmocka_unit_test(only_other_transfers_displace_a_transfer),
         cmocka_unit_test(older_connections_without_a_request_go_first),
         cmocka_unit_test(an_excess_is_closed_gradually),
+        cmocka_unit_test(only_many_slow_clients_displace_a_pool),
         cmocka_unit_test(responses_end_newcomers_before_the_pool),
     };
     return cmocka_run_group_tests_name("gate/connections", tests, NULL, NULL);

@@ -358,6 +358,7 @@ track_connection(void *context, struct MHD_Connection *connection, void **state,
         (void)shutdown(socket_of(connection), SHUT_WR);
     }
     heap_count_connection(-1);
+    listener_resume();
 }
 
 /* Returns false if a resource of the process is exhausted. */

@@ -117,12 +117,6 @@ connections_shed(struct connection *connection, struct connection_limits limits)
     return must_close;
 }
 
-static struct connection *
-oldest_in(enum connection_state state)
-{
-    return LIST_ITEM(by_state[state].first, struct connection, link);
-}
-
 static bool
 is_in_grace(const struct connection *connection, int64_t now_us)
 {
@@ -131,22 +125,31 @@ is_in_grace(const struct connection *connection, int64_t now_us)
            (connection->state == CONNECTION_TRANSFERRING && age_ms < GATE_TRANSFER_GRACE_MS);
 }
 
+/* Reports whether quick clients have caused the crowd, whose responses will soon make room. There
+ * are always a few slow ones. */
 static bool
-has_slow_client(enum connection_state state, int64_t now_us)
+is_burst(struct connection_limits limits, int64_t now_us)
 {
-    return by_state[state].count > 0 && !is_in_grace(oldest_in(state), now_us);
+    static const enum connection_state states[] = {CONNECTION_NEW, CONNECTION_TRANSFERRING};
+    uint32_t slow = 0, slow_max = (limits.hard - limits.soft) / 4;
+    for (size_t i = 0; i < sizeof states / sizeof states[0]; i++) {
+        LIST_EACH (const struct connection, connection, &by_state[states[i]], link) {
+            if (slow == slow_max || is_in_grace(connection, now_us)) {
+                break;
+            }
+            slow++;
+        }
+    }
+    return slow < slow_max && by_state[CONNECTION_IDLE].count <= limit_of_kept(limits);
 }
 
 /* Picks the oldest connection of the most common state, so that a flood in one state cannot
  * displace the active clients in another. An even older connection without a request goes first.
- * Returns NULL if the chosen one is in its grace period, or during a burst of quick clients,
- * because their responses will soon make room. */
+ * Returns NULL if the chosen one is in its grace period, or during a burst. */
 static struct connection *
 choose_victim(struct connection_limits limits, int64_t now_us)
 {
-    if (by_state[CONNECTION_IDLE].count <= limit_of_kept(limits) &&
-        !has_slow_client(CONNECTION_NEW, now_us) &&
-        !has_slow_client(CONNECTION_TRANSFERRING, now_us)) {
+    if (is_burst(limits, now_us)) {
         return NULL;
     }
     const struct list *longest = &by_state[CONNECTION_TRANSFERRING];
@@ -158,7 +161,7 @@ choose_victim(struct connection_limits limits, int64_t now_us)
     struct connection *victim = LIST_ITEM(longest->first, struct connection, link);
     QO_ASSERT(victim != NULL);
     for (int state = CONNECTION_NEW; state <= CONNECTION_IDLE; state++) {
-        struct connection *oldest = oldest_in(state);
+        struct connection *oldest = LIST_ITEM(by_state[state].first, struct connection, link);
         if (oldest != NULL && oldest->since_us < victim->since_us && !is_in_grace(oldest, now_us)) {
             victim = oldest;
         }

@@ -24,6 +24,12 @@ struct listener {
     struct loop_task start, stop;
 };
 
+/* The spare files, and as many for those that the gateway has opened before its first client. */
+#define OTHER_FILES (2 * GATE_FILES_SPARE)
+
+/* The listener of this loop, while clients wait in the backlog for the hard limit. */
+static _Thread_local const struct listener *paused;
+
 /* -- The limit ------------------------------------------------------------------------------- */
 
 static _Atomic int64_t next_rejection_log_us, next_shedding_log_us, next_eviction_log_us;
@@ -154,7 +160,8 @@ accept_client(const struct listener *listener)
 {
     const struct connection_limits limits = listener->gate->idle_limits;
     if (!connections_can_accept(limits, clock_monotonic_us())) {
-        watcher_set(listener->watcher, 0); /* Clients wait in the backlog until the next tick. */
+        watcher_set(listener->watcher, 0); /* Until the next tick, or listener_resume(). */
+        paused = listener;
         return false;
     }
     struct sockaddr_storage address;
@@ -196,32 +203,25 @@ accept_clients(void *context, int events)
     }
 }
 
-/* -- Start and stop -------------------------------------------------------------------------- */
-
-static uint32_t
-add_margin(uint32_t soft)
+void
+listener_resume(void)
 {
-    return soft + soft / 4;
+    if (paused != NULL) {
+        watcher_set(paused->watcher, WATCHER_READABLE);
+        paused = NULL;
+    }
 }
 
-/* Idle connections must not use up the files, or they would lock new clients out. */
-static bool
-fit_idle_limits(struct gate *gate, uint32_t soft)
+/* -- Start and stop -------------------------------------------------------------------------- */
+
+/* Returns the hard limit for `soft`. Idle connections must not use up the files, or they would lock
+ * new clients out. */
+static uint32_t
+fit_hard_limit(const struct gate *gate, uint32_t soft)
 {
-    const uint64_t spare = UINT64_C(2) * GATE_FILES_SPARE; /* Half of them may be in use. */
-    uint64_t files = read_files_limit().rlim_cur, each = files_per_connection(gate);
-    uint64_t most = files > spare ? (files - spare) / each : 0;
-    if (most <= soft + soft / 16) {
-        fprintf(stderr,
-                "quorder-gate: --idle-connections %u needs about %llu open files, but the limit is "
-                "%llu; raise it (LimitNOFILE, ulimit -Hn)\n",
-                soft, (unsigned long long)(add_margin(soft) * each + spare),
-                (unsigned long long)files);
-        return false;
-    }
-    uint32_t hard = most < add_margin(soft) ? (uint32_t)most : add_margin(soft);
-    gate->idle_limits = (struct connection_limits){soft, hard};
-    return true;
+    uint64_t files = read_files_limit().rlim_cur;
+    uint64_t most = files > OTHER_FILES ? (files - OTHER_FILES) / files_per_connection(gate) : 0;
+    return most < soft ? soft : most < soft + soft / 4 ? (uint32_t)most : soft + soft / 4;
 }
 
 bool
@@ -232,12 +232,19 @@ listener_set_limits(struct gate *gate, uint32_t idle_connections)
         files.rlim_cur = files.rlim_max;
         (void)setrlimit(RLIMIT_NOFILE, &files);
     }
-    if (idle_connections != 0) {
-        return fit_idle_limits(gate, idle_connections);
+    uint32_t soft = idle_connections != 0
+                        ? idle_connections
+                        : GATE_IDLE_CONNECTIONS / (gate->cert_file != NULL ? 2 : 1) /
+                              (oidc_has_login(gate->oidc) ? 2 : 1);
+    gate->idle_limits = (struct connection_limits){soft, fit_hard_limit(gate, soft)};
+    if (idle_connections != 0 && gate->idle_limits.hard < soft + soft / 16) {
+        fprintf(stderr,
+                "quorder-gate: --idle-connections %u needs about %u open files, but the limit is "
+                "%llu; raise it (LimitNOFILE, ulimit -Hn)\n",
+                soft, (soft + soft / 4) * files_per_connection(gate) + OTHER_FILES,
+                (unsigned long long)read_files_limit().rlim_cur);
+        return false;
     }
-    uint32_t soft = GATE_IDLE_CONNECTIONS / (gate->cert_file != NULL ? 2 : 1) /
-                    (oidc_has_login(gate->oidc) ? 2 : 1);
-    gate->idle_limits = (struct connection_limits){soft, add_margin(soft)};
     return true;
 }
 
@@ -280,6 +287,7 @@ free_listener(void *context)
 {
     struct listener *listener = context;
     accept_clients(listener, WATCHER_READABLE); /* Closing resets the connections in the queue. */
+    paused = NULL;
     watcher_free(listener->watcher);
     (void)close(listener->fd);
     mem_free(listener);

@@ -115,6 +115,18 @@ class SlowHttp(Crowd):
         self.check_limit(self.crowd(HEAD))
 
 
+@pytest.mark.long
+class FewFiles(Crowd):
+    hard_limit = 4308
+
+    @classmethod
+    def prepare_cluster(cls):
+        cls.gate = gate.Gate(cls.cluster, *cls.options, launcher=("prlimit", "--nofile=4500"))
+
+    def test_silent_clients_do_not_use_up_the_files(self):
+        self.check_limit(self.crowd(b""))
+
+
 class Terminals(Crowd):
     """Each terminal keeps its connection, unless a response ends it."""
 

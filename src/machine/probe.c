@@ -107,7 +107,9 @@ probe_terms(struct bytes code, struct buf *constants)
     for (struct cursor cursor = cursor_of(code); !cursor_done(&cursor);) {
         uint8_t operation = cursor_u8(&cursor);
         QO_ASSERT(!cursor.failed);
-        if (operation >= EXPRESSION_INTEGER && operation <= EXPRESSION_TEXT) {
+        const enum expression_family family = expression_family(operation);
+        if (operation == EXPRESSION_INTEGER || operation == EXPRESSION_NUMBER ||
+            operation == EXPRESSION_TEXT) {
             read_constant(operation, &cursor, constants != NULL ? constants : &unwanted);
         } else if (operation == EXPRESSION_ATTRIBUTE) {
             terms.reads[cursor_u8(&cursor)] = true;
@@ -121,9 +123,10 @@ probe_terms(struct bytes code, struct buf *constants)
         terms.has_id = terms.has_id || operation == EXPRESSION_ID;
         terms.has_actor = terms.has_actor || operation == EXPRESSION_ACTOR;
         terms.has_threshold = terms.has_threshold || operation == EXPRESSION_SUBTRACT ||
-                              expression_compares(operation) ||
-                              (operation >= EXPRESSION_MIN && operation <= EXPRESSION_ONE_OF);
-        terms.only_adds = terms.only_adds && operation <= EXPRESSION_SUBTRACT;
+                              family == FAMILY_COMPARISON || family == FAMILY_EXTREME ||
+                              family == FAMILY_MEMBERSHIP;
+        terms.only_adds =
+            terms.only_adds && (family == FAMILY_OPERAND || family == FAMILY_ADDITION);
     }
     buf_free(&unwanted);
     return terms;

@@ -58,7 +58,7 @@ truth_range(bool must_hold, bool may_hold)
 static struct range
 combine_ranges(enum expression_operation operation, struct range a, struct range b)
 {
-    switch ((int)operation) {
+    switch (operation) {
     case EXPRESSION_ADD:
         return (struct range){a.low + b.low, a.high + b.high, true};
     case EXPRESSION_SUBTRACT:
@@ -85,9 +85,26 @@ combine_ranges(enum expression_operation operation, struct range a, struct range
         return truth_range(a.low > 0 && b.low > 0, a.high > 0 && b.high > 0);
     case EXPRESSION_OR:
         return truth_range(a.low > 0 || b.low > 0, a.high > 0 || b.high > 0);
-    default:
-        return ANY_VALUE;
+    case EXPRESSION_UNEQUAL:
+    case EXPRESSION_MIN:
+    case EXPRESSION_MAX:
+    case EXPRESSION_IN:
+    case EXPRESSION_ONE_OF:
+    case EXPRESSION_NIL:
+    case EXPRESSION_FALSE:
+    case EXPRESSION_TRUE:
+    case EXPRESSION_INTEGER:
+    case EXPRESSION_NUMBER:
+    case EXPRESSION_TEXT:
+    case EXPRESSION_ATTRIBUTE:
+    case EXPRESSION_THERE:
+    case EXPRESSION_MISSING:
+    case EXPRESSION_NOW:
+    case EXPRESSION_ID:
+    case EXPRESSION_ACTOR:
+        break;
     }
+    return ANY_VALUE;
 }
 
 /* `ranges` has an item for each attribute. Empty code is true. */

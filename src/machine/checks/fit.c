@@ -318,7 +318,7 @@ is_same_condition(const struct fit *fit, struct bytes own, const struct machine 
     bool is_same = own.size == theirs.size;
     for (size_t at = 0; is_same && at < own.size; at = expression_skip(own, at)) {
         uint8_t operation = own.data[at];
-        if (operation < EXPRESSION_ATTRIBUTE || operation > EXPRESSION_MISSING) {
+        if (!expression_names_attribute(operation)) {
             is_same = memcmp(own.data + at, theirs.data + at, expression_skip(own, at) - at) == 0;
         } else {
             is_same = operation == theirs.data[at] &&

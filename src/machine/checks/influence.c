@@ -47,7 +47,7 @@ struct influence {
 static struct attribute_set
 combine_caps(enum expression_operation operation, struct attribute_set a, struct attribute_set b)
 {
-    switch ((int)operation) {
+    switch (operation) {
     case EXPRESSION_SUBTRACT:
     case EXPRESSION_DIVIDE:
     case EXPRESSION_LESS:
@@ -59,13 +59,33 @@ combine_caps(enum expression_operation operation, struct attribute_set a, struct
     case EXPRESSION_OR:
     case EXPRESSION_MIN:
         return set_without(a, set_without(a, b));
+    case EXPRESSION_ADD:
+    case EXPRESSION_MULTIPLY:
+    case EXPRESSION_MAX:
+    case EXPRESSION_SUM:
+    case EXPRESSION_SIZE:
+    case EXPRESSION_EQUAL:
+    case EXPRESSION_ONE_OF:
+    case EXPRESSION_AND:
+        return set_union(a, b);
     case EXPRESSION_NOT:
     case EXPRESSION_UNEQUAL:
     case EXPRESSION_IN:
-        return (struct attribute_set){{0, 0}};
-    default:
-        return set_union(a, b);
+    case EXPRESSION_NIL:
+    case EXPRESSION_FALSE:
+    case EXPRESSION_TRUE:
+    case EXPRESSION_INTEGER:
+    case EXPRESSION_NUMBER:
+    case EXPRESSION_TEXT:
+    case EXPRESSION_ATTRIBUTE:
+    case EXPRESSION_THERE:
+    case EXPRESSION_MISSING:
+    case EXPRESSION_NOW:
+    case EXPRESSION_ID:
+    case EXPRESSION_ACTOR:
+        break;
     }
+    return (struct attribute_set){{0, 0}};
 }
 
 /* Returns the attributes that a condition limits from above, as `sum(goods) <= 10` does. */

@@ -232,9 +232,8 @@ multiply_amounts(struct evaluation *evaluation, struct operand counts, struct op
     return result;
 }
 
-/* Runs `*`, `/`, min() or max(). */
 static struct operand
-run_arithmetic(struct evaluation *evaluation, uint8_t operation, struct operand a, struct operand b)
+run_multiply(struct evaluation *evaluation, struct operand a, struct operand b)
 {
     struct operand result = {.type = VALUE_INTEGER};
     if (a.type == VALUE_NIL || b.type == VALUE_NIL) {
@@ -244,27 +243,40 @@ run_arithmetic(struct evaluation *evaluation, uint8_t operation, struct operand 
         return a.text.data == NULL ? multiply_amounts(evaluation, a, b)
                                    : multiply_amounts(evaluation, b, a);
     }
-    if (operation == EXPRESSION_MULTIPLY) {
-        return __builtin_mul_overflow(a.integer, b.integer, &result.integer)
-                   ? fail_range(evaluation,
-                                (a.integer < 0) != (b.integer < 0) ? MACHINE_MIN : MACHINE_MAX,
-                                FLAW_OVERFLOW)
-                   : result;
-    }
-    if (operation != EXPRESSION_DIVIDE) {
-        return (a.integer < b.integer) == (operation == EXPRESSION_MIN) ? a : b;
+    return __builtin_mul_overflow(a.integer, b.integer, &result.integer)
+               ? fail_range(evaluation,
+                            (a.integer < 0) != (b.integer < 0) ? MACHINE_MIN : MACHINE_MAX,
+                            FLAW_OVERFLOW)
+               : result;
+}
+
+static struct operand
+run_divide(struct evaluation *evaluation, struct operand a, struct operand b)
+{
+    if (a.type == VALUE_NIL || b.type == VALUE_NIL) {
+        return a.type == VALUE_NIL ? a : b;
     }
     if (b.integer == 0 || (a.integer == INT64_MIN && b.integer == -1)) {
         return fail_range(evaluation, MACHINE_MAX,
                           b.integer == 0 ? FLAW_DIVISION_BY_ZERO : FLAW_OVERFLOW);
     }
-    result.integer = a.integer / b.integer;
-    return result;
+    return (struct operand){.type = VALUE_INTEGER, .integer = a.integer / b.integer};
+}
+
+/* Runs min() or max(). */
+static struct operand
+run_extreme(enum expression_operation operation, struct operand a, struct operand b)
+{
+    if (a.type == VALUE_NIL || b.type == VALUE_NIL) {
+        return a.type == VALUE_NIL ? a : b;
+    }
+    return (a.integer < b.integer) == (operation == EXPRESSION_MIN) ? a : b;
 }
 
 /* Runs sum() or size(). */
 static struct operand
-run_total(const struct evaluation *evaluation, uint8_t operation, struct operand of)
+run_total(const struct evaluation *evaluation, enum expression_operation operation,
+          struct operand of)
 {
     struct operand total = {.type = VALUE_INTEGER};
     if (of.type == VALUE_LIST) {
@@ -341,7 +353,8 @@ counts_are_within(struct bytes a, struct bytes b)
 }
 
 static struct operand
-run_comparison(struct evaluation *evaluation, uint8_t operation, struct operand a, struct operand b)
+run_comparison(struct evaluation *evaluation, enum expression_operation operation, struct operand a,
+               struct operand b)
 {
     if (a.type == VALUE_NIL || b.type == VALUE_NIL) {
         if (evaluation->absent.data == NULL) {
@@ -352,27 +365,20 @@ run_comparison(struct evaluation *evaluation, uint8_t operation, struct operand 
     if (operation == EXPRESSION_IN) {
         return boolean_operand(list_has_text(b.encoded, a.text));
     }
-    if (a.type == VALUE_MAP && operation > EXPRESSION_UNEQUAL) {
-        return boolean_operand(operation == EXPRESSION_LESS_OR_EQUAL
-                                   ? counts_are_within(a.encoded, b.encoded)
-                                   : counts_are_within(b.encoded, a.encoded));
+    QO_PRE(expression_compares(operation));
+    bool at_most = operation == EXPRESSION_LESS_OR_EQUAL;
+    bool at_least = operation == EXPRESSION_GREATER_OR_EQUAL;
+    if (a.type == VALUE_MAP && (at_most || at_least)) {
+        return boolean_operand(at_most ? counts_are_within(a.encoded, b.encoded)
+                                       : counts_are_within(b.encoded, a.encoded));
     }
     int order = compare_operands(&a, &b);
-    switch (operation) {
-    case EXPRESSION_EQUAL:
-        return boolean_operand(order == 0);
-    case EXPRESSION_UNEQUAL:
-        return boolean_operand(order != 0);
-    case EXPRESSION_LESS:
-        return boolean_operand(order < 0);
-    case EXPRESSION_LESS_OR_EQUAL:
-        return boolean_operand(order <= 0);
-    case EXPRESSION_GREATER:
-        return boolean_operand(order > 0);
-    default:
-        QO_ASSERT(operation == EXPRESSION_GREATER_OR_EQUAL);
-        return boolean_operand(order >= 0);
+    if (order == 0) {
+        return boolean_operand(operation == EXPRESSION_EQUAL || at_most || at_least);
     }
+    return boolean_operand(operation == EXPRESSION_UNEQUAL ||
+                           (order < 0 ? operation == EXPRESSION_LESS || at_most
+                                      : operation == EXPRESSION_GREATER || at_least));
 }
 
 /* -- Running the code ------------------------------------------------------------------------ */
@@ -383,56 +389,20 @@ is_true(struct operand operand)
     return operand.type == VALUE_BOOLEAN && operand.boolean;
 }
 
-/* Runs an operation that takes no operands from the stack, such as a constant or an attribute.
- * Returns false for all other operations. */
-static bool
-run_operand(const struct evaluation *evaluation, uint8_t operation, struct cursor *cursor,
-            struct stack *stack)
+static struct operand
+number_operand(uint64_t bits)
 {
-    uint64_t bits;
-    struct operand operand = {.type = VALUE_NIL};
-    switch (operation) {
-    case EXPRESSION_NIL:
-        break;
-    case EXPRESSION_FALSE:
-    case EXPRESSION_TRUE:
-        operand = boolean_operand(operation == EXPRESSION_TRUE);
-        break;
-    case EXPRESSION_INTEGER:
-        operand = (struct operand){.type = VALUE_INTEGER, .integer = (int64_t)cursor_le64(cursor)};
-        break;
-    case EXPRESSION_NUMBER:
-        bits = cursor_le64(cursor);
-        operand.type = VALUE_NUMBER;
-        memcpy(&operand.number, &bits, sizeof operand.number);
-        break;
-    case EXPRESSION_TEXT:
-        operand = text_operand(cursor_bytes16(cursor));
-        break;
-    case EXPRESSION_ATTRIBUTE:
-        operand = load_attribute(evaluation, cursor_u8(cursor));
-        break;
-    case EXPRESSION_THERE:
-        operand = boolean_operand(evaluation->values->of[cursor_u8(cursor)].type != VALUE_NIL);
-        break;
-    case EXPRESSION_MISSING:
-        operand = boolean_operand(evaluation->values->of[cursor_u8(cursor)].type == VALUE_NIL);
-        break;
-    case EXPRESSION_NOW:
-        operand = (struct operand){.type = VALUE_INTEGER, .integer = evaluation->command->now};
-        break;
-    case EXPRESSION_ID:
-        operand = text_operand(evaluation->command->id);
-        break;
-    case EXPRESSION_ACTOR:
-        operand = text_operand(evaluation->command->actor);
-        operand.text = operand.type == VALUE_NIL ? bytes_text("actor") : operand.text;
-        break;
-    default:
-        return false;
-    }
-    push(stack, operand);
-    return true;
+    struct operand operand = {.type = VALUE_NUMBER};
+    memcpy(&operand.number, &bits, sizeof operand.number);
+    return operand;
+}
+
+static struct operand
+load_actor(const struct evaluation *evaluation)
+{
+    struct operand operand = text_operand(evaluation->command->actor);
+    operand.text = operand.type == VALUE_NIL ? bytes_text("actor") : operand.text;
+    return operand;
 }
 
 /* Runs `x in [A, B]`. `constants` is the code of A and B. */
@@ -451,6 +421,69 @@ run_one_of(struct evaluation *evaluation, struct operand x, struct bytes constan
         found = run_comparison(evaluation, EXPRESSION_EQUAL, x, constant).boolean;
     }
     return boolean_operand(found);
+}
+
+/* Returns the result of one operation, whose argument is next in `cursor`. A single operand is in
+ * `b`. */
+static struct operand
+run_operation(struct evaluation *evaluation, enum expression_operation operation,
+              struct cursor *cursor, struct operand a, struct operand b)
+{
+    switch (operation) {
+    case EXPRESSION_NIL:
+        break;
+    case EXPRESSION_FALSE:
+    case EXPRESSION_TRUE:
+        return boolean_operand(operation == EXPRESSION_TRUE);
+    case EXPRESSION_INTEGER:
+        return (struct operand){.type = VALUE_INTEGER, .integer = (int64_t)cursor_le64(cursor)};
+    case EXPRESSION_NUMBER:
+        return number_operand(cursor_le64(cursor));
+    case EXPRESSION_TEXT:
+        return text_operand(cursor_bytes16(cursor));
+    case EXPRESSION_ATTRIBUTE:
+        return load_attribute(evaluation, cursor_u8(cursor));
+    case EXPRESSION_THERE:
+        return boolean_operand(evaluation->values->of[cursor_u8(cursor)].type != VALUE_NIL);
+    case EXPRESSION_MISSING:
+        return boolean_operand(evaluation->values->of[cursor_u8(cursor)].type == VALUE_NIL);
+    case EXPRESSION_NOW:
+        return (struct operand){.type = VALUE_INTEGER, .integer = evaluation->command->now};
+    case EXPRESSION_ID:
+        return text_operand(evaluation->command->id);
+    case EXPRESSION_ACTOR:
+        return load_actor(evaluation);
+    case EXPRESSION_ADD:
+    case EXPRESSION_SUBTRACT:
+        return sum_operands(evaluation, a, b, operation == EXPRESSION_SUBTRACT);
+    case EXPRESSION_EQUAL:
+    case EXPRESSION_UNEQUAL:
+    case EXPRESSION_LESS:
+    case EXPRESSION_LESS_OR_EQUAL:
+    case EXPRESSION_GREATER:
+    case EXPRESSION_GREATER_OR_EQUAL:
+    case EXPRESSION_IN:
+        return run_comparison(evaluation, operation, a, b);
+    case EXPRESSION_NOT:
+        return boolean_operand(!is_true(b));
+    case EXPRESSION_AND:
+        return boolean_operand(is_true(a) && is_true(b));
+    case EXPRESSION_OR:
+        return boolean_operand(is_true(a) || is_true(b));
+    case EXPRESSION_MULTIPLY:
+        return run_multiply(evaluation, a, b);
+    case EXPRESSION_DIVIDE:
+        return run_divide(evaluation, a, b);
+    case EXPRESSION_MIN:
+    case EXPRESSION_MAX:
+        return run_extreme(operation, a, b);
+    case EXPRESSION_ONE_OF:
+        return run_one_of(evaluation, b, cursor_bytes16(cursor));
+    case EXPRESSION_SUM:
+    case EXPRESSION_SIZE:
+        return run_total(evaluation, operation, b);
+    }
+    return (struct operand){.type = VALUE_NIL};
 }
 
 /* Returns false if the command's budget is used up. */
@@ -472,38 +505,20 @@ run_code(struct evaluation *evaluation, struct bytes code)
     struct cursor cursor = cursor_of(code);
     stack.count = 0;
     while (!cursor_done(&cursor)) {
-        uint8_t operation = cursor_u8(&cursor);
-        QO_ASSERT(!cursor.failed);
-        if (run_operand(evaluation, operation, &cursor, &stack)) {
-            continue;
+        const enum expression_operation operation = cursor_u8(&cursor);
+        const uint32_t operands = expression_operands(operation);
+        struct operand a = {.type = VALUE_NIL}, b = a;
+        if (operands > 0) {
+            b = pop(&stack);
+            if (!spend_budget(evaluation, b.encoded.size)) {
+                return fail_range(evaluation, MACHINE_MAX, FLAW_OVERFLOW);
+            }
         }
-        struct operand b = pop(&stack);
-        if (!spend_budget(evaluation, b.encoded.size)) {
-            return fail_range(evaluation, MACHINE_MAX, FLAW_OVERFLOW);
+        if (operands > 1) {
+            a = pop(&stack);
+            (void)spend_budget(evaluation, a.encoded.size);
         }
-        if (operation == EXPRESSION_NOT) {
-            push(&stack, boolean_operand(!is_true(b)));
-            continue;
-        }
-        if (operation >= EXPRESSION_ONE_OF) {
-            push(&stack, operation == EXPRESSION_ONE_OF
-                             ? run_one_of(evaluation, b, cursor_bytes16(&cursor))
-                             : run_total(evaluation, operation, b));
-            continue;
-        }
-        struct operand a = pop(&stack);
-        (void)spend_budget(evaluation, a.encoded.size);
-        if (operation == EXPRESSION_ADD || operation == EXPRESSION_SUBTRACT) {
-            push(&stack, sum_operands(evaluation, a, b, operation == EXPRESSION_SUBTRACT));
-        } else if (operation == EXPRESSION_AND) {
-            push(&stack, boolean_operand(is_true(a) && is_true(b)));
-        } else if (operation == EXPRESSION_OR) {
-            push(&stack, boolean_operand(is_true(a) || is_true(b)));
-        } else if (operation >= EXPRESSION_MULTIPLY && operation <= EXPRESSION_MAX) {
-            push(&stack, run_arithmetic(evaluation, operation, a, b));
-        } else {
-            push(&stack, run_comparison(evaluation, operation, a, b));
-        }
+        push(&stack, run_operation(evaluation, operation, &cursor, a, b));
     }
     QO_POST(stack.count == 1);
     return spend_budget(evaluation, code.size + stack.items[0].encoded.size)

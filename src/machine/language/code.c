@@ -40,7 +40,7 @@ code_type_alone(enum expression_operation operation)
         [EXPRESSION_NOW] = CODE_INTEGER,   [EXPRESSION_ID] = CODE_TEXT,
         [EXPRESSION_ACTOR] = CODE_TEXT,
     };
-    QO_PRE(operation <= EXPRESSION_ACTOR && operation != EXPRESSION_ATTRIBUTE);
+    QO_PRE(operation < sizeof types / sizeof types[0] && types[operation] != CODE_WRONG);
     return types[operation];
 }
 
@@ -59,7 +59,7 @@ is_map_of_integers(enum code_type type)
 static enum code_type
 type_of_arithmetic(enum expression_operation operation, enum code_type left, enum code_type right)
 {
-    bool is_sum = operation == EXPRESSION_ADD || operation == EXPRESSION_SUBTRACT;
+    bool is_sum = expression_family(operation) == FAMILY_ADDITION;
     if (left == CODE_INTEGER && right == CODE_INTEGER) {
         return CODE_INTEGER;
     }
@@ -92,28 +92,37 @@ can_test(enum expression_operation operation, enum code_type left, enum code_typ
     if (operation == EXPRESSION_ONE_OF) {
         return same && (left == CODE_TEXT || left == CODE_INTEGER);
     }
-    QO_PRE(operation >= EXPRESSION_NOT && operation <= EXPRESSION_OR);
+    QO_PRE(expression_family(operation) == FAMILY_LOGIC);
     return same && left == CODE_BOOLEAN;
 }
 
 bool
 code_is_test(enum expression_operation operation)
 {
-    return (operation >= EXPRESSION_EQUAL && operation <= EXPRESSION_OR) ||
-           operation == EXPRESSION_IN || operation == EXPRESSION_ONE_OF;
+    const enum expression_family family = expression_family(operation);
+    return family == FAMILY_COMPARISON || family == FAMILY_MEMBERSHIP || family == FAMILY_LOGIC;
 }
 
 enum code_type
 code_type_after(enum expression_operation operation, enum code_type left, enum code_type right)
 {
-    if (code_is_test(operation)) {
+    switch (expression_family(operation)) {
+    case FAMILY_ADDITION:
+    case FAMILY_PRODUCT:
+    case FAMILY_EXTREME:
+        return type_of_arithmetic(operation, left, right);
+    case FAMILY_TOTAL:
+        return is_map_of_integers(left) || (operation == EXPRESSION_SIZE && left == CODE_LIST)
+                   ? CODE_INTEGER
+                   : CODE_WRONG;
+    case FAMILY_COMPARISON:
+    case FAMILY_MEMBERSHIP:
+    case FAMILY_LOGIC:
         return can_test(operation, left, right) ? CODE_BOOLEAN : CODE_WRONG;
+    case FAMILY_OPERAND:
+        break;
     }
-    if (operation == EXPRESSION_SUM || operation == EXPRESSION_SIZE) {
-        bool fits = is_map_of_integers(left) || (operation == EXPRESSION_SIZE && left == CODE_LIST);
-        return fits ? CODE_INTEGER : CODE_WRONG;
-    }
-    return type_of_arithmetic(operation, left, right);
+    return CODE_WRONG;
 }
 
 /* -- Reading code ---------------------------------------------------------------------------- */
@@ -122,8 +131,17 @@ struct operation {
     enum expression_operation operation;
     uint16_t attribute; /* For EXPRESSION_ATTRIBUTE, _THERE and _MISSING. */
     struct bytes text;  /* For EXPRESSION_TEXT; for EXPRESSION_ONE_OF, the constants. */
-    int64_t integer;
+    int64_t integer;    /* For EXPRESSION_INTEGER; for EXPRESSION_NUMBER, its bits. */
 };
+
+/* Rejects infinity and NaN. Also rejects -0, so that zero has only one encoding. */
+static bool
+is_valid_number(uint64_t bits)
+{
+    double number;
+    memcpy(&number, &bits, sizeof number);
+    return number - number == 0 && bits != UINT64_C(1) << 63;
+}
 
 /* Reads the next operation. Returns false at the end of the code. If the operation is invalid, sets
  * `code->failed` and returns false. */
@@ -134,22 +152,26 @@ next_operation(const struct definition *definition, struct cursor *code, struct 
         return false;
     }
     uint8_t operation = cursor_u8(code);
+    if (expression_find(operation) == NULL) {
+        code->failed = true;
+        return false;
+    }
     *out = (struct operation){.operation = (enum expression_operation)operation};
-    if (operation == EXPRESSION_INTEGER) {
-        out->integer = (int64_t)cursor_le64(code);
-    } else if (operation == EXPRESSION_NUMBER) {
-        uint64_t bits = cursor_le64(code);
-        double number;
-        memcpy(&number, &bits, sizeof number);
-        /* Rejects infinity and NaN. Also rejects -0, so that zero has only one encoding. */
-        code->failed = code->failed || number - number != 0 || bits == UINT64_C(1) << 63;
-    } else if (operation == EXPRESSION_TEXT || operation == EXPRESSION_ONE_OF) {
-        out->text = cursor_bytes16(code);
-    } else if (operation >= EXPRESSION_ATTRIBUTE && operation <= EXPRESSION_MISSING) {
+    switch (expression_properties(out->operation)->argument) {
+    case ARGUMENT_NONE:
+        break;
+    case ARGUMENT_ATTRIBUTE:
         out->attribute = cursor_u8(code);
         code->failed = code->failed || out->attribute >= definition->attributes_count;
-    } else {
-        code->failed = operation < EXPRESSION_NIL || operation > EXPRESSION_SIZE;
+        break;
+    case ARGUMENT_LE64:
+        out->integer = (int64_t)cursor_le64(code);
+        code->failed = code->failed ||
+                       (operation == EXPRESSION_NUMBER && !is_valid_number((uint64_t)out->integer));
+        break;
+    case ARGUMENT_BYTES16:
+        out->text = cursor_bytes16(code);
+        break;
     }
     return !code->failed;
 }
@@ -176,7 +198,8 @@ type_of_constants(const struct definition *definition, struct bytes constants)
 static uint32_t
 traits_of(enum expression_operation operation, enum code_type left, const struct operation *before)
 {
-    uint32_t traits = operation > EXPRESSION_OR ? CODE_NEEDS_FORMAT_5 : 0;
+    const uint8_t format = expression_properties(operation)->format;
+    uint32_t traits = format == COMPILED_FORMAT_5 ? CODE_NEEDS_FORMAT_5 : 0;
     if (left == CODE_LIST) {
         return CODE_NEEDS_FORMAT_5 | (operation == EXPRESSION_ADD ? CODE_APPENDS : 0);
     }
@@ -324,7 +347,7 @@ code_reads(const struct definition *definition, struct bytes code)
     struct operation next;
     struct attribute_set reads = {{0, 0}};
     while (next_operation(definition, &cursor, &next)) {
-        if (next.operation >= EXPRESSION_ATTRIBUTE && next.operation <= EXPRESSION_MISSING) {
+        if (expression_names_attribute(next.operation)) {
             set_add(&reads, next.attribute);
         }
     }
@@ -359,7 +382,7 @@ code_copies(const struct definition *definition, struct bytes code)
         struct attribute_set copies = {{0, 0}};
         if (operation.operation == EXPRESSION_ATTRIBUTE) {
             set_add(&copies, operation.attribute);
-        } else if (operation.operation == EXPRESSION_MIN || operation.operation == EXPRESSION_MAX ||
+        } else if (expression_family(operation.operation) == FAMILY_EXTREME ||
                    (operation.operation == EXPRESSION_ADD && type != CODE_INTEGER)) {
             copies = set_union(stack[depth], stack[depth + 1]);
         } else if (operation.operation == EXPRESSION_SUBTRACT && type != CODE_INTEGER) {

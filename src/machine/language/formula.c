@@ -216,14 +216,22 @@ remedy_for_types(enum expression_operation operation, enum code_type left, enum 
         [EXPRESSION_IN] = "test a string against a list, or write constants, as in [DE, AT]",
         [EXPRESSION_SUM] = "use counts or amounts",
         [EXPRESSION_SIZE] = "use a list, counts or amounts"};
-    bool is_sum = operation == EXPRESSION_ADD || operation == EXPRESSION_SUBTRACT;
-    if (operation > EXPRESSION_OR) {
+    bool is_sum = expression_family(operation) == FAMILY_ADDITION;
+    switch (expression_family(operation)) {
+    case FAMILY_PRODUCT:
+    case FAMILY_EXTREME:
+    case FAMILY_TOTAL:
+    case FAMILY_MEMBERSHIP:
+        QO_ASSERT(operation < sizeof accepted / sizeof accepted[0]);
         return left == CODE_NUMBER || right == CODE_NUMBER
                    ? "use integers of a smaller unit, as in `cents * 19 / 100`"
                    : accepted[operation];
-    }
-    if (operation >= EXPRESSION_NOT) {
+    case FAMILY_OPERAND:
+    case FAMILY_LOGIC:
         return NULL;
+    case FAMILY_ADDITION:
+    case FAMILY_COMPARISON:
+        break;
     }
     if (left == CODE_AMOUNTS || right == CODE_AMOUNTS) {
         return "multiply counts by amounts, or use their total, as in `sum(prices)`";
@@ -242,6 +250,8 @@ report_wrong_types(struct writer *writer, const struct term *term, enum code_typ
                    enum code_type right)
 {
     enum expression_operation operation = term->operation;
+    enum expression_family family = expression_family(operation);
+    bool equality = operation == EXPRESSION_EQUAL || operation == EXPRESSION_UNEQUAL;
     const char *remedy = remedy_for_types(operation, left, right);
     if (remedy != NULL && term->right != NULL && (left != right || left == CODE_LIST)) {
         (void)TERM_ERROR(writer, term, "`%s` cannot combine %s with %s: %s", QUOTE(term->text),
@@ -249,19 +259,19 @@ report_wrong_types(struct writer *writer, const struct term *term, enum code_typ
     } else if (remedy != NULL) {
         (void)TERM_ERROR(writer, term, "`%s` does not work on %s: %s", QUOTE(term->text),
                          type_name(left), remedy);
-    } else if (operation >= EXPRESSION_NOT) {
+    } else if (family == FAMILY_LOGIC) {
         bool first = left != CODE_BOOLEAN;
         (void)TERM_ERROR(writer, first ? term->left : term->right,
                          "`%s` needs conditions, but this is %s", QUOTE(term->text),
                          type_name(first ? left : right));
-    } else if ((left == CODE_NUMBER || right == CODE_NUMBER) && operation <= EXPRESSION_SUBTRACT) {
+    } else if ((left == CODE_NUMBER || right == CODE_NUMBER) && family == FAMILY_ADDITION) {
         (void)TERM_ERROR(writer, term,
                          "decimal numbers cannot be added: use an integer of a smaller unit");
     } else if (left == CODE_NUMBER || right == CODE_NUMBER) {
         (void)TERM_ERROR(writer, term, "a number can only be compared with a number");
     } else if (left == right && (left == CODE_LIST || left == CODE_MAP)) {
         (void)TERM_ERROR(writer, term, "%s can only be compared with nil", type_name(left));
-    } else if (operation > EXPRESSION_UNEQUAL && left == right) {
+    } else if (family == FAMILY_COMPARISON && !equality && left == right) {
         (void)TERM_ERROR(writer, term, "`%s` compares numbers and times, but this is %s",
                          QUOTE(term->text), type_name(left));
     } else {

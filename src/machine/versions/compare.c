@@ -81,12 +81,18 @@ hash_code(struct side side, struct bytes code)
     for (struct cursor cursor = cursor_of(code); code.size > 0 && !cursor_done(&cursor);) {
         uint8_t operation = cursor_u8(&cursor);
         hash = mix(hash, operation);
-        if (operation == EXPRESSION_INTEGER || operation == EXPRESSION_NUMBER) {
-            hash = mix(hash, cursor_le64(&cursor));
-        } else if (operation == EXPRESSION_TEXT || operation == EXPRESSION_ONE_OF) {
-            hash = mix(hash, hash_xxh64(cursor_bytes16(&cursor)));
-        } else if (operation >= EXPRESSION_ATTRIBUTE && operation <= EXPRESSION_MISSING) {
+        switch (expression_properties(operation)->argument) {
+        case ARGUMENT_NONE:
+            break;
+        case ARGUMENT_ATTRIBUTE:
             hash = mix(hash, hash_attribute(side, cursor_u8(&cursor)));
+            break;
+        case ARGUMENT_LE64:
+            hash = mix(hash, cursor_le64(&cursor));
+            break;
+        case ARGUMENT_BYTES16:
+            hash = mix(hash, hash_xxh64(cursor_bytes16(&cursor)));
+            break;
         }
     }
     return hash;

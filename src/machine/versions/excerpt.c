@@ -102,7 +102,7 @@ old_code(struct excerpts *excerpts, struct bytes code)
     }
     uint8_t *old = memcpy(arena_alloc(&excerpts->arena, code.size), code.data, code.size);
     for (size_t at = 0; at < code.size; at = expression_skip(code, at)) {
-        if (old[at] >= EXPRESSION_ATTRIBUTE && old[at] <= EXPRESSION_MISSING) {
+        if (expression_names_attribute(old[at])) {
             old[at + 1] = (uint8_t)old_attribute(excerpts, old[at + 1]);
         }
     }

@@ -74,7 +74,7 @@ put_code(struct buf *out, const struct definition *definition, struct bytes code
         } else if (operation == EXPRESSION_TEXT) {
             struct bytes text = cursor_bytes16(&cursor);
             put_word(out, "%s\"%.*s\"", blank, BYTES_FORMAT(text));
-        } else if (operation >= EXPRESSION_ATTRIBUTE && operation <= EXPRESSION_MISSING) {
+        } else if (expression_names_attribute(operation)) {
             struct bytes name = definition->attributes[cursor_u8(&cursor)].name;
             put_word(out, "%s%s%.*s", blank, words[operation], BYTES_FORMAT(name));
         } else {

@@ -107,7 +107,7 @@ probe_terms(struct bytes code, struct buf *constants)
     for (struct cursor cursor = cursor_of(code); !cursor_done(&cursor);) {
         uint8_t operation = cursor_u8(&cursor);
         QO_ASSERT(!cursor.failed);
-        const enum expression_family family = expression_family(operation);
+        const enum expression_category category = expression_category(operation);
         if (operation == EXPRESSION_INTEGER || operation == EXPRESSION_NUMBER ||
             operation == EXPRESSION_TEXT) {
             read_constant(operation, &cursor, constants != NULL ? constants : &unwanted);
@@ -123,10 +123,10 @@ probe_terms(struct bytes code, struct buf *constants)
         terms.has_id = terms.has_id || operation == EXPRESSION_ID;
         terms.has_actor = terms.has_actor || operation == EXPRESSION_ACTOR;
         terms.has_threshold = terms.has_threshold || operation == EXPRESSION_SUBTRACT ||
-                              family == FAMILY_COMPARISON || family == FAMILY_EXTREME ||
-                              family == FAMILY_MEMBERSHIP;
+                              category == CATEGORY_COMPARISON || category == CATEGORY_EXTREME ||
+                              category == CATEGORY_MEMBERSHIP;
         terms.only_adds =
-            terms.only_adds && (family == FAMILY_OPERAND || family == FAMILY_ADDITION);
+            terms.only_adds && (category == CATEGORY_OPERAND || category == CATEGORY_ADDITION);
     }
     buf_free(&unwanted);
     return terms;

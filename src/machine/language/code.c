@@ -59,7 +59,7 @@ is_map_of_integers(enum code_type type)
 static enum code_type
 type_of_arithmetic(enum expression_operation operation, enum code_type left, enum code_type right)
 {
-    bool is_sum = expression_family(operation) == FAMILY_ADDITION;
+    bool is_sum = expression_category(operation) == CATEGORY_ADDITION;
     if (left == CODE_INTEGER && right == CODE_INTEGER) {
         return CODE_INTEGER;
     }
@@ -92,34 +92,34 @@ can_test(enum expression_operation operation, enum code_type left, enum code_typ
     if (operation == EXPRESSION_ONE_OF) {
         return same && (left == CODE_TEXT || left == CODE_INTEGER);
     }
-    QO_PRE(expression_family(operation) == FAMILY_LOGIC);
+    QO_PRE(expression_category(operation) == CATEGORY_LOGIC);
     return same && left == CODE_BOOLEAN;
 }
 
 bool
 code_is_test(enum expression_operation operation)
 {
-    const enum expression_family family = expression_family(operation);
-    return family == FAMILY_COMPARISON || family == FAMILY_MEMBERSHIP || family == FAMILY_LOGIC;
+    const enum expression_category category = expression_category(operation);
+    return category == CATEGORY_COMPARISON || category == CATEGORY_MEMBERSHIP || category == CATEGORY_LOGIC;
 }
 
 enum code_type
 code_type_after(enum expression_operation operation, enum code_type left, enum code_type right)
 {
-    switch (expression_family(operation)) {
-    case FAMILY_ADDITION:
-    case FAMILY_PRODUCT:
-    case FAMILY_EXTREME:
+    switch (expression_category(operation)) {
+    case CATEGORY_ADDITION:
+    case CATEGORY_PRODUCT:
+    case CATEGORY_EXTREME:
         return type_of_arithmetic(operation, left, right);
-    case FAMILY_TOTAL:
+    case CATEGORY_TOTAL:
         return is_map_of_integers(left) || (operation == EXPRESSION_SIZE && left == CODE_LIST)
                    ? CODE_INTEGER
                    : CODE_WRONG;
-    case FAMILY_COMPARISON:
-    case FAMILY_MEMBERSHIP:
-    case FAMILY_LOGIC:
+    case CATEGORY_COMPARISON:
+    case CATEGORY_MEMBERSHIP:
+    case CATEGORY_LOGIC:
         return can_test(operation, left, right) ? CODE_BOOLEAN : CODE_WRONG;
-    case FAMILY_OPERAND:
+    case CATEGORY_OPERAND:
         break;
     }
     return CODE_WRONG;
@@ -382,7 +382,7 @@ code_copies(const struct definition *definition, struct bytes code)
         struct attribute_set copies = {{0, 0}};
         if (operation.operation == EXPRESSION_ATTRIBUTE) {
             set_add(&copies, operation.attribute);
-        } else if (expression_family(operation.operation) == FAMILY_EXTREME ||
+        } else if (expression_category(operation.operation) == CATEGORY_EXTREME ||
                    (operation.operation == EXPRESSION_ADD && type != CODE_INTEGER)) {
             copies = set_union(stack[depth], stack[depth + 1]);
         } else if (operation.operation == EXPRESSION_SUBTRACT && type != CODE_INTEGER) {

@@ -41,15 +41,15 @@ enum {
 enum expression_argument { ARGUMENT_NONE, ARGUMENT_ATTRIBUTE, ARGUMENT_LE64, ARGUMENT_BYTES16 };
 
 /* A group of operations that most checks treat alike. */
-enum expression_family {
-    FAMILY_OPERAND, /* Pushes a value, and pops none. */
-    FAMILY_ADDITION,
-    FAMILY_PRODUCT,
-    FAMILY_EXTREME,
-    FAMILY_TOTAL,
-    FAMILY_COMPARISON,
-    FAMILY_MEMBERSHIP,
-    FAMILY_LOGIC,
+enum expression_category {
+    CATEGORY_OPERAND, /* Pushes a value, and pops none. */
+    CATEGORY_ADDITION,
+    CATEGORY_PRODUCT,
+    CATEGORY_EXTREME,
+    CATEGORY_TOTAL,
+    CATEGORY_COMPARISON,
+    CATEGORY_MEMBERSHIP,
+    CATEGORY_LOGIC,
 };
 
 /* All operations: the name, the stored number, and then the fields of struct expression_properties.
@@ -57,37 +57,37 @@ enum expression_family {
  * properties, or in a switch without `default`, so that the compiler reports a missing case. */
 /* clang-format off */
 #define EXPRESSION_MAP(X) \
-    X(EXPRESSION_NIL,               1, 0, ARGUMENT_NONE,      FAMILY_OPERAND,    2) \
-    X(EXPRESSION_FALSE,             2, 0, ARGUMENT_NONE,      FAMILY_OPERAND,    2) \
-    X(EXPRESSION_TRUE,              3, 0, ARGUMENT_NONE,      FAMILY_OPERAND,    2) \
-    X(EXPRESSION_INTEGER,           4, 0, ARGUMENT_LE64,      FAMILY_OPERAND,    2) \
-    X(EXPRESSION_NUMBER,            5, 0, ARGUMENT_LE64,      FAMILY_OPERAND,    2) \
-    X(EXPRESSION_TEXT,              6, 0, ARGUMENT_BYTES16,   FAMILY_OPERAND,    2) \
-    X(EXPRESSION_ATTRIBUTE,         7, 0, ARGUMENT_ATTRIBUTE, FAMILY_OPERAND,    2) \
-    X(EXPRESSION_THERE,             8, 0, ARGUMENT_ATTRIBUTE, FAMILY_OPERAND,    2) \
-    X(EXPRESSION_MISSING,           9, 0, ARGUMENT_ATTRIBUTE, FAMILY_OPERAND,    2) \
-    X(EXPRESSION_NOW,              10, 0, ARGUMENT_NONE,      FAMILY_OPERAND,    2) \
-    X(EXPRESSION_ID,               11, 0, ARGUMENT_NONE,      FAMILY_OPERAND,    2) \
-    X(EXPRESSION_ACTOR,            12, 0, ARGUMENT_NONE,      FAMILY_OPERAND,    2) \
-    X(EXPRESSION_ADD,              13, 2, ARGUMENT_NONE,      FAMILY_ADDITION,   2) \
-    X(EXPRESSION_SUBTRACT,         14, 2, ARGUMENT_NONE,      FAMILY_ADDITION,   2) \
-    X(EXPRESSION_EQUAL,            15, 2, ARGUMENT_NONE,      FAMILY_COMPARISON, 2) \
-    X(EXPRESSION_UNEQUAL,          16, 2, ARGUMENT_NONE,      FAMILY_COMPARISON, 2) \
-    X(EXPRESSION_LESS,             17, 2, ARGUMENT_NONE,      FAMILY_COMPARISON, 2) \
-    X(EXPRESSION_LESS_OR_EQUAL,    18, 2, ARGUMENT_NONE,      FAMILY_COMPARISON, 2) \
-    X(EXPRESSION_GREATER,          19, 2, ARGUMENT_NONE,      FAMILY_COMPARISON, 2) \
-    X(EXPRESSION_GREATER_OR_EQUAL, 20, 2, ARGUMENT_NONE,      FAMILY_COMPARISON, 2) \
-    X(EXPRESSION_NOT,              21, 1, ARGUMENT_NONE,      FAMILY_LOGIC,      2) \
-    X(EXPRESSION_AND,              22, 2, ARGUMENT_NONE,      FAMILY_LOGIC,      2) \
-    X(EXPRESSION_OR,               23, 2, ARGUMENT_NONE,      FAMILY_LOGIC,      2) \
-    X(EXPRESSION_MULTIPLY,         24, 2, ARGUMENT_NONE,      FAMILY_PRODUCT,    5) \
-    X(EXPRESSION_DIVIDE,           25, 2, ARGUMENT_NONE,      FAMILY_PRODUCT,    5) \
-    X(EXPRESSION_MIN,              26, 2, ARGUMENT_NONE,      FAMILY_EXTREME,    5) \
-    X(EXPRESSION_MAX,              27, 2, ARGUMENT_NONE,      FAMILY_EXTREME,    5) \
-    X(EXPRESSION_IN,               28, 2, ARGUMENT_NONE,      FAMILY_MEMBERSHIP, 5) \
-    X(EXPRESSION_ONE_OF,           29, 1, ARGUMENT_BYTES16,   FAMILY_MEMBERSHIP, 5) \
-    X(EXPRESSION_SUM,              30, 1, ARGUMENT_NONE,      FAMILY_TOTAL,      5) \
-    X(EXPRESSION_SIZE,             31, 1, ARGUMENT_NONE,      FAMILY_TOTAL,      5)
+    X(EXPRESSION_NIL,               1, 0, ARGUMENT_NONE,      CATEGORY_OPERAND,    2) \
+    X(EXPRESSION_FALSE,             2, 0, ARGUMENT_NONE,      CATEGORY_OPERAND,    2) \
+    X(EXPRESSION_TRUE,              3, 0, ARGUMENT_NONE,      CATEGORY_OPERAND,    2) \
+    X(EXPRESSION_INTEGER,           4, 0, ARGUMENT_LE64,      CATEGORY_OPERAND,    2) \
+    X(EXPRESSION_NUMBER,            5, 0, ARGUMENT_LE64,      CATEGORY_OPERAND,    2) \
+    X(EXPRESSION_TEXT,              6, 0, ARGUMENT_BYTES16,   CATEGORY_OPERAND,    2) \
+    X(EXPRESSION_ATTRIBUTE,         7, 0, ARGUMENT_ATTRIBUTE, CATEGORY_OPERAND,    2) \
+    X(EXPRESSION_THERE,             8, 0, ARGUMENT_ATTRIBUTE, CATEGORY_OPERAND,    2) \
+    X(EXPRESSION_MISSING,           9, 0, ARGUMENT_ATTRIBUTE, CATEGORY_OPERAND,    2) \
+    X(EXPRESSION_NOW,              10, 0, ARGUMENT_NONE,      CATEGORY_OPERAND,    2) \
+    X(EXPRESSION_ID,               11, 0, ARGUMENT_NONE,      CATEGORY_OPERAND,    2) \
+    X(EXPRESSION_ACTOR,            12, 0, ARGUMENT_NONE,      CATEGORY_OPERAND,    2) \
+    X(EXPRESSION_ADD,              13, 2, ARGUMENT_NONE,      CATEGORY_ADDITION,   2) \
+    X(EXPRESSION_SUBTRACT,         14, 2, ARGUMENT_NONE,      CATEGORY_ADDITION,   2) \
+    X(EXPRESSION_EQUAL,            15, 2, ARGUMENT_NONE,      CATEGORY_COMPARISON, 2) \
+    X(EXPRESSION_UNEQUAL,          16, 2, ARGUMENT_NONE,      CATEGORY_COMPARISON, 2) \
+    X(EXPRESSION_LESS,             17, 2, ARGUMENT_NONE,      CATEGORY_COMPARISON, 2) \
+    X(EXPRESSION_LESS_OR_EQUAL,    18, 2, ARGUMENT_NONE,      CATEGORY_COMPARISON, 2) \
+    X(EXPRESSION_GREATER,          19, 2, ARGUMENT_NONE,      CATEGORY_COMPARISON, 2) \
+    X(EXPRESSION_GREATER_OR_EQUAL, 20, 2, ARGUMENT_NONE,      CATEGORY_COMPARISON, 2) \
+    X(EXPRESSION_NOT,              21, 1, ARGUMENT_NONE,      CATEGORY_LOGIC,      2) \
+    X(EXPRESSION_AND,              22, 2, ARGUMENT_NONE,      CATEGORY_LOGIC,      2) \
+    X(EXPRESSION_OR,               23, 2, ARGUMENT_NONE,      CATEGORY_LOGIC,      2) \
+    X(EXPRESSION_MULTIPLY,         24, 2, ARGUMENT_NONE,      CATEGORY_PRODUCT,    5) \
+    X(EXPRESSION_DIVIDE,           25, 2, ARGUMENT_NONE,      CATEGORY_PRODUCT,    5) \
+    X(EXPRESSION_MIN,              26, 2, ARGUMENT_NONE,      CATEGORY_EXTREME,    5) \
+    X(EXPRESSION_MAX,              27, 2, ARGUMENT_NONE,      CATEGORY_EXTREME,    5) \
+    X(EXPRESSION_IN,               28, 2, ARGUMENT_NONE,      CATEGORY_MEMBERSHIP, 5) \
+    X(EXPRESSION_ONE_OF,           29, 1, ARGUMENT_BYTES16,   CATEGORY_MEMBERSHIP, 5) \
+    X(EXPRESSION_SUM,              30, 1, ARGUMENT_NONE,      CATEGORY_TOTAL,      5) \
+    X(EXPRESSION_SIZE,             31, 1, ARGUMENT_NONE,      CATEGORY_TOTAL,      5)
 /* clang-format on */
 
 enum expression_operation {
@@ -99,7 +99,7 @@ enum expression_operation {
 struct expression_properties {
     uint8_t operands; /* The number of values that the operation pops from the stack. */
     enum expression_argument argument;
-    enum expression_family family;
+    enum expression_category category;
     uint8_t format; /* The first compiled format that has the operation (definition.h). */
 };
 
@@ -130,16 +130,16 @@ expression_operands(enum expression_operation operation)
     return expression_properties(operation)->operands;
 }
 
-static inline enum expression_family
-expression_family(enum expression_operation operation)
+static inline enum expression_category
+expression_category(enum expression_operation operation)
 {
-    return expression_properties(operation)->family;
+    return expression_properties(operation)->category;
 }
 
 static inline bool
 expression_compares(enum expression_operation operation)
 {
-    return expression_family(operation) == FAMILY_COMPARISON;
+    return expression_category(operation) == CATEGORY_COMPARISON;
 }
 
 /* Whether the index of an attribute follows the operation. */

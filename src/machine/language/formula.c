@@ -216,21 +216,21 @@ remedy_for_types(enum expression_operation operation, enum code_type left, enum 
         [EXPRESSION_IN] = "test a string against a list, or write constants, as in [DE, AT]",
         [EXPRESSION_SUM] = "use counts or amounts",
         [EXPRESSION_SIZE] = "use a list, counts or amounts"};
-    bool is_sum = expression_family(operation) == FAMILY_ADDITION;
-    switch (expression_family(operation)) {
-    case FAMILY_PRODUCT:
-    case FAMILY_EXTREME:
-    case FAMILY_TOTAL:
-    case FAMILY_MEMBERSHIP:
+    bool is_sum = expression_category(operation) == CATEGORY_ADDITION;
+    switch (expression_category(operation)) {
+    case CATEGORY_PRODUCT:
+    case CATEGORY_EXTREME:
+    case CATEGORY_TOTAL:
+    case CATEGORY_MEMBERSHIP:
         QO_ASSERT(operation < sizeof accepted / sizeof accepted[0]);
         return left == CODE_NUMBER || right == CODE_NUMBER
                    ? "use integers of a smaller unit, as in `cents * 19 / 100`"
                    : accepted[operation];
-    case FAMILY_OPERAND:
-    case FAMILY_LOGIC:
+    case CATEGORY_OPERAND:
+    case CATEGORY_LOGIC:
         return NULL;
-    case FAMILY_ADDITION:
-    case FAMILY_COMPARISON:
+    case CATEGORY_ADDITION:
+    case CATEGORY_COMPARISON:
         break;
     }
     if (left == CODE_AMOUNTS || right == CODE_AMOUNTS) {
@@ -250,7 +250,7 @@ report_wrong_types(struct writer *writer, const struct term *term, enum code_typ
                    enum code_type right)
 {
     enum expression_operation operation = term->operation;
-    enum expression_family family = expression_family(operation);
+    enum expression_category category = expression_category(operation);
     bool equality = operation == EXPRESSION_EQUAL || operation == EXPRESSION_UNEQUAL;
     const char *remedy = remedy_for_types(operation, left, right);
     if (remedy != NULL && term->right != NULL && (left != right || left == CODE_LIST)) {
@@ -259,19 +259,19 @@ report_wrong_types(struct writer *writer, const struct term *term, enum code_typ
     } else if (remedy != NULL) {
         (void)TERM_ERROR(writer, term, "`%s` does not work on %s: %s", QUOTE(term->text),
                          type_name(left), remedy);
-    } else if (family == FAMILY_LOGIC) {
+    } else if (category == CATEGORY_LOGIC) {
         bool first = left != CODE_BOOLEAN;
         (void)TERM_ERROR(writer, first ? term->left : term->right,
                          "`%s` needs conditions, but this is %s", QUOTE(term->text),
                          type_name(first ? left : right));
-    } else if ((left == CODE_NUMBER || right == CODE_NUMBER) && family == FAMILY_ADDITION) {
+    } else if ((left == CODE_NUMBER || right == CODE_NUMBER) && category == CATEGORY_ADDITION) {
         (void)TERM_ERROR(writer, term,
                          "decimal numbers cannot be added: use an integer of a smaller unit");
     } else if (left == CODE_NUMBER || right == CODE_NUMBER) {
         (void)TERM_ERROR(writer, term, "a number can only be compared with a number");
     } else if (left == right && (left == CODE_LIST || left == CODE_MAP)) {
         (void)TERM_ERROR(writer, term, "%s can only be compared with nil", type_name(left));
-    } else if (family == FAMILY_COMPARISON && !equality && left == right) {
+    } else if (category == CATEGORY_COMPARISON && !equality && left == right) {
         (void)TERM_ERROR(writer, term, "`%s` compares numbers and times, but this is %s",
                          QUOTE(term->text), type_name(left));
     } else {

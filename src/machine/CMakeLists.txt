@@ -5,13 +5,13 @@ qo_module(machine
         checks/held.c checks/influence.c checks/links.c
         checks/reach.c checks/warn.c checks/warn_others.c checks/warn_rules.c checks/warn_senders.c
         checks/warn_values.c
-        decide/amend.c decide/counts.c decide/decide.c decide/decide_rules.c decide/effects.c
+        decide/amend.c decide/calendar.c decide/counts.c decide/decide.c decide/decide_rules.c decide/effects.c
         decide/empty.c decide/evaluate.c decide/lists.c decide/match.c
         decide/names.c decide/owners.c decide/result.c decide/roles.c decide/uses.c
         decide/value.c versions/translate.c
         language/additions.c language/code.c language/decode.c language/decode_rule.c language/definition.c
         language/diagram.c language/encode.c language/findings.c language/finish.c
-        language/formula.c language/quantity.c language/read.c language/read_attribute.c
+        language/formula.c language/months.c language/quantity.c language/read.c language/read_attribute.c
         language/read_event.c language/read_owners.c language/read_resources.c language/read_rule.c language/read_state.c
         language/read_values.c language/scalars.c language/term.c language/tree.c language/words.c language/read_migrate.c
             versions/aliases.c versions/assured.c versions/compare.c versions/holder.c versions/link.c versions/migrate.c

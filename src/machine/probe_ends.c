@@ -88,6 +88,7 @@ combine_ranges(enum expression_operation operation, struct range a, struct range
     case EXPRESSION_UNEQUAL:
     case EXPRESSION_MIN:
     case EXPRESSION_MAX:
+    case EXPRESSION_ADD_MONTHS:
     case EXPRESSION_IN:
     case EXPRESSION_ONE_OF:
     case EXPRESSION_NIL:

@@ -62,6 +62,7 @@ combine_caps(enum expression_operation operation, struct attribute_set a, struct
     case EXPRESSION_ADD:
     case EXPRESSION_MULTIPLY:
     case EXPRESSION_MAX:
+    case EXPRESSION_ADD_MONTHS:
     case EXPRESSION_SUM:
     case EXPRESSION_SIZE:
     case EXPRESSION_EQUAL:

@@ -8,6 +8,7 @@
 
 #include <math.h>
 
+#include "calendar.h"
 #include "counts.h"
 #include "language/code.h"
 #include "lists.h"
@@ -273,6 +274,19 @@ run_extreme(enum expression_operation operation, struct operand a, struct operan
     return (a.integer < b.integer) == (operation == EXPRESSION_MIN) ? a : b;
 }
 
+static struct operand
+run_add_months(struct evaluation *evaluation, struct operand time, struct operand months)
+{
+    struct operand result = {.type = VALUE_INTEGER};
+    if (time.type == VALUE_NIL || months.type == VALUE_NIL) {
+        return time.type == VALUE_NIL ? time : months;
+    }
+    return calendar_add_months(time.integer, months.integer, &result.integer)
+               ? result
+               : fail_range(evaluation, months.integer < 0 ? MACHINE_MIN : MACHINE_MAX,
+                            FLAW_OVERFLOW);
+}
+
 /* Runs sum() or size(). */
 static struct operand
 run_total(const struct evaluation *evaluation, enum expression_operation operation,
@@ -482,6 +496,8 @@ run_operation(struct evaluation *evaluation, enum expression_operation operation
     case EXPRESSION_SUM:
     case EXPRESSION_SIZE:
         return run_total(evaluation, operation, b);
+    case EXPRESSION_ADD_MONTHS:
+        return run_add_months(evaluation, a, b);
     }
     return (struct operand){.type = VALUE_NIL};
 }

@@ -1,5 +1,5 @@
 /* Encodes and decodes additions, the optional fields at the end of a compiled definition of format
- * 4 to 8 (definition.h). Each addition begins with a tag of one byte. The additions are sorted by
+ * 4 to 9 (definition.h). Each addition begins with a tag of one byte. The additions are sorted by
  * tag. Thread: any; pure. */
 #include "code.h"
 #include "decode.h"

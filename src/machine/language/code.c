@@ -110,6 +110,7 @@ code_type_after(enum expression_operation operation, enum code_type left, enum c
     case CATEGORY_ADDITION:
     case CATEGORY_PRODUCT:
     case CATEGORY_EXTREME:
+    case CATEGORY_CALENDAR:
         return type_of_arithmetic(operation, left, right);
     case CATEGORY_TOTAL:
         return is_map_of_integers(left) || (operation == EXPRESSION_SIZE && left == CODE_LIST)
@@ -199,7 +200,8 @@ static uint32_t
 traits_of(enum expression_operation operation, enum code_type left, const struct operation *before)
 {
     const uint8_t format = expression_properties(operation)->format;
-    uint32_t traits = format == COMPILED_FORMAT_5 ? CODE_NEEDS_FORMAT_5 : 0;
+    uint32_t traits = (format == COMPILED_FORMAT_5 ? CODE_NEEDS_FORMAT_5 : 0) |
+                      (format == COMPILED_FORMAT_9 ? CODE_NEEDS_FORMAT_9 : 0);
     if (left == CODE_LIST) {
         return CODE_NEEDS_FORMAT_5 | (operation == EXPRESSION_ADD ? CODE_APPENDS : 0);
     }

@@ -9,6 +9,7 @@
  *   + -                 two integers (times are integers), two counts, or a list and a string
  *   *                   two integers, or counts and amounts in either sequence
  *   /, min, max         two integers; the divisor is not the constant 0
+ *   add_months          two integers; only the compiler tells the time from the months
  *   = !=                two numbers (integer or binary64), strings, booleans, counts or amounts
  *   < >                 two numbers (integer or binary64)
  *   <= >=               two numbers, or two counts
@@ -76,6 +77,7 @@ enum code_trait {
     CODE_MULTIPLIES_AMOUNTS = 4,
     CODE_APPENDS = 8,
     CODE_NEEDS_FORMAT_5 = 16,
+    CODE_NEEDS_FORMAT_9 = 32,
 };
 /* Whether the expression has the trait. Empty code has none. */
 bool code_has_trait(const struct definition *definition, struct bytes code, enum code_trait trait);

@@ -167,17 +167,17 @@ definition_uses_format_3(const struct definition *definition)
 }
 
 static bool
-expressions_use_format_5(const struct definition *definition)
+rules_have_trait(const struct definition *definition, enum code_trait trait)
 {
     bool uses = false;
     for (uint16_t i = 0; i < definition->rules_count; i++) {
-        uses = uses || code_has_trait(definition, definition->rules[i].when, CODE_NEEDS_FORMAT_5);
+        uses = uses || code_has_trait(definition, definition->rules[i].when, trait);
     }
     for (uint32_t i = 0; i < definition->sets_count; i++) {
-        uses = uses || code_has_trait(definition, definition->sets[i].value, CODE_NEEDS_FORMAT_5);
+        uses = uses || code_has_trait(definition, definition->sets[i].value, trait);
     }
     for (uint32_t i = 0; i < definition->withs_count; i++) {
-        uses = uses || code_has_trait(definition, definition->withs[i].value, CODE_NEEDS_FORMAT_5);
+        uses = uses || code_has_trait(definition, definition->withs[i].value, trait);
     }
     return uses;
 }
@@ -194,7 +194,7 @@ definition_uses_format_5(const struct definition *definition)
     for (uint16_t i = 0; i < definition->states_count; i++) {
         uses = uses || definition->states[i].lists_timeouts;
     }
-    return uses || expressions_use_format_5(definition);
+    return uses || rules_have_trait(definition, CODE_NEEDS_FORMAT_5);
 }
 
 bool
@@ -206,6 +206,18 @@ definition_uses_format_6(const struct definition *definition)
     }
     for (uint32_t i = 0; i < definition->supplies_count; i++) {
         uses = uses || definition->supplies[i].how != MACHINE_SUPPLIES;
+    }
+    return uses;
+}
+
+bool
+definition_uses_format_9(const struct definition *definition)
+{
+    const struct definition_migration *migration = definition->migration;
+    bool uses = rules_have_trait(definition, CODE_NEEDS_FORMAT_9);
+    for (uint16_t i = 0; migration != NULL && i < definition->attributes_count; i++) {
+        uses = uses || code_has_trait(definition, migration->defaults[i], CODE_NEEDS_FORMAT_9) ||
+               code_has_trait(definition, migration->sets[i], CODE_NEEDS_FORMAT_9);
     }
     return uses;
 }

@@ -80,6 +80,9 @@
  *   addition  = … | 8:u8 enums:set renames*, one for each
  *   renames   = count:le16 (old:bytes8 new:bytes8)*, sorted
  *
+ * Format 9 has the layout of format 8. A definition has format 9 if an expression uses
+ * add_months(), also under `migrate`.
+ *
  * Thread: any. Memory: the definition owns its arrays; strings point into the source or the
  * compiled form.
  */
@@ -103,6 +106,7 @@ enum {
     COMPILED_FORMAT_6 = 6,       /* Needs LEVEL_7. */
     COMPILED_FORMAT_7 = 7,       /* Needs LEVEL_8. */
     COMPILED_FORMAT_8 = 8,       /* Needs LEVEL_9. */
+    COMPILED_FORMAT_9 = 9,       /* Needs LEVEL_12. */
     COMPILED_SUPPLY_SHIFT = 6,   /* The position of enum machine_supply in the byte of a kind. */
     COMPILED_HEADER_SIZE = 9,    /* Bytes before the content. */
     VERSION_MAX_BITS = 31,
@@ -399,6 +403,9 @@ bool definition_uses_format_6(const struct definition *definition);
 
 /* Whether the definition has `values` under `migrate`. */
 bool definition_uses_format_8(const struct definition *definition);
+
+/* Whether an expression uses add_months(). */
+bool definition_uses_format_9(const struct definition *definition);
 
 /* The kinds that the rule lists under the keyword, one bit for each. */
 uint32_t definition_supplied_kinds(const struct definition *definition,

@@ -47,6 +47,7 @@ enum expression_category {
     CATEGORY_PRODUCT,
     CATEGORY_EXTREME,
     CATEGORY_TOTAL,
+    CATEGORY_CALENDAR,
     CATEGORY_COMPARISON,
     CATEGORY_MEMBERSHIP,
     CATEGORY_LOGIC,
@@ -87,7 +88,8 @@ enum expression_category {
     X(EXPRESSION_IN,               28, 2, ARGUMENT_NONE,      CATEGORY_MEMBERSHIP, 5) \
     X(EXPRESSION_ONE_OF,           29, 1, ARGUMENT_BYTES16,   CATEGORY_MEMBERSHIP, 5) \
     X(EXPRESSION_SUM,              30, 1, ARGUMENT_NONE,      CATEGORY_TOTAL,      5) \
-    X(EXPRESSION_SIZE,             31, 1, ARGUMENT_NONE,      CATEGORY_TOTAL,      5)
+    X(EXPRESSION_SIZE,             31, 1, ARGUMENT_NONE,      CATEGORY_TOTAL,      5) \
+    X(EXPRESSION_ADD_MONTHS,       32, 2, ARGUMENT_NONE,      CATEGORY_CALENDAR,   9)
 /* clang-format on */
 
 enum expression_operation {

@@ -5,6 +5,7 @@
 
 #include "code.h"
 #include "common/nearest.h"
+#include "months.h"
 #include "read.h"
 #include "term.h"
 
@@ -215,17 +216,20 @@ remedy_for_types(enum expression_operation operation, enum code_type left, enum 
         [EXPRESSION_MAX] = "use two integers or two times",
         [EXPRESSION_IN] = "test a string against a list, or write constants, as in [DE, AT]",
         [EXPRESSION_SUM] = "use counts or amounts",
-        [EXPRESSION_SIZE] = "use a list, counts or amounts"};
+        [EXPRESSION_SIZE] = "use a list, counts or amounts",
+        [EXPRESSION_ADD_MONTHS] = "use a time and a whole number of months"};
     bool is_sum = expression_category(operation) == CATEGORY_ADDITION;
+    QO_PRE(operation < sizeof accepted / sizeof accepted[0]);
     switch (expression_category(operation)) {
     case CATEGORY_PRODUCT:
     case CATEGORY_EXTREME:
     case CATEGORY_TOTAL:
     case CATEGORY_MEMBERSHIP:
-        QO_ASSERT(operation < sizeof accepted / sizeof accepted[0]);
         return left == CODE_NUMBER || right == CODE_NUMBER
                    ? "use integers of a smaller unit, as in `cents * 19 / 100`"
                    : accepted[operation];
+    case CATEGORY_CALENDAR:
+        return accepted[operation];
     case CATEGORY_OPERAND:
     case CATEGORY_LOGIC:
         return NULL;
@@ -367,6 +371,9 @@ write_operation(struct writer *writer, const struct term *term)
         if (type != CODE_WRONG && right != NULL) {
             warn_of_unit(writer, left, right);
             warn_of_unit(writer, right, left);
+        }
+        if (type != CODE_WRONG && term->operation == EXPRESSION_ADD_MONTHS && !writer->failed) {
+            writer->failed = !months_check_call(writer->draft, term);
         }
         if (type != CODE_WRONG) {
             return type;

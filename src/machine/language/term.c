@@ -280,15 +280,16 @@ read_call(struct parser *parser)
     } functions[] = {{"sum", "sum(goods)", EXPRESSION_SUM},
                      {"size", "size(payments)", EXPRESSION_SIZE},
                      {"min", "min(fee, 500)", EXPRESSION_MIN},
-                     {"max", "max(fee, 0)", EXPRESSION_MAX}};
+                     {"max", "max(fee, 0)", EXPRESSION_MAX},
+                     {"add_months", "add_months(started_at, 1)", EXPRESSION_ADD_MONTHS}};
     size_t found = 0, count = sizeof functions / sizeof functions[0];
     while (found < count && !is_at(parser, functions[found].name)) {
         found++;
     }
     if (found == count) {
         LEXEME_ERROR(parser,
-                     "unknown function `%s`: use sum, size, min or max, or write an operator "
-                     "before the bracket",
+                     "unknown function `%s`: use sum, size, min, max or add_months, or write an "
+                     "operator before the bracket",
                      QUOTE(parser->lexeme));
         return NULL;
     }

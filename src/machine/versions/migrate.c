@@ -422,7 +422,7 @@ list_versions(struct way *way, const struct machine *from, const struct machine 
     for (uint32_t i = way->count; i > 0; i--, to = to->before) {
         way->versions[i - 1] = to;
         way->has_earlier_names = way->has_earlier_names || to->has_earlier_names;
-        way->renames_values = way->renames_values || to->compiled[0] >= COMPILED_FORMAT_8;
+        way->renames_values = way->renames_values || definition_uses_format_8(&to->definition);
     }
     QO_PRE(to == from);
 }

@@ -141,5 +141,6 @@
 
 /* A new index is filled from the lists of its machine, and not from the events of all machines. */
 #define FEATURE_INDEX_FROM_LISTS LEVEL_12
+#define FEATURE_ADD_MONTHS LEVEL_12 /* Definitions with `add_months`. */
 
 #endif

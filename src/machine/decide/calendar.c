@@ -25,9 +25,11 @@ divide_down(int64_t dividend, int64_t divisor)
 static int64_t
 first_day_of_month(int64_t month)
 {
-    static const int64_t days_since_march[] = {0, 31, 61, 92, 122, 153, 184, 214, 245, 275, 306, 337};
+    static const int64_t days_since_march[] = {0,   31,  61,  92,  122, 153,
+                                               184, 214, 245, 275, 306, 337};
     const int64_t year = divide_down(month, 12);
-    const int64_t leap_days = divide_down(year, 4) - divide_down(year, 100) + divide_down(year, 400);
+    const int64_t leap_days =
+        divide_down(year, 4) - divide_down(year, 100) + divide_down(year, 400);
     return year * 365 + leap_days + days_since_march[month - year * 12] - DAYS_BEFORE_1970;
 }
 

@@ -100,7 +100,8 @@ bool
 code_is_test(enum expression_operation operation)
 {
     const enum expression_category category = expression_category(operation);
-    return category == CATEGORY_COMPARISON || category == CATEGORY_MEMBERSHIP || category == CATEGORY_LOGIC;
+    return category == CATEGORY_COMPARISON || category == CATEGORY_MEMBERSHIP ||
+           category == CATEGORY_LOGIC;
 }
 
 enum code_type

@@ -67,8 +67,7 @@ months_check_call(struct draft *draft, const struct term *call)
     const struct dimension time = dimension_of_term(draft, call->left);
     const struct dimension months = dimension_of_term(draft, call->right);
     if (time.times <= 0 || !time.has_unit) {
-        return DRAFT_ERROR(draft, &call->left->place,
-                           "`add_months` needs a time first: %s",
+        return DRAFT_ERROR(draft, &call->left->place, "`add_months` needs a time first: %s",
                            months.times > 0 ? "swap the two values"
                                             : "use `now` or an attribute of type timestamp");
     }

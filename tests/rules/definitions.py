@@ -112,7 +112,9 @@ class Maker:
         one, other = self.term(draft, kind), self.term(draft, "integer")
         choices = [f"{pick(['min', 'max'])}({self.sum(draft, kind)}, {one})"]
         if kind == "timestamp":
-            return pick([*choices, f"{one} + {other} * 1s"])
+            time = pick([*map(spoken, draft.of_type("timestamp")), "now"])
+            months = pick([*map(spoken, draft.of_type("integer")), "0", "1", "-13"])
+            return pick([*choices, f"{one} + {other} * 1s", f"add_months({time}, {months})"])
         choices += [f"{one} * {other} - 1", f"7 - {one} * 5 / {pick(['2', '-3', '-1'])}"]
         choices += [f"({one} + 1) / {other}"] if other != "0" else []
         choices += [f"sum({one})" for one in [*counts, *amounts, product] if one]

@@ -1,5 +1,7 @@
 """Parses and evaluates expressions. Written from the documentation of the language only."""
 
+import calendar
+import datetime
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass
@@ -8,7 +10,7 @@ from typing import Optional, Union
 INT_MIN, INT_MAX = -2**63, 2**63 - 1
 UNITS = {"ms": 1000, "s": 10**6, "m": 60 * 10**6, "h": 3600 * 10**6, "d": 86400 * 10**6}
 WORDS = ("now", "id", "actor", "true", "false", "nil", "not", "and", "or")
-CALCULATIONS = ("+", "-", "*", "/", "min", "max", "sum", "size")
+CALCULATIONS = ("+", "-", "*", "/", "min", "max", "sum", "size", "add_months")
 
 TOKEN = re.compile(r'\s*(?:"(?P<text>[^"]*)"|`(?P<quoted>[^`]*)`|(?P<run>[A-Za-z0-9_.:-]+)'
                    r'|(?P<sign><=|>=|!=|[-+*/=<>(),\[\]]))')
@@ -220,6 +222,15 @@ def named(node: Node) -> frozenset[str]:
     return frozenset([node.name] if isinstance(node, Name) else [])
 
 
+def add_months(time: int, months: int) -> int:
+    """Python's dates end in the year 9999, so whole cycles of 400 years are added separately."""
+    cycle = 146097 * UNITS["d"]
+    start = datetime.date(1970, 1, 1) + datetime.timedelta(days=time % cycle // UNITS["d"])
+    year, month = divmod(12 * start.year + start.month - 1 + months % 4800, 12)
+    end = datetime.date(year, month + 1, min(start.day, calendar.monthrange(year, month + 1)[1]))
+    return time + (end - start).days * UNITS["d"] + months // 4800 * cycle
+
+
 def calculate(sign: str, left: object, right: object) -> object:
     """Returns the result of `*`, `/` or a function. Of counts and amounts, `right` is the amounts."""
     if sign in ("sum", "size"):
@@ -237,7 +248,10 @@ def calculate(sign: str, left: object, right: object) -> object:
         return min(left, right) if sign == "min" else max(left, right)
     if sign == "/" and right == 0:
         raise Unfit("max")
-    result = left * right if sign == "*" else abs(left) // abs(right) * (1 if left * right > 0 else -1)
+    if sign == "add_months":
+        result = add_months(left, right)
+    else:
+        result = left * right if sign == "*" else abs(left) // abs(right) * (1 if left * right > 0 else -1)
     if not INT_MIN <= result <= INT_MAX:
         raise Unfit("min" if result < 0 else "max")
     return result

@@ -26,6 +26,7 @@ dimension_of_operand(const struct draft *draft, const struct term *term)
 }
 
 static struct dimension
+/* NOLINTNEXTLINE(misc-no-recursion): EXPRESSION_TEXT_MAX limits the depth of a term. */
 dimension_of_term(const struct draft *draft, const struct term *term)
 {
     switch (expression_category(term->operation)) {

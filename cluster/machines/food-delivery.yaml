@@ -17,8 +17,8 @@
 #> f-1 pick_up -> PICKED_UP
 #> f-1 deliver {left_at_the_door: true} -> DELIVERED
 #
-# The restaurant does not answer.
-#> f-1 create food-delivery {customer_id: c-1, restaurant_id: r-1, payment_id: p-1, items: [soup], total_cents: 900} -> PLACED
+# The restaurant does not answer. Later versions then void a payment, which this flow does not have.
+#> f-1 create food-delivery@1 {customer_id: c-1, restaurant_id: r-1, payment_id: p-1, items: [soup], total_cents: 900} -> PLACED
 #> wait 5m
 #> f-1 = REJECTED
 #

@@ -22,6 +22,8 @@ struct rehearsal {
     bool applies_periods;
     rehearsal_watch_fn *watch;
     void *watch_context;
+    rehearsal_loss_fn *watch_losses;
+    void *losses_context;
     uint64_t index; /* The index of the last entry. */
     struct buf entry, record;
     struct arena arena; /* The memory of the last result. */
@@ -87,6 +89,13 @@ rehearsal_apply(struct rehearsal *rehearsal)
 
 /* -- Steps --------------------------------------------------------------------------------- */
 
+void
+rehearsal_watch_losses(struct rehearsal *rehearsal, rehearsal_loss_fn *watch, void *context)
+{
+    rehearsal->watch_losses = watch;
+    rehearsal->losses_context = context;
+}
+
 const struct command_result *
 rehearsal_entry(struct rehearsal *rehearsal, const struct command *commands, uint32_t count)
 {
@@ -111,6 +120,10 @@ rehearsal_entry(struct rehearsal *rehearsal, const struct command *commands, uin
                   &rehearsal->arena, &results);
     apply_commit(rehearsal->apply);
     QO_POST(!results.skipped && results.commands_count == count);
+    for (const struct lost_effect *lost = results.lost_effects;
+         lost != NULL && rehearsal->watch_losses != NULL; lost = lost->next) {
+        rehearsal->watch_losses(rehearsal->losses_context, lost);
+    }
     return results.commands;
 }
 

@@ -19,8 +19,9 @@ add_library(qo_ctl STATIC
     files/expired.c
     send/batches.c send/creations.c send/reads.c send/repeats.c send/row_id.c send/rows.c send/send.c
     send/steps.c send/stored.c send/transitions.c send/used_ids.c send/versions.c
-    flows/flow.c flows/flow_run.c flows/play.c flows/test.c
-    flows/explore/choices.c flows/explore/coverage.c flows/explore/graph.c flows/explore/lines.c
+    flows/flow.c flows/flow_run.c flows/losses.c flows/play.c flows/test.c
+    flows/explore/choices.c flows/explore/coverage.c flows/explore/dependence.c
+    flows/explore/graph.c flows/explore/lines.c
     flows/explore/moments.c flows/explore/never.c flows/explore/report.c flows/explore/samples.c
     flows/explore/search.c flows/explore/traps.c flows/explore/tried.c flows/explore/values.c
     generate/folder.c generate/generate.c generate/go.c generate/java.c generate/model.c

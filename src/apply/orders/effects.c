@@ -454,7 +454,25 @@ list_effect(struct apply *apply, const struct change *change)
     apply->effects = effect;
 }
 
-/* Stores the refusals of the change's lost effects, and lists them for the metrics. */
+static void
+list_loss(struct apply *apply, const struct change *change, const struct refused_effect *refused)
+{
+    struct lost_effect *lost = arena_alloc(apply->results, sizeof *lost);
+    *lost = (struct lost_effect){
+        .next = apply->lost_effects,
+        .definition = change->definition,
+        .event = refused->loss->event,
+        .id = arena_copy(apply->results, change->id),
+        .order = arena_copy(apply->results, wire_cut_text(refused->order, UINT8_MAX)),
+        .effect = arena_copy(apply->results, refused->event),
+        .error = refused->error};
+    if (refused->error == QO_INVALID_ATTRIBUTE) {
+        lost->attribute = arena_copy(apply->results, refused->loss->outcome.attribute);
+    }
+    apply->lost_effects = lost;
+}
+
+/* Stores the refusals of the change's lost effects, and lists them in the entry's results. */
 static void
 report_losses(struct apply *apply, const struct change *change)
 {
@@ -462,10 +480,7 @@ report_losses(struct apply *apply, const struct change *change)
     uint32_t count = list_not_done(change, refused);
     for (uint32_t i = 0; i < count; i++) {
         if (refused[i]->loss != NULL) {
-            struct lost_effect *lost = arena_alloc(apply->results, sizeof *lost);
-            *lost = (struct lost_effect){apply->lost_effects, change->definition,
-                                         refused[i]->loss->event, refused[i]->error};
-            apply->lost_effects = lost;
+            list_loss(apply, change, refused[i]);
             refusal_keep_effect(apply, change->id, refused[i]);
         }
     }

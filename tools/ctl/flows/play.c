@@ -6,6 +6,7 @@
 #include "flows/explore/lines.h"
 #include "flows/explore/report.h"
 #include "flows/explore/search.h"
+#include "flows/losses.h"
 #include "tools/json.h"
 
 struct playing {
@@ -15,6 +16,8 @@ struct playing {
     struct flow_run *run;
     struct never_rules rules;
     json_t *lines;   /* The lines so far, without `never` and `explore`. */
+    uint32_t line;   /* The number of the line that is running. */
+    json_t *losses;  /* The effects that this line has lost. */
     bool is_ok;      /* No line has failed. */
     bool is_broken;  /* A check of the rules has failed. */
     bool has_search; /* The line `explore` was read. */
@@ -53,6 +56,21 @@ check_rules(void *context)
     return !playing->is_broken;
 }
 
+static void
+count_loss(void *context, const struct lost_effect *lost)
+{
+    struct playing *playing = context;
+    losses_add(playing->losses, playing->line, lost);
+}
+
+static void
+report_losses(struct playing *playing)
+{
+    losses_print(playing->path, playing->losses);
+    (void)json_array_extend(playing->played->lost_effects, playing->losses);
+    (void)json_array_clear(playing->losses);
+}
+
 struct playing *
 play_begin(struct flow_run *run, const char *path, const struct samples *samples,
            struct played *played)
@@ -63,8 +81,10 @@ play_begin(struct flow_run *run, const char *path, const struct samples *samples
                                 .played = played,
                                 .run = run,
                                 .lines = json_array(),
+                                .losses = json_array(),
                                 .is_ok = true};
     rehearsal_watch(flow_run_rehearsal(run), check_rules, playing);
+    rehearsal_watch_losses(flow_run_rehearsal(run), count_loss, playing);
     played->flows++;
     return playing;
 }
@@ -88,7 +108,9 @@ run_step(struct playing *playing, const struct flow_step *step, uint32_t line, s
     struct rehearsal *rehearsal = flow_run_rehearsal(playing->run);
     const int64_t begin = rehearsal_now(rehearsal);
     struct buf why = {0};
+    playing->line = line;
     bool has_passed = flow_run_step(playing->run, step, &why);
+    report_losses(playing);
     if (playing->is_broken) { /* A timeout has broken a rule, which has ended the wait. */
         lines_add_wait(playing->lines, rehearsal_now(rehearsal) - begin);
     } else {
@@ -158,6 +180,7 @@ play_end(struct playing *playing)
     playing->played->passed += playing->is_ok ? 1 : 0;
     never_free(&playing->rules);
     json_decref(playing->lines);
+    json_decref(playing->losses);
     flow_run_close(playing->run);
     mem_free(playing);
 }

@@ -1,6 +1,6 @@
 /*
  * play: runs one flow line by line, with its `never` rules and its search
- * (tools/ctl/flows/explore), and prints its failures.
+ * (tools/ctl/flows/explore), and prints its failures and lost effects.
  *
  * Thread: main.
  */
@@ -15,6 +15,7 @@ struct played {
     uint32_t flows, passed, lines; /* Counts: all flows, passed flows, passed lines. */
     json_t *failures;              /* Objects with `line`, `why`, and perhaps `flow`. */
     json_t *explorations;          /* The results of search_run(), each with its `line`. */
+    json_t *lost_effects;          /* The objects of losses_add(). */
 };
 
 struct playing;

@@ -39,7 +39,9 @@ static int
 compile_file_with_flows(struct file *file, const char *path, const char *encoding)
 {
     *file = (struct file){.path = path,
-                          .played = {.failures = json_array(), .explorations = json_array()}};
+                          .played = {.failures = json_array(),
+                                     .explorations = json_array(),
+                                     .lost_effects = json_array()}};
     if (!definition_read(path, encoding, &file->text)) {
         return EXIT_ERROR;
     }
@@ -103,6 +105,7 @@ free_files(struct test *test)
         buf_free(&file->text);
         json_decref(file->played.failures);
         json_decref(file->played.explorations);
+        json_decref(file->played.lost_effects);
     }
     samples_free(&test->samples);
     mem_free(test->files);
@@ -243,6 +246,9 @@ json_of_file(const struct file *file)
     }
     if (json_array_size(file->played.failures) > 0) {
         json_set(row, "failures", json_incref(file->played.failures));
+    }
+    if (json_array_size(file->played.lost_effects) > 0) {
+        json_set(row, "lost_effects", json_incref(file->played.lost_effects));
     }
     if (json_array_size(file->played.explorations) > 0) {
         json_set(row, "explorations", json_incref(file->played.explorations));

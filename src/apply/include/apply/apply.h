@@ -181,7 +181,10 @@ struct lost_effect {
     /* The order and the event that caused the effect. `event` is RECORD_NONE for a creation. */
     const struct definition *definition;
     uint16_t event;
+    struct bytes id;
+    struct bytes order, effect; /* The receiver, and its event or `create`. */
     enum qo_error error;
+    struct bytes attribute; /* The invalid attribute, if that is the error. */
 };
 
 struct apply_results {

@@ -77,6 +77,11 @@ bool rehearsal_wait(struct rehearsal *rehearsal, int64_t us);
 typedef bool rehearsal_watch_fn(void *context);
 void rehearsal_watch(struct rehearsal *rehearsal, rehearsal_watch_fn *watch, void *context);
 
+/* From now on, `watch` is called for each effect that a command or a timeout loses. It must not use
+ * the rehearsal, and `lost` is valid only during the call. */
+typedef void rehearsal_loss_fn(void *context, const struct lost_effect *lost);
+void rehearsal_watch_losses(struct rehearsal *rehearsal, rehearsal_loss_fn *watch, void *context);
+
 /* From now on, rehearsal_wait() also applies the periods `keep` and `forget` of all machines. */
 void rehearsal_apply_periods(struct rehearsal *rehearsal);
 

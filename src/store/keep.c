@@ -324,11 +324,18 @@ keep_period(const struct registry *registry, enum registry_view view, uint16_t m
     return period_at(registry, view, machine, time, machine_keep).us;
 }
 
+int64_t
+period_delay(int64_t period_us)
+{
+    const int64_t day_us = INT64_C(24) * 60 * 60 * 1000 * 1000;
+    return period_us < day_us ? period_us : day_us;
+}
+
 struct period
 period_at(const struct registry *registry, enum registry_view view, uint16_t machine, int64_t time,
           int64_t (*declared)(const struct machine *machine, struct bytes *text_out))
 {
-    const int64_t day_us = INT64_C(24) * 60 * 60 * 1000 * 1000, forever = INT64_MAX;
+    const int64_t forever = INT64_MAX;
     int64_t current = forever, next = forever, next_at = forever;
     uint32_t definitions = registry_count(registry, view);
     for (uint32_t i = 0; i < definitions; i++) {
@@ -345,7 +352,7 @@ period_at(const struct registry *registry, enum registry_view view, uint16_t mac
             next_at = forever;
         } else if (period != next || next_at == forever || definition->at >= next_at) {
             next = period;
-            next_at = definition->at + (period < day_us ? period : day_us);
+            next_at = definition->at + period_delay(period);
         }
     }
     current = time >= next_at ? next : current;

@@ -60,7 +60,13 @@ read_period(struct draft *draft, struct pair pair, const char *example, struct b
                           QUOTE(pair.key->text), example);
         return;
     }
-    *text_out = pair.value->text;
+    const struct bytes text = *text_out = pair.value->text;
+    if (text.data[text.size - 1] == 'm') {
+        (void)DRAFT_WARNING(draft, pair.value,
+                            "`%s: %s` is in minutes, not months: give months in days, or write "
+                            "`%llds` if you mean minutes",
+                            QUOTE(pair.key->text), QUOTE(text), (long long)(*us_out / KEEP_US_MIN));
+    }
 }
 
 /* Checks `forget` against `keep` and the attributes, which must have been read. */

@@ -100,45 +100,96 @@ count_live(void *context, struct bytes name)
 /* A warning counts at most this many orders, because each can cost a disk read. */
 enum { WARNING_ORDERS_MAX = 1000 };
 
-/* Adds a warning if the new definition has a shorter `keep` or `forget` than the previous version,
- * and some ended orders are, or may be, older than the new period already. `declared` reads the
- * period from a definition. */
+/* `keep` or `forget`. */
+struct period_kind {
+    const char *key, *consequence;
+    int64_t (*declared)(const struct machine *machine, struct bytes *text_out);
+};
+
+struct spelled {
+    char text[40];
+};
+
+/* Spells a period in the largest unit that divides it, such as "18 minutes". */
+static struct spelled
+spell_period(int64_t us)
+{
+    static const struct {
+        int64_t ms;
+        const char *name;
+    } units[] = {{86400000, "day"},
+                 {3600000, "hour"},
+                 {60000, "minute"},
+                 {1000, "second"},
+                 {1, "millisecond"}};
+    const int64_t ms = us / 1000;
+    size_t i = 0;
+    while (ms % units[i].ms != 0) {
+        i++;
+    }
+    struct spelled spelled;
+    (void)snprintf(spelled.text, sizeof spelled.text, "%lld %s%s", (long long)(ms / units[i].ms),
+                   units[i].name, ms == units[i].ms ? "" : "s");
+    return spelled;
+}
+
+/* Reports whether the definition schedules a period that is shorter than the one in effect, which
+ * may still be that of a version before `last`. */
+static bool
+shortens_period(const struct reading *reading, const struct machine *machine,
+                const struct definition *last, const struct period_kind *kind, int64_t now)
+{
+    struct bytes text;
+    const int64_t period_us = kind->declared(machine, &text);
+    if (period_us == 0 || machine_version(machine) <= machine_version(last->machine) ||
+        period_us == kind->declared(last->machine, &text)) {
+        return false;
+    }
+    const struct period current =
+        period_at(reading->registry, REGISTRY_PUBLISHED, last->machine_number, now, kind->declared);
+    return current.us == 0 || period_us < current.us;
+}
+
+/* Adds a warning if the new definition shortens a period, and some ended orders are, or may be,
+ * older than the new period when it takes effect. */
 static void
 warn_of_period(const struct reading *reading, const struct machine *machine,
-               int64_t (*declared)(const struct machine *machine, struct bytes *text_out),
-               const char *consequence, struct machine_findings *found)
+               const struct period_kind *kind, struct machine_findings *found)
 {
     struct store_view *view = reading->view;
     const struct definition *last =
         registry_find(reading->registry, REGISTRY_PUBLISHED, machine_name(machine), 0);
-    struct bytes text;
-    int64_t period_us = declared(machine, &text), oldest;
-    int64_t last_us = last == NULL ? 0 : declared(last->machine, &text);
-    bool is_shorter = last != NULL && period_us > 0 && (last_us == 0 || period_us < last_us);
-    if (is_shorter && found->warnings_count < MACHINE_FINDINGS_MAX) {
-        uint64_t first = keep_first(store_view_keep(view), last->machine_number);
-        int64_t now = log_time_estimate(store_view_applied(view)->time);
-        uint64_t end = keep_find_time(view, first, now - period_us, &oldest);
-        bool complete;
-        uint32_t count = keep_count_ended(view, last->machine_number, end, WARNING_ORDERS_MAX,
-                                          reading_count_deadline_us(reading), &complete);
-        struct machine_error *warning = &found->warnings[found->warnings_count];
-        *warning = (struct machine_error){.line = machine_version_line(machine),
-                                          .column = machine_version_column(machine)};
-        (void)snprintf(warning->why, sizeof warning->why,
-                       "within 24 hours, the new %s %u%s ended orders", consequence, count,
-                       complete ? "" : " or more");
-        found->warnings_count += count > 0 || !complete;
+    const int64_t now = log_time_estimate(store_view_applied(view)->time);
+    if (last == NULL || found->warnings_count == MACHINE_FINDINGS_MAX ||
+        !shortens_period(reading, machine, last, kind, now)) {
+        return;
     }
+    struct bytes text;
+    int64_t period_us = kind->declared(machine, &text), delay_us = period_delay(period_us), oldest;
+    uint64_t first = keep_first(store_view_keep(view), last->machine_number);
+    uint64_t end = keep_find_time(view, first, now + delay_us - period_us + 1, &oldest);
+    bool complete;
+    uint32_t count = keep_count_ended(view, last->machine_number, end, WARNING_ORDERS_MAX,
+                                      reading_count_deadline_us(reading), &complete);
+    struct machine_error *warning = &found->warnings[found->warnings_count];
+    *warning = (struct machine_error){.line = machine_version_line(machine),
+                                      .column = machine_version_column(machine)};
+    (void)snprintf(warning->why, sizeof warning->why,
+                   "in %s, the new `%s` period of %s %s %u%s ended orders",
+                   spell_period(delay_us).text, kind->key, spell_period(period_us).text,
+                   kind->consequence, count, complete ? "" : " or more");
+    found->warnings_count += count > 0 || !complete;
 }
 
 static void
 warn_of_removal(const struct reading *reading, const struct machine *machine,
                 struct machine_findings *found)
 {
-    warn_of_period(reading, machine, machine_keep, "`keep` period removes", found);
-    warn_of_period(reading, machine, machine_forget,
-                   "`forget` period applies to the personal data of", found);
+    static const struct period_kind keep = {"keep", "removes", machine_keep};
+    static const struct period_kind forget = {"forget", "applies to the personal data of",
+                                              machine_forget};
+    warn_of_period(reading, machine, &keep, found);
+    warn_of_period(reading, machine, &forget, found);
 }
 
 /* -- Compiling --------------------------------------------------------------------------------- */

@@ -61,6 +61,31 @@ class Keep(Letters):
         self.assertIn(self.cluster.metric(1, "quorder_applied_index") - before, range(40, 50))
 
 
+class ShorterPeriod(Letters):
+    def warnings(self, name: str, version: int, period: str) -> list[str]:
+        return [warning["why"] for warning in self.put(name, version, period).get("warnings", [])]
+
+    def test_the_upload_predicts_the_time_and_the_number(self) -> None:
+        self.put("letter", 1)
+        self.send("letter", range(3))
+        unit, removal = self.warnings("letter", 2, "keep: 18m")
+        self.assertIn("is in minutes", unit)
+        self.assertEqual(removal, "in 18 minutes, the new `keep` period of 18 minutes removes 3 ended orders")
+        for seconds, left in (18 * 60 - 1, 3), (1, 0):
+            self.cluster.advance(seconds)
+            self.assertEqual(self.call("order.count", machine="letter")["total"], left)
+
+    def test_it_is_compared_with_the_period_in_effect(self) -> None:
+        self.put("card", 1, "forget: 400d")
+        self.send("card", range(2))
+        self.cluster.advance(40 * 86400)
+        text = "in {}, the new `forget` period of {} applies to the personal data of 2 ended orders"
+        for version, period, wanted in ((2, "1500ms", [text.format(*["1500 milliseconds"] * 2)]),
+                                        (3, "41d", [text.format("1 day", "41 days")]),
+                                        (4, "41d", []), (2, "1500ms", []), (5, "42d", []), (6, "400d", [])):
+            self.assertEqual(self.warnings("card", version, f"forget: {period}"), wanted, version)
+
+
 class Forget(Letters):
     flags = ("--memory-bytes", str(256 << 20), "--block-cache-bytes", str(1 << 20))
 

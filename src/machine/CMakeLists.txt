@@ -4,7 +4,7 @@ qo_module(machine
         checks/check.c checks/check_event.c checks/check_owners.c checks/check_timeout.c checks/fit.c
         checks/held.c checks/influence.c checks/links.c
         checks/reach.c checks/warn.c checks/warn_others.c checks/warn_rules.c checks/warn_senders.c
-        checks/warn_values.c
+        checks/warn_totals.c checks/warn_values.c
         decide/amend.c decide/calendar.c decide/counts.c decide/decide.c decide/decide_rules.c decide/effects.c
         decide/empty.c decide/evaluate.c decide/lists.c decide/match.c
         decide/names.c decide/owners.c decide/result.c decide/roles.c decide/uses.c

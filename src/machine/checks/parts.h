@@ -53,6 +53,10 @@ void warn_of_values(struct draft *draft);
  * the effect in the source. */
 void warn_of_sent_values(struct draft *draft, const struct fit *fit, const struct node *item);
 
+/* Warns if an event that omits an attribute adds the value of an earlier event to a running total
+ * again (warn_totals.c). */
+void warn_of_totals(struct draft *draft);
+
 /* Warns if the finished draft refuses effects of stored definitions (warn_senders.c). `own` is
  * the draft as a linked machine. */
 void warn_of_senders(struct draft *draft, const struct machine *own);

@@ -34,6 +34,7 @@ warn_of_all(struct draft *draft, struct attribute_set *held, const struct reach 
     warn_of_events(draft, held, reach);
     warn_of_rules(draft, held);
     warn_of_values(draft);
+    warn_of_totals(draft);
     if (draft->definition.rules_used) {
         /* If the definition uses rules (definition_uses_rules()), check_timeouts() reports a
          * timeout that may be refused as an error, so no warning is needed. */

@@ -578,6 +578,82 @@ warns_if_an_effect_sends_a_value_from_before_set(void **state)
     }
 }
 
+static void
+warns_about_periods_in_minutes(void **state)
+{
+    (void)state;
+#define PERSONAL "attributes: {who: {type: string, personal: true}}\n"
+#define ENDS "states: {A: {}, B: {final: true}}\nevents: {go: {from: A, to: B}}\n"
+    expect_findings(HEAD "keep: 18m\nforget: 6m\n" PERSONAL ENDS,
+                    "warning 4:7 `keep: 18m` is in minutes, not months: give months in days, or "
+                    "write `1080s` if you mean minutes\n"
+                    "warning 5:9 `forget: 6m` is in minutes, not months: give months in days, or "
+                    "write `360s` if you mean minutes\n");
+    expect_findings(HEAD "keep: 1080s\nforget: 60000ms\n" PERSONAL ENDS, "");
+    expect_findings(HEAD "keep: 548d\nforget: 1h\n" PERSONAL ENDS, "");
+}
+
+#define ADDS "accepts: [fee], set: {total: total + fee}"
+
+static void
+warns_if_an_omitted_value_is_counted_again(void **state)
+{
+    (void)state;
+    static const char fee[] = "if `go` omits `fee`, the value of an earlier event is counted "
+                              "again: require it, or `set` it to nil wherever it is counted";
+    static const char box[] = "if `go` omits `box`";
+    static const struct {
+        const char *go, *back, *wanted; /* The events out of B and out of A. */
+    } cases[] = {
+        {ADDS, "", fee},
+        {"to: A, " ADDS, "", fee},
+        {"to: C, " ADDS, "", NULL},
+        {"to: C, " ADDS, "requires: [fee], set: {total: total + fee}", fee},
+        {"to: C, " ADDS, "requires: [fee]", NULL},
+        {"to: A, " ADDS, "requires: [fee]", NULL},
+        {"to: A, " ADDS, "set: {fee: nil}", NULL},
+        {"to: A, " ADDS, "accepts: [fee]", fee},
+        {"accepts: [fee], set: {total: total + fee, fee: nil}", "", NULL},
+        {"accepts: [fee], set: {total: total + fee, fee: 0}", "", NULL},
+        {"requires: [fee], set: {total: total + fee}", "", NULL},
+        {"requires: [qty], accepts: [fee], set: {total: qty + fee + total}", "", fee},
+        {"accepts: [fee], set: {total: 'max(total - fee * 9 / 10, 0)'}", "", fee},
+        {"accepts: [fee], set: {total: qty + fee}", "", NULL},
+        {"accepts: [fee], set: {total: 'max(total, fee)'}", "", NULL},
+        {"set: {total: total + fee}", "accepts: [fee]", NULL},
+        {"requires: [qty], accepts: [fee], set: {total: total + qty * fee}", "", NULL},
+        {"requires: [qty], accepts: [fee], set: {total: 'total + min(qty, fee)'}", "", NULL},
+        {"accepts: [fee], set: {total: total + qty / fee}", "", NULL},
+        {"accepts: [fee], set: {due: due + fee * 1d}", "", NULL},
+        {"accepts: [price], set: {total: total + price}", "", NULL},
+        {"accepts: [box], set: {goods: goods - box}", "", box},
+        {"accepts: [box], set: {total: total + sum(box)}", "", box},
+        {"accepts: [box], supplies: {stock: box}, set: {box: goods}",
+         "requires: [box], supplies: {stock: box}", NULL},
+        {"accepts: [box], removes: {stock: box}", "", box},
+        {"accepts: [box], sets: {stock: box}", "", NULL},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        char source[1024];
+        (void)snprintf(source, sizeof source,
+                       HEAD "attributes: {total: {type: integer}, fee: {type: integer}, "
+                            "qty: {type: integer}, price: {type: integer, required: true}, "
+                            "due: {type: timestamp}, goods: {type: counts}, box: {type: counts}}\n"
+                            "states: {A: {}, B: {}, C: {final: true}}\n"
+                            "events: {go: {from: B, %s}, back: {from: A, to: B, %s}, "
+                            "end: {from: B, to: C}}\n",
+                       cases[i].go, cases[i].back);
+        expect_warning(NULL, source, cases[i].wanted);
+    }
+    /* A reset is no remedy here, because the event would then supply nothing. */
+    expect_findings(HEAD "attributes: {box: {type: counts}}\n"
+                         "states: {A: {}, B: {final: true}}\n"
+                         "events: {go: {from: A, accepts: [box], supplies: {stock: box}}, "
+                         "end: {from: A, to: B}}\n",
+                    "warning 6:24 if `go` omits `box`, the value of an earlier event is counted "
+                    "again: require it\n");
+}
+
 /* The shipped machines use `actor`, which always causes a warning. */
 static void
 shipped_machines_have_no_other_warnings(void **state)
@@ -617,6 +693,8 @@ main(void)
         cmocka_unit_test(warns_if_a_new_version_refuses_an_effect),
         cmocka_unit_test(checks_first_versions_and_the_senders_with_live_orders),
         cmocka_unit_test(warns_if_an_effect_sends_a_value_from_before_set),
+        cmocka_unit_test(warns_about_periods_in_minutes),
+        cmocka_unit_test(warns_if_an_omitted_value_is_counted_again),
         cmocka_unit_test(shipped_machines_have_no_other_warnings),
     };
     return cmocka_run_group_tests_name("machine/findings", tests, NULL, NULL);

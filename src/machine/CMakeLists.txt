@@ -1,6 +1,6 @@
 qo_module(machine
     SOURCES
-        compile.c events.c machine.c outline.c probe.c probe_clocks.c probe_ends.c
+        compile.c dates.c events.c machine.c outline.c probe.c probe_clocks.c probe_ends.c
         checks/check.c checks/check_event.c checks/check_owners.c checks/check_timeout.c checks/fit.c
         checks/held.c checks/influence.c checks/links.c
         checks/reach.c checks/warn.c checks/warn_others.c checks/warn_rules.c checks/warn_senders.c
@@ -20,7 +20,7 @@ qo_module(machine
         include/machine/diagram.h include/machine/machine.h include/machine/outline.h include/machine/owners.h
         include/machine/changes.h include/machine/events.h include/machine/links.h include/machine/translate.h
         include/machine/match.h include/machine/probe.h include/machine/rules.h include/machine/types.h
-            include/machine/holder.h include/machine/lineage.h
+            include/machine/dates.h include/machine/holder.h include/machine/lineage.h
     USES_IN_HEADERS common
     USES wire
     LINKS PkgConfig::YAML)

@@ -94,6 +94,7 @@ class Flows(unittest.TestCase):
         machines = sorted(str(path) for path in (harness.ROOT / "cluster/machines").glob("*.yaml"))
         out, err = self.play(0, "-o", "json", *machines)
         self.assertEqual(err, "")
+        self.assertNotIn("depends_on_date", out)
         for row in json.loads(out):
             self.assertGreater(row["flows"], 0, row)
         # Above, all files were tested together, so every flow used the latest version of its machine.
@@ -111,6 +112,7 @@ class Flows(unittest.TestCase):
             files = sorted(map(str, folder.glob("*.yaml")))
             out, err = self.play(0, "-o", "json", *files)
             self.assertEqual(err, "")
+            self.assertNotIn("depends_on_date", out)
             for row in json.loads(out):
                 self.assertGreater(row["flows"], 0, row)
             checked = harness.run([CTL, "machine", "check", *files], capture_output=True, text=True,

@@ -66,7 +66,7 @@ bool situation_order_matches(const struct situation_order *order, struct bytes i
 /* Returns a hash of the orders, the resources and the time until each deadline. It omits versions,
  * and attributes that cannot influence a decision or a rule. Past times are all equal, once they
  * are older than the durations that the definition adds to them. `weights` has an item for each
- * definition, by its number. Overwrites `scratch`. */
+ * definition, by its number. Overwrites `scratch`. The date is omitted too: see machine/dates.h. */
 struct digest situation_digest(const struct situation *situation,
                                const struct probe_weights *weights, struct buf *scratch);
 

@@ -37,6 +37,16 @@ put_entry(struct buf *out, json_t *entry)
     text_format(out, "\n");
 }
 
+static void
+put_date(struct buf *out, json_t *result)
+{
+    json_t *dependence = json_object_get(result, "depends_on_date");
+    if (dependence != NULL) {
+        put_after(out, "  not reached: some dates, because ", dependence);
+        text_format(out, "; test the dates that matter in flows\n");
+    }
+}
+
 void
 report_unaccepted(json_t *result)
 {
@@ -46,10 +56,14 @@ report_unaccepted(json_t *result)
         put_entry(&out, json_array_get(entries, i));
     }
     if (out.size > 0) {
-        fprintf(stderr,
-                "%.*s  if an entry needs a value or an actor that the search has not tried, send "
-                "it in any flow\n",
-                BYTES_FORMAT(buf_bytes(&out)));
+        text_format(&out, "  if an entry needs a value or an actor that the search has not tried, "
+                          "send it in any flow\n");
+    }
+    if (entries != NULL) { /* The failure is a trap, which may have an exit on another date. */
+        put_date(&out, result);
+    }
+    if (out.size > 0) {
+        (void)fwrite(out.data, 1, out.size, stderr);
     }
     buf_free(&out);
 }
@@ -74,7 +88,7 @@ put_tried(struct buf *out, json_t *tried)
     text_format(out, "%s\n", json_is_true(json_object_get(tried, "more")) ? " and more" : "");
 }
 
-/* Appends the line of a search that is not complete. */
+/* Appends the line of a search that has reached a limit, or has left a trap undecided. */
 static void
 put_unreached(struct buf *out, json_t *result)
 {
@@ -115,9 +129,10 @@ put_search(struct buf *out, const char *path, json_t *result, bool shows_tried)
         put_after(out, " for ", limit);
     }
     text_format(out, "\n");
-    if (!is_complete) {
+    if (limit != NULL || json_object_get(result, "undecided") != NULL) {
         put_unreached(out, result);
     }
+    put_date(out, result);
     for (size_t i = 0; i < json_array_size(entries); i++) {
         put_entry(out, json_array_get(entries, i));
     }

@@ -7,7 +7,8 @@
 
 /* Prints the lines that show a failure (lines.h) to stderr. */
 void report_flow(json_t *flow);
-/* Prints the entries that a failed search has never seen accepted to stderr, if it lists any. */
+/* After a trap, prints to stderr the entries that were never accepted, and whether the search
+ * depends on the date. */
 void report_unaccepted(json_t *result);
 /* Prints the searches of a file that have passed to stdout. `results` is a list of results of
  * search_run(), each with its `line`. */

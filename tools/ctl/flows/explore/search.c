@@ -7,6 +7,7 @@
 #include "common/clock.h"
 #include "flows/explore/choices.h"
 #include "flows/explore/coverage.h"
+#include "flows/explore/dependence.h"
 #include "flows/explore/graph.h"
 #include "flows/explore/lines.h"
 #include "flows/explore/moments.h"
@@ -530,10 +531,15 @@ static json_t *
 json_of_search(const struct search *search, bool has_tried_all)
 {
     json_t *result = json_object();
+    json_t *dependence = dependence_on_date(search->rehearsal, search->start, search->rules);
     json_set(result, "situations", json_natural(search->situations));
     json_set(result, "commands", json_natural(search->commands));
     json_set(result, "complete",
-             json_boolean(has_tried_all && search->limit == NULL && search->undecided == NULL));
+             json_boolean(has_tried_all && search->limit == NULL && search->undecided == NULL &&
+                          dependence == NULL));
+    if (dependence != NULL) {
+        json_set(result, "depends_on_date", dependence);
+    }
     if (search->limit != NULL) {
         json_set(result, "limit", json_text(search->limit));
         json_set(result, "depth", json_natural(search->depth));

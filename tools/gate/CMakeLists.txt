@@ -1,10 +1,14 @@
 # Generates builtin.h, which has the web page and schemas.json as NUL-terminated C arrays. The style and the script are
 # inserted into the page. The script is the concatenation of the files in the list below, in that order.
 set(script "")
-foreach(part common tables money session address cluster machines states reasons failing survey overview
-        filters search rows orders export selection totals
-        values order maps items fields changes preview send bulk bulk_report bulk_dialog
-        forget events refusals resources stock consumers audit pages start)
+foreach(part base/common components/tables base/money components/session base/address pages/overview/cluster
+        base/machines base/states base/reasons base/failing pages/overview/survey pages/overview/overview
+        pages/orders/filters pages/search pages/orders/rows pages/orders/orders pages/orders/export
+        pages/orders/selection pages/orders/totals components/values pages/order/order components/forms/maps
+        components/forms/items components/forms/fields components/forms/changes components/forms/preview
+        components/forms/send pages/orders/bulk pages/orders/bulk_report pages/orders/bulk_dialog
+        pages/order/forget router/events pages/refusals pages/inventory/resources pages/inventory/stock
+        pages/consumers pages/audit router/pages router/start)
     set(file page/script/${part}.js)
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${file})
     file(READ ${file} hex HEX)

@@ -98,7 +98,7 @@ class Money(harness.Test):
         self.assertEqual(self.stored("prices", "e1 e2 e3"), [dinars, {"a": 0, "b": 7}, dinars])
 
     def test_each_currency_has_the_decimals_of_the_web_page(self) -> None:
-        script = (harness.ROOT / "tools/gate/page/script/money.js").read_text()
+        script = (harness.ROOT / "tools/gate/page/script/base/money.js").read_text()
         units = {code: 10 ** int(decimals) for decimals, codes in re.findall(r"(\d): ['`]([A-Z\s]+)", script)
                  for code in codes.split()}
         self.assertGreater(len(units), 150)

@@ -1,23 +1,12 @@
 # Generates builtin.h, which has the web page and schemas.json as NUL-terminated C arrays. The style and the script are
-# inserted into the page. The script is the concatenation of the files in the list below, in that order.
-set(script "")
-foreach(part base/common components/tables base/money components/session base/address pages/overview/cluster
-        base/machines base/states base/reasons base/failing pages/overview/survey pages/overview/overview
-        pages/orders/filters pages/search pages/orders/rows pages/orders/orders pages/orders/export
-        pages/orders/selection pages/orders/totals components/values pages/order/order components/forms/maps
-        components/forms/items components/forms/fields components/forms/changes components/forms/preview
-        components/forms/send pages/orders/bulk pages/orders/bulk_report pages/orders/bulk_dialog
-        pages/order/forget router/events pages/refusals pages/inventory/resources pages/inventory/stock
-        pages/consumers pages/audit router/pages router/start)
-    set(file page/script/${part}.js)
-    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${file})
-    file(READ ${file} hex HEX)
-    string(APPEND script "0a${hex}")
-endforeach()
+# inserted into the page.
+include(page/join.cmake)
+string(HEX "${page_script}" script)
 file(READ page/page.html page HEX)
 file(READ page/style.css style HEX)
 file(READ schemas.json schemas HEX)
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS page/page.html page/style.css schemas.json)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
+    ${page_modules} page/page.html page/style.css schemas.json)
 string(HEX "</style>" style_end)
 string(HEX "</script>" script_end)
 string(REPLACE "${style_end}" "0a${style}${style_end}" page "${page}")

@@ -3,10 +3,14 @@
 // Definitions do not mark queues, so this file looks for retry loops: an event leads from a queue to a working state,
 // whose timeout leads back. No index has the failing jobs, so the page examines a sample of each state.
 
-const ATTEMPT_CHANGES = 4; // A take, its failure, the end of a backoff, and the next take.
+import { callGateway } from './gateway.js';
+import { machines, readOutline } from './machines.js';
+import { isDeadLetter, isFinal } from './states.js';
 
-const stateChanges = (events) => events.filter(({ from, to }) => from !== null && from !== to);
-const isTimeout = ({ actor }) => actor === 'timer';
+export const ATTEMPT_CHANGES = 4; // A take, its failure, the end of a backoff, and the next take.
+
+export const stateChanges = (events) => events.filter(({ from, to }) => from !== null && from !== to);
+export const isTimeout = ({ actor }) => actor === 'timer';
 const isTimed = ({ after, at }) => Boolean(after || at);
 const exitsOf = (outline, state) => outline.ways.filter(({ from, to }) => from === state && to !== state);
 
@@ -30,7 +34,7 @@ function retryWays(outline, { from: queue, to: working }) {
 }
 
 /* Returns the states of all retry loops, and those in which their failure events give up. */
-function retryStates(outline) {
+export function retryStates(outline) {
   return new Set((outline?.ways ?? []).filter((way) => !isTimed(way)).flatMap((take) => retryWays(outline, take).flatMap((way) => [
     take.to, ...pathToQueue(outline, way, take.from),
     ...exitsOf(outline, take.to).filter(({ event }) => event === way.event).map(({ to }) => to)])));
@@ -47,7 +51,7 @@ function isFailure(outline, take, exit) {
 }
 
 /* Returns the failure that has ended the latest finished attempt, or null. `events` are newest first. */
-async function findFailure(events) {
+export async function findFailure(events) {
   const changes = stateChanges(events);
   for (const [place, change] of changes.slice(0, -1).entries()) {
     const outline = await readOutline(change.machine, change.machine_version);
@@ -59,13 +63,13 @@ async function findFailure(events) {
 }
 
 /* Returns the states of a machine that have orders, except the final ones of its latest version. */
-function liveStates(name) {
+export function liveStates(name) {
   const { counts, outline } = machines.get(name);
   return Object.keys(counts?.states ?? {}).filter((state) => counts.states[state] > 0 && !isFinal(outline, state));
 }
 
 /* Returns the live states that can have failing jobs. These include the states that only older versions have. */
-function suspectStates(name) {
+export function suspectStates(name) {
   const { outline } = machines.get(name);
   const inLoops = retryStates(outline);
   const isOld = (state) => inLoops.size > 0 && !outline.states.some((one) => one.name === state);
@@ -74,7 +78,7 @@ function suspectStates(name) {
 
 /* Reads the `size` oldest and the `size` newest orders that pass `filters`. A failed job rejoins its queue at the end.
  * `isComplete` is set if there are no others. */
-async function readBothEnds(filters, size) {
+export async function readBothEnds(filters, size) {
   const read = (descending) => callGateway(`/orders?${new URLSearchParams({ ...filters, limit: size, descending })}`);
   const head = await read(false);
   if (head.cursor === null) return { orders: head.orders, isComplete: true };
@@ -84,19 +88,6 @@ async function readBothEnds(filters, size) {
 }
 
 /* An order that moves between two reads can be in both. This keeps the later copy. */
-const distinct = (orders) => [...new Map(orders.map((one) => [one.id, one])).values()];
+export const distinct = (orders) => [...new Map(orders.map((one) => [one.id, one])).values()];
 
-const mayHaveFailed = ({ version, final }) => !final && version >= 3; // The creation, a take and its failure.
-const isFailing = (one) => Boolean(diagnosisOf(one)?.failure);
-
-/* Returns the list's only page of failing jobs. Stops early when `isWanted()` becomes false. */
-async function readFailing(query, isWanted) {
-  const filters = Object.fromEntries(query);
-  await Promise.all([latestOutline(filters.machine), countOrders(filters.machine)]);
-  const states = suspectStates(filters.machine).filter((state) => !filters.state || state === filters.state);
-  const samples = await Promise.all(states.map((state) => readBothEnds({ ...filters, state }, SELECTION_MAX / 2)));
-  const suspects = distinct(samples.flatMap(({ orders }) => orders)).filter(mayHaveFailed);
-  await forEachInWindow(suspects, diagnose, isWanted);
-  const orders = suspects.filter(isFailing).sort((a, b) => (a.entered_at - b.entered_at) * (filters.descending ? -1 : 1));
-  return { orders, cursor: null, isPartial: samples.some(({ isComplete }) => !isComplete) };
-}
+export const mayHaveFailed = ({ version, final }) => !final && version >= 3; // The creation, a take and its failure.

@@ -12,24 +12,24 @@ const CURRENCIES = {
   3: 'BHD IQD JOD KWD LYD OMR TND',
   4: 'CLF UYW',
 };
-const DECIMALS = new Map(Object.entries(CURRENCIES).flatMap(([decimals, codes]) => codes.split(/\s+/).map((code) => [code, Number(decimals)])));
+export const DECIMALS = new Map(Object.entries(CURRENCIES).flatMap(([decimals, codes]) => codes.split(/\s+/).map((code) => [code, Number(decimals)])));
 
 /* Returns the currency of an attribute in an order with these `values`. Returns null if the attribute is not money, or
  * if the currency is absent or unknown. */
-function currencyOf(attribute, values) {
+export function currencyOf(attribute, values) {
   const code = attribute?.money && (attribute.money.currency ?? values[attribute.money.attribute]);
   return typeof code === 'string' && DECIMALS.has(code.toUpperCase()) ? code.toUpperCase() : null;
 }
 
 /* Formats 5790 as `57.90`. Thousands are not separated, because many readers take a comma for the decimal mark. */
-function formatAmount(units, currency) {
+export function formatAmount(units, currency) {
   const decimals = DECIMALS.get(currency);
   if (!decimals) return String(units);
   const digits = String(units).replace('-', '').padStart(decimals + 1, '0');
   return `${units < 0 ? '-' : ''}${digits.slice(0, -decimals)}.${digits.slice(-decimals)}`;
 }
 
-const formatMoney = (units, currency) => `${formatAmount(units, currency)} ${currency}`;
+export const formatMoney = (units, currency) => `${formatAmount(units, currency)} ${currency}`;
 
 /* Removes the code or the symbol of the currency from either end of an amount. */
 function withoutCurrency(text, currency) {
@@ -44,7 +44,7 @@ const PLAIN_AMOUNT = /^(?<sign>-?)(?=[.,]?\d)(?<whole>\d*)([.,](?<fraction>\d+))
 const GROUPED_AMOUNT = /^(?<sign>-?)(?<whole>[1-9]\d{0,2}(?<gap>[.,'’\s])\d{3}(\k<gap>\d{3})*)((?!\k<gap>)[.,](?<fraction>\d+))?$/;
 
 /* Reads an amount as people type it. Returns { units }, the JSON of the minor units, or { problem }. */
-function parseMoney(text, currency) {
+export function parseMoney(text, currency) {
   if (!currency) {
     return /^\s*-?\d{1,18}\s*$/.test(text) ? { units: String(BigInt(text)) }
       : { problem: 'the currency is unknown. Enter a whole number of minor units, such as cents.' };

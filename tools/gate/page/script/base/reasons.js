@@ -3,14 +3,20 @@
 //   failure     the same for the last failure, if the order is a failing job (failing.js)
 //   bulkEvents  the names of the recent events that a bulk send has caused
 
+import { ATTEMPT_CHANGES, findFailure, isTimeout, retryStates, stateChanges } from './failing.js';
+import { callGateway, path } from './gateway.js';
+import { eventLabel, isBulkEvent } from './history.js';
+import { outlineOf } from './machines.js';
+import { isDeadLetter } from './states.js';
+
 const RECENT_EVENTS = 12;
 const EVENTS_MAX = 250; // Read only if heartbeats or undone events fill the recent ones.
 const DIAGNOSES_MAX = 20000;
 
-const diagnoses = new Map(); // By the order's `seq`, which every event and every erasure changes.
+export const diagnoses = new Map(); // By the order's `seq`, which every event and every erasure changes.
 
 // The order keeps its diagnosis, so that a list that stays open survives evictions from the cache.
-const diagnosisOf = (one) => (one.diagnosis ??= diagnoses.get(one.seq));
+export const diagnosisOf = (one) => (one.diagnosis ??= diagnoses.get(one.seq));
 
 async function readRecentEvents({ id, version }, limit) {
   const query = new URLSearchParams({ from_version: version, descending: true, limit });
@@ -40,7 +46,7 @@ async function readEffectiveEvents(one) {
   return events.length === 0 || mayHideFailure ? effectiveEvents(await readRecentEvents(one, EVENTS_MAX)) : events;
 }
 
-async function diagnose(one) {
+export async function diagnose(one) {
   if (diagnosisOf(one)) return one.diagnosis;
   const events = await readEffectiveEvents(one);
   const summarize = (event) => (event ? { event: eventLabel(event), reason: event.reason || (isTimeout(event) ? 'timeout' : null) } : null);
@@ -54,14 +60,16 @@ async function diagnose(one) {
 }
 
 /* Returns the title of an order's group, or null until its diagnosis has arrived. */
-function reasonOf(one) {
+export function reasonOf(one) {
   if (!diagnosisOf(one)) return null;
   const { last } = one.diagnosis;
   return !last ? 'History not available' : last.reason ? `“${last.reason}”` : `${last.event}, without a reason`;
 }
 
-function describeLastEvent(one) {
+export function describeLastEvent(one) {
   const last = diagnosisOf(one)?.last;
   if (!last) return reasonOf(one) ?? '…';
   return last.reason ? `${last.event} · “${last.reason}”` : last.event;
 }
+
+export const isFailing = (one) => Boolean(diagnosisOf(one)?.failure);

@@ -1,45 +1,22 @@
-// Shows errors, logs the user in and out, and checks the user's rights.
+// Logs the user in and out, and shows who is logged in.
 
-const ANSWER_MS = 10000; // Without a response for this time, the connection counts as lost.
-const ERROR_MS = 8000;   // How long the error of a failed request is shown.
-let errorUntil = 0;
+import { Problem, allowRenewal, callGateway, changeSession, fetchLogin, login, sendRequest } from '../base/gateway.js';
+import { rights, setRights } from '../base/rights.js';
+import { $, element } from './dom.js';
 
-function showError(error) {
-  if (!(error instanceof Problem)) throw error;
-  if (error.status === 401) {
-    logIn(login.session ? error.message : null);
-    return;
-  }
-  errorUntil = error.status ? Date.now() + ERROR_MS : 0;
-  $('#away').hidden = false;
-  $('#away').textContent = error.status ? error.message
-    : 'Connection to the gateway lost. The data may be outdated. The page reconnects automatically.';
-  if (!error.status) {
-    $('#members').classList.add('unknown');
-    drawHealth('over', 'Unknown');
-    $('#pace b').textContent = '–';
-  }
-}
-
-// -- The token, which the gateway keeps in a cookie that this script cannot read ----------------
-
-let login = { provider: false, session: false }; // The answer of GET /login.
-
-const loggedIn = () => login.session;
-
-async function readLogin() {
-  login = await callGateway('/login');
+export async function readLogin() {
+  await fetchLogin();
   $('#leave').hidden = !login.session;
   $('#enter').hidden = login.session || !login.provider;
 }
 
-function goToProvider() {
+export function goToProvider() {
   location.assign(`/login/start?${new URLSearchParams({ view: location.hash.slice(1) })}`);
 }
 
 /* Offers the company's login if the gateway has one, and otherwise asks for a token. `reason` says why an earlier
  * session has ended. */
-function logIn(reason) {
+export function logIn(reason) {
   const dialog = $('#ask');
   if (dialog.open) {
     offerLoginInNewTab();
@@ -62,7 +39,7 @@ function logIn(reason) {
 }
 
 /* A login in this tab would lose what the user has typed into the open dialog. All tabs share the cookie. */
-function offerLoginInNewTab() {
+export function offerLoginInNewTab() {
   if ($('#ask .login') || $('#ended')) return;
   const link = element('a', { href: login.provider ? '/login/start' : '/', target: '_blank' }, 'Log in again in a new tab');
   $('#ask-title').after(element('p', { id: 'ended', className: 'say bad', role: 'alert' },
@@ -93,61 +70,26 @@ function askForToken() {
   token.focus();
 }
 
-async function logOut() {
+export async function logOut() {
   await changeSession('/logout');
   location.reload();
 }
 
-// -- Renewing a session at the company's provider -----------------------------------------------
-
-let renewal = null;     // The pending renewal, which all requests share.
-let isRenewable = true; // False after a renewal has not helped, so that the page does not keep calling the provider.
-
-/* Tabs take turns, because a provider may end the session if a refresh token is used twice. Browsers offer locks only
- * with HTTPS and on loopback. */
-function changeSession(path) {
-  const send = () => sendRequest(path, { method: 'POST' });
-  return navigator.locks ? navigator.locks.request('quorder-session', send) : send();
-}
-
-/* Returns the result of `repeat()` if a new JWT may avoid `error`. Otherwise throws `error`. */
-async function renewAndRepeat(error, repeat) {
-  if (error.status !== 401 || !login.provider || !login.session || !isRenewable) throw error;
-  try {
-    renewal ??= changeSession('/login/renew').finally(() => { renewal = null; });
-    await renewal;
-    return await repeat();
-  } catch (second) {
-    if (second.status !== 401) throw second;
-    isRenewable = false;
-    throw error;
-  }
-}
-
-function noteValidSession() {
-  isRenewable = true;
+export function noteValidSession() {
+  allowRenewal();
   $('#ended')?.remove();
 }
 
-// -- Rights -------------------------------------------------------------------------------------
-
-let rights = { may: null, roles: null, machines: null }; // All three fields are null while access control is off.
-
-async function readRights() {
+export async function readRights() {
   const current = await callGateway('/principal');
   // After a login in another tab, the new user must not inherit the loaded orders and the selection.
   if (rights.principal && (current.principal !== rights.principal || current.actor !== rights.actor)) {
     location.reload();
     return;
   }
-  rights = current;
+  setRights(current);
   const name = rights.name ?? rights.principal;
   $('#user').hidden = !name;
   $('#user').replaceChildren(element('b', {}, name), element('br'),
     element('span', { className: 'soft small' }, rights.actor ? [rights.actor === name ? null : rights.actor, rights.principal].filter(Boolean).join(' · ') : 'token'));
 }
-
-const can = (right) => rights.may === null || rights.may.includes(right);
-const covers = (machine) => !rights.machines?.length || rights.machines.includes(machine);
-/* Reports whether the user has one of the roles that an event or a creation requires. */
-const hasRole = ({ roles }) => !roles || rights.roles === null || roles.some((role) => rights.roles.includes(role));

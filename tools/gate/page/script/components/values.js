@@ -1,18 +1,13 @@
 // Shows the values of an order's attributes. Lists of items become tables.
 
+import { attributeOf, typeOf, withCurrency } from '../base/attributes.js';
+import { describeValue } from '../base/format.js';
+import { isMap, isNumber, ownValue } from '../base/json.js';
+import { currencyOf } from '../base/money.js';
+import { element } from './dom.js';
+import { linkTo, stateOf } from './links.js';
+
 const COLUMNS_MAX = 32; // A list whose items have more different fields than this is shown as text.
-
-const stateOf = (one) => element('span', { className: 'soft' }, ` ${one.machine} · ${one.state}`);
-
-/* Formats a value of an attribute as one line. `values` are the attributes of the order, which may name the currency. */
-function describeAttribute(attribute, value, values) {
-  const currency = currencyOf(attribute, values);
-  return describeValue(currency ? withCurrency(value, currency) : value, attribute?.type);
-}
-
-/* Replaces minor units by text, in an integer or in amounts. */
-const withCurrency = (value, currency) => (isNumber(value) ? formatMoney(value, currency)
-  : isMap(value) ? Object.fromEntries(Object.entries(value).map(([name, units]) => [name, withCurrency(units, currency)])) : value);
 
 /* Returns the content that shows a value. If it is the id of an order, or a list of them, links to the orders.
  * `mentioned` maps ids to orders. */
@@ -25,7 +20,7 @@ function valueContent(value, type, mentioned) {
 }
 
 /* Returns the titles, rows and column classes of the table that shows a value, or null if the value has no items. */
-function tabulate(value, type) {
+export function tabulate(value, type) {
   if ((type === 'counts' || type === 'amounts') && Object.keys(value).length > 0) {
     return { titles: ['item', type === 'counts' ? 'quantity' : 'amount'], rows: Object.entries(value), looks: ['', 'number'] };
   }
@@ -44,7 +39,7 @@ function tableElement(name, { titles, rows, looks }, mentioned) {
 }
 
 /* Returns the `dt` and the `dd` of an attribute. */
-function attributeElements(name, values, outline, mentioned) {
+export function attributeElements(name, values, outline, mentioned) {
   const type = typeOf(outline, name);
   const currency = currencyOf(attributeOf(outline, name), values);
   const value = currency ? withCurrency(values[name], currency) : values[name];

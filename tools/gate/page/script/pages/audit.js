@@ -1,5 +1,11 @@
 // Lists the records of the audit log, newest first.
 
+import { choose, chosen } from '../base/address.js';
+import { callGateway } from '../base/gateway.js';
+import { $, element, timeElement } from '../components/dom.js';
+import { replaceContent } from '../components/focus.js';
+import { labelledCell, showNote, tableCell } from '../components/tables.js';
+
 const AUDIT_ROWS = 50;
 
 function auditRow({ number: place, at, principal, method, target, capacity_before: before, capacity }) {
@@ -8,7 +14,7 @@ function auditRow({ number: place, at, principal, method, target, capacity_befor
     tableCell('soft number corner', timeElement(at)));
 }
 
-async function drawAudit() {
+export async function drawAudit() {
   const { from } = chosen; // The number of the first record that is shown, or null for the newest.
   const { records, next } = await callGateway(`/audit?${new URLSearchParams({ descending: true, limit: AUDIT_ROWS, ...(from && { from }) })}`);
   if (from !== chosen.from) return;

@@ -1,6 +1,17 @@
 // Consumers of events: their filters and workers, why they wait, and the events that failed.
 
-const PARKED_ROWS = 50; // The maximum number of failed events that are shown for a consumer.
+import { chosen, pollView } from '../base/address.js';
+import { count, describeValue } from '../base/format.js';
+import { callGateway, path } from '../base/gateway.js';
+import { can, covers, rights } from '../base/rights.js';
+import { showError } from '../components/alerts.js';
+import { $, element, timeElement } from '../components/dom.js';
+import { replaceItems } from '../components/focus.js';
+import { confirmChange } from '../components/forms/changes.js';
+import { linkTo } from '../components/links.js';
+import { expandableRows, labelledCell, showNote, tableCell } from '../components/tables.js';
+
+export const PARKED_ROWS = 50; // The maximum number of failed events that are shown for a consumer.
 
 // -- Why a consumer makes no progress, in the words of tools/ctl/consumers/reasons.c ------------
 
@@ -8,7 +19,7 @@ const STOPS = new Map([
   ['position_lost', 'It is stopped, because retention has removed events that it needed. Pause retention with `keep hold`, run `consumer replay` with --since now, and follow its advice. Then run `consumer start`, and release the hold once the workers have caught up.'],
   ['restored', 'It is stopped, because the cluster was restored from a backup: run `consumer start` once the original cluster is off.']]);
 
-const hasLevel6 = (one) => 'waiting' in one;
+export const hasLevel6 = (one) => 'waiting' in one;
 const workingLeases = (one) => one.leases.filter(({ until }) => until / 1000 > Date.now());
 
 /* Below level 6, workers that wait for events are not listed. So a worker is known to be missing only if events wait. */
@@ -46,7 +57,7 @@ function describeConsumer(one) {
 
 async function changeConsumer(name, verb, body) {
   await callGateway(`/consumers/${path(name)}/${verb}`, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) });
-  await updateView('poll');
+  await pollView();
 }
 
 const consumerButton = (name, text, verb, body) => element('button', { type: 'button',
@@ -62,7 +73,7 @@ function confirmSkip(name, { seq, id }) {
   });
 }
 
-function failedItem(name, one, title) {
+export function failedItem(name, one, title) {
   return element('li', {},
     element('div', { className: 'pair' }, title, element('span', { className: 'soft small' },
       ...(one.retry_at === null ? ['dead letter'] : one.retry_at / 1000 < Date.now() ? ['retry due'] : ['retry ', timeElement(one.retry_at)]))),
@@ -89,7 +100,7 @@ function consumerFacts(one) {
     ['lost', one.lost > 0 && `${count(one.lost, 'failed event')}, removed by retention or the limit of dead letters`]].filter(([, content]) => content);
 }
 
-const mayReadFailures = (one) => !rights.machines?.length || (hasLevel6(one) && !!one.machines?.every(covers));
+export const mayReadFailures = (one) => !rights.machines?.length || (hasLevel6(one) && !!one.machines?.every(covers));
 
 async function consumerDetail(one) {
   const { parked, cursor: next } = mayReadFailures(one) ? await callGateway(`/consumers/${path(one.name)}/parked?limit=${PARKED_ROWS}`)
@@ -117,7 +128,7 @@ async function consumerRows(one) {
   chosen.open === one.name && await consumerDetail(one));
 }
 
-async function drawConsumers() {
+export async function drawConsumers() {
   const address = location.hash;
   const rows = await Promise.all((await listConsumers()).map(consumerRows));
   if (address !== location.hash) return;
@@ -125,39 +136,10 @@ async function drawConsumers() {
   showNote('consumers', rows.length === 0 ? 'There are no consumers. A consumer delivers events to a worker or a webhook.' : '');
 }
 
-const needsOperator = (one) => one.stopped !== null || one.blocked || one.dead > 0;
-
-// -- The failed deliveries of the selected order ------------------------------------------------
-
-/* Returns a consumer's failed events for an order: all of them, or at least PARKED_ROWS with `more` set. */
-async function findFailures(name, id) {
-  const events = [];
-  let next = null;
-  do {
-    const page = await callGateway(`/consumers/${path(name)}/parked?${new URLSearchParams({ id, limit: PARKED_ROWS, ...(next && { cursor: next }) })}`);
-    events.push(...page.parked);
-    next = page.cursor;
-  } while (next !== null && events.length < PARKED_ROWS);
-  return { name, events, more: next !== null };
-}
-
-async function drawFailures() {
-  const id = order?.id;
-  if (!id || shown !== 'order') return;
-  const consumers = await listConsumers();
-  const failing = consumers.filter((one) => one.parked + one.dead > 0 && hasLevel6(one) && mayReadFailures(one));
-  const found = await Promise.all(failing.map(({ name }) => findFailures(name, id)));
-  if (id !== order?.id) return;
-  const items = found.flatMap(({ name, events }) => events.map((one) => failedItem(name, one,
-    element('span', { className: 'whole' }, element('b', {}, eventNames.get(one.seq) || 'an earlier event'), ` to ${name}`))));
-  replaceContent($('#failures'), ...(items.length === 0 ? [] : [element('h2', { className: 'warn' }, 'Failed deliveries'),
-    element('ol', { className: 'lines' }, ...items),
-    found.some(({ more }) => more) && element('p', { className: 'soft small' }, 'Only the oldest failed events are shown.')]));
-}
-const refreshFailures = throttle(drawFailures, 200);
+export const needsOperator = (one) => one.stopped !== null || one.blocked || one.dead > 0;
 
 /* Returns no consumers if the cluster is too old to have any, or if the user has no right to list them. */
-const listConsumers = () => callGateway('/consumers').then((page) => page.consumers, (error) => {
+export const listConsumers = () => callGateway('/consumers').then((page) => page.consumers, (error) => {
   if (error.status !== 403 && error.body?.reason !== 'level') throw error;
   return [];
 });

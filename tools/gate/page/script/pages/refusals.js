@@ -1,25 +1,12 @@
 // Lists the operations and effects that the cluster has refused, with the reasons.
 
-const WHY = { missing: 'is missing', type: 'has the wrong type', enum: 'is not one of the allowed values', immutable: 'cannot be changed',
-  not_accepted: 'is not accepted by this event', undeclared: 'is unknown', has: 'is needed by the next state', min: 'is too low', max: 'is too high' };
-
-/* Describes in a few words why an operation was refused. */
-function describeRefusal({ code, details }) {
-  const { attribute, resource, held_by: holder } = details;
-  switch (code) {
-    case 'invalid_transition': return details.when ? `possible in ${details.from} only if ${details.when}` : details.from ? `not possible in ${details.from}` : 'not possible';
-    case 'invalid_attribute': return `${attribute} ${WHY[details.why] || 'is invalid'}`;
-    case 'version_conflict': return 'the order had changed before';
-    case 'already_exists': return 'the order exists already';
-    case 'not_found': return `unknown ${details.what}`;
-    case 'not_unique': return `${holder ? `${holder} has` : 'another order has'} the same ${attribute}`;
-    case 'resource_taken': return `${resource} is taken${holder ? ` by ${holder}` : ''}`;
-    case 'insufficient': return `${details.available ? `only ${details.available}` : 'none'} of ${resource} available`;
-    case 'forbidden': return `the client needs ${details.roles ? `the role ${details.roles.join(' or ')}`
-      : details.needs === 'machine' ? 'access to this machine' : `the permission ${details.needs}`}`;
-    default: return code.replaceAll('_', ' ');
-  }
-}
+import { chosen } from '../base/address.js';
+import { callGateway } from '../base/gateway.js';
+import { describeRefusal } from '../base/rejections.js';
+import { $, element, timeElement } from '../components/dom.js';
+import { replaceContent } from '../components/focus.js';
+import { linkTo } from '../components/links.js';
+import { showNote, tableCell } from '../components/tables.js';
 
 function refusalRow(one) {
   return element('tr', {}, tableCell('', linkTo(one.id)),
@@ -30,7 +17,7 @@ function refusalRow(one) {
 
 let refusalsQuery = null; // The query of the rows in the table.
 
-async function drawRefusals() {
+export async function drawRefusals() {
   const address = location.hash;
   const scope = chosen.of === 'order' && chosen.order ? 'order' : chosen.of === 'all' || !chosen.machine ? 'all' : 'machine';
   Object.assign($('#refusals [value=machine]'), { hidden: !chosen.machine, text: `Machine “${chosen.machine}”` });

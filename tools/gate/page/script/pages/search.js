@@ -1,6 +1,12 @@
 // Finds orders by id, or by the value of any indexed attribute.
 
-const searchable = (outline) => (outline?.attributes || []).filter(({ indexed, unique }) => indexed || unique);
+import { WHOLE_LIST, addressOf, choose, chosen } from '../base/address.js';
+import { searchable } from '../base/attributes.js';
+import { ID_BYTES_MAX } from '../base/common.js';
+import { callGateway } from '../base/gateway.js';
+import { findMachines, findOutlines, total } from '../base/machines.js';
+import { $, element } from '../components/dom.js';
+import { INDEX_INCOMPLETE } from './orders/query.js';
 
 /* Reports whether the text can be a value of the attribute. The gateway rejects a search for a value of the wrong
  * type. */
@@ -27,7 +33,7 @@ async function findMatches(machine, outline, search) {
 
 let latestSearch = null;
 
-async function findOrders(text) {
+export async function findOrders(text) {
   const search = { text, address: location.hash, isPartial: false };
   const isWanted = () => search === latestSearch && search.address === location.hash;
   latestSearch = search;

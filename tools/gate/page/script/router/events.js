@@ -1,6 +1,20 @@
-// Shows the latest events of all orders, which the gateway streams from /feed.
+// Receives the events of all orders, which the gateway streams from /feed, and updates the pages that they affect.
 
-const FEED_ROWS = 60;      // The maximum number of events on the page.
+import { chosen, shown } from '../base/address.js';
+import { parseExact } from '../base/json.js';
+import { changed, countOrders, findMachines, machines, outlines } from '../base/machines.js';
+import { diagnoses } from '../base/reasons.js';
+import { showError, throttle } from '../components/alerts.js';
+import { $ } from '../components/dom.js';
+import { FEED_ROWS, addEventRows } from '../pages/feed.js';
+import { opened } from '../pages/order/opened.js';
+import { redraw } from '../pages/order/order.js';
+import { redrawMachine } from '../pages/orders/diagram.js';
+import { listing } from '../pages/orders/listing.js';
+import { discardList, relist } from '../pages/orders/orders.js';
+import { drawCounts, recountFiltered } from '../pages/orders/totals.js';
+import { drawOverview } from '../pages/overview/overview.js';
+
 const FEED_RATE_MAX = 400; // Above this many events per second, the page shows only samples.
 const SILENCE_MS = 25000;  // An idle stream gets a message every 10 seconds while the cluster answers.
 
@@ -10,13 +24,7 @@ let arrived = [];      // Events since the last call of drawFeed().
 let arrivedCount = 0;  // Number of events in this second.
 let hasWebSocket = false; // A WebSocket has opened before.
 let feedEpoch = null;
-let paused = false;
 let silenceTimer = null; // Runs from the last message, also across reconnections.
-
-function eventRow(event) {
-  return element('tr', {}, tableCell('', linkTo(event.id, event.machine)), tableCell('soft', event.machine), tableCell('', element('b', {}, event.event)),
-    tableCell('small', describeMove(event)), tableCell('soft number corner', new Date(event.at / 1000).toLocaleTimeString()));
-}
 
 function receiveEvent(event) {
   feedQuery = `?from_seq=${event.seq + 1}&epoch=${event.epoch}`;
@@ -25,8 +33,8 @@ function receiveEvent(event) {
   if (arrived.length > FEED_ROWS) arrived.shift();
   changed.add(event.machine);
   if (event.id === chosen.order) redraw();
-  if (shown !== 'orders' && event.machine === listed?.get('machine')) outdated = true;
-  if (shown !== 'order' && event.id === order?.id && event.seq > order.seq) order = null; // The list must not show this copy.
+  if (shown !== 'orders' && event.machine === listing.listed?.get('machine')) listing.outdated = true;
+  if (shown !== 'order' && event.id === opened.order?.id && event.seq > opened.order.seq) opened.order = null; // The list must not show this copy.
 }
 
 /* After a restore, the version of a machine may have another definition, a seq another event, and the version of an
@@ -36,7 +44,7 @@ function discardCopies() {
   diagnoses.clear();
   for (const [name, machine] of machines) if (name !== chosen.machine || shown !== 'orders') delete machine.outline;
   redrawMachine();
-  order = null;
+  opened.order = null;
   discardList();
   redraw();
 }
@@ -51,7 +59,7 @@ function noteEpoch(epoch) {
   Object.assign($('#missed'), { hidden: false, textContent: 'The cluster was restored, so recent changes may be lost. Check the orders again before you act.' });
 }
 
-function drawFeed() {
+export function drawFeed() {
   if (arrived.length === 0 || document.hidden) return;
   const moved = new Set(arrived.filter((event) => event.machine === chosen.machine).map((event) => event.to));
   for (const state of document.querySelectorAll('#picture .state')) {
@@ -63,11 +71,7 @@ function drawFeed() {
   if ([...changed].some((name) => !machines.has(name))) findMachines().catch(showError);
   if (moved.size > 0) relist();
   recount();
-  if (!paused) {
-    const list = $('#feed tbody');
-    list.prepend(...arrived.reverse().map(eventRow));
-    while (list.children.length > FEED_ROWS) list.lastChild.remove();
-  }
+  addEventRows(arrived);
   arrived = [];
 }
 
@@ -107,6 +111,14 @@ function openFeed(fromSeq) {
   };
 }
 
+/* Empties the table of events, and opens a new stream at `fromSeq`. */
+export function startFeed(fromSeq) {
+  $('#feed tbody').replaceChildren();
+  arrived = [];
+  closeFeed();
+  openFeed(fromSeq);
+}
+
 function replaceWebSocket(delay) {
   if (hasWebSocket) restartFeed(delay);
   else openEventSource();
@@ -123,7 +135,7 @@ function openEventSource() {
   source.onerror = () => restartFeed(2000);
 }
 
-function closeFeed() {
+export function closeFeed() {
   source?.close();
   source = null;
 }
@@ -136,7 +148,7 @@ function restartFeed(delay) {
 }
 
 /* Closes the stream for a while if events arrive faster than a person can read them. */
-function watchRate() {
+export function watchRate() {
   const tooFast = arrivedCount > FEED_RATE_MAX;
   if (tooFast) {
     feedQuery = ''; // Skips the events that occur while the stream is closed.
@@ -147,3 +159,17 @@ function watchRate() {
   }
   arrivedCount = 0;
 }
+
+export function drawAllCounts() {
+  drawOverview();
+  drawCounts();
+}
+
+const recount = throttle(async () => {
+  if (shown !== 'orders' && shown !== 'overview') return;
+  const names = [...changed].filter((name) => machines.has(name));
+  changed.clear();
+  await Promise.all(names.map(countOrders));
+  if (names.includes(chosen.machine)) recountFiltered();
+  drawAllCounts();
+}, 400);

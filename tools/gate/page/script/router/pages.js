@@ -1,5 +1,22 @@
 // Shows the view that the URL names. Only that view sends requests; all views share the stream of events.
 
+import { OPTIONS, addressOf, chosen, setShown, shown } from '../base/address.js';
+import { defaultMachine } from '../base/machines.js';
+import { can } from '../base/rights.js';
+import { showError } from '../components/alerts.js';
+import { $ } from '../components/dom.js';
+import { pageTitle } from '../components/focus.js';
+import { showNote } from '../components/tables.js';
+import { drawAudit } from '../pages/audit.js';
+import { drawConsumers } from '../pages/consumers.js';
+import { drawResources, openResources } from '../pages/inventory/resources.js';
+import { opened } from '../pages/order/opened.js';
+import { openOrder, pollOrder } from '../pages/order/order.js';
+import { leaveList, openList, pollList } from '../pages/orders/orders.js';
+import { openOverview, survey } from '../pages/overview/overview.js';
+import { SURVEY_PAUSE_MS } from '../pages/overview/survey.js';
+import { drawRefusals } from '../pages/refusals.js';
+
 // Each view is the element with its name. `draw` follows each change of the URL, and learns whether the user has just
 // arrived. `poll` reads changes that are not in the stream, every `pauseMs`. `needs` is a permission.
 const VIEWS = {
@@ -13,7 +30,6 @@ const VIEWS = {
   audit: { needs: 'admin', draw: drawAudit, poll: drawAudit, pauseMs: 5000 },
 };
 
-let shown = null; // The name of the visible view.
 let pollTimer = null;
 
 function mayOpen(view) {
@@ -40,7 +56,7 @@ function drawNavigation() {
 }
 
 /* Runs a step of the visible view, and schedules its next poll. */
-async function updateView(step, isArrival) {
+export async function updateView(step, isArrival) {
   const view = shown;
   clearTimeout(pollTimer);
   await VIEWS[view][step]?.(isArrival).catch((error) => {
@@ -54,8 +70,8 @@ async function updateView(step, isArrival) {
 
 function showView() {
   const before = shown;
-  shown = [chosen.show, 'order', 'orders', 'overview'].find(mayOpen);
-  const isArrival = shown !== before || (shown === 'order' && chosen.order !== openedId);
+  setShown([chosen.show, 'order', 'orders', 'overview'].find(mayOpen));
+  const isArrival = shown !== before || (shown === 'order' && chosen.order !== opened.id);
   if (isArrival && before === 'orders') leaveList();
   for (const view of Object.keys(VIEWS)) {
     $(`#${view}`).hidden = view !== shown;
@@ -69,4 +85,17 @@ function showView() {
     if (!$('#views').contains(document.activeElement) || $('#activity').hidden) pageTitle().focus({ preventScroll: true });
   }
   updateView('draw', isArrival);
+}
+
+export function readAddress() {
+  const [place, options] = location.hash.slice(1).split('?');
+  const [machine, state, id] = place.split('/').map((part) => {
+    try { return decodeURIComponent(part) || null; } catch { return null; }
+  });
+  Object.assign(chosen, { machine: machine || defaultMachine(), state: state || null, order: id || null });
+  for (const name of OPTIONS) chosen[name] = new URLSearchParams(options).get(name);
+  if (!location.hash) chosen.show = 'overview';
+  // Links from releases up to 0.6.0 can name an order and a side panel. Only refusals can be about that order.
+  if (chosen.order && ['resources', 'consumers', 'audit'].includes(chosen.show)) chosen.show = null;
+  showView();
 }

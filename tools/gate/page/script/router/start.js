@@ -1,12 +1,30 @@
-// Starts the page, and then updates it regularly. This is the last of the files that form the script.
+// Starts the page, and then updates it regularly. The script consists of this file and all that it imports.
 
-async function findMachines() {
-  const { machines: list } = await callGateway('/machines');
-  const names = list.map(({ machine }) => machine).filter(covers);
-  for (const name of names) if (!machines.has(name)) machines.set(name, {});
-  await Promise.all(names.map(countOrders));
-  drawCounts();
-}
+import { choose, chosen, connectRouter, shown } from '../base/address.js';
+import { findMachines, findNewest, machines, watchMachines } from '../base/machines.js';
+import { can } from '../base/rights.js';
+import { showError } from '../components/alerts.js';
+import { showDefinition } from '../components/definition.js';
+import { $, refreshAges } from '../components/dom.js';
+import { pageTitle, useArrowKeys } from '../components/focus.js';
+import { goToProvider, logOut, readLogin, readRights } from '../components/session.js';
+import { FEED_ROWS, togglePause } from '../pages/feed.js';
+import { useResourceControls } from '../pages/inventory/resources.js';
+import { drawOrder } from '../pages/order/order.js';
+import { confirmNewOrder } from '../pages/orders/create.js';
+import { redrawMachine } from '../pages/orders/diagram.js';
+import { exportOrders } from '../pages/orders/export.js';
+import { useFilters } from '../pages/orders/filters.js';
+import { focusList, listing } from '../pages/orders/listing.js';
+import {
+  ROWS, clearSelection, listOrders, loadMore, refreshList, relist, updateSelection,
+} from '../pages/orders/orders.js';
+import { SELECTION_MAX } from '../pages/orders/query.js';
+import { countFiltered } from '../pages/orders/totals.js';
+import { drawCluster } from '../pages/overview/cluster.js';
+import { findOrders } from '../pages/search.js';
+import { closeFeed, drawAllCounts, drawFeed, startFeed, watchRate } from './events.js';
+import { readAddress, updateView } from './pages.js';
 
 const lastSeq = () => Math.max(0, ...[...machines.values()].map(({ counts }) => counts.applied_seq));
 
@@ -18,7 +36,7 @@ async function start() {
     document.body.classList.toggle('operator', can('operate'));
     if (can('read')) await findMachines();
     // During a rolling update, the cluster may not support the search for the newest order yet.
-    if (!chosen.machine && !location.hash) newest = await findNewest().catch(() => null);
+    if (!chosen.machine && !location.hash) await findNewest().catch(() => null);
     addEventListener('hashchange', readAddress);
     if (shown) await Promise.all([refreshList(), drawOrder(), countFiltered()]);
     readAddress();
@@ -30,10 +48,7 @@ async function start() {
   }
   if (document.hidden || !can('read')) return;
   if (machines.size === 0) setTimeout(start, 3000);
-  $('#feed tbody').replaceChildren();
-  arrived = [];
-  closeFeed();
-  openFeed(Math.max(1, lastSeq() - FEED_ROWS / 3));
+  startFeed(Math.max(1, lastSeq() - FEED_ROWS / 3));
 }
 
 // -- Controls -----------------------------------------------------------------------------------
@@ -44,6 +59,8 @@ addEventListener('visibilitychange', () => {
   else start();
 });
 
+connectRouter({ readAddress, updateView });
+watchMachines(drawAllCounts);
 window.history.scrollRestoration = 'manual'; // The browser would scroll before the list is visible again.
 matchMedia('(max-width: 680px)').addEventListener('change', redrawMachine);
 $('#enter').onclick = goToProvider;
@@ -62,7 +79,7 @@ $('#more').onclick = () => {
 };
 $('#load-all').onclick = () => {
   focusList();
-  loadMore(SELECTION_MAX - loaded.length).catch(showError);
+  loadMore(SELECTION_MAX - listing.loaded.length).catch(showError);
 };
 $('#reload').onclick = () => {
   focusList();
@@ -70,17 +87,14 @@ $('#reload').onclick = () => {
 };
 $('#selection .quiet').onclick = clearSelection;
 $('#export').onclick = () => exportOrders().catch(showError);
-$('#listing').onmouseleave = () => outdated && relist();
+$('#listing').onchange = updateSelection;
+$('#listing').onmouseleave = () => listing.outdated && relist();
 $('#find').onsubmit = (event) => {
   event.preventDefault();
   const text = event.target.elements.text.value.trim();
   if (text) findOrders(text).catch(showError);
 };
-$('#pause').onclick = () => {
-  paused = !paused;
-  $('#pause').setAttribute('aria-pressed', String(paused));
-  $('#pause').textContent = paused ? 'Resume' : 'Pause';
-};
+$('#pause').onclick = togglePause;
 $('#refusals select').onchange = ({ target }) => choose({ of: target.value });
 for (const list of ['#problems', '#live', '#machines', '#picture', '#reasons', '#rows', '#resources tbody', '#consumers tbody']) useArrowKeys($(list));
 useResourceControls();

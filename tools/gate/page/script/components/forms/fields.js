@@ -3,13 +3,13 @@
 //   needed     the user must give a value
 //   text       the initial text, or `map` for a value that is edited entry by entry, or `items` to choose counts from
 
-/* An editor's `read()` throws this error if the user must correct `control`. */
-class InputError extends Error {
-  constructor(control, message) {
-    super(message);
-    this.control = control;
-  }
-}
+import { toLocal } from '../../base/format.js';
+import { formatValue } from '../../base/json.js';
+import { currencyOf } from '../../base/money.js';
+import { element } from '../dom.js';
+import { InputError, TYPES, labelled, moneyEditor } from './inputs.js';
+import { itemsEditor } from './items.js';
+import { mapEditor } from './maps.js';
 
 const fieldTitle = ({ attribute, needed, text }) => `${attribute.name}${needed || text !== undefined ? '' : ' (optional)'}`;
 
@@ -28,52 +28,19 @@ function formField({ attribute, needed, text }) {
 }
 
 /* Converts the value of an attribute to the text of its field. */
-function valueToField({ type }, value) {
+export function valueToField({ type }, value) {
   if (value === undefined || value === null) return '';
   return type === 'timestamp' ? toLocal(Number(value) / 1000, 23) : formatValue(value);
 }
 
 /* Converts the text of a field to JSON of the attribute's type. A number keeps all its digits. */
-function fieldToJson(attribute, text) {
+export function fieldToJson(attribute, text) {
   switch (attribute.type) {
     case 'integer': case 'number': case 'boolean': case 'list': case 'map': case 'counts': case 'amounts':
       try { JSON.parse(text); return text; } catch { return JSON.stringify(text); }
     case 'timestamp': return String(new Date(text).getTime() * 1000);
     default: return JSON.stringify(text);
   }
-}
-
-const TYPES = { string: 'text', integer: 'a whole number', number: 'a number', boolean: 'true or false',
-  timestamp: 'a time', list: 'a list such as [1, "two"]', map: 'a map such as {"key": "value"}',
-  counts: 'a map of names to numbers such as {"mug": 2}',
-  amounts: 'a map of names to whole numbers of 0 or more such as {"mug": 950}' };
-
-/* Returns an editor for the amount in `control`. `units` is the JSON of the initial value, or null. The same dialog may
- * change the currency, so `currency.code()` returns the present one, and `currency.watch()` registers a callback. An
- * amount that the user has not edited keeps its minor units. */
-function moneyEditor(control, units, currency) {
-  const unit = element('span', { className: 'soft' });
-  let unedited = control.value;
-  currency.watch(() => {
-    unit.textContent = currency.code() ?? 'minor units';
-    if (control.name) control.placeholder = formatAmount(0, currency.code());
-    if (units === null || control.value !== unedited) return;
-    unedited = formatAmount(units, currency.code());
-    control.value = unedited;
-  });
-  const read = () => {
-    if (control.value === unedited) return units;
-    if (control.value === '') return null;
-    const parsed = parseMoney(control.value, currency.code());
-    if (parsed.problem) throw new InputError(control, `${control.name || 'New item'}: ${parsed.problem}`);
-    return parsed.units;
-  };
-  Object.assign(control, { inputMode: 'decimal', autocomplete: 'off' });
-  return { nodes: [element('span', { className: 'money' }, control, unit)], read };
-}
-
-function labelled(title, { nodes, read }) {
-  return { nodes: [element('label', {}, element('span', { className: 'whole' }, title), ...nodes)], read };
 }
 
 function fieldEditor(field, currency) {
@@ -96,7 +63,7 @@ function fieldEditor(field, currency) {
 
 /* Returns { node, read } for all fields. `values` are the order's attributes. `read()` returns a JSON object with the
  * needed and the changed fields, and null for a field that was emptied. */
-function fieldsEditor(fields, values = {}) {
+export function fieldsEditor(fields, values = {}) {
   const watchers = [];
   const refresh = () => watchers.forEach((watcher) => watcher());
   const node = element('fieldset', { className: 'plain', oninput: refresh });

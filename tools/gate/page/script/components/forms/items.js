@@ -1,8 +1,13 @@
 // Lets the user choose counts from the items of an order, for example the goods of a partial refund.
 
+import { describeAttribute } from '../../base/attributes.js';
+import { ownValue } from '../../base/json.js';
+import { element } from '../dom.js';
+import { groupEditor } from './maps.js';
+
 /* Returns the items in an order's counts, as { name, notes }. The notes have the item's quantities and prices. `wanted` is
  * the attribute for which the user chooses. */
-function orderItems({ attributes: values }, outline, wanted) {
+export function orderItems({ attributes: values }, outline, wanted) {
   const present = (type) => outline.attributes.filter((one) => one.type === type && ownValue(values, one.name));
   const counts = present('counts');
   // An optional attribute still has the choice of an earlier event, which would be misleading here.
@@ -28,4 +33,4 @@ function quantityEditor(attribute, { name, notes }) {
   return { nodes: [row], key: () => name, read: () => (quantity() > 0 ? String(quantity()) : null) };
 }
 
-const itemsEditor = (field) => groupEditor(field, field.items.map((item) => quantityEditor(field.attribute, item)));
+export const itemsEditor = (field) => groupEditor(field, field.items.map((item) => quantityEditor(field.attribute, item)));

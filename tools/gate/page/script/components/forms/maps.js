@@ -4,6 +4,10 @@
 // An editor is { nodes, read }. `read()` returns the JSON of the edited value, or null if the user has removed it.
 // `currency` is given only for money: see moneyEditor().
 
+import { isMap, isNumber, jsonOf } from '../../base/json.js';
+import { element } from '../dom.js';
+import { InputError, TYPES, labelled, moneyEditor } from './inputs.js';
+
 const NUMBER_FIELD = { inputMode: 'decimal', pattern: '-?(0|[1-9]\\d*)(\\.\\d+)?([eE][+\\-]?\\d+)?', title: 'A number, such as 12 or 0.5' };
 
 /* Makes the form reject the text of a control unless it is empty or a JSON list or map, like `original`. */
@@ -78,7 +82,7 @@ function newEntryEditor(type, isTaken, currency) {
 }
 
 /* Returns an editor that groups the editors of a field's entries, and lets the user add entries. */
-function groupEditor({ attribute: { name, type }, needed }, editors, currency) {
+export function groupEditor({ attribute: { name, type }, needed }, editors, currency) {
   const isTaken = (key) => editors.filter((one) => one.key() === key).length > 1;
   const add = () => editors.push(newEntryEditor(type, isTaken, currency));
   const onclick = ({ target }) => {
@@ -98,4 +102,4 @@ function groupEditor({ attribute: { name, type }, needed }, editors, currency) {
 }
 
 /* Returns an editor for an attribute of the type map, counts or amounts. */
-const mapEditor = (field, currency) => groupEditor(field, entryEditors(field.map, [field.attribute.name], currency), currency);
+export const mapEditor = (field, currency) => groupEditor(field, entryEditors(field.map, [field.attribute.name], currency), currency);

@@ -1,5 +1,15 @@
 // Describes the dry run of an event: the changes of the state, the values, the resources and other orders.
 
+import { attributeOf, describeAttribute } from '../../base/attributes.js';
+import { IDS_MAX } from '../../base/common.js';
+import { number } from '../../base/format.js';
+import { callGateway } from '../../base/gateway.js';
+import { byResource } from '../../base/history.js';
+import { isNumber, ownValue } from '../../base/json.js';
+import { outlineOf } from '../../base/machines.js';
+import { currencyOf, formatMoney } from '../../base/money.js';
+import { element } from '../dom.js';
+
 const changeElements = (title, before, after, note) => [element('dt', {}, title),
   element('dd', {}, before !== null && `${before} → `, element('b', {}, after), note && element('span', { className: 'soft' }, ` (${note})`))];
 
@@ -25,8 +35,6 @@ function valueChanges(event, before, outline) {
   });
 }
 
-const byResource = (kinds) => new Map(Object.entries(kinds).flatMap(([kind, names]) => Object.entries(names).map(([name, one]) => [`${kind}/${name}`, one])));
-
 function resourceChanges({ levels = {}, resources = {} }) {
   const counted = byResource(levels);
   const line = (label, level, change) => numberChange(label, BigInt(level) - BigInt(change), BigInt(level));
@@ -50,7 +58,7 @@ function eventChanges(event, before, outline) {
 }
 
 /* Returns the content that describes the events of a dry run. `target` is the order before its event. */
-async function describePreview(events, target) {
+export async function describePreview(events, target) {
   const ids = [...new Set(events.filter(({ id, from }) => from && id !== target.id).map(({ id }) => id))].slice(0, IDS_MAX);
   const { orders } = ids.length > 0 ? await callGateway(`/lookup?${new URLSearchParams(ids.map((id) => ['ids', id]))}`) : { orders: [] };
   const values = new Map([target, ...orders.filter(Boolean)].map(({ id, attributes }) => [id, attributes]));

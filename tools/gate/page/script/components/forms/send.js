@@ -1,8 +1,19 @@
 // The dialog that sends an event. Its button first requests a preview, and then sends exactly the previewed event. Each
 // dry run is an entry in the cluster's log, so typing does not start one.
 
+import { describeAttribute, totalAttribute } from '../../base/attributes.js';
+import { count } from '../../base/format.js';
+import { callGateway, changeHeaders, newRequestId, path } from '../../base/gateway.js';
+import { ownValue } from '../../base/json.js';
+import { closeButtons, problemElement, showDialog, showProblem } from '../dialog.js';
+import { $, element } from '../dom.js';
+import { UNKNOWN_OUTCOME, describeProblem, focusRejected, isRejected } from './changes.js';
+import { fieldsEditor } from './fields.js';
+import { orderItems } from './items.js';
+import { describePreview } from './preview.js';
+
 /* Returns the fields of an event, needed ones first. `ways` are its transitions from the order's state. */
-function eventFields(target, outline, ways) {
+export function eventFields(target, outline, ways) {
   const isTaken = ({ name }) => ways.some((way) => way.requires.includes(name) || way.accepts.includes(name));
   const field = (attribute) => ({
     attribute,
@@ -29,12 +40,12 @@ function describeTarget(target, outline) {
 }
 
 /* Sends an event, or its dry run, unless the order has changed since it was read. */
-function postEvent({ id, version }, event, body, headers) {
+export function postEvent({ id, version }, event, body, headers) {
   return callGateway(`/orders/${path(id)}/events/${path(event)}`,
     { method: 'POST', headers: { ...changeHeaders(), 'If-Match': `"${version}"`, ...headers }, body });
 }
 
-class EventDialog {
+export class EventDialog {
   previewed = null;  // { attributes, key } of the event that the button will send.
   isUnknown = false; // An attempt to send the event may have succeeded, so it can only be repeated.
   isStale = false;   // The order has changed since `target` was read.
@@ -45,8 +56,8 @@ class EventDialog {
   // The second click of a double click must not confirm a preview that the user has not read.
   button = element('button', { className: 'main', onclick: ({ detail }) => detail < 2 }, 'Preview');
 
-  constructor(target, event, outline) {
-    Object.assign(this, { target, event, outline });
+  constructor(target, event, outline, onSent) {
+    Object.assign(this, { target, event, outline, onSent });
     this.fields = eventFields(target, outline, this.ways());
     this.editor = fieldsEditor(this.fields, target.attributes);
   }
@@ -123,7 +134,7 @@ class EventDialog {
     this.inputs.disabled = true;
     await postEvent(this.target, this.event, `{${reason && `"reason":${JSON.stringify(reason)},`}"attributes":${attributes}}`, { 'Idempotency-Key': key });
     if (this.button.isConnected) $('#ask').close();
-    redraw();
+    this.onSent();
   }
 
   showFailure(error) {
@@ -148,5 +159,3 @@ class EventDialog {
     return `${code ? 'Not possible: ' : ''}${describeProblem(error, this.outline?.attributes ?? [])}`;
   }
 }
-
-const confirmEvent = (event, outline) => new EventDialog(order, event, outline).show();

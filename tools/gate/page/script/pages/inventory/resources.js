@@ -1,5 +1,19 @@
 // Resources, such as the stock of goods, and the orders that hold them.
 
+import { choose, chosen, pollView } from '../../base/address.js';
+import { number } from '../../base/format.js';
+import { callGateway, path } from '../../base/gateway.js';
+import { findOutlines, machines } from '../../base/machines.js';
+import { can } from '../../base/rights.js';
+import { showError } from '../../components/alerts.js';
+import { $, element } from '../../components/dom.js';
+import { replaceItems } from '../../components/focus.js';
+import { confirmChange } from '../../components/forms/changes.js';
+import { fieldToJson } from '../../components/forms/fields.js';
+import { linkTo, stateOf } from '../../components/links.js';
+import { expandableRows, labelledCell, showNote, tableCell } from '../../components/tables.js';
+import { bookButton, isArticle, showArticleHistory } from './stock.js';
+
 const HOLDERS_SEARCHED = 1000; // The page searches this many orders of each machine for holders of a resource.
 const NAMES_SEARCHED = 1000;   // The page searches this many resources for a part of a name.
 const RESOURCES_PAGE = 100;
@@ -87,7 +101,7 @@ async function listResources(kind) {
   return { resources, cursor: next };
 }
 
-async function drawResources() {
+export async function drawResources() {
   const [address, { name }] = [location.hash, chosen];
   const kinds = [...(await findKinds()).keys()].sort();
   const select = $('#resources select');
@@ -107,12 +121,12 @@ async function drawResources() {
   $('#resources .more').hidden = page.cursor === null;
 }
 
-function openResources() {
+export function openResources() {
   $('#resources input').value = chosen.name ?? '';
   return drawResources();
 }
 
-function useResourceControls() {
+export function useResourceControls() {
   const search = (event) => {
     event.preventDefault();
     resourcePages = 1;
@@ -122,6 +136,6 @@ function useResourceControls() {
   $('#resources form').onsubmit = search;
   $('#resources .more').onclick = () => {
     resourcePages += 1;
-    updateView('poll');
+    pollView();
   };
 }

@@ -1,15 +1,26 @@
 // The history of an article (a resource with counts), and the form that books a delivery, a loss or a count.
 
+import { choose, pollView } from '../../base/address.js';
+import { typeOf } from '../../base/attributes.js';
+import { number, signed } from '../../base/format.js';
+import { Problem, callGateway, changeHeaders, newRequestId, path } from '../../base/gateway.js';
+import { printExact } from '../../base/json.js';
+import { machines } from '../../base/machines.js';
+import { can, covers, mayCreate, rights } from '../../base/rights.js';
+import { showError } from '../../components/alerts.js';
+import { closeButtons, showDialog } from '../../components/dialog.js';
+import { $, element } from '../../components/dom.js';
+import { linkTo } from '../../components/links.js';
+
 const CHANGES_PAGE = 50;
-const STOCK_MACHINE = 'stock'; // Each booking is an order of this machine: cluster/definitions/stock.yaml.
+export const STOCK_MACHINE = 'stock'; // Each booking is an order of this machine: cluster/definitions/stock.yaml.
 const BOOKINGS = {
   counted: { title: 'Count', label: 'Units that exist, including those that orders hold', least: 0 },
   lost: { title: 'Loss', label: 'Units that are lost or broken', least: 1 },
   received: { title: 'Delivery', label: 'Units that have arrived', least: 1 },
 };
 
-const isArticle = (one) => !('held_by' in one) && one.name !== '*';
-const signed = (value) => (value < 0 ? `−${number(-value)}` : `+${number(value)}`);
+export const isArticle = (one) => !('held_by' in one) && one.name !== '*';
 
 // -- The history --------------------------------------------------------------------------------
 
@@ -40,7 +51,7 @@ function describeEnd({ cursor: next, complete }, isEmpty) {
   return next !== null ? '' : isEmpty ? 'Nothing has changed yet.' : 'This is the whole history.';
 }
 
-async function showArticleHistory(kind, name, news = '') {
+export async function showArticleHistory(kind, name, news = '') {
   const address = `/resources/${path(kind, name)}`;
   const readPage = (next) => callGateway(`${address}/history?${new URLSearchParams({ limit: CHANGES_PAGE, ...(next && { cursor: next }) })}`);
   const [one, first] = await Promise.all([callGateway(address), readPage()]);
@@ -73,13 +84,13 @@ async function showArticleHistory(kind, name, news = '') {
 
 // -- Booking ------------------------------------------------------------------------------------
 
-function bookButton(kind, name, label) {
+export function bookButton(kind, name, label) {
   const isBooked = kind === 'stock' || machines.get(STOCK_MACHINE)?.outline?.resources.some((one) => one.kind === kind);
   return Boolean(isBooked) && can('write')
     && element('button', { type: 'button', onclick: () => showBooking(kind, name).catch(showError) }, label);
 }
 
-function showBookingHelp() {
+export function showBookingHelp() {
   const onclick = () => {
     $('#ask').close();
     choose({ order: null, show: 'resources' });
@@ -89,7 +100,7 @@ function showBookingHelp() {
 }
 
 /* Returns the keys of BOOKINGS that the machine has for this kind. */
-function bookingsOf(outline, kind) {
+export function bookingsOf(outline, kind) {
   const hasKind = outline?.resources.some((one) => one.kind === kind);
   return Object.keys(BOOKINGS).filter((sort) => hasKind && ['counts', 'amounts'].includes(typeOf(outline, sort)));
 }
@@ -194,7 +205,7 @@ async function showBooking(kind, name) {
       return;
     }
     $('#ask').close();
-    updateView('poll');
+    pollView();
     showArticleHistory(kind, name, sort.value === 'counted' ? 'Booked. A count is listed only if it changes the number. ' : 'Booked. ').catch(showError);
   };
 }

@@ -1,5 +1,14 @@
 // The dialog that forgets a person. It shows the result of a dry run, and after the confirmation the real result.
 
+import { chosen } from '../../base/address.js';
+import { searchable } from '../../base/attributes.js';
+import { count, describeValue, number } from '../../base/format.js';
+import { Problem, callGateway, changeHeaders } from '../../base/gateway.js';
+import { formatValue } from '../../base/json.js';
+import { closeButtons, problemElement, showDialog, showProblem } from '../../components/dialog.js';
+import { element } from '../../components/dom.js';
+import { isRejected } from '../../components/forms/changes.js';
+
 const FORGET_ORDERS_MAX = 1000; // A value that more orders have is unlikely to identify one person.
 const NAMED_ORDERS_MAX = 10;    // The maximum number of orders that the dialog names in one list.
 
@@ -114,11 +123,11 @@ async function sendForgetting(dialog) {
     showProblem(problem, `${isRejected(error) ? error.message : 'The outcome is unknown. Press the button again; a retry is safe.'}${done}`);
     for (const control of [button, scope, typed]) control.disabled = false;
   }
-  redraw();
-  discardList();
+  dialog.onErased();
 }
 
-function confirmForgetting(outline) {
+/* Calls `onErased` after each attempt, because a failed one may have erased some orders. */
+export function confirmForgetting(order, outline, onErased) {
   const scopes = forgetScopes(order, outline);
   const scope = element('select', { name: 'scope' }, ...scopes.map(({ label }, place) => element('option', { value: String(place) }, label)));
   const reason = element('input', { name: 'reason', required: true, autocomplete: 'off' });
@@ -127,7 +136,7 @@ function confirmForgetting(outline) {
   const preview = element('div', { className: 'whole', role: 'status' });
   const problem = problemElement();
   const button = element('button', { className: 'main danger' }, 'Forget');
-  const dialog = { scopes, scope, reason, typed, choices, preview, problem, button };
+  const dialog = { scopes, scope, reason, typed, choices, preview, problem, button, onErased };
   const form = showDialog('Forget this person?', element('p', { className: 'soft' }, 'This erases personal data, and cannot be undone.'),
     element('label', {}, element('span', {}, `Orders of “${order.machine}”`), scope),
     element('p', { className: 'soft small', hidden: scopes.length > 1 || searchable(outline).length === 0 },

@@ -1,23 +1,30 @@
 // Shows the selected order: its state, attributes, related orders and history.
 
-let order = null;    // With its `outline`.
-let openedId = null; // The order that the user opened last.
-let eventNames = new Map(); // The labels of the order's latest events, by seq.
-
-/* Reports whether `quorderctl order import` has sent the event. Such an event has the time of the import, not the time
- * at which it originally happened. */
-const isImported = (event) => /^import-[0-9a-f]{32}$/.test(event.request_id);
-
-/* Labels for the built-in events, which no machine defines. */
-const OWN_EVENTS = { '@amend': 'corrected', '@import': 'imported', '@forget': 'personal attributes erased' };
-
-/* `@forget` lists the machine's personal attributes. If there are none, all attributes have remained. */
-const eventLabel = (event) => (event.event === '@forget' && !Object.keys(event.attributes).length
-  ? 'forgotten, but no attribute is marked as personal'
-  : event.undoes ? 'undone'
-  : event.migration ? `migrated to version ${event.machine_version}` : OWN_EVENTS[event.event] || event.event);
-
-const describeMove = ({ from, to }) => (from && from !== to ? `${from} → ${to}` : to);
+import { choose, chosen, shown } from '../../base/address.js';
+import {
+  TOTAL_NAME, attributeOf, describeAttribute, describeOwn, searchable, totalAttribute, typeOf,
+} from '../../base/attributes.js';
+import { IDS_MAX, ID_BYTES_MAX } from '../../base/common.js';
+import { number, signed } from '../../base/format.js';
+import { callGateway, path } from '../../base/gateway.js';
+import { byResource, describeMove, eventLabel, isImported } from '../../base/history.js';
+import { changed, findOutlines, outlineOf, total } from '../../base/machines.js';
+import { currencyOf } from '../../base/money.js';
+import { can, eventsToSend } from '../../base/rights.js';
+import { isFinal, mayEnd, toneOf } from '../../base/states.js';
+import { showError, throttle } from '../../components/alerts.js';
+import { showDefinition } from '../../components/definition.js';
+import { $, element, timeElement } from '../../components/dom.js';
+import { replaceContent } from '../../components/focus.js';
+import { EventDialog } from '../../components/forms/send.js';
+import { ENDING_BUTTON, linkTo, stateBadge } from '../../components/links.js';
+import { showNote } from '../../components/tables.js';
+import { attributeElements, tabulate } from '../../components/values.js';
+import { confirmCorrection } from './correction.js';
+import { drawFailures, refreshFailures } from './failures.js';
+import { confirmForgetting } from './forget.js';
+import { opened } from './opened.js';
+import { discardList, updateRow } from '../orders/orders.js';
 
 const VALUES_LENGTH_MAX = 160; // If the values of an event need more characters, they are folded.
 
@@ -58,7 +65,7 @@ function historyItem(event, outline, values) {
 
 /* Returns the items for events, newest first. Money has the currency that the order had at the time of each event. */
 function historyItems(events, outline) {
-  let values = order.attributes;
+  let values = opened.order.attributes;
   return events.toReversed().map((event) => {
     values = { ...values, ...event.attributes };
     return historyItem(event, outline, values);
@@ -67,7 +74,6 @@ function historyItems(events, outline) {
 
 // -- Related orders -----------------------------------------------------------------------------
 
-const IDS_MAX = 64;       // The maximum number of attribute values that the page looks up as ids of orders.
 const REFERRING_MAX = 24; // The maximum number of indexed attributes in which the page searches for the order's id.
 
 /* Returns all strings in a value. */
@@ -119,6 +125,7 @@ function linkedItem(one) {
 /* Shows the order's state. The element is changed only if its text differs, because screen readers announce every
  * change. */
 function drawPlace() {
+  const { order } = opened;
   const { deadline } = order;
   const sentence = element('p', {}, 'In ', stateBadge(order), ' for ', timeElement(order.entered_at, true),
     order.final ? ' (final state).' : '.', deadline && ' ',
@@ -126,14 +133,8 @@ function drawPlace() {
   if (sentence.textContent !== $('#place').textContent) $('#place').replaceChildren(...sentence.childNodes);
 }
 
-/* Returns the events that the order's state accepts and that the user may send. */
-function eventsToSend({ state, allowed }, outline) {
-  const ways = (event) => (outline?.ways || []).filter((way) => way.from === state && way.event === event);
-  return can('write') ? allowed.filter((event) => ways(event).length === 0 || ways(event).some(hasRole)) : [];
-}
-
 function showMessage(text, look) {
-  order = null;
+  opened.order = null;
   $('#correct').hidden = true;
   for (const part of ['#amount', '#events', '#place', '#failures', '#facts']) $(part).replaceChildren();
   showNote('order', text, look);
@@ -143,20 +144,26 @@ const panel = (title, ...content) => element('section', { className: 'card' }, e
 
 function drawActions(outline) {
   $('#correct').hidden = !can('amend') || !outline;
-  $('#correct').onclick = () => confirmCorrection(outline);
-  replaceContent($('#events'), ...eventsToSend(order, outline).map((event) => element('button',
-    { type: 'button', 'data-key': event, ...(mayEnd(outline, order.state, event) && ENDING_BUTTON), onclick: () => confirmEvent(event, outline) }, event)));
+  $('#correct').onclick = () => confirmCorrection(opened.order, outline, redraw);
+  replaceContent($('#events'), ...eventsToSend(opened.order, outline).map((event) => element('button',
+    { type: 'button', 'data-key': event, ...(mayEnd(outline, opened.order.state, event) && ENDING_BUTTON),
+      onclick: () => new EventDialog(opened.order, event, outline, redraw).show() }, event)));
 }
 
 function otherActions(outline) {
+  const onErased = () => {
+    redraw();
+    discardList();
+  };
   return element('div', { id: 'rest', className: 'buttons' },
-    element('button', { type: 'button', onclick: () => showDefinition(order.machine, order.machine_version).catch(showError) },
-      `Definition, version ${order.machine_version}`),
+    element('button', { type: 'button', onclick: () => showDefinition(opened.order.machine, opened.order.machine_version).catch(showError) },
+      `Definition, version ${opened.order.machine_version}`),
     element('button', { type: 'button', onclick: () => choose({ show: 'refusals', of: 'order' }) }, 'Refusals'),
-    can('amend') && element('button', { id: 'forget', type: 'button', onclick: () => confirmForgetting(outline) }, 'Forget person…'));
+    can('amend') && element('button', { id: 'forget', type: 'button', onclick: () => confirmForgetting(opened.order, outline, onErased) }, 'Forget person…'));
 }
 
 function drawDetail(history, outline) {
+  const { order } = opened;
   const { mentioned, referring } = related.id === order.id ? related : { mentioned: new Map(), referring: [] };
   const isTable = ([name, value]) => tabulate(value, typeOf(outline, name)) !== null;
   const attributes = Object.entries(order.attributes).sort((a, b) => isTable(a) - isTable(b));
@@ -176,7 +183,7 @@ function drawDetail(history, outline) {
       history.more && element('p', { className: 'soft small' }, 'Only the latest 100 events are shown.')));
 }
 
-async function drawOrder() {
+export async function drawOrder() {
   const id = chosen.order;
   const isWanted = () => shown === 'order' && id === chosen.order;
   if (!isWanted()) return;
@@ -191,25 +198,25 @@ async function drawOrder() {
   }
   found.outline = await outlineOf(found);
   if (!isWanted()) return;
-  order = found;
-  eventNames = new Map(history.events.map((event) => [event.seq, eventLabel(event)]));
-  if (order.machine !== chosen.machine) choose({ machine: order.machine }, { replaces: true });
+  opened.order = found;
+  opened.eventNames = new Map(history.events.map((event) => [event.seq, eventLabel(event)]));
+  if (opened.order.machine !== chosen.machine) choose({ machine: opened.order.machine }, { replaces: true });
   refreshFailures();
   drawDetail(history, found.outline);
   updateRow(found);
   const others = await findRelated(found);
-  if (order !== found) return; // Another order was selected, or this one was drawn again.
+  if (opened.order !== found) return; // Another order was selected, or this one was drawn again.
   related = others;
   drawDetail(history, found.outline);
 }
-const redraw = throttle(drawOrder, 200);
+export const redraw = throttle(drawOrder, 200);
 
-async function openOrder(isArrival) {
+export async function openOrder(isArrival) {
   if (!isArrival) return;
-  openedId = chosen.order;
-  $('#order-title').textContent = openedId;
+  opened.id = chosen.order;
+  $('#order-title').textContent = opened.id;
   showMessage('Loading…', 'loading');
   await drawOrder();
 }
 
-const pollOrder = () => (order ? drawFailures() : drawOrder());
+export const pollOrder = () => (opened.order ? drawFailures() : drawOrder());

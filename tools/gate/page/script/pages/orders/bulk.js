@@ -1,12 +1,17 @@
 // Previews and sends one event to many orders. Each order gets the same requests as in send.js, so the same permissions
 // apply. Both requests name the listed version, and the request id derives from it, so a retry from any tab is safe.
 
-const BULK_RETRY_MS = [250, 1000, 3000]; // The gateway retries too, so these mainly bridge a lost connection to it.
-const CHANGED = 'The order has changed since it was listed';
+import { forEachInWindow, sleep } from '../../base/common.js';
+import { callGateway, path } from '../../base/gateway.js';
+import { bulkRequestId } from '../../base/history.js';
+import { diagnose } from '../../base/reasons.js';
+import { describeRefusal } from '../../base/rejections.js';
+import { isFinal, mayEnd } from '../../base/states.js';
+import { isRejected } from '../../components/forms/changes.js';
+import { postEvent } from '../../components/forms/send.js';
 
-// Each order needs its own id, or `quorderctl order undo` would take simultaneous events for one atomic batch.
-const bulkRequestId = ({ version, seq }) => `bulk-v${version}-${seq}`;
-const isBulkEvent = (event) => event.request_id?.startsWith(`bulk-v${event.version - 1}-`);
+const BULK_RETRY_MS = [250, 1000, 3000]; // The gateway retries too, so these mainly bridge a lost connection to it.
+export const CHANGED = 'The order has changed since it was listed';
 
 /* Reports whether the cluster has decided about this order, so that a retry would not help. */
 const isRefusal = ({ status, body }) => body?.applied === false && [403, 404, 409, 412, 422].includes(status);
@@ -17,7 +22,7 @@ function describeSkip({ body, message }) {
   return `${body.order ? `Refused by ${body.order}` : 'Refused'}: ${describeRefusal({ code: body.code, details: body })}`;
 }
 
-class BulkSend {
+export class BulkSend {
   isStopped = false;
 
   /* Each item's status goes from `new` to `ready` in the preview, and then to `sent`. It is `unknown` while a request

@@ -1,5 +1,23 @@
 // The dialog that sends one event to the selected orders. Its button previews, then sends, and resumes after a stop.
 
+import { chosen } from '../../base/address.js';
+import { PROGRESS_MS } from '../../base/common.js';
+import { count, number } from '../../base/format.js';
+import { formatValue, ownValue } from '../../base/json.js';
+import { reasonOf } from '../../base/reasons.js';
+import { showError, throttle } from '../../components/alerts.js';
+import { problemElement, showDialog, showProblem } from '../../components/dialog.js';
+import { $, element } from '../../components/dom.js';
+import { replaceContent } from '../../components/focus.js';
+import { focusRejected, isRejected } from '../../components/forms/changes.js';
+import { fieldsEditor } from '../../components/forms/fields.js';
+import { InputError } from '../../components/forms/inputs.js';
+import { eventFields } from '../../components/forms/send.js';
+import { offerLoginInNewTab } from '../../components/session.js';
+import { BulkSend, CHANGED } from './bulk.js';
+import { describeBulkPreview, describeBulkResult, tally } from './bulk_report.js';
+import { GROUPS_MAX, focusList } from './listing.js';
+
 const REASON_BYTES_MAX = 256;
 
 /* Returns the attributes that have the same value in all orders, such as a currency. */
@@ -8,7 +26,7 @@ function sharedAttributes(orders) {
     .filter(([name, value]) => orders.every(({ attributes }) => formatValue(ownValue(attributes, name)) === formatValue(value))));
 }
 
-class BulkDialog {
+export class BulkDialog {
   bulk = null;
   phase = 'editing'; // Then `previewed`, and `sending`, from which on the inputs are fixed.
   isBusy = false;
@@ -24,8 +42,8 @@ class BulkDialog {
   button = element('button', { className: 'main', onclick: ({ detail }) => detail < 2 });
   closer = element('button', { type: 'button', onclick: ({ detail }) => detail < 2 && (this.isBusy ? this.stop() : $('#ask').close()) });
 
-  constructor(orders, event) {
-    Object.assign(this, { orders, event });
+  constructor(orders, event, onChanged) {
+    Object.assign(this, { orders, event, onChanged });
     const able = orders.filter(({ allowed }) => allowed.includes(event));
     const { outline } = able.reduce((a, b) => (b.machine_version > a.machine_version ? b : a));
     const ways = able.flatMap((one) => (one.outline?.ways ?? []).filter((way) => way.from === one.state && way.event === event));
@@ -69,7 +87,7 @@ class BulkDialog {
       this.stop();
       if (this.phase !== 'sending' && !this.bulk?.items.some(({ why }) => why === CHANGED)) return;
       focusList();
-      listOrders().catch(showError);
+      this.onChanged().catch(showError);
     }, { signal });
   }
 

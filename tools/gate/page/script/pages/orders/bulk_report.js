@@ -1,9 +1,18 @@
 // Describes the preview and the result of a bulk send (bulk.js).
 
+import { groupBy } from '../../base/common.js';
+import { forCsv, forSheet } from '../../base/csv.js';
+import { count, number } from '../../base/format.js';
+import { path } from '../../base/gateway.js';
+import { isNumber, ownValue } from '../../base/json.js';
+import { DECIMALS, currencyOf, formatMoney } from '../../base/money.js';
+import { element, saveFile } from '../../components/dom.js';
+import { describePreview } from '../../components/forms/preview.js';
+
 const OUTCOMES = { sent: 'Sent', ready: 'Not sent', unknown: 'Outcome unknown', skipped: 'Skipped' };
 
 /* Returns a line for each distinct result of `describe(item)`, with its count. The line unfolds to the orders. */
-function tally(items, describe) {
+export function tally(items, describe) {
   const link = ({ target: { machine, id } }) => element('a', { className: 'link', target: '_blank', href: `#${path(machine, '', id)}` }, id);
   return groupBy(items, describe).map(([text, group]) => element('details', {},
     element('summary', {}, element('b', { className: 'number' }, number(group.length)), ' × ', text),
@@ -39,7 +48,7 @@ function describeSums(orders) {
       [element('dt', {}, name), element('dd', {}, ...groupBy(group, ({ code }) => code).map(line))]))];
 }
 
-async function describeBulkPreview(bulk) {
+export async function describeBulkPreview(bulk) {
   const ready = bulk.having('ready');
   const example = ready.find(({ preview }) => preview);
   const mayCompete = ready.some(({ preview }) => preview?.events.some(({ cause, from, resources, levels }) => (cause && from) || resources || levels));
@@ -61,7 +70,7 @@ function saveBulkReport({ event, items }) {
   saveFile(`${event}-report.csv`, 'text/csv', `\ufeff${rows.map((row) => `${row.map(forCsv).join(',')}\n`).join('')}`);
 }
 
-function describeBulkResult(bulk) {
+export function describeBulkResult(bulk) {
   return [
     element('h3', {}, `Sent to ${number(bulk.having('sent').length)} of ${count(bulk.items.length, 'order')}`),
     ...tally(bulk.having('sent', 'ready', 'unknown'), ({ status }) => OUTCOMES[status]),

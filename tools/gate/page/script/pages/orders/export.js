@@ -1,12 +1,18 @@
 // Saves the whole list as a table, in the form that `quorderctl order import` reads.
 
+import { chosen } from '../../base/address.js';
+import { forCsv, forSheet } from '../../base/csv.js';
+import { count, number } from '../../base/format.js';
+import { Problem } from '../../base/gateway.js';
+import { formatValue } from '../../base/json.js';
+import { machines } from '../../base/machines.js';
+import { $, saveFile } from '../../components/dom.js';
+import { isNarrowed, isReading, listing, shownOrders } from './listing.js';
+import { INDEX_INCOMPLETE, listQuery, readOrders } from './query.js';
+
 const EXPORT_PAGE = 1000; // Orders per request of an export.
 const EXPORT_ROWS_MAX = 100000;
 
-/* Puts an apostrophe before text that a spreadsheet would run as a formula, and before empty text. `quorderctl order
- * import` removes one apostrophe, so text that already looks escaped in this way gets a second one. */
-const forSheet = (text) => (/^'*([=+\-@\t\r\n＝＋－＠]|$)/.test(text) ? `'${text}` : text);
-const forCsv = (text) => (/^ | $|[",;\t|\r\n\u00a0]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text);
 const isoTime = (us) => {
   const text = new Date(Math.floor(us / 1000)).toISOString();
   return us % 1000000 === 0 ? text.replace('.000Z', 'Z') : text.replace('Z', `${String(us % 1000).padStart(3, '0')}Z`);
@@ -51,7 +57,7 @@ async function collectMoved(query, found) {
   return collectOrders(again, found);
 }
 
-async function exportOrders() {
+export async function exportOrders() {
   const { machine, state } = chosen;
   const button = $('#export');
   const query = listQuery();
@@ -64,7 +70,7 @@ async function exportOrders() {
     const name = [machine, state, new Date().toISOString().slice(0, 10)].filter(Boolean).join('-').replace(/[^\w.-]/g, '_');
     saveFile(`${name}.csv`, 'text/csv', `\ufeff${makeTable(orders, machines.get(machine)?.outline)}`);
     const warning = !isComplete ? `The file has the first ${number(orders.length)} orders of this list. \`quorderctl order export\` exports all of them.`
-      : isLoadedOnly && (cursor !== null || isPartial || isReading()) && 'The file has only the listed orders. Orders that are not loaded may match too.';
+      : isLoadedOnly && (listing.cursor !== null || listing.isPartial || isReading()) && 'The file has only the listed orders. Orders that are not loaded may match too.';
     if (warning) Object.assign($('#missed'), { hidden: false, textContent: warning });
   } finally {
     button.disabled = false;

@@ -1,30 +1,11 @@
-// The filters of the list of orders.
+// The controls that filter the list of orders.
 
-/* Converts a time filter (`24h`, `older-15m` or `FROM/TO`) to the query's `entered_after` and `entered_before`. In the
- * result, an empty string means no bound. Both parameters are exclusive, so the lower one is a microsecond early:
- * adjacent periods then contain each order exactly once. */
-function timeRange(time) {
-  const [, older, amount, unit] = /^(older-)?(\d+)([mhd])$/.exec(time || '') || [];
-  const bound = (Date.now() - amount * { m: 60000, h: 3600000, d: 86400000 }[unit]) * 1000;
-  if (amount) return older ? ['', bound] : [bound - 1, ''];
-  const [from, before] = (time || '/').split('/');
-  return [Date.parse(from) > 0 ? BigInt(Date.parse(from)) * 1000n - 1n : from, before];
-}
+import { choose, chosen } from '../../base/address.js';
+import { toLocal, toUtc } from '../../base/format.js';
+import { $, element } from '../../components/dom.js';
+import { focusList } from './listing.js';
 
-const listKey = () => JSON.stringify(chosen, ['machine', 'state', 'match', 'sort', 'time', 'failing']);
-
-function listQuery() {
-  const { machine, state, match, sort, time } = chosen;
-  const [after, before] = timeRange(time);
-  const given = { machine, state, match, entered_after: after, entered_before: before, descending: sort !== 'oldest' };
-  return new URLSearchParams(Object.entries(given).filter(([, value]) => value));
-}
-
-/* Times are in UTC in the page's URL, and in local time in input fields. These two functions convert them. */
-const toLocal = (time, size = 16) => (time ? new Date(new Date(time) - new Date(time).getTimezoneOffset() * 60000).toISOString().slice(0, size) : '');
-const toUtc = (text) => (text ? new Date(text).toISOString().replace('.000', '') : '');
-
-function drawFilters() {
+export function drawFilters() {
   const [sort, time] = [$('#filters [name=sort]'), $('#filters [name=time]')];
   const isRange = (chosen.time || '').includes('/');
   sort.value = chosen.sort || '';
@@ -40,7 +21,7 @@ function drawFilters() {
   $('#unfold').setAttribute('aria-expanded', String(Boolean(chosen.diagram)));
 }
 
-function useFilters() {
+export function useFilters() {
   const [after, before] = [$('#range [name=after]'), $('#range [name=before]')];
   $('#filters [name=state]').onchange = ({ target }) => choose({ state: target.value });
   $('#filters [name=sort]').onchange = ({ target }) => choose({ sort: target.value });

@@ -1,21 +1,21 @@
 // The table of orders, with one line for each.
 
+import { chosen } from '../../base/address.js';
+import { TOTAL_NAME, amountAttribute, describeOwn, searchable, totalAttribute } from '../../base/attributes.js';
+import { machines } from '../../base/machines.js';
+import { currencyOf } from '../../base/money.js';
+import { describeLastEvent } from '../../base/reasons.js';
+import { can } from '../../base/rights.js';
+import { $, element, timeElement } from '../../components/dom.js';
+import { replaceContent, setTabStop } from '../../components/focus.js';
+import { linkTo, stateBadge } from '../../components/links.js';
+import { clickableRow, tableCell } from '../../components/tables.js';
+import { opened } from '../order/opened.js';
+import { isNarrowed, listing, shownOrders } from './listing.js';
+import { isFiltered } from './query.js';
+import { selectionBox } from './selection.js';
+
 const INDEXED_COLUMNS_MAX = 4;
-const TOTAL_NAME = /(?<!sub_?)total/i;
-
-/* Returns the attribute with the total of a machine's orders. Definitions do not mark it, so this is the integer with
- * "total" in its name, or else the first that is money. */
-function amountAttribute(outline) {
-  const integers = (outline?.attributes ?? []).filter(({ type }) => type === 'integer');
-  const amounts = integers.filter(({ money }) => money);
-  return (amounts.length > 0 ? amounts : integers).find(({ name }) => TOTAL_NAME.test(name)) ?? amounts[0];
-}
-
-/* Like amountAttribute(), but returns null if the order has no such value. */
-function totalAttribute({ attributes }, outline) {
-  const found = amountAttribute(outline);
-  return found && Object.hasOwn(attributes, found.name) ? found : null;
-}
 
 /* Returns the names of the attributes that have columns. */
 function listColumns() {
@@ -23,9 +23,6 @@ function listColumns() {
   const amount = amountAttribute(outline)?.name;
   return { amount, indexed: searchable(outline).map(({ name }) => name).filter((name) => name !== amount).slice(0, INDEXED_COLUMNS_MAX) };
 }
-
-const describeOwn = ({ outline, attributes }, name) =>
-  (Object.hasOwn(attributes, name) ? describeAttribute(attributeOf(outline, name), attributes[name], attributes) : '');
 
 /* A value shows its attribute's name if it has no currency, or if an older version has another attribute. */
 function amountCell(one, column) {
@@ -66,25 +63,26 @@ function drawHeader({ amount, indexed }, orders) {
 
 /* Reports whether the order that the user opened last belongs in the list, but is not loaded. It then gets the first row. */
 function isOpenedApart() {
-  if (!order || cursor === null || isFiltered() || isNarrowed() || loaded.some(({ id }) => id === order.id)) return false;
+  const { order } = opened;
+  if (!order || listing.cursor === null || isFiltered() || isNarrowed() || listing.loaded.some(({ id }) => id === order.id)) return false;
   return order.machine === chosen.machine && (!chosen.state || order.state === chosen.state);
 }
 
 /* Tells the style sheet how many characters the columns need. */
 function sizeColumns({ indexed }) {
   const size = (column, texts) => $('#listing').style.setProperty(`--${column}`, texts.reduce((most, { length }) => Math.max(most, length), 0));
-  size('id', loaded.map(({ id }) => id));
+  size('id', listing.loaded.map(({ id }) => id));
   size('status', Object.keys(machines.get(chosen.machine)?.counts?.states ?? {}));
-  size('value', indexed.flatMap((name) => [name, ...loaded.map((one) => describeOwn(one, name))]));
+  size('value', indexed.flatMap((name) => [name, ...listing.loaded.map((one) => describeOwn(one, name))]));
 }
 
-function drawRows() {
+export function drawRows() {
   const [columns, orders] = [listColumns(), shownOrders()];
   sizeColumns(columns);
   drawHeader(columns, orders);
-  replaceContent($('#apart'), isOpenedApart() && orderRow(order, columns, eventNames.get(order.seq) ?? '', null));
+  replaceContent($('#apart'), isOpenedApart() && orderRow(opened.order, columns, opened.eventNames.get(opened.order.seq) ?? '', null));
   const [rows, before] = [orders.map((one) => cachedRow(one, columns)), $('#rows').rows];
   if (rows.length !== before.length || rows.some((row, place) => row !== before[place])) replaceContent($('#rows'), ...rows);
-  for (const link of document.querySelectorAll('#listing td a')) link.setAttribute('aria-current', String(link.dataset.key === openedId));
+  for (const link of document.querySelectorAll('#listing td a')) link.setAttribute('aria-current', String(link.dataset.key === opened.id));
   setTabStop($('#rows'));
 }

@@ -1,31 +1,27 @@
 // Filters and groups the loaded orders by reason, and lets the user select orders for a bulk send.
 
-const SELECTION_MAX = 1000;
-const GROUPS_MAX = 6; // Reasons that contain request ids give one group for each order.
+import { groupBy } from '../../base/common.js';
+import { count, number } from '../../base/format.js';
+import { diagnosisOf, reasonOf } from '../../base/reasons.js';
+import { can, eventsToSend } from '../../base/rights.js';
+import { mayEnd } from '../../base/states.js';
+import { $, element } from '../../components/dom.js';
+import { replaceContent, replaceItems } from '../../components/focus.js';
+import { ENDING_BUTTON } from '../../components/links.js';
+import { BulkDialog } from './bulk_dialog.js';
+import { GROUPS_MAX, isNarrowed, isReading, listing, matchingOrders, selection, shownOrders } from './listing.js';
+import { SELECTION_MAX } from './query.js';
 
-// The selected orders by id, in the version that the user saw. The list does not refresh while there are any.
-const selection = new Map();
 const boxOrders = new WeakMap(); // The orders that each checkbox selects.
-let shownReason = null;          // If set, the list shows only this group.
-
-const matchesReason = (one) => !chosen.reason || Boolean(diagnosisOf(one)?.last?.reason?.toLowerCase().includes(chosen.reason.toLowerCase()));
-const matchingOrders = () => loaded.filter(matchesReason);
-const shownOrders = () => matchingOrders().filter((one) => shownReason === null || reasonOf(one) === shownReason);
-const isNarrowed = () => Boolean(chosen.reason) || shownReason !== null;
-
-// An incomplete group or search result must not be selected as if it were whole.
-const isReading = () => isLoading || !loaded.every(reasonOf);
-
-/* Moves the focus to the start of the list, from a control that is about to disappear. */
-const focusList = () => $('#loaded p').focus({ preventScroll: true });
 
 /* A bulk send must not include orders that a filter hides. */
-function deselectHidden() {
+export function deselectHidden() {
   const visible = new Set(shownOrders().map(({ id }) => id));
   for (const id of selection.keys()) if (!visible.has(id)) selection.delete(id);
 }
 
-function selectionBox(orders, label) {
+/* The box only changes `selection`. Its event then reaches updateSelection(). */
+export function selectionBox(orders, label) {
   if (!can('write')) return null;
   const box = element('input', { type: 'checkbox', 'aria-label': label });
   boxOrders.set(box, orders);
@@ -36,46 +32,46 @@ function selectionBox(orders, label) {
       if (!adds) selection.delete(one.id);
       else if (selection.size < SELECTION_MAX) selection.set(one.id, one);
     }
-    drawSelection();
   };
   return box;
 }
 
-function groupItem([reason, orders]) {
+function groupItem([reason, orders], onChoice) {
   const onclick = () => {
-    shownReason = shownReason === reason ? null : reason;
-    drawList();
+    listing.shownReason = listing.shownReason === reason ? null : reason;
+    onChoice();
   };
-  return element('li', {}, selectionBox([null, reason].includes(shownReason) ? orders : [], `Select the group ${reason}`),
-    element('button', { type: 'button', title: `Show only ${reason}`, 'data-key': reason, 'aria-pressed': String(reason === shownReason), onclick },
+  return element('li', {}, selectionBox([null, reason].includes(listing.shownReason) ? orders : [], `Select the group ${reason}`),
+    element('button', { type: 'button', title: `Show only ${reason}`, 'data-key': reason, 'aria-pressed': String(reason === listing.shownReason), onclick },
       element('span', { className: 'cut' }, reason), element('b', { className: 'number' }, number(orders.length))));
 }
 
 function describeLoaded() {
-  if (hasFailed) return 'Incomplete';
-  if (isLoading) return 'Loading…';
-  return `${isNarrowed() ? `${number(shownOrders().length)} of ` : ''}${number(loaded.length)} loaded${isReading() ? ', reading reasons…' : ''}`;
+  if (listing.hasFailed) return 'Incomplete';
+  if (listing.isLoading) return 'Loading…';
+  return `${isNarrowed() ? `${number(shownOrders().length)} of ` : ''}${number(listing.loaded.length)} loaded${isReading() ? ', reading reasons…' : ''}`;
 }
 
-function drawGroups() {
+export function drawGroups(onChoice) {
   const hasReason = ([, [one]]) => Boolean(diagnosisOf(one).last?.reason);
   const groups = groupBy(matchingOrders().filter(reasonOf), reasonOf).sort((a, b) => hasReason(b) - hasReason(a));
-  const largest = groups.filter(([reason], place) => place < GROUPS_MAX || reason === shownReason);
-  $('#reasons').hidden = shownReason === null && !groups.some(hasReason);
+  const largest = groups.filter(([reason], place) => place < GROUPS_MAX || reason === listing.shownReason);
+  $('#reasons').hidden = listing.shownReason === null && !groups.some(hasReason);
   $('#reasons').inert = isReading();
-  replaceItems($('#reasons'), ...largest.map(groupItem),
+  replaceItems($('#reasons'), ...largest.map((group) => groupItem(group, onChoice)),
     groups.length > largest.length && element('li', { className: 'soft' }, `and ${count(groups.length - largest.length, 'other reason')}`));
   // Screen readers announce every change.
   if ($('#loaded p').textContent !== describeLoaded()) $('#loaded p').textContent = describeLoaded();
-  $('#load-all').hidden = cursor === null || loaded.length >= SELECTION_MAX;
+  $('#load-all').hidden = listing.cursor === null || listing.loaded.length >= SELECTION_MAX;
 }
 
-function bulkButton(orders, event) {
+function bulkButton(orders, event, onChanged) {
   const ends = orders.some(({ outline, state }) => mayEnd(outline, state, event));
-  return element('button', { type: 'button', ...(ends && ENDING_BUTTON), onclick: () => new BulkDialog(orders, event).show() }, `${event}…`);
+  return element('button', { type: 'button', ...(ends && ENDING_BUTTON), onclick: () => new BulkDialog(orders, event, onChanged).show() }, `${event}…`);
 }
 
-function drawSelection() {
+/* `onChanged` is called when a bulk send has made the list outdated. */
+export function drawSelection(onChanged) {
   const mustWait = isReading();
   for (const box of document.querySelectorAll('#orders [type=checkbox]')) {
     const marks = boxOrders.get(box).map(({ id }) => selection.has(id));
@@ -89,12 +85,5 @@ function drawSelection() {
   $('#selection b').textContent = `${number(orders.length)} selected`;
   $('#selection .soft').textContent = `(at most ${number(SELECTION_MAX)})`;
   replaceContent($('#selection .buttons'), events.length === 0 && 'You cannot send any event to these orders.',
-    ...events.map((event) => bulkButton(orders, event)));
-  if (orders.length === 0 && outdated) relist();
-}
-
-function clearSelection() {
-  focusList();
-  selection.clear();
-  drawSelection();
+    ...events.map((event) => bulkButton(orders, event, onChanged)));
 }

@@ -1,11 +1,16 @@
 // The numbers of orders that pass the list's filters: in total, and in each state.
 
+import { chosen, shown } from '../../base/address.js';
+import { number } from '../../base/format.js';
+import { callGateway, path } from '../../base/gateway.js';
+import { machines } from '../../base/machines.js';
+import { throttle } from '../../components/alerts.js';
+import { $ } from '../../components/dom.js';
+import { drawTabs, markPicture } from './diagram.js';
+import { describeCount, listing } from './listing.js';
+import { SELECTION_MAX, filterKey, isFiltered, listQuery, readOrders, timeRange } from './query.js';
+
 const COUNTED_MAX = 1000; // The cluster cannot count by time, so the page reads up to this many orders and counts them.
-
-let filtered = { key: null, counts: null };
-
-const isFiltered = () => Boolean(chosen.match) || timeRange(chosen.time).some(Boolean);
-const filterKey = () => JSON.stringify([chosen.machine, chosen.match, chosen.time]);
 
 async function countByListing() {
   const query = listQuery();
@@ -16,26 +21,19 @@ async function countByListing() {
   return { states, total: orders.length, complete: next === null };
 }
 
-async function countFiltered() {
+export async function countFiltered() {
   const { machine, match, time } = chosen;
   const key = filterKey();
   if (shown !== 'orders' || !isFiltered() || !machines.has(machine)) return;
   const counts = await (timeRange(time).some(Boolean) ? countByListing()
     : callGateway(`/machines/${path(machine)}/counts?${new URLSearchParams({ match })}`));
   if (key !== filterKey()) return;
-  filtered = { key, counts };
+  listing.filtered = { key, counts };
   drawCounts();
 }
 
 // Counting with a filter reads orders, so it is repeated less often than recount().
-const recountFiltered = throttle(countFiltered, 3000);
-
-/* Formats the number of orders in a state, or with null in all states. A plus sign means that there may be more. */
-function describeCount(state) {
-  const counts = isFiltered() ? filtered.key === filterKey() && filtered.counts : machines.get(chosen.machine)?.counts;
-  if (!counts) return '…';
-  return `${number(state ? ownValue(counts.states, state) ?? 0 : counts.total)}${counts.complete === false ? '+' : ''}`;
-}
+export const recountFiltered = throttle(countFiltered, 3000);
 
 /* Keeps the options if it can, because replacing them would disturb a user who has opened the menu. */
 function drawStates() {
@@ -50,6 +48,7 @@ function drawStates() {
 }
 
 function describeTotal() {
+  const { loaded, cursor, isLoading, hasFailed, isPartial } = listing;
   const counted = describeCount(chosen.state);
   if (chosen.failing) return isLoading || hasFailed ? '…' : `${number(loaded.length)}${isPartial ? '+' : ''} found`;
   // The count by time covers all states, so it may have stopped before the orders of this one.
@@ -57,8 +56,7 @@ function describeTotal() {
   return `${isListBetter ? `${number(loaded.length)}${cursor === null ? '' : '+'}` : counted} ${isFiltered() ? 'found' : 'in total'}`;
 }
 
-function drawCounts() {
-  drawOverview();
+export function drawCounts() {
   if (shown !== 'orders') return;
   const fits = Number(describeCount(chosen.state).replaceAll(',', '')) <= SELECTION_MAX;
   $('#total').textContent = machines.has(chosen.machine) ? describeTotal() : '';

@@ -1,13 +1,16 @@
 // Checks the connection and the leader for the banner of all pages, and shows the cluster's health in the overview.
 
+import { count, number } from '../../base/format.js';
+import { callGateway } from '../../base/gateway.js';
+import { drawHealth, errorUntil } from '../../components/alerts.js';
+import { $, element } from '../../components/dom.js';
+import { noteValidSession } from '../../components/session.js';
+
+const ANSWER_MS = 10000; // Without a response for this time, the connection counts as lost.
+
 const formatSize = (bytes) => (bytes >= 1e9 ? `${(bytes / 1e9).toFixed(0)} GB` : `${(bytes / 1e6).toFixed(0)} MB`);
 
 const isAway = ({ state }) => !['leader', 'follower'].includes(state);
-
-function drawHealth(tone, text) {
-  $('#health').dataset.tone = tone;
-  $('#health').textContent = text;
-}
 
 function memberTile(member) {
   const status = isAway(member) ? member.state.replace('_', ' ')
@@ -18,7 +21,7 @@ function memberTile(member) {
       member.disk_free !== null && element('span', {}, `${formatSize(member.disk_free)} free`)));
 }
 
-async function drawCluster() {
+export async function drawCluster() {
   const cluster = await callGateway('/cluster', { signal: AbortSignal.timeout(ANSWER_MS) });
   noteValidSession();
   $('#members').classList.remove('unknown');

@@ -1,9 +1,25 @@
 // The overview of all machines: problems first, then live states. survey.js reads the figures.
 
+import { WHOLE_LIST, addressOf, chosen, shown } from '../../base/address.js';
+import { PROGRESS_MS, groupBy } from '../../base/common.js';
+import { distinct, liveStates } from '../../base/failing.js';
+import { count, number } from '../../base/format.js';
+import { path } from '../../base/gateway.js';
+import { machines, total } from '../../base/machines.js';
+import { diagnosisOf, isFailing, reasonOf } from '../../base/reasons.js';
+import { can } from '../../base/rights.js';
+import { isDeadLetter } from '../../base/states.js';
+import { throttle } from '../../components/alerts.js';
+import { $, element, timeElement } from '../../components/dom.js';
+import { replaceItems } from '../../components/focus.js';
+import { stateBadge } from '../../components/links.js';
+import { listing } from '../orders/listing.js';
+import { hasSurveyed, runSurvey, surveys, troubledConsumers } from './survey.js';
+
 /* Creates a link to the view behind a figure. Lists start with the oldest order. */
 function figureLink(view, className, ...cells) {
   const href = addressOf({ ...WHOLE_LIST, sort: 'oldest', ...view });
-  const onclick = () => { listedKey = null; }; // An earlier copy of the list may not match the figure.
+  const onclick = () => { listing.listedKey = null; }; // An earlier copy of the list may not match the figure.
   return element('a', { className: `figure ${className}`, href, 'data-key': href, onclick }, ...cells.flatMap((cell) => [element('span', {}, cell), ' ']));
 }
 
@@ -85,7 +101,7 @@ function drawWelcome() {
   $('#figures').hidden = machines.size === 0;
 }
 
-function drawOverview() {
+export function drawOverview() {
   // Replacing a link while the mouse button is down would lose the click.
   if (shown !== 'overview' || $('#figures').matches(':active')) return;
   // Without its outline, the page cannot tell which states of a machine are final.
@@ -104,8 +120,12 @@ function drawOverview() {
 
 const redrawOverview = throttle(async () => drawOverview(), PROGRESS_MS);
 
-function openOverview() {
+export function openOverview() {
   seenStates.clear();
   drawOverview();
   return survey();
 }
+
+let surveying = null;
+
+export const survey = () => (surveying ??= runSurvey(redrawOverview).then(drawOverview).finally(() => { surveying = null; }));

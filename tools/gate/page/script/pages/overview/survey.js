@@ -3,14 +3,23 @@
 // The work of a survey does not depend on the number of orders: one count for each machine, at most two pages for each
 // live state, and SURVEY_HISTORIES_MAX histories. A tab sends these requests one at a time.
 
-const SURVEY_PAUSE_MS = 10000;
+import { shown } from '../../base/address.js';
+import { liveStates, mayHaveFailed, readBothEnds, suspectStates } from '../../base/failing.js';
+import { Problem, callGateway } from '../../base/gateway.js';
+import { countOrders, latestOutline, machines, total } from '../../base/machines.js';
+import { diagnose, diagnosisOf } from '../../base/reasons.js';
+import { can } from '../../base/rights.js';
+import { $ } from '../../components/dom.js';
+import { listConsumers, needsOperator } from '../consumers.js';
+
+export const SURVEY_PAUSE_MS = 10000;
 const SURVEY_HISTORIES_MAX = 100; // Diagnoses are cached, so the next survey continues with other orders.
 const FAILING_SAMPLE = 150;       // Orders from each end of a state that can have failing jobs.
 const AGE_SAMPLE = 10;            // Orders from the head of any other state.
 
-const surveys = new Map(); // Maps each machine to a map from state to the result of sampleState().
-let troubledConsumers = [];
-let hasSurveyed = false;
+export const surveys = new Map(); // Maps each machine to a map from state to the result of sampleState().
+export let troubledConsumers = [];
+export let hasSurveyed = false;
 
 const isSurveyWanted = () => shown === 'overview' && can('read');
 
@@ -50,23 +59,19 @@ function nextSuspects() {
   return turns.sort((a, b) => a.turn - b.turn).slice(0, SURVEY_HISTORIES_MAX).map(({ one }) => one);
 }
 
-async function runSurvey() {
+export async function runSurvey(onProgress) {
   let isOutdated = false;
   const noteError = (error) => {
     if (!(error instanceof Problem)) throw error;
     isOutdated = true;
   };
-  for (const name of machines.keys()) if (isSurveyWanted()) await surveyMachine(name).then(redrawOverview, noteError);
+  for (const name of machines.keys()) if (isSurveyWanted()) await surveyMachine(name).then(onProgress, noteError);
   try {
     if (isSurveyWanted()) troubledConsumers = (await listConsumers()).filter(needsOperator);
-    for (const one of nextSuspects()) if (isSurveyWanted()) await diagnose(one).then(redrawOverview);
+    for (const one of nextSuspects()) if (isSurveyWanted()) await diagnose(one).then(onProgress);
   } catch (error) {
     noteError(error);
   }
   hasSurveyed ||= isSurveyWanted();
   $('#unsurveyed').hidden = !isOutdated;
-  drawOverview();
 }
-
-let surveying = null;
-const survey = () => (surveying ??= runSurvey().finally(() => { surveying = null; }));

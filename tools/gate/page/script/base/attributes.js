@@ -1,0 +1,38 @@
+// Finds attributes in the outline of a machine, and formats their values.
+
+import { describeValue } from './format.js';
+import { isMap, isNumber } from './json.js';
+import { currencyOf, formatMoney } from './money.js';
+
+export const attributeOf = (outline, name) => outline?.attributes.find((attribute) => attribute.name === name);
+export const typeOf = (outline, name) => attributeOf(outline, name)?.type;
+export const searchable = (outline) => (outline?.attributes || []).filter(({ indexed, unique }) => indexed || unique);
+
+/* Formats a value of an attribute as one line. `values` are the attributes of the order, which may name the currency. */
+export function describeAttribute(attribute, value, values) {
+  const currency = currencyOf(attribute, values);
+  return describeValue(currency ? withCurrency(value, currency) : value, attribute?.type);
+}
+
+/* Replaces minor units by text, in an integer or in amounts. */
+export const withCurrency = (value, currency) => (isNumber(value) ? formatMoney(value, currency)
+  : isMap(value) ? Object.fromEntries(Object.entries(value).map(([name, units]) => [name, withCurrency(units, currency)])) : value);
+
+export const describeOwn = ({ outline, attributes }, name) =>
+  (Object.hasOwn(attributes, name) ? describeAttribute(attributeOf(outline, name), attributes[name], attributes) : '');
+
+export const TOTAL_NAME = /(?<!sub_?)total/i;
+
+/* Returns the attribute with the total of a machine's orders. Definitions do not mark it, so this is the integer with
+ * "total" in its name, or else the first that is money. */
+export function amountAttribute(outline) {
+  const integers = (outline?.attributes ?? []).filter(({ type }) => type === 'integer');
+  const amounts = integers.filter(({ money }) => money);
+  return (amounts.length > 0 ? amounts : integers).find(({ name }) => TOTAL_NAME.test(name)) ?? amounts[0];
+}
+
+/* Like amountAttribute(), but returns null if the order has no such value. */
+export function totalAttribute({ attributes }, outline) {
+  const found = amountAttribute(outline);
+  return found && Object.hasOwn(attributes, found.name) ? found : null;
+}

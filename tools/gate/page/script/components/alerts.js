@@ -1,0 +1,45 @@
+// Shows failed requests in the banner of all pages, also those of background updates.
+
+import { Problem, login } from '../base/gateway.js';
+import { $ } from './dom.js';
+import { logIn } from './session.js';
+
+const ERROR_MS = 8000; // How long the error of a failed request is shown.
+
+export let errorUntil = 0;
+
+export function drawHealth(tone, text) {
+  $('#health').dataset.tone = tone;
+  $('#health').textContent = text;
+}
+
+export function showError(error) {
+  if (!(error instanceof Problem)) throw error;
+  if (error.status === 401) {
+    logIn(login.session ? error.message : null);
+    return;
+  }
+  errorUntil = error.status ? Date.now() + ERROR_MS : 0;
+  $('#away').hidden = false;
+  $('#away').textContent = error.status ? error.message
+    : 'Connection to the gateway lost. The data may be outdated. The page reconnects automatically.';
+  if (!error.status) {
+    $('#members').classList.add('unknown');
+    drawHealth('over', 'Unknown');
+    $('#pace b').textContent = '–';
+  }
+}
+
+/* Returns a function that calls `action` after a pause, unless the page is hidden by then. Further calls during the
+ * pause have no effect. */
+export function throttle(action, pauseMs) {
+  let waiting = false;
+  return () => {
+    if (waiting) return;
+    waiting = true;
+    setTimeout(async () => {
+      waiting = false;
+      if (!document.hidden) await action().catch(showError);
+    }, pauseMs);
+  };
+}

@@ -1,0 +1,37 @@
+// Finds and creates elements.
+
+import { formatAge } from '../base/format.js';
+
+export const $ = (selector) => document.querySelector(selector);
+
+/* Creates an element. Strings become text, never markup. */
+export function element(tag, properties, ...children) {
+  const created = document.createElement(tag);
+  for (const [name, value] of Object.entries(properties || {})) {
+    if (name in created && typeof value !== 'string') created[name] = value;
+    else created.setAttribute(name === 'className' ? 'class' : name, value);
+  }
+  created.append(...children.filter((child) => child !== null && child !== undefined && child !== false));
+  return created;
+}
+
+export function timeElement(us, plain) {
+  const date = new Date(us / 1000);
+  return element('time', { dateTime: date.toISOString(), title: date.toLocaleString(), 'aria-live': 'off', ...(plain && { 'data-plain': '' }) },
+    formatAge(date, plain));
+}
+
+/* Updates all relative times on the page. */
+export function refreshAges() {
+  for (const time of document.querySelectorAll('time')) {
+    const text = formatAge(new Date(time.dateTime), 'plain' in time.dataset);
+    if (text !== time.textContent) time.firstChild.data = text; // A new text node would restyle a long list.
+  }
+}
+
+/* Lets the user save text as a file. */
+export function saveFile(name, type, text) {
+  const url = URL.createObjectURL(new Blob([text], { type }));
+  element('a', { href: url, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(url), 60000); // The browser still reads the URL after the click.
+}

@@ -1,0 +1,7 @@
+// The order that the user has opened. The list of orders shows it too.
+
+export const opened = {
+  id: null,              // The order that the user opened last.
+  order: null,           // That order with its `outline`, once it has been read.
+  eventNames: new Map(), // The labels of its latest events, by seq.
+};

@@ -1,11 +1,10 @@
 """
-Goal: /openapi.json is sufficient to use the gateway. The script of the web page has no warnings.
-Method: run a validator, openapi-typescript, the TypeScript compiler and eslint from npm. A client with
-the generated types moves an order through its states.
+Goal: /openapi.json is sufficient to use the gateway.
+Method: run a validator, openapi-typescript and the TypeScript compiler from npm. A client with the
+generated types moves an order through its states.
 """
 
 import json
-import re
 import shutil
 import unittest
 
@@ -45,9 +44,3 @@ class OpenApi(gate.GateTest):
         run("npx", "tsc", "--strict", "--noUncheckedIndexedAccess", "--target", "es2022", "--module",
             "nodenext", "--skipLibCheck", "--types", "node", "typed.ts")
         self.assertIn("is PAID", run("node", "typed.js", f"http://{self.gate.listen}"))
-
-    @pytest.mark.step("lint_clients", "system")
-    def test_the_script_of_the_page_has_no_warnings(self):
-        page = self.gate.ask("GET", "/").text
-        (PLACE / "page.js").write_text(re.search(r"<script>\n(.*)</script>", page, re.S).group(1))
-        run("npx", "eslint", "--max-warnings", "0", "page.js")

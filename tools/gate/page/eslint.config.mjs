@@ -1,4 +1,4 @@
-// Checks the script of the web page. The test extracts it from the page.
+// tests/lint-new checks each module of the web UI with these rules, and the joined script, page.js.
 import js from '@eslint/js';
 
 // The globals that the script uses. Browsers have more, for example `name`, `event` and `status`. Listing
@@ -11,11 +11,8 @@ const browser = ['document', 'window', 'location', 'fetch', 'setTimeout', 'setIn
 export default [
   js.configs.recommended,
   {
-    files: ['page.js'],
-    languageOptions: {
-      sourceType: 'script',
-      globals: Object.fromEntries(browser.map((name) => [name, 'readonly'])),
-    },
+    languageOptions: { globals: Object.fromEntries(browser.map((name) => [name, 'readonly'])) },
     rules: { eqeqeq: 'error', 'no-eval': 'error', 'no-implied-eval': 'error', 'no-var': 'error', 'prefer-const': 'error' },
   },
+  { files: ['**/page.js'], languageOptions: { sourceType: 'script' } },
 ];

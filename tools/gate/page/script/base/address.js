@@ -32,6 +32,12 @@ export function addressOf(change) {
   return `#${parts.join('/').replace(/\/+$/, '')}${options.size ? `?${options}` : ''}`;
 }
 
+/* Returns a function that reports whether the URL is still the present one. A slow response must not appear on a later page. */
+export function watchAddress() {
+  const address = location.hash;
+  return () => address === location.hash;
+}
+
 /* Changes the selection. With `replaces`, the back button skips the previous one. */
 export function choose(change, { replaces = false } = {}) {
   const address = addressOf(change);

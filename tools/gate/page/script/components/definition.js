@@ -1,5 +1,6 @@
 // The dialog with the source of a machine's definition.
 
+import { watchAddress } from '../base/address.js';
 import { callGateway, path } from '../base/gateway.js';
 import { showError } from './alerts.js';
 import { closeButtons, showDialog } from './dialog.js';
@@ -7,6 +8,7 @@ import { element } from './dom.js';
 
 /* Shows the source of a machine's definition. Without `version`, shows the latest one. */
 export async function showDefinition(name, version) {
+  const isWanted = watchAddress();
   const { versions } = (await callGateway('/machines')).machines.find(({ machine }) => machine === name);
   const newestFirst = versions.toSorted((a, b) => (a.version < b.version ? 1 : -1));
   const choice = element('select', { name: 'version', 'aria-label': 'Version' }, ...newestFirst.map((one) =>
@@ -23,5 +25,5 @@ export async function showDefinition(name, version) {
     read().catch(showError);
   };
   await read();
-  showDialog(`Definition of “${name}”`, element('p', {}, choice), text, closeButtons());
+  if (isWanted()) showDialog(`Definition of “${name}”`, element('p', {}, choice), text, closeButtons());
 }

@@ -1,6 +1,6 @@
 // Consumers of events: their filters and workers, why they wait, and the events that failed.
 
-import { chosen, pollView } from '../base/address.js';
+import { chosen, pollView, watchAddress } from '../base/address.js';
 import { count, describeValue } from '../base/format.js';
 import { callGateway, path } from '../base/gateway.js';
 import { can, covers, rights } from '../base/rights.js';
@@ -60,7 +60,7 @@ async function changeConsumer(name, verb, body) {
   await pollView();
 }
 
-const consumerButton = (name, text, verb, body) => element('button', { type: 'button',
+const consumerButton = (name, text, verb, body) => element('button', { type: 'button', className: 'once',
   onclick: () => changeConsumer(name, verb, body).catch(showError) }, text);
 
 function confirmSkip(name, { seq, id }) {
@@ -129,9 +129,9 @@ async function consumerRows(one) {
 }
 
 export async function drawConsumers() {
-  const address = location.hash;
+  const isWanted = watchAddress();
   const rows = await Promise.all((await listConsumers()).map(consumerRows));
-  if (address !== location.hash) return;
+  if (!isWanted()) return;
   replaceItems($('#consumers tbody'), ...rows.flat());
   showNote('consumers', rows.length === 0 ? 'There are no consumers. A consumer delivers events to a worker or a webhook.' : '');
 }

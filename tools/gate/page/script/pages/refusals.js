@@ -1,6 +1,6 @@
 // Lists the operations and effects that the cluster has refused, with the reasons.
 
-import { chosen } from '../base/address.js';
+import { chosen, watchAddress } from '../base/address.js';
 import { callGateway } from '../base/gateway.js';
 import { describeRefusal } from '../base/rejections.js';
 import { $, element, timeElement } from '../components/dom.js';
@@ -18,7 +18,7 @@ function refusalRow(one) {
 let refusalsQuery = null; // The query of the rows in the table.
 
 export async function drawRefusals() {
-  const address = location.hash;
+  const isWanted = watchAddress();
   const scope = chosen.of === 'order' && chosen.order ? 'order' : chosen.of === 'all' || !chosen.machine ? 'all' : 'machine';
   Object.assign($('#refusals [value=machine]'), { hidden: !chosen.machine, text: `Machine “${chosen.machine}”` });
   Object.assign($('#refusals [value=order]'), { hidden: !chosen.order, text: 'This order' });
@@ -30,7 +30,7 @@ export async function drawRefusals() {
     showNote('refusals', 'Loading…', 'loading');
   }
   const { refusals } = await callGateway(`/refusals?${query}`);
-  if (address !== location.hash) return;
+  if (!isWanted()) return;
   replaceContent($('#refusals tbody'), ...refusals.map(refusalRow));
   showNote('refusals', refusals.length === 0 ? 'There are no recent refusals.' : refusals.length === 50 ? 'The latest 50 refusals.' : '');
 }

@@ -6,6 +6,7 @@ import { changed, countOrders, findMachines, machines, outlines } from '../base/
 import { diagnoses } from '../base/reasons.js';
 import { showError, throttle } from '../components/alerts.js';
 import { $ } from '../components/dom.js';
+import { showNotice } from '../components/notices.js';
 import { FEED_ROWS, addEventRows } from '../pages/feed.js';
 import { opened } from '../pages/order/opened.js';
 import { redraw } from '../pages/order/order.js';
@@ -56,7 +57,7 @@ function noteEpoch(epoch) {
   if (!wasRestored) return;
   $('#ask').close();
   discardCopies();
-  Object.assign($('#missed'), { hidden: false, textContent: 'The cluster was restored, so recent changes may be lost. Check the orders again before you act.' });
+  showNotice('The cluster was restored, so recent changes may be lost. Check the orders again before you act.');
 }
 
 export function drawFeed() {

@@ -4,8 +4,10 @@ import { OPTIONS, addressOf, chosen, setShown, shown } from '../base/address.js'
 import { defaultMachine } from '../base/machines.js';
 import { can } from '../base/rights.js';
 import { showError } from '../components/alerts.js';
+import { leaveDialog } from '../components/dialog.js';
 import { $ } from '../components/dom.js';
 import { pageTitle } from '../components/focus.js';
+import { clearNotices } from '../components/notices.js';
 import { showNote } from '../components/tables.js';
 import { drawAudit } from '../pages/audit.js';
 import { drawConsumers } from '../pages/consumers.js';
@@ -31,6 +33,7 @@ const VIEWS = {
 };
 
 let pollTimer = null;
+let shownAddress = location.hash;
 
 function mayOpen(view) {
   if (!Object.hasOwn(VIEWS, view) || (view === 'order' && !chosen.order) || (view === 'orders' && !chosen.machine)) return false;
@@ -78,7 +81,6 @@ function showView() {
     pageOf(view).hidden = pageOf(view) !== pageOf(shown);
   }
   $('#starting').hidden = true;
-  $('#missed').hidden = true;
   drawNavigation();
   if (isArrival && before) {
     window.scrollTo(0, 0);
@@ -88,6 +90,11 @@ function showView() {
 }
 
 export function readAddress() {
+  if (location.hash !== shownAddress) {
+    shownAddress = location.hash;
+    leaveDialog();
+    clearNotices();
+  }
   const [place, options] = location.hash.slice(1).split('?');
   const [machine, state, id] = place.split('/').map((part) => {
     try { return decodeURIComponent(part) || null; } catch { return null; }

@@ -5,6 +5,7 @@ import { findMachines, findNewest, machines, watchMachines } from '../base/machi
 import { can } from '../base/rights.js';
 import { showError } from '../components/alerts.js';
 import { showDefinition } from '../components/definition.js';
+import { ignoreRepeatedInput } from '../components/dialog.js';
 import { $, refreshAges } from '../components/dom.js';
 import { pageTitle, useArrowKeys } from '../components/focus.js';
 import { goToProvider, logOut, readLogin, readRights } from '../components/session.js';
@@ -97,6 +98,7 @@ $('#find').onsubmit = (event) => {
 $('#pause').onclick = togglePause;
 $('#refusals select').onchange = ({ target }) => choose({ of: target.value });
 for (const list of ['#problems', '#live', '#machines', '#picture', '#reasons', '#rows', '#resources tbody', '#consumers tbody']) useArrowKeys($(list));
+ignoreRepeatedInput();
 useResourceControls();
 useFilters();
 

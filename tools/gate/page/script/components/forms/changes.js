@@ -2,8 +2,8 @@
 
 import { Problem, changeHeaders, newRequestId } from '../../base/gateway.js';
 import { WHY } from '../../base/rejections.js';
-import { closeButtons, problemElement, showDialog, showProblem } from '../dialog.js';
-import { $, element } from '../dom.js';
+import { closeButtons, closeDialogOf, isInOpenDialog, problemElement, showDialog, showProblem } from '../dialog.js';
+import { element } from '../dom.js';
 import { fieldsEditor } from './fields.js';
 import { InputError, TYPES } from './inputs.js';
 
@@ -15,7 +15,9 @@ export function describeProblem({ body = {}, message }, attributes) {
   return money && ['min', 'max'].includes(body.why) ? `${body.attribute} ${WHY[body.why]}.` : message;
 }
 
-export const UNKNOWN_OUTCOME = 'The outcome is unknown. Press the button again to find out. The change is made at most once.';
+/* `button` has sent a change whose response is missing. */
+export const describeUnknownOutcome = (button) => `The outcome is unknown. ${isInOpenDialog(button)
+  ? 'Press the button again to find out. The change is made at most once.' : 'Check whether the change was made before you repeat it.'}`;
 
 /* Reports whether an attempt has certainly changed nothing. Throws an error of the script again. */
 export function isRejected(error) {
@@ -28,7 +30,8 @@ export function focusRejected(form, error) {
 }
 
 /* Shows a dialog and calls `send(attributes, headers, form)` after the confirmation. See fieldsEditor() for `fields`,
- * `values` and `attributes`. `warn` gets the same arguments first. If it returns a warning, that needs another confirmation. */
+ * `values` and `attributes`. `form` has the fields even if another dialog has opened since. `warn` gets the same arguments
+ * first. If it returns a warning, that needs another confirmation. */
 export function confirmChange({ title, text, fields, values, verb, warn, send }) {
   const key = newRequestId();
   const problem = problemElement();
@@ -40,17 +43,17 @@ export function confirmChange({ title, text, fields, values, verb, warn, send })
     event.preventDefault();
     button.disabled = true;
     try {
-      const warning = await warn?.(editor.read(), changeHeaders(), form);
+      const warning = await warn?.(editor.read(), changeHeaders(), editor.node);
       if (warning && warning !== warned) {
         warned = warning;
-        showProblem(problem, `${warning} Press “${verb}” again to confirm.`);
+        showProblem(problem, `${warning} ${isInOpenDialog(button) ? `Press “${verb}” again to confirm.` : 'Nothing was changed.'}`);
       } else {
-        await send(editor.read(), { 'Idempotency-Key': key, ...changeHeaders() }, form);
-        $('#ask').close();
+        await send(editor.read(), { 'Idempotency-Key': key, ...changeHeaders() }, editor.node);
+        closeDialogOf(button);
       }
     } catch (error) {
-      const message = isRejected(error) ? describeProblem(error, fields.map(({ attribute }) => attribute)) : UNKNOWN_OUTCOME;
-      focusRejected(form, error);
+      const message = isRejected(error) ? describeProblem(error, fields.map(({ attribute }) => attribute)) : describeUnknownOutcome(button);
+      if (isInOpenDialog(button)) focusRejected(form, error);
       showProblem(problem, message);
     }
     button.disabled = false;

@@ -5,9 +5,9 @@ import { describeAttribute, totalAttribute } from '../../base/attributes.js';
 import { count } from '../../base/format.js';
 import { callGateway, changeHeaders, newRequestId, path } from '../../base/gateway.js';
 import { ownValue } from '../../base/json.js';
-import { closeButtons, problemElement, showDialog, showProblem } from '../dialog.js';
-import { $, element } from '../dom.js';
-import { UNKNOWN_OUTCOME, describeProblem, focusRejected, isRejected } from './changes.js';
+import { closeButtons, closeDialogOf, isInOpenDialog, problemElement, showDialog, showProblem } from '../dialog.js';
+import { element } from '../dom.js';
+import { describeProblem, describeUnknownOutcome, focusRejected, isRejected } from './changes.js';
 import { fieldsEditor } from './fields.js';
 import { orderItems } from './items.js';
 import { describePreview } from './preview.js';
@@ -53,8 +53,7 @@ export class EventDialog {
   reason = element('input', { name: 'reason for the event', autocomplete: 'off', maxLength: 256 });
   preview = element('div', { id: 'preview', className: 'whole', role: 'status' });
   problem = problemElement();
-  // The second click of a double click must not confirm a preview that the user has not read.
-  button = element('button', { className: 'main', onclick: ({ detail }) => detail < 2 }, 'Preview');
+  button = element('button', { className: 'main' }, 'Preview');
 
   constructor(target, event, outline, onSent) {
     Object.assign(this, { target, event, outline, onSent });
@@ -69,10 +68,8 @@ export class EventDialog {
   show() {
     this.summary.textContent = describeTarget(this.target, this.outline);
     this.editor.node.addEventListener('input', () => this.dropPreview());
-    const onkeydown = ({ key, repeat: isHeld }) => !(key === 'Enter' && isHeld);
-    this.inputs = element('fieldset', { className: 'plain', onkeydown }, this.editor.node,
+    this.inputs = element('fieldset', { className: 'plain' }, this.editor.node,
       element('label', {}, element('span', {}, 'Reason for the history (optional)'), this.reason));
-    this.button.onkeydown = onkeydown;
     this.form = showDialog(`Send “${this.event}” to ${this.target.id}?`, this.summary, this.inputs, this.preview, this.problem, closeButtons(this.button));
     this.form.onsubmit = (event) => {
       event.preventDefault();
@@ -90,10 +87,14 @@ export class EventDialog {
 
   async advance() {
     const focused = document.activeElement;
+    const isSending = this.previewed !== null;
     this.problem.hidden = true;
     this.button.disabled = true;
-    const error = await (this.previewed ? this.send() : this.showPreview()).then(() => null, (thrown) => thrown);
-    if (!this.button.isConnected) return; // Another dialog has replaced this one.
+    const error = await (isSending ? this.send() : this.showPreview()).then(() => null, (thrown) => thrown);
+    if (!isInOpenDialog(this.button)) {
+      if (error && isSending) this.showFailure(error);
+      return;
+    }
     this.button.disabled = false;
     this.inputs.disabled = false;
     if (!this.form.contains(document.activeElement)) focused.focus({ preventScroll: true });
@@ -133,7 +134,7 @@ export class EventDialog {
     const reason = this.reason.value.trim();
     this.inputs.disabled = true;
     await postEvent(this.target, this.event, `{${reason && `"reason":${JSON.stringify(reason)},`}"attributes":${attributes}}`, { 'Idempotency-Key': key });
-    if (this.button.isConnected) $('#ask').close();
+    closeDialogOf(this.button);
     this.onSent();
   }
 
@@ -143,12 +144,12 @@ export class EventDialog {
     this.isUnknown = this.previewed !== null && !isSettled;
     this.inputs.disabled = this.isUnknown;
     if (this.isUnknown) {
-      showProblem(this.problem, UNKNOWN_OUTCOME);
+      showProblem(this.problem, describeUnknownOutcome(this.button));
       return;
     }
     this.isStale ||= error.body?.code === 'version_conflict';
     this.dropPreview();
-    focusRejected(this.form, error);
+    if (isInOpenDialog(this.button)) focusRejected(this.form, error);
     showProblem(this.problem, isSettled ? this.describeRejection(error) : 'The preview has not arrived, and nothing was changed. Try again.');
   }
 

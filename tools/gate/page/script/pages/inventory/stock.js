@@ -1,6 +1,6 @@
 // The history of an article (a resource with counts), and the form that books a delivery, a loss or a count.
 
-import { choose, pollView } from '../../base/address.js';
+import { choose, pollView, watchAddress } from '../../base/address.js';
 import { typeOf } from '../../base/attributes.js';
 import { number, signed } from '../../base/format.js';
 import { Problem, callGateway, changeHeaders, newRequestId, path } from '../../base/gateway.js';
@@ -8,8 +8,8 @@ import { printExact } from '../../base/json.js';
 import { machines } from '../../base/machines.js';
 import { can, covers, mayCreate, rights } from '../../base/rights.js';
 import { showError } from '../../components/alerts.js';
-import { closeButtons, showDialog } from '../../components/dialog.js';
-import { $, element } from '../../components/dom.js';
+import { closeButtons, closeDialogOf, isInOpenDialog, showDialog, showProblem } from '../../components/dialog.js';
+import { element } from '../../components/dom.js';
 import { linkTo } from '../../components/links.js';
 
 const CHANGES_PAGE = 50;
@@ -34,7 +34,6 @@ function changeCause({ id, machine, event }) {
   if (event === '@put') return ['Capacity set directly'];
   if (id === null) return ['An order that you may not see'];
   const link = linkTo(id, machine);
-  link.addEventListener('click', ({ defaultPrevented }) => defaultPrevented && $('#ask').close());
   return machine === STOCK_MACHINE && event === 'create' ? [link] : [element('b', {}, event), ' ', link];
 }
 
@@ -54,7 +53,9 @@ function describeEnd({ cursor: next, complete }, isEmpty) {
 export async function showArticleHistory(kind, name, news = '') {
   const address = `/resources/${path(kind, name)}`;
   const readPage = (next) => callGateway(`${address}/history?${new URLSearchParams({ limit: CHANGES_PAGE, ...(next && { cursor: next }) })}`);
+  const isWanted = watchAddress();
   const [one, first] = await Promise.all([callGateway(address), readPage()]);
+  if (!isWanted()) return;
   const rows = element('tbody');
   const table = element('table', { id: 'changes', 'aria-label': 'Changes, newest first' },
     element('thead', {}, element('tr', {}, element('th', { scope: 'col' }, 'Change'),
@@ -91,10 +92,7 @@ export function bookButton(kind, name, label) {
 }
 
 export function showBookingHelp() {
-  const onclick = () => {
-    $('#ask').close();
-    choose({ order: null, show: 'resources' });
-  };
+  const onclick = () => choose({ order: null, show: 'resources' });
   showDialog('Book a count, loss or delivery', element('p', {}, 'Select the item under “Inventory”, and book it there.'),
     closeButtons(element('button', { type: 'button', className: 'main', onclick }, 'Show inventory')));
 }
@@ -172,7 +170,9 @@ function bookingFields(sorts, pending) {
 }
 
 async function showBooking(kind, name) {
+  const isWanted = watchAddress();
   const [one, { outline, obstacle }] = await Promise.all([callGateway(`/resources/${path(kind, name)}`), findStockMachine(kind)]);
+  if (!isWanted()) return;
   if (obstacle) {
     showDialog(`Book ${name}`, ...obstacle, closeButtons());
     return;
@@ -202,10 +202,12 @@ async function showBooking(kind, name) {
     } catch (error) {
       if (!(error instanceof Problem)) throw error;
       showOutcome(error);
+      if (!isInOpenDialog(problem)) showProblem(problem, problem.textContent);
       return;
     }
-    $('#ask').close();
     pollView();
+    if (!isInOpenDialog(button)) return;
+    closeDialogOf(button);
     showArticleHistory(kind, name, sort.value === 'counted' ? 'Booked. A count is listed only if it changes the number. ' : 'Booked. ').catch(showError);
   };
 }

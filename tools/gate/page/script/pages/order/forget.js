@@ -5,9 +5,10 @@ import { searchable } from '../../base/attributes.js';
 import { count, describeValue, number } from '../../base/format.js';
 import { Problem, callGateway, changeHeaders } from '../../base/gateway.js';
 import { formatValue } from '../../base/json.js';
-import { closeButtons, problemElement, showDialog, showProblem } from '../../components/dialog.js';
+import { closeButtons, isInOpenDialog, problemElement, showDialog, showProblem } from '../../components/dialog.js';
 import { element } from '../../components/dom.js';
 import { isRejected } from '../../components/forms/changes.js';
+import { showNotice } from '../../components/notices.js';
 
 const FORGET_ORDERS_MAX = 1000; // A value that more orders have is unlikely to identify one person.
 const NAMED_ORDERS_MAX = 10;    // The maximum number of orders that the dialog names in one list.
@@ -23,8 +24,8 @@ function isSearched({ name, loose }, value) {
 function forgetScopes({ id, machine, attributes }, outline) {
   const shared = searchable(outline).filter(({ name, type }) => (type === 'string' || type === 'integer') && Object.hasOwn(attributes, name))
     .filter((attribute) => attribute.personal || isSearched(attribute, attributes[attribute.name]));
-  return [{ label: 'Only this order', selects: { id } }, ...shared.map(({ name }) => (
-    { label: `All with ${name} ${attributes[name]}`, selects: { machine, match: { [name]: attributes[name] } } }))];
+  return [{ label: 'Only this order', selects: { id } }, ...shared.map(({ name, indexed }) => (
+    { label: `All ${indexed ? '' : 'live orders '}with ${name} ${attributes[name]}`, selects: { machine, match: { [name]: attributes[name] } } }))];
 }
 
 const noneForgotten = () => ({ forgotten: 0, waiting: 0, erased: [], personal: [], waiting_orders: [], selected: [], spellings: [] });
@@ -104,7 +105,7 @@ async function previewForgetting(dialog) {
     if (isComplete) expectOrders(dialog, sum.forgotten + sum.waiting);
   } catch (error) {
     if (!(error instanceof Problem)) throw error;
-    if (sum !== dialog.latest) return;
+    if (sum !== dialog.latest || !isInOpenDialog(problem)) return;
     preview.replaceChildren();
     showProblem(problem, error.message);
   }
@@ -116,11 +117,13 @@ async function sendForgetting(dialog) {
   for (const control of [button, scope, typed]) control.disabled = true;
   try {
     await forgetOrders({ ...forgetSelection(dialog), reason: reason.value }, sum);
-    showDialog(sum.waiting > 0 ? 'Not completely forgotten yet' : sum.erased.length > 0 ? 'Forgotten' : 'No attribute was erased',
-      element('div', { className: 'whole', role: 'status' }, ...describeForgetting(sum, true)), closeButtons());
+    const outcome = sum.waiting > 0 ? 'Not completely forgotten yet' : sum.erased.length > 0 ? 'Forgotten' : 'No attribute was erased';
+    const title = `${outcome}: the person of order ${dialog.id}`;
+    if (isInOpenDialog(button)) showDialog(title, element('div', { className: 'whole', role: 'status' }, ...describeForgetting(sum, true)), closeButtons());
+    else showNotice(element('b', {}, title), ...describeForgetting(sum, true));
   } catch (error) {
     const done = sum.forgotten + sum.waiting > 0 ? ` So far: ${count(sum.forgotten, 'order')} forgotten, ${number(sum.waiting)} waiting.` : '';
-    showProblem(problem, `${isRejected(error) ? error.message : 'The outcome is unknown. Press the button again; a retry is safe.'}${done}`);
+    showProblem(problem, `${isRejected(error) ? error.message : 'The outcome is unknown. Try again; a retry is safe.'}${done}`);
     for (const control of [button, scope, typed]) control.disabled = false;
   }
   dialog.onErased();
@@ -136,8 +139,8 @@ export function confirmForgetting(order, outline, onErased) {
   const preview = element('div', { className: 'whole', role: 'status' });
   const problem = problemElement();
   const button = element('button', { className: 'main danger' }, 'Forget');
-  const dialog = { scopes, scope, reason, typed, choices, preview, problem, button, onErased };
-  const form = showDialog('Forget this person?', element('p', { className: 'soft' }, 'This erases personal data, and cannot be undone.'),
+  const dialog = { id: order.id, scopes, scope, reason, typed, choices, preview, problem, button, onErased };
+  const form = showDialog(`Forget the person of order ${order.id}?`, element('p', { className: 'soft' }, 'This erases personal data, and cannot be undone.'),
     element('label', {}, element('span', {}, `Orders of “${order.machine}”`), scope),
     element('p', { className: 'soft small', hidden: scopes.length > 1 || searchable(outline).length === 0 },
       'To forget all orders of a person, first search for the person, and open one of the orders found.'),

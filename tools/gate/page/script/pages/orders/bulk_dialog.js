@@ -6,13 +6,14 @@ import { count, number } from '../../base/format.js';
 import { formatValue, ownValue } from '../../base/json.js';
 import { reasonOf } from '../../base/reasons.js';
 import { showError, throttle } from '../../components/alerts.js';
-import { problemElement, showDialog, showProblem } from '../../components/dialog.js';
+import { isInOpenDialog, problemElement, showDialog, showProblem } from '../../components/dialog.js';
 import { $, element } from '../../components/dom.js';
 import { replaceContent } from '../../components/focus.js';
 import { focusRejected, isRejected } from '../../components/forms/changes.js';
 import { fieldsEditor } from '../../components/forms/fields.js';
 import { InputError } from '../../components/forms/inputs.js';
 import { eventFields } from '../../components/forms/send.js';
+import { showNotice } from '../../components/notices.js';
 import { offerLoginInNewTab } from '../../components/session.js';
 import { BulkSend, CHANGED } from './bulk.js';
 import { describeBulkPreview, describeBulkResult, tally } from './bulk_report.js';
@@ -38,9 +39,8 @@ export class BulkDialog {
   progress = element('progress', { 'aria-label': 'Progress' });
   report = element('div', { id: 'preview', className: 'whole', role: 'status' });
   problem = problemElement();
-  // The second click of a double click must not confirm a preview that the user has not read.
-  button = element('button', { className: 'main', onclick: ({ detail }) => detail < 2 });
-  closer = element('button', { type: 'button', onclick: ({ detail }) => detail < 2 && (this.isBusy ? this.stop() : $('#ask').close()) });
+  button = element('button', { className: 'main' });
+  closer = element('button', { type: 'button', onclick: () => (this.isBusy ? this.stop() : $('#ask').close()) });
 
   constructor(orders, event, onChanged) {
     Object.assign(this, { orders, event, onChanged });
@@ -54,12 +54,11 @@ export class BulkDialog {
   }
 
   show() {
-    const onkeydown = ({ key, repeat: isHeld }) => !(key === 'Enter' && isHeld);
     const oninput = () => this.dropPreview();
     this.values = element('fieldset', { className: 'plain', oninput }, this.editor.node, this.repeatsLabel);
-    this.form = showDialog(`Send “${this.event}” to ${count(this.orders.length, 'order')} of “${this.orders[0].machine}”?`, element('div', { id: 'bulk', onkeydown },
+    this.form = showDialog(`Send “${this.event}” to ${count(this.orders.length, 'order')} of “${this.orders[0].machine}”?`, element('div', { id: 'bulk' },
       this.targets, this.values, element('label', {}, element('span', {}, 'Reason for the history'), this.reason),
-      this.progress, this.report, this.problem), element('div', { className: 'buttons', onkeydown }, this.closer, this.button));
+      this.progress, this.report, this.problem), element('div', { className: 'buttons' }, this.closer, this.button));
     this.form.onsubmit = (event) => {
       event.preventDefault();
       this.advance();
@@ -129,7 +128,10 @@ export class BulkDialog {
     this.isBusy = true;
     const error = await (this.phase === 'editing' ? this.showPreview() : this.send()).then(() => null, (thrown) => thrown);
     this.isBusy = false;
-    if (!this.button.isConnected) return; // Another dialog has replaced this one.
+    if (!isInOpenDialog(this.button)) {
+      if (this.phase === 'sending') showNotice(element('b', {}, `The dialog closed while “${this.event}” was being sent.`), ...describeBulkResult(this.bulk));
+      return;
+    }
     this.draw();
     if (!this.form.contains(document.activeElement)) (this.button.hidden ? this.closer : this.button).focus();
     if (error) this.showFailure(error);

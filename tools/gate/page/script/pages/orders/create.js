@@ -1,14 +1,17 @@
 // The dialog that creates an order.
 
-import { choose, chosen } from '../../base/address.js';
+import { choose, chosen, watchAddress } from '../../base/address.js';
 import { callGateway, path } from '../../base/gateway.js';
 import { confirmChange } from '../../components/forms/changes.js';
+import { linkTo } from '../../components/links.js';
+import { showNotice } from '../../components/notices.js';
 import { STOCK_MACHINE, bookingsOf, showBookingHelp } from '../inventory/stock.js';
 
 export async function confirmNewOrder() {
   const machine = chosen.machine;
+  const isWanted = watchAddress();
   const { outline } = await callGateway(`/machines/${path(machine)}`); // The machine may have a new version since the page was opened.
-  if (!outline) return;
+  if (!outline || !isWanted()) return;
   if (machine === STOCK_MACHINE && bookingsOf(outline, 'stock').length > 0) {
     showBookingHelp();
     return;
@@ -26,7 +29,8 @@ export async function confirmNewOrder() {
       const id = form.elements[own.name].value;
       const receipt = await callGateway('/orders', { method: 'POST', headers,
         body: `{"machine":${JSON.stringify(machine)},${id && `"id":${JSON.stringify(id)},`}"attributes":${attributes}}` });
-      choose({ order: receipt.id, show: null });
+      if (isWanted()) choose({ order: receipt.id, show: null });
+      else showNotice('Created the order ', linkTo(receipt.id, machine), '.');
     },
   });
 }

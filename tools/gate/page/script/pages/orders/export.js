@@ -7,6 +7,7 @@ import { Problem } from '../../base/gateway.js';
 import { formatValue } from '../../base/json.js';
 import { machines } from '../../base/machines.js';
 import { $, saveFile } from '../../components/dom.js';
+import { clearNotices, showNotice } from '../../components/notices.js';
 import { isNarrowed, isReading, listing, shownOrders } from './listing.js';
 import { INDEX_INCOMPLETE, listQuery, readOrders } from './query.js';
 
@@ -63,6 +64,7 @@ export async function exportOrders() {
   const query = listQuery();
   const found = new Map();
   button.disabled = true;
+  clearNotices();
   try {
     const isLoadedOnly = Boolean(chosen.failing) || isNarrowed(); // The cluster has neither filter.
     const isComplete = isLoadedOnly || (await collectOrders(query, found) && await collectMoved(query, found));
@@ -71,7 +73,7 @@ export async function exportOrders() {
     saveFile(`${name}.csv`, 'text/csv', `\ufeff${makeTable(orders, machines.get(machine)?.outline)}`);
     const warning = !isComplete ? `The file has the first ${number(orders.length)} orders of this list. \`quorderctl order export\` exports all of them.`
       : isLoadedOnly && (listing.cursor !== null || listing.isPartial || isReading()) && 'The file has only the listed orders. Orders that are not loaded may match too.';
-    if (warning) Object.assign($('#missed'), { hidden: false, textContent: warning });
+    if (warning) showNotice(warning);
   } finally {
     button.disabled = false;
     button.textContent = 'Export';

@@ -21,14 +21,18 @@ export const withCurrency = (value, currency) => (isNumber(value) ? formatMoney(
 export const describeOwn = ({ outline, attributes }, name) =>
   (Object.hasOwn(attributes, name) ? describeAttribute(attributeOf(outline, name), attributes[name], attributes) : '');
 
-export const TOTAL_NAME = /(?<!sub_?)total/i;
+const PLAIN_TOTAL = /^((grand|order|amount)_?)?total(_?(price|amount|gross))?(_?cents)?$/i;
+const PLAIN_AMOUNT_NAME = /^((amount|price)(_?cents)?|cents)$/i;
+const ANY_TOTAL = /(?<!sub_?)total/i;
 
-/* Returns the attribute with the total of a machine's orders. Definitions do not mark it, so this is the integer with
- * "total" in its name, or else the first that is money. */
+/* Returns the attribute that is most likely the total of a machine's orders. Definitions do not mark it, so its name
+ * decides, and the page must show that name with the value. */
 export function amountAttribute(outline) {
   const integers = (outline?.attributes ?? []).filter(({ type }) => type === 'integer');
   const amounts = integers.filter(({ money }) => money);
-  return (amounts.length > 0 ? amounts : integers).find(({ name }) => TOTAL_NAME.test(name)) ?? amounts[0];
+  const named = (attributes, pattern) => attributes.find(({ name }) => pattern.test(name));
+  return named(amounts, /^grand_?total/i) ?? named(amounts, PLAIN_TOTAL) ?? named(amounts, PLAIN_AMOUNT_NAME) ?? named(integers, PLAIN_TOTAL)
+    ?? named(amounts, ANY_TOTAL) ?? amounts[0] ?? named(integers, ANY_TOTAL);
 }
 
 /* Like amountAttribute(), but returns null if the order has no such value. */

@@ -2,7 +2,7 @@
 
 import { choose, chosen, shown } from '../../base/address.js';
 import {
-  TOTAL_NAME, attributeOf, describeAttribute, describeOwn, searchable, totalAttribute, typeOf,
+  attributeOf, describeAttribute, describeOwn, searchable, totalAttribute, typeOf,
 } from '../../base/attributes.js';
 import { IDS_MAX, ID_BYTES_MAX } from '../../base/common.js';
 import { number, signed } from '../../base/format.js';
@@ -168,7 +168,7 @@ function drawDetail(history, outline) {
   const isTable = ([name, value]) => tabulate(value, typeOf(outline, name)) !== null;
   const attributes = Object.entries(order.attributes).sort((a, b) => isTable(a) - isTable(b));
   const sum = totalAttribute(order, outline);
-  $('#amount').textContent = currencyOf(sum, order.attributes) && TOTAL_NAME.test(sum.name) ? describeOwn(order, sum.name) : '';
+  $('#amount').replaceChildren(...(currencyOf(sum, order.attributes) ? [element('span', { className: 'small' }, `${sum.name} `), describeOwn(order, sum.name)] : []));
   showNote('order', '');
   drawActions(outline);
   drawPlace();

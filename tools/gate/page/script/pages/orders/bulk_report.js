@@ -4,10 +4,9 @@ import { groupBy } from '../../base/common.js';
 import { forCsv, forSheet } from '../../base/csv.js';
 import { count, number } from '../../base/format.js';
 import { path } from '../../base/gateway.js';
-import { isNumber, ownValue } from '../../base/json.js';
-import { DECIMALS, currencyOf, formatMoney } from '../../base/money.js';
 import { element, saveFile } from '../../components/dom.js';
 import { describePreview } from '../../components/forms/preview.js';
+import { describeChangedSums, describePresentSums } from './bulk_sums.js';
 
 const OUTCOMES = { sent: 'Sent', ready: 'Not sent', unknown: 'Outcome unknown', skipped: 'Skipped' };
 
@@ -32,22 +31,6 @@ function describeSkipped(bulk, title) {
   return items.length > 0 ? [element('h3', { className: 'warn' }, title), ...tally(items, ({ why }) => why)] : [];
 }
 
-/* Sums the money of orders by attribute and currency. Omits `amounts`, because a sum of unit prices would mislead. */
-function describeSums(orders) {
-  const values = orders.flatMap(({ outline, attributes }) => (outline?.attributes ?? [])
-    .filter(({ name, money }) => money && isNumber(ownValue(attributes, name)))
-    .map((attribute) => ({ name: attribute.name, units: BigInt(attributes[attribute.name]),
-      code: currencyOf(attribute, attributes) ?? attribute.money.currency ?? ownValue(attributes, attribute.money.attribute) })));
-  const line = ([code, group]) => {
-    const sum = group.reduce((units, one) => units + one.units, 0n);
-    return element('div', {}, element('b', { className: 'number' }, DECIMALS.has(code) ? formatMoney(sum, code) : `${sum} minor units${code ? ` of “${code}”` : ''}`),
-      element('span', { className: 'soft' }, ` in ${count(group.length, 'order')}`));
-  };
-  return values.length === 0 ? [] : [element('h3', {}, 'Amounts of these orders, before the event'),
-    element('dl', { id: 'sums' }, ...groupBy(values, ({ name }) => name).flatMap(([name, group]) =>
-      [element('dt', {}, name), element('dd', {}, ...groupBy(group, ({ code }) => code).map(line))]))];
-}
-
 export async function describeBulkPreview(bulk) {
   const ready = bulk.having('ready');
   const example = ready.find(({ preview }) => preview);
@@ -57,9 +40,10 @@ export async function describeBulkPreview(bulk) {
     ending > 0 && element('p', { className: 'say bad' }, element('b', {}, `This ${example ? 'ends' : 'can end'} ${count(ending, 'order')}.`), ' An ended order accepts no further events.'),
     element('h3', {}, ready.length > 0 ? 'This will change' : 'Nothing will change'),
     ...tally(ready, describeDryRun),
+    ...await describeChangedSums(ready, bulk.attributes),
     example && element('details', { className: 'example', open: bulk.attributes !== '{}' }, element('summary', { className: 'soft small' }, `Details for ${example.target.id}`),
       ...await describePreview(example.preview.events, example.target)),
-    ...describeSums(ready.map(({ target }) => target)),
+    ...describePresentSums(ready.map(({ target }) => target)),
     ...describeSkipped(bulk, 'Will be skipped'),
     mayCompete && element('p', { className: 'soft small' }, 'Each order was checked alone. If they compete for a resource or another order, more may be skipped.'),
   ];

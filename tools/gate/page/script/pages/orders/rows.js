@@ -1,7 +1,7 @@
 // The table of orders, with one line for each.
 
 import { chosen } from '../../base/address.js';
-import { TOTAL_NAME, amountAttribute, describeOwn, searchable, totalAttribute } from '../../base/attributes.js';
+import { amountAttribute, describeOwn, searchable, totalAttribute } from '../../base/attributes.js';
 import { machines } from '../../base/machines.js';
 import { currencyOf } from '../../base/money.js';
 import { describeLastEvent } from '../../base/reasons.js';
@@ -24,12 +24,13 @@ function listColumns() {
   return { amount, indexed: searchable(outline).map(({ name }) => name).filter((name) => name !== amount).slice(0, INDEXED_COLUMNS_MAX) };
 }
 
-/* A value shows its attribute's name if it has no currency, or if an older version has another attribute. */
+/* A value shows its attribute's name if it has no currency, or if an older version has another attribute. Otherwise
+ * the header does, or the label on a phone. */
 function amountCell(one, column) {
   const sum = totalAttribute(one, one.outline);
   const isPlain = !sum || (sum.name === column && currencyOf(sum, one.attributes));
   const text = sum ? describeOwn(one, sum.name) : '';
-  return element('td', { className: 'amount number', title: sum ? `${sum.name} ${text}` : '' },
+  return element('td', { className: 'amount number', title: sum ? `${sum.name} ${text}` : '', ...(sum && isPlain && { 'data-label': sum.name }) },
     !isPlain && element('span', { className: 'soft small' }, `${sum.name} `), text);
 }
 
@@ -51,13 +52,10 @@ function cachedRow(one, columns) {
   return drawnRows.get(one).row;
 }
 
-// The cells show their currency, not cents.
-const amountTitle = (name) => (!TOTAL_NAME.test(name) && name.replace(/(^|_)cents$/, '')) || 'Amount';
-
 function drawHeader({ amount, indexed }, orders) {
   const title = (className, content) => element('th', { scope: 'col', className }, content);
   replaceContent($('#orders thead tr'), can('write') && title('tick', element('label', {}, selectionBox(orders, 'Select all listed orders'))),
-    title('id', 'Order'), title('status', 'State'), title('age number', 'Age'), amount && title('amount number', amountTitle(amount)),
+    title('id', 'Order'), title('status', 'State'), title('age number', 'Age'), amount && title('amount number', amount),
     ...indexed.map((name) => title('value', name)), title('why', 'Last event and reason'));
 }
 
@@ -69,10 +67,11 @@ function isOpenedApart() {
 }
 
 /* Tells the style sheet how many characters the columns need. */
-function sizeColumns({ indexed }) {
+function sizeColumns({ amount, indexed }) {
   const size = (column, texts) => $('#listing').style.setProperty(`--${column}`, texts.reduce((most, { length }) => Math.max(most, length), 0));
   size('id', listing.loaded.map(({ id }) => id));
   size('status', Object.keys(machines.get(chosen.machine)?.counts?.states ?? {}));
+  size('amount', [amount ?? '']);
   size('value', indexed.flatMap((name) => [name, ...listing.loaded.map((one) => describeOwn(one, name))]));
 }
 

@@ -8,6 +8,18 @@ export const attributeOf = (outline, name) => outline?.attributes.find((attribut
 export const typeOf = (outline, name) => attributeOf(outline, name)?.type;
 export const searchable = (outline) => (outline?.attributes || []).filter(({ indexed, unique }) => indexed || unique);
 
+/* Reports whether the text can be a value of the attribute. The gateway rejects a search for a value of the wrong
+ * type. */
+export function fitsType({ type, values }, text) {
+  switch (type) {
+    case 'integer': return /^-?\d{1,18}$/.test(text);
+    case 'number': return text.trim() !== '' && Number.isFinite(Number(text));
+    case 'boolean': return text === 'true' || text === 'false';
+    case 'enum': return values.includes(text);
+    default: return type === 'string' || type === 'list';
+  }
+}
+
 /* Formats a value of an attribute as one line. `values` are the attributes of the order, which may name the currency. */
 export function describeAttribute(attribute, value, values) {
   const currency = currencyOf(attribute, values);

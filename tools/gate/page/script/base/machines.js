@@ -7,8 +7,10 @@ import { covers } from './rights.js';
 // Maps a machine's name to { counts, outline }. `counts` has the number of orders in each state. `outline` describes
 // the rules of the machine's latest version as JSON.
 export const machines = new Map();
+export const changed = new Set(); // Machines whose counts of orders are outdated.
 
 export const total = (name) => machines.get(name)?.counts?.total || 0;
+export const mayHaveOrders = (name) => total(name) > 0 || Boolean(machines.get(name)?.counts?.isUnknown) || changed.has(name);
 let newest = null; // The order that had the latest event when the page was opened. Its machine is the default.
 export const defaultMachine = () => (machines.has(newest?.machine) ? newest.machine : [...machines.keys()].reduce((a, b) => (total(b) > total(a) ? b : a), [...machines.keys()][0]));
 
@@ -78,12 +80,16 @@ export function watchMachines(callback) {
   onMachinesFound = callback;
 }
 
-export async function findMachines() {
-  const { machines: list } = await callGateway('/machines');
-  const names = list.map(({ machine }) => machine).filter(covers);
-  for (const name of names) if (!machines.has(name)) machines.set(name, {});
-  await Promise.all(names.map(countOrders));
-  onMachinesFound();
+/* A new version can add indexed attributes, which a search must not miss. */
+async function noteVersions(name, versions) {
+  const machine = machines.get(name);
+  if (machine.outline && machine.versionCount !== versions.length) machine.outline = (await callGateway(`/machines/${path(name)}`)).outline;
+  machine.versionCount = versions.length;
 }
 
-export const changed = new Set(); // Machines whose counts of orders are outdated.
+export async function findMachines() {
+  const list = (await callGateway('/machines')).machines.filter(({ machine }) => covers(machine));
+  for (const { machine } of list) if (!machines.has(machine)) machines.set(machine, {});
+  await Promise.all(list.flatMap(({ machine, versions }) => [countOrders(machine), noteVersions(machine, versions)]));
+  onMachinesFound();
+}

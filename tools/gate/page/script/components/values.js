@@ -1,22 +1,35 @@
 // Shows the values of an order's attributes. Lists of items become tables.
 
-import { attributeOf, typeOf, withCurrency } from '../base/attributes.js';
+import { attributeOf, fitsType, typeOf, withCurrency } from '../base/attributes.js';
 import { describeValue } from '../base/format.js';
 import { isMap, isNumber, ownValue } from '../base/json.js';
+import { machines } from '../base/machines.js';
 import { currencyOf } from '../base/money.js';
 import { element } from './dom.js';
-import { linkTo, stateOf } from './links.js';
+import { linkTo, linkToMatches, stateOf } from './links.js';
 
 const COLUMNS_MAX = 32; // A list whose items have more different fields than this is shown as text.
 
 /* Returns the content that shows a value. If it is the id of an order, or a list of them, links to the orders.
- * `mentioned` maps ids to orders. */
-function valueContent(value, type, mentioned) {
-  const parts = Array.isArray(value) && value.some((one) => mentioned.has(one)) ? value : [value];
+ * `mentioned` maps ids to orders. For other values, `linkOf(value, text)` may return a link. */
+function valueContent(value, type, mentioned, linkOf = () => null) {
+  const parts = Array.isArray(value) && value.some((one) => mentioned.has(one) || linkOf(one)) ? value : [value];
   return parts.flatMap((part, place) => {
     const other = mentioned.get(part);
-    return [place > 0 && ', ', ...(other ? [linkTo(other.id, other.machine), stateOf(other)] : [describeValue(part, type)])];
+    const text = describeValue(part, type);
+    return [place > 0 && ', ', ...(other ? [linkTo(other.id, other.machine), stateOf(other)] : [linkOf(part, text) ?? text])];
   });
+}
+
+/* Returns the `linkOf` for an indexed attribute, whose values link to the orders that have them. An index covers all
+ * versions of its machine. */
+function matchLinker({ machine, attributes }, name) {
+  const attribute = attributeOf(machines.get(machine)?.outline, name);
+  return (part, text) => {
+    const value = Array.isArray(attributes[name]) ? part : attributes[name]; // `part` can be formatted money.
+    const isFindable = attribute?.indexed && value !== '' && typeof value !== 'object' && fitsType(attribute, String(value));
+    return isFindable ? linkToMatches({ machine, name, value }, text) : null;
+  };
 }
 
 /* Returns the titles, rows and column classes of the table that shows a value, or null if the value has no items. */
@@ -39,7 +52,8 @@ function tableElement(name, { titles, rows, looks }, mentioned) {
 }
 
 /* Returns the `dt` and the `dd` of an attribute. */
-export function attributeElements(name, values, outline, mentioned) {
+export function attributeElements(order, name, mentioned) {
+  const { attributes: values, outline } = order;
   const type = typeOf(outline, name);
   const currency = currencyOf(attributeOf(outline, name), values);
   const value = currency ? withCurrency(values[name], currency) : values[name];
@@ -47,5 +61,5 @@ export function attributeElements(name, values, outline, mentioned) {
   if (table) return [element('dt', { className: 'items' }, name), element('dd', { className: 'items', tabIndex: 0 }, tableElement(name, table, mentioned))];
   const lines = isMap(value) ? Object.entries(value).map(([key, part]) =>
     element('div', {}, element('span', { className: 'soft' }, `${key}: `), ...valueContent(part, 'map', mentioned))) : [];
-  return [element('dt', {}, name), element('dd', { className: 'whole' }, ...(lines.length > 0 ? lines : valueContent(value, type, mentioned)))];
+  return [element('dt', {}, name), element('dd', { className: 'whole' }, ...(lines.length > 0 ? lines : valueContent(value, type, mentioned, matchLinker(order, name))))];
 }

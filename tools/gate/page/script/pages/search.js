@@ -1,63 +1,93 @@
 // Finds orders by id, or by the value of any indexed attribute.
 
-import { WHOLE_LIST, addressOf, choose, chosen } from '../base/address.js';
-import { searchable } from '../base/attributes.js';
+import { WHOLE_LIST, choose, watchAddress } from '../base/address.js';
+import { fitsType, searchable } from '../base/attributes.js';
 import { ID_BYTES_MAX } from '../base/common.js';
 import { callGateway } from '../base/gateway.js';
-import { findMachines, findOutlines, total } from '../base/machines.js';
+import { findMachines, findOutlines, mayHaveOrders } from '../base/machines.js';
+import { rights } from '../base/rights.js';
 import { $, element } from '../components/dom.js';
-import { INDEX_INCOMPLETE } from './orders/query.js';
+import { linkToMatches, linkToView, stateOf } from '../components/links.js';
+import { clearNotices, showNotice } from '../components/notices.js';
+import { INDEX_INCOMPLETE, readOrders } from './orders/query.js';
 
-/* Reports whether the text can be a value of the attribute. The gateway rejects a search for a value of the wrong
- * type. */
-function fitsType({ type, values }, text) {
-  switch (type) {
-    case 'integer': return /^-?\d{1,18}$/.test(text);
-    case 'number': return text.trim() !== '' && Number.isFinite(Number(text));
-    case 'boolean': return text === 'true' || text === 'false';
-    case 'enum': return values.includes(text);
-    default: return type === 'string' || type === 'list';
+/* Returns { machine, name, value } for each indexed or unique attribute that has the text in at least one order. */
+async function findMatches({ text, gaps }) {
+  await findMachines(); // Most pages do not keep the counts up to date.
+  const outlines = await findOutlines();
+  const places = [...outlines].filter(([machine]) => mayHaveOrders(machine)).flatMap(([machine, outline]) =>
+    searchable(outline).filter((attribute) => fitsType(attribute, text)).map(({ name, indexed }) => ({ machine, name, indexed, value: text })));
+  const found = await Promise.all(places.map(async ({ machine, name }) => {
+    try {
+      const page = await readOrders(new URLSearchParams({ machine, match: `${name}=${text}` }), null, 1);
+      if (page.isPartial) gaps.add(INDEX_INCOMPLETE);
+      return page.orders.length > 0;
+    } catch (error) {
+      if (![400, 403, 404].includes(error.status)) throw error;
+      gaps.add(`${name} of “${machine}” was not searched: ${error.message}`);
+      return false;
+    }
+  }));
+  return { matches: places.filter((_, place) => found[place]), liveOnly: [...new Set(places.filter(({ indexed }) => !indexed).map(({ name }) => name))] };
+}
+
+/* Returns the order with this id, or null. */
+async function findById({ text, gaps }) {
+  if (new TextEncoder().encode(text).length > ID_BYTES_MAX) return null;
+  try {
+    return (await callGateway(`/lookup?${new URLSearchParams({ ids: text })}`)).orders[0];
+  } catch (error) {
+    if (error.status !== 403) throw error;
+    gaps.add(`You may not read an order with this id: ${error.message}`);
+    return null;
   }
 }
 
-/* Searches the indexed and unique attributes of the machine. Returns a filter for each attribute that has this value
- * in at least one order. Sets `search.isPartial` if an index is incomplete. */
-async function findMatches(machine, outline, search) {
-  const { text } = search;
-  const fitting = searchable(outline).filter((attribute) => fitsType(attribute, text));
-  const pages = await Promise.all(fitting.map(({ name }) =>
-    callGateway(`/orders?${new URLSearchParams({ machine, match: `${name}=${text}`, limit: 1 })}`)));
-  search.isPartial ||= pages.some(({ complete }) => complete === false);
-  return fitting.filter((_, place) => pages[place].orders.length > 0).map(({ name }) => ({ machine, match: `${name}=${text}` }));
+function describeNoResult(text, liveOnly) {
+  return [`No order has the id “${text}”, or this value in an indexed attribute.`,
+    liveOnly.length > 0 && ` Ended orders cannot be found by ${liveOnly.join(', ')}.`,
+    rights.machines?.length > 0 && ' Only the machines that you may read were searched.'];
+}
+
+/* Opens the only result. If the text can mean several things, such as an order and a customer, the user must choose. */
+function showResults({ text, gaps }, order, { matches, liveOnly }) {
+  if (order && matches.length === 0 && gaps.size === 0) {
+    choose({ machine: order.machine, order: order.id, show: null });
+    $('#order-title').focus();
+  } else if (!order && matches.length === 1) {
+    choose({ ...WHOLE_LIST, machine: matches[0].machine, match: `${matches[0].name}=${text}` });
+  } else if (order || matches.length > 0) {
+    showNotice(element('b', {}, `Choose where “${text}” was found:`), element('ul', { id: 'results' },
+      order && element('li', {}, linkToView({ machine: order.machine, order: order.id, show: null }, `The order with the id ${order.id}`), stateOf(order)),
+      ...matches.map((match) => element('li', {}, linkToMatches(match)))));
+  } else {
+    showNotice(...describeNoResult(text, liveOnly));
+  }
+  for (const gap of gaps) showNotice(gap);
+}
+
+/* Names the searched attributes in the field, and below it, where a long list is not cut off. */
+export async function describeSearch() {
+  const outlines = await findOutlines();
+  const names = [...new Set([...outlines.values()].flatMap(searchable).filter(({ type }) => type !== 'timestamp').map(({ name }) => name))];
+  $('#find input').placeholder = ['Order id', ...names].join(', ');
+  $('#searched').textContent = names.length > 0 ? `Enter an order’s id, or the whole value of: ${names.join(', ')}.`
+    : 'Enter an order’s id. No machine has an indexed attribute.';
 }
 
 let latestSearch = null;
 
 export async function findOrders(text) {
-  const search = { text, address: location.hash, isPartial: false };
-  const isWanted = () => search === latestSearch && search.address === location.hash;
+  const search = { text, gaps: new Set() }; // `gaps` has the reasons why results may be missing.
+  const isWanted = watchAddress();
   latestSearch = search;
-  const missed = $('#missed');
-  missed.hidden = true;
-  const isId = new TextEncoder().encode(text).length <= ID_BYTES_MAX;
-  const { orders: [found] } = isId ? await callGateway(`/lookup?${new URLSearchParams({ ids: text })}`) : { orders: [] };
-  if (!isWanted()) return;
-  if (found) {
-    choose({ machine: found.machine, order: found.id, show: null });
-    $('#order-title').focus();
-    return;
+  clearNotices();
+  $('#searching').textContent = 'Searching…';
+  try {
+    const [order, found] = await Promise.all([findById(search), findMatches(search)]);
+    await describeSearch();
+    if (search === latestSearch && isWanted()) showResults(search, order, found);
+  } finally {
+    if (search === latestSearch) $('#searching').textContent = '';
   }
-  await findMachines(); // Most pages do not keep the counts up to date.
-  const outlines = await findOutlines();
-  const names = [...outlines.keys()].filter(total).sort((a, b) => (b === chosen.machine) - (a === chosen.machine));
-  const matches = (await Promise.all(names.map((name) => findMatches(name, outlines.get(name), search)))).flat();
-  if (!isWanted()) return;
-  if (matches.length > 0) choose({ ...WHOLE_LIST, ...matches[0] });
-  if (matches.length === 1) return;
-  const others = matches.slice(1).map((match) => element('a', { className: 'link', href: addressOf({ ...WHOLE_LIST, ...match }) },
-    `${match.match.split('=')[0]} of ${match.machine}`));
-  missed.hidden = false;
-  missed.replaceChildren(...(matches.length === 0
-    ? [`No order has the id “${text}”, or this value in an indexed attribute.${search.isPartial ? ` ${INDEX_INCOMPLETE}` : ''}`]
-    : ['Also found as ', ...others.flatMap((link, place) => (place > 0 ? [', ', link] : [link])), '.']));
 }

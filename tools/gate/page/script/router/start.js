@@ -23,7 +23,7 @@ import {
 import { SELECTION_MAX } from '../pages/orders/query.js';
 import { countFiltered } from '../pages/orders/totals.js';
 import { drawCluster } from '../pages/overview/cluster.js';
-import { findOrders } from '../pages/search.js';
+import { describeSearch, findOrders } from '../pages/search.js';
 import { closeFeed, drawAllCounts, drawFeed, startFeed, watchRate } from './events.js';
 import { readAddress, updateView } from './pages.js';
 
@@ -48,6 +48,7 @@ async function start() {
     return;
   }
   if (document.hidden || !can('read')) return;
+  describeSearch().catch(showError);
   if (machines.size === 0) setTimeout(start, 3000);
   startFeed(Math.max(1, lastSeq() - FEED_ROWS / 3));
 }

@@ -1,14 +1,11 @@
 // Shows the selected order: its state, attributes, related orders and history.
 
 import { choose, chosen, shown } from '../../base/address.js';
-import {
-  attributeOf, describeAttribute, describeOwn, searchable, totalAttribute, typeOf,
-} from '../../base/attributes.js';
-import { IDS_MAX, ID_BYTES_MAX } from '../../base/common.js';
-import { number, signed } from '../../base/format.js';
+import { attributeOf, describeAttribute, describeOwn, totalAttribute, typeOf } from '../../base/attributes.js';
+import { count, number, signed } from '../../base/format.js';
 import { callGateway, path } from '../../base/gateway.js';
 import { byResource, describeMove, eventLabel, isImported } from '../../base/history.js';
-import { changed, findOutlines, outlineOf, total } from '../../base/machines.js';
+import { outlineOf } from '../../base/machines.js';
 import { currencyOf } from '../../base/money.js';
 import { can, eventsToSend } from '../../base/rights.js';
 import { isFinal, mayEnd, toneOf } from '../../base/states.js';
@@ -24,6 +21,7 @@ import { confirmCorrection } from './correction.js';
 import { drawFailures, refreshFailures } from './failures.js';
 import { confirmForgetting } from './forget.js';
 import { opened } from './opened.js';
+import { findRelated, noneRelated, relatedElements } from './related.js';
 import { discardList, updateRow } from '../orders/orders.js';
 
 const VALUES_LENGTH_MAX = 160; // If the values of an event need more characters, they are folded.
@@ -72,55 +70,15 @@ function historyItems(events, outline) {
   }).reverse();
 }
 
-// -- Related orders -----------------------------------------------------------------------------
-
-const REFERRING_MAX = 24; // The maximum number of indexed attributes in which the page searches for the order's id.
-
-/* Returns all strings in a value. */
-const stringsIn = (value) => (typeof value === 'string' ? [value]
-  : value !== null && typeof value === 'object' ? Object.values(value).flatMap(stringsIn) : []);
-
-/* Looks up the strings in an order's attributes as order ids. Returns the orders that exist, in a map by id. */
-async function findMentioned({ id, attributes }) {
-  const isId = (text) => text !== '' && text !== id && new TextEncoder().encode(text).length <= ID_BYTES_MAX && !/[\n\t]/.test(text);
-  const ids = [...new Set(stringsIn(attributes))].filter(isId).slice(0, IDS_MAX);
-  if (ids.length === 0) return new Map();
-  const { orders } = await callGateway(`/lookup?${new URLSearchParams([...ids.map((one) => ['ids', one]), ['consistency', 'local']])}`);
-  return new Map(orders.filter(Boolean).map((one) => [one.id, one]));
-}
-
-/* Returns the orders that have the given order's id in an indexed attribute. Each result has that attribute's name in
- * `name`. */
-async function findReferring({ id }) {
-  const places = [...await findOutlines()].filter(([machine]) => total(machine) > 0 || changed.has(machine)).flatMap(([machine, outline]) =>
-    searchable(outline).filter(({ type }) => type === 'string' || type === 'list').map(({ name }) => ({ machine, name })));
-  const pages = await Promise.all(places.slice(0, REFERRING_MAX).map(async ({ machine, name }) => {
-    const query = new URLSearchParams({ machine, match: `${name}=${id}`, descending: true, limit: 5, consistency: 'local' });
-    const { orders } = await callGateway(`/orders?${query}`);
-    // A loose index also finds similar ids.
-    return orders.filter((one) => stringsIn(one.attributes[name]).includes(id)).map((one) => ({ ...one, name }));
-  }));
-  return pages.flat().filter((one) => one.id !== id);
-}
-
-let related = { id: null, mentioned: new Map(), referring: [] };
-
-/* Finds the orders that an order mentions or that refer to it. Returns none if the user has no right to read them. */
-async function findRelated(one) {
-  const orNone = (none) => (error) => {
-    if (error.status !== 403) throw error;
-    return none;
-  };
-  const [mentioned, referring] = await Promise.all([findMentioned(one).catch(orNone(new Map())), findReferring(one).catch(orNone([]))]);
-  return { id: one.id, mentioned, referring: referring.filter(({ id }) => !mentioned.has(id)) };
-}
-
-function linkedItem(one) {
-  return element('li', {}, linkTo(one.id, one.machine),
-    element('span', { className: 'soft' }, ` ${one.machine} · `, stateBadge(one), one.name && ` · ${one.name}`));
+function historyNote({ events, more }) {
+  if (!more && events.at(-1)?.version === 1) return null;
+  return element('p', { className: 'soft small' }, more ? `Only the latest ${count(events.length, 'event')} are shown. \`quorderctl order history\` shows all.`
+    : 'Earlier events are no longer stored.');
 }
 
 // -- The order ----------------------------------------------------------------------------------
+
+let related = noneRelated(null);
 
 /* Shows the order's state. The element is changed only if its text differs, because screen readers announce every
  * change. */
@@ -164,7 +122,8 @@ function otherActions(outline) {
 
 function drawDetail(history, outline) {
   const { order } = opened;
-  const { mentioned, referring } = related.id === order.id ? related : { mentioned: new Map(), referring: [] };
+  const others = related.id === order.id ? related : noneRelated(order.id);
+  const links = relatedElements(others);
   const isTable = ([name, value]) => tabulate(value, typeOf(outline, name)) !== null;
   const attributes = Object.entries(order.attributes).sort((a, b) => isTable(a) - isTable(b));
   const sum = totalAttribute(order, outline);
@@ -175,12 +134,10 @@ function drawDetail(history, outline) {
   replaceContent($('#facts'),
     element('div', {},
       panel('Attributes', attributes.length === 0 ? element('p', { className: 'soft' }, 'This order has no attributes.')
-        : element('dl', {}, ...attributes.flatMap(([name]) => attributeElements(name, order.attributes, outline, mentioned)))),
-      mentioned.size + referring.length > 0 && panel('Linked orders',
-        element('ul', { id: 'referring', className: 'lines whole' }, ...[...referring, ...mentioned.values()].map(linkedItem))),
+        : element('dl', {}, ...attributes.flatMap(([name]) => attributeElements(order, name, others.mentioned)))),
+      links.length > 0 && panel('Linked orders', ...links),
       otherActions(outline)),
-    panel('History', element('ol', { id: 'line' }, ...historyItems(history.events, outline)),
-      history.more && element('p', { className: 'soft small' }, 'Only the latest 100 events are shown.')));
+    panel('History', element('ol', { id: 'line' }, ...historyItems(history.events, outline)), historyNote(history)));
 }
 
 export async function drawOrder() {

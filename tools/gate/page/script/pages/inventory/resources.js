@@ -1,13 +1,13 @@
 // Resources, such as the stock of goods, and the orders that hold them.
 
-import { choose, chosen, pollView } from '../../base/address.js';
+import { choose, chosen, pollView, watchAddress } from '../../base/address.js';
 import { number } from '../../base/format.js';
 import { callGateway, path } from '../../base/gateway.js';
 import { findOutlines, machines } from '../../base/machines.js';
-import { can } from '../../base/rights.js';
+import { can, rights } from '../../base/rights.js';
 import { showError } from '../../components/alerts.js';
 import { $, element } from '../../components/dom.js';
-import { replaceItems } from '../../components/focus.js';
+import { replaceContent, replaceItems } from '../../components/focus.js';
 import { confirmChange } from '../../components/forms/changes.js';
 import { fieldToJson } from '../../components/forms/fields.js';
 import { linkTo, stateOf } from '../../components/links.js';
@@ -15,9 +15,11 @@ import { expandableRows, labelledCell, showNote, tableCell } from '../../compone
 import { bookButton, isArticle, showArticleHistory } from './stock.js';
 
 const HOLDERS_SEARCHED = 1000; // The page searches this many orders of each machine for holders of a resource.
-const NAMES_SEARCHED = 1000;   // The page searches this many resources for a part of a name.
-const RESOURCES_PAGE = 100;
-let resourcePages = 1; // The number of pages that the user has asked for.
+const RESOURCES_PAGE = 100;    // Each step of the list shows this many more resources,
+const NAMES_SEARCHED = 10000;  // and searches at most this many more names.
+const NAMES_PAGE = 1000;       // Resources per request of a search.
+let resourcePages = 1;   // The number of steps that the user has asked for.
+let resourcesKey = null; // The kind and the searched text of the rows in the table.
 
 /* Returns a Map from each kind of resource to the machines that use it. For each machine, `attributes` lists the
  * attributes that name such resources, and `held_in` lists the states in which an order holds them. */
@@ -34,24 +36,26 @@ async function findKinds() {
 const amountIn = (value, name) => (typeof value === 'string' ? Number(value === name)
   : Array.isArray(value) ? Number(value.includes(name)) : Number(value?.[name] || 0));
 
-async function findHolders(kind, name) {
-  const places = (await findKinds()).get(kind).filter((place) => place.held_in.length > 0);
+async function findHolders(kind, { name, held }) {
+  const places = (await findKinds()).get(kind).filter((place) => held > 0 && place.held_in.length > 0);
   const pages = await Promise.all(places.map(async ({ machine, attributes, held_in: states }) => {
-    const query = new URLSearchParams({ machine, states, descending: true, limit: HOLDERS_SEARCHED });
-    const { orders, cursor: next } = await callGateway(`/orders?${query}`);
+    const { orders } = await callGateway(`/orders?${new URLSearchParams({ machine, states, descending: true, limit: HOLDERS_SEARCHED })}`);
     const amount = (one) => attributes.reduce((sum, attribute) => sum + amountIn(one.attributes[attribute], name), 0);
-    return { all: next === null, holders: orders.map((one) => ({ ...one, amount: amount(one) })).filter((one) => one.amount > 0) };
+    return orders.map((one) => ({ ...one, amount: amount(one) })).filter((one) => one.amount > 0);
   }));
-  return { holders: pages.flatMap(({ holders }) => holders), all: pages.every(({ all }) => all) };
+  return pages.flat();
 }
 
-function holdersList({ holders, all }, buttons) {
+/* The cluster's count `held` reveals whether the list is complete. */
+function holdersList(holders, held, buttons) {
+  const found = holders.reduce((sum, { amount }) => sum + amount, 0);
   return element('div', { className: 'inner' },
     holders.length > 0 && element('h2', {}, 'Reserved by'),
     holders.length > 0 && element('ul', { className: 'holders' }, ...holders.map((one) => element('li', { className: 'pair' },
       element('span', {}, linkTo(one.id, one.machine), stateOf(one)), element('span', { className: 'number' }, number(one.amount))))),
-    holders.length === 0 && element('p', { className: 'soft small' }, 'No order holds it.'),
-    !all && element('p', { className: 'soft small' }, `Among the latest ${number(HOLDERS_SEARCHED)} orders of each machine.`),
+    held === 0 && element('p', { className: 'soft small' }, 'No order holds it.'),
+    found < held && element('p', { className: 'soft small' }, `The orders for ${number(BigInt(held) - BigInt(found))} of the ${number(held)} reserved are not listed. `,
+      `Only the latest ${number(HOLDERS_SEARCHED)} orders of each machine that you may read were searched.`),
     element('div', { className: 'buttons' }, ...buttons));
 }
 
@@ -76,49 +80,75 @@ async function resourceRows(kind, one) {
   const articleButtons = isArticle(one) ? [element('button', { type: 'button',
     onclick: () => showArticleHistory(kind, one.name).catch(showError) }, 'History'), bookButton(kind, one.name, 'Book a count, loss or delivery…')] : [];
   const bar = element('progress', { max: Number(one.capacity) || 1, value: Number(one.available), 'aria-hidden': 'true' });
-  return expandableRows(one.name, [labelledCell('capacity', 'number', number(one.capacity)), labelledCell('reserved', 'number', number(one.held)),
-    tableCell(`corner ${one.available === 0 ? 'bad' : 'soft'}`, bar, free)],
-  chosen.open === one.name && holdersList(await findHolders(kind, one.name), [...articleButtons, capacityButton]));
+  const cells = one.isUnlisted
+    ? [tableCell(''), tableCell(''), tableCell('corner soft', `Not in the inventory${one.capacity > 0 ? `; the default capacity is ${number(one.capacity)}` : ''}`)]
+    : [labelledCell('capacity', 'number', number(one.capacity)), labelledCell('reserved', 'number', number(one.held)),
+      tableCell(`corner ${one.available === 0 ? 'bad' : 'soft'}`, bar, free)];
+  return expandableRows(one.name, cells,
+    chosen.open === one.name && holdersList(await findHolders(kind, one), one.held, [...articleButtons, capacityButton]));
 }
 
-/* Returns the resource with this name, and those whose names contain it. */
-async function findResources(kind, name) {
-  const [exact, { resources }] = await Promise.all([callGateway(`/resources/${path(kind, name)}`), callGateway(`/resources/${path(kind)}?limit=${NAMES_SEARCHED}`)]);
-  const similar = resources.filter((one) => one.name !== name && one.name.toLowerCase().includes(name.toLowerCase()));
-  if (exact.capacity > 0 || exact.held > 0) return [exact, ...similar];
-  // An article without stock may still have a history, or get its first delivery.
-  return isArticle(exact) ? [...similar, exact] : similar;
-}
-
-async function listResources(kind) {
-  const resources = [];
-  let next = null;
+/* Reads the resources whose names contain `text`, ignoring case. The cluster cannot search names, so this pages through
+ * them. `isComplete` is set if there are no others, and `common` is the resource `*`, which has the default capacity. */
+async function listResources(kind, text, isWanted) {
+  const [rowsMax, namesMax] = [resourcePages * RESOURCES_PAGE, resourcePages * NAMES_SEARCHED];
+  const found = [];
+  let [next, searched, common] = [null, 0, null];
   do {
-    const page = await callGateway(`/resources/${path(kind)}?${new URLSearchParams({ limit: RESOURCES_PAGE, ...(next && { cursor: next }) })}`);
-    resources.push(...page.resources);
-    next = page.cursor;
-  } while (next !== null && resources.length < resourcePages * RESOURCES_PAGE);
-  return { resources, cursor: next };
+    const query = new URLSearchParams({ limit: text ? NAMES_PAGE : RESOURCES_PAGE, ...(next && { cursor: next }) });
+    const { resources, cursor } = await callGateway(`/resources/${path(kind)}?${query}`);
+    found.push(...resources.filter(({ name }) => name.toLowerCase().includes(text.toLowerCase())));
+    common ??= resources.find(({ name }) => name === '*');
+    searched += resources.filter(({ name }) => name !== '*').length;
+    next = cursor;
+  } while (next !== null && found.length < rowsMax && searched < namesMax && isWanted());
+  const resources = text ? found.slice(0, rowsMax) : found;
+  return { resources, searched, common, isFull: found.length >= rowsMax, isComplete: next === null && resources.length === found.length };
+}
+
+/* Like listResources(), but puts the resource with exactly this name first, even if the search has not reached it. */
+async function findResources(kind, name, isWanted) {
+  const [exact, page] = await Promise.all([callGateway(`/resources/${path(kind, name)}`), listResources(kind, name, isWanted)]);
+  const similar = page.resources.filter((one) => one.name !== name);
+  // The cluster returns the default capacity for any name.
+  const exists = similar.length < page.resources.length || exact.held > 0 || exact.capacity !== (page.common?.capacity ?? (isArticle(exact) ? 0 : 1));
+  // A new item needs a row for its first delivery, but another spelling of an existing one must not get any.
+  const isNew = !exists && page.isComplete && !similar.some((one) => one.name.toLowerCase() === name.toLowerCase());
+  return { ...page, resources: [...(exists ? [exact] : []), ...similar, ...(isNew ? [{ ...exact, isUnlisted: true }] : [])] };
+}
+
+function describeResources({ resources, searched, isFull, isComplete }, name) {
+  if (isComplete) return resources.length === 0 ? 'There are no resources of this kind.' : '';
+  return isFull ? `Only the first ${number(resources.length)} ${name ? 'matches' : 'names'} are shown.` : `Only the first ${number(searched)} names were searched.`;
 }
 
 export async function drawResources() {
-  const [address, { name }] = [location.hash, chosen];
+  const [isSameAddress, { name }] = [watchAddress(), chosen];
   const kinds = [...(await findKinds()).keys()].sort();
+  if (!isSameAddress()) return;
   const select = $('#resources select');
   const kind = [chosen.kind, machines.get(chosen.machine)?.outline?.resources[0]?.kind, kinds[0]].find((one) => kinds.includes(one));
   $('#resources form').hidden = !kind;
   if (!kind) {
-    showNote('resources', 'No machine reserves inventory or other resources.');
+    showNote('resources', `No machine ${rights.machines?.length ? 'that you may read ' : ''}reserves inventory or other resources.`);
     return;
   }
   if (select.options.length !== kinds.length) select.replaceChildren(...kinds.map((value) => element('option', { value }, value)));
   select.value = kind;
-  const page = name ? { resources: await findResources(kind, name), cursor: null } : await listResources(kind);
+  if (resourcesKey !== path(kind, name ?? '')) {
+    [resourcesKey, resourcePages] = [path(kind, name ?? ''), 1];
+    replaceContent($('#resources tbody'));
+    showNote('resources', name ? 'Searching…' : 'Loading…', 'loading');
+    $('#resources .more').hidden = true;
+  }
+  const steps = resourcePages;
+  const isWanted = () => isSameAddress() && steps === resourcePages;
+  const page = await (name ? findResources(kind, name, isWanted) : listResources(kind, '', isWanted));
   const rows = await Promise.all(page.resources.map((one) => resourceRows(kind, one)));
-  if (address !== location.hash) return;
+  if (!isWanted()) return;
   replaceItems($('#resources tbody'), ...rows.flat());
-  showNote('resources', rows.length === 0 ? `There ${name ? `is no “${name}”` : 'are no resources'} of this kind.` : '');
-  $('#resources .more').hidden = page.cursor === null;
+  showNote('resources', describeResources(page, name));
+  Object.assign($('#resources .more'), { hidden: page.isComplete, textContent: page.isFull ? 'Show more' : 'Search more' });
 }
 
 export function openResources() {
@@ -129,13 +159,13 @@ export function openResources() {
 export function useResourceControls() {
   const search = (event) => {
     event.preventDefault();
-    resourcePages = 1;
     choose({ kind: $('#resources select').value, name: $('#resources input').value.trim(), open: null });
   };
   $('#resources select').onchange = search;
   $('#resources form').onsubmit = search;
   $('#resources .more').onclick = () => {
     resourcePages += 1;
+    showNote('resources', 'Loading…', 'loading');
     pollView();
   };
 }

@@ -1,6 +1,7 @@
 // The dialog with the source of a machine's definition.
 
 import { watchAddress } from '../base/address.js';
+import { formatTime } from '../base/format.js';
 import { callGateway, path } from '../base/gateway.js';
 import { showError } from './alerts.js';
 import { closeButtons, showDialog } from './dialog.js';
@@ -12,7 +13,7 @@ export async function showDefinition(name, version) {
   const { versions } = (await callGateway('/machines')).machines.find(({ machine }) => machine === name);
   const newestFirst = versions.toSorted((a, b) => (a.version < b.version ? 1 : -1));
   const choice = element('select', { name: 'version', 'aria-label': 'Version' }, ...newestFirst.map((one) =>
-    element('option', { value: String(one.version) }, `Version ${one.version}, stored ${new Date(one.at / 1000).toLocaleString()}`)));
+    element('option', { value: String(one.version) }, `Version ${one.version}, stored ${formatTime(one.at)}`)));
   const text = element('pre', { id: 'source', tabIndex: 0 });
   const read = async () => {
     const wanted = choice.value;

@@ -2,7 +2,7 @@
 
 import { choose, chosen } from '../base/address.js';
 import { callGateway } from '../base/gateway.js';
-import { $, element, timeElement } from '../components/dom.js';
+import { $, dateElement, element } from '../components/dom.js';
 import { replaceContent } from '../components/focus.js';
 import { labelledCell, showNote, tableCell } from '../components/tables.js';
 
@@ -11,7 +11,7 @@ const AUDIT_ROWS = 50;
 function auditRow({ number: place, at, principal, method, target, capacity_before: before, capacity }) {
   return element('tr', {}, tableCell('', element('b', {}, method)), tableCell('', target, capacity !== undefined && `: ${before} → ${capacity}`),
     tableCell('soft', principal ? `by ${principal}` : 'without a token'), labelledCell('record', 'soft number', String(place)),
-    tableCell('soft number corner', timeElement(at)));
+    tableCell('soft number corner', dateElement(at)));
 }
 
 export async function drawAudit() {

@@ -1,11 +1,11 @@
 // Consumers of events: their filters and workers, why they wait, and the events that failed.
 
 import { chosen, pollView, watchAddress } from '../base/address.js';
-import { count, describeValue } from '../base/format.js';
+import { count, describeValue, formatTime } from '../base/format.js';
 import { callGateway, path } from '../base/gateway.js';
 import { can, covers, rights } from '../base/rights.js';
 import { showError } from '../components/alerts.js';
-import { $, element, timeElement } from '../components/dom.js';
+import { $, dateElement, element, timeElement } from '../components/dom.js';
 import { replaceItems } from '../components/focus.js';
 import { confirmChange } from '../components/forms/changes.js';
 import { linkTo } from '../components/links.js';
@@ -31,7 +31,7 @@ const relayProblems = (one) => (one.waiting ?? []).map((actor) => /^quorder-rela
 function explainWaiting(one) {
   if (one.stopped !== null) return STOPS.get(one.stopped) || 'It is stopped: `consumer start` resumes it.';
   return [
-    one.paused_until ? `The receiver asked for a pause until ${new Date(one.paused_until / 1000).toLocaleString()}: \`consumer start\` ends it earlier.`
+    one.paused_until ? `The receiver asked for a pause until ${formatTime(one.paused_until)}: \`consumer start\` ends it earlier.`
       : lacksWorker(one) && (one.url === null ? 'It has no worker: start one, such as `consumer run`.'
         : 'It has no gateway that allows its URL: run quorder-gate with --webhook-key, --webhook-allow and the permission `operate`.'),
     ...relayProblems(one).map(([, relay, problem]) => `The relay ${relay} reports: ${problem}.`),
@@ -49,7 +49,7 @@ function describeConsumer(one) {
   if (one.stopped !== null) return ['bad', `stopped: ${one.stopped}`];
   if (one.blocked) return ['bad', 'blocked by failures'];
   const lag = one.lag > 0 ? `${one.lag >= 10000 ? 'over ' : one.lag_incomplete ? 'at least ' : ''}${count(one.lag, 'event')} behind`
-    : one.lag_incomplete && (one.oldest_at ? `behind since ${new Date(one.oldest_at / 1000).toLocaleString()}` : 'lag unknown');
+    : one.lag_incomplete && (one.oldest_at ? `behind since ${formatTime(one.oldest_at)}` : 'lag unknown');
   const reason = one.paused_until ? 'paused' : relayProblems(one).length > 0 ? 'waits for its broker'
     : lacksWorker(one) && (one.url === null ? 'no worker' : 'no gateway');
   return [reason ? 'warn' : lag ? 'busy' : 'good', [reason, lag].filter(Boolean).join(', ') || 'up to date'];
@@ -76,7 +76,7 @@ function confirmSkip(name, { seq, id }) {
 export function failedItem(name, one, title) {
   return element('li', {},
     element('div', { className: 'pair' }, title, element('span', { className: 'soft small' },
-      ...(one.retry_at === null ? ['dead letter'] : one.retry_at / 1000 < Date.now() ? ['retry due'] : ['retry ', timeElement(one.retry_at)]))),
+      ...(one.retry_at === null ? ['dead letter'] : one.retry_at / 1000 < Date.now() ? ['retry due'] : ['retry at ', dateElement(one.retry_at)]))),
     element('div', { className: 'small whole' }, one.error || 'failed'),
     element('div', { className: 'soft small' }, `event ${one.seq}, ${count(one.attempts, 'attempt')}`),
     can('operate') && element('div', { className: 'buttons' }, consumerButton(name, 'Retry now', 'retry', { seqs: [one.seq] }),
@@ -96,7 +96,7 @@ function consumerFacts(one) {
     ['includes', one.include?.includes('*') ? 'all attributes' : names(one.include)],
     ['workers', workers.length > 0 && names(workers)], ['allowed workers', names(one.workers)],
     ['concurrency', one.concurrency > 1 && String(one.concurrency)],
-    ['oldest open event', one.oldest_at !== null && timeElement(one.oldest_at)],
+    ['oldest open event', one.oldest_at !== null && dateElement(one.oldest_at)],
     ['lost', one.lost > 0 && `${count(one.lost, 'failed event')}, removed by retention or the limit of dead letters`]].filter(([, content]) => content);
 }
 

@@ -1,7 +1,7 @@
 // The table with the latest events of all orders. router/events.js receives them.
 
 import { describeMove } from '../base/history.js';
-import { $, element } from '../components/dom.js';
+import { $, dateElement, element } from '../components/dom.js';
 import { linkTo } from '../components/links.js';
 import { tableCell } from '../components/tables.js';
 
@@ -11,7 +11,7 @@ let paused = false;
 
 function eventRow(event) {
   return element('tr', {}, tableCell('', linkTo(event.id, event.machine)), tableCell('soft', event.machine), tableCell('', element('b', {}, event.event)),
-    tableCell('small', describeMove(event)), tableCell('soft number corner', new Date(event.at / 1000).toLocaleTimeString()));
+    tableCell('small', describeMove(event)), tableCell('soft number corner', dateElement(event.at)));
 }
 
 export function addEventRows(events) {

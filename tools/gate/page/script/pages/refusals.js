@@ -3,7 +3,7 @@
 import { chosen, watchAddress } from '../base/address.js';
 import { callGateway } from '../base/gateway.js';
 import { describeRefusal } from '../base/rejections.js';
-import { $, element, timeElement } from '../components/dom.js';
+import { $, dateElement, element } from '../components/dom.js';
 import { replaceContent } from '../components/focus.js';
 import { linkTo } from '../components/links.js';
 import { showNote, tableCell } from '../components/tables.js';
@@ -12,7 +12,7 @@ function refusalRow(one) {
   return element('tr', {}, tableCell('', linkTo(one.id)),
     tableCell('', element('b', {}, one.event), one.details.effect && ` happened, but not its effect ${one.details.effect}`, `: ${describeRefusal(one)}`,
       one.details.order && ' (order ', one.details.order && linkTo(one.details.order), one.details.order && ')'),
-    tableCell('soft', one.actor && `by ${one.actor}`), tableCell('soft number corner', timeElement(one.at)));
+    tableCell('soft', one.actor && `by ${one.actor}`), tableCell('soft number corner', dateElement(one.at)));
 }
 
 let refusalsQuery = null; // The query of the rows in the table.

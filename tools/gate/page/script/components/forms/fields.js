@@ -3,7 +3,7 @@
 //   needed     the user must give a value
 //   text       the initial text, or `map` for a value that is edited entry by entry, or `items` to choose counts from
 
-import { toLocal } from '../../base/format.js';
+import { TIME_ZONE, toLocal } from '../../base/format.js';
 import { formatValue } from '../../base/json.js';
 import { currencyOf } from '../../base/money.js';
 import { element } from '../dom.js';
@@ -11,7 +11,8 @@ import { InputError, TYPES, labelled, moneyEditor } from './inputs.js';
 import { itemsEditor } from './items.js';
 import { mapEditor } from './maps.js';
 
-const fieldTitle = ({ attribute, needed, text }) => `${attribute.name}${needed || text !== undefined ? '' : ' (optional)'}`;
+const fieldTitle = ({ attribute, needed, text }) =>
+  `${attribute.name}${attribute.type === 'timestamp' ? `, in ${TIME_ZONE}` : ''}${needed || text !== undefined ? '' : ' (optional)'}`;
 
 /* Creates a form field for an attribute. `text` is the initial value of the field, if it has one. */
 function formField({ attribute, needed, text }) {

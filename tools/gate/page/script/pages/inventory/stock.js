@@ -2,7 +2,7 @@
 
 import { choose, pollView, watchAddress } from '../../base/address.js';
 import { typeOf } from '../../base/attributes.js';
-import { number, signed } from '../../base/format.js';
+import { formatTime, number, signed } from '../../base/format.js';
 import { Problem, callGateway, changeHeaders, newRequestId, path } from '../../base/gateway.js';
 import { printExact } from '../../base/json.js';
 import { machines } from '../../base/machines.js';
@@ -38,7 +38,7 @@ function changeCause({ id, machine, event }) {
 }
 
 function changeRow(change) {
-  const when = change.at !== null && new Date(change.at / 1000).toLocaleString([], { dateStyle: 'medium', timeStyle: 'short' });
+  const when = change.at !== null && formatTime(change.at);
   return element('tr', {},
     element('td', { className: 'whole' }, element('div', {}, ...changeCause(change)), change.reason && element('div', {}, change.reason),
       element('div', { className: 'soft small' }, [when, change.actor && `by ${change.actor}`].filter(Boolean).join(' · '))),

@@ -11,7 +11,7 @@ import { can, eventsToSend } from '../../base/rights.js';
 import { isFinal, mayEnd, toneOf } from '../../base/states.js';
 import { showError, throttle } from '../../components/alerts.js';
 import { showDefinition } from '../../components/definition.js';
-import { $, element, timeElement } from '../../components/dom.js';
+import { $, dateElement, element, timeElement } from '../../components/dom.js';
 import { replaceContent } from '../../components/focus.js';
 import { EventDialog } from '../../components/forms/send.js';
 import { ENDING_BUTTON, linkTo, stateBadge } from '../../components/links.js';
@@ -52,7 +52,7 @@ function historyItem(event, outline, values) {
   return element('li', { 'data-tone': toneOf({ state: event.to, final: isFinal(outline, event.to) }) },
     element('div', { className: 'pair' },
       element('span', { className: 'whole' }, element('b', {}, eventLabel(event)), event.actor && element('span', { className: 'soft' }, ` by ${event.actor}`)),
-      element('span', { className: 'soft small' }, isImported(event) && event.event !== '@import' && 'imported ', timeElement(event.at))),
+      element('span', { className: 'soft small' }, isImported(event) && event.event !== '@import' && 'imported ', dateElement(event.at))),
     element('div', { className: 'small whole' }, describeMove(event)),
     event.cause && element('div', { className: 'soft small' }, 'caused by ', linkTo(event.cause.id)),
     event.reason && element('div', { className: 'whole' }, `“${event.reason}”`),
@@ -85,9 +85,10 @@ let related = noneRelated(null);
 function drawPlace() {
   const { order } = opened;
   const { deadline } = order;
-  const sentence = element('p', {}, 'In ', stateBadge(order), ' for ', timeElement(order.entered_at, true),
+  const sentence = element('p', {}, 'In ', stateBadge(order), ' for ', timeElement(order.entered_at, true), ', since ', dateElement(order.entered_at),
     order.final ? ' (final state).' : '.', deadline && ' ',
-    deadline && element('span', { className: 'soft' }, `“${deadline.event}” follows automatically `, timeElement(deadline.at), '.'));
+    deadline && element('span', { className: 'soft' }, `“${deadline.event}” follows automatically `, timeElement(deadline.at), ', at ', dateElement(deadline.at), '.'),
+    element('span', { className: 'soft' }, ' Created ', dateElement(order.created_at), '.'));
   if (sentence.textContent !== $('#place').textContent) $('#place').replaceChildren(...sentence.childNodes);
 }
 

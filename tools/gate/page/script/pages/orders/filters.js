@@ -1,17 +1,16 @@
 // The controls that filter the list of orders.
 
 import { choose, chosen } from '../../base/address.js';
-import { toLocal, toUtc } from '../../base/format.js';
 import { $, element } from '../../components/dom.js';
 import { focusList } from './listing.js';
+import { drawPeriod, usePeriod } from './period.js';
 
 export function drawFilters() {
   const [sort, time] = [$('#filters [name=sort]'), $('#filters [name=time]')];
   const isRange = (chosen.time || '').includes('/');
   sort.value = chosen.sort || '';
   time.value = isRange ? '/' : chosen.time || '';
-  $('#range').hidden = !isRange;
-  if (isRange) [$('#range [name=after]').value, $('#range [name=before]').value] = chosen.time.split('/').map((end) => toLocal(end));
+  drawPeriod();
   $('#only-failing').hidden = !chosen.failing;
   $('#matched').hidden = !chosen.match;
   $('#matched').replaceChildren(...(chosen.match ? [element('span', { className: 'cut' }, chosen.match.replace('=', ': ')), '×'] : []));
@@ -22,11 +21,10 @@ export function drawFilters() {
 }
 
 export function useFilters() {
-  const [after, before] = [$('#range [name=after]'), $('#range [name=before]')];
+  usePeriod();
   $('#filters [name=state]').onchange = ({ target }) => choose({ state: target.value });
   $('#filters [name=sort]').onchange = ({ target }) => choose({ sort: target.value });
   $('#filters [name=time]').onchange = ({ target }) => choose({ time: target.value });
-  for (const field of [after, before]) field.onchange = () => choose({ time: `${toUtc(after.value)}/${toUtc(before.value)}` });
   $('#filters [name=reason]').oninput = ({ target }) => choose({ reason: target.value }, { replaces: true });
   $('#unfold').onclick = () => choose({ diagram: chosen.diagram ? null : 'true' }, { replaces: true });
   for (const [chip, filter] of [['#only-failing', 'failing'], ['#matched', 'match']]) {

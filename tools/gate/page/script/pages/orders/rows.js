@@ -2,11 +2,12 @@
 
 import { chosen } from '../../base/address.js';
 import { amountAttribute, describeOwn, searchable, totalAttribute } from '../../base/attributes.js';
+import { formatTime } from '../../base/format.js';
 import { machines } from '../../base/machines.js';
 import { currencyOf } from '../../base/money.js';
 import { describeLastEvent } from '../../base/reasons.js';
 import { can } from '../../base/rights.js';
-import { $, element, timeElement } from '../../components/dom.js';
+import { $, dateElement, element, timeElement } from '../../components/dom.js';
 import { replaceContent, setTabStop } from '../../components/focus.js';
 import { linkTo, stateBadge } from '../../components/links.js';
 import { clickableRow, tableCell } from '../../components/tables.js';
@@ -39,7 +40,8 @@ function orderRow(one, { amount, indexed }, why, box) {
   const textCell = (className, text) => element('td', { className, title: text }, text || null);
   link.dataset.key = one.id;
   return clickableRow(can('write') && tableCell('tick', box && element('label', {}, box)), tableCell('id', link),
-    element('td', { className: 'status', title: one.state }, stateBadge(one)), tableCell('age number', timeElement(one.entered_at, true)),
+    element('td', { className: 'status', title: one.state }, stateBadge(one)), tableCell('since', dateElement(one.entered_at)),
+    tableCell('age number', timeElement(one.entered_at, true)),
     amount && amountCell(one, amount), ...indexed.map((name) => textCell('value', describeOwn(one, name))), textCell('why', why));
 }
 
@@ -55,8 +57,8 @@ function cachedRow(one, columns) {
 function drawHeader({ amount, indexed }, orders) {
   const title = (className, content) => element('th', { scope: 'col', className }, content);
   replaceContent($('#orders thead tr'), can('write') && title('tick', element('label', {}, selectionBox(orders, 'Select all listed orders'))),
-    title('id', 'Order'), title('status', 'State'), title('age number', 'Age'), amount && title('amount number', amount),
-    ...indexed.map((name) => title('value', name)), title('why', 'Last event and reason'));
+    title('id', 'Order'), title('status', 'State'), title('since', 'In this state since'), title('age number', 'Age'),
+    amount && title('amount number', amount), ...indexed.map((name) => title('value', name)), title('why', 'Last event and reason'));
 }
 
 /* Reports whether the order that the user opened last belongs in the list, but is not loaded. It then gets the first row. */
@@ -71,6 +73,7 @@ function sizeColumns({ amount, indexed }) {
   const size = (column, texts) => $('#listing').style.setProperty(`--${column}`, texts.reduce((most, { length }) => Math.max(most, length), 0));
   size('id', listing.loaded.map(({ id }) => id));
   size('status', Object.keys(machines.get(chosen.machine)?.counts?.states ?? {}));
+  size('since', listing.loaded.slice(0, 1).map((one) => formatTime(one.entered_at)));
   size('amount', [amount ?? '']);
   size('value', indexed.flatMap((name) => [name, ...listing.loaded.map((one) => describeOwn(one, name))]));
 }

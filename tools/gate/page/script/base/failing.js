@@ -4,7 +4,7 @@
 // whose timeout leads back. No index has the failing jobs, so the page examines a sample of each state.
 
 import { callGateway } from './gateway.js';
-import { machines, readOutline } from './machines.js';
+import { machines, readOutline, statesOf } from './machines.js';
 import { isDeadLetter, isFinal } from './states.js';
 
 export const ATTEMPT_CHANGES = 4; // A take, its failure, the end of a backoff, and the next take.
@@ -65,7 +65,7 @@ export async function findFailure(events) {
 /* Returns the states of a machine that have orders, except the final ones of its latest version. */
 export function liveStates(name) {
   const { counts, outline } = machines.get(name);
-  return Object.keys(counts?.states ?? {}).filter((state) => counts.states[state] > 0 && !isFinal(outline, state));
+  return statesOf(name).filter((state) => counts.states[state] > 0 && !isFinal(outline, state));
 }
 
 /* Returns the live states that can have failing jobs. These include the states that only older versions have. */

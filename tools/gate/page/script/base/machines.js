@@ -3,6 +3,7 @@
 import { attributeOf } from './attributes.js';
 import { callGateway, path } from './gateway.js';
 import { covers } from './rights.js';
+import { statesInSequence } from './states.js';
 
 // Maps a machine's name to { counts, outline }. `counts` has the number of orders in each state. `outline` describes
 // the rules of the machine's latest version as JSON.
@@ -26,6 +27,16 @@ export async function countOrders(name) {
     // The cluster's feature level is too low to count orders, as during a rolling update.
     return { states: {}, total: 0, applied_seq: 0, isUnknown: true };
   });
+}
+
+const sequences = new WeakMap(); // The result of statesInSequence(), by outline.
+
+/* Returns the counted states of a machine in their sequence. Those that only older versions have come last. */
+export function statesOf(name) {
+  const { counts, outline } = machines.get(name) ?? {};
+  if (outline && !sequences.has(outline)) sequences.set(outline, statesInSequence(outline));
+  const counted = counts?.states ?? {};
+  return [...new Set([...(sequences.get(outline) ?? []).filter((state) => Object.hasOwn(counted, state)), ...Object.keys(counted)])];
 }
 
 // A cache of requests, by machine and version. A stored version never changes.

@@ -2,13 +2,14 @@
 
 import { callGateway, path } from '../../base/gateway.js';
 import { ownValue } from '../../base/json.js';
+import { statesInSequence } from '../../base/states.js';
 import { confirmChange } from '../../components/forms/changes.js';
 import { valueToField } from '../../components/forms/fields.js';
 
 /* Shows the dialog for a manual correction of an order. Calls `onCorrected` after the change. */
 export function confirmCorrection({ id, version, state, attributes }, outline, onCorrected) {
   const reason = { name: 'reason for the correction', type: 'string', own: true };
-  const place = { name: 'state of the order', type: 'enum', own: true, values: outline.states.map(({ name }) => name) };
+  const place = { name: 'state of the order', type: 'enum', own: true, values: statesInSequence(outline) };
   const field = (attribute) => {
     const value = ownValue(attributes, attribute.name);
     return ['map', 'counts', 'amounts'].includes(attribute.type) ? { attribute, map: value || {} }

@@ -158,7 +158,8 @@ export async function openList(isArrival) {
   drawFilters();
   drawTabs();
   revealTab();
-  await Promise.all([isKept ? resumeList(isArrival) : listOrders(), drawMachine(), (isArrival || !isKept) && countFiltered(), isArrival && pollList()]);
+  await Promise.all([isKept ? resumeList(isArrival) : listOrders(), drawMachine().then(drawCounts),
+    (isArrival || !isKept) && countFiltered(), isArrival && pollList()]);
 }
 
 /* Retries failed reads, and updates the counts, which retention changes without an event. */

@@ -3,7 +3,7 @@
 import { chosen } from '../../base/address.js';
 import { amountAttribute, describeOwn, searchable, totalAttribute } from '../../base/attributes.js';
 import { formatTime } from '../../base/format.js';
-import { machines } from '../../base/machines.js';
+import { machines, statesOf } from '../../base/machines.js';
 import { currencyOf } from '../../base/money.js';
 import { describeLastEvent } from '../../base/reasons.js';
 import { can } from '../../base/rights.js';
@@ -72,7 +72,7 @@ function isOpenedApart() {
 function sizeColumns({ amount, indexed }) {
   const size = (column, texts) => $('#listing').style.setProperty(`--${column}`, texts.reduce((most, { length }) => Math.max(most, length), 0));
   size('id', listing.loaded.map(({ id }) => id));
-  size('status', Object.keys(machines.get(chosen.machine)?.counts?.states ?? {}));
+  size('status', statesOf(chosen.machine));
   size('since', listing.loaded.slice(0, 1).map((one) => formatTime(one.entered_at)));
   size('amount', [amount ?? '']);
   size('value', indexed.flatMap((name) => [name, ...listing.loaded.map((one) => describeOwn(one, name))]));

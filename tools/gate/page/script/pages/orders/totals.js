@@ -3,7 +3,7 @@
 import { chosen, shown } from '../../base/address.js';
 import { number } from '../../base/format.js';
 import { callGateway, path } from '../../base/gateway.js';
-import { machines } from '../../base/machines.js';
+import { machines, statesOf } from '../../base/machines.js';
 import { throttle } from '../../components/alerts.js';
 import { $ } from '../../components/dom.js';
 import { drawTabs, markPicture } from './diagram.js';
@@ -38,7 +38,7 @@ export const recountFiltered = throttle(countFiltered, 3000);
 /* Keeps the options if it can, because replacing them would disturb a user who has opened the menu. */
 function drawStates() {
   const select = $('#filters [name=state]');
-  const states = [...new Set(['', ...Object.keys(machines.get(chosen.machine)?.counts?.states ?? {}), chosen.state ?? ''])];
+  const states = [...new Set(['', ...statesOf(chosen.machine), chosen.state ?? ''])];
   select.length = states.length;
   states.forEach((value, place) => {
     const text = `${value || 'All states'} (${describeCount(value)})`;

@@ -5,7 +5,7 @@ import { PROGRESS_MS, groupBy } from '../../base/common.js';
 import { distinct, liveStates } from '../../base/failing.js';
 import { count, number } from '../../base/format.js';
 import { path } from '../../base/gateway.js';
-import { machines, total } from '../../base/machines.js';
+import { machines, statesOf, total } from '../../base/machines.js';
 import { diagnosisOf, isFailing, reasonOf } from '../../base/reasons.js';
 import { can } from '../../base/rights.js';
 import { isDeadLetter } from '../../base/states.js';
@@ -79,7 +79,7 @@ function tileStates(machine) {
   const { states } = machines.get(machine).counts;
   const live = shownStates(machine);
   for (const state of live) seenStates.add(path(machine, state));
-  return Object.keys(states).filter((state) => live.includes(state) || (states[state] === 0 && seenStates.has(path(machine, state))));
+  return statesOf(machine).filter((state) => live.includes(state) || (states[state] === 0 && seenStates.has(path(machine, state))));
 }
 
 function machineTile(machine) {

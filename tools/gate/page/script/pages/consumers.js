@@ -111,7 +111,8 @@ async function consumerDetail(one) {
     element('dl', {}, ...consumerFacts(one).flatMap(([label, content]) =>
       [element('dt', {}, label), element('dd', { className: 'whole' }, content)])),
     element('ol', { className: 'lines' }, ...parked.map((event) => failedItem(one.name, event, linkTo(event.id)))),
-    next !== null && element('p', { className: 'soft small' }, `The first ${PARKED_ROWS} failed events.`),
+    next !== null && element('p', { className: 'soft small' }, `Only the first ${count(parked.length, 'failed event')} are shown.`),
+    one.parked + one.dead > 0 && !mayReadFailures(one) && element('p', { className: 'soft small' }, 'Its failed events are hidden, because you may not read all its machines.'),
     can('operate') && element('div', { className: 'buttons' },
       parked.length > 1 && consumerButton(one.name, 'Retry all now', 'retry', {}),
       one.stopped === null && !!one.paused_until && consumerButton(one.name, 'End the pause', 'start', {}),
@@ -130,16 +131,29 @@ async function consumerRows(one) {
 
 export async function drawConsumers() {
   const isWanted = watchAddress();
-  const rows = await Promise.all((await listConsumers()).map(consumerRows));
+  const consumers = await listConsumers();
+  const rows = await Promise.all((consumers ?? []).map(consumerRows));
   if (!isWanted()) return;
   replaceItems($('#consumers tbody'), ...rows.flat());
-  showNote('consumers', rows.length === 0 ? 'There are no consumers. A consumer delivers events to a worker or a webhook.' : '');
+  showNote('consumers', !consumers ? 'You may not list the consumers.'
+    : rows.length === 0 ? 'There are no consumers. A consumer delivers events to a worker or a webhook.' : '');
 }
 
 export const needsOperator = (one) => one.stopped !== null || one.blocked || one.dead > 0;
 
-/* Returns no consumers if the cluster is too old to have any, or if the user has no right to list them. */
-export const listConsumers = () => callGateway('/consumers').then((page) => page.consumers, (error) => {
-  if (error.status !== 403 && error.body?.reason !== 'level') throw error;
-  return [];
-});
+/* Returns all consumers, or null if the user has no right to list them. A cluster can be too old to have any. */
+export async function listConsumers() {
+  const consumers = [];
+  let next = null;
+  try {
+    do {
+      const page = await callGateway(`/consumers${next ? `?${new URLSearchParams({ cursor: next })}` : ''}`);
+      consumers.push(...page.consumers);
+      next = page.cursor;
+    } while (next);
+  } catch (error) {
+    if (error.status === 403) return null;
+    if (error.body?.reason !== 'level') throw error;
+  }
+  return consumers;
+}

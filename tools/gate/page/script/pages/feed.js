@@ -8,6 +8,7 @@ import { tableCell } from '../components/tables.js';
 export const FEED_ROWS = 60; // The maximum number of events on the page.
 
 let paused = false;
+let postponed = []; // The latest events of a pause. Without them, the table would have a gap.
 
 function eventRow(event) {
   return element('tr', {}, tableCell('', linkTo(event.id, event.machine)), tableCell('soft', event.machine), tableCell('', element('b', {}, event.event)),
@@ -15,9 +16,10 @@ function eventRow(event) {
 }
 
 export function addEventRows(events) {
+  postponed = [...postponed, ...events].slice(-FEED_ROWS);
   if (paused) return;
   const list = $('#feed tbody');
-  list.prepend(...events.toReversed().map(eventRow));
+  list.prepend(...postponed.splice(0).reverse().map(eventRow));
   while (list.children.length > FEED_ROWS) list.lastChild.remove();
 }
 
@@ -25,4 +27,10 @@ export function togglePause() {
   paused = !paused;
   $('#pause').setAttribute('aria-pressed', String(paused));
   $('#pause').textContent = paused ? 'Resume' : 'Pause';
+  addEventRows([]);
+}
+
+export function clearEventRows() {
+  postponed = [];
+  $('#feed tbody').replaceChildren();
 }

@@ -1,6 +1,7 @@
 // Lists the operations and effects that the cluster has refused, with the reasons.
 
 import { chosen, watchAddress } from '../base/address.js';
+import { count } from '../base/format.js';
 import { callGateway } from '../base/gateway.js';
 import { describeRefusal } from '../base/rejections.js';
 import { $, dateElement, element } from '../components/dom.js';
@@ -29,8 +30,8 @@ export async function drawRefusals() {
     replaceContent($('#refusals tbody'));
     showNote('refusals', 'Loading…', 'loading');
   }
-  const { refusals } = await callGateway(`/refusals?${query}`);
+  const { refusals, cursor } = await callGateway(`/refusals?${query}`);
   if (!isWanted()) return;
   replaceContent($('#refusals tbody'), ...refusals.map(refusalRow));
-  showNote('refusals', refusals.length === 0 ? 'There are no recent refusals.' : refusals.length === 50 ? 'The latest 50 refusals.' : '');
+  showNote('refusals', cursor ? `Only the latest ${count(refusals.length, 'refusal')} are shown.` : refusals.length === 0 ? 'There are no recent refusals.' : '');
 }

@@ -7,7 +7,7 @@ import { diagnoses } from '../base/reasons.js';
 import { showError, throttle } from '../components/alerts.js';
 import { $ } from '../components/dom.js';
 import { showNotice } from '../components/notices.js';
-import { FEED_ROWS, addEventRows } from '../pages/feed.js';
+import { FEED_ROWS, addEventRows, clearEventRows } from '../pages/feed.js';
 import { opened } from '../pages/order/opened.js';
 import { redraw } from '../pages/order/order.js';
 import { redrawMachine } from '../pages/orders/diagram.js';
@@ -17,6 +17,7 @@ import { drawCounts, recountFiltered } from '../pages/orders/totals.js';
 import { drawOverview } from '../pages/overview/overview.js';
 
 const FEED_RATE_MAX = 400; // Above this many events per second, the page shows only samples.
+const FEED_PAUSE_MS = 1500; // The pause between two samples.
 const SILENCE_MS = 25000;  // An idle stream gets a message every 10 seconds while the cluster answers.
 
 let source = null;
@@ -114,7 +115,7 @@ function openFeed(fromSeq) {
 
 /* Empties the table of events, and opens a new stream at `fromSeq`. */
 export function startFeed(fromSeq) {
-  $('#feed tbody').replaceChildren();
+  clearEventRows();
   arrived = [];
   closeFeed();
   openFeed(fromSeq);
@@ -153,10 +154,11 @@ export function watchRate() {
   const tooFast = arrivedCount > FEED_RATE_MAX;
   if (tooFast) {
     feedQuery = ''; // Skips the events that occur while the stream is closed.
-    restartFeed(1500);
+    restartFeed(FEED_PAUSE_MS);
+    setTimeout(() => { opened.mayBeOutdated = true; }, 2 * FEED_PAUSE_MS); // The new stream is open by then.
   }
   if (arrivedCount > 0) {
-    $('#feed p').textContent = tooFast ? 'Too many events to show all of them. These are samples.' : 'The latest events of all machines.';
+    $('#feed p').textContent = tooFast ? 'Too many events to show all of them. These are samples.' : 'The latest events of all machines that you may read.';
   }
   arrivedCount = 0;
 }

@@ -23,7 +23,7 @@ async function findFailures(name, id) {
 export async function drawFailures() {
   const id = opened.order?.id;
   if (!id || shown !== 'order') return;
-  const consumers = await listConsumers();
+  const consumers = await listConsumers() ?? [];
   const failing = consumers.filter((one) => one.parked + one.dead > 0 && hasLevel6(one) && mayReadFailures(one));
   const found = await Promise.all(failing.map(({ name }) => findFailures(name, id)));
   if (id !== opened.order?.id) return;

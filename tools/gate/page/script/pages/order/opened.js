@@ -4,4 +4,5 @@ export const opened = {
   id: null,              // The order that the user opened last.
   order: null,           // That order with its `outline`, once it has been read.
   eventNames: new Map(), // The labels of its latest events, by seq.
+  mayBeOutdated: false,  // The stream has skipped events, which may be this order's.
 };

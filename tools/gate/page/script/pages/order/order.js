@@ -177,4 +177,8 @@ export async function openOrder(isArrival) {
   await drawOrder();
 }
 
-export const pollOrder = () => (opened.order ? drawFailures() : drawOrder());
+export function pollOrder() {
+  const isCurrent = opened.order && !opened.mayBeOutdated;
+  opened.mayBeOutdated = false;
+  return isCurrent ? drawFailures() : drawOrder();
+}

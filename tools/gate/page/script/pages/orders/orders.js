@@ -1,6 +1,7 @@
 // Loads the list of orders, and keeps it while the user visits other pages.
 
 import { chosen, shown } from '../../base/address.js';
+import { attributeOf } from '../../base/attributes.js';
 import { forEachInWindow, sleep } from '../../base/common.js';
 import { number } from '../../base/format.js';
 import { formatValue, ownValue } from '../../base/json.js';
@@ -22,11 +23,15 @@ const HISTORY_PAUSE_MS = 100; // Each history that a refresh of the list has rea
 
 let listScroll = 0; // The scroll position at which the user left the list.
 
+/* An attribute that is only `unique` finds no ended orders. */
+const isLiveOnly = () => attributeOf(machines.get(chosen.machine).outline, chosen.match?.split('=')[0])?.indexed === false;
+
 function describeList(isEmpty) {
   const { machine, state, match, time } = chosen;
   if (!machines.has(machine)) return `Unknown machine “${machine}”. Select one above.`;
   if (listing.isPartial && !chosen.failing) return INDEX_INCOMPLETE;
   if (listing.isPartial) return `Only the oldest and the newest ${SELECTION_MAX / 2} orders of each state were examined. Filter by time to examine others.`;
+  if (isLiveOnly() && listing.cursor === null) return `Only live orders can be found by ${match.split('=')[0]}, because it is not indexed.`;
   if (isEmpty) return match || time || chosen.failing ? 'No orders match these filters.' : state ? 'There are no orders in this state.' : 'This machine has no orders yet.';
   if (chosen.reason && listing.cursor !== null) return `Only the ${number(listing.loaded.length)} loaded orders were searched for this reason. Load more to search the others.`;
   if (shownOrders().length === 0) return 'No order in this list has such a reason.';

@@ -59,7 +59,8 @@ export function drawGroups(onChoice) {
   $('#reasons').hidden = listing.shownReason === null && !groups.some(hasReason);
   $('#reasons').inert = isReading();
   replaceItems($('#reasons'), ...largest.map((group) => groupItem(group, onChoice)),
-    groups.length > largest.length && element('li', { className: 'soft' }, `and ${count(groups.length - largest.length, 'other reason')}`));
+    groups.length > largest.length && element('li', { className: 'soft' }, `and ${count(groups.length - largest.length, 'other reason')}`),
+    listing.cursor !== null && element('li', { className: 'soft' }, `among the ${number(listing.loaded.length)} loaded`));
   // Screen readers announce every change.
   if ($('#loaded p').textContent !== describeLoaded()) $('#loaded p').textContent = describeLoaded();
   $('#load-all').hidden = listing.cursor === null || listing.loaded.length >= SELECTION_MAX;
@@ -83,7 +84,7 @@ export function drawSelection(onChanged) {
   const events = [...new Set(orders.flatMap((one) => eventsToSend(one, one.outline)))];
   $('#selection').hidden = orders.length === 0;
   $('#selection b').textContent = `${number(orders.length)} selected`;
-  $('#selection .soft').textContent = `(at most ${number(SELECTION_MAX)})`;
+  $('#selection .soft').textContent = `(at most ${number(SELECTION_MAX)}${listing.cursor === null ? '' : '; the list has more orders than are loaded'})`;
   replaceContent($('#selection .buttons'), events.length === 0 && 'You cannot send any event to these orders.',
     ...events.map((event) => bulkButton(orders, event, onChanged)));
 }

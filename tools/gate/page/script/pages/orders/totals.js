@@ -15,10 +15,10 @@ const COUNTED_MAX = 1000; // The cluster cannot count by time, so the page reads
 async function countByListing() {
   const query = listQuery();
   query.delete('state');
-  const { orders, cursor: next } = await readOrders(query, null, COUNTED_MAX);
+  const { orders, cursor: next, isPartial } = await readOrders(query, null, COUNTED_MAX);
   const states = Object.create(null);
   for (const { state } of orders) states[state] = (states[state] ?? 0) + 1;
-  return { states, total: orders.length, complete: next === null };
+  return { states, total: orders.length, complete: next === null && !isPartial };
 }
 
 export async function countFiltered() {
@@ -53,7 +53,7 @@ function describeTotal() {
   if (chosen.failing) return isLoading || hasFailed ? '…' : `${number(loaded.length)}${isPartial ? '+' : ''} found`;
   // The count by time covers all states, so it may have stopped before the orders of this one.
   const isListBetter = !isLoading && !hasFailed && chosen.time && counted.endsWith('+') && (cursor === null || loaded.length > parseInt(counted.replaceAll(',', ''), 10));
-  return `${isListBetter ? `${number(loaded.length)}${cursor === null ? '' : '+'}` : counted} ${isFiltered() ? 'found' : 'in total'}`;
+  return `${isListBetter ? `${number(loaded.length)}${cursor === null && !isPartial ? '' : '+'}` : counted} ${isFiltered() ? 'found' : 'in total'}`;
 }
 
 export function drawCounts() {

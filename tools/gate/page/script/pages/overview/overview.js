@@ -89,7 +89,7 @@ function machineTile(machine) {
   return element('li', { className: 'card' },
     element('div', { className: 'pair' }, element('h3', { className: 'whole' }, machine), element('span', { className: 'soft number' }, `${number(live)} live`)),
     ...states.map((state) => figureLink({ machine, state }, '', ...stateCells(machine, state))),
-    hasSurveyed && failing === 0 && !isExact && figureLink({ machine, failing: 'true' }, 'soft small', 'no failing job in a sample'));
+    hasSurveyed && failing === 0 && !isExact && figureLink({ machine, failing: 'true' }, 'soft small', 'No failures found, but not all jobs were checked. Check more'));
 }
 
 function drawWelcome() {
@@ -99,6 +99,15 @@ function drawWelcome() {
   if (!$('#welcome').hasChildNodes()) $('#welcome').append(...content); // A redraw would deselect the command.
   $('#welcome').hidden = machines.size > 0;
   $('#figures').hidden = machines.size === 0;
+}
+
+/* Returns the class and the text that replace an empty list of problems. */
+function describeCalm(isComplete, busy) {
+  if (!hasSurveyed) return ['loading', 'Checking…'];
+  if (!isComplete) return ['', 'Some machines have not been checked yet.'];
+  const places = troubledConsumers ? 'queues and consumers' : 'queues';
+  return busy.every((machine) => countFailing(machine).isExact) ? ['good', `No problems found in ${places}.`]
+    : ['', `No problems found in ${places}, but only the oldest and the newest jobs of long queues are checked.`];
 }
 
 export function drawOverview() {
@@ -111,11 +120,10 @@ export function drawOverview() {
   const idle = known.filter((name) => !busy.includes(name));
   const isComplete = $('#unsurveyed').hidden && known.filter((name) => surveys.has(name)).length === machines.size;
   drawWelcome();
-  replaceItems($('#problems'), ...busy.map(machineProblems), problemGroup('Consumers', troubledConsumers.map(consumerProblem)));
+  replaceItems($('#problems'), ...busy.map(machineProblems), problemGroup('Consumers', troubledConsumers?.map(consumerProblem) ?? []));
   replaceItems($('#live'), ...busy.map(machineTile));
   $('#idle').textContent = idle.length > 0 ? `No live orders: ${idle.join(', ')}.` : '';
-  [$('#calm').className, $('#calm').textContent] = !hasSurveyed ? ['loading', 'Checking…']
-    : isComplete ? ['good', 'No problems found in queues and consumers.'] : ['', 'Some machines have not been checked yet.'];
+  [$('#calm').className, $('#calm').textContent] = describeCalm(isComplete, busy);
 }
 
 const redrawOverview = throttle(async () => drawOverview(), PROGRESS_MS);

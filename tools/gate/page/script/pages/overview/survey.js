@@ -18,7 +18,7 @@ const FAILING_SAMPLE = 150;       // Orders from each end of a state that can ha
 const AGE_SAMPLE = 10;            // Orders from the head of any other state.
 
 export const surveys = new Map(); // Maps each machine to a map from state to the result of sampleState().
-export let troubledConsumers = [];
+export let troubledConsumers = []; // Or null if the user may not list consumers.
 export let hasSurveyed = false;
 
 const isSurveyWanted = () => shown === 'overview' && can('read');
@@ -67,7 +67,7 @@ export async function runSurvey(onProgress) {
   };
   for (const name of machines.keys()) if (isSurveyWanted()) await surveyMachine(name).then(onProgress, noteError);
   try {
-    if (isSurveyWanted()) troubledConsumers = (await listConsumers()).filter(needsOperator);
+    if (isSurveyWanted()) troubledConsumers = (await listConsumers())?.filter(needsOperator) ?? null;
     for (const one of nextSuspects()) if (isSurveyWanted()) await diagnose(one).then(onProgress);
   } catch (error) {
     noteError(error);

@@ -4,12 +4,14 @@ import { WHOLE_LIST, addressOf, choose, chosen } from '../base/address.js';
 import { isFailing } from '../base/reasons.js';
 import { toneOf } from '../base/states.js';
 import { element } from './dom.js';
+import { clearNotices } from './notices.js';
 
 /* Creates a link that changes the selection. A click keeps the filters that are active at the time of the click. */
 export function linkToView(change, text, title) {
   const onclick = (event) => {
     if (event.ctrlKey || event.metaKey || event.shiftKey) return; // Opens another tab or window.
     event.preventDefault();
+    clearNotices(); // A search result can be the present view.
     choose(change);
   };
   return element('a', { className: 'link whole', href: addressOf(change), onclick, ...(title && { title }) }, text);

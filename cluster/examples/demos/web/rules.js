@@ -1,6 +1,6 @@
 // Shows a definition and its diagram, in which the state of the visitor's order is marked.
 import { settings } from './owner.js';
-import { $, actions, button, draw, note, number, words } from './view.js';
+import { $, actions, button, draw, note, words } from './view.js';
 
 const isNarrow = matchMedia('(max-width: 800px)');
 const marked = new Map(); // For each machine, the order that has changed last.
@@ -27,7 +27,7 @@ async function drawRules() {
     chosen = machine;
     return drawRules();
   }, machine === order.machine ? 'main' : 'plain'))),
-  note(`Your ${order.machine} ${number(order.id)} is in the state “${words(order.state)}”. Arrows are events.`));
+  note(`Your ${order.machine} ${order.id} is in the state “${words(order.state)}”. Arrows are events.`));
   const picture = new DOMParser().parseFromString(definition.picture, 'image/svg+xml').documentElement;
   picture.querySelector('style').remove(); // It would apply to all drawings on the page.
   picture.querySelector(`[data-state="${order.state}"]`).classList.add('here');

@@ -1,6 +1,6 @@
 // The panel with the nodes and the simulated people's orders. A real application has no such panel.
 import { post, settings } from './owner.js';
-import { $, badge, button, clock, draw, h, note, number, row } from './view.js';
+import { $, badge, button, clock, draw, h, note, orderId, row } from './view.js';
 
 const MESSAGES_SHOWN = 6;
 const REFRESH_MS = 500;
@@ -26,9 +26,9 @@ export function watchStage(showRecords = () => {}) {
     kill.disabled = status.is_killing;
     draw('.nodes', status.nodes.map((role, index) => h(`div.${role}`, h('b', `Node ${index + 1}`), role)));
     draw('.states', Object.entries(status.states).map(([state, n]) => n && row(badge(state), h('b', `${n}`))));
-    draw('.events', status.events.map(({ at, id, to }) => row(note(clock(at), ' ', number(id)), badge(to))));
+    draw('.events', status.events.map(({ at, id, to }) => row(note(clock(at), ' ', orderId(id)), badge(to))));
     draw('#inbox', status.records.filter(({ service }) => service === 'mail').slice(0, MESSAGES_SHOWN)
-      .map(({ about, text }) => row(h('span', text), h('small', number(about)))));
+      .map(({ about, text }) => h('p', text, orderId(about))));
     showRecords(status.records);
   })();
 }

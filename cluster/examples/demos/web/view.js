@@ -10,7 +10,6 @@ export const $ = (selector) => document.querySelector(selector);
 export const euros = (cents) => (cents / 100).toLocaleString('en', { style: 'currency', currency: 'EUR' });
 export const clock = (microseconds) => new Date(microseconds / 1000).toLocaleTimeString('en-GB');
 export const words = (name) => name[0].toUpperCase() + name.slice(1).toLowerCase().replaceAll('_', ' ');
-export const number = (id) => `#${id.split('-').at(-1).slice(0, 6)}`;
 export const goods = (counts) => Object.entries(counts).map(([name, n]) => `${n} × ${words(name)}`).join(', ');
 
 /* Creates an element such as 'p.note'. Strings become text, never markup. Empty children are omitted. */
@@ -24,9 +23,11 @@ export function h(kind, ...children) {
 
 export const row = (...children) => h('div.row', ...children);
 export const note = (...children) => h('p.note', ...children);
+/* Shows the whole id, because support staff search for it in the web UI. */
+export const orderId = (id) => h('small.id', id);
 export const actions = (...children) => h('div.actions', ...children);
 export const card = (order, title, ...children) =>
-  h('article', row(h('h3', title, ' ', h('small', number(order.id))), badge(order.state)), ...children);
+  h('article', row(h('h3', title, ' ', orderId(order.id)), badge(order.state)), ...children);
 
 export function badge(state) {
   return h(`span.badge.${Object.keys(TONES).find((tone) => TONES[tone].includes(state)) ?? 'busy'}`, words(state));

@@ -352,6 +352,8 @@ class Accessibility(LayoutTest):
                 for text in texts:
                     self.see(text, "main")
                 problems += self.find_problems()
+            self.find(LONG)  # An id, and a customer.
+            self.see("Choose where", "#missed")
             for selector, label, text in (("#orders thead input", "", "3 selected"),
                                           ("#selection button", "void", "This ends 3 orders")):
                 self.tap(selector, label)

@@ -106,8 +106,6 @@ class Shop(layout_test.LayoutTest):
                               windowsVirtualKeyCode=ord(key))
         self.browser.run("document.activeElement.blur()")
 
-
-class Answers(Shop):
     def test_names_the_amount_and_sums_a_bulk_refund(self):
         self.sell(2001, "20", refund=300, refunded=300)
         self.sell(2002, "20")
@@ -203,12 +201,6 @@ class Answers(Shop):
         self.assertEqual(self.text("#range-problem"), "")
         self.type_keys("[name=before_time]", "1201A")
         self.lists(3002, 3001)
-
-
-class Dialogs(Shop):
-    @classmethod
-    def put_items(cls, names):
-        """These tests need no inventory."""
 
     def test_back_closes_each_dialog(self):
         self.sell(7001, "70")

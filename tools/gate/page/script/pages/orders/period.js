@@ -17,7 +17,7 @@ function readBound(name) {
 
 function describePeriodProblem() {
   const incomplete = Object.keys(BOUNDS).find((name) => readBound(name) === null);
-  if (incomplete) return `“${BOUNDS[incomplete]}” is incomplete, so the list does not use it yet. Enter a whole date, and a whole time or none.`;
+  if (incomplete) return `“${BOUNDS[incomplete]}” is incomplete, so the list does not use this period yet. Enter a whole date, and a whole time or none.`;
   const [after, before] = Object.keys(BOUNDS).map(readBound);
   return after && before && after >= before ? 'The period is empty, because it excludes “Before”. For a single day, enter the next day there.' : '';
 }

@@ -353,7 +353,7 @@ class Accessibility(LayoutTest):
                     self.see(text, "main")
                 problems += self.find_problems()
             self.find(LONG)  # An id, and a customer.
-            self.see("Choose where", "#missed")
+            self.see("Select a match", "#missed")
             for selector, label, text in (("#orders thead input", "", "3 selected"),
                                           ("#selection button", "void", "This ends 3 orders")):
                 self.tap(selector, label)

@@ -131,7 +131,7 @@ class Shop(layout_test.LayoutTest):
         self.open("#sale/DELIVERED", "no orders in this state")
         self.see("customer_id", "#searched")
         self.find("1042")
-        self.see("Choose where “1042” was found", "#missed")
+        self.see("“1042” was found. Select a match", "#missed")
         self.assertEqual(self.texts("#results a"),
                          ["The order with the id 1042", "Orders of “sale” with customer_id 1042"])
         self.assertEqual(self.browser.run("location.hash"), "#sale/DELIVERED")

@@ -57,7 +57,7 @@ function showResults({ text, gaps }, order, { matches, liveOnly }) {
   } else if (!order && matches.length === 1) {
     choose({ ...WHOLE_LIST, machine: matches[0].machine, match: `${matches[0].name}=${text}` });
   } else if (order || matches.length > 0) {
-    showNotice(element('b', {}, `Choose where “${text}” was found:`), element('ul', { id: 'results' },
+    showNotice(element('b', {}, `“${text}” was found. Select a match:`), element('ul', { id: 'results' },
       order && element('li', {}, linkToView({ machine: order.machine, order: order.id, show: null }, `The order with the id ${order.id}`), stateOf(order)),
       ...matches.map((match) => element('li', {}, linkToMatches(match)))));
   } else {

@@ -120,7 +120,7 @@ class Shop(Visit):
         self.check_that_staff_find_the_order()
 
     def check_that_staff_find_the_order(self):
-        shown = self.find("#orders h3 small", "", "one.textContent")
+        shown = self.find("#orders .id", "", "one.textContent")
         self.browser.look_at(self.find("aside a", "web UI", "one.href"))
         self.find("#find:not([hidden]) input", "", f"one.value = '{shown}', one.form.requestSubmit()")
         self.find("#results a", f"The order with the id {shown}", "one.click()")

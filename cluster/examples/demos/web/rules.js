@@ -27,7 +27,7 @@ async function drawRules() {
     chosen = machine;
     return drawRules();
   }, machine === order.machine ? 'main' : 'plain'))),
-  note(`Your ${order.machine} ${order.id} is in the state “${words(order.state)}”. Arrows are events.`));
+  note(`Your ${order.machine} is in the state “${words(order.state)}”. Arrows are events.`));
   const picture = new DOMParser().parseFromString(definition.picture, 'image/svg+xml').documentElement;
   picture.querySelector('style').remove(); // It would apply to all drawings on the page.
   picture.querySelector(`[data-state="${order.state}"]`).classList.add('here');

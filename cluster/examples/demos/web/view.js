@@ -27,7 +27,7 @@ export const note = (...children) => h('p.note', ...children);
 export const orderId = (id) => h('small.id', id);
 export const actions = (...children) => h('div.actions', ...children);
 export const card = (order, title, ...children) =>
-  h('article', row(h('h3', title, ' ', orderId(order.id)), badge(order.state)), ...children);
+  h('article', row(h('h3', title), badge(order.state)), orderId(order.id), ...children);
 
 export function badge(state) {
   return h(`span.badge.${Object.keys(TONES).find((tone) => TONES[tone].includes(state)) ?? 'busy'}`, words(state));

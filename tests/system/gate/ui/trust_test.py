@@ -111,8 +111,9 @@ class Shop(layout_test.LayoutTest):
         self.sell(2002, "20")
         self.open("#sale//2001", "History")
         self.assertEqual(self.text("#amount"), "total 129.00 EUR")
-        self.tap("#detail dl a", "20")
+        self.click("#detail dl a", "20")
         self.lists(2002, 2001)
+        self.loaded("2")
         self.assertEqual(self.texts("#listing .amount"), ["total", "129.00 EUR", "129.00 EUR"])
         self.assertEqual([text.split()[0] for text in self.texts("[name=state] option")][1:],
                          ["NEW", "PAID", "PACKED", "DELIVERED", "CANCELLED"])
@@ -137,7 +138,7 @@ class Shop(layout_test.LayoutTest):
         self.assertEqual(self.browser.run("location.hash"), "#sale/DELIVERED")
         self.tap("#results a", "customer_id")
         self.lists(5001)
-        self.tap("#rows a")
+        self.click("#rows a")
         self.see("may be unrelated", "#numbered")
         self.assertEqual((self.texts("#numbered a"), self.texts("#referring a")), (["1042"], []))
         self.assertIn("match=customer_id%3D1042", self.browser.run("$('#detail dl a').href"))
@@ -175,7 +176,7 @@ class Shop(layout_test.LayoutTest):
         self.find_item("teapot")
         self.see("Only the first 10,000 names were searched.", "#resources")
         self.assertEqual(self.texts("#resources .expander"), [])
-        self.tap("#resources .more", "Search more")
+        self.click("#resources .more", "Search more")
         self.see("TEAPOT-BLUE", "#resources")
 
     def test_reports_holders_that_it_cannot_list(self):
@@ -209,7 +210,7 @@ class Shop(layout_test.LayoutTest):
         for button in "Forget", "Correct", "cancel":
             self.find("7002")
             self.see("71", "#detail dl")
-            self.tap("#order button", button)
+            self.click("#order button", button)
             self.see("7002", "#ask-title")
             self.browser.run("history.back()")
             self.see("7001", "#order-title")
@@ -248,7 +249,7 @@ class Shop(layout_test.LayoutTest):
         self.see("Sent to 4 of 6 orders", "#missed")
 
         self.open("#sale//7201", "History")
-        self.tap("#events button", "cancel")
+        self.click("#events button", "cancel")
         self.leave_during_send("Send cancel", 1)
         self.ask("POST", "/orders/7201/events/pay")
         self.browser.run("release()")

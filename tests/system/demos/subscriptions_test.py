@@ -126,6 +126,21 @@ class Imports(Subscriptions):
         self.assertEqual(self.billed(), {"current": dates[4:], "owed": dates[2:], "skipped": dates[4:]})
 
 
+class WrongImports(Subscriptions):
+    def test_the_renewal_date_wins_over_the_count(self):
+        self.advance(months_later(START, 3) + DAY)
+        begun, due = datetime.datetime(2028, 3, 15), datetime.datetime(2028, 5, 15)
+        rows = [{"id": order, "cents": CENTS, "started_at": timestamp(start), "periods": count,
+                 "renews_at": timestamp(START if order == "amended" else due)}
+                for order, start, count in (("low", begun, 1), ("high", begun, 3),
+                                            ("hour", begun + DAY / 2, 2), ("amended", START, 0))]
+        self.ctl("order", "import", "-", "--machine", "subscription", "--state", "ACTIVE",
+                 input="".join(json.dumps(row) + "\n" for row in rows))
+        self.ctl("order", "amend", "amended", "--reason", "import", "-a", f"renews_at:={timestamp(due)}")
+        self.advance(months_later(due, 3))
+        self.assertEqual(self.billed(), {row["id"]: periods(due, 4) for row in rows})
+
+
 class Outage(Subscriptions):
     make_cluster = harness.Cluster
     flags = ("--timeout-grace-ms", "0")

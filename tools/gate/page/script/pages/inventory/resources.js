@@ -20,6 +20,7 @@ const NAMES_SEARCHED = 10000;  // and searches at most this many more names.
 const NAMES_PAGE = 1000;       // Resources per request of a search.
 let resourcePages = 1;   // The number of steps that the user has asked for.
 let resourcesKey = null; // The kind and the searched text of the rows in the table.
+const pagesWithoutMatch = new Map(); // Polls and further steps of a search do not read these pages again.
 
 /* Returns a Map from each kind of resource to the machines that use it. For each machine, `attributes` lists the
  * attributes that name such resources, and `held_in` lists the states in which an order holds them. */
@@ -81,11 +82,23 @@ async function resourceRows(kind, one) {
     onclick: () => showArticleHistory(kind, one.name).catch(showError) }, 'History'), bookButton(kind, one.name, 'Book a count, loss or delivery…')] : [];
   const bar = element('progress', { max: Number(one.capacity) || 1, value: Number(one.available), 'aria-hidden': 'true' });
   const cells = one.isUnlisted
-    ? [tableCell(''), tableCell(''), tableCell('corner soft', `Not in the inventory${one.capacity > 0 ? `; the default capacity is ${number(one.capacity)}` : ''}`)]
+    ? [tableCell(''), tableCell(''), tableCell('corner soft', `Not in the inventory under this name${one.capacity > 0 ? `; the default capacity is ${number(one.capacity)}` : ''}`)]
     : [labelledCell('capacity', 'number', number(one.capacity)), labelledCell('reserved', 'number', number(one.held)),
       tableCell(`corner ${one.available === 0 ? 'bad' : 'soft'}`, bar, free)];
   return expandableRows(one.name, cells,
     chosen.open === one.name && holdersList(await findHolders(kind, one), one.held, [...articleButtons, capacityButton]));
+}
+
+async function readResources(kind, text, after) {
+  const key = path(kind, text, after ?? '');
+  if (pagesWithoutMatch.has(key)) return pagesWithoutMatch.get(key);
+  const query = new URLSearchParams({ limit: text ? NAMES_PAGE : RESOURCES_PAGE, ...(after && { cursor: after }) });
+  const { resources, cursor } = await callGateway(`/resources/${path(kind)}?${query}`);
+  const common = resources.find(({ name }) => name === '*');
+  const matches = resources.filter(({ name }) => name.toLowerCase().includes(text.toLowerCase()));
+  const page = { matches, cursor, common, size: resources.length - Boolean(common) };
+  if (matches.length === 0 && after && cursor) pagesWithoutMatch.set(key, page);
+  return page;
 }
 
 /* Reads the resources whose names contain `text`, ignoring case. The cluster cannot search names, so this pages through
@@ -95,12 +108,11 @@ async function listResources(kind, text, isWanted) {
   const found = [];
   let [next, searched, common] = [null, 0, null];
   do {
-    const query = new URLSearchParams({ limit: text ? NAMES_PAGE : RESOURCES_PAGE, ...(next && { cursor: next }) });
-    const { resources, cursor } = await callGateway(`/resources/${path(kind)}?${query}`);
-    found.push(...resources.filter(({ name }) => name.toLowerCase().includes(text.toLowerCase())));
-    common ??= resources.find(({ name }) => name === '*');
-    searched += resources.filter(({ name }) => name !== '*').length;
-    next = cursor;
+    const page = await readResources(kind, text, next);
+    found.push(...page.matches);
+    common ??= page.common;
+    searched += page.size;
+    next = page.cursor;
   } while (next !== null && found.length < rowsMax && searched < namesMax && isWanted());
   const resources = text ? found.slice(0, rowsMax) : found;
   return { resources, searched, common, isFull: found.length >= rowsMax, isComplete: next === null && resources.length === found.length };
@@ -152,6 +164,7 @@ export async function drawResources() {
 }
 
 export function openResources() {
+  pagesWithoutMatch.clear();
   $('#resources input').value = chosen.name ?? '';
   return drawResources();
 }

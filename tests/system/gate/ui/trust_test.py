@@ -63,6 +63,14 @@ DELAY_CHANGES = """{
   };
 }"""
 
+COUNT_POLL_REQUESTS = """(async () => {
+  const real = fetch;
+  let requests = 0;
+  window.fetch = (path, options) => (requests += path.includes('limit=1000'), real(path, options));
+  await drawResources().finally(() => { window.fetch = real; });
+  return requests;
+})()"""
+
 
 class Shop(layout_test.LayoutTest):
     @classmethod
@@ -144,6 +152,16 @@ class Shop(layout_test.LayoutTest):
         self.assertIn("match=customer_id%3D1042", self.browser.run("$('#detail dl a').href"))
         self.find(MARKUP)
         self.lists(1042)
+        self.find("5001")
+        self.see("This is the order with the id 5001. No order has 5001 as its customer_id.", "#missed")
+
+    def test_finds_an_integer_with_19_digits(self):
+        self.company.ctl("machine", "put", "-", input=PAYOUT.replace("payout", "bonus").replace(
+            "{cents: {type: integer, money: EUR}}", "{buyer: {type: integer, indexed: true}}"))
+        self.ask("POST", "/orders", {"id": "b-1", "machine": "bonus", "attributes": {"buyer": 2**63 - 1}})
+        self.open("#bonus/PAID", "no orders in this state")
+        self.find(str(2**63 - 1))
+        self.lists("b-1")
 
     def test_a_search_shows_that_it_works_and_uses_a_new_index(self):
         token = self.company.ctl("access", "put", "desk", "--may", "read", "--machine", "slow").stdout.strip()
@@ -178,6 +196,7 @@ class Shop(layout_test.LayoutTest):
         self.assertEqual(self.texts("#resources .expander"), [])
         self.click("#resources .more", "Search more")
         self.see("TEAPOT-BLUE", "#resources")
+        self.assertLessEqual(self.browser.run(COUNT_POLL_REQUESTS), 4, "two pages, perhaps in two polls")
 
     def test_reports_holders_that_it_cannot_list(self):
         self.strand("kiosk", [])

@@ -12,7 +12,7 @@ export const searchable = (outline) => (outline?.attributes || []).filter(({ ind
  * type. */
 export function fitsType({ type, values }, text) {
   switch (type) {
-    case 'integer': return /^-?\d{1,18}$/.test(text);
+    case 'integer': return /^-?\d{1,19}$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text);
     case 'number': return text.trim() !== '' && Number.isFinite(Number(text));
     case 'boolean': return text === 'true' || text === 'false';
     case 'enum': return values.includes(text);

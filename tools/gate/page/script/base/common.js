@@ -23,3 +23,6 @@ export function groupBy(items, keyOf) {
   for (const item of items) groups.get(keyOf(item)).push(item);
   return [...groups].sort(([, a], [, b]) => b.length - a.length);
 }
+
+/* Customers, products and orders are often numbered alike, so an equal id of this kind can be a coincidence. */
+export const isNumericId = (id) => /^\d+$/.test(id);

@@ -2,7 +2,7 @@
 
 import { WHOLE_LIST, choose, watchAddress } from '../base/address.js';
 import { fitsType, searchable } from '../base/attributes.js';
-import { ID_BYTES_MAX } from '../base/common.js';
+import { ID_BYTES_MAX, isNumericId } from '../base/common.js';
 import { callGateway } from '../base/gateway.js';
 import { findMachines, findOutlines, mayHaveOrders } from '../base/machines.js';
 import { rights } from '../base/rights.js';
@@ -28,30 +28,34 @@ async function findMatches({ text, gaps }) {
       return false;
     }
   }));
-  return { matches: places.filter((_, place) => found[place]), liveOnly: [...new Set(places.filter(({ indexed }) => !indexed).map(({ name }) => name))] };
+  const namesOf = (list) => [...new Set(list.map(({ name }) => name))];
+  return { matches: places.filter((_, place) => found[place]), searched: namesOf(places), liveOnly: namesOf(places.filter(({ indexed }) => !indexed)) };
 }
 
 /* Returns the order with this id, or null. */
-async function findById({ text, gaps }) {
+async function findById(search) {
+  const { text, gaps } = search;
   if (new TextEncoder().encode(text).length > ID_BYTES_MAX) return null;
   try {
     return (await callGateway(`/lookup?${new URLSearchParams({ ids: text })}`)).orders[0];
   } catch (error) {
     if (error.status !== 403) throw error;
+    search.isForbidden = true;
     gaps.add(`You may not read an order with this id: ${error.message}`);
     return null;
   }
 }
 
-function describeNoResult(text, liveOnly) {
-  return [`No order has the id “${text}”, or this value in an indexed attribute.`,
-    liveOnly.length > 0 && ` Ended orders cannot be found by ${liveOnly.join(', ')}.`,
-    rights.machines?.length > 0 && ' Only the machines that you may read were searched.'];
+function describeNoResult({ text, isForbidden }, liveOnly) {
+  return [isForbidden ? `No order has “${text}” in an indexed attribute.` : `No order has the id “${text}”, or this value in an indexed attribute.`,
+    liveOnly.length > 0 && ` Ended orders cannot be found by ${liveOnly.join(', ')}.`];
 }
 
 /* Opens the only result. If the text can mean several things, such as an order and a customer, the user must choose. */
-function showResults({ text, gaps }, order, { matches, liveOnly }) {
-  if (order && matches.length === 0 && gaps.size === 0) {
+function showResults(search, order, { matches, searched, liveOnly }) {
+  const { text, gaps } = search;
+  const isOnlyOrder = order && matches.length === 0 && gaps.size === 0;
+  if (isOnlyOrder) {
     choose({ machine: order.machine, order: order.id, show: null });
     $('#order-title').focus();
   } else if (!order && matches.length === 1) {
@@ -61,8 +65,12 @@ function showResults({ text, gaps }, order, { matches, liveOnly }) {
       order && element('li', {}, linkToView({ machine: order.machine, order: order.id, show: null }, `The order with the id ${order.id}`), stateOf(order)),
       ...matches.map((match) => element('li', {}, linkToMatches(match)))));
   } else {
-    showNotice(...describeNoResult(text, liveOnly));
+    showNotice(...describeNoResult(search, liveOnly));
   }
+  // After an erasure, a customer's number finds only the order that happens to have the same one.
+  const mayBeCoincidence = isOnlyOrder && isNumericId(text) && searched.length > 0;
+  if (mayBeCoincidence) showNotice(element('b', {}, `This is the order with the id ${text}.`), ` No order has ${text} as its ${searched.join(' or ')}.`);
+  if (rights.machines?.length > 0 && (!isOnlyOrder || isNumericId(text))) showNotice('Only the machines that you may read were searched.');
   for (const gap of gaps) showNotice(gap);
 }
 
@@ -78,7 +86,7 @@ export async function describeSearch() {
 let latestSearch = null;
 
 export async function findOrders(text) {
-  const search = { text, gaps: new Set() }; // `gaps` has the reasons why results may be missing.
+  const search = { text, gaps: new Set(), isForbidden: false }; // `gaps` has the reasons why results may be missing.
   const isWanted = watchAddress();
   latestSearch = search;
   clearNotices();

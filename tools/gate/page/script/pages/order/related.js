@@ -1,10 +1,9 @@
 // Finds the orders that an order's attributes mention, and those that mention it.
 //
-// Definitions do not mark references, so this file compares values with ids. Customers, products and orders are often
-// numbered alike, so an equal id that has only digits is shown apart, as a possible coincidence.
+// Definitions do not mark references, so this file compares values with ids. Possible coincidences are shown apart.
 
 import { searchable } from '../../base/attributes.js';
-import { IDS_MAX, ID_BYTES_MAX } from '../../base/common.js';
+import { IDS_MAX, ID_BYTES_MAX, isNumericId } from '../../base/common.js';
 import { callGateway } from '../../base/gateway.js';
 import { findOutlines, mayHaveOrders } from '../../base/machines.js';
 import { $, element } from '../../components/dom.js';
@@ -12,8 +11,6 @@ import { linkTo, linkToMatches, stateBadge } from '../../components/links.js';
 
 const REFERRING_MAX = 24; // The maximum number of indexed attributes in which the page searches for the order's id.
 const REFERRING_ROWS = 5; // The maximum number of orders that are listed for each of them.
-
-const isNumeric = (id) => /^\d+$/.test(id);
 
 /* Returns all strings in a value. */
 const stringsIn = (value) => (typeof value === 'string' ? [value]
@@ -53,15 +50,15 @@ export async function findRelated(order) {
     return { orders: [], isPartial: true };
   };
   const [mentioned, referring] = await Promise.all([findMentioned(order).catch(orNone), findReferring(order).catch(orNone)]);
-  const certain = new Map(mentioned.orders.filter(({ id }) => !isNumeric(id)).map((one) => [one.id, one]));
+  const certain = new Map(mentioned.orders.filter(({ id }) => !isNumericId(id)).map((one) => [one.id, one]));
   const others = referring.orders.filter(({ id }) => !certain.has(id));
   const nameOf = ({ id }) => Object.keys(order.attributes).find((name) => stringsIn(order.attributes[name]).includes(id));
   return {
     id: order.id,
     mentioned: certain,
-    linked: [...(isNumeric(order.id) ? [] : others), ...certain.values()],
-    numbered: [...(isNumeric(order.id) ? others.map((one) => ({ ...one, name: `its ${one.name} is ${order.id}` })) : []),
-      ...mentioned.orders.filter(({ id }) => isNumeric(id)).map((one) => ({ ...one, name: `its id equals ${nameOf(one)}` }))],
+    linked: [...(isNumericId(order.id) ? [] : others), ...certain.values()],
+    numbered: [...(isNumericId(order.id) ? others.map((one) => ({ ...one, name: `its ${one.name} is ${order.id}` })) : []),
+      ...mentioned.orders.filter(({ id }) => isNumericId(id)).map((one) => ({ ...one, name: `its id equals ${nameOf(one)}` }))],
     longer: referring.longer ?? [],
     isPartial: mentioned.isPartial || referring.isPartial,
   };
@@ -75,7 +72,7 @@ function linkedItem(one) {
 /* Returns the content that lists the result of findRelated(), which is empty if there is nothing to report. */
 export function relatedElements({ id, linked, numbered, longer, isPartial }) {
   const more = longer.map((match) => element('li', {}, linkToMatches(match), element('span', { className: 'soft' }, 'has more')));
-  const [sure, unsure] = isNumeric(id) ? [linked.map(linkedItem), [...numbered.map(linkedItem), ...more]] : [[...linked.map(linkedItem), ...more], numbered.map(linkedItem)];
+  const [sure, unsure] = isNumericId(id) ? [linked.map(linkedItem), [...numbered.map(linkedItem), ...more]] : [[...linked.map(linkedItem), ...more], numbered.map(linkedItem)];
   return [
     sure.length > 0 && element('ul', { id: 'referring', className: 'lines whole' }, ...sure),
     unsure.length > 0 && element('details', { id: 'numbered', open: Boolean($('#numbered')?.open) },

@@ -155,6 +155,13 @@ class Shop(layout_test.LayoutTest):
         self.find("5001")
         self.see("This is the order with the id 5001. No order has 5001 as its customer_id.", "#missed")
 
+    def test_dates_give_way_to_long_values(self):
+        self.sell("a" * 36, "b" * 36)
+        self.sell(8001, "80")
+        for customer, has_dates in ("b" * 36, False), ("80", True):
+            self.open(f"#sale?match=customer_id={customer}", "1 loaded")
+            self.assertEqual(self.browser.run("$('#rows .since').clientWidth > 0"), has_dates)
+
     def test_finds_an_integer_with_19_digits(self):
         self.company.ctl("machine", "put", "-", input=PAYOUT.replace("payout", "bonus").replace(
             "{cents: {type: integer, money: EUR}}", "{buyer: {type: integer, indexed: true}}"))

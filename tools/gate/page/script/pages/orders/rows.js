@@ -75,6 +75,7 @@ function sizeColumns({ amount, indexed }) {
   size('status', statesOf(chosen.machine));
   size('since', listing.loaded.slice(0, 1).map((one) => formatTime(one.entered_at)));
   size('amount', [amount ?? '']);
+  $('#listing').style.setProperty('--values', indexed.length);
   size('value', indexed.flatMap((name) => [name, ...listing.loaded.map((one) => describeOwn(one, name))]));
 }
 

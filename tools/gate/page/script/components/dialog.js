@@ -28,14 +28,14 @@ export function leaveDialog() {
 }
 
 /* Ensures that one gesture cannot both open and confirm something. This ignores the second half of a double click on
- * the last row of any dialog and on buttons of the class `once`, and the repeats of a held Enter key in a dialog. */
+ * the last row of any dialog and on buttons of the class `once`, and the repeats of a held Enter key. */
 export function ignoreRepeatedInput() {
   const ignore = (event) => {
     event.preventDefault();
     event.stopPropagation();
   };
   addEventListener('click', (event) => event.detail > 1 && event.target.closest('dialog .buttons button, .once') && ignore(event), true);
-  $('#ask').addEventListener('keydown', (event) => event.key === 'Enter' && event.repeat && !event.target.matches('textarea') && ignore(event), true);
+  addEventListener('keydown', (event) => event.key === 'Enter' && event.repeat && !event.target.matches('textarea') && ignore(event), true);
 }
 
 export const problemElement = () => element('p', { className: 'say bad whole', role: 'alert', hidden: true });

@@ -29,7 +29,7 @@ async function findMatches({ text, gaps }) {
     }
   }));
   const namesOf = (list) => [...new Set(list.map(({ name }) => name))];
-  return { matches: places.filter((_, place) => found[place]), searched: namesOf(places), liveOnly: namesOf(places.filter(({ indexed }) => !indexed)) };
+  return { matches: places.filter((_, place) => found[place]), searched: namesOf(places.filter(({ indexed }) => indexed)), liveOnly: namesOf(places.filter(({ indexed }) => !indexed)) };
 }
 
 /* Returns the order with this id, or null. */
@@ -46,10 +46,10 @@ async function findById(search) {
   }
 }
 
-function describeNoResult({ text, isForbidden }, liveOnly) {
-  return [isForbidden ? `No order has “${text}” in an indexed attribute.` : `No order has the id “${text}”, or this value in an indexed attribute.`,
-    liveOnly.length > 0 && ` Ended orders cannot be found by ${liveOnly.join(', ')}.`];
-}
+const describeLiveOnly = (names) => names.length > 0 && ` Ended orders cannot be found by ${names.join(', ')}.`;
+
+const describeNoResult = ({ text, isForbidden }) =>
+  (isForbidden ? `No order has “${text}” in an indexed attribute.` : `No order has the id “${text}”, or this value in an indexed attribute.`);
 
 /* Opens the only result. If the text can mean several things, such as an order and a customer, the user must choose. */
 function showResults(search, order, { matches, searched, liveOnly }) {
@@ -65,11 +65,13 @@ function showResults(search, order, { matches, searched, liveOnly }) {
       order && element('li', {}, linkToView({ machine: order.machine, order: order.id, show: null }, `The order with the id ${order.id}`), stateOf(order)),
       ...matches.map((match) => element('li', {}, linkToMatches(match)))));
   } else {
-    showNotice(...describeNoResult(search, liveOnly));
+    showNotice(describeNoResult(search), describeLiveOnly(liveOnly));
   }
   // After an erasure, a customer's number finds only the order that happens to have the same one.
-  const mayBeCoincidence = isOnlyOrder && isNumericId(text) && searched.length > 0;
-  if (mayBeCoincidence) showNotice(element('b', {}, `This is the order with the id ${text}.`), ` No order has ${text} as its ${searched.join(' or ')}.`);
+  if (isOnlyOrder && isNumericId(text) && searched.length + liveOnly.length > 0) {
+    showNotice(element('b', {}, `This is the order with the id ${text}.`),
+      searched.length > 0 && ` No order has ${text} as its ${searched.join(' or ')}.`, describeLiveOnly(liveOnly));
+  }
   if (rights.machines?.length > 0 && (!isOnlyOrder || isNumericId(text))) showNotice('Only the machines that you may read were searched.');
   for (const gap of gaps) showNotice(gap);
 }

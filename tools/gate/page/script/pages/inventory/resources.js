@@ -18,9 +18,10 @@ const HOLDERS_SEARCHED = 1000; // The page searches this many orders of each mac
 const RESOURCES_PAGE = 100;    // Each step of the list shows this many more resources,
 const NAMES_SEARCHED = 10000;  // and searches at most this many more names.
 const NAMES_PAGE = 1000;       // Resources per request of a search.
+const RESCAN_MS = 60000;       // Until then, polls and further steps skip the pages that had no match.
 let resourcePages = 1;   // The number of steps that the user has asked for.
 let resourcesKey = null; // The kind and the searched text of the rows in the table.
-const pagesWithoutMatch = new Map(); // Polls and further steps of a search do not read these pages again.
+const pagesWithoutMatch = new Map();
 
 /* Returns a Map from each kind of resource to the machines that use it. For each machine, `attributes` lists the
  * attributes that name such resources, and `held_in` lists the states in which an order holds them. */
@@ -91,12 +92,12 @@ async function resourceRows(kind, one) {
 
 async function readResources(kind, text, after) {
   const key = path(kind, text, after ?? '');
-  if (pagesWithoutMatch.has(key)) return pagesWithoutMatch.get(key);
+  if (performance.now() < pagesWithoutMatch.get(key)?.until) return pagesWithoutMatch.get(key);
   const query = new URLSearchParams({ limit: text ? NAMES_PAGE : RESOURCES_PAGE, ...(after && { cursor: after }) });
   const { resources, cursor } = await callGateway(`/resources/${path(kind)}?${query}`);
   const common = resources.find(({ name }) => name === '*');
   const matches = resources.filter(({ name }) => name.toLowerCase().includes(text.toLowerCase()));
-  const page = { matches, cursor, common, size: resources.length - Boolean(common) };
+  const page = { matches, cursor, common, size: resources.length - Boolean(common), until: performance.now() + RESCAN_MS };
   if (matches.length === 0 && after && cursor) pagesWithoutMatch.set(key, page);
   return page;
 }

@@ -92,12 +92,12 @@ async function resourceRows(kind, one) {
 
 async function readResources(kind, text, after) {
   const key = path(kind, text, after ?? '');
-  if (performance.now() < pagesWithoutMatch.get(key)?.until) return pagesWithoutMatch.get(key);
+  if (Date.now() < pagesWithoutMatch.get(key)?.until) return pagesWithoutMatch.get(key);
   const query = new URLSearchParams({ limit: text ? NAMES_PAGE : RESOURCES_PAGE, ...(after && { cursor: after }) });
   const { resources, cursor } = await callGateway(`/resources/${path(kind)}?${query}`);
   const common = resources.find(({ name }) => name === '*');
   const matches = resources.filter(({ name }) => name.toLowerCase().includes(text.toLowerCase()));
-  const page = { matches, cursor, common, size: resources.length - Boolean(common), until: performance.now() + RESCAN_MS };
+  const page = { matches, cursor, common, size: resources.length - Boolean(common), until: Date.now() + RESCAN_MS };
   if (matches.length === 0 && after && cursor) pagesWithoutMatch.set(key, page);
   return page;
 }

@@ -175,54 +175,6 @@ grow_filter_buckets(struct skips *skips)
     }
 }
 
-static void
-free_filter(struct skips *skips, struct filter *filter)
-{
-    QO_PRE(filter->state == FILTER_UNUSED);
-    for (enum blocker_kind kind = 0; kind < BLOCKER_KINDS; kind++) {
-        LIST_EACH (struct blocker, blocker, &filter->blockers[kind], link) {
-            free_blocker(skips, blocker);
-        }
-    }
-    buf_free(&filter->changed);
-    polling_flush(filter, &skips->quota);
-    ranges_clear(&filter->unexamined, &skips->quota);
-    list_remove(bucket_of_filter(skips, &filter->key), &filter->bucket_link);
-    list_remove(&skips->filters, &filter->link);
-    list_remove(&skips->agenda.filters[FILTER_UNUSED], &filter->state_link);
-    routes_remove(skips, filter);
-    skips->quota.used -= sizeof *filter + filter->route.match.size;
-    mem_free(filter);
-}
-
-static bool
-is_idle_with(const struct filter *filter, uint64_t hash)
-{
-    return filter->state == FILTER_UNUSED && filter->route.cohort != NULL &&
-           filter->route.hash == hash;
-}
-
-/* Each order visits all filters with its value. If every take brings its own tote or driver,
- * thousands of finished ones would share a value. */
-static void
-drop_idle_routes(struct skips *skips, uint64_t hash)
-{
-    uint32_t idle = 0;
-    LIST_EACH (struct filter, filter, &skips_filter_bucket(skips, hash)->by_value,
-               route.bucket_link) {
-        idle += is_idle_with(filter, hash);
-    }
-    LIST_EACH (struct filter, filter, &skips->agenda.filters[FILTER_UNUSED], state_link) {
-        if (idle <= IDLE_ROUTES_MAX) {
-            break;
-        }
-        if (is_idle_with(filter, hash)) {
-            free_filter(skips, filter);
-            idle--;
-        }
-    }
-}
-
 struct filter *
 skips_use(struct skips *skips, const struct take_query *query)
 {
@@ -242,12 +194,31 @@ skips_use(struct skips *skips, const struct take_query *query)
         filter->route.match = bytes_make(memcpy(filter + 1, match.data, match.size), match.size);
     }
     routes_add(skips, filter);
-    drop_idle_routes(skips, filter->route.hash);
     list_append(bucket_of_filter(skips, &filter->key), &filter->bucket_link);
     list_append(&skips->filters, &filter->link);
     list_append(&skips->agenda.filters[FILTER_UNUSED], &filter->state_link);
     skips->quota.used += sizeof *filter + match.size;
     return filter;
+}
+
+static void
+free_filter(struct skips *skips, struct filter *filter)
+{
+    QO_PRE(filter->state == FILTER_UNUSED);
+    for (enum blocker_kind kind = 0; kind < BLOCKER_KINDS; kind++) {
+        LIST_EACH (struct blocker, blocker, &filter->blockers[kind], link) {
+            free_blocker(skips, blocker);
+        }
+    }
+    buf_free(&filter->changed);
+    polling_flush(filter, &skips->quota);
+    ranges_clear(&filter->unexamined, &skips->quota);
+    list_remove(bucket_of_filter(skips, &filter->key), &filter->bucket_link);
+    list_remove(&skips->filters, &filter->link);
+    list_remove(&skips->agenda.filters[FILTER_UNUSED], &filter->state_link);
+    routes_remove(skips, filter);
+    skips->quota.used -= sizeof *filter + filter->route.match.size;
+    mem_free(filter);
 }
 
 /* A blocker does not notice that its orders leave the queue, for example by a cancellation. */

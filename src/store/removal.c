@@ -209,6 +209,27 @@ note_cleaned(struct store *store, uint64_t from, uint64_t end, const uint64_t *d
 
 enum progress { PROGRESS_DONE, PROGRESS_MADE, PROGRESS_FAILED };
 
+/* Compacts one file at a time. Otherwise RocksDB would join two small files with erasures, and all
+ * files between them, into one compaction, which might not fit on the disk. */
+static bool
+compact_events(struct store *store, struct key from, const struct key *end,
+               removal_has_room *has_room, void *context)
+{
+    for (bool is_last = false; !is_last;) {
+        const struct key next = rocks_step_end(store->rocks, FAMILY_EVENTS, &from);
+        is_last = next.size == 0 || bytes_compare(bytes_make(next.bytes, next.size),
+                                                  bytes_make(end->bytes, end->size)) >= 0;
+        /* RocksDB includes the end of a range, and would also rewrite the next step's file. */
+        const struct key last = is_last ? *end : key_before(&next);
+        if (!has_room(context, &from, end) ||
+            !rocks_compact(store->rocks, FAMILY_EVENTS, &from, &last)) {
+            return false;
+        }
+        from = next;
+    }
+    return true;
+}
+
 /* Each machine has a range of seqs whose events are droppable but not compacted yet. This function
  * picks the longest range, and compacts up to CLEAN_EVENTS seqs at its start. It skips a range with
  * fewer than CLEAN_EVENTS seqs, unless `all` is set. */
@@ -236,8 +257,7 @@ clean_some(struct store *store, bool all, removal_has_room *has_room, void *cont
         struct key first = key_event(from > RUN_EVENTS_MAX ? from - RUN_EVENTS_MAX : 0);
         struct key behind = key_event(end);
         progress = PROGRESS_FAILED;
-        if (has_room(context, &first, &behind) &&
-            rocks_compact(store->rocks, FAMILY_EVENTS, &first, &behind)) {
+        if (compact_events(store, first, &behind, has_room, context)) {
             note_cleaned(store, from, end, droppable);
             progress = PROGRESS_MADE;
         }

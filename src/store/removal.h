@@ -63,9 +63,10 @@ void removal_put_time(struct store *store, int64_t at);
 /* Reports whether the filter may drop all events that are removed by `keep`. Returns false if the
  * removal is not durable yet, or if an older view is still open. */
 bool removal_may_drop(struct store *store, const struct store_keep *keep);
-/* Reports whether the events from `first` up to `end`, exclusive, may be compacted now. */
+/* Reports whether the next file of the events from `first` up to `end`, exclusive, may be compacted
+ * now. */
 typedef bool removal_has_room(void *context, const struct key *first, const struct key *end);
-/* Deletes the droppable events from the files, and calls `has_room` before each range. If
+/* Deletes the droppable events from the files, and calls `has_room` before each file. If
  * store_clean_events() is running, waits until it has finished. Returns false if a compaction has
  * failed, or has no room. */
 bool removal_clean(struct store *store, removal_has_room *has_room, void *context);

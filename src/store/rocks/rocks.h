@@ -139,6 +139,9 @@ void rocks_checkpoint(struct rocks *rocks, const char *directory);
  * meanwhile. */
 bool rocks_compact(struct rocks *rocks, enum family family, const struct key *from,
                    const struct key *end);
+/* Returns the key up to which a compaction from `from` rewrites only one file of the deepest level,
+ * or an empty key if that is the last file. */
+struct key rocks_step_end(struct rocks *rocks, enum family family, const struct key *from);
 
 /* Calls `each` with the name and value of each statistic. The statistics are sizes in bytes (of
  * files, memtables, the cache and pending compactions), estimated numbers of rows, and the number

@@ -98,3 +98,13 @@ tables_step(const struct tables *tables, struct bytes from, struct bytes end, ui
     }
     return step;
 }
+
+struct key
+rocks_step_end(struct rocks *rocks, enum family family, const struct key *from)
+{
+    struct tables tables = tables_open(rocks, family);
+    const struct tables_step step =
+        tables_step(&tables, bytes_make(from->bytes, from->size), BYTES_NONE, 0);
+    tables_close(&tables);
+    return step.next;
+}

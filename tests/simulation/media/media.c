@@ -554,6 +554,13 @@ rocks_compact(struct rocks *rocks, enum family family, const struct key *from,
     return true;
 }
 
+struct key
+rocks_step_end(struct rocks *rocks, enum family family, const struct key *from)
+{
+    (void)rocks, (void)family, (void)from;
+    return (struct key){.size = 0};
+}
+
 void
 rocks_write(struct rocks *rocks, struct batch *batch)
 {

@@ -35,6 +35,7 @@
 #define rocks_sizes media_rocks_sizes
 #define rocks_snapshot media_rocks_snapshot
 #define rocks_snapshot_end media_rocks_snapshot_end
+#define rocks_step_end media_rocks_step_end
 #define rocks_walk media_rocks_walk
 #define rocks_walk_end media_rocks_walk_end
 #define rocks_write media_rocks_write

@@ -251,6 +251,24 @@ rewrites_many_files_of_events_with_room_for_three(void **state)
     finish(phone);
 }
 
+/* In one compaction, two erasures would join all files between them. */
+static void
+drops_removed_events_one_file_at_a_time(void **state)
+{
+    (void)state;
+    open_store(MEMTABLE_BYTES);
+    assert_true(world_define(&world, "{machine: job, version: 1, keep: 10s, initial: A, "
+                                     "events: {}, states: {A: {final: true}}}")
+                    ->changed);
+    edit_draft(1000);
+    assert_applied(world_create(&world, "j", "job", "", NULL));
+    compact_store();
+    remove_all_events(&world);
+    drop_removed_events(&world);
+    assert_true(disk.steps[FAMILY_EVENTS] > 4);
+    world_close(&world);
+}
+
 static void
 waits_for_room_for_events_that_outweigh_the_orders(void **state)
 {
@@ -305,6 +323,7 @@ main(void)
         cmocka_unit_test(pauses_on_a_full_disk_and_resumes),
         cmocka_unit_test(pauses_only_if_the_files_of_a_backup_would_not_fit),
         cmocka_unit_test(rewrites_many_files_of_events_with_room_for_three),
+        cmocka_unit_test(drops_removed_events_one_file_at_a_time),
         cmocka_unit_test(waits_for_room_for_events_that_outweigh_the_orders),
         cmocka_unit_test(skips_events_without_erased_data),
     };

@@ -46,39 +46,33 @@ wake_timed(struct agenda *agenda, const struct slice *slice)
     }
 }
 
-struct ranked_filter {
-    uint64_t arrival; /* Of its oldest take. */
-    struct filter *filter;
-};
-
 static int
 compare_arrivals(const void *a, const void *b)
 {
-    const struct ranked_filter *left = a, *right = b;
-    return (left->arrival > right->arrival) - (left->arrival < right->arrival);
+    uint64_t left = filter_first_seeker(*(struct filter *const *)a)->arrival,
+             right = filter_first_seeker(*(struct filter *const *)b)->arrival;
+    return (left > right) - (left < right);
 }
 
 void
 agenda_begin_slice(struct agenda *agenda, const struct slice *slice)
 {
-    static const enum filter_state visited[] = {FILTER_WOKEN, FILTER_STANDING, FILTER_ACTIVE};
     struct buf list = {0};
     if (has_come(agenda->due, slice)) {
         wake_timed(agenda, slice);
     }
-    for (size_t i = 0; i < sizeof visited / sizeof visited[0]; i++) {
-        LIST_EACH (struct filter, filter, &agenda->filters[visited[i]], state_link) {
-            const struct ranked_filter one = {filter_first_seeker(filter)->arrival, filter};
-            buf_append(&list, &one, sizeof one);
+    for (enum filter_state state = FILTER_WOKEN; state <= FILTER_ACTIVE; state++) {
+        LIST_EACH (struct filter, filter, &agenda->filters[state], state_link) {
+            buf_append(&list, &filter, sizeof(struct filter *));
         }
     }
-    struct ranked_filter *ranked = (void *)list.data;
-    size_t count = list.size / sizeof *ranked;
+    struct filter **sorted = (void *)list.data;
+    size_t count = list.size / sizeof(struct filter *);
     if (count > 1) {
-        qsort(ranked, count, sizeof *ranked, compare_arrivals);
+        qsort(sorted, count, sizeof(struct filter *), compare_arrivals);
     }
     for (size_t i = 0; i < count; i++) {
-        agenda_move(agenda, ranked[i].filter, FILTER_ACTIVE);
+        agenda_move(agenda, sorted[i], FILTER_ACTIVE);
     }
     buf_free(&list);
 }

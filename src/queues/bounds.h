@@ -15,7 +15,7 @@ enum {
     RANGES_MAX = 1024,     /* In one set. */
     POLL_EXACT_ROWS = 256, /* Up to this many polled orders are examined for every take. */
     IDLE_FILTERS_MAX = 4096,
-    IDLE_ROUTES_MAX = 128, /* Idle filters with one value in the table of routes.h. */
+    CROWDED_ROUTES = 64, /* From this many filters with one value, idle ones lose their routes. */
 };
 #else
 enum {
@@ -25,7 +25,7 @@ enum {
     RANGES_MAX = 4,
     POLL_EXACT_ROWS = 2,
     IDLE_FILTERS_MAX = 2,
-    IDLE_ROUTES_MAX = 1,
+    CROWDED_ROUTES = 2,
 };
 #endif
 

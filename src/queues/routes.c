@@ -33,6 +33,26 @@ add_name(struct routes *routes, struct bytes name)
     buf_put_bytes8(&routes->names, name);
 }
 
+static void
+add_unrouted(struct skips *skips, struct filter *filter, uint64_t position)
+{
+    filter->route.cohort = NULL;
+    ranges_add(&filter->unexamined, (struct range){position + 1, POSITION_END}, &skips->quota);
+    list_append(&skips->routes.unrouted, &filter->route.link);
+}
+
+static void
+unroute_idle(struct skips *skips, const struct list *bucket)
+{
+    LIST_EACH (struct filter, filter, bucket, route.bucket_link) {
+        uint64_t position = filter->route.cohort->position;
+        if (filter->state == FILTER_UNUSED && bucket->count >= CROWDED_ROUTES) {
+            routes_remove(skips, filter);
+            add_unrouted(skips, filter, position);
+        }
+    }
+}
+
 /* Chooses the value with the shortest bucket, such as the kitchen rather than its country. */
 static void
 add_to_table(struct skips *skips, struct route *route)
@@ -51,27 +71,47 @@ add_to_table(struct skips *skips, struct route *route)
         }
     }
     buf_free(&memory);
+    unroute_idle(skips, bucket_of_value(skips, route->hash));
     add_name(&skips->routes, name);
     list_append(bucket_of_value(skips, route->hash), &route->bucket_link);
+}
+
+/* `position` is 0, or the end of the queue. */
+static void
+add_routed(struct skips *skips, struct filter *filter, uint64_t position)
+{
+    struct route *route = &filter->route;
+    struct list *cohorts = &skips->routes.cohorts;
+    add_to_table(skips, route);
+    route->cohort = LIST_ITEM(position > 0 ? cohorts->first : cohorts->last, struct cohort, link);
+    if (route->cohort == NULL || route->cohort->position != position) {
+        route->cohort = mem_zalloc(sizeof *route->cohort);
+        route->cohort->position = position;
+        skips->quota.used += sizeof *route->cohort;
+        list_insert(cohorts, &route->cohort->link, position > 0 ? cohorts->first : NULL);
+    }
+    route->cohort->seekers_count += filter->seekers.count;
+    list_append(&route->cohort->filters, &route->link);
 }
 
 void
 routes_add(struct skips *skips, struct filter *filter)
 {
-    struct route *route = &filter->route;
-    if (attributes_count(route->match) == 0) {
-        ranges_add(&filter->unexamined, (struct range){1, POSITION_END}, &skips->quota);
-        list_append(&skips->routes.unrouted, &route->link);
-        return;
+    if (attributes_count(filter->route.match) > 0) {
+        add_routed(skips, filter, 0);
+    } else {
+        add_unrouted(skips, filter, 0);
     }
-    route->cohort = LIST_ITEM(skips->routes.cohorts.last, struct cohort, link);
-    if (route->cohort == NULL || route->cohort->position > 0) {
-        route->cohort = mem_zalloc(sizeof *route->cohort);
-        skips->quota.used += sizeof *route->cohort;
-        list_append(&skips->routes.cohorts, &route->cohort->link);
+}
+
+void
+routes_restore(struct skips *skips, struct filter *filter, uint64_t seq)
+{
+    if (filter->route.cohort == NULL && attributes_count(filter->route.match) > 0) {
+        routes_remove(skips, filter);
+        ranges_clear(&filter->unexamined, &skips->quota);
+        add_routed(skips, filter, seq);
     }
-    list_append(&route->cohort->filters, &route->link);
-    add_to_table(skips, route);
 }
 
 static void

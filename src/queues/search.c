@@ -124,19 +124,18 @@ struct walker {
 static uint64_t
 first_position(struct scan *scan, struct walker *walkers, uint32_t count)
 {
-    const struct walker *first = &walkers[0];
-    for (uint32_t i = 1; i < count; i++) {
-        first = walkers[i].position < first->position ? &walkers[i] : first;
+    for (;;) {
+        const struct walker *first = &walkers[0];
+        for (uint32_t i = 1; i < count; i++) {
+            first = walkers[i].position < first->position ? &walkers[i] : first;
+        }
+        if (first->position == next_position(scan, first->filter)) {
+            return first->position;
+        }
+        for (uint32_t i = 0; i < count; i++) {
+            walkers[i].position = next_position(scan, walkers[i].filter);
+        }
     }
-    if (first->position == next_position(scan, first->filter)) {
-        return first->position;
-    }
-    uint64_t position = POSITION_END;
-    for (uint32_t i = 0; i < count; i++) {
-        walkers[i].position = next_position(scan, walkers[i].filter);
-        position = walkers[i].position < position ? walkers[i].position : position;
-    }
-    return position;
 }
 
 /* Walks the queue until these filters have finished, or have done `work_max` after `free_rows`. */
@@ -435,6 +434,9 @@ static void
 end_filter(struct scan *scan, struct filter *filter)
 {
     bool has_reached_end = is_at_end(scan, filter);
+    if (has_reached_end && filter->seekers.count > 0) {
+        routes_restore(&scan->search->skips, filter, scan->search->seq);
+    }
     update_deferral(scan, filter);
     bool is_finished = is_at_end(scan, filter);
     bool has_work = next_position(scan, filter) != POSITION_END && !is_saturated(scan);

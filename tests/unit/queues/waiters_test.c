@@ -482,28 +482,44 @@ many_kinds_of_takes_are_served_in_turn(void **state)
     market_close(m);
 }
 
-/* Each take has the same `match`, but its own filter, as if it brought its own oven. */
+/* Each driver has the same `match`, but its own filter. */
+static struct seeker *
+start_driver(struct market *m, uint32_t number)
+{
+    m->seekers[0].query.retry_ms[0] = number;
+    m->seekers[0].query.retries_count = 1;
+    return start_take(m, 0, "cook", list_of(&m->arena, "kitchen=k"));
+}
+
 static void
-finished_takes_do_not_pile_up(void **state)
+idle_drivers_cost_nothing_and_keep_their_skips(void **state)
 {
     (void)state;
+    enum { DRIVERS = 4 * CROWDED_ROUTES };
+    enum { JOB_WORK = 8 * WORK_OF_READ + 2 * CROWDED_ROUTES * WORK_OF_MATCH };
     struct market *m = market_open();
-    size_t early_bytes = 0;
-    const struct seeker *waiting = start_take(m, 1, "cook", list_of(&m->arena, "size=1"));
-    for (uint32_t i = 0; i < KITCHENS; i++) {
-        m->seekers[0].query.retry_ms[0] = i;
-        m->seekers[0].query.retries_count = 1;
-        (void)start_take(m, 0, "cook", list_of(&m->arena, "kitchen=k"));
-        create(m, numbered(m, "job", i), "kitchen=k");
-        (void)finish_search(m);
-        early_bytes = i == IDLE_ROUTES_MAX ? m->slice.bytes : early_bytes;
-        cook(m, &m->seekers[0], numbered(m, "job", i));
+    for (uint32_t i = 0; i < SLICE_ROWS / 2; i++) {
+        create(m, numbered(m, "b", i), "kitchen=closed");
     }
-    assert_in_range(m->work, 1, 5 * WORK_OF_READ + 2 * IDLE_ROUTES_MAX * WORK_OF_MATCH);
-    assert_in_range(m->slice.bytes, 1, early_bytes * 5 / 4);
-    create(m, "last", "size=1");
+    for (uint32_t i = 0; i < 2 * DRIVERS; i++) {
+        const struct seeker *driver = start_driver(m, i % DRIVERS);
+        uint64_t scan = finish_search(m);
+        assert_true(i < DRIVERS || scan < JOB_WORK);
+        create(m, numbered(m, "job", i), "kitchen=k");
+        assert_in_range(finish_search(m), 1, JOB_WORK);
+        cook(m, driver, numbered(m, "job", i));
+    }
+    /* The first driver has lost its route, misses no edit, and sleeps again once it waits. */
+    assert_applied(world_send(&m->world, "b7", "edit", "kitchen=k", NULL));
+    (void)start_driver(m, 0);
     (void)finish_search(m);
-    cook(m, waiting, "last");
+    cook(m, &m->seekers[0], "b7");
+    (void)start_driver(m, 0);
+    (void)finish_search(m);
+    assert_int_equal(finish_search(m), 0);
+    assert_applied(world_send(&m->world, "b3", "edit", "kitchen=k", NULL));
+    (void)finish_search(m);
+    cook(m, &m->seekers[0], "b3");
     market_close(m);
 }
 
@@ -726,7 +742,7 @@ main(void)
         cmocka_unit_test(a_busy_blocker_does_not_stall_a_new_search),
         cmocka_unit_test(a_busy_blocker_starves_no_other_kitchen),
         cmocka_unit_test(many_kinds_of_takes_are_served_in_turn),
-        cmocka_unit_test(finished_takes_do_not_pile_up),
+        cmocka_unit_test(idle_drivers_cost_nothing_and_keep_their_skips),
         cmocka_unit_test(a_busy_blocker_starves_no_long_scan),
         cmocka_unit_test(a_kitchen_gets_past_its_own_returning_orders),
         cmocka_unit_test(a_take_is_filled_from_behind_a_backlog),

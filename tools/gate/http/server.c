@@ -264,6 +264,7 @@ begin_route(struct exchange *exchange)
     if (!connections_set_state(connection_of(exchange->connection), CONNECTION_SERVING)) {
         return MHD_NO; /* The client would not learn the outcome. */
     }
+    listener_resume();
     if (exchange->received > body_bytes_max(exchange)) {
         return reject_length(exchange);
     }

@@ -25,7 +25,7 @@ struct listener {
 };
 
 /* The spare files, and as many for those that the gateway has opened before its first client. */
-#define OTHER_FILES (2 * GATE_FILES_SPARE)
+enum { OTHER_FILES = 2 * GATE_FILES_SPARE };
 
 /* The listener of this loop, while clients wait in the backlog for the hard limit. */
 static _Thread_local const struct listener *paused;

@@ -32,7 +32,7 @@ void listener_stop(struct listener *listener);
 bool listener_admits(const struct gate *gate, int fd);
 /* Like connections_shed(), and logs the limit. Thread: the loop of the connection. */
 bool listener_sheds(const struct gate *gate, struct connection *connection);
-/* Tries to accept clients again after a connection has closed. Thread: that of the connection. */
+/* Tries to accept clients again, because a connection no longer counts. Thread: its loop. */
 void listener_resume(void);
 
 /* Return the number of open files from which on connections are rejected, and the number that the

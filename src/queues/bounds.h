@@ -15,7 +15,6 @@ enum {
     RANGES_MAX = 1024,     /* In one set. */
     POLL_EXACT_ROWS = 256, /* Up to this many polled orders are examined for every take. */
     IDLE_FILTERS_MAX = 4096,
-    CROWDED_ROUTES = 64, /* From this many filters with one value, idle ones lose their routes. */
 };
 #else
 enum {
@@ -25,7 +24,6 @@ enum {
     RANGES_MAX = 4,
     POLL_EXACT_ROWS = 2,
     IDLE_FILTERS_MAX = 2,
-    CROWDED_ROUTES = 2,
 };
 #endif
 
@@ -33,6 +31,7 @@ enum {
     /* Work is measured like the cost of commands (src/apply/cost.h). */
     WORK_OF_READ = 4096,
     WORK_OF_MATCH = 64,
+    WORK_OF_VISIT = 8, /* Of a filter in a list. */
     SLICE_WORK = SLICE_ROWS * WORK_OF_READ,
     /* A long scan reads uncached orders, and a write may wait for the core that it occupies. */
     LONG_SCAN_WORK = SLICE_WORK / 4,

@@ -8,7 +8,7 @@
 /* Reading an order takes about as long as reading this many events. */
 enum { EVENTS_PER_ORDER = 8 };
 
-/* The edited orders, for the filters that are not routed. */
+/* The edited orders, for the filters without `match`. */
 struct edits {
     struct ranges positions;
     struct quota quota;

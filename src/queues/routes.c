@@ -33,26 +33,6 @@ add_name(struct routes *routes, struct bytes name)
     buf_put_bytes8(&routes->names, name);
 }
 
-static void
-add_unrouted(struct skips *skips, struct filter *filter, uint64_t position)
-{
-    filter->route.cohort = NULL;
-    ranges_add(&filter->unexamined, (struct range){position + 1, POSITION_END}, &skips->quota);
-    list_append(&skips->routes.unrouted, &filter->route.link);
-}
-
-static void
-unroute_idle(struct skips *skips, const struct list *bucket)
-{
-    LIST_EACH (struct filter, filter, bucket, route.bucket_link) {
-        uint64_t position = filter->route.cohort->position;
-        if (filter->state == FILTER_UNUSED && bucket->count >= CROWDED_ROUTES) {
-            routes_remove(skips, filter);
-            add_unrouted(skips, filter, position);
-        }
-    }
-}
-
 /* Chooses the value with the shortest bucket, such as the kitchen rather than its country. */
 static void
 add_to_table(struct skips *skips, struct route *route)
@@ -71,47 +51,27 @@ add_to_table(struct skips *skips, struct route *route)
         }
     }
     buf_free(&memory);
-    unroute_idle(skips, bucket_of_value(skips, route->hash));
     add_name(&skips->routes, name);
     list_append(bucket_of_value(skips, route->hash), &route->bucket_link);
-}
-
-/* `position` is 0, or the end of the queue. */
-static void
-add_routed(struct skips *skips, struct filter *filter, uint64_t position)
-{
-    struct route *route = &filter->route;
-    struct list *cohorts = &skips->routes.cohorts;
-    add_to_table(skips, route);
-    route->cohort = LIST_ITEM(position > 0 ? cohorts->first : cohorts->last, struct cohort, link);
-    if (route->cohort == NULL || route->cohort->position != position) {
-        route->cohort = mem_zalloc(sizeof *route->cohort);
-        route->cohort->position = position;
-        skips->quota.used += sizeof *route->cohort;
-        list_insert(cohorts, &route->cohort->link, position > 0 ? cohorts->first : NULL);
-    }
-    route->cohort->seekers_count += filter->seekers.count;
-    list_append(&route->cohort->filters, &route->link);
 }
 
 void
 routes_add(struct skips *skips, struct filter *filter)
 {
-    if (attributes_count(filter->route.match) > 0) {
-        add_routed(skips, filter, 0);
-    } else {
-        add_unrouted(skips, filter, 0);
+    struct route *route = &filter->route;
+    if (attributes_count(route->match) == 0) {
+        ranges_add(&filter->unexamined, (struct range){1, POSITION_END}, &skips->quota);
+        list_append(&skips->routes.unrouted, &route->link);
+        return;
     }
-}
-
-void
-routes_restore(struct skips *skips, struct filter *filter, uint64_t seq)
-{
-    if (filter->route.cohort == NULL && attributes_count(filter->route.match) > 0) {
-        routes_remove(skips, filter);
-        ranges_clear(&filter->unexamined, &skips->quota);
-        add_routed(skips, filter, seq);
+    route->cohort = LIST_ITEM(skips->routes.cohorts.last, struct cohort, link);
+    if (route->cohort == NULL || route->cohort->position > 0) {
+        route->cohort = mem_zalloc(sizeof *route->cohort);
+        skips->quota.used += sizeof *route->cohort;
+        list_append(&skips->routes.cohorts, &route->cohort->link);
     }
+    list_append(&route->cohort->filters, &route->link);
+    add_to_table(skips, route);
 }
 
 static void
@@ -167,6 +127,8 @@ add_position(struct skips *skips, struct filter *filter, struct range range)
     agenda_wake(&skips->agenda, filter);
 }
 
+/* Searches the shorter list. If every take brings its own tote, thousands of idle filters share a
+ * value, but each new one has its own cohort at first. */
 static uint32_t
 deliver_by_hash(struct scan *scan, const struct cohort *cohort,
                 const struct machine_indexes *indexes, uint64_t hash)
@@ -174,14 +136,23 @@ deliver_by_hash(struct scan *scan, const struct cohort *cohort,
     struct skips *skips = &scan->search->skips;
     const struct row *row = &scan->row;
     uint32_t count = 0;
-    LIST_EACH (struct filter, filter, bucket_of_value(skips, hash), route.bucket_link) {
+    struct bytes matched = BYTES_NONE; /* Most filters with this value have the same `match`. */
+    const struct list *bucket = bucket_of_value(skips, hash);
+    bool uses_bucket = cohort == NULL || bucket->count <= cohort->filters.count;
+    for (struct list_link *at = uses_bucket ? bucket->first : cohort->filters.first; at != NULL;
+         at = at->next) {
+        struct filter *filter = uses_bucket ? LIST_ITEM(at, struct filter, route.bucket_link)
+                                            : LIST_ITEM(at, struct filter, route.link);
         const struct route *route = &filter->route;
+        scan->work += WORK_OF_VISIT;
         if (route->hash != hash || (cohort != NULL ? route->cohort != cohort
                                                    : route->cohort->position < row->range.last)) {
             continue;
         }
         scan->work += WORK_OF_MATCH;
-        if (indexes_match(indexes, QO_DEFINITIONS_MAX, row->record.attributes, route->match)) {
+        if (bytes_equal(route->match, matched) ||
+            indexes_match(indexes, QO_DEFINITIONS_MAX, row->record.attributes, route->match)) {
+            matched = route->match;
             add_position(skips, filter, row->range);
             filter->returned_rows += cohort == NULL;
             filter->alone_slice = cohort != NULL && !cohort->is_behind ? 0 : filter->alone_slice;

@@ -8,9 +8,6 @@
  * A hash table has each filter under one of its values, in the loosest form that an index can have.
  * So the lookup only preselects, and indexes_match() decides.
  *
- * Each order visits all filters with its value. So if many share one, the idle ones lose their
- * routes. One that returns walks the queue by itself, and is routed again at its end.
- *
  * Thread: one at a time.
  */
 #ifndef QUEUES_ROUTES_H
@@ -29,7 +26,7 @@ struct cohort {
 
 /* A part of each filter. */
 struct route {
-    struct cohort *cohort; /* NULL if the filter is not routed. */
+    struct cohort *cohort; /* NULL without `match`. */
     struct bytes match;
     uint64_t hash;
     struct list_link link; /* In the cohort, or in `unrouted`. */
@@ -37,17 +34,15 @@ struct route {
 };
 
 struct routes {
-    struct list cohorts; /* The highest position comes first. */
-    struct list unrouted;
-    struct buf names; /* The attributes of the values in the table, as bytes8. */
+    struct list cohorts;  /* The highest position comes first. */
+    struct list unrouted; /* The filters without `match`. */
+    struct buf names;     /* The attributes of the values in the table, as bytes8. */
 };
 
 struct skips;
 
 /* Adds a new filter, whose `route.match` is set. */
 void routes_add(struct skips *skips, struct filter *filter);
-/* Routes a filter again if it has lost its route. It has examined all positions up to `seq`. */
-void routes_restore(struct skips *skips, struct filter *filter, uint64_t seq);
 void routes_remove(struct skips *skips, struct filter *filter);
 /* Merges a cohort with the one ahead of it. Frees one of them, and returns the other. */
 struct cohort *routes_merge(struct skips *skips, struct cohort *cohort, struct cohort *ahead);

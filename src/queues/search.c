@@ -434,9 +434,6 @@ static void
 end_filter(struct scan *scan, struct filter *filter)
 {
     bool has_reached_end = is_at_end(scan, filter);
-    if (has_reached_end && filter->seekers.count > 0) {
-        routes_restore(&scan->search->skips, filter, scan->search->seq);
-    }
     update_deferral(scan, filter);
     bool is_finished = is_at_end(scan, filter);
     bool has_work = next_position(scan, filter) != POSITION_END && !is_saturated(scan);

@@ -2,8 +2,8 @@
  * skips: the cache of a search. It records which orders need not be examined, and until when.
  *
  * An order's *position* is its `entered_seq`. A *filter* has the skips of all takes with one key
- * (take_query_key()). At first, all its positions are `unexamined`; if it is routed, only those
- * that it receives (routes.h). A skipped order moves on:
+ * (take_query_key()). At first, all its positions are `unexamined`; with `match`, only those that
+ * it receives (routes.h). A skipped order moves on:
  *
  *   skipped for           moves to               and returns when
  *   `match`, a condition  nowhere                it changes, like every order (changes.c)

@@ -482,44 +482,26 @@ many_kinds_of_takes_are_served_in_turn(void **state)
     market_close(m);
 }
 
-/* Each driver has the same `match`, but its own filter. */
-static struct seeker *
-start_driver(struct market *m, uint32_t number)
-{
-    m->seekers[0].query.retry_ms[0] = number;
-    m->seekers[0].query.retries_count = 1;
-    return start_take(m, 0, "cook", list_of(&m->arena, "kitchen=k"));
-}
-
+/* Each take has the same `match`, but its own filter, as if it brought its own tote. */
 static void
-idle_drivers_cost_nothing_and_keep_their_skips(void **state)
+a_new_kind_does_not_visit_the_finished_ones(void **state)
 {
     (void)state;
-    enum { DRIVERS = 4 * CROWDED_ROUTES };
-    enum { JOB_WORK = 8 * WORK_OF_READ + 2 * CROWDED_ROUTES * WORK_OF_MATCH };
+    enum { WAITING = SLICE_ROWS / 2 };
     struct market *m = market_open();
-    for (uint32_t i = 0; i < SLICE_ROWS / 2; i++) {
-        create(m, numbered(m, "b", i), "kitchen=closed");
-    }
-    for (uint32_t i = 0; i < 2 * DRIVERS; i++) {
-        const struct seeker *driver = start_driver(m, i % DRIVERS);
-        uint64_t scan = finish_search(m);
-        assert_true(i < DRIVERS || scan < JOB_WORK);
+    uint64_t first_work = 0;
+    for (uint32_t i = 0; i < WAITING + KITCHENS; i++) {
         create(m, numbered(m, "job", i), "kitchen=k");
-        assert_in_range(finish_search(m), 1, JOB_WORK);
-        cook(m, driver, numbered(m, "job", i));
+        if (i >= WAITING) {
+            m->seekers[0].query.retry_ms[0] = i;
+            m->seekers[0].query.retries_count = 1;
+            (void)start_take(m, 0, "cook", list_of(&m->arena, "kitchen=k"));
+            (void)finish_search(m);
+            first_work = i == WAITING ? m->work : first_work;
+            cook(m, &m->seekers[0], numbered(m, "job", i - WAITING));
+        }
     }
-    /* The first driver has lost its route, misses no edit, and sleeps again once it waits. */
-    assert_applied(world_send(&m->world, "b7", "edit", "kitchen=k", NULL));
-    (void)start_driver(m, 0);
-    (void)finish_search(m);
-    cook(m, &m->seekers[0], "b7");
-    (void)start_driver(m, 0);
-    (void)finish_search(m);
-    assert_int_equal(finish_search(m), 0);
-    assert_applied(world_send(&m->world, "b3", "edit", "kitchen=k", NULL));
-    (void)finish_search(m);
-    cook(m, &m->seekers[0], "b3");
+    assert_in_range(m->work, 1, first_work * 5 / 4);
     market_close(m);
 }
 
@@ -742,7 +724,7 @@ main(void)
         cmocka_unit_test(a_busy_blocker_does_not_stall_a_new_search),
         cmocka_unit_test(a_busy_blocker_starves_no_other_kitchen),
         cmocka_unit_test(many_kinds_of_takes_are_served_in_turn),
-        cmocka_unit_test(idle_drivers_cost_nothing_and_keep_their_skips),
+        cmocka_unit_test(a_new_kind_does_not_visit_the_finished_ones),
         cmocka_unit_test(a_busy_blocker_starves_no_long_scan),
         cmocka_unit_test(a_kitchen_gets_past_its_own_returning_orders),
         cmocka_unit_test(a_take_is_filled_from_behind_a_backlog),

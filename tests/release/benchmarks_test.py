@@ -54,7 +54,7 @@ TINY = {
             "--realistic 6000,9000 --tiny 6000,30000 --seconds 1 --data {data}",
     "speed": "reads-during-writes backups",
     "start": "2",
-    "sustained": "--build {build} --minutes 4 --minute-seconds 1 --chart {data}.svg",
+    "sustained": "--build {build} --rounds 2 --minutes 4 --minute-seconds 1 --chart {data}.svg",
     "tls": "1",
     "tls-burst": "20",
     "transitions": "HEAD",

@@ -9,7 +9,8 @@ from drivers.report import STYLE, text
 # In pixels.
 LEFT, TOP, PLOT_WIDTH, PLOT_HEIGHT, PANEL_HEIGHT, LEGEND_WIDTH = 64, 70, 690, 160, 225, 180
 GRID_LINES_MAX = 6
-STROKES = ("stroke:var(--ours)", "stroke:var(--soft)")
+STROKES = {"Quorder": "stroke:var(--ours)", "in production": "stroke:var(--ours);stroke-dasharray:6 4",
+           "PostgreSQL": "stroke:var(--soft)"}
 
 
 class Minute(NamedTuple):
@@ -29,8 +30,8 @@ def line(points: Sequence[tuple[float, float]], style: str) -> str:
     return f'<polyline points="{path}" fill="none" stroke-width="2" style="{style}"/>'
 
 
-def panel(top: int, title: str, series: Sequence[Sequence[float]]) -> Iterator[str]:
-    values, minutes = grid(max(map(max, series))), grid(max(map(len, series)))
+def panel(top: int, title: str, series: Mapping[str, Sequence[float]]) -> Iterator[str]:
+    values, minutes = grid(max(map(max, series.values()))), grid(max(map(len, series.values())))
 
     def point(minute: int, value: float) -> tuple[float, float]:
         return LEFT + PLOT_WIDTH * minute / minutes[-1], top + PLOT_HEIGHT * (1 - value / values[-1])
@@ -42,17 +43,17 @@ def panel(top: int, title: str, series: Sequence[Sequence[float]]) -> Iterator[s
     for minute in minutes[1:]:
         label = text(point(minute, 0)[0], top + PLOT_HEIGHT + 14, f"{minute} min", "rate")
         yield f'<g text-anchor="middle">{label}</g>'
-    for figures, stroke in zip(series, STROKES):
-        yield line([point(*pair) for pair in enumerate(figures, 1)], stroke)
+    for name, figures in series.items():
+        yield line([point(*pair) for pair in enumerate(figures, 1)], STROKES[name])
 
 
 def chart(runs: Mapping[str, Sequence[Minute]]) -> str:
     width, height = LEFT + PLOT_WIDTH + 26, TOP + PANEL_HEIGHT + PLOT_HEIGHT + 32
     parts = [f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {width} {height}" width="{width}" '
              f'height="{height}">', STYLE]
-    for left, name, stroke in zip(itertools.count(LEFT, LEGEND_WIDTH), runs, STROKES):
-        parts += [line([(left, 20), (left + 22, 20)], stroke), text(left + 28, 20, name)]
-    parts += panel(TOP, "Shop events a second", [[one.rate for one in run] for run in runs.values()])
+    for left, name in zip(itertools.count(LEFT, LEGEND_WIDTH), runs):
+        parts += [line([(left, 20), (left + 22, 20)], STROKES[name]), text(left + 28, 20, name)]
+    parts += panel(TOP, "Shop events a second", {name: [one.rate for one in runs[name]] for name in runs})
     parts += panel(TOP + PANEL_HEIGHT, "p99 latency in ms",
-                   [[one.p99_ms for one in run] for run in runs.values()])
+                   {name: [one.p99_ms for one in runs[name]] for name in runs})
     return "\n".join([*parts, "</svg>\n"])

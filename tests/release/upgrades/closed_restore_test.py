@@ -99,7 +99,8 @@ class ClosedRestore(updates.Updates):
         self.assertIn("0.6.0", rejected.stderr)
         self.assertEqual(len(self.status()["members"]), 1)
 
-        self.as_root("cluster", "open", data / "lost.json", "--accept-loss")
+        plan = self.as_root("cluster", "open", data / "lost.json", "--accept-loss")
+        self.assertRegex(plan, r"(?s)cluster upgrade\n.*Omit `cluster upgrade` if you are rolling back")
         self.as_root("timeouts", "resume")
         self.cluster.kill(1)
         self.start(1, OLD_SERVER)

@@ -83,19 +83,30 @@ list_superseded(const struct opening *opening)
     return lines;
 }
 
-static void
-print_capacity_advice(const json_t *report)
+static bool
+has_command(const json_t *report, const char *wanted_noun)
 {
     const json_t *commands = json_object_get(report, "commands");
     for (size_t i = 0; i < json_array_size(commands); i++) {
         const char *noun = json_string_value(json_array_get(json_array_get(commands, i), 0));
-        if (noun != NULL && strcmp(noun, "resource") == 0) {
-            printf("Set capacities last, after you have recorded missing payments and amended "
-                   "orders.\n"
-                   "Each already reflects the stock spent before it was set, so subtract only the "
-                   "stock spent later.\n");
-            return;
+        if (noun != NULL && strcmp(noun, wanted_noun) == 0) {
+            return true;
         }
+    }
+    return false;
+}
+
+static void
+print_command_advice(const json_t *report)
+{
+    if (has_command(report, "cluster")) {
+        printf("Omit `cluster upgrade` if you are rolling back to an earlier release, because it "
+               "cannot be undone.\n");
+    }
+    if (has_command(report, "resource")) {
+        printf("Set capacities last, after you have recorded missing payments and amended orders.\n"
+               "Each already reflects the stock spent before it was set, so subtract only the "
+               "stock spent later.\n");
     }
 }
 
@@ -183,7 +194,7 @@ opening_print_plan(const struct opening *opening)
     print_list(stdout,
                "Later changes that are not reapplied, because one may be the mistake:", commands,
                LINES_MAX);
-    print_capacity_advice(opening->report);
+    print_command_advice(opening->report);
     print_list(stdout,
                "Changes to objects that changed again after another restore. Reapplying one may "
                "undo a restriction:",

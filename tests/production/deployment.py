@@ -22,7 +22,7 @@ CERTIFICATE_DAYS, BACKUP_DAYS = 3, 1
 SIZES = {"memory_bytes": 256 << 20, "log_bytes": 4 << 20, "memtable_bytes": 1 << 20, "disk_reserve": 64 << 20}
 PRINCIPALS = {"shop": "--may read,write", "workers": "--may read,write", "support": "--may read",
               "erp": "--may read,write", "customers": "--may read,write,impersonate --role customer",
-              "webhooks": "--may read,operate", "relay": "--may read,operate", "backup": "--may operate",
+              "webhooks": "--may read,operate", "relay": "--may read,operate", "backup": "--may read,operate",
               "prometheus": ""}
 # Debian's settings around the shipped file.
 NGINX = """daemon off; master_process off; pid /run/nginx.pid; events { worker_connections 768; }

@@ -33,7 +33,7 @@ class Production:
                         f"remote={build.data}/bucket", f"password={secrets.token_hex()}"],
                        env=environment, stdout=subprocess.DEVNULL, check=True)
         self.backup = subprocess.Popen(
-            [*self.ctl, *self.add_principal("backup", "operate"), "backup", "follow",
+            [*self.ctl, *self.add_principal("backup", "read,operate"), "backup", "follow",
              str(build.data / "backup"), "--keep", "14d", "--copy", COPY],
             env=environment, stdout=subprocess.DEVNULL)
 

@@ -161,7 +161,7 @@ def forget(world, rng):
     site.operate(site.manual.block(FORGET, "--match",
                                    {"--machine order": "--machine sale", "c-7": customer.name}))
     site.operate(site.manual.block(FORGET, "keep clean"))
-    site.operate(site.manual.block(FORGET, "order forgotten"))
+    site.operate("mkdir -p /srv/quorder; " + site.manual.line(FORGET, "order forgotten"))
     if files := growth.files_with(addresses, *disks):
         journal.report(Rule.LEVEL, "a member has an erased address after `keep clean`", files)
 

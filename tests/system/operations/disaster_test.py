@@ -106,7 +106,7 @@ class PointInTime(Disaster):
             self.ship(q, 2)
             q.create("late", "order", {"address": "2 Private Road"})
             self.operate("quorderctl keep hold missed-hold; quorderctl order forget late --reason request")
-        self.run_on(4, f"cd {self.folder}\n{self.export}{SAVE_ERASURES}")
+        self.run_on(4, SAVE_ERASURES)
         return point
 
     def reconcile(self, point, member):
@@ -176,6 +176,7 @@ class PointInTime(Disaster):
         for option in "", until(point):
             output = self.follow([STOP, RESTORE_MEMBER, SEND, JOIN, PLAN], option)
         self.assertRegex(output, r"(?s)stock/mug 4.*Set capacities last")
+        self.assertNotIn("cluster upgrade", output)
         self.assertEqual(list(self.directory.glob("host-[123]/*/**/*.tar")), [], "backups on a node")
         self.reconcile(point, members.index(max(members)) + 1)
         self.assertIn("have resumed", self.follow([adapt(OPEN, "-loss", "-loss --recreated"), RESUME]))
@@ -237,8 +238,7 @@ class Repair(Disaster):
         self.operate("quorderctl order forget --machine order --match customer_id=c-9 --reason request")
         del expected["o-9"]
         self.assertEqual(self.addresses(), expected)
-        prefix = f"cd {self.folder}\n{self.export}"
-        self.run_on(4, f"{prefix}{SAVE_ERASURES}sed -i '/^o-9$/d' /srv/quorder/repaired.txt")
+        self.run_on(4, f"{SAVE_ERASURES}sed -i '/^o-9$/d' /srv/quorder/repaired.txt")
         self.follow([STOP, RESTORE_MEMBER, SEND, PLAN])
         reapply_erasures(self)
         self.follow([OPEN])

@@ -306,8 +306,10 @@ class Runbooks(Hosts):
         status, output = self.anywhere(f"quorderctl machine put {shlex.quote(str(machine))}; "
                                        "quorderctl order create o-1 order -a customer_id=c-7")
         self.assertEqual(status, 0, output)
-        self.follow("forget-a-person.md")
-        self.assertEqual(self.anywhere("cat /srv/quorder/forgotten.txt"), (0, "o-1\n"))
+        (self.host(4) / "settings/backup-follow").write_text(self.export.removeprefix("export "))
+        *steps, (_, reapply) = steps_of((PAGES / "forget-a-person.md").read_text())
+        self.run_steps([*steps, (4, self.export + reapply)])
+        self.assertEqual(self.run_on(4, "cat /srv/quorder/forgotten.txt"), "o-1\n")
 
     def test_all_pages_are_tested(self):
         """Each page has a test, and README.md links to it."""

@@ -123,8 +123,11 @@ find_advice(const struct ctl *ctl, const struct qo_failure *failure)
         return "Set --ca-file or QUORDER_CA_FILE to the CA that signed the nodes' certificates.";
     }
     if (failure->code == QO_CODE_FORBIDDEN && strcmp(failure->needs, "role") == 0) {
-        return "An administrator can change this with quorderctl access put (list the existing "
-               "roles too). A role under `owners` applies only if --actor owns the order.";
+        return failure->roles_count == 0
+                   ? "The event has `roles: []`, so only an effect or a timeout can send it."
+                   : "An administrator can change this with quorderctl access put (list the "
+                     "existing roles too). A role under `owners` applies only if --actor owns the "
+                     "order.";
     }
     if (failure->code == QO_CODE_VERSION_CONFLICT && ctl->exec != NULL) {
         return "The result of the program is ignored. The job runs again if the order returns to "

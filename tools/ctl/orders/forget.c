@@ -302,7 +302,9 @@ print_warnings(const struct ctl *ctl, const struct sum *sum)
     }
     if (sum->waiting > 0 && ctl->format == FORMAT_TABLE) {
         fprintf(stderr, "The orders counted as waiting are still live and keep all their data; it "
-                        "is erased when each order reaches a final state.\n");
+                        "is erased when each order reaches a final state.\n"
+                        "If their effects copy it to other orders meanwhile, erase those "
+                        "afterwards.\n");
     }
     if (ctl->dry_run && ctl->format == FORMAT_TABLE) {
         fprintf(stderr, "This was a dry run: nothing has changed.\n");

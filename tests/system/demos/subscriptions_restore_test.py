@@ -1,0 +1,106 @@
+"""
+Goal: after the steps of docs/recipes/subscriptions.md for a restore, each period has exactly one invoice.
+Method: lose events of subscriptions and invoices in a rewind with access control. Run the page's commands
+with a refused event, and then twice. Renew until the subscriptions have passed the versions of lost invoices.
+"""
+
+import json
+import os
+import re
+
+import pytest
+
+import harness
+from system.demos.subscriptions_test import CENTS, EPOCH, FILES, MICROSECOND, periods
+from system.storage.closed import Restoring
+
+pytestmark = pytest.mark.needs("jq")
+
+PAGE = (harness.ROOT / "docs/recipes/subscriptions.md").read_text()
+RECONCILE = re.search(r"(?s)## After a restore\n.*?```sh\n(.*?)```", PAGE)[1]
+
+
+class Rewind(Restoring):
+    machines = (FILES["invoice.yaml"], FILES["subscription.yaml"])
+
+    def start(self):
+        self.cluster.run_joined(1, "--timeout-grace-ms", "0")
+        self.await_ready()
+
+    def subscribe(self, order):
+        self.call("order.create", id=order, machine="subscription", attributes={"cents": CENTS})
+
+    def await_invoice(self, order):
+        harness.eventually(lambda: self.call("order.get", id=order)["attributes"]["periods"],
+                           what="a renewal")
+
+    def send(self, order, *events):
+        for event in events:
+            self.ctl("order", "transition", order, event, token=self.token)
+
+    def orders(self, machine):
+        lines = self.root("order", "list", machine, "--all", "-o", "jsonl").stdout.splitlines()
+        return {order["id"]: (order["state"], order["attributes"]) for order in map(json.loads, lines)}
+
+    def lose_events(self):
+        """Returns the restore point, at which the first renewal of `overdue` is pending."""
+        for order in "resumed", "paused", "cancelled":
+            self.subscribe(order)
+            self.await_invoice(order)
+        self.root("timeouts", "pause")
+        self.subscribe("overdue")
+        seq = self.call("order.history", id="overdue")["events"][-1]["seq"]
+        self.root("timeouts", "resume")
+        self.subscribe("new")
+        for order in "overdue", "new":
+            self.await_invoice(order)
+        self.send("resumed", "pause", "resume", "renew")
+        self.send("paused", "renew", "pause")
+        self.send("cancelled", "renew", "cancel")
+        self.send("cancelled.invoice.3", "void")
+        self.root("order", "amend", "paused.invoice.3", "-a", "cents:=450", "--reason", "discount")
+        events = self.root("feed", "tail", "--from-seq", str(seq + 1), "--no-follow", "-o", "jsonl").stdout
+        (self.cluster.directory / "lost.jsonl").write_text(events)
+        return seq
+
+    def reconcile(self):
+        variables = {"PATH": f"{harness.BUILD}/tools/ctl:{os.environ['PATH']}",
+                     "QUORDER_ENDPOINTS": self.cluster.address(1)}
+        return harness.run(["sh", "-c", RECONCILE], cwd=self.cluster.directory,
+                           env=os.environ | variables).returncode
+
+    def test_each_period_has_one_invoice(self):
+        self.root("access", "put", "ann", "--may", "admin")
+        self.token = self.root("access", "put", "shop", "--may", "write", "--role", "billing").stdout.strip()
+        self.root("access", "on")
+        self.follow()
+        seq = self.lose_events()
+        before = self.orders("subscription"), self.orders("invoice")
+        self.finish_backup()
+        self.restore("--closed", "--until", seq)
+        self.assertEqual(len(self.orders("invoice")), 3)
+        refusal = self.root("order", "create", "new.invoice.2", "invoice", status=7).stderr
+        self.assertIn("only an effect or a timeout", refusal)
+
+        lost = self.cluster.directory / "lost.jsonl"
+        events = lost.read_text()
+        lost.write_text(events.replace('"id":"resumed"', '"id":"unknown"'))
+        self.assertNotEqual(self.reconcile(), 0)
+        self.assertNotIn("resumed.invoice.5", self.orders("invoice"))
+        lost.write_text(events)
+        for _ in range(2):
+            self.assertEqual(self.reconcile(), 0)
+            self.assertEqual((self.orders("subscription"), self.orders("invoice")), before)
+        self.open("--accept-loss")
+        self.root("timeouts", "resume")
+        self.subscribe("later")  # Its renewal follows any that are overdue.
+        self.await_invoice("later")
+        self.send("paused", "resume")
+        for order in "resumed", "paused", "overdue", "new":
+            self.send(order, *3 * ["renew"])
+
+        invoices = [values for _, values in self.orders("invoice").values()]
+        for order, count in {"resumed": 5, "paused": 5, "cancelled": 2, "overdue": 4, "new": 4}.items():
+            starts = sorted(EPOCH + invoice["starts_at"] * MICROSECOND
+                            for invoice in invoices if invoice["subscription"] == order)
+            self.assertEqual(starts, periods(starts[0], count), order)

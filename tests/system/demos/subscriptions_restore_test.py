@@ -2,6 +2,7 @@
 Goal: after the steps of docs/recipes/subscriptions.md for a restore, each period has exactly one invoice.
 Method: lose events of subscriptions and invoices in a rewind with access control. Run the page's commands
 with a refused event, and then twice. Renew until the subscriptions have passed the versions of lost invoices.
+Also lose a migration that changes a value and renames its attribute.
 """
 
 import json
@@ -18,9 +19,10 @@ pytestmark = pytest.mark.needs("jq")
 
 PAGE = (harness.ROOT / "docs/recipes/subscriptions.md").read_text()
 RECONCILE = re.search(r"(?s)## After a restore\n.*?```sh\n(.*?)```", PAGE)[1]
+MIGRATION = "{attributes: {cents: price}, set: {periods: periods + 1}}"
 
 
-class Rewind(Restoring):
+class Subscriptions(Restoring):
     machines = (FILES["invoice.yaml"], FILES["subscription.yaml"])
 
     def start(self):
@@ -42,6 +44,14 @@ class Rewind(Restoring):
         lines = self.root("order", "list", machine, "--all", "-o", "jsonl").stdout.splitlines()
         return {order["id"]: (order["state"], order["attributes"]) for order in map(json.loads, lines)}
 
+    def reconcile(self):
+        variables = {"PATH": f"{harness.BUILD}/tools/ctl:{os.environ['PATH']}",
+                     "QUORDER_ENDPOINTS": self.cluster.address(1)}
+        return harness.run(["sh", "-c", RECONCILE], cwd=self.cluster.directory,
+                           env=os.environ | variables).returncode
+
+
+class Rewind(Subscriptions):
     def lose_events(self):
         """Returns the restore point, at which the first renewal of `overdue` is pending."""
         for order in "resumed", "paused", "cancelled":
@@ -62,12 +72,6 @@ class Rewind(Restoring):
         events = self.root("feed", "tail", "--from-seq", str(seq + 1), "--no-follow", "-o", "jsonl").stdout
         (self.cluster.directory / "lost.jsonl").write_text(events)
         return seq
-
-    def reconcile(self):
-        variables = {"PATH": f"{harness.BUILD}/tools/ctl:{os.environ['PATH']}",
-                     "QUORDER_ENDPOINTS": self.cluster.address(1)}
-        return harness.run(["sh", "-c", RECONCILE], cwd=self.cluster.directory,
-                           env=os.environ | variables).returncode
 
     def test_each_period_has_one_invoice(self):
         self.root("access", "put", "ann", "--may", "admin")
@@ -104,3 +108,35 @@ class Rewind(Restoring):
             starts = sorted(EPOCH + invoice["starts_at"] * MICROSECOND
                             for invoice in invoices if invoice["subscription"] == order)
             self.assertEqual(starts, periods(starts[0], count), order)
+
+
+class Migration(Subscriptions):
+    def test_a_lost_migration_applies_once(self):
+        lost, definition = self.cluster.directory / "lost.jsonl", self.cluster.directory / "second.yaml"
+        definition.write_text(
+            FILES["subscription.yaml"].replace("cents: cents}", "cents: price}")
+            .replace("  cents: ", "  price: ")
+            .replace("version: 1", f"version: 2\nmigrate: {MIGRATION}"))
+        self.follow()
+        self.subscribe("old")
+        self.await_invoice("old")
+        seq = self.call("order.history", id="old.invoice.2")["events"][-1]["seq"]
+        self.subscribe("new")
+        self.await_invoice("new")
+        self.root("order", "amend", "old", "-a", "cents:=450", "--reason", "discount")
+        self.root("machine", "put", definition)
+        self.root("machine", "migrate", "subscription", "--accept", "values,rules")
+        self.root("order", "transition", "new", "renew")
+        events = self.root("feed", "tail", "--from-seq", str(seq + 1), "--no-follow", "-o", "jsonl").stdout
+        before = self.orders("subscription"), self.orders("invoice")
+        self.finish_backup()
+        self.restore("--closed", "--until", seq)
+
+        self.root("machine", "put", definition)
+        split = events.rindex("\n", 0, events.index('"migration":true')) + 1
+        lost.write_text(events[:split])
+        self.assertEqual(self.reconcile(), 0)
+        self.root("machine", "migrate", "subscription", "--accept", "values,rules")
+        lost.write_text(events[split:])
+        self.assertEqual(self.reconcile(), 0)
+        self.assertEqual((self.orders("subscription"), self.orders("invoice")), before)

@@ -2,23 +2,25 @@
 Goal: after the steps of docs/recipes/subscriptions.md for a restore, each period has exactly one invoice.
 Method: lose events of subscriptions and invoices in a rewind with access control. Run the page's commands
 with a refused event, and then twice. Renew until the subscriptions have passed the versions of lost invoices.
-Also lose a migration that changes a value and renames its attribute.
+Also lose a migration that changes a value and renames its attribute, and an import. Restore once without
+the lost events.
 """
 
 import json
 import os
 import re
+import time
 
 import pytest
 
 import harness
-from system.demos.subscriptions_test import CENTS, EPOCH, FILES, MICROSECOND, periods
+from system.demos.subscriptions_test import CENTS, DAY, EPOCH, FILES, MICROSECOND, periods
 from system.storage.closed import Restoring
 
 pytestmark = pytest.mark.needs("jq")
 
 PAGE = (harness.ROOT / "docs/recipes/subscriptions.md").read_text()
-RECONCILE = re.search(r"(?s)## After a restore\n.*?```sh\n(.*?)```", PAGE)[1]
+RECONCILE, LIST_STOPPED = re.findall(r"(?s)```sh\n(.*?)```", PAGE.partition("## After a restore\n")[2])
 MIGRATION = "{attributes: {cents: price}, set: {periods: periods + 1}}"
 
 
@@ -44,11 +46,25 @@ class Subscriptions(Restoring):
         lines = self.root("order", "list", machine, "--all", "-o", "jsonl").stdout.splitlines()
         return {order["id"]: (order["state"], order["attributes"]) for order in map(json.loads, lines)}
 
-    def reconcile(self):
+    def shell(self, script):
+        """Runs with noclobber, which the manual sets in the operator's shell."""
         variables = {"PATH": f"{harness.BUILD}/tools/ctl:{os.environ['PATH']}",
                      "QUORDER_ENDPOINTS": self.cluster.address(1)}
-        return harness.run(["sh", "-c", RECONCILE], cwd=self.cluster.directory,
-                           env=os.environ | variables).returncode
+        return harness.run(["sh", "-Cc", script], cwd=self.cluster.directory, env=os.environ | variables,
+                           capture_output=True, text=True)
+
+    def reconcile(self):
+        return self.shell(RECONCILE).returncode
+
+    def starts(self, order):
+        return sorted(invoice["starts_at"] for _, invoice in self.orders("invoice").values()
+                      if invoice["subscription"] == order)
+
+    def last_seq(self, order):
+        return self.call("order.history", id=order)["events"][-1]["seq"]
+
+    def events_after(self, seq):
+        return self.root("feed", "tail", "--from-seq", str(seq + 1), "--no-follow", "-o", "jsonl").stdout
 
 
 class Rewind(Subscriptions):
@@ -59,7 +75,7 @@ class Rewind(Subscriptions):
             self.await_invoice(order)
         self.root("timeouts", "pause")
         self.subscribe("overdue")
-        seq = self.call("order.history", id="overdue")["events"][-1]["seq"]
+        seq = self.last_seq("overdue")
         self.root("timeouts", "resume")
         self.subscribe("new")
         for order in "overdue", "new":
@@ -69,8 +85,7 @@ class Rewind(Subscriptions):
         self.send("cancelled", "renew", "cancel")
         self.send("cancelled.invoice.3", "void")
         self.root("order", "amend", "paused.invoice.3", "-a", "cents:=450", "--reason", "discount")
-        events = self.root("feed", "tail", "--from-seq", str(seq + 1), "--no-follow", "-o", "jsonl").stdout
-        (self.cluster.directory / "lost.jsonl").write_text(events)
+        (self.cluster.directory / "lost.jsonl").write_text(self.events_after(seq))
         return seq
 
     def test_each_period_has_one_invoice(self):
@@ -103,10 +118,8 @@ class Rewind(Subscriptions):
         for order in "resumed", "paused", "overdue", "new":
             self.send(order, *3 * ["renew"])
 
-        invoices = [values for _, values in self.orders("invoice").values()]
         for order, count in {"resumed": 5, "paused": 5, "cancelled": 2, "overdue": 4, "new": 4}.items():
-            starts = sorted(EPOCH + invoice["starts_at"] * MICROSECOND
-                            for invoice in invoices if invoice["subscription"] == order)
+            starts = [EPOCH + start * MICROSECOND for start in self.starts(order)]
             self.assertEqual(starts, periods(starts[0], count), order)
 
 
@@ -120,14 +133,14 @@ class Migration(Subscriptions):
         self.follow()
         self.subscribe("old")
         self.await_invoice("old")
-        seq = self.call("order.history", id="old.invoice.2")["events"][-1]["seq"]
+        seq = self.last_seq("old.invoice.2")
         self.subscribe("new")
         self.await_invoice("new")
         self.root("order", "amend", "old", "-a", "cents:=450", "--reason", "discount")
         self.root("machine", "put", definition)
         self.root("machine", "migrate", "subscription", "--accept", "values,rules")
         self.root("order", "transition", "new", "renew")
-        events = self.root("feed", "tail", "--from-seq", str(seq + 1), "--no-follow", "-o", "jsonl").stdout
+        events = self.events_after(seq)
         before = self.orders("subscription"), self.orders("invoice")
         self.finish_backup()
         self.restore("--closed", "--until", seq)
@@ -140,3 +153,51 @@ class Migration(Subscriptions):
         lost.write_text(events[split:])
         self.assertEqual(self.reconcile(), 0)
         self.assertEqual((self.orders("subscription"), self.orders("invoice")), before)
+
+
+class Import(Subscriptions):
+    def test_the_last_step_lists_the_renewals_that_nobody_has_sent(self):
+        now, day, rows = time.time_ns() // 1000, DAY // MICROSECOND, self.cluster.directory / "rows.jsonl"
+        due = {"sent": now - day, "unsent": now - day, "future": now + day}
+        values = {"cents": CENTS, "started_at": now - 30 * day, "periods": 1}
+        rows.write_text("".join(json.dumps({"id": order, "renews_at": at} | values) + "\n"
+                                for order, at in due.items()))
+        command = "order", "import", rows, "--machine", "subscription", "--state", "ACTIVE"
+        self.follow()
+        self.subscribe("old")
+        self.await_invoice("old")
+        seq = self.last_seq("old.invoice.2")
+        self.root(*command)
+        self.root("order", "transition", "sent", "renew")
+        (self.cluster.directory / "lost.jsonl").write_text(self.events_after(seq))
+        self.finish_backup()
+        self.restore("--closed", "--until", seq)
+
+        self.root(*command)
+        self.assertEqual(self.reconcile(), 0)
+        self.open("--accept-loss")
+        self.assertEqual(self.shell(LIST_STOPPED).stdout, "unsent\n")
+        self.root("order", "transition", "unsent", "renew")
+        self.assertEqual(self.shell(LIST_STOPPED).stdout, "")
+        self.assertEqual({order: self.starts(order) for order in due},
+                         {"sent": [due["sent"]], "unsent": [due["unsent"]], "future": []})
+
+
+class WithoutTestNode(Subscriptions):
+    def test_a_recreated_subscription_bills_the_same_period(self):
+        self.follow()
+        self.subscribe("old")
+        self.await_invoice("old")
+        seq = self.last_seq("old.invoice.2")
+        self.subscribe("new")
+        self.await_invoice("new")
+        start, = self.starts("new")
+        self.finish_backup()
+        self.restore("--closed", "--until", seq)
+
+        self.root("order", "create", "new", "subscription", "-a", f"cents:={CENTS}")
+        self.root("order", "amend", "new", "-a", f"renews_at:={start}", "--reason", "restored")
+        self.open("--accept-loss")
+        self.root("timeouts", "resume")
+        self.await_invoice("new")
+        self.assertEqual(self.starts("new"), [start])

@@ -2,8 +2,8 @@
 Goal: after the steps of docs/recipes/subscriptions.md for a restore, each period has exactly one invoice.
 Method: lose events of subscriptions and invoices in a rewind with access control. Run the page's commands
 with a refused event, and then twice. Renew until the subscriptions have passed the versions of lost invoices.
-Also lose a migration that changes a value and renames its attribute, and an import. Restore once without
-the lost events.
+Also lose a migration that changes a value and renames its attribute, an import, a reconciliation, and
+remittances. Restore once without the lost events.
 """
 
 import json
@@ -15,13 +15,25 @@ import pytest
 
 import harness
 from system.demos.subscriptions_test import CENTS, DAY, EPOCH, FILES, MICROSECOND, periods
+from system.payments.shop import APPLY, DEFINITIONS, ESCALATE
 from system.storage.closed import Restoring
 
 pytestmark = pytest.mark.needs("jq")
 
 PAGE = (harness.ROOT / "docs/recipes/subscriptions.md").read_text()
-RECONCILE, LIST_STOPPED = re.findall(r"(?s)```sh\n(.*?)```", PAGE.partition("## After a restore\n")[2])
+RECONCILE, DISMISS, LIST_STOPPED = re.findall(r"(?s)```sh\n(.*?)```", PAGE)
 MIGRATION = "{attributes: {cents: price}, set: {periods: periods + 1}}"
+PAID_BY_REMITTANCE = FILES["invoice.yaml"].partition("states:")[0] + """\
+  payment_id: {type: string}
+  paid_cents: {type: integer}
+  paid_currency: {type: string}
+states: {OPEN: {}, PAID: {}, SUSPENDED: {}, VOID: {final: true}}
+events:
+  create: {roles: []}
+  pay: {from: OPEN, to: PAID, requires: [payment_id, paid_cents, paid_currency], when: paid_cents = cents}
+  suspend: {from: PAID, to: SUSPENDED}
+  void: {from: [OPEN, PAID, SUSPENDED], to: VOID}
+"""
 
 
 class Subscriptions(Restoring):
@@ -66,6 +78,17 @@ class Subscriptions(Restoring):
     def events_after(self, seq):
         return self.root("feed", "tail", "--from-seq", str(seq + 1), "--no-follow", "-o", "jsonl").stdout
 
+    def restore_point(self):
+        self.follow()
+        self.subscribe("old")
+        self.await_invoice("old")
+        return self.last_seq("old.invoice.2")
+
+    def rewind(self, seq):
+        (self.cluster.directory / "lost.jsonl").write_text(self.events_after(seq))
+        self.finish_backup()
+        self.restore("--closed", "--until", seq)
+
 
 class Rewind(Subscriptions):
     def lose_events(self):
@@ -84,6 +107,9 @@ class Rewind(Subscriptions):
         self.send("paused", "renew", "pause")
         self.send("cancelled", "renew", "cancel")
         self.send("cancelled.invoice.3", "void")
+        for invoice in "resumed.invoice.2", "new.invoice.2":
+            self.send(invoice, "pay")
+        self.root("order", "amend", "new.invoice.2", "--state", "OPEN", "--reason", "chargeback")
         self.root("order", "amend", "paused.invoice.3", "-a", "cents:=450", "--reason", "discount")
         (self.cluster.directory / "lost.jsonl").write_text(self.events_after(seq))
         return seq
@@ -130,10 +156,7 @@ class Migration(Subscriptions):
             FILES["subscription.yaml"].replace("cents: cents}", "cents: price}")
             .replace("  cents: ", "  price: ")
             .replace("version: 1", f"version: 2\nmigrate: {MIGRATION}"))
-        self.follow()
-        self.subscribe("old")
-        self.await_invoice("old")
-        seq = self.last_seq("old.invoice.2")
+        seq = self.restore_point()
         self.subscribe("new")
         self.await_invoice("new")
         self.root("order", "amend", "old", "-a", "cents:=450", "--reason", "discount")
@@ -162,18 +185,11 @@ class Import(Subscriptions):
         values = {"cents": CENTS, "started_at": now - 30 * day, "periods": 1}
         rows.write_text("".join(json.dumps({"id": order, "renews_at": at} | values) + "\n"
                                 for order, at in due.items()))
-        command = "order", "import", rows, "--machine", "subscription", "--state", "ACTIVE"
-        self.follow()
-        self.subscribe("old")
-        self.await_invoice("old")
-        seq = self.last_seq("old.invoice.2")
-        self.root(*command)
+        seq = self.restore_point()
+        self.root("order", "import", rows, "--machine", "subscription", "--state", "ACTIVE")
         self.root("order", "transition", "sent", "renew")
-        (self.cluster.directory / "lost.jsonl").write_text(self.events_after(seq))
-        self.finish_backup()
-        self.restore("--closed", "--until", seq)
+        self.rewind(seq)
 
-        self.root(*command)
         self.assertEqual(self.reconcile(), 0)
         self.open("--accept-loss")
         self.assertEqual(self.shell(LIST_STOPPED).stdout, "unsent\n")
@@ -183,21 +199,87 @@ class Import(Subscriptions):
                          {"sent": [due["sent"]], "unsent": [due["unsent"]], "future": []})
 
 
-class WithoutTestNode(Subscriptions):
-    def test_a_recreated_subscription_bills_the_same_period(self):
-        self.follow()
-        self.subscribe("old")
-        self.await_invoice("old")
-        seq = self.last_seq("old.invoice.2")
+class SecondRestore(Subscriptions):
+    def test_a_lost_reconciliation_is_repeated(self):
+        seq = self.restore_point()
         self.subscribe("new")
         self.await_invoice("new")
-        start, = self.starts("new")
-        self.finish_backup()
-        self.restore("--closed", "--until", seq)
+        before = self.orders("subscription"), self.orders("invoice")
+        for _ in range(2):
+            self.rewind(seq)
+            self.assertEqual(self.reconcile(), 0)
+            self.assertEqual((self.orders("subscription"), self.orders("invoice")), before)
+            self.open("--accept-loss")
+            self.follow()
 
-        self.root("order", "create", "new", "subscription", "-a", f"cents:={CENTS}")
-        self.root("order", "amend", "new", "-a", f"renews_at:={start}", "--reason", "restored")
+
+class Remittances(Subscriptions):
+    machines = (PAID_BY_REMITTANCE, FILES["subscription.yaml"], DEFINITIONS["refund"],
+                DEFINITIONS["remittance"])
+
+    def receive(self, payment, order):
+        self.call("order.create", id=payment, machine="remittance",
+                  attributes={"sale": f"{order}.invoice.2", "cents": CENTS, "currency": "EUR"})
+
+    def refund(self, payment, cents):
+        self.call("order.transition", id=payment, event="record_refund",
+                  attributes={"refund_id": f"{payment}-back", "refund_cents": cents})
+
+    def test_no_paid_invoice_is_left_open(self):
+        payments = {"plain-1": "plain", "partial-1": "partial", "repaid-1": "repaid", "repaid-2": "repaid"}
+        refunds = {"partial-1": 200, "repaid-1": CENTS}
+        seq = self.restore_point()
+        for order in "plain", "partial", "repaid":
+            self.subscribe(order)
+            self.await_invoice(order)
+        for payment, order in payments.items():
+            if payment == "repaid-2":
+                self.root("order", "amend", "repaid.invoice.2", "--state", "OPEN", "--reason", "chargeback")
+            self.receive(payment, order)
+            self.call("order.transition", id=payment, event="apply")
+            if payment in refunds:
+                self.refund(payment, refunds[payment])
+        before = self.orders("invoice"), self.orders("remittance")
+        self.rewind(seq)
+
+        self.assertEqual(self.reconcile(), 0)
+        for payment, order in (payments | {"twice": "plain"}).items():
+            self.receive(payment, order)
+        for payment, cents in refunds.items():
+            self.refund(payment, cents)
+        for _ in range(2):
+            self.shell(APPLY)
+            self.shell(ESCALATE)
+            self.assertEqual(self.shell(DISMISS).returncode, 0)
+        remittances = self.orders("remittance")
+        self.assertEqual(remittances.pop("twice")[0], "DEAD")
+        self.assertEqual((self.orders("invoice"), remittances), before)
+
+
+class WithoutTestNode(Subscriptions):
+    def test_no_period_is_billed_again(self):
+        seq = self.restore_point()
+        for order in "active", "paused":
+            self.subscribe(order)
+            self.await_invoice(order)
+        self.call("order.transition", id="paused", event="pause")
+        starts = {order: self.starts(order) for order in ("active", "paused")}
+        end = self.orders("subscription")["paused"][1]["renews_at"]
+        self.rewind(seq)
+
+        for order, state in ("active", "ACTIVE"), ("paused", "PAUSED"):
+            self.subscribe(order)
+            self.root("order", "amend", order, "--state", state, "-a", f"renews_at:={starts[order][0]}",
+                      "--reason", "restored")
         self.open("--accept-loss")
         self.root("timeouts", "resume")
-        self.await_invoice("new")
-        self.assertEqual(self.starts("new"), [start])
+        self.await_invoice("active")
+        invoice = {"id": "paused.invoice.2-restored", "subscription": "paused", "cents": CENTS,
+                   "starts_at": starts["paused"][0]}
+        self.root("order", "import", "-", "--machine", "invoice", "--state", "OPEN",
+                  input=json.dumps(invoice))
+        self.root("order", "amend", "paused", "-a", f"renews_at:={end}", "--reason", "restored")
+        self.call("order.transition", id="paused", event="resume")
+        self.subscribe("later")  # Its renewal follows any that are overdue.
+        self.await_invoice("later")
+        self.assertEqual({order: self.starts(order) for order in starts}, starts)

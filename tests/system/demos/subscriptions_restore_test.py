@@ -257,29 +257,34 @@ class Remittances(Subscriptions):
 
 
 class WithoutTestNode(Subscriptions):
-    def test_no_period_is_billed_again(self):
+    def test_each_period_has_one_invoice(self):
+        histories = {"new": [], "paused": ["pause"], "resumed": ["pause", "resume"], "cancelled": ["cancel"]}
         seq = self.restore_point()
-        for order in "active", "paused":
+        for order, events in histories.items():
             self.subscribe(order)
             self.await_invoice(order)
-        self.call("order.transition", id="paused", event="pause")
-        starts = {order: self.starts(order) for order in ("active", "paused")}
-        end = self.orders("subscription")["paused"][1]["renews_at"]
+            for event in events:
+                self.call("order.transition", id=order, event=event)
+        subscriptions, invoices = self.orders("subscription"), self.orders("invoice")
+        starts = {order: self.starts(order) for order in histories}
         self.rewind(seq)
 
-        for order, state in ("active", "ACTIVE"), ("paused", "PAUSED"):
+        for order in histories:
+            state, values = subscriptions[order]
+            end = EPOCH + values["renews_at"] * MICROSECOND
             self.subscribe(order)
-            self.root("order", "amend", order, "--state", state, "-a", f"renews_at:={starts[order][0]}",
+            invoice = {"id": f"{values['invoice']}-restored"} | invoices[values["invoice"]][1]
+            self.root("order", "import", "-", "--machine", "invoice", "--state", "OPEN",
+                      input=json.dumps(invoice))
+            self.root("order", "amend", order, "--state", state, "-a", f"renews_at@={end:%FT%T.%fZ}",
                       "--reason", "restored")
         self.open("--accept-loss")
+        self.assertEqual(self.shell(LIST_STOPPED).stdout, "")
         self.root("timeouts", "resume")
-        self.await_invoice("active")
-        invoice = {"id": "paused.invoice.2-restored", "subscription": "paused", "cents": CENTS,
-                   "starts_at": starts["paused"][0]}
-        self.root("order", "import", "-", "--machine", "invoice", "--state", "OPEN",
-                  input=json.dumps(invoice))
-        self.root("order", "amend", "paused", "-a", f"renews_at:={end}", "--reason", "restored")
         self.call("order.transition", id="paused", event="resume")
         self.subscribe("later")  # Its renewal follows any that are overdue.
         self.await_invoice("later")
-        self.assertEqual({order: self.starts(order) for order in starts}, starts)
+        self.assertEqual({order: self.starts(order) for order in histories}, starts)
+        for order in "new", "paused", "resumed":
+            self.root("order", "transition", order, "renew")
+            self.assertEqual(self.starts(order), [*starts[order], subscriptions[order][1]["renews_at"]])

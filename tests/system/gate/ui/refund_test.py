@@ -306,6 +306,7 @@ class Refund(page.PageTest):
         self.enter("#resources input", "Kettle")
         self.browser.press("Enter")
         eventually(lambda: "mug" not in self.text("#resources tbody"))
+        self.see("north.kettle", "#resources tbody")
         self.click("#resources .expander", "north.kettle")
         self.see("Book", "#resources .inner")
         self.picture("article")

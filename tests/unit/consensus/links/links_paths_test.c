@@ -192,6 +192,20 @@ send_heartbeats(void)
     }
 }
 
+/* Both members can still count on a link that the proxy has just broken, and a note on it would be
+ * lost. */
+static bool
+has_intact_path(void)
+{
+    for (uint32_t i = 0; i < paths_count; i++) {
+        if (paths[i].ends[0] >= 0 && paths[i].ends[1] >= 0 && !paths[i].directions[0].ended &&
+            !paths[i].directions[1].ended) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool
 have_exactly_one_link(void *context)
 {
@@ -201,7 +215,7 @@ have_exactly_one_link(void *context)
     const struct conn *a = links_peer(members[0].links, 2)->link;
     const struct conn *b = links_peer(members[1].links, 1)->link;
     return a != NULL && b != NULL && a->link_number == b->link_number &&
-           conns_of(&members[0]) == 1 && conns_of(&members[1]) == 1;
+           conns_of(&members[0]) == 1 && conns_of(&members[1]) == 1 && has_intact_path();
 }
 
 /* Prints the connections of a member after a failure. */

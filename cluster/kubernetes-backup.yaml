@@ -40,7 +40,7 @@ spec:
                   matchLabels: {app: quorder}
       containers:
         - name: backup
-          image: quorder:0.8.0
+          image: quorder:0.9.0
           workingDir: /var/lib/quorder
           # A directory holds one cluster, so a new cluster id gets a new directory.
           args: [quorderctl, backup, follow, "backup-$(QUORDER_CLUSTER)", --keep, 14d,

@@ -18,7 +18,7 @@ LAST = "290362cf"  # The commit of the last release.
 OLDER = ("5fa66b4", "1c09339", "2556c6c0", "8028be82", "67f8a2dc", "ec3dee1d", "c886e4b0", "7cb9c5e1")
 RECENT = ("c886e4b0", "7cb9c5e1", LAST)  # The tests of these releases run for each change.
 LAST_LEVEL = 11
-LEVEL = 12  # The highest feature level of this build: LEVEL_NEWEST in common/level.h.
+LEVEL = 13  # The highest feature level of this build: LEVEL_NEWEST in common/level.h.
 SINCE = 1700000000000000
 
 # This machine needs level 4.

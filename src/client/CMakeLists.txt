@@ -7,8 +7,8 @@ qo_module(client
         requests/attributes.c requests/named.c requests/params.c requests/prepared.c
         requests/repeats.c requests/request.c results/body.c results/decode.c results/missing.c
         results/result.c
-    HEADERS include/client/effect.h include/client/guide.h include/client/renewal.h
-        include/client/skip_lag.h
+    HEADERS include/client/effect.h include/client/guide.h include/client/leader.h
+        include/client/renewal.h include/client/skip_lag.h
     USES_IN_HEADERS common wire
     USES tls
     LINKS Threads::Threads)

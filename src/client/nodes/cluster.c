@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "address.h"
+#include "client/leader.h"
 #include "common/assert.h"
 #include "common/clock.h"
 #include "common/log.h"
@@ -106,6 +107,14 @@ cluster_try_members(struct cluster *cluster)
 
 /* -- Where requests go ------------------------------------------------------------------------- */
 
+static _Atomic bool prefers_leader;
+
+void
+leader_prefer(void)
+{
+    prefers_leader = true;
+}
+
 static struct node *
 choose_node(struct cluster *cluster, const char *address, bool wants_leader)
 {
@@ -114,7 +123,7 @@ choose_node(struct cluster *cluster, const char *address, bool wants_leader)
         return node != NULL && node->state == NODE_READY ? node : NULL;
     }
     struct node *leader = cluster->leader;
-    if (wants_leader && leader != NULL) {
+    if ((wants_leader || prefers_leader) && leader != NULL) {
         if (leader->state == NODE_READY) {
             return leader;
         }

@@ -1,6 +1,7 @@
 /* See backup/journal.h. Thread: any. */
 #include "backup/journal.h"
 
+#include "apply/entry.h"
 #include "common/assert.h"
 #include "common/hash.h"
 #include "common/limits.h"
@@ -25,6 +26,25 @@ journal_put(struct buf *out, const struct journal_entry *entry)
     buf_put_le32(out, 0);
     buf_append(out, entry->bytes.data, entry->bytes.size);
     put_le32(out->data + at + CHECKSUM_AT, checksum(out->data + at, entry->bytes.size));
+}
+
+uint32_t
+journal_checksum(const struct journal_entry *entry)
+{
+    uint8_t position[16];
+    put_le64(position, entry->index);
+    put_le64(position + 8, entry->term);
+    uint32_t crc = hash_crc32c(bytes_make(position, sizeof position));
+    crc = hash_crc32c_more(crc, entry->bytes);
+    return crc != 0 ? crc : 1;
+}
+
+int64_t
+journal_time(const struct journal_entry *entry)
+{
+    struct entry_header header;
+    struct cursor commands;
+    return entry_open(entry->bytes, &header, &commands) ? header.time : 0;
 }
 
 enum journal_read

@@ -15,7 +15,7 @@ BINARY_SHOWN = 12  # Bytes.
 # The values of these keys depend on the host or the release, or are random. Times vary too.
 VARYING = {"epoch", "address", "leader", "members", "cluster_id", "server", "birth", "proof", "digest",
            "store", "uptime_s", "time_ahead_ms", "term", "lease", "cursor", "index", "files", "size", "bytes",
-           "connections", "lineage"}
+           "connections", "lineage", "previous"}
 
 
 @dataclass

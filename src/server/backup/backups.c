@@ -252,6 +252,23 @@ put_entries(const struct consensus *consensus, uint64_t index, uint64_t offset, 
     return next > index || index > consensus_delivered(consensus);
 }
 
+/* Returns the checksum of the last entry with commands before `index`, or 0 if it is unknown.
+ * Raft's own entries are skipped, because they can be equal in two histories. */
+static uint32_t
+find_previous_checksum(const struct consensus *consensus, uint64_t index)
+{
+    for (uint64_t back = 1; back < index && back <= JOURNAL_LOOK_BACK_MAX; back++) {
+        struct journal_entry entry = {.index = index - back};
+        if (!consensus_read_entry(consensus, entry.index, &entry.term, &entry.bytes)) {
+            break;
+        }
+        if (entry.bytes.size > 0) {
+            return journal_checksum(&entry);
+        }
+    }
+    return 0;
+}
+
 /* Handles backup.log. A node that knows no leader rejects the request, because its log may stay
  * outdated for a long time. */
 static void
@@ -280,7 +297,8 @@ read_log(struct node *node, struct request *request, const struct wire_request *
     const struct wire_log log = {.index = last,
                                  .epoch = node->view->epoch,
                                  .lineage = node->view->lineage,
-                                 .bytes = buf_bytes(bytes)};
+                                 .bytes = buf_bytes(bytes),
+                                 .previous = find_previous_checksum(node->consensus, wire->index)};
     struct buf *out = request_result_begin(node, request);
     wire_put_log(out, &log);
     request_finish(node, request);

@@ -10,6 +10,7 @@
 #include "backup/archive.h"
 #include "backup/lineage.h"
 #include "backup/series.h"
+#include "backup/tip.h"
 #include "calls.h"
 #include "cli/failures.h"
 #include "common/clock.h"
@@ -456,6 +457,34 @@ may_have_backups(const char *directory)
     return found;
 }
 
+/* Returns false if the directory has a log that the cluster has lost: a restore would mix both
+ * histories. Full backups without a log only get a warning, because each can be restored by name.
+ */
+static bool
+check_history(const struct backup_fetch *fetch)
+{
+    struct series series;
+    struct tip tip;
+    char why[ARCHIVE_WHY_MAX];
+    const char *sign = NULL;
+    /* A local backup must not wait for a leader. */
+    if (fetch->ctl->consistency == QO_LOCAL || !series_open(fetch->directory, &series, why)) {
+        return true;
+    }
+    tip_read(&tip, &series, fetch->manifest.epoch);
+    bool is_same_cluster = strcmp(series.cluster_id, fetch->manifest.cluster_id) == 0;
+    bool has_log = series.segments_count > 0;
+    series_close(&series);
+    bool is_due = has_log || fetch->is_last_file; /* Warns only once. */
+    if (!is_same_cluster || !is_due || tip_compare(fetch->ctl, &tip, &sign) != TIP_LOST) {
+        return true;
+    }
+    tip_report_revert(fetch->directory, sign,
+                      has_log ? "Write the new backup to another directory."
+                              : "The new backup is stored, but a restore can pick either history.");
+    return !has_log;
+}
+
 bool
 backup_fetch_is_accepted(const struct backup_fetch *fetch)
 {
@@ -469,9 +498,12 @@ backup_fetch_is_accepted(const struct backup_fetch *fetch)
                 fetch->directory);
         return false;
     }
-    if (fetch->directory == NULL || lineage_accepts(fetch->directory, manifest->cluster_id,
-                                                    manifest->epoch, manifest->lineage, why)) {
+    if (fetch->directory == NULL) {
         return true;
+    }
+    if (lineage_accepts(fetch->directory, manifest->cluster_id, manifest->epoch, manifest->lineage,
+                        why)) {
+        return check_history(fetch);
     }
     fprintf(stderr, "quorderctl: %s.\n", why);
     return false;

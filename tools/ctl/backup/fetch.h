@@ -34,7 +34,8 @@ struct backup_fetch {
 int backup_fetch(struct backup_fetch *fetch, struct ctl *ctl, int fd);
 int backup_fetch_to_file(struct backup_fetch *fetch, struct ctl *ctl, int fd,
                          const char *directory);
-/* Returns whether `directory` accepts the fetched cluster (backup/lineage.h). If not, prints why.
+/* Returns whether `directory` accepts the fetched cluster (backup/lineage.h, tip.h). If not, prints
+ * why.
  */
 bool backup_fetch_is_accepted(const struct backup_fetch *fetch);
 /* Lets the node count the backup as a success, and delete its checkpoint. Call it once the backup

@@ -7,7 +7,8 @@
  * The command retries after failures such as a full disk or a cluster without a leader. If the
  * cluster has deleted the next entry of the log, or was itself restored from a backup, the command
  * continues with a new state. If the user has no right to create backups, or the directory
- * rejects the cluster (backup/lineage.h), the command ends.
+ * rejects the cluster (backup/lineage.h), the command ends. It also ends if the cluster has gone
+ * back in time (overlap.h): both histories would share file names and event ids.
  *
  * Thread: main.
  */
@@ -25,9 +26,11 @@
 #include "backup/digest_file.h"
 #include "backup/keep.h"
 #include "backup/lineage.h"
+#include "backup/overlap.h"
 #include "backup/sealed.h"
 #include "calls.h"
 #include "cli/failures.h"
+#include "client/leader.h"
 #include "commands.h"
 #include "common/clock.h"
 #include "machines/kept.h"
@@ -41,6 +44,7 @@ enum {
     PAUSE_MS = 200,
     DEADLINE_MS = 5000,
     LAST_COPY_US = 60000000,
+    LAG_MAX_US = 10000000, /* A member that is further behind does not keep the backup current. */
 };
 
 struct follow {
@@ -51,6 +55,7 @@ struct follow {
     struct segment segment; /* The last file of the log, to which new entries are appended. */
     uint64_t epoch;         /* The cluster's, once the directory has accepted it. */
     uint64_t lineage;       /* The same; SEALED_LINEAGE_UNKNOWN before that. */
+    struct overlap overlap;
     struct keep keep;
     struct copy copy;
     bool wants_copy;    /* Copy as soon as the backup has caught up, before the minute ends. */
@@ -62,6 +67,8 @@ struct follow {
      * the index `point`. Both are 0 if unknown. */
     uint64_t point;
     int64_t point_us;
+    int64_t point_asked_us; /* When `point` was requested. Monotonic. */
+    bool is_lagging;        /* The member that sends the log is behind the leader. */
     /* `point_seq` is the seq of the last event in those entries. `held_seq` is the position of the
      * hold that --hold names. A hold keeps the cluster from removing the events after its
      * position. */
@@ -104,13 +111,35 @@ report_failed_request(struct follow *follow, const struct qo_result *result)
     }
 }
 
+static void
+stop_after_revert(struct follow *follow, const char *sign)
+{
+    tip_report_revert(follow->directory, sign, "New writes are not backed up.");
+    follow->status = EXIT_ERROR;
+    follow->is_reported = true;
+}
+
+/* Handles a result of overlap.h. Returns whether the backup may continue. */
+static bool
+accept_verdict(struct follow *follow, enum tip_verdict verdict, const char *sign)
+{
+    if (verdict == TIP_LOST) {
+        stop_after_revert(follow, sign);
+    } else if (verdict == TIP_FAILED) {
+        report_follow_failure(follow, "cannot compare the backup with the cluster",
+                              "the leader has not answered");
+    }
+    return verdict == TIP_PRESENT;
+}
+
 /* -- The log ----------------------------------------------------------------------------------- */
 
 /* Adds the parameters from which the node computes its metrics. */
 static void
 describe_backup(const struct follow *follow, struct qo_request *request)
 {
-    uint64_t epoch = follow->keep.is_restorable ? follow->segment.epoch : 0;
+    bool is_current = follow->keep.is_restorable && !follow->is_lagging;
+    uint64_t epoch = is_current ? follow->segment.epoch : 0;
     (void)qo_request_set_integer(request, "restorable_epoch", (int64_t)epoch);
     if (copy_is_enabled(follow->ctl->copy)) {
         (void)qo_request_set_boolean(request, "copied", follow->has_copied);
@@ -171,19 +200,46 @@ update_point(struct follow *follow)
 {
     struct qo_request *request = qo_request_new("backup.point", QO_EFFECT_NONE);
     request->deadline_ms = DEADLINE_MS;
-    int64_t now_us = clock_wall_us();
+    int64_t now_us = clock_wall_us(), asked_us = clock_monotonic_us();
     struct qo_result *result = qo_call(follow->ctl->client, request);
     qo_request_free(request);
-    if (qo_result_outcome(result) == QO_OUTCOME_OK) {
-        uint64_t point = (uint64_t)integer_of_key(result, "index");
+    uint64_t point = (uint64_t)integer_of_key(result, "index");
+    uint64_t epoch = (uint64_t)integer_of_key(result, "epoch");
+    bool is_ok = qo_result_outcome(result) == QO_OUTCOME_OK;
+    if (is_ok && epoch == follow->segment.epoch && point < follow->point) {
+        stop_after_revert(follow, TIP_SIGN_SHORTER);
+    } else if (is_ok && (epoch == follow->segment.epoch || epoch == 0) &&
+               follow->segment.next > follow->point) {
         if (point != follow->point) {
             follow->digest = read_digest(result, follow->segment.epoch);
         }
         follow->point = point;
         follow->point_seq = (uint64_t)integer_of_key(result, "seq");
         follow->point_us = now_us;
+        follow->point_asked_us = asked_us;
     }
     qo_result_free(result);
+}
+
+/* Notices if the member that sends the log lags behind the leader. That is the member of --node, or
+ * any member while the leader is unreachable. `has_all` means that it has no more entries. */
+static void
+update_lag(struct follow *follow, const char *member, bool has_all)
+{
+    bool has_point = follow->segment.next > follow->point;
+    int64_t lag_us = clock_monotonic_us() - follow->point_asked_us;
+    if (!follow->is_lagging && has_all && !has_point && lag_us > LAG_MAX_US) {
+        follow->is_lagging = true;
+        fprintf(stderr,
+                "quorderctl: warning: %s is more than %d s behind the leader, and so is the "
+                "backup; %s.\n",
+                member, LAG_MAX_US / 1000000,
+                follow->ctl->node != NULL ? "omit --node to read from the leader"
+                                          : "let this host reach the leader's address");
+    } else if (follow->is_lagging && has_point && lag_us <= LAG_MAX_US) {
+        follow->is_lagging = false;
+        fprintf(stderr, "quorderctl: the backup has caught up with the leader.\n");
+    }
 }
 
 /* Moves the hold of --hold to the last event that is durable in the directory, so that the cluster
@@ -283,8 +339,10 @@ start_segment(struct follow *follow, uint64_t epoch, uint64_t first)
     }
     segment_place(&follow->segment, follow->directory, follow->cluster_id, epoch, first);
     keep_restart(&follow->keep);
+    follow->overlap = (struct overlap){0};
     follow->point = 0;
     follow->point_us = 0;
+    follow->is_lagging = false;
     follow->digest.index = 0;
     return true;
 }
@@ -297,10 +355,12 @@ write_entries(struct follow *follow, struct bytes bytes)
     struct buf *partial = &follow->partial;
     struct journal_entry entry;
     uint64_t next = follow->segment.next;
+    struct overlap overlap = follow->overlap;
     enum journal_read read;
     buf_append(partial, bytes.data, bytes.size);
     struct cursor cursor = cursor_of(buf_bytes(partial));
     while ((read = journal_next(&cursor, &entry)) == JOURNAL_ENTRY && entry.index == next) {
+        overlap_advance(&overlap, &entry);
         next++;
     }
     size_t complete = (size_t)(cursor.at - partial->data);
@@ -311,6 +371,7 @@ write_entries(struct follow *follow, struct bytes bytes)
         buf_clear(partial);
         return false;
     }
+    follow->overlap = overlap;
     partial->size -= complete;
     memmove(partial->data, partial->data + complete, partial->size);
     return true;
@@ -361,8 +422,8 @@ mark_segment(struct follow *follow)
     }
     if (has_point) {
         move_hold(follow);
-        update_point(follow);
     }
+    update_point(follow); /* Even without `has_point`: a reverted cluster may never get there. */
     return true;
 }
 
@@ -384,6 +445,42 @@ check_growing_segment(struct follow *follow)
     follow->complete_us = follow->durable_us = 0;
 }
 
+/* Ends the segment after the cluster has deleted its next entry. */
+static void
+begin_gap(struct follow *follow)
+{
+    const char *sign = NULL;
+    buf_clear(&follow->partial);
+    enum tip_verdict verdict = overlap_check_gap(follow->ctl, &follow->segment, &sign);
+    if (accept_verdict(follow, verdict, sign) && segment_end(&follow->segment)) {
+        keep_restart(&follow->keep);
+        follow->segment.next = 0; /* The next request only asks where the log ends now. */
+    }
+}
+
+/* Writes the entries in a result of backup.log, if they continue the segment. On failure, returns
+ * false, and either sets errno or has reported the cause. */
+static bool
+continue_log(struct follow *follow, const struct qo_result *result)
+{
+    const char *sign = NULL;
+    enum tip_verdict verdict =
+        overlap_check(&follow->overlap, follow->ctl, &follow->segment, result, &sign);
+    if (!accept_verdict(follow, verdict, sign)) {
+        follow->is_reported = true; /* The next response starts another epoch. */
+        return false;
+    }
+    struct qo_value value = {0};
+    (void)qo_result_value(result, "bytes", &value);
+    struct wire_reader reader = wire_reader_of(bytes_make(value.raw, value.raw_size));
+    if (!write_entries(follow, wire_read_text(&reader))) {
+        return false;
+    }
+    update_lag(follow, qo_result_node(result),
+               follow->segment.next > (uint64_t)integer_of_key(result, "index"));
+    return true;
+}
+
 /* Fetches and writes a part of the log. Returns whether there is more. */
 static bool
 follow_step(struct follow *follow)
@@ -398,26 +495,18 @@ follow_step(struct follow *follow)
     }
     struct qo_result *result = request_log(follow, &is_deleted);
     if (is_deleted && segment->fd >= 0) {
-        buf_clear(&follow->partial);
-        if (segment_end(segment)) {
-            keep_restart(&follow->keep);
-            segment->next = 0; /* The next request only asks where the log ends now. */
-        }
+        begin_gap(follow);
     }
     if (result == NULL) {
         return false;
     }
-    struct qo_value value = {0};
-    (void)qo_result_value(result, "bytes", &value);
-    struct wire_reader reader = wire_reader_of(bytes_make(value.raw, value.raw_size));
-    struct bytes bytes = wire_read_text(&reader);
     uint64_t epoch = (uint64_t)integer_of_key(result, "epoch");
     uint64_t index = (uint64_t)integer_of_key(result, "index");
     uint64_t lineage = (uint64_t)integer_of_key(result, "lineage");
     bool is_new = segment->next == 0 || segment->epoch != epoch;
     bool is_written =
         enter_epoch(follow, epoch, lineage) &&
-        (is_new ? start_segment(follow, epoch, index + 1) : write_entries(follow, bytes));
+        (is_new ? start_segment(follow, epoch, index + 1) : continue_log(follow, result));
     bool has_all = segment->next > index;
     qo_result_free(result);
     if (!is_written || (!is_new && !mark_segment(follow))) {
@@ -532,6 +621,7 @@ run_backup_follow(struct ctl *ctl)
     if (!open_directory(follow.directory) || !resume_log(&follow) || !ctl_open_client(ctl)) {
         return EXIT_ERROR;
     }
+    leader_prefer();
     keep_choose_policy(&follow.keep);
     copy_open(&follow.copy, ctl->copy, follow.directory, clock_monotonic_us());
     while (!check_cluster(&follow) && follow.status == EXIT_OK) {
@@ -544,7 +634,7 @@ run_backup_follow(struct ctl *ctl)
             break;
         }
         if (follow.segment.next > 0 && follow.segment.epoch == follow.epoch &&
-            keep_update(&follow.keep, &follow.segment)) {
+            follow.overlap.is_compared && keep_update(&follow.keep, &follow.segment)) {
             follow.wants_copy = true;
         }
         update_copy(&follow);

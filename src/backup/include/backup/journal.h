@@ -28,7 +28,14 @@ enum journal_read {
     JOURNAL_DAMAGED,
 };
 
+/* A search for the last entry with commands passes at most this many of Raft's own entries. */
+enum { JOURNAL_LOOK_BACK_MAX = 64 };
+
 void journal_put(struct buf *out, const struct journal_entry *entry);
+/* Returns a checksum of the index, the term and the bytes. It is never 0. */
+uint32_t journal_checksum(const struct journal_entry *entry);
+/* Returns the time of the entry, or 0 for one of Raft's own entries. */
+int64_t journal_time(const struct journal_entry *entry);
 /* Reads the next entry. Moves the cursor only on JOURNAL_ENTRY. */
 enum journal_read journal_next(struct cursor *cursor, struct journal_entry *entry_out);
 

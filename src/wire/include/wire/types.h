@@ -318,6 +318,7 @@ struct wire_log {
     uint64_t index; /* The index of the last entry that the node has. */
     uint64_t epoch, lineage;
     struct bytes bytes;
+    uint32_t previous; /* A checksum of the last entry with commands before `bytes`, or 0. */
 };
 
 /* One version of a machine: the result of machine.get or machine.put. Only machine.get has

@@ -287,8 +287,12 @@ finds_stale_rows_from_before_a_restart(void **state)
     check_pages(&lists);
     assert_int_equal(rows_on_disk(&lists, old_to).stale_old,
                      old_to - rows_on_disk(&lists, old_to).live);
-    assert_int_equal(sweep_all(lists.store, 700), old_to - rows_on_disk(&lists, old_to).live);
-    assert_swept(&lists, old_to);
+    uint64_t removed = sweep_all(lists.store, 700);
+    struct rows swept = rows_on_disk(&lists, old_to);
+    assert_int_equal(swept.live, ORDERS);
+    assert_int_equal(removed + swept.stale, old_to - ORDERS);
+    /* Where most rows are valid, the walk checks only a sample (sweep.h). */
+    assert_true(swept.stale <= STATES * 2 * SWEEP_GAP_MAX);
     /* The block in which the restart happened has no counter, later ones do. */
     move_until(&lists, old_to + 5 * SWEEP_BLOCK_SEQS / 2);
     check_lists(&lists);

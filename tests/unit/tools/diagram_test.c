@@ -63,6 +63,13 @@ imports_state_diagrams(void **state)
 {
     (void)state;
     static const struct picture pictures[] = {
+        {"an empty composite state", "stateDiagram-v2\n[*] --> A\nstate B {\n}\nA --> B: go\n",
+         "machine: m\nversion: 1\ninitial: A\nstates:\n  A: {}\n  B: {final: true}\n"
+         "events:\n  go: {from: A, to: B}\n"},
+        {"a composite state that starts in itself",
+         "stateDiagram-v2\n[*] --> A\nA --> B: go\nstate B {\n[*] --> C\n[*] --> B\n}\n",
+         "machine: m\nversion: 1\ninitial: A\nstates:\n  A: {}\n  C: {final: true}\n"
+         "events:\n  go: {from: A, to: C}\n"},
         {"Mermaid",
          "---\ntitle: Checkout\n---\nstateDiagram-v2\n    direction LR\n    %% a comment\n"
          "    s1 : Waiting for payment\n    [*] --> s1 : checked out\n    s1-->Paid: pay\n"

@@ -58,8 +58,11 @@ entry_state(const struct sketch *sketch, uint16_t node)
         uint16_t inner = SKETCH_NONE;
         for (uint32_t i = 0; i < sketch->ways_count; i++) {
             const struct sketch_node *from = &sketch->nodes[sketch->ways[i].from];
-            if (from->kind == SKETCH_START && from->inside == node) {
-                inner = sketch->ways[i].to;
+            uint16_t to = sketch->ways[i].to;
+            /* A start that leads to an enclosing composite state would be a cycle. */
+            if (from->kind == SKETCH_START && from->inside == node &&
+                (!sketch->nodes[to].composite || is_inside(sketch, to, node))) {
+                inner = to;
             }
         }
         for (uint16_t i = 0; i < sketch->nodes_count && inner == SKETCH_NONE; i++) {
@@ -72,6 +75,18 @@ entry_state(const struct sketch *sketch, uint16_t node)
         node = inner;
     }
     return node;
+}
+
+/* A composite state without inner states is an ordinary state. Inner nodes come after the outer
+ * ones, and are handled first. */
+static void
+simplify_empty_composites(struct sketch *sketch)
+{
+    for (uint16_t i = (uint16_t)sketch->nodes_count; i-- > 0;) {
+        if (sketch->nodes[entry_state(sketch, i)].composite) {
+            sketch->nodes[i].composite = false;
+        }
+    }
 }
 
 static void
@@ -536,6 +551,7 @@ sketch_write(struct sketch *sketch, struct bytes name, struct buf *out)
     writer->sketch = sketch;
     writer->out = out;
     writer->steps = arena_zalloc(sketch->arena, SKETCH_WAYS_MAX * sizeof writer->steps[0]);
+    simplify_empty_composites(sketch);
     flatten_ways(writer);
     find_initial(writer);
     resolve_choices(writer);

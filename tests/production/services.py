@@ -15,6 +15,7 @@ from production import journal
 from production.journal import Rule
 
 ERROR = re.compile(r"^\S+ error .*", re.M)  # After the time.
+REVERTED = re.compile(r"^.*runbooks/reverted-cluster\.md.*", re.M)  # No step reverts a disk.
 
 
 class Service:
@@ -96,6 +97,8 @@ class Service:
         text = self.unread.read()
         if fault := harness.FAULTS.search(text):
             journal.report(Rule.SURPRISE, f"{self} reports a bug", text[fault.start():][:REPORT_CHARACTERS])
+        elif reverted := REVERTED.search(text):
+            journal.report(Rule.SURPRISE, f"{self} reports a reverted cluster", reverted[0])
         elif self.is_quorder and (error := ERROR.search(text)) and not (journal.has_fault() or self.expected):
             journal.report(Rule.SURPRISE, f"{self} logs an error without a fault", error[0])
 

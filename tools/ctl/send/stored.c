@@ -93,7 +93,7 @@ stored_reject(const struct versions *versions, struct record *record, json_t *or
 /* -- Immutable attributes -------------------------------------------------------------------- */
 
 struct event_use {
-    bool is_ever_accepted, is_always_required, is_set;
+    bool is_ever_accepted, is_set;
 };
 
 static struct event_use
@@ -101,14 +101,11 @@ find_event_use(struct stored stored, const char *name)
 {
     int32_t event = machine_event_find(stored.machine, bytes_text(name));
     struct event_use use = {
-        .is_always_required = true,
         .is_set = event >= 0 && machine_event_sets(stored.machine, (uint16_t)event, stored.index)};
     for (uint32_t i = 0; i < machine_ways_count(stored.machine); i++) {
         if (machine_way(stored.machine, i).event == event) {
-            bool is_required = machine_way_requires(stored.machine, i, stored.index);
-            use.is_always_required &= is_required;
-            use.is_ever_accepted |=
-                is_required || machine_way_accepts(stored.machine, i, stored.index);
+            use.is_ever_accepted |= machine_way_requires(stored.machine, i, stored.index) ||
+                                    machine_way_accepts(stored.machine, i, stored.index);
         }
     }
     return use;
@@ -125,31 +122,32 @@ stored_sent_with(const struct versions *versions, json_t *event)
             continue;
         }
         struct event_use use = find_event_use(stored, name);
-        if (use.is_set ? use.is_ever_accepted : stored.value != NULL) {
+        if (stored.value != NULL && (!use.is_set || use.is_ever_accepted)) {
             attribute_set_add(&sent, i);
         }
     }
     return sent;
 }
 
-struct attribute_set
+bool
 stored_remove_immutable(const struct versions *versions, const char *event, struct record *record,
                         json_t *order, const struct attribute_set *sent)
 {
-    struct attribute_set added = {0};
+    bool adds = false;
     for (uint16_t i = 0; i < machine_attribute_count(versions->latest); i++) {
         json_t *value = get_attribute(versions->latest, record->attributes, i);
-        if (value == NULL || attribute_set_has(sent, i)) {
+        if (value == NULL) {
             continue;
         }
-        /* An event that requires the attribute can happen only once, which the node explains. */
         struct stored stored = find_stored(versions, order, i);
-        if (stored.machine == NULL || !machine_attribute_immutable(stored.machine, stored.index) ||
-            find_event_use(stored, event).is_always_required) {
+        if (stored.machine == NULL || !machine_attribute_immutable(stored.machine, stored.index)) {
             continue;
         }
         if (stored.value == NULL) {
-            attribute_set_add(&added, i);
+            adds = true;
+        } else if (sent != NULL ? attribute_set_has(sent, i)
+                                : find_event_use(stored, event).is_ever_accepted) {
+            continue;
         } else if (equals_stored(value, stored)) {
             struct bytes name = machine_attribute_name(versions->latest, i);
             (void)json_object_deln(record->attributes, (const char *)name.data, name.size);
@@ -157,5 +155,5 @@ stored_remove_immutable(const struct versions *versions, const char *event, stru
             stored_reject(versions, record, order, i);
         }
     }
-    return added;
+    return adds;
 }

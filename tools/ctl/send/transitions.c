@@ -27,7 +27,7 @@ struct transition {
     struct record record; /* The row is refused if this has a problem. */
     /* The version whose attribute names are sent. NULL once the row has its result. */
     const struct machine *names;
-    struct attribute_set added; /* The immutable attributes that the row gives its order. */
+    bool adds_immutable; /* The row gives its order an immutable attribute, such as a currency. */
     bool is_replayed;
 };
 
@@ -124,8 +124,9 @@ plan_transition(struct sending *sending, struct transition *one, json_t *order)
         !record_convert_money(record, json_object_get(order, "attributes"))) {
         return;
     }
-    one->added = stored_remove_immutable(&sending->versions, sending->ctl->events[0], record, order,
-                                         &use->sent);
+    one->adds_immutable =
+        stored_remove_immutable(&sending->versions, sending->ctl->events[0], record, order,
+                                use->status == ID_USED ? &use->sent : NULL);
     if (record->problem != NULL) {
         return;
     }
@@ -148,13 +149,6 @@ plan_transition(struct sending *sending, struct transition *one, json_t *order)
     } else {
         one->names = sending->versions.latest;
     }
-}
-
-static bool
-adds_immutable(const struct transition *one)
-{
-    static const struct attribute_set none;
-    return one->record.problem == NULL && memcmp(&one->added, &none, sizeof none) != 0;
 }
 
 /* `stored` is the row's order in the cluster. */
@@ -198,7 +192,8 @@ plan_transitions(struct transitions *batch, struct row *first)
     batch->count = 0;
     for (uint32_t i = 0; i < count && rows[i] < end && status == EXIT_OK; i++) {
         const struct transition *one = add_transition(batch, rows[i], json_array_get(orders, i));
-        if (adds_immutable(one) && rows[i]->next != NULL && rows[i]->next < end) {
+        if (one->adds_immutable && one->record.problem == NULL && rows[i]->next != NULL &&
+            rows[i]->next < end) {
             end = rows[i]->next; /* The content of that row depends on the result of this one. */
         }
     }
@@ -217,17 +212,6 @@ format_key(const struct record *record, char out[KEY_SIZE])
     return out;
 }
 
-/* Makes later rows with the same request id retries of this one. */
-static void
-share_added(const struct rows *rows, const struct transition *one)
-{
-    for (struct row *later = one->row->next; later != NULL; later = later->next) {
-        if (strcmp(rows_request_id(rows, later), one->record.request_id) == 0) {
-            later->use.sent = one->added;
-        }
-    }
-}
-
 static void
 count_result(struct transitions *batch, const struct transition *one)
 {
@@ -241,9 +225,6 @@ count_result(struct transitions *batch, const struct transition *one)
     if (seen_add(&batch->ids, format_key(record, key), record->line) != 0) {
         sending_warn(sending, record->line,
                      "an earlier row has the same order and request id; such rows count once");
-    }
-    if (adds_immutable(one)) {
-        share_added(&sending->rows, one);
     }
     if (one->is_replayed) {
         sending->unchanged++;

@@ -367,9 +367,8 @@ read_bench_options(struct settings *settings, int argc, char **argv)
     if (!(settings->is_shop ? complete_shop_options(settings) : check_plain_options(settings))) {
         return EXIT_USAGE;
     }
-    bool has_endpoints = settings->endpoints.count > 0;
-    has_endpoints = has_endpoints || endpoints_parse(NULL, &settings->endpoints);
-    return has_endpoints && options_check_cluster() ? EXIT_OK : EXIT_USAGE;
+    return endpoints_complete(&settings->endpoints) && options_check_cluster() ? EXIT_OK
+                                                                               : EXIT_USAGE;
 }
 
 static void

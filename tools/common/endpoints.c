@@ -67,24 +67,22 @@ endpoints_add(struct endpoints *endpoints, struct bytes endpoint)
     item[endpoint.size] = '\0';
 }
 
-bool
-endpoints_parse(const char *text, struct endpoints *endpoints_out)
+/* A list from a configuration file can end with a line break. */
+static const char separators[] = ", \t\r\n";
+
+static bool
+is_empty_list(const char *text)
 {
-    /* A list from a configuration file can end with a line break. */
-    static const char between[] = ", \t\r\n";
-    const char *from = "--endpoints";
-    if (text == NULL) {
-        text = getenv("QUORDER_ENDPOINTS");
-        from = "QUORDER_ENDPOINTS";
-    } else if (text[strspn(text, between)] == '\0') {
-        return true;
-    }
-    if (text == NULL || text[strspn(text, between)] == '\0') {
-        text = ENDPOINTS_DEFAULT;
-    }
+    return text == NULL || text[strspn(text, separators)] == '\0';
+}
+
+static bool
+parse_list(const char *from, const char *text, struct endpoints *endpoints_out)
+{
     *endpoints_out = (struct endpoints){.count = 0};
-    for (const char *at = text + strspn(text, between); *at != '\0'; at += strspn(at, between)) {
-        struct bytes item = bytes_make(at, strcspn(at, between));
+    for (const char *at = text + strspn(text, separators); *at != '\0';
+         at += strspn(at, separators)) {
+        struct bytes item = bytes_make(at, strcspn(at, separators));
         const char *why = find_problem(item);
         if (why != NULL) {
             fprintf(stderr, "%s must be a comma-separated list of host:port, not '%.*s': %s.\n",
@@ -97,6 +95,33 @@ endpoints_parse(const char *text, struct endpoints *endpoints_out)
         }
         endpoints_add(endpoints_out, item);
         at += item.size;
+    }
+    return true;
+}
+
+bool
+endpoints_parse(const char *text, struct endpoints *endpoints_out)
+{
+    endpoints_out->is_option_empty = is_empty_list(text);
+    return endpoints_out->is_option_empty || parse_list("--endpoints", text, endpoints_out);
+}
+
+bool
+endpoints_complete(struct endpoints *endpoints)
+{
+    const char *source = "from another option", *variable = getenv("QUORDER_ENDPOINTS");
+    bool is_option_empty = endpoints->is_option_empty;
+    if (endpoints->count == 0) {
+        bool is_set = !is_empty_list(variable);
+        source = is_set ? "from QUORDER_ENDPOINTS" : "by default";
+        if (!parse_list("QUORDER_ENDPOINTS", is_set ? variable : ENDPOINTS_DEFAULT, endpoints)) {
+            return false;
+        }
+    }
+    if (is_option_empty) {
+        char listed[sizeof endpoints->items];
+        endpoints_text(endpoints, ",", listed, sizeof listed);
+        fprintf(stderr, "warning: --endpoints is empty; using %s %s.\n", listed, source);
     }
     return true;
 }

@@ -442,9 +442,7 @@ read_line(struct gate *gate, struct line *line, int argc, char **argv)
     if (gate->for_owners && gate->address_streams_max == UINT32_MAX) {
         gate->address_streams_max = GATE_OWNER_STREAMS;
     }
-    bool given = line->endpoints.count > 0;
-    given = given || endpoints_parse(NULL, &line->endpoints);
-    return given && options_check_cluster() ? EXIT_OK : EXIT_USAGE;
+    return endpoints_complete(&line->endpoints) && options_check_cluster() ? EXIT_OK : EXIT_USAGE;
 }
 
 /* By default, half of the processors are left for nodes and clients on the same host. */

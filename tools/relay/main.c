@@ -250,8 +250,7 @@ read_command_line(struct program *program, int argc, char **argv)
         }
     }
     bool is_valid = read_arguments(program, argv + options.rest, argc - options.rest) &&
-                    (program->endpoints.count > 0 || endpoints_parse(NULL, &program->endpoints)) &&
-                    options_check_cluster();
+                    endpoints_complete(&program->endpoints) && options_check_cluster();
     if (program->relay.file_seconds == 0) {
         program->relay.file_seconds = RELAY_FILE_SECONDS;
     }

@@ -197,9 +197,8 @@ read_replay_options(struct settings *settings, int argc, char **argv)
                 "Usage: quorder-replay [FILE] [options]; --made N is required without FILE.\n");
         return EXIT_USAGE;
     }
-    bool given = settings->endpoints.count > 0;
-    given = given || endpoints_parse(NULL, &settings->endpoints);
-    return given && options_check_cluster() ? EXIT_OK : EXIT_USAGE;
+    return endpoints_complete(&settings->endpoints) && options_check_cluster() ? EXIT_OK
+                                                                               : EXIT_USAGE;
 }
 
 /* Reads or generates the rows of the input, one for each order. Writes their origin, such as the

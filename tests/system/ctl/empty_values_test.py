@@ -63,3 +63,12 @@ class EmptyValues(unittest.TestCase):
         for option in "-e", "--node":
             self.assertIn(ACCEPTED, self.usage_error(*FORGET, option, "a:1", "-e", "", endpoints="no-port"))
         self.assertIn("--node must be", self.usage_error(*FORGET, "--node", ""))
+
+    def test_empty_endpoints_name_their_replacement(self) -> None:
+        for tool in TOOLS:
+            for variable, used in ("a:1", "a:1 from QUORDER_ENDPOINTS"), ("", "127.0.0.1:7401 by default"):
+                message = self.usage_error(*tool, "-e", "", "-e", " ", endpoints=variable)
+                self.assertEqual(message.count(f"warning: --endpoints is empty; using {used}."), 1)
+            self.assertNotIn("warning", self.usage_error(*tool, endpoints="a:1"))
+        for option in "-e", "--node":
+            self.assertIn("using b:2 from another option", self.usage_error(*FORGET, option, "b:2", "-e", ""))

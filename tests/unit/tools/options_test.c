@@ -103,15 +103,17 @@ endpoints_have_a_host_and_a_port(void **state)
             fail_msg("'%s'", table[i].text);
         }
     }
-    struct endpoints endpoints;
+    struct endpoints endpoints = {0};
     assert_true(endpoints_parse("a:1, b:2\r", &endpoints));
     assert_true(endpoints_parse("", &endpoints) && endpoints_parse(" ,", &endpoints));
     assert_string_equal(endpoints.items[1], "b:2");
     assert_int_equal(setenv("QUORDER_ENDPOINTS", "h:1,h:2", 1), 0);
-    assert_true(endpoints_parse(NULL, &endpoints));
+    endpoints.count = 0;
+    assert_true(endpoints_complete(&endpoints));
     assert_int_equal(endpoints.count, 2);
     assert_int_equal(unsetenv("QUORDER_ENDPOINTS"), 0);
-    assert_true(endpoints_parse(NULL, &endpoints));
+    endpoints.count = 0;
+    assert_true(endpoints_complete(&endpoints));
     assert_string_equal(endpoints.items[0], ENDPOINTS_DEFAULT);
 }
 

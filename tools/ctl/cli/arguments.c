@@ -365,11 +365,11 @@ arguments_read(struct ctl *ctl, int argc, char **argv, bool *help_out, bool *ver
     }
     ctl->arguments = argv + options.rest;
     ctl->arguments_count = argc - options.rest;
-    bool has_endpoints = ctl->endpoints.count > 0;
-    if (!has_endpoints && ctl->node != NULL) {
+    if (ctl->endpoints.count == 0 && ctl->node != NULL) {
         /* With only --node, the default endpoints are not used: they may be another cluster's. */
-        ctl->endpoints = ctl->node_given;
-    } else if (!has_endpoints && !*help_out && !endpoints_parse(NULL, &ctl->endpoints)) {
+        endpoints_add(&ctl->endpoints, bytes_text(ctl->node));
+    }
+    if (!*help_out && !endpoints_complete(&ctl->endpoints)) {
         return EXIT_USAGE;
     }
     return *help_out || options_check_cluster() ? EXIT_OK : EXIT_USAGE;

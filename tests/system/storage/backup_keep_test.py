@@ -41,6 +41,10 @@ class Recorded(KeepTest):
         self.add_full_backups(1)
         self.prune(leaves=1)
 
+    def test_minutes_are_not_months(self) -> None:
+        for words in ["--keep", "3m"], []:
+            self.assertEqual(self.prune(*words, leaves=1).count("--keep 3m is in minutes, not months"), 1)
+
     def test_a_rejected_cluster_does_not_change_it(self) -> None:
         self.addCleanup(self.swap_node, self.start_empty())
         self.ctl("backup", "follow", self.backups, "--keep", "1", status=1)

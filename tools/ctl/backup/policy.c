@@ -103,6 +103,12 @@ policy_choose(struct policy *policy, const char *given, struct scrub *scrub)
         policy_warn_of_suspension(scrub->directory);
         return;
     }
+    if (value[strlen(value) - 1] == 'm') {
+        fprintf(stderr,
+                "quorderctl: warning: --keep %s is in minutes, not months: give months in days, "
+                "or write %llds if you mean minutes.\n",
+                value, (long long)(scrub->period_us / 1000000));
+    }
     policy->value = value;
     policy->needs_record = strcmp(value, policy->recorded) != 0;
     if (policy->needs_record && policy->recorded[0] != '\0') {

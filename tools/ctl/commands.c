@@ -10,8 +10,9 @@
 #define EVENTS (WRITES | OWN(KEY_ATTRIBUTE) | OWN(KEY_FIRST_OF) | OWN(KEY_ACTOR) | OWN(KEY_REASON))
 #define READS (OWN(KEY_CONSISTENCY) | OWN(KEY_MIN_SEQ))
 #define TABLES                                                                                     \
-    (OWN(KEY_MAP) | OWN(KEY_ENCODING) | OWN(KEY_DECIMAL_MARK) | OWN(KEY_REFUSED) | OWN(KEY_DRY_RUN))
-#define ORDER_TABLES (TABLES | OWN(KEY_WHERE) | OWN(KEY_DATE_ORDER) | OWN(KEY_TIME_ZONE))
+    (OWN(KEY_MAP) | OWN(KEY_WHERE) | OWN(KEY_ENCODING) | OWN(KEY_DECIMAL_MARK) |                   \
+     OWN(KEY_REFUSED) | OWN(KEY_DRY_RUN))
+#define ORDER_TABLES (TABLES | OWN(KEY_DATE_ORDER) | OWN(KEY_TIME_ZONE))
 #define CONSUMER_SETTINGS                                                                          \
     (OWN(KEY_MACHINE) | OWN(KEY_STATE) | OWN(KEY_EVENT) | OWN(KEY_RETRY) | OWN(KEY_URL) |          \
      OWN(KEY_ENTERS) | OWN(KEY_SKIP_IMPORTED) | OWN(KEY_MATCH) | OWN(KEY_INCLUDE) |                \

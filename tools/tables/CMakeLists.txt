@@ -1,9 +1,9 @@
 # Reads and writes users' files of orders: spreadsheets and JSON.
 qo_module(tables
     SOURCES
-        amounts.c bounds.c cells.c columns.c counts.c csv.c dates.c first.c items.c join.c members.c
-        money.c operations.c plan.c record.c records.c refused.c request_ids.c rows.c search.c seen.c
-        selection.c selection_checks.c survey.c table.c typed.c values.c versions.c
+        amounts.c bounds.c cells.c columns.c counts.c csv.c dates.c exclusions.c first.c items.c join.c
+        members.c money.c operations.c plan.c record.c records.c refused.c request_ids.c rows.c
+        search.c seen.c selection.c selection_checks.c survey.c table.c typed.c values.c versions.c
     HEADERS
         include/tables/bounds.h include/tables/counts.h include/tables/csv.h include/tables/dates.h
         include/tables/items.h include/tables/operations.h include/tables/plan.h

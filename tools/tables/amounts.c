@@ -5,6 +5,10 @@
 #include <string.h>
 #include <strings.h>
 
+#include "tables/values.h"
+
+#define MINUS_SIGN "\xe2\x88\x92"
+
 enum { AMOUNT_SIZE_MAX = 64 };
 
 /* A number, split into its parts: digits in groups, and the separators between them. */
@@ -19,6 +23,27 @@ struct amount {
     bool is_grouped;       /* The separators are three digits apart. */
     bool has_spaces;       /* Spaces or apostrophes separate thousands. */
 };
+
+struct bytes
+amount_to_ascii(struct bytes cell, struct buf *out)
+{
+    const size_t size = strlen(MINUS_SIGN);
+    cell = value_half_width(cell, out);
+    size_t at = 0;
+    while (at + size <= cell.size && memcmp(cell.data + at, MINUS_SIGN, size) != 0) {
+        at++;
+    }
+    if (at + size > cell.size) {
+        return cell;
+    }
+    struct buf ascii = {0}; /* Not `out`, which may contain `cell`. */
+    buf_append(&ascii, cell.data, at);
+    buf_put_u8(&ascii, '-');
+    buf_append(&ascii, cell.data + at + size, cell.size - at - size);
+    buf_free(out);
+    *out = ascii;
+    return buf_bytes(out);
+}
 
 /* Returns the size of a space or an apostrophe at the beginning of the text, or 0. */
 static size_t
@@ -252,7 +277,7 @@ amount_is_missing(struct bytes cell)
 {
     static const char *const words[] = {"n/a", "na",   "#n/a", "null",         "none",
                                         "-",   "--",   ".",    "\xe2\x80\x93", "\xe2\x80\x94",
-                                        "nil", "n.a.", "k.A."};
+                                        "nil", "n.a.", "k.A.", MINUS_SIGN};
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
         if (cell.size == strlen(words[i]) &&
             strncasecmp((const char *)cell.data, words[i], cell.size) == 0) {

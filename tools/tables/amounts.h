@@ -27,6 +27,10 @@ struct amount_style {
 
 enum { AMOUNT_CURRENCY_SIZE = 24 };
 
+/* Replaces full-width characters and the minus sign U+2212 by ASCII. A changed cell is stored in
+ * `out`. */
+struct bytes amount_to_ascii(struct bytes cell, struct buf *out);
+
 /* Removes a currency sign or code before or after a number, and copies it to `currency_out`, which
  * is "" if there is none. A changed cell is stored in `out`. */
 struct bytes amount_cut_currency(struct bytes cell, char currency_out[AMOUNT_CURRENCY_SIZE],

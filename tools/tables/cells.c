@@ -431,7 +431,7 @@ read_number_cell(const struct records *records, struct record *record, uint32_t 
     }
     char currency[AMOUNT_CURRENCY_SIZE];
     struct buf plain = {0}, narrow = {0}, bare = {0};
-    cell = amount_cut_currency(value_half_width(value_from_sheet(cell), &narrow), currency, &bare);
+    cell = amount_cut_currency(amount_to_ascii(value_from_sheet(cell), &narrow), currency, &bare);
     if (needs_decimal_mark(records, (uint16_t)field->content, cell, currency[0] != '\0')) {
         reject_ambiguous(records, record, index, cell, record->line);
     }
@@ -548,9 +548,10 @@ read_number_member(const struct records *records, const struct member *member,
                    char why[VALUE_WHY_SIZE])
 {
     char currency[AMOUNT_CURRENCY_SIZE];
-    struct buf bare = {0}, plain = {0};
+    struct buf narrow = {0}, bare = {0}, plain = {0};
     json_t *text = text_of(member->value), *value = NULL;
-    struct bytes number = amount_cut_currency(bytes_text(json_string_value(text)), currency, &bare);
+    struct bytes number = amount_cut_currency(
+        amount_to_ascii(bytes_text(json_string_value(text)), &narrow), currency, &bare);
     char mark = records->options->decimal_mark;
     struct amount_style style = {.has_points = mark == '.', .has_commas = mark == ','};
     amount_observe(&style, mark == '\0' ? number : bytes_text(""));
@@ -563,9 +564,13 @@ read_number_member(const struct records *records, const struct member *member,
     } else if (member->field.zeros > 0 || member->field.is_negated || member->field.has_name) {
         value = read_multiplied(records, &member->field, number, why);
     } else {
-        value = convert_member(records, member, why);
+        struct member ascii = *member;
+        ascii.value = narrow.size > 0 ? json_bytes(number) : json_incref(member->value);
+        value = convert_member(records, &ascii, why);
+        json_decref(ascii.value);
     }
     json_decref(text);
+    buf_free(&narrow);
     buf_free(&bare);
     buf_free(&plain);
     return value;

@@ -23,6 +23,7 @@ struct csv {
     struct cell spans[CSV_COLUMNS_MAX];
     struct bytes cells[CSV_COLUMNS_MAX];
     uint32_t count;
+    bool is_padded;             /* A space follows a delimiter of the row. */
     char problem[CSV_WHY_SIZE]; /* Why the row is invalid, or "". */
     char failure[CSV_WHY_SIZE]; /* Why the rest of the file cannot be read, or "". */
 
@@ -164,7 +165,9 @@ static int
 read_cell(struct csv *csv)
 {
     uint64_t line = input_line(csv->input);
-    int byte = skip_blanks(csv, input_next(csv->input));
+    int byte = input_next(csv->input);
+    csv->is_padded = csv->is_padded || (byte == ' ' && csv->count > 0);
+    byte = skip_blanks(csv, byte);
     struct cell cell = {.start = csv->text.size};
     bool quoted = byte == '"';
     if (quoted) {
@@ -198,6 +201,7 @@ read_row(struct csv *csv)
     buf_clear(&csv->text);
     (void)buf_reserve(&csv->text, 1); /* So that the data of an empty cell is not NULL. */
     csv->count = 0;
+    csv->is_padded = false;
     csv->problem[0] = '\0';
     int byte = csv->delimiter;
     while (byte == csv->delimiter && csv->failure[0] == '\0') {
@@ -460,6 +464,47 @@ check_cells_count(struct csv *csv)
     csv->count = used > csv->columns_count ? used : csv->columns_count;
 }
 
+/* Reports whether each line of a cell would be a whole row without the quotes. In prose, such as an
+ * address, spaces follow the commas. */
+static bool
+holds_rows(const struct csv *csv, uint32_t column)
+{
+    const struct bytes cell = csv->cells[column];
+    uint32_t reached = column; /* The column that the text would be in. */
+    bool has_break = false, is_prose = !csv->is_padded;
+    for (size_t i = 0; i < cell.size; i++) {
+        if (cell.data[i] == (uint8_t)csv->delimiter) {
+            reached++;
+            is_prose = is_prose && i + 1 < cell.size && cell.data[i + 1] == ' ';
+        } else if (cell.data[i] == '\n' && (i == 0 || cell.data[i - 1] != '\n')) {
+            if (reached + 1 != csv->count) {
+                return false;
+            }
+            reached = 0;
+            has_break = true;
+        }
+    }
+    return has_break && reached == column && !is_prose && csv->count > 1;
+}
+
+/* Two stray quotes in one column join their rows, and the result still fits the header. */
+static uint64_t
+find_stray_quote(const struct csv *csv, uint64_t line)
+{
+    if (memchr(csv->text.data, '\n', csv->text.size) == NULL) {
+        return 0;
+    }
+    for (uint32_t i = 0; i < csv->count; i++) {
+        if (holds_rows(csv, i)) {
+            return line;
+        }
+        for (size_t at = 0; at < csv->cells[i].size; at++) {
+            line += csv->cells[i].data[at] == '\n' ? 1 : 0;
+        }
+    }
+    return 0;
+}
+
 bool
 csv_next(struct csv *csv, struct csv_row *row_out)
 {
@@ -470,11 +515,13 @@ csv_next(struct csv *csv, struct csv_row *row_out)
             return false;
         }
     } while (is_blank_row(csv));
+    uint64_t stray_quote_line = find_stray_quote(csv, line);
     check_cells_count(csv);
     *row_out = (struct csv_row){.line = line,
                                 .problem = csv->problem[0] != '\0' ? csv->problem : NULL,
                                 .cells = csv->cells,
-                                .count = csv->count};
+                                .count = csv->count,
+                                .stray_quote_line = stray_quote_line};
     return true;
 }
 

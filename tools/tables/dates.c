@@ -296,6 +296,16 @@ date_read(const struct date_style *style, enum date_order order, struct bytes ce
 
 /* -- Zones ----------------------------------------------------------------------------------- */
 
+int64_t
+date_next_day(struct time_day day)
+{
+    const time_t midnight = day.us / SECOND_US + DAY_SECONDS;
+    struct tm parts = {0};
+    (void)gmtime_r(&midnight, &parts);
+    parts.tm_isdst = -1;
+    return (has_zone ? mktime(&parts) : midnight) * SECOND_US;
+}
+
 /* Checks the zone's file, because tzset() silently uses UTC for an unknown name. */
 static bool
 is_installed_zone(const char *name)

@@ -142,7 +142,7 @@ records_note_money(const struct records *records, struct record *record, const s
         struct buf narrow = {0}, bare = {0};
         note.zeros = field->zeros;
         note.is_negated = field->is_negated;
-        (void)amount_cut_currency(value_half_width(text, &narrow), note.sign, &bare);
+        (void)amount_cut_currency(amount_to_ascii(text, &narrow), note.sign, &bare);
         buf_free(&narrow);
         buf_free(&bare);
     }

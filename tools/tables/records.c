@@ -327,9 +327,10 @@ skips_row(const struct records *records, const struct csv_row *row, enum row_rol
 }
 
 static bool
-next_selected_row(const struct records *records, struct csv *csv, struct csv_row *row_out)
+next_selected_row(struct records *records, struct csv *csv, struct csv_row *row_out)
 {
     while (csv_next(csv, row_out)) {
+        records_report_stray_quote(records, row_out); /* It may hide rows that are selected. */
         if (selection_has_row(&records->selection, row_out)) {
             return true;
         }
@@ -598,10 +599,10 @@ records_failure(const struct records *records)
     return records->csv != NULL ? csv_failure(records->csv) : items_failure(records->items);
 }
 
-uint64_t
+const struct record_exclusions *
 records_excluded(const struct records *records)
 {
-    return records->excluded;
+    return &records->exclusions.result;
 }
 
 double
@@ -612,8 +613,8 @@ records_fraction_read(const struct records *records)
 
 /* -- Opening --------------------------------------------------------------------------------- */
 
-static struct items *
-open_items(const struct records *records)
+struct items *
+records_open_items(const struct records *records)
 {
     struct items *items = items_open(records->input);
     if (records->options->rows_are_resources) {
@@ -641,7 +642,7 @@ survey_items(struct records *records)
 {
     const struct columns *columns = &records->columns;
     struct survey *survey = records->items_survey = mem_zalloc(sizeof *survey);
-    struct items *items = open_items(records);
+    struct items *items = records_open_items(records);
     survey->input = records->input;
     survey->selection = &records->selection;
     survey_read_items(survey, items, columns);
@@ -703,7 +704,7 @@ records_begin(struct records *records, const struct machine *machine)
         if (!records_check_selection(records, -1)) {
             return EXIT_USAGE;
         }
-        records->items = open_items(records);
+        records->items = records_open_items(records);
         return EXIT_OK;
     }
     if (keeps_versions) {
@@ -739,6 +740,7 @@ records_close(struct records *records)
         mem_free(records->states[i]);
     }
     selection_free(&records->selection);
+    exclusions_free(&records->exclusions);
     columns_free(&records->columns);
     seen_free(&records->seen);
     json_decref(records->distant_rows);

@@ -10,6 +10,7 @@
 #define TOOLS_FILES_RECORDS_STATE_H
 
 #include "columns.h"
+#include "exclusions.h"
 #include "members.h"
 #include "survey.h"
 #include "tables/csv.h"
@@ -32,7 +33,8 @@ struct records {
     char machine_name[QO_NAME_MAX + 1];
 
     struct selection selection;
-    uint64_t excluded; /* The rows that are not selected. */
+    struct exclusions exclusions;
+    uint64_t stray_quotes, stray_quote_line; /* Those found so far, and the last one. */
 
     struct columns columns;
     struct layout layout;        /* Of a table. */
@@ -119,6 +121,10 @@ void records_report_missing_values(const struct records *records, const struct s
 /* Returns false, after printing the problem, if a --map names a column or key that is missing.
  * `is_present` has an element for each name of a map (columns.h). */
 bool records_check_maps(const struct records *records, const char *word, const bool *is_present);
+/* Warns of the row's stray quote, if it has one that no earlier pass has reported. */
+void records_report_stray_quote(struct records *records, const struct csv_row *row);
+/* Begins a pass over a JSON file. */
+struct items *records_open_items(const struct records *records);
 /* Opens the table and finds out what each column contains. Returns EXIT_OK, or another exit status
  * after printing the problem. */
 int records_open_table(struct records *records);

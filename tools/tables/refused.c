@@ -117,7 +117,7 @@ put_refused_row(const struct records *records, json_t *cells, const char *id, co
         json_t *value = json_array_get(cells, i);
         struct bytes cell = {(const uint8_t *)json_string_value(value), json_string_length(value)};
         if (is_aligned && records->survey != NULL && cell.size > 0 && holds_numbers(records, i)) {
-            cell = amount_unambiguous(&records->survey->style, value_half_width(cell, &narrow),
+            cell = amount_unambiguous(&records->survey->style, amount_to_ascii(cell, &narrow),
                                       &number);
         }
         if (is_aligned && is_fragile_id(records, i, json_string_value(value))) {

@@ -210,10 +210,10 @@ has_total_word(struct bytes cell)
 static bool
 is_number(struct bytes cell)
 {
-    struct buf plain = {0}, bare = {0};
+    struct buf plain = {0}, narrow = {0}, bare = {0};
     char currency[AMOUNT_CURRENCY_SIZE];
     bool found = false;
-    cell = amount_cut_currency(cell, currency, &bare);
+    cell = amount_cut_currency(amount_to_ascii(cell, &narrow), currency, &bare);
     for (uint32_t i = 0; i < 2 && !found; i++) {
         const struct amount_style style = {.has_points = i == 0, .has_commas = i == 1};
         char unused[VALUE_WHY_SIZE];
@@ -221,6 +221,7 @@ is_number(struct bytes cell)
         found = value_read_number(amount_plain(&style, cell, &plain), &number, unused);
     }
     buf_free(&plain);
+    buf_free(&narrow);
     buf_free(&bare);
     return found;
 }

@@ -23,6 +23,7 @@ use_condition(struct selection *selection, struct bytes name)
     selection->count++;
     condition->name = memcpy(mem_zalloc(name.size + 1), name.data, name.size);
     condition->values = json_array();
+    condition->unmatched = json_array();
     return condition;
 }
 
@@ -52,8 +53,10 @@ selection_make(struct selection *selection, const struct record_options *options
     for (uint32_t i = 0; i < options->wheres_count; i++) {
         const char *where = options->wheres[i], *equals = strchr(where, '=');
         QO_PRE(equals != NULL);
-        json_add(use_condition(selection, bytes_make(where, (size_t)(equals - where)))->values,
-                 json_string_nocheck(equals + 1));
+        struct condition *condition =
+            use_condition(selection, bytes_make(where, (size_t)(equals - where)));
+        json_add(condition->values, json_string_nocheck(equals + 1));
+        json_add(condition->unmatched, json_string_nocheck(equals + 1));
     }
 }
 
@@ -64,6 +67,7 @@ selection_free(struct selection *selection)
         struct condition *condition = &selection->conditions[--selection->count];
         mem_free(condition->name);
         json_decref(condition->values);
+        json_decref(condition->unmatched);
         seen_free(&condition->matching);
         seen_free(&condition->differing);
     }
@@ -81,21 +85,39 @@ trim_spaces(struct bytes text)
     return text;
 }
 
-bool
-selection_allows(const struct condition *condition, struct bytes text)
+/* Returns the index of the first value that equals the text, or -1. */
+static int32_t
+find_value(json_t *values, struct bytes text)
 {
     struct buf narrow_text = {0}, narrow_value = {0};
-    bool is_found = false;
+    int32_t found = -1;
     text = trim_spaces(value_half_width(text, &narrow_text));
-    for (size_t i = 0; i < json_array_size(condition->values) && !is_found; i++) {
-        struct bytes value = bytes_text(json_string_value(json_array_get(condition->values, i)));
+    for (size_t i = 0; i < json_array_size(values) && found < 0; i++) {
+        struct bytes value = bytes_text(json_string_value(json_array_get(values, i)));
         value = trim_spaces(value_half_width(value, &narrow_value));
-        is_found = value.size == text.size &&
-                   strncasecmp((const char *)value.data, (const char *)text.data, text.size) == 0;
+        if (value.size == text.size &&
+            strncasecmp((const char *)value.data, (const char *)text.data, text.size) == 0) {
+            found = (int32_t)i;
+        }
     }
     buf_free(&narrow_text);
     buf_free(&narrow_value);
-    return is_found;
+    return found;
+}
+
+bool
+selection_allows(const struct condition *condition, struct bytes text)
+{
+    return find_value(condition->values, text) >= 0;
+}
+
+void
+selection_note_cell(struct condition *condition, struct bytes text)
+{
+    int32_t index = 0;
+    while ((index = find_value(condition->unmatched, text)) >= 0) {
+        (void)json_array_remove(condition->unmatched, (size_t)index);
+    }
 }
 
 /* -- Tables ---------------------------------------------------------------------------------- */
@@ -156,9 +178,9 @@ matches_alone(const struct selection *selection, const struct condition *conditi
     return false;
 }
 
-static bool
-matches_with_order(const struct selection *selection, const struct condition *condition,
-                   const struct csv_row *row)
+bool
+selection_row_meets(const struct selection *selection, const struct condition *condition,
+                    const struct csv_row *row)
 {
     char id[QO_ID_MAX + 1];
     bool matches = matches_alone(selection, condition, row);
@@ -183,7 +205,7 @@ selection_has_row(const struct selection *selection, const struct csv_row *row)
 {
     bool matches = true;
     for (uint32_t i = 0; i < selection->count && matches; i++) {
-        matches = matches_with_order(selection, &selection->conditions[i], row);
+        matches = selection_row_meets(selection, &selection->conditions[i], row);
     }
     return matches;
 }

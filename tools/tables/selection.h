@@ -14,7 +14,8 @@
 struct condition {
     char *name;
     json_t *values;
-    int32_t column; /* In a table; -1 if it has no such column. */
+    json_t *unmatched; /* The values that selection_note_cell() has not found yet. */
+    int32_t column;    /* In a table; -1 if it has no such column. */
     /* The orders that have one of the values, and those that have another one. */
     struct seen matching, differing;
 };
@@ -39,6 +40,11 @@ void selection_read_orders(struct selection *selection, struct csv *csv, uint32_
 
 /* Case and surrounding spaces are ignored. */
 bool selection_allows(const struct condition *condition, struct bytes text);
+/* Removes the values that equal the text from `unmatched`. */
+void selection_note_cell(struct condition *condition, struct bytes text);
+/* Reports whether the row meets one condition. */
+bool selection_row_meets(const struct selection *selection, const struct condition *condition,
+                         const struct csv_row *row);
 bool selection_has_row(const struct selection *selection, const struct csv_row *row);
 /* Reports whether the result of selection_has_row() depends on the order's other rows. */
 bool selection_follows_order(const struct selection *selection, const struct csv_row *row);

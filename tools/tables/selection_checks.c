@@ -23,7 +23,7 @@ static struct pass
 pass_begin(const struct records *records)
 {
     return (struct pass){.records = records,
-                         .items = records->csv == NULL ? items_open(records->input) : NULL};
+                         .items = records->csv == NULL ? records_open_items(records) : NULL};
 }
 
 /* Call this until it returns false, which frees the pass and rewinds the table. */
@@ -165,21 +165,109 @@ warn_no_match(const struct records *records)
     buf_free(&text);
 }
 
-/* Sets `excluded`, and prints the decisions that may surprise the user. */
+/* One misspelled value among several would otherwise drop its rows unnoticed. */
 static void
-count_excluded(struct records *records)
+warn_unmatched_values(const struct records *records)
 {
+    for (uint32_t i = 0; i < records->selection.count; i++) {
+        const struct condition *condition = &records->selection.conditions[i];
+        json_t *values = json_object();
+        for (size_t j = 0; j < json_array_size(condition->unmatched); j++) {
+            const char *value = json_string_value(json_array_get(condition->unmatched, j));
+            (void)json_object_set_new_nocheck(values, value, json_null());
+        }
+        if (json_object_size(values) > 0) {
+            struct buf text = {0};
+            put_keys(&text, values, VALUES_SHOWN_MAX);
+            fprintf(stderr, "warning: no row has %.*s in '%s'; check the spelling in --where.\n",
+                    BYTES_FORMAT(text), condition->name);
+            buf_free(&text);
+        }
+        json_decref(values);
+    }
+}
+
+static void
+observe_values(struct records *records, const struct pass *pass, bool is_selected)
+{
+    struct selection *selection = &records->selection;
+    bool is_counted = is_selected;
+    for (uint32_t i = 0; i < selection->count; i++) {
+        struct condition *condition = &selection->conditions[i];
+        json_t *member = selection_member(pass->item.value, condition->name);
+        struct bytes text = pass->items == NULL
+                                ? selection_cell(selection, &pass->row, (uint32_t)condition->column)
+                                : bytes_text(member != NULL ? json_string_value(member) : "");
+        selection_note_cell(condition, text);
+        if (!is_counted &&
+            !(pass->items == NULL ? selection_row_meets(selection, condition, &pass->row)
+                                  : selection_allows(condition, text))) {
+            exclusions_add_value(&records->exclusions, i, text);
+            is_counted = true;
+        }
+        json_decref(member);
+    }
+}
+
+static void
+find_id_member(void *id_out, const struct member *member)
+{
+    if (member->field.content == COLUMN_ID && json_is_string(member->value)) {
+        (void)snprintf(id_out, QO_ID_MAX + 1, "%s", json_string_value(member->value));
+    } else if (member->field.content == COLUMN_ID && json_is_integer(member->value)) {
+        (void)snprintf(id_out, QO_ID_MAX + 1, "%lld", (long long)json_integer_value(member->value));
+    }
+}
+
+/* Only the rows of a resource, and the rows of an imported table, are parts of a whole. */
+static void
+observe_part(struct records *records, const struct pass *pass, int32_t id_column, bool is_selected)
+{
+    bool has_resources = records->options->rows_are_resources;
+    if (id_column >= 0 && (has_resources || !records->options->rows_are_steps)) {
+        exclusions_add_id(&records->exclusions,
+                          selection_cell(&records->selection, &pass->row, (uint32_t)id_column),
+                          is_selected, pass->row.line);
+    } else if (has_resources) {
+        char id[QO_ID_MAX + 1] = "";
+        members_visit(&records->columns, pass->item.value, find_id_member, id);
+        exclusions_add_id(&records->exclusions, bytes_text(id), is_selected, pass->item.line);
+    }
+}
+
+static void
+warn_split_orders(const struct record_exclusions *excluded)
+{
+    fprintf(stderr,
+            "warning: --where excludes some rows of %llu selected order%s: %.*s. Their items and "
+            "values, such as a total, are not imported; to import whole orders, select by a "
+            "column of the order.\n",
+            (unsigned long long)excluded->split, excluded->split == 1 ? "" : "s",
+            BYTES_FORMAT(excluded->split_names));
+}
+
+/* Fills `exclusions`, and prints the decisions that may surprise the user. A file of refused rows
+ * has only some of the values that its original had. */
+static void
+count_excluded(struct records *records, int32_t id_column, bool has_refused_rows)
+{
+    struct record_exclusions *excluded = &records->exclusions.result;
     unsigned long long rows = 0, malformed_line = 0, following_line = 0;
     for (struct pass pass = pass_begin(records); pass_next(&pass); rows++) {
         bool is_selected = pass_is_selected(&pass);
-        records->excluded += is_selected ? 0 : 1;
+        excluded->rows += is_selected ? 0 : 1;
         if (pass.row.problem != NULL) {
             malformed_line = malformed_line == 0 && !is_selected ? pass.row.line : malformed_line;
-        } else if (following_line == 0 && records->csv != NULL &&
-                   selection_follows_order(&records->selection, &pass.row)) {
+            continue;
+        }
+        observe_values(records, &pass, is_selected);
+        observe_part(records, &pass, id_column, is_selected);
+        if (following_line == 0 && records->csv != NULL &&
+            selection_follows_order(&records->selection, &pass.row)) {
             following_line = pass.row.line;
         }
     }
+    exclusions_finish(&records->exclusions, &records->selection);
     if (malformed_line != 0) {
         fprintf(stderr,
                 "--where excludes rows that do not fit the header, first in line %llu. Unless they "
@@ -192,8 +280,13 @@ count_excluded(struct records *records)
                 "in line %llu. To select it separately, fill the cell.\n",
                 following_line);
     }
-    if (rows > 0 && records->excluded == rows) {
+    if (rows > 0 && excluded->rows == rows) {
         warn_no_match(records);
+    } else if (rows > 0 && !has_refused_rows) {
+        warn_unmatched_values(records);
+    }
+    if (excluded->split > 0 && !records->options->rows_are_resources) {
+        warn_split_orders(excluded);
     }
 }
 
@@ -302,6 +395,7 @@ records_check_selection(struct records *records, int32_t id_column)
         is_valid = check_column(records, &selection->conditions[i], titles);
     }
     is_valid = is_valid && check_status(records, titles);
+    bool has_refused_rows = json_object_get(titles, RECORD_REFUSED_BECAUSE) != NULL;
     json_decref(titles);
     if (!is_valid || selection->count == 0) {
         return is_valid;
@@ -310,6 +404,6 @@ records_check_selection(struct records *records, int32_t id_column)
         selection_read_orders(selection, records->csv, (uint32_t)id_column);
         csv_rewind(records->csv);
     }
-    count_excluded(records);
+    count_excluded(records, id_column, has_refused_rows);
     return true;
 }

@@ -83,7 +83,7 @@ observe_number(struct survey *survey, const struct layout *layout, uint32_t inde
 {
     const struct field *field = &layout->fields[index];
     struct buf narrow = {0}, bare = {0}, buf = {0};
-    cell = value_half_width(value_from_sheet(cell), &narrow);
+    cell = amount_to_ascii(value_from_sheet(cell), &narrow);
     struct bytes number = observe_currency(survey, field->content, cell, line, &bare);
     amount_observe(&survey->style, number);
     for (uint32_t i = 0; i < 2 && may_need_factor(layout->machine, field); i++) {
@@ -407,14 +407,15 @@ observe_json_number(struct observer *observer, const struct member *member)
     bool may_be_money = may_need_factor(observer->columns->machine, &member->field);
     int64_t integer = 0;
     if (json_is_string(member->value)) {
-        struct buf bare = {0};
-        struct bytes text = bytes_text(json_string_value(member->value));
+        struct buf narrow = {0}, bare = {0};
+        struct bytes text = amount_to_ascii(bytes_text(json_string_value(member->value)), &narrow);
         struct bytes number = observe_currency(survey, attribute, text, line, &bare);
         if (may_be_money && amount_has_fraction(number)) {
             remember(&survey->decimals[0][attribute], text, line);
         } else if (may_be_money && (number.size != text.size || amount_looks_like_money(number))) {
             remember(&survey->money[attribute], text, line);
         }
+        buf_free(&narrow);
         buf_free(&bare);
     } else if (!may_be_money || !json_is_real(member->value)) {
         return;

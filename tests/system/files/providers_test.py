@@ -238,9 +238,39 @@ class Refunds(Charges):
         self.send(rows.replace("Currency", "unit") + " @a,r-4,8,EUR", REFUND, moved=1, refused=2)
         self.assertEqual(self.values()["returned"], 11)
 
-    def test_first_accepted_row_sets_the_value(self) -> None:
-        rows = "id,Tx,part,account @a,r-0,9000,x @a,r-1,1,x @a,r-2,2,x @a,r-1,1,x @a,r-3,4,X"
-        self.send(rows, REFUND, moved=2, refused=2)
-        self.send(rows, REFUND, refused=2)
+    def test_only_the_first_accepted_row_sets_the_value(self) -> None:
+        rows = "id,Tx,part,account @a,r-0,9000,x @a,r-1,1,x @a,r-2,8,x @a,r-1,1,x @a,r-3,4,X @a,r-4,2,"
+        self.assertRegex(self.send(rows, REFUND, moved=2, refused=3), "line 4: .*`account`")
+        self.send(rows, REFUND, refused=3)
         self.event("refund", request_id="r-1", attributes={"part": 1, "account": "x"})
         self.assertEqual(self.values()["returned"], 3)
+
+    def test_a_retry_keeps_its_content(self) -> None:
+        """0.8.0 has sent r-1 without the account, which the order already had."""
+        self.event("refund", attributes={"part": 1, "account": "x"}, request_id="by-hand")
+        self.event("refund", attributes={"part": 2}, request_id="r-1")
+        rows = "id,Tx,part,account,currency @a,r-1,2,x,EUR @a,r-2,4,x,EUR @a,r-1,2,y,EUR"
+        self.send(rows, REFUND, refused=2)
+        self.define(CHARGE.replace("account", "iban") + "migrate: {attributes: {account: iban}}", 8)
+        self.send(rows.replace("account", "iban"), REFUND, refused=2)
+        self.ctl("machine", "migrate", self.name)
+        self.send(rows.replace("account", "iban"), REFUND, refused=2)
+        self.assertEqual(self.values()["returned"], 3)
+
+    def test_a_retry_of_an_event_that_also_sets_the_value(self) -> None:
+        self.define(CHARGE + """  open:
+    - {from: NEW, when: part > 1, requires: [part], set: {account: sale}}
+    - {from: NEW, requires: [part], accepts: [account]}""", 8)
+        self.ctl("machine", "migrate", self.name, "--accept=rules")
+        self.event("open", attributes={"part": 2}, request_id="r-1")
+        self.event("open", attributes={"part": 1}, request_id="r-2")
+        self.send("id,Tx,part,account @a,r-2,1,s-1 @a,r-3,1,s-1", REFUND.replace("refund", "open"), refused=1)
+
+    def test_unicode_minus(self) -> None:
+        self.event("refund", request_id="r-1", attributes={"part": 225})
+        for factor, value in ("-100", "−2.25"), ("-money", "−€2.25"), ("-money", "€−2,25"), ("-1", "−225"):
+            for rows in f'id,Tx,Gross @a,r-1,"{value}"', f'{{"id": "@a", "Tx": "r-1", "Gross": "{value}"}}\n':
+                self.send(rows, REFUND + f"--map Gross*{factor}=part")
+        self.assertIn("has decimals", self.send("id,Tx,part @a,r-2,−2.25 @a,r-3,5", REFUND, refused=2))
+        self.send('{"id": "@a", "Tx": "r-2", "part": "−25"}\n', REFUND, moved=1)
+        self.assertEqual(self.values()["returned"], 200)

@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 struct ctl;
+struct records;
 
 struct article {
     const char *name;
@@ -26,7 +27,7 @@ bool bookings_check_options(const struct ctl *ctl);
 bool bookings_include(const struct ctl *ctl, int64_t quantity);
 
 /* Sends the articles, whose names must differ, and prints the result. Returns the exit status. */
-int bookings_send(struct ctl *ctl, const char *kind, const struct article *articles,
-                  uint32_t count);
+int bookings_send(struct ctl *ctl, const struct records *records, const char *kind,
+                  const struct article *articles, uint32_t count);
 
 #endif

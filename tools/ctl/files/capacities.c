@@ -24,6 +24,7 @@
 #include "files/bookings.h"
 #include "files/capacities.h"
 #include "files/new_names.h"
+#include "files/reading.h"
 #include "files/refused.h"
 #include "machines/definitions.h"
 #include "tables/operations.h"
@@ -189,6 +190,22 @@ resolve_repeated(struct capacity_file *file)
     seen_free(&seen);
 }
 
+/* A resource has one capacity, so a run for a second location would replace that of the first. */
+static void
+report_split_resources(const struct capacity_file *file)
+{
+    const struct record_exclusions *excluded = records_excluded(file->records);
+    const char *book = file->ctl->book;
+    if (excluded->split > 0 && (book == NULL || strcmp(book, "counted") == 0)) {
+        fprintf(stderr,
+                "--where excludes other rows of %llu item%s: %.*s. The selected rows replace the "
+                "whole capacity; to add up several locations, select them all in one --book "
+                "counted.\n",
+                (unsigned long long)excluded->split, excluded->split == 1 ? "" : "s",
+                BYTES_FORMAT(excluded->split_names));
+    }
+}
+
 /* Reads all rows. Returns an exit status. */
 static int
 read_capacities(struct capacity_file *file)
@@ -226,6 +243,7 @@ read_capacities(struct capacity_file *file)
                 skipped == 1 ? "" : "s", first_skipped);
     }
     resolve_repeated(file);
+    report_split_resources(file);
     return EXIT_OK;
 }
 
@@ -468,7 +486,7 @@ book_rows(struct capacity_file *file)
                 "file again with the same --id.\n%s",
                 has_unnamed ? "To skip rows without a name, write --map 'COLUMN=name?'.\n" : "");
     } else {
-        status = bookings_send(file->ctl, kind != NULL ? kind : "", articles, count);
+        status = bookings_send(file->ctl, file->records, kind != NULL ? kind : "", articles, count);
     }
     mem_free(articles);
     return status;
@@ -487,14 +505,16 @@ print_sums(const struct capacity_file *file)
         json_set(sums, "unchanged", json_natural(file->unchanged));
         json_set(sums, "refused", json_natural(file->refused.skips.count));
         json_set(sums, "dry_run", json_boolean(ctl->dry_run));
+        reading_add_excluded(ctl, file->records, sums);
         ctl_print_json(ctl, sums);
         json_decref(sums);
         return;
     }
-    printf("%u resource%s: %llu %s, %llu unchanged, %llu refused\n", file->count,
+    printf("%u resource%s: %llu %s, %llu unchanged, %llu refused", file->count,
            file->count == 1 ? "" : "s", (unsigned long long)file->changed,
            ctl->dry_run ? "would change" : "changed", (unsigned long long)file->unchanged,
            (unsigned long long)file->refused.skips.count);
+    reading_end_summary(ctl, file->records);
     if (file->refused.skips.file != NULL && file->refused.skips.count > 0) {
         struct buf again = {0};
         repeat_put_import(ctl, &again);
@@ -543,16 +563,13 @@ int
 capacities_put(struct ctl *ctl)
 {
     struct capacity_file file = {.ctl = ctl};
-    const struct record_options options = {.program = "quorderctl",
-                                           .path = ctl->arguments[0],
-                                           .encoding = ctl->encoding,
-                                           .decimal_mark = ctl->decimal_mark,
-                                           .maps = ctl->maps,
-                                           .maps_count = ctl->maps_count,
-                                           .states = default_state,
-                                           .states_count = 1,
-                                           .rows_are_steps = true,
-                                           .rows_are_resources = true};
+    struct record_options options = reading_options(ctl);
+    options.states = default_state;
+    options.states_count = 1;
+    options.rows_are_steps = options.rows_are_resources = true;
+    if (!records_check_wheres(&options)) {
+        return EXIT_USAGE;
+    }
     struct machine_findings findings;
     struct machine *machine = definition_open(bytes_text(definition), NULL, &findings);
     QO_ASSERT(machine != NULL);

@@ -116,6 +116,7 @@ accepts_options(const struct ctl *ctl, bool is_file)
                    {KEY_KIND, "kind", true},
                    {KEY_BOOK, "book", true},
                    {KEY_MAP, "map", true},
+                   {KEY_WHERE, "where", true},
                    {KEY_ENCODING, "encoding", true},
                    {KEY_DECIMAL_MARK, "decimal-mark", true},
                    {KEY_REFUSED, "refused", true},

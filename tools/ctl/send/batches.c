@@ -153,9 +153,30 @@ block_later_rows(const struct row *row)
 }
 
 static void
+report_outdated(struct sending *sending, const struct step *step, bool has_moved)
+{
+    const struct row *row = step->row;
+    if (!has_moved && step->record.problem == NULL && !row->has_values) {
+        bool is_first = sending->outdated++ == 0 || row->line < sending->outdated_line;
+        sending->outdated_line = is_first ? row->line : sending->outdated_line;
+    } else if (row->age == AGE_BEFORE_EARLIER_ROW) {
+        sending_warn(sending, row->line,
+                     "the file is not sorted by time, so orders can end in an outdated state; "
+                     "check them, and sort such files oldest first");
+    } else if (has_moved) {
+        sending_warn(sending, row->line,
+                     "the files are not sorted by time, so orders can end in an outdated state; "
+                     "check those whose rows are older than a row of an earlier file");
+    }
+}
+
+static void
 finish_step(struct sending *sending, struct step *step, bool has_moved)
 {
     step->row->is_done = true;
+    if (step->is_outdated) {
+        report_outdated(sending, step, has_moved);
+    }
     if (step->record.problem != NULL) {
         row_carry_id(step->row, &step->record);
         refused_add(&sending->refused, &step->record);

@@ -9,8 +9,6 @@
 #include "machine/outline.h"
 #include "tools/json.h"
 
-#define MINUTE_US INT64_C(60000000)
-
 struct past_event {
     json_t *json;
     const struct machine *machine;
@@ -610,6 +608,19 @@ load_candidates(struct matching *matching, struct row *first)
     }
 }
 
+/* Returns the latest time of a row that is in force, or INT64_MIN. */
+static int64_t
+find_latest_row(const struct matching *matching)
+{
+    int64_t latest_us = INT64_MIN;
+    for (const struct past_event *event = matching->events; event < matching->events_end; event++) {
+        if (!event->is_undone && event->id.time_us != 0 && event->id.time_us > latest_us) {
+            latest_us = event->id.time_us;
+        }
+    }
+    return latest_us;
+}
+
 void
 repeats_find(struct sending *sending, struct row *first, json_t *order, json_t *history)
 {
@@ -629,6 +640,7 @@ repeats_find(struct sending *sending, struct row *first, json_t *order, json_t *
     judge_unclaimed_rows(&matching);
     find_inserted_rows(&matching);
     limit_dated_rows(&matching);
+    rows_compare_times(first, find_latest_row(&matching));
     for (struct candidate *one = matching.rows; one < matching.rows_end; one++) {
         json_decref(one->attributes);
     }

@@ -107,12 +107,37 @@ row_carry_id(const struct row *row, struct record *record)
     }
 }
 
+/* A plain date covers its day. A whole minute covers its seconds, which spreadsheets drop. */
+static int64_t
+find_period_end(const struct record *record)
+{
+    if (record->entered_day.alone) {
+        return date_next_day(record->entered_day);
+    }
+    return record->entered_us + (record->entered_us % MINUTE_US == 0 ? MINUTE_US : 1);
+}
+
+void
+rows_compare_times(struct row *first, int64_t sent_us)
+{
+    int64_t latest_us = INT64_MIN;
+    for (struct row *row = first; row != NULL; row = row->next) {
+        if (row->is_valid && row->id.time_us != 0) {
+            row->age = row->until_us <= latest_us ? AGE_BEFORE_EARLIER_ROW
+                       : row->until_us <= sent_us ? AGE_BEFORE_EARLIER_FILE
+                                                  : AGE_IN_SEQUENCE;
+            latest_us = row->id.time_us > latest_us ? row->id.time_us : latest_us;
+        }
+    }
+}
+
 static struct row
 pack_row(struct rows *rows, struct record *record, uint64_t run, bool keeps_source)
 {
     struct row row = {
         .id = {.run = run, .time_us = record->entered_us, .origin = row_id_origin(record)},
         .line = record->line,
+        .until_us = find_period_end(record),
         .offset = rows->text.size,
         .state = record->state};
     read_carried_id(&row, record);

@@ -62,6 +62,13 @@ report_times(struct sending *sending)
         fprintf(stderr, "Ignoring `entered_at`: this cluster accepts it only after `quorderctl "
                         "cluster upgrade`.\n");
     }
+    if (sending->outdated > 0) {
+        fprintf(stderr,
+                "Skipping %llu outdated row%s, first in line %llu: the order has been in that "
+                "state, and a newer row came first. To apply every step, send the oldest first.\n",
+                (unsigned long long)sending->outdated, sending->outdated == 1 ? "" : "s",
+                (unsigned long long)sending->outdated_line);
+    }
     if (sending->early > 0) {
         fprintf(stderr,
                 "In %llu row%s, `entered_at` is before the order entered its previous state, whose "
@@ -82,6 +89,9 @@ print_sums(const struct sending *sending)
         json_set(sums, "refused", json_natural(sending->refused.skips.count));
         json_set(sums, "events", json_incref(sending->events));
         json_set(sums, "dry_run", json_boolean(ctl->dry_run));
+        if (sending->outdated > 0) {
+            json_set(sums, "outdated", json_natural(sending->outdated));
+        }
         reading_add_excluded(ctl, sending->records, sums);
         ctl_print_json(ctl, sums);
         json_decref(sums);

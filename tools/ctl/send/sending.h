@@ -27,10 +27,11 @@ struct sending {
     struct seen warnings;      /* The warnings that have been printed. */
     json_t *events;            /* The number of moved rows, by event. */
     uint64_t moved, unchanged;
-    uint64_t early;          /* Moved rows with `is_early`. */
-    int64_t level;           /* The cluster's feature level, or 0 if it is not needed. */
-    uint64_t assumed;        /* Moved rows that needed --assume-new. */
-    int64_t clock_offset_us; /* The cluster's time minus that of this host. */
+    uint64_t outdated, outdated_line; /* Rows skipped as outdated, and the first one. */
+    uint64_t early;                   /* Moved rows with `is_early`. */
+    int64_t level;                    /* The cluster's feature level, or 0 if it is not needed. */
+    uint64_t assumed;                 /* Moved rows that needed --assume-new. */
+    int64_t clock_offset_us;          /* The cluster's time minus that of this host. */
 };
 
 /* The plan for one row. The row is refused if its record has a problem. */
@@ -45,6 +46,7 @@ struct step {
     int64_t since_us;        /* When the order entered the state of the row, or 0 for now. */
     bool is_early;           /* `since_us` is before the order entered its present state. */
     bool has_passed;         /* The order is known to have been in the state of the row. */
+    bool is_outdated;        /* The row changes the state, but is older than one before it. */
     bool blocks_order;       /* The row may be a repeat, so the later rows are in doubt too. */
 };
 

@@ -276,7 +276,11 @@ plan_valid_row(struct sending *sending, struct step *step, json_t *order)
     } else if (bytes_equal(bytes_text(step->from), wanted)) {
         plan_reached_state(sending, step, staying);
     } else if (row->match != MATCH_SKIPPED || !row_is_distinct(row)) {
-        plan_event(sending, step, order, wanted, row->id.run != 0 && row->has_values);
+        /* Carriers list scans newest first. Values and new states are never dropped. */
+        step->is_outdated = row->match == MATCH_NONE && row->age != AGE_IN_SEQUENCE;
+        if (!step->is_outdated || row->has_values || !has_passed(sending, step)) {
+            plan_event(sending, step, order, wanted, row->id.run != 0 && row->has_values);
+        }
     }
 }
 

@@ -30,6 +30,8 @@ struct csv_row {
     const char *problem; /* Why the row is invalid, without a full stop; NULL if it is valid. */
     const struct bytes *cells; /* `data` is never NULL. */
     uint32_t count; /* The number of cells: one for each column, or more in an invalid row. */
+    /* The line of a quote that seems to be stray, because its cell holds whole rows; or 0. */
+    uint64_t stray_quote_line;
 };
 
 /*

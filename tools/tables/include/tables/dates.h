@@ -30,6 +30,9 @@ void date_observe(struct date_style *style, struct bytes cell);
 bool date_read(const struct date_style *style, enum date_order order, struct bytes cell,
                int64_t *us_out, struct time_day *day_out, char why[TIME_WHY_SIZE]);
 
+/* Returns the time at which the next day begins in the zone of date_set_zone(). */
+int64_t date_next_day(struct time_day day);
+
 /* Sets the zone of times without an offset: a name such as Europe/Berlin, or an offset such as
  * +02:00. The default is UTC. Returns false if the zone is unknown. Sets the variable TZ, so call
  * it before other threads start. */

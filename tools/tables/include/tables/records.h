@@ -123,8 +123,18 @@ int records_begin(struct records *records, const struct machine *machine);
  * second. */
 bool records_next(struct records *records, struct record *record_out);
 const char *records_failure(const struct records *records);
-/* Returns the number of rows in the whole file that `wheres` excludes. */
-uint64_t records_excluded(const struct records *records);
+
+/* The rows of the whole file that `wheres` excludes. */
+struct record_exclusions {
+    uint64_t rows;
+    /* Their most frequent values: a list of {column, value, rows}. NULL without `wheres`. A row
+     * counts for the first column that excludes it. */
+    json_t *values;
+    uint64_t split;         /* Orders or resources that have both selected and excluded rows. */
+    struct buf split_names; /* The first of them, for a message. */
+};
+const struct record_exclusions *records_excluded(const struct records *records);
+
 /* Returns the fraction of the file that has been read, from 0 to 1. */
 double records_fraction_read(const struct records *records);
 

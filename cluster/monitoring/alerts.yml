@@ -255,13 +255,28 @@ groups:
           summary: "The leader changed {{ $value | printf \"%.0f\" }} times within 15 minutes"
           description: "Writes pause at each change. The usual cause is the network between the nodes, or a disk that stalls."
 
+      # These two rules have no delay, because a jump is ignored for only ten minutes.
+      - alert: QuorderClockJumped
+        expr: increase(quorder_clock_jumps_total[15m]) > 0
+        labels: {severity: page}
+        annotations:
+          summary: "The clock of {{ $labels.instance }} has jumped ahead by more than an hour"
+          description: "The node ignores the jump for ten minutes. Run `quorderctl timeouts pause`, correct the clock, and do not restart the node: it would accept the wrong time at once. Then run `quorderctl timeouts resume`."
+
+      - alert: QuorderBackupClockJumped
+        expr: sum by (cluster, job) (increase(quorder_backup_clock_jumps_total[15m])) > 0
+        labels: {severity: page}
+        annotations:
+          summary: "The clock of the backup host has jumped ahead by more than an hour"
+          description: "`backup follow` ignores the jump for ten minutes, and then deletes the backups that seem old. Correct the clock, and do not restart the command before that. If you need longer, stop it."
+
       - alert: QuorderTimeAhead
         expr: quorder_time_ahead_seconds > 1
         for: 5m
         labels: {severity: ticket}
         annotations:
           summary: "The time of the log is {{ $value }} s ahead of the clocks of a majority"
-          description: "These clocks were set back. Timeouts of orders are late until the clocks have caught up."
+          description: "These clocks were set back. Until they have caught up, which takes ten times the lead, timeouts with `at` fire early, and the others late. {{ if gt $value 3600.0 }}Run `quorderctl timeouts pause`, and rewind the cluster to before the jump: see Clock jumps in docs/operate/troubleshooting.md.{{ else }}Check that the clocks are now correct, and wait.{{ end }}"
 
       - alert: QuorderClockOff
         expr: abs(quorder_clock_offset_seconds) > 2

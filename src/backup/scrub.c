@@ -337,8 +337,11 @@ expire_leftovers(struct round *round)
         return;
     }
     for (const char *name; (name = directory_next(listing, &error)) != NULL;) {
-        if (name_ends_with(name, ".tar" DAMAGED_SUFFIX) &&
-            stat_file(&round->series, name).st_mtime < round->horizon_us / SECOND_US) {
+        if (!name_ends_with(name, ".tar" DAMAGED_SUFFIX)) {
+            continue;
+        }
+        const struct stat found = stat_file(&round->series, name);
+        if (sealed_is_expired(&found, round->horizon_us)) {
             prune_file(round, name);
         }
     }

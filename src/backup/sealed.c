@@ -202,6 +202,12 @@ sealed_unlink(const struct series *series, const char *name)
     return error == 0;
 }
 
+bool
+sealed_is_expired(const struct stat *file, int64_t horizon_us)
+{
+    return file->st_mtime < horizon_us / 1000000 || file->st_ctime < horizon_us / 1000000;
+}
+
 static void
 expire_links(const struct series *series, const char *subdirectory, int64_t horizon_us,
              void (*on_deleted)(const char *path))
@@ -217,7 +223,7 @@ expire_links(const struct series *series, const char *subdirectory, int64_t hori
         series_path(series, name, original);
         if (access(original, F_OK) != 0 && errno == ENOENT &&
             fstatat(dirfd(listing), name, &found, 0) == 0 &&
-            found.st_mtime < horizon_us / 1000000 && unlinkat(dirfd(listing), name, 0) == 0) {
+            sealed_is_expired(&found, horizon_us) && unlinkat(dirfd(listing), name, 0) == 0) {
             char path[LINK_PATH_MAX + SERIES_NAME_MAX + 1];
             (void)snprintf(path, sizeof path, "%s/%s", subdirectory, name);
             on_deleted(path);

@@ -20,6 +20,7 @@
 #include "members/join.h"
 #include "process/address.h"
 #include "process/budget.h"
+#include "process/clock_jumps.h"
 #include "process/config.h"
 #include "process/log_time.h"
 #include "process/memory.h"
@@ -457,6 +458,7 @@ main(int count, char **values)
     }
     log_set_level(arguments.config.log_level);
     log_find_journal();
+    clock_jumps_watch();
     if (joins) {
         prepare_join(&arguments);
     }

@@ -18,7 +18,7 @@ class Clock:
             self.path = pathlib.Path(file.name)
             self.map = mmap.mmap(file.fileno(), 8)
         library = harness.preloaded("simulated_clock.so")
-        self.environment = f"LD_PRELOAD={library} QO_CLOCK={self.path}"
+        self.environment = f"LD_PRELOAD={library} QO_CLOCK={self.path} QUORDER_CLOCK_GUARD=0"
         self.move(now)
 
     def move(self, now):

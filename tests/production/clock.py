@@ -19,7 +19,7 @@ class Clock:
         shift.write_bytes(bytes(8))
         with open(shift, "r+b") as file:
             self.shift = ctypes.c_int64.from_buffer(mmap.mmap(file.fileno(), 8))
-        self.environment = {"LD_PRELOAD": library, "QO_CLOCK_SHIFT": str(shift)}
+        self.environment = {"LD_PRELOAD": library, "QO_CLOCK_SHIFT": str(shift), "QUORDER_CLOCK_GUARD": "0"}
 
     @property
     def day(self):

@@ -4,7 +4,7 @@
 
 #include "common/assert.h"
 #include "common/bytes.h"
-#include "common/clock.h"
+#include "common/clock_guard.h"
 #include "common/entropy.h"
 #include "consensus/host.h"
 
@@ -38,7 +38,7 @@ static int64_t
 wall_us(void *context)
 {
     (void)context;
-    return clock_wall_us();
+    return clock_guarded_us();
 }
 
 static int64_t

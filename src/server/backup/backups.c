@@ -288,6 +288,7 @@ read_log(struct node *node, struct request *request, const struct wire_request *
     }
     uint64_t last = wire->index > 0 ? consensus_delivered(node->consensus) : node->view->index;
     bool is_restorable = !wire->has_epoch || wire->epoch == node->view->epoch;
+    node->metrics->backup_clock_jumps += wire->clock_jumped;
     node->metrics->copy_reports += wire->has_copied;
     node->metrics->copies += wire->copied && is_restorable;
     if (is_restorable && wire->index > node->backups->log_goal) {

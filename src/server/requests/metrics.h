@@ -23,6 +23,7 @@ struct metrics {
     uint64_t answers[WIRE_METHODS_COUNT][METRICS_ERRORS];
     struct histogram durations[WIRE_METHODS_COUNT];
     uint64_t full_backups, log_backups, copies, copy_reports; /* See backup/backups.h. */
+    uint64_t backup_clock_jumps;                              /* Reported by `backup follow`. */
     int64_t started_at_us;                                    /* Wall-clock time. */
 };
 

@@ -6,6 +6,7 @@
 
 #include "common/assert.h"
 #include "common/clock.h"
+#include "common/clock_guard.h"
 #include "common/histogram.h"
 #include "consumers/gauges.h"
 #include "feed/feeds.h"
@@ -437,6 +438,12 @@ sample_certificate_expiry(const struct metrics_sources *r)
     X("clock_offset_seconds", "gauge",                                                             \
       "How far this node's clock is ahead of the time that a majority's clocks have reached.",     \
       sample_clock_offset(r))                                                                      \
+    X("clock_jumps_total", "counter",                                                              \
+      "Forward jumps of this node's clock by more than an hour that it has ignored at first.",     \
+      sample_integer(r, clock_guard_jumps()))                                                      \
+    X("backup_clock_jumps_total", "counter",                                                       \
+      "Forward jumps of the backup host's clock that `backup follow` has reported to this node.",  \
+      sample_integer(r, n->metrics->backup_clock_jumps))                                           \
     X("time_ahead_seconds", "gauge",                                                               \
       "How far this leader's entry timestamps are ahead of a majority's clocks.",                  \
       sample_seconds(r, engine_time_ahead_us(n->engine)))                                          \

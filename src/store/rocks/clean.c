@@ -172,6 +172,9 @@ store_clean(struct store *store, store_judge_refusal *is_of_removed, struct stor
     if (store->clean_begun_us == 0) {
         begin_cleaning(store, is_of_removed);
     }
+    /* After the clock was set back, all new snapshots would seem older than the cleaning. */
+    int64_t now_us = clock_wall_us();
+    store->clean_begun_us = now_us < store->clean_begun_us ? now_us : store->clean_begun_us;
     bool removes = atomic_load(&store->removed.since) != 0;
     if (rocks_compaction_pauses(store->rocks) ||
         has_snapshot_from(store, store->clean_begun_us / 1000000) ||

@@ -580,6 +580,50 @@ tests:
         exp_samples:
           - {labels: '{job="stops"}', value: 1}
 
+  - name: clocks jump for seconds between two scrapes, and a node restarts later
+    interval: 30s
+    input_series:
+      - {series: 'quorder_clock_jumps_total{job="quorder", instance="a"}', values: '0x9 1x39 0x9'}
+      - {series: 'quorder_clock_jumps_total{job="quorder", instance="b"}', values: '0x60'}
+      - {series: 'quorder_backup_clock_jumps_total{job="quorder", instance="a"}', values: '0x60'}
+      - {series: 'quorder_backup_clock_jumps_total{job="quorder", instance="b"}', values: '0x11 1x48'}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname=~".*ClockJumped"}', eval_time: 4m30s}
+      - expr: 'count by (alertname, instance) (ALERTS{alertname=~".*ClockJumped", alertstate="firing"})'
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="QuorderClockJumped", instance="a"}', value: 1}
+      - expr: 'count by (alertname, instance) (ALERTS{alertname=~".*ClockJumped", alertstate="firing"})'
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="QuorderClockJumped", instance="a"}', value: 1}
+          - {labels: '{alertname="QuorderBackupClockJumped"}', value: 1}
+      - {expr: 'ALERTS{alertname=~".*ClockJumped"}', eval_time: 26m}
+
+  - name: the advice for a cluster's time that is ahead depends on the lead
+    interval: 1m
+    input_series:
+      - {series: 'quorder_time_ahead_seconds{job="small"}', values: '90x6'}
+      - {series: 'quorder_time_ahead_seconds{job="large"}', values: '86400x6'}
+    alert_rule_test:
+      - alertname: QuorderTimeAhead
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {job: small, severity: ticket}
+            exp_annotations:
+              summary: The time of the log is 90 s ahead of the clocks of a majority
+              description: >-
+                These clocks were set back. Until they have caught up, which takes ten times the lead,
+                timeouts with `at` fire early, and the others late. Check that the clocks are now correct,
+                and wait.
+          - exp_labels: {job: large, severity: ticket}
+            exp_annotations:
+              summary: The time of the log is 86400 s ahead of the clocks of a majority
+              description: >-
+                These clocks were set back. Until they have caught up, which takes ten times the lead,
+                timeouts with `at` fire early, and the others late. Run `quorderctl timeouts pause`, and
+                rewind the cluster to before the jump: see Clock jumps in docs/operate/troubleshooting.md.
+
   - name: timeouts are paused for twenty minutes, during which a member restarts
     interval: 1m
     input_series:

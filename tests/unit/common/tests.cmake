@@ -1,6 +1,7 @@
 qo_unit_test(common/archive_crc LINKS PkgConfig::ISAL)
 target_include_directories(common_archive_crc_test PRIVATE "${PROJECT_SOURCE_DIR}/cluster/packaging/archive")
 qo_unit_test(common/arena)
+qo_unit_test(common/clock_guard)
 qo_unit_test(common/dial)
 qo_unit_test(common/directory)
 qo_unit_test(common/hash)

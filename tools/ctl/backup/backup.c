@@ -20,7 +20,7 @@
 #include "cli/output.h"
 #include "cluster/members.h"
 #include "commands.h"
-#include "common/clock.h"
+#include "common/clock_guard.h"
 #include "common/directory.h"
 #include "tools/json.h"
 #include "tools/times.h"
@@ -131,7 +131,7 @@ make_name(struct target *target, const struct manifest *manifest)
 {
     char directory[PATH_SIZE], second[32];
     struct tm parts;
-    time_t now = (time_t)(clock_wall_us() / 1000000);
+    time_t now = (time_t)(clock_guarded_us() / 1000000);
     (void)gmtime_r(&now, &parts);
     (void)strftime(second, sizeof second, "%Y%m%dT%H%M%SZ", &parts);
     memcpy(directory, target->path, sizeof directory);
@@ -316,6 +316,7 @@ run_backup_create(struct ctl *ctl)
 {
     const char *path = ctl->arguments[0];
     struct backup_fetch fetch;
+    (void)clock_guard_start(NULL); /* The file's name has the time at the end of the transfer. */
     int status = ctl_check_node(ctl);
     if (status != EXIT_OK) {
         return status;

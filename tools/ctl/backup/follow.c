@@ -24,6 +24,7 @@
 
 #include "backup/copy.h"
 #include "backup/digest_file.h"
+#include "backup/jumps.h"
 #include "backup/keep.h"
 #include "backup/lineage.h"
 #include "backup/overlap.h"
@@ -33,6 +34,7 @@
 #include "client/leader.h"
 #include "commands.h"
 #include "common/clock.h"
+#include "common/clock_guard.h"
 #include "machines/kept.h"
 #include "tools/results.h"
 #include "wire/reader.h"
@@ -58,6 +60,7 @@ struct follow {
     struct overlap overlap;
     struct keep keep;
     struct copy copy;
+    struct jumps jumps;
     bool wants_copy;    /* Copy as soon as the backup has caught up, before the minute ends. */
     bool has_copied;    /* A copy has succeeded, and no node has counted it yet. */
     bool is_old_node;   /* The node runs a release before 0.6.0. */
@@ -200,7 +203,7 @@ update_point(struct follow *follow)
 {
     struct qo_request *request = qo_request_new("backup.point", QO_EFFECT_NONE);
     request->deadline_ms = DEADLINE_MS;
-    int64_t now_us = clock_wall_us(), asked_us = clock_monotonic_us();
+    int64_t now_us = clock_guarded_us(), asked_us = clock_monotonic_us();
     struct qo_result *result = qo_call(follow->ctl->client, request);
     qo_request_free(request);
     uint64_t point = (uint64_t)integer_of_key(result, "index");
@@ -618,6 +621,7 @@ run_backup_follow(struct ctl *ctl)
     if (!keep_open(&follow.keep, ctl)) {
         return EXIT_USAGE;
     }
+    jumps_watch();
     if (!open_directory(follow.directory) || !resume_log(&follow) || !ctl_open_client(ctl)) {
         return EXIT_ERROR;
     }
@@ -625,6 +629,7 @@ run_backup_follow(struct ctl *ctl)
     keep_choose_policy(&follow.keep);
     copy_open(&follow.copy, ctl->copy, follow.directory, clock_monotonic_us());
     while (!check_cluster(&follow) && follow.status == EXIT_OK) {
+        (void)clock_guard_poll();
         update_copy(&follow);
         (void)poll(NULL, 0, PAUSE_MS);
     }
@@ -637,6 +642,7 @@ run_backup_follow(struct ctl *ctl)
             follow.overlap.is_compared && keep_update(&follow.keep, &follow.segment)) {
             follow.wants_copy = true;
         }
+        jumps_report(&follow.jumps, ctl);
         update_copy(&follow);
         if (!more) {
             (void)poll(NULL, 0, PAUSE_MS);

@@ -3,10 +3,12 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -14,6 +16,7 @@
 #include "backup/copy.h"
 #include "children.h"
 #include "common/clock.h"
+#include "common/clock_guard.h"
 
 /* A continuous backup consists of *states*, which are snapshots of the cluster's data, and the log
  * between them (keep.h). A new state is due when the log since the newest state has more bytes than
@@ -62,7 +65,12 @@ static bool
 is_due(const struct keep *keep, const struct segment *segment)
 {
     const struct scrub_result *result = &keep->scrub.result;
-    int64_t now_us = clock_wall_us();
+    int64_t now_us = clock_guarded_us();
+    /* With --keep N, a state that is due only to a wrong clock would push out a good one. Its name
+     * would also have the wrong time, because the creator has not seen the clock before. */
+    if (clock_guard_poll() != CLOCK_STEADY) {
+        return !result->is_restorable;
+    }
     bool is_long = result->log_bytes > LOG_BYTES_MAX && result->log_bytes > result->state_bytes;
     bool is_old = segment->next - 1 > result->state_index && now_us - result->state_time > DAY_US;
     /* A bucket expires files by age, so it needs new ones even from an idle cluster. If a file
@@ -126,23 +134,39 @@ reap_creator(struct keep *keep)
     keep->creator = 0;
     keep->next_us = is_created ? 0 : clock_monotonic_us() + RETRY_US;
     keep->next_daily_us = clock_monotonic_us() + DAILY_PAUSE_US;
-    keep->created_us = is_created ? clock_wall_us() : keep->created_us;
+    keep->created_us = is_created ? clock_guarded_us() : keep->created_us;
     return is_created;
 }
 
 /* -- Removing files -------------------------------------------------------------------------- */
 
-/* Skips files that have changed recently, because another process may be writing them. */
+/* Reports whether no process is writing the file. After a jump of the clock, its age can be
+ * negative or too high, so the writer's lock counts too. */
+static bool
+is_abandoned(int directory, const char *name)
+{
+    struct stat found;
+    if (fstatat(directory, name, &found, 0) != 0 ||
+        llabs(clock_wall_us() / 1000000 - found.st_mtime) <= UNFINISHED_S) {
+        return false;
+    }
+    int fd = openat(directory, name, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    if (fd < 0) {
+        return true;
+    }
+    bool is_locked = flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+    (void)close(fd);
+    return !is_locked;
+}
+
 void
 keep_remove_unfinished(const char *directory)
 {
     DIR *listing = opendir(directory);
     const struct dirent *entry;
     while (listing != NULL && (entry = readdir(listing)) != NULL) {
-        struct stat found;
         if (strncmp(entry->d_name, ".quorder-", 9) == 0 &&
-            fstatat(dirfd(listing), entry->d_name, &found, 0) == 0 &&
-            clock_wall_us() / 1000000 - found.st_mtime > UNFINISHED_S &&
+            is_abandoned(dirfd(listing), entry->d_name) &&
             unlinkat(dirfd(listing), entry->d_name, 0) == 0) {
             char path[SERIES_PATH_MAX];
             (void)snprintf(path, sizeof path, "%s/%s", directory, entry->d_name);
@@ -172,7 +196,7 @@ start_scrub(struct keep *keep, const struct segment *segment)
 {
     keep->scrub.epoch = segment->epoch;
     keep->scrub.first = segment->first;
-    keep->scrub.now_us = clock_wall_us();
+    keep->scrub.now_us = clock_guarded_us();
     keep->scrub.has_replacement = keep->has_created;
     keep->has_created = keep->is_outdated = false;
     keep->next_scrub_us = clock_monotonic_us() + SCRUB_US;

@@ -7,6 +7,8 @@
  * so that `backup follow` can continue to write the log. For the same reason, a thread checks and
  * prunes the files (backup/scrub.h).
  *
+ * Ages come from the guarded clock (common/clock_guard.h), because pruning cannot be undone.
+ *
  * Thread: main.
  */
 #ifndef CTL_BACKUP_KEEP_H

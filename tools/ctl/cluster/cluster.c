@@ -11,6 +11,7 @@
 #include "cluster/view.h"
 #include "commands.h"
 #include "common/clock.h"
+#include "common/clock_guard.h"
 #include "consumers/consumers.h"
 #include "tools/json.h"
 #include "tools/results.h"
@@ -26,7 +27,7 @@ struct status {
     json_t *members; /* Merged from all answers, unless --node is given. */
     bool is_healthy;
     struct buf health; /* A sentence without a full stop. */
-    bool has_warning;  /* The sentence names stopped consumers or paused timeouts. */
+    bool has_warning;  /* The sentence names a problem that does not fail --check. */
 };
 
 /* Appends the names of the consumers that a restore has stopped, and returns their number. Errors
@@ -112,6 +113,20 @@ describe_health(struct ctl *ctl, json_t *answers, struct status *status)
         status->has_warning = true;
     }
     buf_free(&names);
+}
+
+/* Only a warning, because upgrades depend on --check, and the lead can last for years. */
+static void
+add_time_ahead(struct status *status)
+{
+    json_int_t ahead_ms = json_integer_at(status->newest, "time_ahead_ms");
+    if (ahead_ms > CLOCK_JUMP_US / 1000) {
+        text_format(&status->health,
+                    "; %s the cluster's time is %.1f hours ahead of the clocks, so deadlines "
+                    "expire early: see \"Clock jumps\" in docs/operate/troubleshooting.md",
+                    status->has_warning ? "and" : "but", (double)ahead_ms / 3600000);
+        status->has_warning = true;
+    }
 }
 
 static json_t *
@@ -229,6 +244,7 @@ run_cluster_status(struct ctl *ctl)
             json_set(first, "members_asked", status.members);
         }
         describe_health(ctl, answers, &status);
+        add_time_ahead(&status);
         print_status(ctl, &status);
         print_index_builds(ctl, answers);
         older_tools_print(answers);

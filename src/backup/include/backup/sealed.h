@@ -8,6 +8,8 @@
 #ifndef BACKUP_SEALED_H
 #define BACKUP_SEALED_H
 
+#include <sys/stat.h>
+
 #include "backup/series.h"
 
 #define SEALED_DIRECTORY "sealed"
@@ -36,6 +38,9 @@ bool sealed_unlink(const struct series *series, const char *name);
 /* Removes links that are older than `horizon_us` and whose originals are gone. */
 void sealed_expire(const struct series *series, int64_t horizon_us,
                    void (*on_deleted)(const char *path));
+/* Reports whether a leftover file is older than `horizon_us`. A wrong clock may have dated its
+ * contents in the future, so the time at which it was renamed or lost its original counts too. */
+bool sealed_is_expired(const struct stat *file, int64_t horizon_us);
 
 /* Writes the directory with the backup to `out`: `directory` itself, or its only subdirectory if it
  * is a copy of sealed/. If it has several, or also backup files of its own, returns false and lists

@@ -27,7 +27,8 @@ struct host {
     /* Updates the cached value of now_ms(). Call it if the loop has spent a long time on the
      * current event. */
     void (*freshen)(void *context);
-    /* Returns the current time in microseconds since the Unix epoch. May jump. */
+    /* Returns the current time in microseconds since the Unix epoch. May jump, but the real host
+     * ignores a large forward jump at first (common/clock_guard.h). */
     int64_t (*wall_us)(void *context);
     /* Reads the same clock as now_ms(), but without the cache and in microseconds. */
     int64_t (*monotonic_us)(void *context);

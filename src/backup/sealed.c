@@ -327,7 +327,7 @@ sealed_check_download(const char *path, char *why_out)
             (void)snprintf(why_out, ARCHIVE_WHY_MAX,
                            "the download is incomplete: run `quorderctl backup download` again. If "
                            "a file in the bucket is permanently damaged, delete %.300s to use "
-                           "the other files",
+                           "the other files, which may give an older state",
                            marker);
             return false;
         }

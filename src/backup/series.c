@@ -114,6 +114,13 @@ add_state_or_omitted(struct series *series, const char *name, struct buf *states
         add_damaged(series, &state, why);
         return true;
     }
+    /* SERIES_FAILED is not longer than SERIES_OMITTED, so it fits. */
+    memcpy(path + strlen(path) - strlen(SERIES_OMITTED), SERIES_FAILED, sizeof SERIES_FAILED);
+    if (lstat(path, &found) == 0) {
+        add_damaged(series, &state, why);
+        manifest_free(&state.manifest);
+        return true;
+    }
     buf_append(states, &state, sizeof state);
     return check_cluster(series, state.manifest.cluster_id, why_out);
 }

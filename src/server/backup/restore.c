@@ -116,8 +116,9 @@ report_omitted(struct restore *restore)
         restore,
         "the download has omitted the full backups above: fetch each with "
         "`rclone copy --include NAME REMOTE DIR`, where REMOTE and DIR are "
-        "those of `backup download`. Once that has succeeded, restore again. If one no longer "
-        "exists in the off-site copy, delete its " SERIES_OMITTED " file");
+        "those of `backup download`. Once that has succeeded, restore again. If one is damaged or "
+        "no longer exists in the off-site copy, create an empty file NAME" SERIES_FAILED
+        " next to NAME" SERIES_OMITTED);
 }
 
 /* -- The report -------------------------------------------------------------------------------- */

@@ -144,6 +144,57 @@ class Damage(Downloading):
         self.assertEqual(self.check("--until", until), [{first.name, damaged}, {spare}])
 
 
+class DamagedBucket(Downloading):
+    def damage(self, name: str) -> None:
+        """Damages the first encrypted block, so that only the manifest is readable."""
+        encoded = self.program("rclone", "backend", "encode", "vault:", f"{self.backup.name}/{name}").stdout
+        with (self.cluster.directory / "bucket" / encoded.strip()).open("r+b") as file:
+            file.seek(100)
+            file.write(b"damaged!")
+
+    def restore_without(self, names: list[str]) -> subprocess.CompletedProcess[str]:
+        """Follows the messages of a download and a restore. The files are damaged, newest first."""
+        shutil.rmtree(self.partial, ignore_errors=True)
+        done = self.program(harness.CTL, "backup", "download", "vault:", self.partial)
+        self.assertEqual(done.returncode, 1)
+        pathlib.Path(re.findall(r"permanently damaged, delete (\S+):", done.stderr)[0]).unlink()
+        self.assertIn("names the one to fetch", self.program(harness.CTL, "backup", "verify", self.partial).stderr)
+        for name in names[1:]:
+            self.assertEqual(self.restore_copy(self.partial)[0], [name])
+            fetch = self.program("rclone", "copy", "--retries=1", "--include", name, "vault:", self.partial)
+            self.assertNotEqual(fetch.returncode, 0)
+            (self.partial / self.backup.name / f"{name}.failed").touch()
+        (previous,), _ = self.restore_copy(self.partial)
+        self.rclone("copy", "--include", previous, "vault:", self.partial)
+        return self.program(harness.SERVER, "restore", "--from", self.partial, "--id=1", "--replace",
+                            "--member=1=127.0.0.1:1", "--data", self.cluster.directory / "new")
+
+    def test_the_messages_lead_to_a_complete_restore_or_name_the_loss(self) -> None:
+        self.environment.update(RCLONE_RETRIES="1", RCLONE_LOW_LEVEL_RETRIES="1")
+        self.follow()
+        for n in range(100):  # Puts the first block before the tail that has the manifest.
+            self.call("order.create", id=f"o-{n}", machine="parcel", attributes={"phone": os.urandom(4000).hex()})
+        damaged = [self.full_backup()]
+        self.create("second")
+        damaged.insert(0, self.full_backup())
+        seq = self.create("last")
+        self.finish_backup()
+        self.download()
+        for name in damaged:
+            self.damage(name)
+        self.assertIn(f"up to event {seq} ", self.restore_without(damaged).stdout)
+        verified = self.program(harness.CTL, "backup", "verify", self.partial)
+        self.assertEqual((verified.returncode, verified.stderr.count("its download has failed")), (0, 2))
+
+        self.forget("last")  # No log has this write, and it leaves no event.
+        damaged.insert(0, self.full_backup())
+        self.download()
+        self.damage(damaged[0])
+        done = self.restore_without(damaged)
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn("It may have later writes", done.stderr)
+
+
 class Failures(Downloading):
     def download_with(self, case: str) -> subprocess.CompletedProcess[str]:
         """Runs the download with an rclone that first executes one branch of a shell `case`."""
@@ -184,6 +235,13 @@ class Failures(Downloading):
         self.assertEqual(self.download_with("none) true").returncode, 0)
         self.assertEqual([path.name for path in inner.glob("*.tar")], [newest])
         self.assertEqual(self.check(), [])
+
+        for case in "lsf) exit 1", "lsf) exit 0":
+            self.assertEqual(self.download_with(case).returncode, 1)
+            self.assertIn("is incomplete", self.program(harness.CTL, "backup", "verify", inner).stderr)
+            self.assertEqual(self.download_with("none) true").returncode, 0)
+        # A kill leaves whatever exists during the listing.
+        self.assertEqual(self.download_with(f"lsf) ls {self.partial}/*.incomplete >&2 || exit 1").returncode, 0)
 
         done = self.download_with("lsf) printf '9;%s.tar\\n' ../out /root a//b ./c")
         self.assertEqual((done.returncode, done.stderr.count("invalid path")), (1, 4), done.stderr)

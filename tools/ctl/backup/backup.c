@@ -404,6 +404,32 @@ print_omitted(const struct series *series)
     }
 }
 
+/* verify_archive() reports the damaged files that exist. */
+static void
+print_failed_downloads(const struct series *series)
+{
+    for (uint32_t i = 0; i < series->damaged_count; i++) {
+        char path[SERIES_PATH_MAX];
+        series_path(series, series->damaged[i].name, path);
+        if (access(path, F_OK) != 0) {
+            fprintf(stderr, "quorderctl: warning: skipped %s.\n", series->damaged[i].why);
+        }
+    }
+}
+
+static void
+report_no_backup(const char *directory)
+{
+    struct series series;
+    char ignored[ARCHIVE_WHY_MAX];
+    bool has_omitted =
+        series_open_with_omitted(directory, &series, ignored) && series.states_count > 0;
+    print_failed_downloads(&series);
+    fprintf(stderr, "quorderctl: %s contains no backup%s.\n", directory,
+            has_omitted ? " that was downloaded; `quorderd restore` names the one to fetch" : "");
+    series_close(&series);
+}
+
 /* Verifies the log in the directory, if there is one. `backup follow` has written this log, which
  * contains the Raft entries that follow the snapshots in the .tar files. */
 static bool
@@ -413,6 +439,7 @@ verify_log(const char *directory, json_t *rows, bool has_damaged_archive)
     char why[ARCHIVE_WHY_MAX], path[SERIES_PATH_MAX];
     bool opened = series_open_with_omitted(directory, &series, why);
     print_omitted(&series);
+    print_failed_downloads(&series);
     drop_damaged_states(&series, rows);
     bool is_valid = opened && series_verify(&series, why);
     if (!is_valid) {
@@ -450,7 +477,7 @@ verify_directory(const char *given, json_t *rows)
         return false;
     }
     if (count == 0) {
-        fprintf(stderr, "quorderctl: %s contains no backup.\n", directory);
+        report_no_backup(directory);
         free(entries);
         return false;
     }

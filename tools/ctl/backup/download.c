@@ -38,7 +38,8 @@ struct download {
     struct buf listing; /* Has the paths of `backups`. */
     struct full_backup *backups;
     size_t count;
-    bool has_failed;
+    bool has_failed;        /* A file is missing, and a restore may not notice it. */
+    bool has_failed_backup; /* A full backup is missing, and a restore will notice it. */
 };
 
 /* -- rclone ------------------------------------------------------------------------------------ */
@@ -216,6 +217,7 @@ save_manifest(const struct download *download, struct full_backup *backup)
 {
     struct buf target = {0}, tail = {0};
     struct manifest manifest;
+    (void)unlink(join_path(download->directory, backup->path, SERIES_FAILED, &target));
     const char *path = join_path(download->directory, backup->path, SERIES_OMITTED, &target);
     struct bytes text = fetch_manifest(download, backup, &tail);
     bool is_saved =
@@ -262,6 +264,17 @@ is_wanted(const struct download *download, const struct full_backup *backup)
     return true;
 }
 
+/* Otherwise a restore would ask for this file forever, instead of for the previous one. */
+static void
+mark_failure(struct download *download, const struct full_backup *backup)
+{
+    struct buf path = {0};
+    (void)join_path(download->directory, backup->path, SERIES_FAILED, &path);
+    download->has_failed_backup = true;
+    download->has_failed |= !write_file((char *)path.data, BYTES_NONE);
+    buf_free(&path);
+}
+
 /* Downloads the file if it is wanted, and returns its row of the result. */
 static json_t *
 fetch_full_backup(struct download *download, const struct full_backup *backup)
@@ -272,8 +285,8 @@ fetch_full_backup(struct download *download, const struct full_backup *backup)
         "copyto", "--", join_path(download->remote, backup->path, "", &source), path, NULL};
     bool is_fetched = is_wanted(download, backup) || access(path, F_OK) == 0;
     if (is_fetched && !run_rclone(words, NULL)) {
-        download->has_failed = true;
         is_fetched = false;
+        mark_failure(download, backup);
     }
     json_t *row = json_object();
     json_set(row, "file", json_text(path));
@@ -312,7 +325,7 @@ fetch_files(struct download *download, json_t *rows)
         if (!save_manifest(download, &download->backups[i])) {
             return false;
         }
-        download->has_failed |= download->backups[i].is_unreachable;
+        download->has_failed_backup |= download->backups[i].is_unreachable;
     }
     download->has_failed |= !run_rclone(words, NULL);
     for (size_t i = 0; i < download->count; i++) {
@@ -322,16 +335,24 @@ fetch_files(struct download *download, json_t *rows)
 }
 
 /* A partial file looks like a short log or a damaged backup, so a marker blocks restores until all
- * files are on the disk. */
+ * files are on the disk. It precedes even the listing, because the directory may contain an older
+ * download. */
 static bool
 fetch_with_marker(struct download *download, json_t *rows)
 {
     struct buf marker = {0};
     const char *path = join_path(download->directory, SEALED_INCOMPLETE, "", &marker);
-    bool is_complete = write_file((char *)marker.data, BYTES_NONE) && sync_download(download) &&
-                       fetch_files(download, rows) && !download->has_failed &&
-                       sync_download(download);
-    if (!is_complete) {
+    bool has_log = write_file((char *)marker.data, BYTES_NONE) && sync_download(download) &&
+                   list_full_backups(download) && fetch_files(download, rows) &&
+                   !download->has_failed && sync_download(download);
+    bool is_complete = has_log && !download->has_failed_backup;
+    if (has_log && !is_complete) {
+        fprintf(stderr,
+                "quorderctl: the download has the whole log, but a full backup has failed; run the "
+                "command again. If that file is permanently damaged, delete %s: the restore then "
+                "uses an earlier full backup, or names it.\n",
+                path);
+    } else if (!is_complete) {
         fprintf(stderr, "quorderctl: the download is incomplete; run the command again.\n");
     } else if (unlink(path) != 0) {
         fprintf(stderr, "quorderctl: cannot remove %s: %s.\n", path, strerror(errno));
@@ -356,7 +377,7 @@ run_backup_download(struct ctl *ctl)
     }
     json_t *rows = json_array();
     (void)umask(077); /* The files are not encrypted. */
-    bool is_complete = list_full_backups(&download) && fetch_with_marker(&download, rows);
+    bool is_complete = fetch_with_marker(&download, rows);
     if (json_array_size(rows) > 0) {
         ctl_print_rows(ctl, rows, columns, sizeof columns / sizeof columns[0]);
     }

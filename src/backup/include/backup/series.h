@@ -10,6 +10,7 @@
  *                                      `EPOCH INDEX TIME CHECKSUM`
  *   *.tar.damaged                      a damaged full backup that has been replaced (scrub.h)
  *   *.tar.omitted                      the manifest of a full backup that a download has omitted
+ *   *.tar.failed                       empty: that omitted full backup cannot be downloaded
  *   sealed/                            links to the files that no longer change (sealed.h)
  *
  * A restore starts from a saved state, and executes the entries after it to reach a later moment.
@@ -27,6 +28,7 @@
 
 enum { SERIES_NAME_MAX = 255 };
 #define SERIES_OMITTED ".omitted"
+#define SERIES_FAILED ".failed"
 
 struct series_state {
     char name[SERIES_NAME_MAX + 1];

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "backup/archive.h"
+#include "backup/rivals.h"
 #include "backup/sealed.h"
 #include "backup/successor.h"
 #include "common/assert.h"
@@ -52,9 +53,10 @@ struct restore {
     bool is_probe;                   /* The restore only finds `writer`, and leaves no files. */
     uint64_t writer;                 /* The epoch that wrote the event or entry of --until. */
     struct next_steps next_steps;
-    uint64_t closure;  /* Its id, or 0 without --closed. */
-    bool has_ancestry; /* Set only with --closed. */
-    json_t *report;    /* May be NULL without --closed. */
+    uint64_t closure;     /* Its id, or 0 without --closed. */
+    bool has_ancestry;    /* Set only with --closed. */
+    struct rivals rivals; /* Of the restored epoch. */
+    json_t *report;       /* May be NULL without --closed. */
     /* The paths of the omitted full backups that the restore needs, one in each line. If there are
      * any, it fails. */
     struct buf omitted;
@@ -139,6 +141,9 @@ make_report(struct restore *restore)
             ancestry_add_unknown(restore->report, "the earlier epochs were not read");
         }
     }
+    rivals_free(&restore->rivals);
+    rivals_find(&restore->series, restore->point.epoch, &restore->rivals);
+    report_add_rivals(restore->report, &restore->rivals);
 }
 
 static bool
@@ -598,7 +603,10 @@ restore_member(const struct restore_options *options, char *why_out)
         summary_print(restore.report, options->closed);
         next_steps_print(&restore.next_steps, restore.report, options->directory,
                          options->identity.members_count);
+        (void)fflush(stdout); /* The warning comes last. */
+        rivals_warn(&restore.rivals, &restore.series, "quorderd");
     }
+    rivals_free(&restore.rivals);
     buf_free(&restore.omitted);
     json_decref(restore.report);
     next_steps_free(&restore.next_steps);

@@ -22,7 +22,7 @@ report_new(void)
     static const char *const lists[] = {"unread",          "holds",    "principals",  "consumers",
                                         "periods",         "personal", "definitions", "commands",
                                         "erasures",        "taken",    "orders",      "superseded",
-                                        "unknown_earlier", "removals"};
+                                        "unknown_earlier", "removals", "overlaps"};
     json_set_alloc_funcs(mem_alloc, mem_free);
     json_t *report = json_pack("{s:i, s:n, s:n, s:i, s:i, s:b}", "format", FORMAT, "closure",
                                "known_until", "events", 0, "scheduled_erasures", 0, "access_on", 0);
@@ -86,6 +86,18 @@ report_add_unread(json_t *report, int64_t from, int64_t to, const char *why)
     report_add(report, "unread",
                json_pack("{s:o, s:o, s:o}", "from", report_time(from), "to", report_time(to), "why",
                          text != NULL ? text : json_string("the backup is damaged")));
+}
+
+void
+report_add_rivals(json_t *report, const struct rivals *rivals)
+{
+    for (uint32_t i = 0; report != NULL && i < rivals->count; i++) {
+        const struct rival *rival = &rivals->items[i];
+        report_add(report, "overlaps",
+                   json_pack("{s:I, s:o, s:o, s:I}", "epoch", (json_int_t)rival->epoch, "from",
+                             report_time(rivals->began), "until", report_time(rival->until),
+                             "events", (json_int_t)rival->events));
+    }
 }
 
 static bool

@@ -13,6 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "backup/rivals.h"
 #include "common/bytes.h"
 
 #define REPORT_FILE "lost.json"
@@ -32,6 +33,8 @@ bool report_list_has(const json_t *list, const json_t *item);
 void report_add(json_t *report, const char *key, json_t *item);
 /* Records an interval whose changes are not completely known. An unknown time is 0. */
 void report_add_unread(json_t *report, int64_t from, int64_t to, const char *why);
+/* `report` may be NULL. */
+void report_add_rivals(json_t *report, const struct rivals *rivals);
 
 /* Durably writes the report and its definitions into a node directory. On failure, returns false
  * and sets errno. */

@@ -153,12 +153,16 @@ class DamagedBucket(Downloading):
             file.write(b"damaged!")
 
     def restore_without(self, names: list[str]) -> subprocess.CompletedProcess[str]:
-        """Follows the messages of a download and a restore. The files are damaged, newest first."""
+        """Follows the messages of a download and a restore. `names` are damaged, newest first."""
+        self.download()
+        for name in names:
+            self.damage(name)
         shutil.rmtree(self.partial, ignore_errors=True)
         done = self.program(harness.CTL, "backup", "download", "vault:", self.partial)
         self.assertEqual(done.returncode, 1)
         pathlib.Path(re.findall(r"permanently damaged, delete (\S+):", done.stderr)[0]).unlink()
-        self.assertIn("names the one to fetch", self.program(harness.CTL, "backup", "verify", self.partial).stderr)
+        verified = self.program(harness.CTL, "backup", "verify", self.partial)
+        self.assertIn("names the one to fetch", verified.stderr)
         for name in names[1:]:
             self.assertEqual(self.restore_copy(self.partial)[0], [name])
             fetch = self.program("rclone", "copy", "--retries=1", "--include", name, "vault:", self.partial)
@@ -173,23 +177,19 @@ class DamagedBucket(Downloading):
         self.environment.update(RCLONE_RETRIES="1", RCLONE_LOW_LEVEL_RETRIES="1")
         self.follow()
         for n in range(100):  # Puts the first block before the tail that has the manifest.
-            self.call("order.create", id=f"o-{n}", machine="parcel", attributes={"phone": os.urandom(4000).hex()})
+            self.call("order.create", id=f"o-{n}", machine="parcel",
+                      attributes={"phone": os.urandom(4000).hex()})
         damaged = [self.full_backup()]
         self.create("second")
         damaged.insert(0, self.full_backup())
         seq = self.create("last")
         self.finish_backup()
-        self.download()
-        for name in damaged:
-            self.damage(name)
         self.assertIn(f"up to event {seq} ", self.restore_without(damaged).stdout)
         verified = self.program(harness.CTL, "backup", "verify", self.partial)
         self.assertEqual((verified.returncode, verified.stderr.count("its download has failed")), (0, 2))
 
-        self.forget("last")  # No log has this write, and it leaves no event.
+        self.call("keep.hold", name="lawsuit")  # No log has this write, and it leaves no event.
         damaged.insert(0, self.full_backup())
-        self.download()
-        self.damage(damaged[0])
         done = self.restore_without(damaged)
         self.assertNotEqual(done.returncode, 0)
         self.assertIn("It may have later writes", done.stderr)
@@ -241,7 +241,8 @@ class Failures(Downloading):
             self.assertIn("is incomplete", self.program(harness.CTL, "backup", "verify", inner).stderr)
             self.assertEqual(self.download_with("none) true").returncode, 0)
         # A kill leaves whatever exists during the listing.
-        self.assertEqual(self.download_with(f"lsf) ls {self.partial}/*.incomplete >&2 || exit 1").returncode, 0)
+        done = self.download_with(f"lsf) ls {self.partial}/*.incomplete >&2 || exit 1")
+        self.assertEqual(done.returncode, 0)
 
         done = self.download_with("lsf) printf '9;%s.tar\\n' ../out /root a//b ./c")
         self.assertEqual((done.returncode, done.stderr.count("invalid path")), (1, 4), done.stderr)
@@ -278,6 +279,78 @@ class Epochs(Downloading):
         self.assertIn("lost", (self.cluster.directory / "restored/lost.json").read_text())
         self.assertEqual(self.check("--until", until), [{before_branch, second_epoch}])
         self.assertEqual(self.restore_copy(self.partial, "--until", seq)[0], [second_epoch, before_branch])
+
+
+class SharedBucket(Downloading):
+    def outlast_the_skew(self) -> None:
+        later = time.time() + 3
+        harness.eventually(lambda: time.time() > later, what="a later second")
+
+    def verify(self) -> tuple[str, list[dict[str, int]]]:
+        done = self.program(harness.CTL, "backup", "verify", self.partial, "-ojson")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return done.stderr, json.loads(done.stdout)[-1]["overlaps"]
+
+    def swap_node(self, leaving: str, coming: str) -> None:
+        self.cluster.kill(1)
+        self.cluster.data(1).rename(self.cluster.directory / leaving)
+        (self.cluster.directory / coming).rename(self.cluster.data(1))
+        self.start()
+
+    def upload(self, host: str, *orders: str) -> int:
+        """Creates orders, backs them up into the host's own directory, and adds that to the shared one."""
+        shared, self.backup = self.backup, self.cluster.directory / host
+        self.follower = harness.Process([harness.CTL, "-e", self.cluster.address(1), "backup", "follow",
+                                         self.backup, "--keep=14d"], stderr=subprocess.DEVNULL)
+        harness.eventually(lambda: list(self.backup.glob("*.tar")), what="a full backup")
+        seq: int = max(self.create(order) for order in orders)
+        self.finish_backup()
+        shutil.copytree(self.backup, shared, dirs_exist_ok=True)
+        self.backup = shared
+        return seq
+
+    def test_only_writes_after_the_first_backup_of_the_newer_epoch_cause_a_warning(self) -> None:
+        self.upload("production-backup", "first")
+        self.cluster.kill(1)
+        shutil.copytree(self.cluster.data(1), self.cluster.directory / "production")
+        self.start()
+        self.begin_epoch()
+        self.create("test-1")
+
+        # The old cluster runs on after the new one has started, as in a prepared restore.
+        self.swap_node("staging", "production")
+        self.outlast_the_skew()
+        self.upload("production-backup", "before")
+        self.swap_node("production", "staging")
+        self.upload("staging-backup", "test-2")
+        self.download()
+        self.assertEqual(self.verify()[1], [])
+
+        self.swap_node("staging", "production")
+        self.outlast_the_skew()
+        seq = self.upload("production-backup", "real-1", "real-2", "real-3")
+        self.download()
+        warning, (overlap,) = self.verify()
+        self.assertEqual(overlap["events"], 3)
+        self.assertIn("with about 3 events", warning)
+        self.check()
+        self.assertIn("with about 3 events", self.restore())
+        self.restore("--closed")
+        self.assertRegex(self.open().stdout, r"(?s)Warning: two clusters.*Lost events.*: about 3\.")
+
+        # If the old cluster's time was only ahead, its files are older than the new backup.
+        segments = {path: path.stat().st_mtime for path in self.partial.glob("*/*.log")}
+        for path in segments:
+            os.utime(path, (0, overlap["from"] / 1e6 - 1))
+        self.assertEqual(self.verify()[1], [])
+        for path, modified in segments.items():
+            os.utime(path, (0, modified))
+
+        self.assertEqual(self.program("sh", "-c", warning.splitlines()[-1]).returncode, 0)
+        (name,), _ = self.restore_copy(self.partial)
+        self.rclone("copy", "--include", name, "vault:", self.partial)
+        self.assertRegex(str(self.restore_copy(self.partial)[1]), f"up to event {seq} .*'unread': \\[\\]")
+        self.assertEqual(self.verify()[1], [])
 
 
 class NewClusterId(Downloading):

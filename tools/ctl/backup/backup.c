@@ -519,7 +519,10 @@ run_backup_verify(struct ctl *ctl)
             if (index + 1 < json_array_size(rows)) {
                 puts("");
             } else if (is_valid) {
-                puts("The backup is intact.");
+                puts(json_array_size(json_object_get(row, "overlaps")) > 0
+                         ? "The backup is intact, but two clusters have written to it: see the "
+                           "warning."
+                         : "The backup is intact.");
             }
         }
     }

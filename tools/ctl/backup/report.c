@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "backup/ranges.h"
+#include "backup/rivals.h"
 #include "common/moment.h"
 #include "tools/json.h"
 
@@ -19,6 +20,23 @@ describe_range(const struct range *range, int64_t until)
     json_set(object, "last_term", json_integer((json_int_t)range->term));
     json_set(object, "last_time", json_integer(range->last_time));
     return object;
+}
+
+static json_t *
+report_rivals(struct series *series, uint64_t epoch)
+{
+    struct rivals rivals;
+    json_t *list = json_array();
+    rivals_find(series, epoch, &rivals);
+    rivals_warn(&rivals, series, "quorderctl");
+    for (uint32_t i = 0; i < rivals.count; i++) {
+        const struct rival *rival = &rivals.items[i];
+        json_add(list, json_pack("{s:I, s:I, s:I, s:I}", "epoch", (json_int_t)rival->epoch, "from",
+                                 (json_int_t)rivals.began, "until", (json_int_t)rival->until,
+                                 "events", (json_int_t)rival->events));
+    }
+    rivals_free(&rivals);
+    return list;
 }
 
 void
@@ -46,6 +64,8 @@ backup_report_add(json_t *row, struct series *series)
     }
     json_set(row, "ranges", restorable);
     json_set(row, "gaps", gaps);
+    json_set(row, "overlaps",
+             report_rivals(series, ranges.count > 0 ? ranges.items[ranges.count - 1].epoch : 0));
     ranges_free(&ranges);
 }
 

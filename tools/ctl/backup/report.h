@@ -6,10 +6,10 @@
 
 #include "backup/series.h"
 
-/* Adds the keys `ranges` and `gaps` to a row. They are not rows of their own, because scripts read
- * the end of the backup from the last row. */
+/* Adds the keys `ranges`, `gaps` and `overlaps` to a row, and warns of the overlaps. They are not
+ * rows of their own, because scripts read the end of the backup from the last row. */
 void backup_report_add(json_t *row, struct series *series);
-/* Prints these keys as text, if the row has them. */
+/* Prints the ranges and gaps as text, if the row has them. */
 void backup_report_print(const json_t *row);
 
 #endif

@@ -110,16 +110,40 @@ print_command_advice(const json_t *report)
     }
 }
 
+/* Returns the number of their events. */
+static json_int_t
+warn_of_overlaps(const json_t *report)
+{
+    const json_t *overlaps = json_object_get(report, "overlaps");
+    json_t *lines = json_array();
+    json_int_t events = 0;
+    for (size_t i = 0; i < json_array_size(overlaps); i++) {
+        const json_t *item = json_array_get(overlaps, i);
+        events += json_integer_at(item, "events");
+        json_add(lines, json_sprintf("epoch %lld, from %s until %s", json_integer_at(item, "epoch"),
+                                     opening_text(item, "from"), opening_text(item, "until")));
+    }
+    print_list(stdout,
+               "Warning: two clusters have written to the backup, and the restore has lost the "
+               "later writes of an older epoch. If you have restored a copy, such as a staging "
+               "cluster, do not open it: `backup verify` shows how to restore the other history.",
+               lines, LINES_MAX);
+    json_decref(lines);
+    return events;
+}
+
 static void
 print_losses(const json_t *report)
 {
     const json_t *unread = json_object_get(report, "unread");
     const char *end = opening_text(report, "known_until");
     json_t *intervals = json_array();
+    json_int_t overlapped = warn_of_overlaps(report);
     if (end[0] != '\0') {
         printf("The backup ends at %s. Later writes, erasures and revocations are unknown.\n"
-               "Lost events before that: %lld.\n",
-               end, json_integer_at(report, "events"));
+               "Lost events%s: %s%lld.\n",
+               end, overlapped > 0 ? ", with those of older epochs" : " before that",
+               overlapped > 0 ? "about " : "", json_integer_at(report, "events") + overlapped);
     } else {
         printf("Lost writes, erasures and revocations are unknown.\n");
     }
@@ -210,8 +234,8 @@ opening_print_plan(const struct opening *opening)
 static void
 print_json(const struct opening *opening, bool is_applied)
 {
-    static const char *const copied[] = {"known_until", "events", "unread",
-                                         "orders",      "taken",  "unknown_earlier"};
+    static const char *const copied[] = {"known_until", "events",          "unread",  "orders",
+                                         "taken",       "unknown_earlier", "overlaps"};
     json_t *result =
         json_pack("{s:b, s:b, s:I, s:O, s:O, s:O, s:o, s:o}", "applied", is_applied, "closed",
                   opening->is_closed && !is_applied, "voters", opening->voters, "steps",

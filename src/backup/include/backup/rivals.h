@@ -1,0 +1,40 @@
+/*
+ * rivals: finds the older epochs that continued to write after the backup of a newer one began.
+ * Two clusters have then shared a bucket, such as production and a staging copy. A restore prefers
+ * the newer epoch, and only the operator knows whether that is right.
+ *
+ * An ordinary restore leaves no rival, even if the old cluster runs on for a while: its backup
+ * ends before the new cluster's first full backup is written. The backup host's times are used
+ * where they are known, because a cluster's time can be far ahead.
+ *
+ * Thread: any; blocks on the disk.
+ */
+#ifndef BACKUP_RIVALS_H
+#define BACKUP_RIVALS_H
+
+#include "backup/series.h"
+
+struct rival {
+    uint64_t epoch; /* The older one. */
+    int64_t until;  /* The time of its last write. */
+    /* Its events since the newer backup began. An estimate from its commands, which may
+     * have been rejected, or have had effects. */
+    uint64_t events;
+};
+
+struct rivals {
+    uint64_t epoch; /* The newer one. */
+    int64_t began;  /* The time of its first full backup. */
+    struct rival *items;
+    uint32_t count;
+};
+
+/* Compares `epoch` with all older ones. Of those that are not rivals, reads only the last segments.
+ */
+void rivals_find(struct series *series, uint64_t epoch, struct rivals *rivals_out);
+void rivals_free(struct rivals *rivals);
+
+/* Prints a warning for each rival to standard error, with a command that selects its history. */
+void rivals_warn(const struct rivals *rivals, const struct series *series, const char *program);
+
+#endif

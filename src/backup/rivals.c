@@ -1,0 +1,238 @@
+/* See backup/rivals.h. Thread: any. */
+#include "backup/rivals.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <sys/stat.h>
+
+#include "apply/entry.h"
+#include "backup/ranges.h"
+#include "common/arena.h"
+#include "common/moment.h"
+#include "names.h"
+
+enum {
+    SECOND_US = 1000000,
+    /* Allows for the clocks of two backup hosts. No restore and first backup are faster. */
+    SKEW_US = 2 * SECOND_US,
+};
+
+/* -- Times ------------------------------------------------------------------------------------- */
+
+static int64_t
+later_of(int64_t one, int64_t other)
+{
+    return one > other ? one : other;
+}
+
+/* Returns the end of the second in which the backup host named the file, or 0 for a custom name. */
+static int64_t
+creation_time(const struct series_state *state)
+{
+    uint64_t created_s, seq;
+    name_read_archive(state->name, &created_s, &seq);
+    return created_s != 0 ? (int64_t)(created_s + 1) * SECOND_US : 0;
+}
+
+/* Returns 0 if the epoch has no full backup. */
+static int64_t
+find_beginning(const struct series *series, uint64_t epoch)
+{
+    for (uint32_t i = 0; i < series->states_count; i++) {
+        const struct series_state *state = &series->states[i];
+        if (state->manifest.epoch == epoch) {
+            return later_of(state->manifest.at, creation_time(state));
+        }
+    }
+    return 0;
+}
+
+/* Returns a time by which the backup host had written all files of the epoch. A copy that does not
+ * preserve modification times only makes it later. */
+static int64_t
+find_last_copy(const struct series *series, uint64_t epoch)
+{
+    int64_t last = 0;
+    for (uint32_t i = 0; i < series->states_count; i++) {
+        const struct series_state *state = &series->states[i];
+        int64_t created = creation_time(state);
+        if (state->manifest.epoch == epoch) {
+            last = later_of(last, created != 0 ? created : state->manifest.at);
+        }
+    }
+    for (uint32_t i = series->segments_count; i-- > 0;) {
+        char path[SERIES_PATH_MAX];
+        struct stat found;
+        series_path(series, series->segments[i].name, path);
+        if (series->segments[i].epoch == epoch && stat(path, &found) == 0) {
+            return later_of(last, ((int64_t)found.st_mtime + 1) * SECOND_US);
+        }
+    }
+    return last;
+}
+
+/* -- Events ------------------------------------------------------------------------------------ */
+
+struct tally {
+    int64_t time;   /* Only later entries count. */
+    uint64_t index; /* The last entry that was read. */
+    uint64_t events;
+    struct arena arena;
+};
+
+static bool
+count_entry(void *context, const struct journal_entry *entry)
+{
+    struct tally *tally = context;
+    struct entry_header header;
+    struct cursor commands;
+    struct command command;
+    tally->index = entry->index;
+    if (!entry_open(entry->bytes, &header, &commands) || header.time <= tally->time) {
+        return true;
+    }
+    arena_reset(&tally->arena);
+    while (commands.at < commands.end && entry_next(&commands, &tally->arena, &command)) {
+        if (command.kind == COMMAND_GROUP) {
+            tally->events += command.dry_run ? 0 : command.operations_count;
+        } else {
+            tally->events += command.kind == COMMAND_TIMER || command.kind == COMMAND_TAKE ||
+                             command.kind == COMMAND_FORGET;
+        }
+    }
+    return true;
+}
+
+/* Estimates the number of events of an epoch after `time`. Where the log has a gap, takes it from
+ * the full backups around the gap. */
+static uint64_t
+count_events(const struct series *series, uint64_t epoch, int64_t time)
+{
+    char ignored[ARCHIVE_WHY_MAX];
+    struct tally tally = {.time = time};
+    uint64_t start_seq = 0;
+    for (uint32_t i = 0; i < series->states_count; i++) {
+        const struct manifest *start = &series->states[i].manifest;
+        const struct manifest *next =
+            i + 1 < series->states_count ? &series->states[i + 1].manifest : NULL;
+        if (start->epoch != epoch || start->index <= tally.index ||
+            (next != NULL && next->epoch == epoch && next->at <= time)) {
+            continue;
+        }
+        start_seq = tally.index == 0 ? start->seq : start_seq;
+        tally.events = start->seq - start_seq;
+        tally.index = start->index;
+        (void)series_walk(series, epoch, start->index + 1, count_entry, &tally, ignored);
+    }
+    arena_free(&tally.arena);
+    return tally.events;
+}
+
+void
+rivals_find(struct series *series, uint64_t epoch, struct rivals *rivals)
+{
+    struct ranges ranges;
+    *rivals = (struct rivals){.epoch = epoch, .began = find_beginning(series, epoch)};
+    if (rivals->began == 0 || series->states[0].manifest.epoch == epoch) {
+        return;
+    }
+    ranges_find(series, &ranges);
+    rivals->items = mem_alloc(ranges.count * sizeof *rivals->items);
+    for (uint32_t i = 0; i + 1 < ranges.count && ranges.items[i].epoch < epoch; i++) {
+        const struct range *range = &ranges.items[i];
+        int64_t limit = rivals->began + SKEW_US;
+        if (range[1].epoch != range->epoch && range->last_time > limit &&
+            find_last_copy(series, range->epoch) > limit) {
+            rivals->items[rivals->count++] =
+                (struct rival){.epoch = range->epoch,
+                               .until = range->last_time,
+                               .events = count_events(series, range->epoch, rivals->began)};
+        }
+    }
+    ranges_free(&ranges);
+}
+
+void
+rivals_free(struct rivals *rivals)
+{
+    mem_free(rivals->items);
+    *rivals = (struct rivals){0};
+}
+
+/* -- The warning ------------------------------------------------------------------------------- */
+
+/* Appends a word for a shell. Control characters become wildcards, which a terminal can show. */
+static void
+put_quoted(struct buf *line, const char *word)
+{
+    buf_put_u8(line, '\'');
+    for (const uint8_t *at = (const uint8_t *)word; *at != 0; at++) {
+        if (*at == '\'' || *at < ' ' || *at == 0x7f) {
+            buf_format(line, "'%s'", *at == '\'' ? "\\'" : "?");
+        } else {
+            buf_put_u8(line, *at);
+        }
+    }
+    buf_put_u8(line, '\'');
+}
+
+/* The wildcard also matches the files that a download keeps for a full backup. */
+static void
+put_full_backup(struct buf *line, const char *name)
+{
+    buf_put_u8(line, ' ');
+    put_quoted(line, name);
+    buf_put_u8(line, '*');
+}
+
+/* Appends a command that hides all epochs after `epoch`. No --until selects the history of a rival,
+ * and the report of a restore would take its erasures and revocations from the later epochs too. */
+static void
+put_move(struct buf *line, const struct series *series, uint64_t epoch)
+{
+    buf_format(line, "(cd ");
+    put_quoted(line, series->directory);
+    buf_format(line, " && mkdir -p later-epochs && mv -t later-epochs --");
+    for (uint32_t i = 0; i < series->states_count; i++) {
+        if (series->states[i].manifest.epoch > epoch) {
+            put_full_backup(line, series->states[i].name);
+        }
+    }
+    for (uint32_t i = 0; i < series->damaged_count; i++) {
+        if (series->damaged[i].epoch > epoch) {
+            put_full_backup(line, series->damaged[i].name);
+        }
+    }
+    for (uint32_t i = 0; i < series->segments_count; i++) {
+        if (series->segments[i].epoch > epoch) {
+            epoch = series->segments[i].epoch;
+            buf_put_u8(line, ' ');
+            put_quoted(line, series->cluster_id);
+            buf_format(line, ".%" PRIu64 ".*", epoch);
+        }
+    }
+    buf_put_u8(line, ')');
+}
+
+void
+rivals_warn(const struct rivals *rivals, const struct series *series, const char *program)
+{
+    char began[MOMENT_TEXT_SIZE], until[MOMENT_TEXT_SIZE];
+    moment_to_text(rivals->began, began);
+    for (uint32_t i = 0; i < rivals->count; i++) {
+        const struct rival *rival = &rivals->items[i];
+        struct buf move = {0};
+        put_move(&move, series, rival->epoch);
+        moment_to_text(rival->until, until);
+        (void)fprintf(
+            stderr,
+            "%s: warning: two clusters have written to this backup. Epoch %" PRIu64
+            " began at %s, but the older epoch %" PRIu64 " has writes until %s.\n"
+            "A restore of epoch %" PRIu64 " loses these writes, with about %" PRIu64
+            " event%s. If the newer epoch is only a copy, such as a staging cluster, move its "
+            "files away, and then restore the older one:\n  %.*s\n",
+            program, rivals->epoch, began, rival->epoch, until, rivals->epoch, rival->events,
+            rival->events == 1 ? "" : "s", BYTES_FORMAT(move));
+        buf_free(&move);
+    }
+}

@@ -497,7 +497,7 @@ const struct command commands[] = {
      run_cluster_connections},
     {"cluster", "open", "[FILE]", 0, 1,
      OWN(KEY_DRY_RUN) | OWN(KEY_ACCEPT_LOSS) | OWN(KEY_START_CONSUMERS) | OWN(KEY_EXCEPT) |
-         OWN(KEY_RECREATED) | OWN(KEY_WITHOUT_REPORT) | OWN(KEY_FORCE),
+         OWN(KEY_RECREATED) | OWN(KEY_WITHOUT_REPORT) | OWN(KEY_REVERTED) | OWN(KEY_FORCE),
      "Open a restored or recovered cluster to its clients.",
      "  quorderctl cluster open node/lost.json --secret-file FILE --dry-run\n"
      "  quorderctl cluster open node/lost.json --secret-file FILE --accept-loss\n\n"

@@ -144,6 +144,7 @@ enum ctl_key {
     KEY_EXCEPT,
     KEY_RECREATED,
     KEY_WITHOUT_REPORT,
+    KEY_REVERTED,
     KEYS_END,
 };
 #define OWN(key) ((option_set)1 << ((key)-KEY_OWN))

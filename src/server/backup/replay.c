@@ -14,6 +14,7 @@
 #include "files/trees.h"
 #include "lost/ancestry.h"
 #include "lost/losses.h"
+#include "lost/point.h"
 #include "lost/policy.h"
 #include "lost/report.h"
 #include "store/closure.h"
@@ -132,7 +133,9 @@ replay_log(struct replay *replay, struct store *store)
         json_decref(replay->policy);
         replay->policy = policy_read(store);
     }
-    if (replay->epoch > restored->epoch) {
+    if (replay->epoch == restored->epoch) {
+        point_note_later(replay->report, replay->restored, store);
+    } else if (replay->epoch > restored->epoch) {
         json_decref(replay->baseline);
         replay->baseline = policy_baseline(replay->restored, store);
         policy_move_superseded(replay->restored, replay->previous, store, replay->report);
@@ -526,6 +529,7 @@ replay_run(struct replay_job *job)
     replay.epoch = point->epoch;
     replay.index = point->index;
     replay.time = point->time;
+    point_begin(replay.report, replay.restored);
     json_t *restored_policy = policy_read(replay.restored);
     replay.baseline = json_incref(restored_policy);
     replay.policy = json_incref(restored_policy);

@@ -6,6 +6,7 @@ each disaster, and run only the pages' commands. release/s3_test.py uses an S3 s
 
 import contextlib
 import datetime
+import json
 import os
 import re
 import unittest
@@ -34,6 +35,7 @@ states: {CLOSED: {final: true}}
 events: {}
 """
 LOOK_AT_SURVIVOR, VERIFY_BACKUP, RECOVER = blocks_of((PAGES / "no-majority.md").read_text())
+REVERTED = blocks_of((PAGES / "reverted-cluster.md").read_text())
 LOST_PAYMENTS = blocks_of((PAGES / "lost-payments.md").read_text())
 (_, SAVE_ERASURES), (_, REAPPLY_ERASURES) = FORGET[-2:]
 
@@ -243,6 +245,67 @@ class Repair(Disaster):
         reapply_erasures(self)
         self.follow([OPEN])
         self.assertEqual(self.addresses(), expected)
+
+
+class Reverted(Disaster):
+    def write_two_histories(self):
+        """Reverts all members. The lost writes and the new ones each have an order `next-id`."""
+        self.operate("""quorderctl order create early order -a address='1 Private Road'
+            quorderctl order create kept order -a address='2 Hill Road'
+            quorderctl access put intern --may read >intern.token""")
+        self.follow([STOP])
+        for n in 1, 2, 3:
+            self.run_on(n, "cp -a /var/lib/quorder/node /srv/quorder/snapshot; systemctl start quorderd")
+        self.operate("""quorderctl --timeout 1m order create next-id order -a address='3 Private Road'
+            quorderctl order forget early --reason request; quorderctl order forget next-id --reason request
+            quorderctl access token intern --only; quorderctl keep hold lawsuit""")
+        self.create_backed_up("lost-order")
+        self.follow([STOP])
+        for n in 1, 2, 3:
+            self.run_on(n, "rm -r /var/lib/quorder/node; mv /srv/quorder/snapshot /var/lib/quorder/node\n"
+                           "systemctl start quorderd")
+        self.operate("""quorderctl --timeout 1m order create next-id order -a address='4 Hill Road'
+            quorderctl order create new-order order""")
+        self.assertIn("Private Road", self.operate("quorderctl --token-file intern.token order get early"))
+        log = self.host(4) / "quorder-backup-follow.log"
+        harness.eventually(lambda: self.has_text(log, "reverted-cluster.md"), what="the backup's message")
+
+    def test_repair_a_reverted_cluster(self):
+        stop, look, recover, restore_all, plan, restore_shared, open_cluster, list_new = (
+            (places, block if places else self.export + block) for places, block in REVERTED)
+        self.write_two_histories()
+        members = positions(self.follow([stop, look]))
+        if max(members) != members[0]:  # The page assumes that 10.0.0.1 is the most recent member.
+            self.run_on(1, "systemctl start quorderd")
+            self.run_on(members.index(max(members)) + 1, "systemctl start quorderd")
+            self.operate("quorderctl --timeout 1m -e 10.0.0.1:7401 order get new-order")
+            self.follow([stop])
+        output = self.follow([recover, JOIN, restore_all, plan])
+        ((option, first, last),) = re.findall(r"(?s)`(--until \S+)`.*events (\d+) to (\d+)", output)
+        output = self.follow([restore_shared, plan], option)
+        self.assertIn(f"up to event {int(first) - 1} of", output)
+        self.assertIn("The lost order next-id was erased", output)
+        self.assertIn("lost-order", self.follow_with_test_node([adapt(LOST_WRITES[1], "70013", first)]))
+        self.operate("""quorderctl --secret-file secret order create lost-order order
+            jq 'del(.erasures[] | select(.id == "next-id"))' lost.json >edited && mv edited lost.json""")
+        self.follow([open_cluster])
+        output = self.follow([adapt(adapt(list_new, "70013", first), "70052", last)])
+        self.assertEqual([json.loads(line)["id"] for line in output.splitlines()], ["next-id", "new-order"])
+        self.follow([RESUME, adapt(open_cluster, "-loss", "-loss --recreated")])
+
+        self.require_three_voters()
+        with self.client() as q:
+            self.assertEqual({order.id: order.attributes.get("address") for order in q.orders("order")},
+                             {"early": None, "kept": "2 Hill Road", "next-id": "4 Hill Road",
+                              "new-order": None, "lost-order": None})
+        with self.client("intern") as q, self.assertRaises(quorder.Unauthorized):
+            q.get("kept")
+        self.assertIn("lawsuit", self.operate("quorderctl keep status"))
+        self.run_on(4, "systemctl restart quorder-backup-follow")  # Takes the place of Restart=always.
+        self.create_backed_up("after-the-repair")
+        harness.eventually(lambda: self.run_on(4, f"{VERIFY[1].rstrip()} || true").count("Restorable:") == 2,
+                           what="both histories")
+        self.assertNotIn("warning", self.follow([VERIFY, DELETE, restore_all]))
 
 
 class EmptiedBucket(Disaster):

@@ -212,6 +212,9 @@ const struct option_spec option_specs[] = {
      "personal"},
     {KEY_RECREATED, 0, "recreated", NULL, "also erase lost orders that were recreated"},
     {KEY_WITHOUT_REPORT, 0, "without-report", NULL, "open without reapplying any restriction"},
+    {KEY_REVERTED, 0, "reverted", NULL,
+     "FILE is the backup's report, for a cluster that was reverted to a\ndisk snapshot and then "
+     "recovered"},
 };
 const uint32_t option_specs_count = sizeof option_specs / sizeof option_specs[0];
 static_assert(sizeof option_specs / sizeof option_specs[0] == KEYS_END - 1, "one row for each key");

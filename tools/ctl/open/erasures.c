@@ -191,6 +191,11 @@ plan_restored(struct opening *opening, const json_t *item, const json_t *forgott
                               id));
         return;
     }
+    if (opening->is_closed && opening_has_option(opening, KEY_REVERTED)) {
+        (void)plan_if_present(opening,
+                              item); /* Retention may have freed the id since the revert. */
+        return;
+    }
     if (opening->is_closed) { /* Retention is paused, so the id still belongs to this order. */
         check_ended(opening, item);
         plan_erasure(opening, id, "");
@@ -204,6 +209,26 @@ plan_restored(struct opening *opening, const json_t *item, const json_t *forgott
     } else {
         check_unplanned(opening, item, forgotten);
     }
+}
+
+/* A reverted cluster may have given the id of a lost order to another customer's. Returns whether
+ * it has an order with this id. */
+static bool
+ask_about_reused_id(struct opening *opening, const json_t *item)
+{
+    char time[MOMENT_TEXT_SIZE];
+    json_t *order = find_erased(opening, item);
+    if (order == NULL) {
+        return false;
+    }
+    moment_to_text(json_integer_at(order, "created_at"), time);
+    json_add(opening->obstacles,
+             json_sprintf("The lost order %s was erased, and the cluster has an order with this id "
+                          "from %s. If it is a different order, remove the id from `erasures` in "
+                          "the report. Once only recreated orders remain, add --recreated.",
+                          opening_text(item, "id"), time));
+    json_decref(order);
+    return true;
 }
 
 static void
@@ -278,6 +303,7 @@ opening_plan_erasures(struct opening *opening)
     /* Only the secret can create orders in a closed cluster. */
     bool may_exist = !opening->is_closed || opening->ctl->secret_file != NULL;
     bool has_recreated = may_exist && opening_has_option(opening, KEY_RECREATED);
+    bool asks = opening->is_closed && opening_has_option(opening, KEY_REVERTED);
     size_t missing = 0;
     note_inherited(opening, items);
     if (opening->excepts[RESTRICTION_ERASURES] || json_array_size(items) == 0) {
@@ -288,6 +314,8 @@ opening_plan_erasures(struct opening *opening)
         const json_t *item = json_array_get(items, i);
         if (json_is_true(json_object_get(item, "restored"))) {
             plan_restored(opening, item, forgotten);
+        } else if (!has_recreated && asks) {
+            missing += !ask_about_reused_id(opening, item);
         } else if (!has_recreated && may_exist) {
             check_unplanned(opening, item, forgotten);
             missing += !json_is_true(json_object_get(forgotten, opening_text(item, "id")));

@@ -51,6 +51,10 @@ read_options(struct opening *opening)
         fprintf(stderr, "quorderctl: --recreated needs the report, which lists the erasures.\n");
         return false;
     }
+    if (opening->path == NULL && opening_has_option(opening, KEY_REVERTED)) {
+        fprintf(stderr, "quorderctl: --reverted needs the report of a restore of the backup.\n");
+        return false;
+    }
     for (uint32_t i = 0; i < ctl->excepts_count; i++) {
         const char *at = ctl->excepts[i];
         do {
@@ -64,14 +68,16 @@ read_options(struct opening *opening)
     return true;
 }
 
-/* The leader also checks that the report belongs to this cluster. */
+/* The leader also checks that the report belongs to this cluster. With --reverted, it comes from
+ * another restore, and opening_check_reverted() checks it instead. */
 static json_t *
 request_opening(struct opening *opening, bool is_dry_run)
 {
+    json_t *closure = opening_has_option(opening, KEY_REVERTED)
+                          ? NULL
+                          : json_object_get(opening->report, "closure");
     return opening_call(opening, "cluster.open", is_dry_run ? QO_EFFECT_NONE : QO_EFFECT_WRITE,
-                        json_pack("{s:O*, s:b}", "closure",
-                                  json_object_get(opening->report, "closure"), "dry_run",
-                                  is_dry_run));
+                        json_pack("{s:O*, s:b}", "closure", closure, "dry_run", is_dry_run));
 }
 
 static void
@@ -195,11 +201,15 @@ static int
 plan_and_apply(struct opening *opening)
 {
     read_cluster(opening);
-    make_plan(opening);
+    if (!opening_has_option(opening, KEY_REVERTED) || opening_check_reverted(opening)) {
+        make_plan(opening);
+        if (opening->status == EXIT_OK) {
+            opening_print_plan(opening);
+        }
+    }
     if (opening->status != EXIT_OK) {
         return opening->status;
     }
-    opening_print_plan(opening);
     bool applies = !opening->ctl->dry_run && json_array_size(opening->obstacles) == 0;
     if (applies) {
         apply_plan(opening);

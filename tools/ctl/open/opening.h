@@ -55,7 +55,7 @@ bool opening_leaves_erased(const struct opening *opening);
 json_t *opening_items(const struct opening *opening, enum restriction restriction, const char *key);
 
 /* These take `params`, which may be NULL. They return NULL after a failure, and send nothing from
- * then on. For opening_find(), `not_found` is no failure. */
+ * then on. For opening_find(), `not_found` and `position_lost` are not failures. */
 json_t *opening_call(struct opening *opening, const char *method, enum qo_effect effect,
                      json_t *params);
 json_t *opening_find(struct opening *opening, const char *method, json_t *params);
@@ -71,6 +71,10 @@ json_t *opening_command(const struct opening *opening, json_t *words);
 
 /* Returns NULL after printing why the file is not a report. */
 json_t *opening_read_report(const char *path);
+
+/* Returns whether the report of --reverted fits the cluster. Otherwise fails, or adds an obstacle.
+ */
+bool opening_check_reverted(struct opening *opening);
 
 void opening_plan_retention(struct opening *opening);
 void opening_plan_access(struct opening *opening);

@@ -1,0 +1,134 @@
+"""
+Goal: `cluster open --reverted` accepts only a report that begins where the cluster has left its backup.
+Method: reverts one node to a copy of its directory, recovers it, and tries the reports of several restores.
+operations/disaster_test.py follows the runbook.
+"""
+
+import json
+import pathlib
+import re
+import shutil
+import time
+
+import harness
+from system.storage.closed import PARCEL, Restoring, digest
+
+
+class Reverting(Restoring):
+    def take_snapshot(self) -> None:
+        self.cluster.kill(1)
+        shutil.copytree(self.cluster.data(1), self.cluster.directory / "snapshot")
+        self.start()
+
+    def revert(self) -> None:
+        self.cluster.kill(1)
+        shutil.rmtree(self.cluster.data(1))
+        shutil.copytree(self.cluster.directory / "snapshot", self.cluster.data(1))
+        self.start()
+
+    def recover(self) -> None:
+        self.cluster.kill(1)
+        harness.output([harness.SERVER, "recover", "--data", self.cluster.data(1), "--closed"])
+        self.start()
+
+    def use_report(self, *words: object) -> None:
+        data = self.cluster.directory / "restored"
+        harness.output([harness.SERVER, "restore", "--from", self.backup, "--data", data, "--closed",
+                        "--replace", "--id=1", "--member=1=127.0.0.1:1", *map(str, words)])
+        self.report: pathlib.Path = data / "lost.json"
+
+    def advised_time(self) -> str:
+        refusal = self.open("--reverted", "--accept-loss", status=1).stderr
+        found: list[str] = re.findall(r"`--until (\S+)`", refusal)
+        self.assertEqual(len(found), 1, refusal)
+        return found[0]
+
+    def put_tokens(self, *tokens: str) -> None:
+        self.call("access.put", name="intern", may=["read"], tokens=[digest(token) for token in tokens])
+
+
+class RestorePoint(Reverting):
+    def test_only_the_last_shared_write_is_accepted(self) -> None:
+        self.follow()
+        self.put_tokens("old")
+        before_event = self.moment()
+        self.create("shared", "send")
+        before_token = self.moment()
+        self.put_tokens("old", "leaked")
+        self.take_snapshot()
+        self.put_tokens("old")
+        after_revocation = self.moment()
+        self.forget("shared")
+        self.create("reused", "send")
+        self.forget("reused")
+        self.finish_backup()
+        self.revert()
+        self.create("reused", "send")
+        self.use_report()
+        self.assertIn("first run `quorderd recover", self.open("--reverted", status=1).stderr)
+        self.recover()
+
+        fork = self.advised_time()
+        for until in before_event, before_token, after_revocation:
+            self.use_report("--until", until)
+            self.assertEqual(self.advised_time(), fork)
+        self.use_report("--until", fork, "--skip-report")
+        self.assertIn("without --skip-report", self.open("--reverted", status=1).stderr)
+        self.use_report("--until", fork)
+        self.assertIn("belongs to another restore", self.open("--accept-loss", status=1).stderr)
+        self.assertIn("The lost order reused", self.open("--reverted", "--accept-loss", status=1).stderr)
+        self.assertTrue(self.has_address("shared"))
+
+        report = self.read_report()
+        report["erasures"] = [item for item in report["erasures"] if item["id"] != "reused"]
+        self.report.write_text(json.dumps(report))
+        self.assertIn("the events 3 to 4", self.open("--reverted", "--accept-loss").stdout)
+        self.assertEqual((self.has_address("shared"), self.has_address("reused")), (False, True))
+        self.assertEqual(self.call("access.list")["principals"][0]["tokens"], [digest("old")])
+        self.assertIn("Nothing has changed", self.open("--reverted").stdout)
+
+
+class Retention(Reverting):
+    machines = (PARCEL + "keep: 10s",)
+
+    def test_an_id_that_retention_has_freed_since_the_revert_is_not_erased(self) -> None:
+        self.follow()
+        self.create("freed")
+        self.put_tokens("old")
+        self.take_snapshot()
+        self.forget("freed")
+        self.finish_backup()
+        self.revert()
+        self.call("order.transition", id="freed", event="send")
+        harness.eventually(lambda: not self.call("order.list", machine="parcel")["orders"], what="retention")
+        self.create("freed")
+        self.recover()
+
+        self.use_report()
+        self.use_report("--until", self.advised_time())
+        self.assertEqual([item["restored"] for item in self.read_report()["erasures"]], [True])
+        self.assertEqual(self.plan("--reverted")["steps"], [])
+
+
+class Clone(Reverting):
+    def test_the_report_of_a_clone_with_the_same_id_is_rejected(self) -> None:
+        self.follow()
+        self.create("shared", "send")
+        self.finish_backup()
+        self.take_snapshot()
+        epoch = self.call("hello")["epoch"]
+        harness.eventually(lambda: time.time() > epoch + 1, what="the next second")
+        self.restore()
+        self.backup = self.cluster.directory / "backup-of-the-clone"
+        self.follow()
+        until = self.moment()
+        self.forget("shared")
+        self.finish_backup()
+        epoch = self.call("hello")["epoch"]
+        harness.eventually(lambda: time.time() > epoch + 1, what="the next second")
+        self.revert()
+        self.recover()
+
+        self.use_report("--until", until)
+        self.assertIn("belongs to another cluster", self.open("--reverted", "--accept-loss", status=1).stderr)
+        self.assertTrue(self.has_address("shared"))

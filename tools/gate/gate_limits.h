@@ -229,6 +229,8 @@
  * events can be leased again. This limits how many webhooks are sent twice if the gateway crashes
  * before it has reported them. */
 #define GATE_WEBHOOK_BATCH_MS 1000
+/* The connections of an idle consumer are closed. libcurl would not reuse them after this time. */
+#define GATE_WEBHOOK_IDLE_MS 120000
 /* How long libcurl keeps the parsed file of authorities, and so how late it notices a change. */
 #define GATE_AUTHORITIES_S 60
 

@@ -1,4 +1,4 @@
-/* See fetch.h. Thread: only the fetcher's thread uses `running`, and changes `multi`. */
+/* See fetch.h. Thread: only the fetcher's thread uses `running` and `pool`, and changes `multi`. */
 #include "fetch.h"
 
 #include <arpa/inet.h>
@@ -13,10 +13,12 @@
 #include "common/list.h"
 #include "gate_limits.h"
 #include "http/outgoing.h"
+#include "http/pool.h"
 
 struct fetch {
     struct list_link link;
     CURL *curl;
+    struct pool *pool;
     bool is_post;
     struct buf body;
     char error[CURL_ERROR_SIZE];
@@ -29,6 +31,7 @@ struct fetcher {
     CURLM *multi;
     pthread_t thread;
     struct list running;
+    struct pool *pool;
     pthread_mutex_t mutex; /* Protects the following fields. */
     struct list queued;
     uint32_t posts;
@@ -120,6 +123,7 @@ finish(struct fetcher *fetcher, struct fetch *fetch, CURLcode code)
     json_decref(fetched.json);
     list_remove(&fetcher->running, &fetch->link);
     (void)curl_multi_remove_handle(fetcher->multi, fetch->curl);
+    pool_detach(&fetcher->pool, fetch->pool, fetch->curl, code);
     curl_easy_cleanup(fetch->curl);
     buf_free(&fetch->body);
     mem_free(fetch);
@@ -158,6 +162,7 @@ start_queued(struct fetcher *fetcher)
     LIST_EACH (struct fetch, fetch, &fetcher->queued, link) {
         list_remove(&fetcher->queued, &fetch->link);
         list_append(&fetcher->running, &fetch->link);
+        fetch->pool = pool_attach(&fetcher->pool, fetch->curl);
         CURLMcode code = curl_multi_add_handle(fetcher->multi, fetch->curl);
         QO_ASSERT(code == CURLM_OK);
     }
@@ -185,6 +190,7 @@ run_fetches(void *context)
         (void)snprintf(fetch->error, sizeof fetch->error, "the gateway is stopping");
         finish(fetcher, fetch, CURLE_ABORTED_BY_CALLBACK);
     }
+    pool_retire(&fetcher->pool);
     return NULL;
 }
 

@@ -13,6 +13,7 @@
 #include "environment.h"
 #include "gate_limits.h"
 #include "http/outgoing.h"
+#include "http/pool.h"
 
 struct batch {
     struct buf spans;
@@ -21,6 +22,7 @@ struct batch {
 
 static struct {
     CURL *curl; /* NULL if traces are off. */
+    struct pool *pool;
     struct curl_slist *headers;
     json_t *resource;
     pthread_t thread;
@@ -68,9 +70,11 @@ struct attempt {
 static struct attempt
 post_body(void)
 {
+    struct pool *pool = pool_attach(&exporter.pool, exporter.curl);
     struct attempt attempt = {.code = curl_easy_perform(exporter.curl)};
     (void)curl_easy_getinfo(exporter.curl, CURLINFO_RESPONSE_CODE, &attempt.status);
     (void)curl_easy_getinfo(exporter.curl, CURLINFO_RETRY_AFTER, &attempt.retry_after_s);
+    pool_detach(&exporter.pool, pool, exporter.curl, attempt.code);
     return attempt;
 }
 
@@ -166,6 +170,7 @@ run_exports(void *context)
         }
         buf_free(&batch.spans);
     }
+    pool_retire(&exporter.pool);
     return context;
 }
 

@@ -189,7 +189,8 @@ start_post(struct webhooks *webhooks, struct lease *lease, size_t index)
         .url = subscriber->url,
         .headers = json_object_get(subscriber->definition, "headers"),
         .secret_version = subscriber_number(subscriber, "secret_version"),
-        .target = subscriber->target};
+        .target = subscriber->target,
+        .pool = &subscriber->pool};
     struct delivery *delivery = mem_alloc(sizeof *delivery);
     *delivery = (struct delivery){.lease = lease, .index = index, .began_us = clock_monotonic_us()};
     delivery->post = post_start(webhooks->multi, &options, &lease->events[index], delivery);
@@ -282,6 +283,7 @@ lease_finish_post(struct webhooks *webhooks, void *context, CURLcode code)
     struct lease *lease = delivery->lease;
     struct post_result result = post_end(webhooks->multi, delivery->post, code);
     lease->subscriber->posts--;
+    lease->subscriber->posted_us = clock_monotonic_us();
     metrics_end_webhook(lease->subscriber->counts, result.done,
                         clock_monotonic_us() - delivery->began_us);
     /* After 410, the event is neither done nor failed. consumer.stop takes only a name, and the

@@ -14,6 +14,7 @@
 
 struct post {
     CURL *curl;
+    struct pool **current_pool, *pool;
     struct curl_slist *headers;
     char *body;
     void *context;
@@ -118,6 +119,8 @@ post_start(CURLM *multi, const struct post_options *options, const struct qo_eve
     QO_PRE(options->target != TARGET_REFUSED);
     post->curl = outgoing_new(options->url, GATE_WEBHOOK_MS,
                               (struct outgoing_trust){.also = options->targets->ca_file});
+    post->current_pool = options->pool;
+    post->pool = pool_attach(options->pool, post->curl);
     post->context = context;
     post->needs_public = options->target != TARGET_ALLOWED && options->targets->proxy == NULL;
     struct notice notice = notice_make(event);
@@ -177,6 +180,7 @@ post_end(CURLM *multi, struct post *post, CURLcode code)
     struct post_result result = read_result(post, code);
     span_end_webhook(post->span, result.status, result.error);
     (void)curl_multi_remove_handle(multi, post->curl);
+    pool_detach(post->current_pool, post->pool, post->curl, code);
     curl_easy_cleanup(post->curl);
     curl_slist_free_all(post->headers);
     free(post->body);

@@ -10,6 +10,7 @@
 #include <curl/curl.h>
 #include <jansson.h>
 
+#include "http/pool.h"
 #include "quorder.h"
 #include "tools/signing.h"
 #include "webhooks/targets.h"
@@ -24,6 +25,7 @@ struct post_options {
     json_t *headers; /* Those of the consumer: an object, or NULL. */
     uint32_t secret_version;
     enum target target; /* Must not be TARGET_REFUSED. */
+    struct pool **pool; /* The consumer's. It must outlive the request. */
 };
 
 /* The result of a request. */

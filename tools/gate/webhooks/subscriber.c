@@ -49,6 +49,7 @@ subscriber_free(struct subscriber *subscriber)
 {
     metrics_remove_consumer(subscriber->counts);
     json_decref(subscriber->definition);
+    pool_retire(&subscriber->pool);
     mem_free(subscriber);
 }
 

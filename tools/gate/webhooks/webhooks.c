@@ -57,7 +57,7 @@ take_events(struct webhooks *webhooks, struct subscriber *subscriber)
 }
 
 /* Requests a lease for each consumer that is not waiting for one yet. Frees the consumers that were
- * removed. */
+ * removed, and closes the connections of idle ones. */
 static void
 check_subscribers(struct webhooks *webhooks, int64_t now_us)
 {
@@ -68,6 +68,10 @@ check_subscribers(struct webhooks *webhooks, int64_t now_us)
             *at = subscriber->next;
             subscriber_free(subscriber);
             continue;
+        }
+        if (subscriber->posts == 0 &&
+            now_us - subscriber->posted_us > GATE_WEBHOOK_IDLE_MS * INT64_C(1000)) {
+            pool_retire(&subscriber->pool);
         }
         if (subscriber->listed && !subscriber->taking && now_us >= subscriber->pause_until_us &&
             subscriber->posts < webhooks->share && !atomic_load(&webhooks->ending)) {

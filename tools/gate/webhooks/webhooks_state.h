@@ -31,6 +31,8 @@ struct subscriber {
     int64_t pause_until_us; /* No lease is requested before this time. */
     int64_t busy_until_us;  /* No event is sent before this time, at the receiver's request. */
     uint32_t leases, posts;
+    struct pool *pool; /* May be NULL. */
+    int64_t posted_us; /* When the last request ended. */
     struct webhook_counts *counts;
     /* The name of a lease that belongs to a consumer with this `url`, or empty if no such lease is
      * known. See is_confirmed(). */

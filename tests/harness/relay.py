@@ -1,6 +1,7 @@
 """Helpers for the tests of quorder-relay."""
 
 import collections
+import contextlib
 import functools
 import gzip
 import hashlib
@@ -78,6 +79,22 @@ class Relay:
     def pass_minute(self):
         """Moves the relay's clock, once. Needs `with_clock`."""
         self.path.with_suffix(".minute").touch()
+
+    def reach_only(self, cluster, member):
+        """From the next start on, the relay cannot connect to the other members."""
+        ports = [cluster.address(n).split(":")[1] for n in cluster.others(member)]
+        self.environment.update(
+            LD_PRELOAD=str(harness.preloaded("unreachable_ports.so")),
+            QO_UNREACHABLE_PORTS=f",{','.join(ports)},",
+            ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
+
+    @contextlib.contextmanager
+    def suspended(self):
+        self.process.send_signal(signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            self.process.send_signal(signal.SIGCONT)
 
     def start(self):
         self.size_at_start = self.path.stat().st_size if self.path.exists() else 0

@@ -1,6 +1,6 @@
 # Libraries that the system tests preload, and programs that they run.
 foreach(library lost_writes failing_writes wrong_clock simulated_clock jumping_clock hanging_lookup
-        record_responses)
+        record_responses unreachable_ports)
     add_library(qo_${library} MODULE ${library}.c)
     target_compile_definitions(qo_${library} PRIVATE _GNU_SOURCE)
     target_link_libraries(qo_${library} PRIVATE qo_flags ${CMAKE_DL_LIBS})

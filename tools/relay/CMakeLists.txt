@@ -9,7 +9,7 @@ if(NOT RELAY_LIBRARIES_FOUND)
     return()
 endif()
 
-add_executable(quorder-relay address.c machines.c main.c metrics.c relay.c
+add_executable(quorder-relay address.c history.c machines.c main.c metrics.c relay.c
     amqp/connection.c kafka/client.c kafka/settings.c)
 add_subdirectory(archive)
 add_subdirectory(in)

@@ -10,6 +10,7 @@
 
 #include "archive/archive.h"
 #include "client/guide.h"
+#include "client/leader.h"
 #include "common/clock.h"
 #include "in/source.h"
 #include "metrics.h"
@@ -317,6 +318,7 @@ open_client(struct program *program)
     const struct qo_options options = {.endpoints = listed,
                                        .name = "quorder-relay/" QO_TOOLS_VERSION,
                                        .deadline_ms = RELAY_CALL_MS};
+    leader_prefer();
     program->relay.client = guide_open(&options);
     if (program->relay.client == NULL) {
         /* The endpoints were checked before, so EINVAL means that options for TLS are missing. */

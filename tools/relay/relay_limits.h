@@ -52,5 +52,7 @@
 #define RELAY_PAGE_EVENTS_MAX 1000
 /* Pause of an archive that has caught up, so that the next page has several events. */
 #define RELAY_PAGE_PAUSE_MS 20
+/* Between comparisons of the node's feed with the leader's, and so the lag that is tolerated. */
+#define RELAY_LAG_MS 2000
 
 #endif

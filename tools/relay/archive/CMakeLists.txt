@@ -1,1 +1,1 @@
-target_sources(quorder-relay PRIVATE archive.c files.c personal.c)
+target_sources(quorder-relay PRIVATE archive.c files.c personal.c record.c)

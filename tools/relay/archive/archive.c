@@ -7,6 +7,7 @@
 #include "archive/files.h"
 #include "archive/personal.h"
 #include "common/clock.h"
+#include "history.h"
 #include "metrics.h"
 #include "tools/json.h"
 #include "tools/older.h"
@@ -18,6 +19,7 @@ struct archive {
     struct relay *relay;
     struct files files;
     struct personal_names personal;
+    struct history history;
     uint64_t epoch, next_seq;
     uint64_t held_seq;
     json_t *machines; /* Of keep.status, while the events up to `held_seq` are copied; else NULL. */
@@ -99,8 +101,8 @@ set_hold(struct archive *archive, const uint64_t *seq)
     return is_set;
 }
 
-/* Call this only after a read has confirmed the epoch, as seqs have another meaning after a
- * restore. */
+/* Call this only after a read has confirmed the epoch and the history, as seqs have another meaning
+ * after a restore or a revert. */
 static void
 move_hold(struct archive *archive)
 {
@@ -206,6 +208,12 @@ start_archive(struct archive *archive)
     if (!has_answer || archive->status != EXIT_OK || !check_epoch(archive)) {
         return false;
     }
+    archive->history = (struct history){.epoch = archive->epoch,
+                                        .last = archive->files.last,
+                                        .end_seq = archive->files.archived_seq};
+    if (!history_require(&archive->history, archive->relay, &archive->status)) {
+        return false;
+    }
     bool is_new = archive->files.older >= 0 || (!has_hold && archive->files.archived_seq == 0);
     if (is_new ? !start_with_older(archive, has_hold) : !start_after_hold(archive, has_hold)) {
         return false;
@@ -271,10 +279,17 @@ write_page(struct archive *archive, const struct qo_result *page, uint64_t end_s
             archive->status = EXIT_ERROR;
             return;
         }
+        history_add(&archive->history, &events[i]);
         metrics_count(COUNTER_EVENTS, 1);
     }
     archive->next_seq = next_seq < end_seq ? next_seq : end_seq;
-    metrics_progress();
+    if (end_seq == UINT64_MAX) {
+        history_add_page(&archive->history, archive->relay, qo_result_page(page));
+    }
+    if (!archive->history.is_lagging) {
+        relay_resolved(SUBJECT_CLUSTER, "the cluster is available");
+        metrics_progress();
+    }
 }
 
 static void
@@ -297,7 +312,7 @@ end_older(struct archive *archive)
     archive->machines = NULL;
 }
 
-/* Returns false if the cluster did not return a page. */
+/* Returns false if the cluster did not return a page that continues the archive. */
 static bool
 copy_page(struct archive *archive, int64_t wait_ms)
 {
@@ -318,10 +333,10 @@ copy_page(struct archive *archive, int64_t wait_ms)
             ? keep_success(archive, "read the feed for", relay_try(archive->relay, read))
             : NULL;
     qo_request_free(read);
-    if (page == NULL) {
+    if (page == NULL || !history_require(&archive->history, archive->relay, &archive->status)) {
+        qo_result_free(page);
         return false;
     }
-    relay_resolved(SUBJECT_CLUSTER, "the cluster is available");
     write_page(archive, page, end_seq);
     if (archive->next_seq > qo_result_page(page)->high_seq) {
         relay_pause(archive->relay, RELAY_PAGE_PAUSE_MS);
@@ -349,7 +364,7 @@ copy_feed(struct archive *archive)
     }
     /* Adds the events that were written just before the signal. */
     has_answer = has_answer && archive->status == EXIT_OK && copy_page(archive, 0);
-    /* Also after a restore: the open file may have events that the cluster has lost. */
+    /* Also after a restore or a revert: the open file may have events that the cluster has lost. */
     finish_file(archive);
     if (has_answer) {
         move_hold(archive);

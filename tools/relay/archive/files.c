@@ -10,14 +10,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "archive/record.h"
 #include "common/directory.h"
 #include "relay.h"
 #include "tools/times.h"
 
 #define PARTIAL_NAME ".partial"
 #define EPOCH_NAME ".epoch"
+#define NEW_EPOCH_NAME ".epoch.new"
 #define OLDER_NAME ".older"
-#define EPOCH_KEY "\"epoch\":"
 #define DAY_PATTERN "[0-9][0-9][0-9][0-9]-[0-9][0-9]-[0-9][0-9]"
 #define DIGITS "0123456789"
 /* Level 3 is about twice as fast as zlib's default, and its files are little larger. */
@@ -126,24 +127,38 @@ scan_days(struct files *files, char newest[NAME_SIZE])
     return is_read && (error == 0 || report_errno(files, "read", ""));
 }
 
-/* Reads the first `epoch` in a file of JSON, which may be compressed. */
+/* Leaves `record` unchanged if the file does not exist. */
 static bool
-read_epoch(struct files *files, const char *name)
+read_record(const struct files *files, const char *name, struct record *record)
 {
-    char head[128] = "";
     int file = openat(files->directory, name, O_RDONLY | O_CLOEXEC);
-    gzFile stream = file >= 0 ? gzdopen(file, "rb") : NULL;
-    if (stream == NULL) {
+    if (file < 0) {
         return errno == ENOENT || report_errno(files, "read", name);
     }
-    (void)gzread(stream, head, sizeof head - 1);
-    (void)gzclose(stream);
-    const char *key = strstr(head, EPOCH_KEY);
-    files->epoch = key != NULL ? strtoull(key + strlen(EPOCH_KEY), NULL, 10) : 0;
-    if (files->epoch == 0) {
-        relay_log("%s/%s is damaged: it does not begin with an epoch", files->path, name);
+    *record = record_read_last(file);
+    return true;
+}
+
+/* Sets `epoch` and `last`. An older relay records no event in .epoch, so the newest file can have a
+ * later one. That file can also end with an event from before a restore, with an earlier epoch. */
+static bool
+read_records(struct files *files, const char *newest)
+{
+    struct record stored = {0}, archived = {0};
+    if (!read_record(files, EPOCH_NAME, &stored) ||
+        (stored.event.seq < files->archived_seq && !read_record(files, newest, &archived))) {
+        return false;
     }
-    return files->epoch != 0;
+    files->epoch = stored.epoch != 0 ? stored.epoch : archived.epoch;
+    files->last = archived.epoch == files->epoch && archived.event.seq > stored.event.seq
+                      ? archived.event
+                      : stored.event;
+    if (files->epoch == 0 && (stored.is_damaged || archived.is_damaged)) {
+        relay_log("%s/%s is damaged: it has no epoch", files->path,
+                  archived.is_damaged ? newest : EPOCH_NAME);
+        return false;
+    }
+    return true;
 }
 
 /* An empty file means that no event is archived yet. */
@@ -181,8 +196,7 @@ files_open(struct files *files, const char *path)
     if (unlinkat(files->directory, PARTIAL_NAME, 0) != 0 && errno != ENOENT) {
         return report_errno(files, "remove", PARTIAL_NAME);
     }
-    if (!scan_days(files, newest) || !read_epoch(files, newest[0] != '\0' ? newest : EPOCH_NAME) ||
-        !read_older(files)) {
+    if (!scan_days(files, newest) || !read_records(files, newest) || !read_older(files)) {
         return false;
     }
     /* The last relay may have been killed before it synced the name of the newest file. */
@@ -239,12 +253,15 @@ rename_partial(const struct files *files, const char *parent, const char *name)
 bool
 files_set_epoch(struct files *files, uint64_t epoch)
 {
-    bool is_set =
-        (open_partial(files) &&
-         dprintf(files->partial, "{" EPOCH_KEY "%llu}\n", (unsigned long long)epoch) > 0 &&
-         rename_partial(files, ".", EPOCH_NAME)) ||
-        report_errno(files, "write", EPOCH_NAME);
-    close_partial(files);
+    int directory = files->directory;
+    int file = openat(directory, NEW_EPOCH_NAME, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
+    bool is_set = (file >= 0 && record_write(file, epoch, files->last) && fsync(file) == 0 &&
+                   renameat(directory, NEW_EPOCH_NAME, directory, EPOCH_NAME) == 0 &&
+                   fsync(directory) == 0) ||
+                  report_errno(files, "write", EPOCH_NAME);
+    if (file >= 0) {
+        (void)close(file);
+    }
     files->epoch = epoch;
     return is_set;
 }
@@ -295,6 +312,9 @@ files_append(struct files *files, const struct qo_event *event, struct bytes lin
     }
     files->size += line.size + 1;
     files->last_seq = event->seq;
+    if (event->epoch == files->epoch) {
+        files->last = (struct event_mark){.seq = event->seq, .at_us = event->at_us};
+    }
     return true;
 }
 
@@ -309,6 +329,9 @@ files_finish_open(struct files *files)
     day[DAY_SIZE - 1] = '\0';
     (void)snprintf(name, sizeof name, "%.10s/%020llu-%020llu.jsonl.gz", day,
                    (unsigned long long)files->first_seq, (unsigned long long)files->last_seq);
+    /* First, so that the record covers every file that can be moved away. If the relay crashes in
+     * between, the record still names an event that the cluster must have. */
+    bool is_recorded = files_set_epoch(files, files->epoch);
     bool is_flushed = gzclose(files->stream) == Z_OK;
     files->stream = NULL;
     bool is_finished =
@@ -319,5 +342,5 @@ files_finish_open(struct files *files)
     if (is_finished) {
         files->archived_seq = files->last_seq;
     }
-    return is_finished && (files->older < 0 || save_older(files));
+    return is_recorded && is_finished && (files->older < 0 || save_older(files));
 }

@@ -24,7 +24,9 @@ call_until_final(struct copy *copy, const struct qo_request *request)
         }
         result = relay_keep_final(result);
         if (result != NULL) {
-            relay_resolved(SUBJECT_CLUSTER, "the cluster is available");
+            if (!copy->history.is_lagging) {
+                relay_resolved(SUBJECT_CLUSTER, "the cluster is available");
+            }
             return result;
         }
         relay_pause(copy->relay, RELAY_RETRY_MS);
@@ -32,10 +34,10 @@ call_until_final(struct copy *copy, const struct qo_request *request)
     return NULL;
 }
 
-struct qo_result *
-cluster_call(struct copy *copy, const char *action, const struct qo_request *request)
+/* Returns `result` if it is a success. Otherwise records the refusal, and frees it. */
+static struct qo_result *
+keep_success(struct copy *copy, const char *action, struct qo_result *result)
 {
-    struct qo_result *result = call_until_final(copy, request);
     if (result == NULL || qo_result_code(result) == QO_CODE_OK) {
         return result;
     }
@@ -49,6 +51,12 @@ cluster_call(struct copy *copy, const char *action, const struct qo_request *req
 }
 
 struct qo_result *
+cluster_call(struct copy *copy, const char *action, const struct qo_request *request)
+{
+    return keep_success(copy, action, call_until_final(copy, request));
+}
+
+struct qo_result *
 cluster_read(struct copy *copy, const struct qo_request *request)
 {
     struct qo_result *page = cluster_call(copy, "read the data for", request);
@@ -57,6 +65,29 @@ cluster_read(struct copy *copy, const struct qo_request *request)
         return NULL;
     }
     return page;
+}
+
+struct qo_result *
+cluster_read_feed(struct copy *copy, const struct qo_request *request)
+{
+    enum history_result result = HISTORY_UNKNOWN;
+    do {
+        struct qo_result *page = cluster_read(copy, request);
+        if (page == NULL) {
+            return NULL;
+        }
+        result = history_check(&copy->history, copy->relay);
+        if (result == HISTORY_INTACT) {
+            return page;
+        }
+        qo_result_free(page);
+    } while (result == HISTORY_UNKNOWN && !relay_is_stopping(copy->relay));
+    if (result == HISTORY_REVERTED) {
+        /* If only uncommitted events are lost, the next session can continue. */
+        copy->is_lost = true;
+        catalog_clear(&copy->catalog);
+    }
+    return NULL;
 }
 
 bool
@@ -100,12 +131,19 @@ cluster_read_retention(struct copy *copy)
 
 /* -- The hold -------------------------------------------------------------------------------- */
 
+/* The cluster may have been reverted during an outage, so only a new session may retry. */
+static struct qo_result *
+try_once(struct copy *copy, const char *action, const struct qo_request *request)
+{
+    return keep_success(copy, action, relay_try(copy->relay, request));
+}
+
 /* The relay's hold covers all machines, so a hold for one machine has another purpose. */
 static bool
 check_hold_name(struct copy *copy)
 {
     struct qo_request *request = qo_request_new("keep.status", QO_EFFECT_NONE);
-    struct qo_result *status = cluster_call(copy, "read the hold", request);
+    struct qo_result *status = try_once(copy, "read the hold", request);
     qo_request_free(request);
     if (status == NULL) {
         return false;
@@ -141,7 +179,7 @@ put_hold(struct copy *copy, bool holds_everything)
     if (!holds_everything) {
         (void)qo_request_set_integer(request, "seq", (int64_t)copy->position_seq);
     }
-    struct qo_result *result = cluster_call(copy, "set the hold", request);
+    struct qo_result *result = try_once(copy, "set the hold", request);
     qo_request_free(request);
     if (result == NULL) {
         return false;

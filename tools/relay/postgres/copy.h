@@ -13,6 +13,7 @@
 #include <jansson.h>
 
 #include "common/limits.h"
+#include "history.h"
 #include "machines.h"
 #include "postgres/database.h"
 
@@ -63,21 +64,22 @@ struct copy {
     uint64_t best_stage;  /* The highest `stage` since the last commit of a position. */
 
     /* Each session sets the remaining fields. */
-    bool is_overtaken;     /* Another relay has the lock, or the tables have changed. */
-    uint64_t stage;        /* Grows with each page of the first copy. */
-    uint64_t events_seq;   /* The last row of the present epoch in `events`, or 0. */
-    bool has_new_id;       /* The tables were created under another id of the cluster. */
-    bool has_position;     /* The table `position` has its row. */
-    uint64_t position_seq; /* The last commit. */
-    uint64_t listed_seq;   /* The first copy is complete when the feed has reached this event. */
-    uint64_t next_seq;     /* The events before this one are written, but may be uncommitted. */
-    int64_t last_at_us;    /* The time of the last of them. */
-    uint64_t uncommitted;  /* The number of events in the open transaction. */
-    bool has_old_events;   /* `events` has rows of earlier epochs, which the feed may repeat. */
+    struct history history; /* Includes the events of the open transaction. */
+    bool is_overtaken;      /* Another relay has the lock, or the tables have changed. */
+    uint64_t stage;         /* Grows with each page of the first copy. */
+    uint64_t events_seq;    /* The last row of the present epoch in `events`, or 0. */
+    bool has_new_id;        /* The tables were created under another id of the cluster. */
+    bool has_position;      /* The table `position` has its row. */
+    uint64_t position_seq;  /* The last commit. */
+    uint64_t listed_seq;    /* The first copy is complete when the feed has reached this event. */
+    uint64_t next_seq;      /* The events before this one are written, but may be uncommitted. */
+    int64_t last_at_us;     /* The time of the last of them. */
+    uint64_t uncommitted;   /* The number of events in the open transaction. */
+    bool has_old_events;    /* `events` has rows of earlier epochs, which the feed may repeat. */
     int64_t views_due_us;
 };
 
-/* -- cluster.c: calls to the cluster. They wait while it is unavailable. ----------------------- */
+/* -- cluster.c: calls to the cluster. Except for the hold, they wait while it is unavailable. - */
 
 /* Returns a successful result. A refusal of the position sets `is_lost`, and any other `status`;
  * `action` completes "cannot ACTION 'NAME'". */
@@ -86,12 +88,15 @@ struct qo_result *cluster_call(struct copy *copy, const char *action,
 /* Like cluster_call(), for a page of events or orders. Then updates the catalog, so that it has all
  * definitions that the page uses, and all attributes that were personal when it was read. */
 struct qo_result *cluster_read(struct copy *copy, const struct qo_request *request);
+/* Like cluster_read(), for the feed. Sets `is_lost` if the cluster has lost events of `history`. */
+struct qo_result *cluster_read_feed(struct copy *copy, const struct qo_request *request);
 /* Sets `cluster_id` and `epoch`, and gets the seq of a recent event. */
 bool cluster_identify(struct copy *copy, uint64_t *high_seq_out);
 /* Returns the `machines` of keep.status. */
 json_t *cluster_read_retention(struct copy *copy);
 bool cluster_hold_everything(struct copy *copy);
-/* Moves the hold to `position_seq`. A read must have confirmed the epoch just before. */
+/* Moves the hold to `position_seq`. A read must have confirmed the epoch and the history just
+ * before. */
 bool cluster_move_hold(struct copy *copy);
 
 /* -- catalog.c: the definitions ---------------------------------------------------------------- */
@@ -107,7 +112,7 @@ const json_t *catalog_omitted(const struct copy *copy, const char *machine);
 
 bool schema_open(struct copy *copy);
 /* Begins the first transaction of a session, and creates the tables if they are missing. Sets
- * `is_overtaken`, `has_position` and `position_seq`, and `is_lost` after a restore. */
+ * `is_overtaken`, `has_position`, `position_seq` and `history`, and `is_lost` after a restore. */
 bool schema_read_position(struct copy *copy);
 /* Begins a later transaction, unless one is open. Fails if the relay is overtaken. */
 bool schema_lock(struct copy *copy);

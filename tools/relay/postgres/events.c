@@ -26,6 +26,16 @@ static const char erase[] =
     "WHERE e.id = ANY (ARRAY[f.id])"
     "  AND ((e.epoch, e.seq) < (f.epoch, f.seq) OR e.epoch > f.present) IS TRUE";
 
+/* If a cluster was reverted and then recovered, its old epoch has other events under the keys of
+ * lost ones. Deletes those lost rows, and the orders that they have created. The first copy lists
+ * an order again if the cluster has one with that id. */
+static const char delete_replaced[] =
+    "WITH lost AS (DELETE FROM @.events e"
+    "  USING unnest($1::bigint[], $2::bigint[], $3::timestamptz[]) AS u (epoch, seq, at)"
+    "  WHERE e.epoch = ANY (ARRAY[u.epoch]) AND e.seq = ANY (ARRAY[u.seq]) AND e.at <> u.at"
+    "  RETURNING e.id, e.from_state) "
+    "DELETE FROM @.orders WHERE id = ANY (ARRAY(SELECT id FROM lost WHERE from_state IS NULL))";
+
 static bool
 is_forget(const struct qo_event *event)
 {
@@ -69,15 +79,34 @@ add_event(const struct copy *copy, const struct qo_event *event, struct buf *jso
     columns_end_row(rows);
 }
 
+static bool
+delete_replaced_events(struct copy *copy, const struct qo_event *events, size_t count)
+{
+    struct columns keys = {0};
+    for (const struct qo_event *event = events; event < events + count; event++) {
+        if (event->epoch != copy->epoch) {
+            columns_bigint(&keys, event->epoch);
+            columns_bigint(&keys, event->seq);
+            columns_time(&keys, event->at_us);
+            columns_end_row(&keys);
+        }
+    }
+    bool is_deleted = database_write(&copy->database, delete_replaced, &keys);
+    columns_free(&keys);
+    return is_deleted;
+}
+
 bool
 events_write(struct copy *copy, const struct qo_event *events, size_t count)
 {
-    if (!schema_lock(copy)) {
+    if (!schema_lock(copy) ||
+        (copy->has_old_events && !delete_replaced_events(copy, events, count))) {
         return false;
     }
     struct columns rows = {0}, forgets = {0};
     struct buf json = {0};
     for (const struct qo_event *event = events; event < events + count; event++) {
+        history_add(&copy->history, event);
         if (strcmp(event->kind, "order") != 0) {
             continue;
         }

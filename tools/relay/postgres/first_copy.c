@@ -54,7 +54,7 @@ copy_old_page(struct copy *copy, const json_t *machines, uint64_t start_seq)
     (void)qo_request_set_integer(read, "epoch", (int64_t)copy->epoch);
     (void)qo_request_set_integer(read, "limit", RELAY_PAGE_EVENTS_MAX);
     (void)qo_request_set_integer(read, "wait_ms", RELAY_TICK_MS); /* The node may be behind. */
-    struct qo_result *page = cluster_read(copy, read);
+    struct qo_result *page = cluster_read_feed(copy, read);
     qo_request_free(read);
     if (page == NULL) {
         return false;

@@ -40,7 +40,9 @@ commit_until(struct copy *copy, uint64_t seq)
     copy->has_position = true;
     copy->position_seq = seq;
     metrics_count(COUNTER_EVENTS, copy->uncommitted);
-    metrics_progress();
+    if (!copy->history.is_lagging) {
+        metrics_progress();
+    }
     copy->uncommitted = copy->best_stage = 0;
     relay_resolved(SUBJECT_BROKER, "PostgreSQL is available");
     return true;
@@ -92,7 +94,10 @@ copy_page(struct copy *copy, uint32_t wait_ms)
                                     .epoch = copy->epoch,
                                     .limit = RELAY_PAGE_EVENTS_MAX,
                                     .wait_ms = wait_ms};
-    struct qo_result *page = cluster_read(copy, &read);
+    struct qo_result *page = cluster_read_feed(copy, &read);
+    if (page != NULL) {
+        history_add_page(&copy->history, copy->relay, qo_result_page(page));
+    }
     bool is_copied = page != NULL && write_page(copy, page);
     if (is_copied && copy->next_seq > qo_result_page(page)->high_seq) {
         relay_pause(copy->relay, COPY_PAUSE_MS);
@@ -155,12 +160,14 @@ stand_by(struct copy *copy, uint64_t high_seq)
     copy->holds_everything = false; /* The other relay may move the hold. */
 }
 
-/* Finds the position, or makes the first copy. */
+/* Finds the position, or makes the first copy. --start-over cannot help after a revert, because the
+ * lost events and the new ones have the same keys. */
 static bool
 start_session(struct copy *copy, bool may_start_over)
 {
     uint64_t high_seq = 0;
-    if (!schema_open(copy) || !cluster_identify(copy, &high_seq) || !schema_read_position(copy)) {
+    if (!schema_open(copy) || !cluster_identify(copy, &high_seq) || !schema_read_position(copy) ||
+        !history_require(&copy->history, copy->relay, &copy->status)) {
         return false;
     }
     if (copy->is_overtaken) {

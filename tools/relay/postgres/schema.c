@@ -153,6 +153,26 @@ check_origin(struct copy *copy, const char *cluster_id)
 
 /* -- The position ---------------------------------------------------------------------------- */
 
+/* Before PostgreSQL 14, extract() returns a double, which could round the microseconds. */
+static bool
+read_last_event(struct copy *copy)
+{
+    const struct number epoch = database_number(copy->epoch);
+    PGresult *row =
+        database_query(&copy->database,
+                       "SELECT seq, extract(epoch FROM date_trunc('second', at))::bigint * 1000000"
+                       "  + extract(microseconds FROM at)::bigint % 1000000 "
+                       "FROM @.events WHERE epoch = $1 ORDER BY seq DESC LIMIT 1",
+                       (const char *[]){epoch.text, NULL});
+    bool is_read = row != NULL;
+    if (is_read && PQntuples(row) > 0) {
+        copy->history.last =
+            (struct event_mark){.seq = read_number(row, 0), .at_us = (int64_t)read_number(row, 1)};
+    }
+    PQclear(row);
+    return is_read;
+}
+
 static bool
 read_row(struct copy *copy, const char *default_id)
 {
@@ -170,8 +190,9 @@ read_row(struct copy *copy, const char *default_id)
     copy->has_new_id = strcmp(default_id, copy->cluster_id) != 0;
     bool is_ours = strcmp(cluster_id, copy->cluster_id) == 0 || check_origin(copy, cluster_id);
     copy->is_lost = is_ours && copy->has_position && read_number(row, 1) != copy->epoch;
+    copy->history.end_seq = copy->has_position && !copy->is_lost ? copy->position_seq : 0;
     PQclear(row);
-    return is_ours;
+    return is_ours && read_last_event(copy);
 }
 
 bool
@@ -185,6 +206,7 @@ schema_read_position(struct copy *copy)
         database_query(&copy->database, inspect, (const char *[]){copy->database.schema, NULL});
     bool is_read = false;
     copy->has_position = false;
+    copy->history = (struct history){.epoch = copy->epoch};
     if (found == NULL) {
         return false;
     }

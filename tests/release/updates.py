@@ -13,11 +13,12 @@ import pytest
 import harness
 from harness import ROOT
 
-LAST = "290362cf"  # The commit of the last release.
+LAST = "96caf32f"  # The commit of the last release.
 # The releases before it, oldest first.
-OLDER = ("5fa66b4", "1c09339", "2556c6c0", "8028be82", "67f8a2dc", "ec3dee1d", "c886e4b0", "7cb9c5e1")
-RECENT = ("c886e4b0", "7cb9c5e1", LAST)  # The tests of these releases run for each change.
-LAST_LEVEL = 11
+OLDER = ("5fa66b4", "1c09339", "2556c6c0", "8028be82", "67f8a2dc", "ec3dee1d", "c886e4b0", "7cb9c5e1",
+         "290362cf")
+RECENT = ("c886e4b0", "7cb9c5e1", "290362cf", LAST)  # The tests of these releases run for each change.
+LAST_LEVEL = 12
 LEVEL = 13  # The highest feature level of this build: LEVEL_NEWEST in common/level.h.
 SINCE = 1700000000000000
 

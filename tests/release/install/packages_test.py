@@ -34,7 +34,7 @@ ADDRESS = f"127.0.0.1:{ports.reserve()}"
 RELEASE = os.environ.get("QUORDER_RELEASE")
 # Up to 0.4.0, SETTINGS is a conffile of the package.
 EARLIER = {"0.3.0": "67f8a2dc", "0.4.0": "ec3dee1d", "0.5.0": "c886e4b0", "0.6.0": "7cb9c5e1",
-           "0.7.0": "290362cf"}
+           "0.7.0": "290362cf", "0.8.0": "96caf32f"}
 SETTINGS = "/etc/quorder/quorderd.yaml"
 EARLIER_UNITS = ("quorderd", "quorder-gate", "quorder-relay@archive")
 UNITS = (*EARLIER_UNITS, "quorder-backup-follow")
@@ -210,7 +210,7 @@ class Debian(unittest.TestCase):
             self.check_relay()
         self.check_reinstallation()
         self.check_linked_settings()
-        for version in "0.7.0", "0.6.0":
+        for version in "0.8.0", "0.7.0", "0.6.0":
             self.check_update(version, UNITS)
             self.check_return(version)
         self.check_update("0.5.0")

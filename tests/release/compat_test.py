@@ -61,6 +61,9 @@ class Levels(unittest.TestCase):
     def test_level11(self):
         check_programs("level11")
 
+    def test_level12(self):
+        check_programs("level12")
+
 
 class Programs(unittest.TestCase):
     @pytest.mark.needs("node")

@@ -55,6 +55,13 @@ public final class Shop {
       @SerializedName("payment_id") String paymentId,
       long cents) {}
 
+  private record Reversal(
+      @SerializedName("event_id") String id,
+      @SerializedName("payment_id") String paymentId,
+      long cents,
+      String currency,
+      String report) {}
+
   private record Answer(int status, Map<String, ?> body) {}
 
   private final QuorderClient quorder = QuorderClient.connect(); // Connects to QUORDER_ENDPOINTS.
@@ -140,6 +147,7 @@ public final class Shop {
         || !known.attributes().get("cents").equals(payment.cents())
         || !payment.currency().equalsIgnoreCase((String) known.attributes().get("currency"))) {
       values.put("conflicts_with", payment.id());
+      values.put("report", "payment");
       quorder.create("conflict-" + UUID.randomUUID(), "remittance", values);
     }
   }
@@ -148,17 +156,52 @@ public final class Shop {
     if (refund == null || refund.id() == null || refund.paymentId() == null) {
       throw new JsonParseException("expected refund_id, payment_id and cents");
     }
-    quorder.send(
-        refund.paymentId(),
-        "record_refund",
-        Map.of("refund_id", refund.id(), "refund_cents", refund.cents()),
-        new WriteOptions().requestId(refund.id()));
+    try {
+      quorder.send(
+          refund.paymentId(),
+          "record_refund",
+          Map.of("refund_id", refund.id(), "refund_cents", refund.cents()),
+          new WriteOptions().requestId(refund.id()));
+    } catch (RefusedException e) {
+      String report = "refund " + refund.id() + ": " + e.code();
+      receiveReversal(
+          new Reversal(refund.id(), refund.paymentId(), refund.cents(), "unknown", report));
+    }
+  }
+
+  /** Records a dispute, a failed refund or a failed capture, which waits for a person. */
+  private void receiveReversal(Reversal reversal) {
+    if (reversal == null
+        || reversal.id() == null
+        || reversal.paymentId() == null
+        || reversal.currency() == null
+        || reversal.report() == null) {
+      throw new JsonParseException("expected event_id, payment_id, cents, currency and report");
+    }
+    Map<String, Object> values =
+        Map.of(
+            "cents", reversal.cents(),
+            "currency", reversal.currency(),
+            "conflicts_with", reversal.paymentId(),
+            "report", reversal.report());
+    try {
+      quorder.create("report-" + reversal.id(), "remittance", values);
+    } catch (AlreadyExistsException expected) {
+      // A redelivery.
+    }
+  }
+
+  private boolean hasReport(String paymentId) {
+    ListOptions waiting =
+        new ListOptions().state("CONFLICT_DEAD").match(Map.of("conflicts_with", paymentId));
+    return quorder.orders("remittance", waiting).iterator().hasNext();
   }
 
   /** Pays the sale. If it refuses, or the payment has changed, as by an undo, a person decides. */
   private void apply(String paymentId) {
+    String event = hasReport(paymentId) ? "escalate" : "apply"; // A report can precede its payment.
     try {
-      quorder.send(paymentId, "apply", Map.of(), new WriteOptions().expectVersion(1));
+      quorder.send(paymentId, event, Map.of(), new WriteOptions().expectVersion(1));
     } catch (NotFoundException expected) {
       // The sale may still arrive.
     } catch (RefusedException e) {
@@ -191,14 +234,14 @@ public final class Shop {
       if (method.equals("PUT") && id != null) {
         return new Answer(200, placeOrder(id, JSON.fromJson(body, Cart.class)));
       }
-      if (method.equals("POST") && path.matches("/payments|/refunds")) {
+      if (method.equals("POST") && path.matches("/payments|/refunds|/reversals")) {
         if (!isSigned(data, signature)) {
           return new Answer(401, Map.of("error", "wrong signature"));
         }
-        if (path.equals("/payments")) {
-          receivePayment(JSON.fromJson(body, Payment.class));
-        } else {
-          receiveRefund(JSON.fromJson(body, Refund.class));
+        switch (path) {
+          case "/payments" -> receivePayment(JSON.fromJson(body, Payment.class));
+          case "/refunds" -> receiveRefund(JSON.fromJson(body, Refund.class));
+          default -> receiveReversal(JSON.fromJson(body, Reversal.class));
         }
         return new Answer(200, Map.of());
       }
@@ -280,13 +323,21 @@ public final class Shop {
     return Map.of("tracking_id", "t-" + job.order().id());
   }
 
-  /** The key names the payment, because the refund can have another id after a restore. */
+  /**
+   * The key names the payment, because the refund can have another id after a restore. It also
+   * names the last failed refund, or the provider would repeat that failure.
+   */
   private Map<String, ?> payBack(Job job) {
     String id = (String) job.order().attributes().get("payment_id");
+    if (hasReport(id)) {
+      throw new IllegalStateException("a report about the payment waits for a decision");
+    }
     Map<String, Object> payment = quorder.get(id).attributes();
     long cents = (Long) payment.get("cents") - (Long) payment.getOrDefault("refunded_cents", 0L);
+    List<?> failed = (List<?>) payment.getOrDefault("reversed_ids", List.of());
+    String key = id + ".refund" + (failed.isEmpty() ? "" : "." + failed.get(failed.size() - 1));
     if (cents > 0) {
-      print("pay back %s of %s (key %s.refund)", cents, id, id);
+      print("pay back %s of %s (key %s)", cents, id, key);
     }
     return Map.of();
   }

@@ -46,17 +46,44 @@ async function receivePayment({ payment_id, order_id = null, cents, currency }) 
   const { machine, state, attributes: known } = await q.get(payment_id);
   if (machine !== 'remittance' || state === 'VOID' || known.cents !== cents
       || known.currency.toUpperCase() !== String(currency).toUpperCase()) {
-    await q.create(`conflict-${randomUUID()}`, 'remittance', { ...values, conflicts_with: payment_id });
+    const conflict = { ...values, conflicts_with: payment_id, report: 'payment' };
+    await q.create(`conflict-${randomUUID()}`, 'remittance', conflict);
   }
 }
 
-const receiveRefund = ({ payment_id, refund_id, cents }) =>
-  q.send(payment_id, 'record_refund', { refund_id, refund_cents: cents }, { requestId: refund_id });
+async function receiveRefund({ payment_id, refund_id, cents }) {
+  try {
+    await q.send(payment_id, 'record_refund', { refund_id, refund_cents: cents }, { requestId: refund_id });
+  } catch (error) {
+    if (error.outcome !== 'refused') throw error;
+    const report = `refund ${refund_id}: ${error.code}`;
+    await receiveReversal({ payment_id, event_id: refund_id, cents, currency: 'unknown', report });
+  }
+}
+
+/** Records a dispute, a failed refund or a failed capture, which waits for a person. */
+async function receiveReversal({ payment_id, event_id, cents, currency, report }) {
+  if (!event_id || !payment_id || !report) throw new TypeError('expected event_id, payment_id and report');
+  try {
+    await q.create(`report-${event_id}`, 'remittance', { cents, currency, conflicts_with: payment_id, report });
+  } catch (error) {
+    if (!(error instanceof AlreadyExists)) throw error;
+  }
+}
+
+const WEBHOOKS = new Map([['/payments', receivePayment], ['/refunds', receiveRefund], ['/reversals', receiveReversal]]);
+
+async function hasReport(paymentId) {
+  const reports = q.list('remittance', { state: 'CONFLICT_DEAD', match: { conflicts_with: paymentId } });
+  for await (const _ of reports) return true;
+  return false;
+}
 
 /** Pays the sale. If the sale refuses, or the payment has changed, as by an undo, a person must decide. */
 async function apply(paymentId) {
   try {
-    await q.send(paymentId, 'apply', {}, { expectVersion: 1 });
+    const event = await hasReport(paymentId) ? 'escalate' : 'apply'; // A report can precede its payment.
+    await q.send(paymentId, event, {}, { expectVersion: 1 });
   } catch (error) {
     if (error instanceof NotFound) return; // The sale may still arrive.
     if (error.outcome !== 'refused') throw error;
@@ -91,10 +118,9 @@ async function respond(request) {
     const data = await buffer(request);
     if (method === 'GET' && orderId) return [200, await showOrder(orderId)];
     if (method === 'PUT' && orderId) return [200, await placeOrder(orderId, JSON.parse(data.toString()))];
-    if (method === 'POST' && (url === '/payments' || url === '/refunds')) {
+    if (method === 'POST' && WEBHOOKS.has(url)) {
       if (!hasSignature(data, headers['x-signature'])) return [401, { error: 'wrong signature' }];
-      const receive = url === '/payments' ? receivePayment : receiveRefund;
-      await receive(JSON.parse(data.toString()));
+      await WEBHOOKS.get(url)(JSON.parse(data.toString()));
       return [200, {}];
     }
     return [404, { error: 'unknown path' }];
@@ -113,10 +139,15 @@ function pack({ order: { id } }) {
   console.log(`buy a label (key ${id}.label)`);
   return { tracking_id: `t-${id}` };
 }
-/** The key names the payment, because the refund can have another id after a restore. */
-async function payBack({ order }) {
-  const { id, attributes: { cents, refunded_cents = 0 } } = await q.get(order.attributes.payment_id);
-  if (cents > refunded_cents) console.log(`pay back ${cents - refunded_cents} of ${id} (key ${id}.refund)`);
+/**
+ * The key names the payment, because the refund can have another id after a restore. It also names the last
+ * failed refund, or the provider would repeat that failure.
+ */
+async function payBack({ order: { attributes: { payment_id: id } } }) {
+  if (await hasReport(id)) throw new Error('a report about the payment waits for a decision');
+  const { attributes: { cents, refunded_cents = 0, reversed_ids = [] } } = await q.get(id);
+  const key = [id, 'refund', ...reversed_ids.slice(-1)].join('.');
+  if (cents > refunded_cents) console.log(`pay back ${cents - refunded_cents} of ${id} (key ${key})`);
 }
 const write = ({ order: { id, attributes: { to, about, text } } }) =>
   console.log(`to ${to}: your order ${about} is ${text} (key ${id})`);

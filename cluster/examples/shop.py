@@ -52,20 +52,42 @@ def receive_payment(body):
     known = q.get(payment_id)
     if (known.machine != "remittance" or known.state == "VOID" or known.attributes["cents"] != body["cents"]
             or known.attributes["currency"].upper() != str(body["currency"]).upper()):
-        q.create(f"conflict-{uuid.uuid4()}", "remittance", values, conflicts_with=payment_id)
+        q.create(f"conflict-{uuid.uuid4()}", "remittance", values, conflicts_with=payment_id, report="payment")
     return {}
 
 
 def receive_refund(body):
-    q.send(body["payment_id"], "record_refund", refund_id=body["refund_id"], refund_cents=body["cents"],
-           request_id=body["refund_id"])
+    refund_id = body["refund_id"]
+    try:
+        q.send(body["payment_id"], "record_refund", refund_id=refund_id, refund_cents=body["cents"],
+               request_id=refund_id)
+    except Refused as error:
+        receive_reversal(dict(body, event_id=refund_id, currency="unknown",
+                              report=f"refund {refund_id}: {error.code}"))
     return {}
+
+
+def receive_reversal(body):
+    """Records a dispute, a failed refund or a failed capture, which waits for a person."""
+    if not all(body[key] for key in ("event_id", "payment_id", "report")):
+        raise ValueError("expected event_id, payment_id and report")
+    with contextlib.suppress(AlreadyExists):
+        q.create(f"report-{body['event_id']}", "remittance", cents=body["cents"], currency=body["currency"],
+                 conflicts_with=body["payment_id"], report=body["report"])
+    return {}
+
+
+WEBHOOKS = {"payments": receive_payment, "refunds": receive_refund, "reversals": receive_reversal}
+
+
+def has_report(payment_id):
+    return any(q.orders("remittance", state="CONFLICT_DEAD", match={"conflicts_with": payment_id}))
 
 
 def apply(payment_id):
     """Pays the sale. If the sale refuses, or the payment has changed, as by an undo, a person must decide."""
-    try:
-        q.send(payment_id, "apply", expect_version=1)
+    try:  # A report can precede its payment.
+        q.send(payment_id, "escalate" if has_report(payment_id) else "apply", expect_version=1)
     except NotFound:
         pass  # The sale may still arrive.
     except Refused as error:
@@ -90,10 +112,9 @@ def respond(method, path, data, signature):
                 return 200, show_order(order_id)
             case "PUT", ["orders", order_id]:
                 return 200, place_order(order_id, json.loads(data))
-            case "POST", ["payments" | "refunds" as kind]:
-                receive = receive_payment if kind == "payments" else receive_refund
+            case "POST", [kind] if kind in WEBHOOKS:
                 if hmac.compare_digest(signature, hmac.new(SECRET, data, hashlib.sha256).hexdigest()):
-                    return 200, receive(json.loads(data))
+                    return 200, WEBHOOKS[kind](json.loads(data))
                 return 401, {"error": "wrong signature"}
         return 404, {"error": "unknown path"}
     except (KeyError, TypeError, ValueError) as error:
@@ -128,11 +149,15 @@ def pack(job):
 
 
 def pay_back(job):
-    """The key names the payment, because the refund can have another id after a restore."""
+    """The key names the payment, because the refund can have another id after a restore. It also names
+    the last failed refund, or the provider would repeat that failure."""
+    if has_report(job.order.attributes["payment_id"]):
+        raise RuntimeError("a report about the payment waits for a decision")
     payment = q.get(job.order.attributes["payment_id"])
     cents = payment.attributes["cents"] - payment.attributes.get("refunded_cents", 0)
     if cents > 0:
-        print(f"pay back {cents} of {payment.id} (key {payment.id}.refund)", flush=True)
+        key = ".".join([payment.id, "refund", *payment.attributes.get("reversed_ids", [])[-1:]])
+        print(f"pay back {cents} of {payment.id} (key {key})", flush=True)
 
 
 def write(job):

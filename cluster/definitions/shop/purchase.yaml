@@ -78,7 +78,7 @@ states:
   PAID:      {holds: [stock], has: [payment_id]}
   PACKING:   {holds: [stock], has: [payment_id], timeout: {after: 1m, event: give_back}}
   DEAD:      {holds: [stock], has: [payment_id]}
-  SUSPENDED: {holds: [stock], has: [payment_id]}    # The provider has refunded the payment.
+  SUSPENDED: {holds: [stock], has: [payment_id]}    # The payment is refunded or disputed.
   SHIPPED:   {final: true, has: [payment_id, tracking_id]}
   CANCELLED: {final: true}
 

@@ -1,9 +1,11 @@
 # Money that a shop owes a customer. A worker takes the refund and calls the payment provider. If that
 # fails, or the worker dies, the refund returns to the queue.
 #
-# New in version 2: after 25 failed attempts, a refund waits in DEAD, which raises an alert. The money is
-# still owed, so the attempts resume a day later, unless an operator has settled the refund. The
-# provider may have expired the idempotency key by then, so look the refund up before you pay it.
+# After 25 failed attempts, a refund waits in DEAD, which raises an alert. The money is still owed, so the
+# attempts resume a day later, unless an operator has settled the refund. The provider may have expired
+# the idempotency key by then, so look the refund up before you pay it.
+#
+# New in version 3: a payment (remittance.yaml) can withdraw its refund, so that it never has two.
 #
 #> r-1 create refund {payment_id: p-1, about: o-1} -> DUE
 #> r-1 take -> PAYING
@@ -29,7 +31,7 @@
 #> never r-1 where payment_id != "p-1"
 #> explore
 machine: refund
-version: 2
+version: 3
 description: Money that a shop owes a customer
 initial: DUE
 attributes:
@@ -51,3 +53,4 @@ events:
   redrive:   {from: DEAD, to: DUE, set: {failures: nil}}
   settle:    {from: DEAD, to: PAID}      # paid in another way, such as a bank transfer
   void:      {from: DUE, to: VOID}
+  withdraw:  {from: [DUE, PAYING, DEAD], to: VOID, roles: []}

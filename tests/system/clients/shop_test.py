@@ -134,6 +134,30 @@ class Shop:
         self.assertEqual({one["attributes"]["conflicts_with"] for one in conflicts},
                          {"p-foreign", "p-file", paid})
 
+    def check_reports(self):
+        """A refund precedes its payment, and fails later."""
+        self.report("/refunds", payment_id="p-late", refund_id="r-2", cents=500)
+        with self.cluster.client(self.rng) as client:
+            def send(order, event, **attributes):
+                client.call("order.transition", id=order, event=event, attributes=attributes)
+
+            def has_failed():
+                return client.call("order.get", id=job)["attributes"].get("failures")
+
+            self.pay("o-later", "p-late")
+            self.assertEqual(client.call("order.get", id="p-late")["state"], "DEAD")
+            self.report("/refunds", payment_id="p-late", refund_id="r-2", cents=500)
+            send("report-r-2", "void")
+            failure = {"payment_id": "p-late", "cents": 500, "currency": "EUR", "report": "failed r-2"}
+            self.assertEqual(self.request("POST", "/reversals", failure)[0], 400)
+            self.report("/reversals", event_id="e-1", **failure)
+            send("p-late", "refund")
+            job = client.call("order.get", id="p-late")["attributes"]["refund"]
+            eventually(has_failed, what="the worker gives the refund back")
+            send("p-late", "reverse_refund", refund_id="r-2", refund_cents=500)
+            send("report-e-1", "void")
+            send("p-late", "refund")
+
     def counts(self, machine):
         with self.cluster.client(self.rng) as client:
             states = client.call("order.count", machine=machine)["states"]
@@ -158,8 +182,9 @@ class Shop:
 
         self.await_counts("purchase", SHIPPED=MUGS)
         self.check_unmatched_payments(min(orders))
+        self.check_reports()
         self.await_counts("notice", SENT=MUGS)
-        self.await_counts("refund", PAID=1)
+        self.await_counts("refund", PAID=2, VOID=1)
         # leader() returns after a new leader has executed all entries. So its feed is complete.
         self.check_events(self.cluster.leader(self.cluster.others(killed)), orders)
         self.check_messages(orders)
@@ -185,7 +210,7 @@ class Shop:
         self.assertEqual(set(re.findall(r"buy a label \(key (.*?)\)", written)),
                          {f"{order}.label" for order in orders})
         self.assertEqual(set(re.findall(r"pay back (\d+) of (\S+) \(key (.*?)\)", written)),
-                         {("1000", "p-again", "p-again.refund")})
+                         {("1000", "p-again", "p-again.refund"), ("1999", "p-late", "p-late.refund.r-2")})
 
 
 class Python(Shop, players.Python):

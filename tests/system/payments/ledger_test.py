@@ -1,17 +1,19 @@
 """
 Goal: every payment ends up applied, refunded or waiting, and none is refunded twice. No customer gets both
-goods and money without an alert.
+goods and money without an alert, and each difference from the provider's books has a waiting order.
 Method: random customers, staff and faults act on a shop that follows the manual, through an import, a restore
-and retention. The provider and the warehouse keep their own books. A handler that refunds on refusal fails.
+and retention. The provider and the warehouse keep their own books. A handler that refunds on refusal fails,
+and so does that of release 0.8.0.
 """
 
+import collections
 import contextlib
 import re
 
 import quorder
 
 import harness
-from system.payments import shop
+from system.payments import released, shop
 from system.payments.books import PRICE
 
 STEPS = harness.scale(120, 120, 600)  # In each of four periods.
@@ -34,6 +36,7 @@ class History(shop.Shop):
         super().setUp()
         self.sales, self.cancelled, self.archive = [], set(), {}
         self.unreported = []  # Refunds that staff have made at the provider.
+        self.delayed = []  # Reports that the provider has not delivered yet.
         self.undone = []
         self.move_in(6)
 
@@ -59,26 +62,69 @@ class History(shop.Shop):
     def redeliver(self):
         self.deliver(self.rng.choice(self.payments()))
         self.deliver_refund(self.rng.choice(self.books.refunds))
+        for report in self.rng.sample(self.books.reports, min(1, len(self.books.reports))):
+            self.deliver_report(report)
 
     def load_file(self):
         self.load(self.payments()[-self.rng.randint(1, 30):])
 
     def refund_at_provider(self):
         payment = self.rng.choice(self.payments()[-15:])
-        if payment.remainder > 0:
+        if payment.remainder > 0 and payment.id not in self.books.disputes:
             cents = self.rng.choice([payment.remainder, self.rng.randint(1, payment.remainder)])
             self.unreported.append(self.books.refund(payment.id, cents))
 
-    def work(self):
-        """No worker can allow for a refund that it cannot know. Its own refunds may stay unreported."""
+    def reverse_at_provider(self):
+        """Fails a refund or a capture, or opens or closes a dispute. The report may overtake others."""
+        books, payment = self.books, self.rng.choice(self.payments()[-15:])
+        refund = self.rng.choice(books.refunds[-8:])
+        kind = self.rng.choice(["refund"] * 3 + ["dispute"] * 2 + ["won", "lost", "capture"])
+        if kind == "refund" and refund[1] not in books.failed:
+            self.delayed.append(books.fail_refund(*refund))
+        elif payment.id in books.disputes or (kind in ("won", "lost") and books.disputes):
+            disputed = books.payments[self.rng.choice(list(books.disputes))]
+            self.delayed.append(books.close_dispute(disputed, "won" if kind == "won" else "lost"))
+        elif kind == "capture" and payment.refunded == 0:
+            self.delayed.append(books.fail_capture(payment))
+        elif payment.remainder > 0:
+            self.delayed.append(books.dispute(payment))
+        if self.delayed and self.rng.random() < 0.7:
+            self.deliver_report(self.delayed.pop())
+
+    def catch_up(self):
+        """Some refunds and reports precede their payment."""
         while self.unreported:
             refund = self.unreported.pop()
-            self.deliver(self.books.payments[refund[0]])
+            if self.rng.random() < 0.5:
+                self.deliver(self.books.payments[refund[0]])
             self.deliver_refund(refund)
+        while self.delayed:
+            self.deliver_report(self.delayed.pop())
+
+    def work(self):
+        """No worker can allow for a report that it cannot know. Its own refunds may stay unreported."""
+        self.catch_up()
+        waiting, count = self.reported(), len(self.books.refunds)
         super().work()
+        self.assertFalse(waiting & {refund[0] for refund in self.books.refunds[count:]})
+        jobs = collections.Counter(job.attributes["payment_id"]
+                                   for job in self.q.orders("refund", states=["DUE", "PAYING", "DEAD"]))
+        self.assertLessEqual(max(jobs.values(), default=0), 1, jobs)
+
+    def reported(self):
+        reports = self.q.orders("remittance", state="CONFLICT_DEAD")
+        return {report.attributes["conflicts_with"] for report in reports}
+
+    def take_back(self):
+        for order in self.pick("remittance", "APPLIED"):
+            self.q.send(order.id, "refund")
+            if order.id in self.books.shipped.values():
+                self.books.returned.add(order.id)
 
     def pack(self):
         for sale in self.pick("purchase", "PACKING"):
+            if sale.attributes["payment_id"] in self.reported():  # Only a missed payment cannot stop it.
+                self.assertNotIn(sale.attributes["payment_id"], self.orders("remittance", state="APPLIED"))
             self.q.send(sale.id, "ship", tracking_id="t-1")
             self.assertNotIn(sale.id, self.books.shipped)
             self.books.shipped[sale.id] = sale.attributes["payment_id"]
@@ -103,6 +149,17 @@ class History(shop.Shop):
                 self.cancelled.discard(sale.id)
                 self.undone.append((sale.id, UNDO_CANCEL))
 
+    def decide_on_reports(self):
+        for report in self.pick("remittance", "CONFLICT_DEAD"):
+            payment = self.books.payments[report.attributes["conflicts_with"]]
+            if payment.id not in self.books.disputes:
+                self.catch_up()
+                self.settle_reports(payment)
+        for sale in self.pick("purchase", "SUSPENDED"):
+            order = self.q.get(sale.attributes["payment_id"])
+            if order.state == "APPLIED" and order.id not in self.reported():
+                self.resume(sale.id)
+
     def decide(self):
         """Follows the recipe's tables."""
         for order in self.pick("remittance", "REFUNDED_DEAD"):
@@ -114,11 +171,15 @@ class History(shop.Shop):
             paid = [sale for sale in (self.archive | self.orders("purchase")).values()
                     if sale.attributes.get("payment_id") == payment.id and sale.state != "CANCELLED"]
             unpaid = self.pick("purchase", "PLACED")  # Usually not the sale that the payment names.
+            if self.reports(payment):
+                continue
             if payment.refunded != order.attributes.get("refunded_cents", 0):
                 self.load([payment])
-            elif paid:
+                self.record_reports(payment)
+            elif paid and payment.id not in self.books.returned:
                 self.q.send(payment.id, "dismiss_as_booked", sale=paid[0].id)
-            elif unpaid and (payment.cents, payment.currency) == PRICE and self.rng.random() < 0.7:
+            elif (unpaid and (payment.cents, payment.currency) == PRICE and self.rng.random() < 0.7
+                  and "reopened" not in order.attributes and payment.id not in self.books.returned):
                 self.q.send(payment.id, "apply", sale=unpaid[0].id)
             else:
                 self.q.send(payment.id, "refund")
@@ -126,7 +187,8 @@ class History(shop.Shop):
     def trade(self):
         weights = {self.check_out: 7, self.pay: 10, self.redeliver: 5, self.load_file: 1, self.work: 3,
                    self.refund_at_provider: 3, self.pack: 4, self.cancel: 2, self.decide: 4,
-                   self.undo_something: 1}
+                   self.undo_something: 1, self.reverse_at_provider: 4, self.decide_on_reports: 3,
+                   self.take_back: 1}
         for step in self.rng.choices(list(weights), list(weights.values()), k=STEPS):
             step()
 
@@ -137,11 +199,11 @@ class History(shop.Shop):
         while self.pick("purchase", "PAID", "PACKING"):
             self.pack()
         self.load(self.payments())
-        self.books.check_money(self.orders("remittance", state="REFUNDED_DEAD"))
+        self.books.check_money(self.reported() | self.orders("remittance", state="REFUNDED_DEAD").keys())
 
 
 class Ledger(History):
-    def restore_and_reconcile(self, seq):
+    def restore_and_reconcile(self, seq, known):
         """Follows steps 2 to 5 of lost-writes.md."""
         ended_unpaid = [sale.id for sale in self.q.orders("purchase", state="CANCELLED")
                         if "payment_id" not in sale.attributes]
@@ -152,6 +214,10 @@ class Ledger(History):
             self.call("order.create", id=sale, machine="purchase", attributes=shop.CART,
                       request_id="checkout")
         self.load(self.payments(), token=None)
+        for report in (one for one in self.books.reports if f"report-{one.id}" not in known):
+            self.call("order.create", id=f"report-{report.id}", machine="remittance", attributes={
+                "cents": report.cents, "currency": "EUR", "conflicts_with": report.payment,
+                "report": report.kind})
         for sale in ended_unpaid:
             if self.call("order.get", id=sale)["state"] == "PLACED":
                 self.call("order.transition", id=sale, event="cancel")
@@ -200,20 +266,57 @@ class Ledger(History):
         for order in self.orders("remittance", state="RECEIVED").values():
             self.assertIn(order.attributes["sale"], self.archive)
             self.q.send(order.id, "escalate")  # As its timeout would.
-        self.books.check_orders(self.orders("remittance"), self.archive | self.orders("purchase"))
+        waiting = self.orders("remittance", states=["DEAD", "REFUNDED_DEAD"])
+        self.books.check_differences(self.orders("remittance"), self.reported() | waiting.keys())
+        for payment in waiting:  # If a file has recreated it after retention, its reports are missing.
+            self.record_reports(self.books.payments[payment])
+        for payment in list(self.books.disputes):
+            self.deliver_report(self.books.close_dispute(self.books.payments[payment], "lost"))
+        for payment in sorted(self.reported()):
+            self.settle_reports(self.books.payments[payment])
+        self.settle()
+        payments = {key: order for key, order in self.orders("remittance").items()
+                    if "report" not in order.attributes}
+        self.books.check_orders(payments, self.archive | self.orders("purchase"))
 
     def test_the_books_agree(self):
         self.trade()
-        seq = self.back_up()
+        self.catch_up()
+        known, seq = self.orders("remittance"), self.back_up()
         self.undone.clear()
         self.trade()
-        self.restore_and_reconcile(seq)
+        self.restore_and_reconcile(seq, known)
         self.trade()
         self.check()
         self.remove_old_orders()
         self.check()
         self.trade()
         self.check()
+
+
+class ReleasedHandler(History):
+    handlers = released
+
+    def deliver_refund(self, refund):
+        with contextlib.suppress(quorder.NotFound):
+            super().deliver_refund(refund)
+
+    def deliver_report(self, report):
+        """That recipe passes chargebacks to `on_refund`, and ignores failures."""
+        if report.kind == "dispute":
+            self.deliver_refund((report.payment, report.subject, report.cents))
+
+    def decide_on_reports(self):
+        """No report waits."""
+
+    def test_the_books_show_a_difference(self):
+        with self.assertRaisesRegex(AssertionError, "unnoticed difference"):
+            for _ in range(10):
+                self.trade()
+                self.catch_up()
+                self.load(self.payments())
+                waiting = self.orders("remittance", states=["DEAD", "REFUNDED_DEAD"])
+                self.books.check_differences(self.orders("remittance"), waiting)
 
 
 class DirectHandler(History):
@@ -228,6 +331,8 @@ class DirectHandler(History):
 
     def refund_at_provider(self):
         """Omitted, so that each loss is the handler's own."""
+
+    reverse_at_provider = take_back = decide_on_reports = refund_at_provider
 
     def work(self):
         for refund in self.q.take("refund", "DUE", "take", limit=100):

@@ -1,6 +1,6 @@
 """A shop with access control that runs the shipped definitions, and the manual's handlers and commands."""
 
-import contextlib
+import functools
 import json
 import re
 import types
@@ -47,6 +47,8 @@ class Shop(Restoring):
         self.call("resource.put", kind="stock", name="mug", capacity=10_000)
         self.q = self.enterContext(quorder.Client(self.cluster.address(1), token="shop",
                                                   timeout=harness.HANG))
+        # Without backoff, a job that cannot be done reaches DEAD at once, instead of after hours.
+        self.q.work = functools.partial(self.q.work, retry=[])
         self.books = Books()
 
     def shell(self, command, token=None, statuses=(0,)):
@@ -74,13 +76,43 @@ class Shop(Restoring):
         self.handlers.on_payment(self.q, payment.id, payment.sale, payment.cents, payment.currency)
 
     def deliver_refund(self, refund):
-        with contextlib.suppress(quorder.NotFound):
-            self.handlers.on_refund(self.q, *refund)
+        self.handlers.on_refund(self.q, *refund)
+
+    def deliver_report(self, report):
+        """The reported amount of a dispute differs, as after a change of the exchange rate."""
+        cents = report.cents + (14 if report.subject.startswith("d-") else 0)
+        self.handlers.on_reversal(self.q, report.payment, report.id, cents, "EUR",
+                                  f"{report.kind} {report.subject}")
+
+    def reports(self, payment):
+        return self.orders("remittance", state="CONFLICT_DEAD", match={"conflicts_with": payment.id})
+
+    def record_reports(self, payment):
+        """Follows the recipe's table for each report that the provider lists for the payment."""
+        for report in self.books.reports:
+            if report.payment == payment.id and report.kind not in ("dispute", "won"):
+                values = {"refund_id": report.subject, "refund_cents": report.cents}
+                self.q.send(payment.id, "record_refund", values)
+                reversed_ids = self.q.get(payment.id).attributes.get("reversed_ids", [])
+                if report.kind == "refund" and report.subject not in reversed_ids:
+                    self.q.send(payment.id, "reverse_refund", values)
+
+    def settle_reports(self, payment):
+        self.load([payment])
+        self.record_reports(payment)
+        for report in self.reports(payment):
+            self.q.send(report, "void")
+        for job in self.orders("refund", state="DEAD", match={"payment_id": payment.id}):
+            self.q.send(job, "redrive")
+
+    def resume(self, sale):
+        self.call("order.amend", id=sale, state="PAID", reason="the payment stands")
 
     def load(self, payments, token="shop"):
         self.books.write_files(self.folder, payments)
         self.shell(LOAD_PAYMENTS, token, self.load_statuses)
-        if any(one.refunded for one in payments):
+        if any(self.books.payments[payment] in payments and refund not in self.books.failed
+               for payment, refund, _ in self.books.refunds):
             self.shell(LOAD_REFUNDS, token)
 
     def work(self):

@@ -5,7 +5,7 @@ Method: cause each one, follow the manual, and check the states and the provider
 
 import dataclasses
 
-from system.payments import shop
+from system.payments import released, shop
 
 
 class Situations(shop.Shop):
@@ -59,6 +59,8 @@ class Situations(shop.Shop):
                          [payment.id, payment.id, payment.sale])
         self.shell(f"quorderctl order amend {payment.id} --state DEAD -a cents:=1999 --reason real",
                    "operator")
+        for conflict in self.reports(payment):
+            self.q.send(conflict, "void")
         self.q.send(payment.id, "apply")
         self.expect(payment, "APPLIED", "PAID", 0)
 
@@ -89,10 +91,16 @@ class Situations(shop.Shop):
         self.check_conflicts()
 
 
+class ReleasedHandlers(Situations):
+    """The handlers and workers of release 0.8.0 run with the new definitions."""
+
+    handlers = released
+
+
 class Restore(shop.Shop):
     def test_payments_with_lost_decisions_wait(self):
-        plain, *decided = map(self.sell, ("plain", "late", "moved", "undone", "voided"))
-        late, moved, undone, voided = decided
+        plain, *decided = map(self.sell, ("plain", "late", "moved", "undone", "voided", "disputed"))
+        late, moved, undone, voided, disputed = decided
         seq = self.back_up()
         self.q.send(late.sale, "cancel")
         for payment in plain, late, undone:
@@ -105,6 +113,8 @@ class Restore(shop.Shop):
         for event in "escalate", "void":
             self.q.send(voided.id, event)
         self.lose_events_after(seq)
+        self.call("order.create", id="report-1", machine="remittance", attributes={
+            "cents": 1999, "currency": "EUR", "conflicts_with": disputed.id, "report": "dispute"})
         self.load([plain, *decided], token=None)
         self.shell(shop.APPLY + shop.ESCALATE)
         self.open("--accept-loss", "--recreated")

@@ -1,6 +1,7 @@
 """
 Goal: a shop with either earlier payment design can switch without losing a payment, and its files still work.
-Method: trade with version 2 of `purchase`, and run the commands of the upgrade notes.
+Method: trade with version 2 of `purchase`, or version 1 of `remittance`, and run the commands of the
+upgrade notes.
 """
 
 import itertools
@@ -10,11 +11,14 @@ import yaml
 
 import harness
 from system.operations.hosts import blocks_of
-from system.payments import shop
+from system.payments import released, shop
 
-NOTES = (harness.ROOT / "docs/reference/upgrade-notes.md").read_text().partition("### Payment handlers")[2]
-MIGRATE, FROM_DIRECT, FROM_INCOMING = (block for _, block in blocks_of(NOTES.partition("\n#")[0]))
-PURCHASE = (harness.ROOT / "cluster/machines/shop/purchase@2.yaml").read_text()
+NOTES = (harness.ROOT / "docs/reference/upgrade-notes.md").read_text()
+MIGRATE, FROM_DIRECT, FROM_INCOMING, TO_REPORTS = (
+    block for title in ("### Payment handlers", "### Disputes and failed refunds")
+    for _, block in blocks_of(NOTES.partition(title)[2].partition("\n#")[0]))
+PURCHASE, REFUND, REMITTANCE = ((harness.ROOT / f"cluster/machines/shop/{name}.yaml").read_text()
+                                for name in ("purchase@2", "refund@2", "remittance"))
 INCOMING = """
 machine: incoming
 version: 1
@@ -30,13 +34,46 @@ events:
 
 
 class OldShop(shop.Shop):
-    machines = shop.DEFINITIONS["notice"], shop.DEFINITIONS["refund"], PURCHASE
+    machines = shop.DEFINITIONS["notice"], REFUND, PURCHASE
 
     def upload(self):
         self.root("machine", "put", *harness.ROOT.glob("cluster/definitions/shop/*.yaml"))
 
     def states(self, *payments):
         return [self.q.get(one.id).state for one in payments]
+
+
+class WithoutReports(OldShop):
+    machines = shop.DEFINITIONS["notice"], shop.DEFINITIONS["purchase"], REFUND, REMITTANCE
+    handlers = released
+
+    def test_switch(self):
+        old, paid, refunded, queued = payments = list(map(self.sell, ("a", "b", "c", "d")))
+        for payment in payments:
+            self.deliver(payment)
+        self.q.send(refunded.sale, "cancel")
+        self.expect(refunded, "REFUNDING", "CANCELLED", 1999)
+        self.deliver_refund(self.books.refunds[0])
+        self.q.send(old.sale, "cancel")
+
+        (self.folder / "definitions").symlink_to(harness.ROOT / "cluster/definitions")
+        *uploads, migrate = TO_REPORTS.replace("quorderctl", "quorderctl --secret-file secret").splitlines()
+        self.shell("\n".join(uploads))
+        self.expect(old, "REFUNDING", "CANCELLED", 1999)
+        self.expect(old, "REFUNDED", "CANCELLED", 1999)
+        self.q.send(queued.sale, "cancel")
+        self.assertEqual(self.q.get(queued.id).machine_version, 1)
+
+        self.shell(migrate)
+        self.handlers = shop.Shop.handlers
+        self.assertEqual({order.machine_version for order in self.q.orders("remittance")}, {2})
+        self.deliver_report(self.books.dispute(paid))
+        self.expect(paid, "APPLIED", "SUSPENDED", 0)
+        self.expect(queued, "REFUNDED", "CANCELLED", 1999)
+        self.deliver_report(self.books.fail_refund(*self.books.refunds[0]))
+        self.settle_reports(refunded)
+        self.q.send(refunded.id, "refund")
+        self.expect(refunded, "REFUNDING", "CANCELLED", 1999)
 
 
 class Direct(OldShop):
@@ -98,6 +135,7 @@ class Incoming(OldShop):
         for payment in old, new:
             self.deliver(payment)
             self.q.send(payment.sale, "cancel")
+        (conflict,) = self.orders("remittance", state="CONFLICT_DEAD")
+        self.q.send(conflict, "void")
         self.work()
         self.assertEqual((old.remainder, new.remainder), (0, 0))
-        self.assertEqual(len(self.orders("remittance", state="CONFLICT_DEAD")), 1)

@@ -77,6 +77,8 @@ type report struct {
 	PaymentID string `json:"payment_id"`
 	OrderID   string `json:"order_id"`
 	RefundID  string `json:"refund_id"`
+	EventID   string `json:"event_id"`
+	Report    string `json:"report"`
 	Cents     int64  `json:"cents"`
 	Currency  string `json:"currency"`
 }
@@ -121,7 +123,7 @@ func (s shop) receivePayment(ctx context.Context, r report) error {
 	currency, _ := known.Attributes["currency"].(string)
 	if known.Machine != "remittance" || known.State == "VOID" ||
 		known.Attributes["cents"] != r.Cents || !strings.EqualFold(currency, r.Currency) {
-		values["conflicts_with"] = r.PaymentID
+		values["conflicts_with"], values["report"] = r.PaymentID, "payment"
 		_, err = s.q.Create(ctx, fmt.Sprintf("conflict-%x", rand.Uint64()), "remittance", values)
 	}
 	return err
@@ -133,13 +135,48 @@ func (s shop) receiveRefund(ctx context.Context, r report) error {
 	}
 	values := quorder.Attributes{"refund_id": r.RefundID, "refund_cents": r.Cents}
 	_, err := s.q.Send(ctx, r.PaymentID, "record_refund", values, quorder.WithRequestID(r.RefundID))
+	var e *quorder.Error
+	if !errors.As(err, &e) || e.Outcome != quorder.ErrRefused {
+		return err
+	}
+	r.EventID, r.Currency = r.RefundID, "unknown"
+	r.Report = fmt.Sprintf("refund %s: %s", r.RefundID, string(e.Code))
+	return s.receiveReversal(ctx, r)
+}
+
+// receiveReversal records a dispute, a failed refund or a failed capture, which waits for a person.
+func (s shop) receiveReversal(ctx context.Context, r report) error {
+	if r.EventID == "" || r.Currency == "" || r.Report == "" {
+		return fmt.Errorf("%w: it needs event_id, currency and report", errInvalid)
+	}
+	values := quorder.Attributes{"cents": r.Cents, "currency": r.Currency, "conflicts_with": r.PaymentID, "report": r.Report}
+	_, err := s.q.Create(ctx, "report-"+r.EventID, "remittance", values)
+	if errors.Is(err, quorder.ErrAlreadyExists) {
+		return nil
+	}
 	return err
+}
+
+func (s shop) hasReport(ctx context.Context, paymentID string) (bool, error) {
+	match := quorder.WithMatch(quorder.Attributes{"conflicts_with": paymentID})
+	for _, err := range s.q.Orders(ctx, "remittance", quorder.WithStates("CONFLICT_DEAD"), match) {
+		return err == nil, err
+	}
+	return false, nil
 }
 
 // apply pays the sale. If the sale refuses, or the payment has changed, as by an undo, a person
 // must decide.
 func (s shop) apply(ctx context.Context, paymentID string) error {
-	_, err := s.q.Send(ctx, paymentID, "apply", nil, quorder.WithExpectVersion(1))
+	reported, err := s.hasReport(ctx, paymentID) // A report can precede its payment.
+	if err != nil {
+		return err
+	}
+	event := "apply"
+	if reported {
+		event = "escalate"
+	}
+	_, err = s.q.Send(ctx, paymentID, event, nil, quorder.WithExpectVersion(1))
 	var e *quorder.Error
 	if !errors.As(err, &e) || e.Outcome != quorder.ErrRefused {
 		return err
@@ -210,17 +247,29 @@ func pack(_ context.Context, job *quorder.Job) (quorder.Attributes, error) {
 	return quorder.Attributes{"tracking_id": "t-" + job.Order.ID}, nil
 }
 
-// payBack's key names the payment, because the refund can have another id after a restore.
+// payBack's key names the payment, because the refund can have another id after a restore. It also
+// names the last failed refund, or the provider would repeat that failure.
 func (s shop) payBack(ctx context.Context, job *quorder.Job) (quorder.Attributes, error) {
 	id, _ := quorder.Attribute[string](job.Order.Attributes, "payment_id")
+	reported, err := s.hasReport(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	if reported {
+		return nil, errors.New("a report about the payment waits for a decision")
+	}
 	payment, err := s.q.Get(ctx, id)
 	if err != nil {
 		return nil, err
 	}
 	cents, _ := quorder.Attribute[int64](payment.Attributes, "cents")
 	refunded, _ := quorder.Attribute[int64](payment.Attributes, "refunded_cents")
+	key := id + ".refund"
+	if failed, _ := payment.Attributes["reversed_ids"].([]any); len(failed) > 0 {
+		key += fmt.Sprintf(".%s", failed[len(failed)-1])
+	}
 	if cents > refunded {
-		fmt.Printf("pay back %d of %s (key %s.refund)\n", cents-refunded, id, id)
+		fmt.Printf("pay back %d of %s (key %s)\n", cents-refunded, id, key)
 	}
 	return nil, nil
 }
@@ -265,6 +314,7 @@ func main() {
 	mux.Handle("PUT /orders/{id}", serve(s.placeOrder))
 	mux.Handle("POST /payments", s.webhook(s.receivePayment))
 	mux.Handle("POST /refunds", s.webhook(s.receiveRefund))
+	mux.Handle("POST /reversals", s.webhook(s.receiveReversal))
 	server := &http.Server{Addr: "127.0.0.1:" + os.Args[1], Handler: mux, ReadTimeout: time.Minute}
 	context.AfterFunc(stopping, func() { _ = server.Close() })
 	if err := server.ListenAndServe(); !errors.Is(err, http.ErrServerClosed) {

@@ -1,0 +1,169 @@
+"""
+Goal: a dispute, a failed refund, a failed capture or a refused refund stops the parcel and the refunds, and
+staff can then correct the books. No sequence of events breaks the invariants of a reversal.
+Method: cause each report, and follow the recipe's tables. Search the definitions with `explore`.
+"""
+
+import json
+import pathlib
+import re
+import tempfile
+import unittest
+
+import harness
+from system.payments import shop
+
+# A refund is queued only from DEAD or APPLIED, so no live job in these states means never two. A suspended
+# sale can be cancelled in each state of its payment but RECEIVED, VOID and, after 400 days, CLOSED.
+RULES = ["p-1 where size(reversed_ids) > size(refund_ids)",
+         *(f"p-1 = {payment} and p-1.refund.4 = {job}"
+           for payment in ("DEAD", "APPLIED") for job in ("DUE", "PAYING", "DEAD")),
+         *(f"o-1 = SUSPENDED and p-1 = {payment}" for payment in ("RECEIVED", "VOID")),
+         *(f"o-1 = {sale} and p-1 = REFUNDING" for sale in ("PAID", "PACKING", "DEAD"))]
+FLOW = ["put stock/mug 1",
+        "o-1 create purchase {customer_id: c-1, goods: {mug: 1}, total_cents: 2} -> PLACED",
+        "p-1 create remittance {sale: o-1, cents: 2, currency: EUR} -> RECEIVED",
+        "p-1 apply -> APPLIED",
+        "p-1 record_refund {refund_id: r-1, refund_cents: 1} -> APPLIED",
+        *(f"never {rule}" for rule in RULES),
+        f"explore {harness.scale(5000, 5000, 200_000)} allow-traps"]
+
+
+class Search(unittest.TestCase):
+    def search(self, old="", new=""):
+        """Each job reaches DEAD at its first failure. Replaces `old` in the definitions."""
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for name, source in shop.DEFINITIONS.items():
+            source = re.sub(r"(?m)^#.*\n", "", source).replace("failures >= 24", "failures >= 0")
+            flow = "".join(f"#> {line}\n" for line in FLOW if name == "remittance")
+            (folder / f"{name}.yaml").write_text(flow + source.replace(old, new))
+        done = harness.ctl("machine", "test", "-o", "json", *folder.iterdir(), status=None)
+        return [one.get("reason") for row in json.loads(done.stdout) for one in row.get("explorations", [])]
+
+    def test_the_invariants_hold(self):
+        self.assertEqual(self.search(), [None])
+
+    def test_each_guard_is_needed(self):
+        for old, new in ((" and not refund_id in reversed_ids", ""), ("event: withdraw", "event: void"),
+                         (", when: reopened = nil", ""),
+                         (", {order: sale, event: suspend, optional: true}", "")):
+            self.assertIn("never", self.search(old, new)[0], old)
+
+
+class Reports(shop.Shop):
+    def paid(self, sale):
+        payment = self.sell(sale)
+        self.deliver(payment)
+        return payment
+
+    def deliver_twice(self, report):
+        for _ in range(2):
+            self.deliver_report(report)
+
+    def keys(self, payment):
+        return [self.books.keys[refund] for owner, refund, _ in self.books.refunds if owner == payment.id]
+
+    def check_won_dispute(self):
+        payment = self.paid("won")
+        self.deliver_twice(self.books.dispute(payment))
+        self.expect(payment, "APPLIED", "SUSPENDED", 0)
+        self.deliver_twice(self.books.close_dispute(payment, "won"))
+        self.assertEqual(len(self.reports(payment)), 2)
+        self.settle_reports(payment)
+        self.resume(payment.sale)
+        self.deliver_twice(self.books.reports[-2])
+        self.expect(payment, "APPLIED", "PAID", 0)
+
+    def check_lost_dispute_of_a_cancelled_sale(self):
+        payment = self.paid("lost")
+        self.deliver_twice(self.books.dispute(payment))
+        self.q.send(payment.sale, "cancel")
+        self.expect(payment, "REFUNDING", "CANCELLED", 0)
+        self.assertFalse(self.q.get(self.q.get(payment.id).attributes["refund"]).final)
+        self.deliver_twice(self.books.close_dispute(payment, "lost"))
+        self.settle_reports(payment)
+        self.expect(payment, "REFUNDED", "CANCELLED", 1999)
+
+    def check_failed_capture(self):
+        payment = self.paid("capture")
+        self.deliver_twice(self.books.fail_capture(payment))
+        self.settle_reports(payment)
+        self.expect(payment, "REFUNDED_DEAD", "SUSPENDED", 1999)
+        self.q.send(payment.sale, "cancel")
+        self.expect(payment, "REFUNDED", "CANCELLED", 1999)
+
+    def check_return_whose_refunds_fail(self):
+        """The first failure overtakes the report of its success."""
+        payment = self.paid("return")
+        self.q.send(payment.id, "refund")
+        for is_recorded in False, True:
+            self.expect(payment, "REFUNDING", "SUSPENDED", 1999)
+            refund = self.books.refunds[-1]
+            if is_recorded:
+                self.deliver_refund(refund)
+            self.deliver_twice(self.books.fail_refund(*refund))
+            self.settle_reports(payment)
+            self.deliver_refund(refund)
+            self.expect(payment, "DEAD", "SUSPENDED", 0)
+            self.q.send(payment.id, "refund")
+        self.q.send(payment.sale, "cancel")
+        self.expect(payment, "REFUNDING", "CANCELLED", 1999)
+        self.assertEqual(self.keys(payment), [f"{payment.id}.refund", *(
+            f"{payment.id}.refund.{refund}" for _, refund, _ in self.books.refunds[-3:-1])])
+
+    def check_partial_refund_that_fails_while_the_rest_is_queued(self):
+        payment = self.paid("partial")
+        refund = self.books.refund(payment.id, 500)
+        self.deliver_refund(refund)
+        self.q.send(payment.sale, "cancel")
+        self.deliver_twice(self.books.fail_refund(*refund))
+        self.expect(payment, "REFUNDING", "CANCELLED", 0)
+        self.settle_reports(payment)
+        self.q.send(payment.id, "refund")
+        self.expect(payment, "REFUNDING", "CANCELLED", 1999)
+        jobs = self.q.orders("refund", match={"payment_id": payment.id})
+        self.assertEqual([job.state for job in jobs], ["VOID", "PAID"])
+
+    def check_worker_that_crashes_after_its_call(self):
+        def call_provider(*call):
+            calls.append(call)
+            if len(calls) == 1:
+                raise ConnectionError("the response is lost")
+        payment, calls = self.paid("crash"), []
+        self.q.send(payment.sale, "cancel")
+        self.handlers.pay_refunds(self.q, call_provider)
+        self.assertEqual(calls, [(payment.id, 1999, f"{payment.id}.refund")] * 2)
+
+    def check_early_refund(self):
+        for sale, arrive in ("webhook", self.deliver), ("file", lambda payment: self.load([payment])):
+            payment = self.sell(sale)
+            for _ in range(2):
+                self.deliver_refund((payment.id, f"early-{sale}", 500))
+            arrive(payment)
+            self.expect(payment, "DEAD", "PLACED", 0)
+            self.assertEqual(list(self.reports(payment)), [f"report-early-{sale}"])
+
+    def check_refund_of_an_ended_payment(self):
+        for state in "VOID", "CLOSED":
+            payment = self.paid(state)
+            self.call("order.amend", id=payment.id, state=state, reason="ended")
+            refund = self.books.refund(payment.id, 500)
+            for _ in range(2):
+                self.deliver_refund(refund)
+            self.assertEqual(len(self.reports(payment)), 1)
+
+    def check_contradiction(self):
+        payment = self.paid("contradicted")
+        self.handlers.on_payment(self.q, payment.id, payment.sale, 19, "EUR")
+        self.expect(payment, "APPLIED", "SUSPENDED", 0)
+
+    def test_reports(self):
+        self.check_won_dispute()
+        self.check_lost_dispute_of_a_cancelled_sale()
+        self.check_failed_capture()
+        self.check_return_whose_refunds_fail()
+        self.check_partial_refund_that_fails_while_the_rest_is_queued()
+        self.check_worker_that_crashes_after_its_call()
+        self.check_early_refund()
+        self.check_refund_of_an_ended_payment()
+        self.check_contradiction()

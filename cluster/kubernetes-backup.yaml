@@ -1,7 +1,7 @@
 # Runs the continuous backup of the cluster in kubernetes.yaml, and copies it off-site with rclone, which
-# the image contains. The pod satisfies the Pod Security profile `restricted`.
+# the image contains. A daily job restores that copy. The pods satisfy the Pod Security profile `restricted`.
 #
-# docs/operate/kubernetes.md has the commands that create its two secrets, and the steps of a restore:
+# docs/operate/kubernetes.md has the commands that create their two secrets, and the steps of a restore:
 #
 #   quorder-rclone         the key `rclone.conf`, which defines the encrypted remote `vault`
 #   quorder-backup-token   the key `token`, with the permission `operate`
@@ -81,3 +81,61 @@ spec:
         accessModes: [ReadWriteOnce]
         resources:
           requests: {storage: 200Gi} # A full backup for each day of --keep, the log, and a restore.
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: quorder-backup-drill
+  labels: {app: quorder-backup-drill}
+spec:
+  schedule: "0 4 * * *"
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      backoffLimit: 1 # For a pod that was evicted.
+      activeDeadlineSeconds: 72000
+      template:
+        metadata:
+          labels: {app: quorder-backup-drill}
+        spec:
+          restartPolicy: Never
+          automountServiceAccountToken: false
+          enableServiceLinks: false
+          securityContext:
+            runAsNonRoot: true
+            runAsUser: 7401
+            runAsGroup: 7401
+            fsGroup: 7401
+            seccompProfile: {type: RuntimeDefault}
+          containers:
+            - name: drill
+              image: quorder:0.9.0
+              workingDir: /var/lib/quorder
+              args: [quorderctl, backup, drill, "vault:quorder", .]
+              env:
+                - {name: QUORDER_CLUSTER, value: orders}
+                - name: QUORDER_ENDPOINTS
+                  value: quorder-0.quorder:7401,quorder-1.quorder:7401,quorder-2.quorder:7401
+                - {name: QUORDER_TOKEN_FILE, value: /run/backup/token}
+                - {name: RCLONE_CONFIG, value: /run/backup/rclone.conf}
+              resources:
+                requests: {cpu: 100m, memory: 1Gi}
+                limits: {memory: 1Gi}
+              securityContext:
+                allowPrivilegeEscalation: false
+                readOnlyRootFilesystem: true
+                capabilities: {drop: [ALL]}
+              volumeMounts:
+                - {name: data, mountPath: /var/lib/quorder}
+                - {name: secrets, mountPath: /run/backup, readOnly: true}
+                - {name: tmp, mountPath: /tmp}
+          volumes:
+            - name: secrets
+              projected:
+                defaultMode: 288 # 0440
+                sources:
+                  - secret: {name: quorder-rclone}
+                  - secret: {name: quorder-backup-token, optional: true}
+            # The download and the restored store. The kubelet deletes them, however the pod ends.
+            - {name: data, emptyDir: {}}
+            - {name: tmp, emptyDir: {}}

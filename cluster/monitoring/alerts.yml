@@ -501,7 +501,8 @@ groups:
 
       # The first term expects a backup each day, once the cluster has had events for that long. Delete it if
       # you make backups in another way. The second term finds full backups that keep starting and failing,
-      # which `backup follow` needs although it copies the log.
+      # which `backup follow` needs although it copies the log. The third finds those that never reach a node:
+      # `backup follow` takes one daily if there are new events, or if it makes off-site copies.
       - alert: QuorderBackupMissing
         expr: >-
           (max by (cluster, job) (max_over_time(quorder_events_total[1h] offset 24h)) > 0
@@ -510,11 +511,29 @@ groups:
           or (sum by (cluster, job) (increase(quorder_requests_total{method="backup.begin"}[1h])
               and on (cluster, job, instance) quorder_backups_total) > 0
             unless sum by (cluster, job) (increase(quorder_backups_total{kind="full"}[1h])) > 0)
+          or (sum by (cluster, job) (increase(quorder_backups_total{kind="log"}[1h] offset 2d)) > 0
+            and (max by (cluster, job) (max_over_time(quorder_events_total[1h] offset 1d))
+                > max by (cluster, job) (max_over_time(quorder_events_total[1h] offset 2d))
+              or sum by (cluster, job) (increase(quorder_backup_copy_reports_total[1h] offset 2d)) > 0)
+            unless sum by (cluster, job) (increase(quorder_backups_total{kind="full"}[2d])) > 0)
         for: 2h
         labels: {severity: ticket}
         annotations:
           summary: "No backup has finished for 26 hours, or full backups keep failing"
           description: "Read the messages of `quorderctl backup create` or `backup follow`, and check their timer or service, disk and token. Then run `quorderctl backup verify`."
+
+      # A drill reports to one node, which forgets the result when it restarts. So the rule looks back, and once
+      # it has fired, it continues until a drill passes or the cluster is no longer scraped.
+      - alert: QuorderBackupUnproven
+        expr: >-
+          (group by (cluster, job) (max_over_time(quorder_backup_proven_timestamp_seconds[7d]))
+            or group by (cluster, job) (max_over_time(ALERTS{alertname="QuorderBackupUnproven", alertstate="firing"}[2d])))
+          and on (cluster, job) up
+          unless time() - max by (cluster, job) (max_over_time(quorder_backup_proven_timestamp_seconds[2d])) < 36 * 3600
+        labels: {severity: ticket}
+        annotations:
+          summary: "No drill has restored the writes of the last 36 hours"
+          description: "The backup may be unrestorable. The last line of the drill's log has the cause: run `journalctl -u quorder-backup-drill` on the backup host. If no drill has run, check its timer."
 
       # Data is removed within 10 seconds after its retention period ends, unless the leader's disk is
       # full or a hold protects the data. A hold is a named request to keep data, for example until it is

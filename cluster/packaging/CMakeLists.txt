@@ -12,7 +12,8 @@ set(CPACK_COMPONENTS_ALL Unspecified service library development)
 set(CPACK_COMPONENT_UNSPECIFIED_GROUP quorder)
 set(CPACK_COMPONENT_SERVICE_GROUP quorder)
 
-foreach(unit quorderd.service quorder-gate.service quorder-backup-follow.service)
+foreach(unit quorderd.service quorder-gate.service quorder-backup-follow.service
+        quorder-backup-drill.service quorder-backup-drill.timer)
     file(READ ../${unit} service)
     if(unit STREQUAL quorderd.service) # Removes the setup steps at the top: the package does them.
         string(REGEX REPLACE "^(#[^\n]*\n)+" "" service "${service}")

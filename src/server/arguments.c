@@ -54,7 +54,7 @@ static const char help_text[] =
     "      member fetches a snapshot from another member.\n"
     "  quorderd restore --from PATH --data DIR --id N --member N=HOST:PORT ... [--cluster ID]\n"
     "          [--until TIME|SEQ|@ENTRY] [--closed] [--paused] [--skip-report] [--drop-tokens]\n"
-    "          [--replace] [--successor ID,...|none] [--memory-bytes BYTES]\n"
+    "          [--replace] [--successor ID,...|none] [--memory-bytes BYTES] [--digest HEX]\n"
     "      Create a member of a new cluster from a backup. With --closed, restore one member and\n"
     "      let the others join: no client is served until `quorderctl cluster open DIR/lost.json`\n"
     "      has reapplied later erasures, holds and revocations. --skip-report does not look for\n"
@@ -63,6 +63,8 @@ static const char help_text[] =
     "      `backup follow`. Events of one step, like those of an atomic batch, stay together.\n"
     "      --replace first renames the directory of a stopped node from DIR to DIR.old-N.\n"
     "      --successor names the cluster's later ids, whose backups are next to PATH.\n"
+    "      --digest, which `quorderctl backup drill` uses, exits with status 14 unless the\n"
+    "      restored state has this digest.\n"
     "      --drop-tokens removes the tokens of all principals, which may include revoked ones.\n"
     "      --paused, which --closed implies, suspends timeouts, retention and scheduled erasure\n"
     "      until `quorderctl timeouts resume`.\n"
@@ -107,6 +109,7 @@ static const struct option options[] = {
     {"drill", no_argument, NULL, 'D'},         {"paused", no_argument, NULL, 'p'},
     {"closed", no_argument, NULL, 'x'},        {"skip-report", no_argument, NULL, 'R'},
     {"replace", no_argument, NULL, 'r'},       {"successor", required_argument, NULL, 'X'},
+    {"digest", required_argument, NULL, 'G'},
 };
 
 /* Counts through `options`, and then the settings. After them, the name is NULL. */
@@ -371,6 +374,9 @@ check_subcommand(const struct arguments *arguments, const char *name)
     if (arguments->successors != NULL && (strcmp(name, "restore") != 0 || !arguments->closed)) {
         arguments_reject("--successor is for `quorderd restore --closed`", NULL);
     }
+    if (arguments->digest != NULL && strcmp(name, "restore") != 0) {
+        arguments_reject("--digest is for `quorderd restore`", NULL);
+    }
     if (arguments->skip_report && strcmp(name, "restore") != 0) {
         arguments_reject("--skip-report is for `quorderd restore`", NULL);
     }
@@ -423,6 +429,9 @@ arguments_parse(struct arguments *arguments, int count, char **values)
             break;
         case 'X':
             set_successors(arguments, optarg);
+            break;
+        case 'G':
+            arguments->digest = optarg;
             break;
         case 'u':
             set_until(arguments, optarg);

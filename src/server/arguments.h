@@ -29,6 +29,7 @@ struct arguments {
     struct restore_until until;    /* recover, restore */
     bool paused, closed;           /* recover, restore */
     const char *successors;        /* restore */
+    const char *digest;            /* restore */
     bool drop_tokens, skip_report; /* restore */
     /* The name of the last flag that gave a setting (config.h) other than --data and
      * --memory-bytes, or NULL. Commands that accept no settings use it in their error message. */

@@ -257,6 +257,9 @@ run_restore(int count, char **values)
     restore.paused = arguments.paused;
     restore.closed = arguments.closed;
     restore.successors = arguments.successors;
+    bool differs = false;
+    restore.digest = arguments.digest;
+    restore.differs_out = &differs;
     restore.identity.shards = arguments.has_shards ? arguments.identity.shards : 0;
     check_parent(directory);
     log_set_level(LOG_WARN);
@@ -271,7 +274,7 @@ run_restore(int count, char **values)
     replayer_close(restore.replayer);
     if (!is_restored) {
         replace_cancel(&replacement);
-        exit_with_reason(FATAL_DIRECTORY, why);
+        exit_with_reason(differs ? FATAL_DIGEST : FATAL_DIRECTORY, why);
     }
     return 0;
 }

@@ -11,6 +11,7 @@ def shorten(rules):
     def period(match):
         return f"{match[1]}{min(max(int(match[2]) * UNITS[match[3]] // SPEED, PERIOD_MIN), PERIOD_MAX)}s"
 
-    rules = re.sub(r"(for: |\[|offset )(\d+)([smhd])\b", period, rules)
+    # A test takes no daily full backups, so it must never seem to have run for two days.
+    rules = re.sub(r"(for: |\[|offset (?!2d))(\d+)([smhd])\b", period, rules)
     return re.sub(r"(_seconds\)? [<>] (?:bool )?)(\d{3,4})\b",
                   lambda match: f"{match[1]}{int(match[2]) // SPEED}", rules)

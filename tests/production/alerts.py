@@ -15,8 +15,9 @@ FIRE_SECONDS = 75  # Nearly 20 minutes of the shipped rules.
 # These report a past period, so they can outlast their step, and are no evidence for the next one.
 RETROSPECTIVE = {"QuorderLeaderChanges", "QuorderSlow", "QuorderDiskSlow", "QuorderTimersLate",
                  "QuorderOverdue", "QuorderCleaningLate", "QuorderUnclean"}
-# The shortened period of this alert does not exceed the real minute between two copies.
-UNWATCHED = {"QuorderBackupCopyStalled"}
+# The shortened period of the first does not exceed the real minute between two copies. The second expects a
+# drill on each day.
+UNWATCHED = {"QuorderBackupCopyStalled", "QuorderBackupUnproven"}
 
 
 class Alerts:

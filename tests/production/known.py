@@ -4,5 +4,5 @@
 OPEN: dict[str, str] = {}
 
 # Steps that 0.8.0 need not pass, which wait for the step `update`.
-LAST_RELEASE = dict.fromkeys(("restore", "recover", "test_restore", "bad_deployment"),
+LAST_RELEASE = dict.fromkeys(("restore", "recover", "test_restore", "backup_drill", "bad_deployment"),
                              "the step follows a runbook that is written for this build")

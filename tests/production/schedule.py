@@ -13,7 +13,7 @@ STEPS = {step.__name__: step for step in (
     faults.kill, faults.crash_loop, faults.pause, faults.partition, faults.cut_link, faults.cut_gateway,
     faults.outage, faults.receiver_away, faults.postgres_away, faults.provider_away, faults.backup_away,
     faults.read_burst, faults.tls_burst, faults.forgotten_hold, recovery.recover, recovery.restore,
-    incidents.bad_deployment)}
+    recovery.backup_drill, incidents.bad_deployment)}
 
 # Operators continue their routine while another system is away.
 ABSENCES = ("receiver_away", "postgres_away", "provider_away", "backup_away")

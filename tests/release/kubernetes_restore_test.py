@@ -17,7 +17,7 @@ import yaml
 
 import harness
 from harness import ROOT, eventually
-from release.kubernetes_test import BACKUP, GATEWAYS, NODES, OBJECTS, Pods, container_of
+from release.kubernetes_test import BACKUP, DRILL, GATEWAYS, NODES, OBJECTS, Pods, container_of
 
 pytestmark = pytest.mark.step("kubernetes")
 
@@ -191,6 +191,11 @@ class Disaster(Pods):
         self.assertFalse(self.rows("cluster status")[0].get("timeouts_paused"))
         self.create_order("p-new")
         self.wait_for_backup(f"quorder-backup-0/backup-{self.cluster_id}")
+
+    def test_the_drill_restores_the_bucket(self):
+        job = self.start_pod("drill", DRILL)
+        self.assertEqual(job.wait(harness.HANG), 0, self.log(job))
+        self.assertIn("The drill has passed", self.log(job))
 
     def test_a_point_in_time_is_restored_from_the_volume(self):
         seq = self.create_order("p-2")["seq"]

@@ -33,6 +33,7 @@ DOCUMENTS = [one for name in ("kubernetes.yaml", "kubernetes-backup.yaml")
 OBJECTS = {(one["kind"], one["metadata"]["name"]): one for one in DOCUMENTS}
 NODES, GATEWAYS = OBJECTS["StatefulSet", "quorder"], OBJECTS["Deployment", "quorder-gate"]
 BACKUP = OBJECTS["StatefulSet", "quorder-backup"]
+DRILL = OBJECTS["CronJob", "quorder-backup-drill"]["spec"]["jobTemplate"]
 KUBERNETES_VERSION = "1.34"
 
 
@@ -109,8 +110,13 @@ class Manifest(unittest.TestCase):
         self.assertNotEqual(BACKUP["spec"]["selector"], NODES["spec"]["selector"])
         self.assertEqual(container_of(BACKUP)["workingDir"], mounts_of(BACKUP)["data"])
 
+    def test_the_drill_has_the_settings_of_the_backup(self):
+        drill, backup = container_of(DRILL), container_of(BACKUP)
+        self.assertEqual((drill["image"], mounts_of(DRILL)), (backup["image"], mounts_of(BACKUP)))
+        self.assertEqual([one for one in drill["env"] if one not in backup["env"]], [])
+
     def test_each_pod_can_write_temporary_files(self):
-        for workload in NODES, GATEWAYS, BACKUP:
+        for workload in NODES, GATEWAYS, BACKUP, DRILL:
             self.assertEqual(mounts_of(workload)["tmp"], "/tmp")
             self.assertIn({"name": "tmp", "emptyDir": {}}, workload["spec"]["template"]["spec"]["volumes"])
 
@@ -361,6 +367,7 @@ class ApiServer(Processes):
                          "metadata": workload["metadata"]})
         for workload in NODES, GATEWAYS, BACKUP:
             self.create(self.pod_of(workload, workload["metadata"]["name"] + "-0"))
+        self.create(self.pod_of(DRILL, "drill"))
 
         # The server must reject mistakes, or its approval would prove nothing.
         pod = self.pod_of(NODES, "unrestricted")

@@ -3,6 +3,7 @@ add_library(qo_ctl STATIC
     calls.c certificates.c children.c commands.c program.c replace_file.c root.c
     backup/backup.c backup/copy.c backup/download.c backup/fetch.c backup/follow.c backup/keep.c
     backup/jumps.c backup/overlap.c backup/policy.c backup/report.c backup/tip.c
+    backup/drill.c backup/drill_examine.c backup/drill_scratch.c backup/drill_source.c
     bulk/report.c bulk/selection.c bulk/tally.c bulk/window.c
     cli/arguments.c cli/attributes.c cli/completion.c cli/delays.c cli/failures.c cli/help.c cli/hints.c
     cli/known.c cli/option_table.c cli/output.c cli/pages.c cli/previous.c cli/repeat.c

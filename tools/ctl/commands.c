@@ -563,6 +563,14 @@ const struct command commands[] = {
      "  quorderctl backup verify /backups\n\n"
      "Also prints the restorable ranges, the gaps between them, and the last log entry.\n",
      run_backup_verify},
+    {"backup", "drill", "SOURCE DIR", 2, 2, OWN(KEY_WAIT),
+     "Restore a backup, and check that it has the running cluster's latest writes.",
+     "  RCLONE_CONFIG=rclone.conf quorderctl backup drill vault:quorder /var/tmp\n"
+     "  quorderctl backup drill /backups /var/tmp\n\n"
+     "SOURCE is an rclone remote or a directory, and is never changed. The drill runs `quorderd\n"
+     "restore` in DIR/quorder-drill.tmp, and deletes that directory afterwards. It reports its\n"
+     "result to the cluster's metrics. After a failure, the last line has the cause.\n",
+     run_backup_drill},
     {"cert", "ca", "DIR", 1, 1, 0, "Create a certificate authority (CA), without a server.",
      "  quorderctl cert ca certs\n\n"
      "Clients and tools need DIR/ca.pem (--ca-file). Anyone with DIR/ca.key can impersonate a\n"

@@ -109,6 +109,7 @@ int run_leader_transfer(struct ctl *ctl);
 int run_backup_create(struct ctl *ctl);
 int run_backup_download(struct ctl *ctl);
 int run_backup_verify(struct ctl *ctl);
+int run_backup_drill(struct ctl *ctl);
 int run_backup_follow(struct ctl *ctl);
 int run_cert_ca(struct ctl *ctl);
 int run_cert_make(struct ctl *ctl);

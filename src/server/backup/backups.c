@@ -6,6 +6,7 @@
 #include "apply/apply.h"
 #include "backup/journal.h"
 #include "common/assert.h"
+#include "common/clock.h"
 #include "common/log.h"
 #include "rebuild/outgoing.h"
 #include "rebuild/pace.h"
@@ -269,6 +270,19 @@ find_previous_checksum(const struct consensus *consensus, uint64_t index)
     return 0;
 }
 
+/* A failure keeps the last success, unless the clock was ahead then. */
+static void
+note_drill(struct metrics *metrics, bool has_passed, uint64_t age_ms)
+{
+    int64_t now_us = clock_wall_us();
+    metrics->has_drill = true;
+    if (has_passed && age_ms < (uint64_t)now_us / 1000) {
+        metrics->proven_us = now_us - (int64_t)age_ms * 1000;
+    } else if (metrics->proven_us > now_us) {
+        metrics->proven_us = 0;
+    }
+}
+
 /* Handles backup.log. A node that knows no leader rejects the request, because its log may stay
  * outdated for a long time. */
 static void
@@ -291,6 +305,9 @@ read_log(struct node *node, struct request *request, const struct wire_request *
     node->metrics->backup_clock_jumps += wire->clock_jumped;
     node->metrics->copy_reports += wire->has_copied;
     node->metrics->copies += wire->copied && is_restorable;
+    if (wire->has_drill_passed) {
+        note_drill(node->metrics, wire->drill_passed && is_restorable, wire->drill_age_ms);
+    }
     if (is_restorable && wire->index > node->backups->log_goal) {
         node->backups->log_goal = last;
         node->metrics->log_backups++;

@@ -9,8 +9,8 @@
  * The metrics count progress, not requests, because a client whose disk is full keeps asking. A
  * full backup counts if the client has read its last piece before `backup.end`. A backup of the log
  * counts each time that a client has passed the entry that was the newest one at the last count.
- * Neither the log nor an off-site copy counts if the client reports that its backup cannot restore
- * this epoch.
+ * Neither the log, an off-site copy nor a drill counts if the client reports that its backup cannot
+ * restore this epoch.
  *
  * Thread: loop.
  */

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "apply/apply.h"
 #include "backup/archive.h"
 #include "backup/rivals.h"
 #include "backup/sealed.h"
@@ -173,6 +174,19 @@ check_store(struct restore *restore)
            fail_restore(restore, "the disk is full: free some space and restore again");
 }
 
+static bool
+check_expected_digest(struct restore *restore)
+{
+    const struct digest digest = apply_digest_at(&restore->point, restore->manifest.shards);
+    char hex[2 * sizeof digest + 1];
+    hash_hex(bytes_make(&digest, sizeof digest), hex);
+    if (restore->options->digest == NULL || strcmp(restore->options->digest, hex) == 0) {
+        return true;
+    }
+    *restore->options->differs_out = true;
+    return fail_restore(restore, "the restored state does not have the expected digest");
+}
+
 /* An epoch inherits the events before its start, so the event may be from an earlier one. */
 static uint64_t
 find_writer(struct store *store, uint64_t seq)
@@ -219,6 +233,7 @@ restore_state(struct restore *restore)
         return right;
     }
     right = right && selection_check(&restore->selection, point, restore->why);
+    right = right && check_expected_digest(restore);
     /* Searches that the original cluster answered completely must not miss orders now. */
     while (right && store_fill_indexes(store, QO_INDEX_EVENTS_MAX)) {
     }

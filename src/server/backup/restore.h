@@ -17,6 +17,8 @@ struct restore_options {
     uint64_t memory_bytes;     /* As the setting of a node; 0 selects its default. */
     const char *directory;     /* The new node directory. */
     const char *successors;    /* The value of --successor, or NULL. */
+    const char *digest;        /* The value of --digest, or NULL. */
+    bool *differs_out;         /* Set if the restored state has another digest than `digest`. */
     /* The identity of the new member, as consensus_init_directory() expects it. If its `cluster_id`
      * is empty, the backup's cluster id is used. Its `shards`, the number of parts of the feed,
      * must be 0 or the same as in the backup. */

@@ -25,6 +25,9 @@ struct metrics {
     uint64_t full_backups, log_backups, copies, copy_reports; /* See backup/backups.h. */
     uint64_t backup_clock_jumps;                              /* Reported by `backup follow`. */
     int64_t started_at_us;                                    /* Wall-clock time. */
+
+    bool has_drill;    /* A backup drill has reported to this node. */
+    int64_t proven_us; /* Wall-clock time; 0 unless a drill has passed. */
 };
 
 struct metrics *metrics_open(void);

@@ -292,6 +292,14 @@ sample_backups(const struct metrics_sources *r)
     buf_format(r->out, "quorder_%s{kind=\"copy\"} %" PRIu64 "\n", r->name, metrics->copies);
 }
 
+static void
+sample_proven_backup(const struct metrics_sources *r)
+{
+    if (r->node->metrics->has_drill) {
+        sample_seconds(r, r->node->metrics->proven_us);
+    }
+}
+
 static uint32_t
 count_differences(const struct consensus_status *status)
 {
@@ -464,6 +472,10 @@ sample_certificate_expiry(const struct metrics_sources *r)
     X("backup_copy_reports_total", "counter",                                                      \
       "Requests from a `backup follow` with `--copy`. If it rises, copies are expected.",          \
       sample_integer(r, n->metrics->copy_reports))                                                 \
+    X("backup_proven_timestamp_seconds", "gauge",                                                  \
+      "`backup drill` has restored all writes before this time; 0 if all drills have failed. "     \
+      "Only on a node to which a drill has reported since its start.",                             \
+      sample_proven_backup(r))                                                                     \
     X("connections", "gauge", "Client connections.", sample_integer(r, sessions_count(n)))         \
     X("connection_buffer_bytes", "gauge",                                                          \
       "Unread responses and incomplete requests of all connections.",                              \

@@ -3,11 +3,13 @@
 import contextlib
 import datetime
 import re
+import shlex
 import shutil
 from concurrent import futures
 
 import quorder
 
+from harness import units
 from production import books, journal, progress
 from production.deployment import address, is_ready, node
 from production.journal import Rule
@@ -16,6 +18,7 @@ from production.restrictions import Restrictions
 from production.steps import routine
 
 RESTORE, RECOVER = "runbooks/back-up-and-restore", "runbooks/no-majority"
+COPY_SECONDS = 8
 
 
 def verify_backup(site, check=True):
@@ -53,6 +56,19 @@ def test_restore(world, _):
             books.audit_copy(site, world.shop, q, "the restored backup")
     rehearsal.stop()
     host.run(site.manual.line("drills", "rm -r"))
+
+
+def backup_drill(world, _):
+    """Run the daily drill of the off-site copy, while the shop is open."""
+    site = world.site
+    unit = units.read_assignments(site.manual.file("quorder-backup-drill.service"))
+    variables = units.read_variables(unit, site.vault.path)
+    with futures.ThreadPoolExecutor() as pool:
+        run = pool.submit(site.vault.run, shlex.join(units.command_line(unit, variables)), variables)
+        while futures.wait([run], COPY_SECONDS).not_done:
+            site.backup.restart()  # It then copies at once, instead of within a minute.
+        journal.expect_effect("The drill has passed" in run.result(), "a successful drill")
+    journal.expect_effect(not list(site.backup_directory.parent.glob("*.tmp")), "the removal of its files")
 
 
 def drill(world, _):
@@ -163,6 +179,7 @@ def recover(world, rng):
     for worker in world.shop.workers:
         worker.start()
     shutil.rmtree(old_backup)
+    backup_drill(world, rng)  # The bucket now has two cluster ids.
 
 
 def restore(world, _):

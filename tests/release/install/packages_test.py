@@ -38,6 +38,7 @@ EARLIER = {"0.3.0": "67f8a2dc", "0.4.0": "ec3dee1d", "0.5.0": "c886e4b0", "0.6.0
 SETTINGS = "/etc/quorder/quorderd.yaml"
 EARLIER_UNITS = ("quorderd", "quorder-gate", "quorder-relay@archive")
 UNITS = (*EARLIER_UNITS, "quorder-backup-follow")
+TIMER = "quorder-backup-drill.timer"
 
 PROJECT = """
 cmake_minimum_required(VERSION 3.25)
@@ -233,13 +234,15 @@ class Debian(unittest.TestCase):
         self.assertEqual(self.process["user"], {"uid": 7401, "gid": 7401})
         self.assertFalse((self.debian / "etc/hostname").exists(), "the name of the build host")
         self.assertIn("rclone v", self.inside("rclone", "version"))  # For kubernetes-backup.yaml.
+        self.inside("test", "-x", "/usr/bin/quorderd", "-a", "-x", "/usr/bin/quorderctl")  # For its drill.
         kafka = self.inside("dpkg-query", "--show", "--showformat=${Version}", "librdkafka1")
         run("dpkg", "--compare-versions", kafka, "ge", "2.6.1")  # For SCRAM with Kafka 4.
 
     def check_service(self):
         self.assertEqual(self.inside("stat", "-c", "%U %a", "/var/lib/quorder"), "quorder 700\n")
-        for unit in "quorderd", "quorder-gate", "quorder-backup-follow":
+        for unit in "quorderd", "quorder-gate", "quorder-backup-follow", "quorder-backup-drill":
             self.inside("test", "-e", f"/usr/lib/systemd/system/{unit}.service")
+        self.inside("test", "-e", f"/usr/lib/systemd/system/{TIMER}")
         for page in "man8/quorderd.8", "man1/quorderctl.1", "man8/quorder-gate.8":
             self.inside("test", "-e", f"/usr/share/man/{page}.gz")
         self.assertIn("linking exception", self.inside("cat", "/usr/share/doc/quorder/libraft.copyright"))
@@ -367,12 +370,12 @@ class Debian(unittest.TestCase):
         self.assertEqual(self.inside("stat", "-c", "%U %a", SETTINGS), "root 644\n")
         self.assertEqual(self.enabled(), set())
         self.edit_settings()
-        self.inside("systemctl", "enable", *UNITS)
+        self.inside("systemctl", "enable", *UNITS, TIMER)
         with self.settings_untouched():
             self.install("--reinstall", *self.files())
             self.inside("apt-get", "remove", "-qq", "-y", "quorder", "quorder-relay")
             self.update()
-            self.assertEqual(self.enabled(), set(UNITS))
+            self.assertEqual(self.enabled(), {*UNITS, TIMER})
             self.inside("apt-get", "purge", "-qq", "-y", "quorder", "quorder-relay")
             self.assertEqual(self.enabled(), set())
             self.update()

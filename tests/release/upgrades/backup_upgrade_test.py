@@ -1,6 +1,6 @@
 """
 Goal: backups work across releases 0.5.0 and later: the old release reads the new backups of its clusters,
-its directories reject an empty cluster, and --copy works against its nodes.
+its directories reject an empty cluster, and --copy and the drill work against its nodes.
 Method: both releases of quorderctl follow one node, which is then upgraded, and finally replaced.
 """
 
@@ -32,6 +32,12 @@ class BackupUpgrade(BackupTest, updates.Updates):
             self.assertIn(f"up to event {last} of", harness.output(
                 [OLD_SERVER, "restore", "--from", self.backups, "--data", self.place / "old", "--id", "1",
                  f"--member=1={self.cluster.address(1)}"], text=True))
+            drill = self.ctl("backup", "drill", self.backups, self.place,
+                             env={"PATH": str(harness.SERVER.parent)})
+            self.assertIn("no metric or alert has this result", drill.stderr)
+            old = self.ctl("backup", "drill", self.backups, self.place, status=1,
+                           env={"PATH": str(OLD_SERVER.parent)})
+            self.assertIn("needs quorderd of this release", old.stderr)
             self.stop_and_update()
             harness.eventually(lambda: self.counted("copy"), what="the metric on the upgraded node")
             self.start_restored(self.backups)

@@ -80,6 +80,7 @@ systemctl() {
             check_readable quorder-gate "$HOST/etc/quorder/gate" && start_unit quorder-gate ;;
         "enable --now quorder-backup-follow")
             check_readable quorder "$HOST/etc/quorder/backup-follow" && start_unit quorder-backup-follow ;;
+        "enable --now quorder-backup-drill.timer") test -e "$UNITS/quorder-backup-drill.timer" ;;
         "stop quorderd") kill "$(<"$HOST/quorderd.pid")" && flock "$HOST/running" true ;;
         *) echo "systemctl $*: not supported by this test" >&2; return 1 ;;
     esac

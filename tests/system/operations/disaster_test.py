@@ -317,6 +317,21 @@ class EmptiedBucket(Disaster):
         self.bucket.mkdir()
         self.run_on(4, "systemctl restart quorder-backup-follow")
         self.assertEqual(self.check_the_new_backup(1), 1, "the drill needs only one full backup")
+        self.check_the_daily_drill()
+
+    def check_the_daily_drill(self):
+        self.operate("quorderctl order amend o-1 -a address=Somewhere --reason correction\n"
+                     "quorderctl order forget o-1 --reason request\n"
+                     "quorderctl leader transfer")
+        self.run_on(4, "systemctl restart quorder-backup-follow")  # It then copies at once.
+        drill = "systemctl start quorder-backup-drill"
+        self.assertIn("The drill has passed", self.run_on(4, drill))
+        self.run_on(4, "echo \"DRILL_ARGUMENTS='--wait 1ms'\" >>/etc/quorder/backup-follow")
+        self.run_on(4, "systemctl stop quorder-backup-follow")
+        self.bucket.rename(self.directory / "lost-bucket")
+        self.assertRegex(self.run_on(4, f"! {drill}"), r"failed: vault:quorder has no full backup.*\n$")
+        self.operate("quorderctl access put backup --may read")
+        self.assertRegex(self.run_on(4, f"{drill} || test $? = 7"), r"failed: .* forbidden: .*operate.*\n$")
 
 
 class AllHostsLost(Disaster):

@@ -84,6 +84,7 @@ class Monitoring(harness.Test):
                     attributes={"payment_id": "p-1", "about": "o-1", "failures": 24})
         client.call("order.take", machine="refund", state="DUE", event="take")
         client.call("order.transition", id="r-1", event="give_back")
+        client.call("backup.log", drill_passed=True)
         made = iter(range(10**6))
 
         def answered():
@@ -115,7 +116,8 @@ class Monitoring(harness.Test):
 
 
 @pytest.mark.needs("promtool")
-@pytest.mark.parametrize("name", ["alerts_test.yml", "alerts_days_test.yml", "alerts_clusters_test.yml"])
+@pytest.mark.parametrize("name", ["alerts_test.yml", "alerts_days_test.yml", "alerts_clusters_test.yml",
+                                  "alerts_weeks_test.yml"])
 def test_alerts(name):
     harness.run(["promtool", "test", "rules", harness.ROOT / "tests/system/operations" / name], check=True)
 

@@ -126,6 +126,16 @@ class Service(harness.Test):
                                text=True, timeout=harness.HANG, check=False)
             self.assertEqual((done.returncode, done.stderr), (0, ""))
 
+    @unittest.skipUnless(shutil.which("systemd-analyze"), "needs systemd-analyze")
+    def test_systemd_accepts_the_units_of_the_drill(self):
+        units = [self.place / f"quorder-backup-drill.{kind}" for kind in ("service", "timer")]
+        for unit in units:
+            unit.write_text((UNIT.parent / unit.name).read_text().replace(
+                "/usr/local/bin", str(harness.CTL.parent)))
+        done = harness.run(["systemd-analyze", "verify", "--man=no", *units], capture_output=True,
+                           text=True, timeout=harness.HANG, check=False)
+        self.assertEqual((done.returncode, done.stderr), (0, ""))
+
     def test_only_the_owner_can_read_files(self):
         node = self.run_node()
         try:

@@ -306,6 +306,7 @@ static const struct {
      "run PROGRAM for each event, with the event as JSON on standard\ninput; if it fails, the last "
      "line of its standard error is the\nreason"},
     {run_consumer_run, KEY_ACTOR, "name of this worker, for consumer status"},
+    {run_backup_drill, KEY_WAIT, "how long to wait for the backup to catch up (default 5m)"},
     {run_feed_tail, KEY_LIMIT, "maximum number of events (default: no limit)"},
 };
 

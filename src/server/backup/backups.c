@@ -6,7 +6,7 @@
 #include "apply/apply.h"
 #include "backup/journal.h"
 #include "common/assert.h"
-#include "common/clock.h"
+#include "common/clock_guard.h"
 #include "common/log.h"
 #include "rebuild/outgoing.h"
 #include "rebuild/pace.h"
@@ -274,7 +274,7 @@ find_previous_checksum(const struct consensus *consensus, uint64_t index)
 static void
 note_drill(struct metrics *metrics, bool has_passed, uint64_t age_ms)
 {
-    int64_t now_us = clock_wall_us();
+    int64_t now_us = clock_guarded_us();
     metrics->has_drill = true;
     if (has_passed && age_ms < (uint64_t)now_us / 1000) {
         metrics->proven_us = now_us - (int64_t)age_ms * 1000;

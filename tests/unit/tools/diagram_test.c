@@ -66,6 +66,11 @@ imports_state_diagrams(void **state)
         {"an empty composite state", "stateDiagram-v2\n[*] --> A\nstate B {\n}\nA --> B: go\n",
          "machine: m\nversion: 1\ninitial: A\nstates:\n  A: {}\n  B: {final: true}\n"
          "events:\n  go: {from: A, to: B}\n"},
+        {"an inner composite state that is declared first",
+         "stateDiagram-v2\nstate I {\n[*] --> C\n}\nstate B {\n[*] --> I\nI --> D: end\n}\n"
+         "[*] --> A\nA --> B: go\n",
+         "machine: m\nversion: 1\ninitial: A\nstates:\n  C: {}\n  D: {final: true}\n  A: {}\n"
+         "events:\n  end: {from: C, to: D}\n  go: {from: A, to: C}\n"},
         {"a composite state that starts in itself",
          "stateDiagram-v2\n[*] --> A\nA --> B: go\nstate B {\n[*] --> C\n[*] --> B\n}\n",
          "machine: m\nversion: 1\ninitial: A\nstates:\n  A: {}\n  C: {final: true}\n"

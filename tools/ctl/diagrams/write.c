@@ -59,9 +59,9 @@ entry_state(const struct sketch *sketch, uint16_t node)
         for (uint32_t i = 0; i < sketch->ways_count; i++) {
             const struct sketch_node *from = &sketch->nodes[sketch->ways[i].from];
             uint16_t to = sketch->ways[i].to;
-            /* A start that leads to an enclosing composite state would be a cycle. */
-            if (from->kind == SKETCH_START && from->inside == node &&
-                (!sketch->nodes[to].composite || is_inside(sketch, to, node))) {
+            /* A start that leads to this or an enclosing composite state would be a cycle. */
+            if (from->kind == SKETCH_START && from->inside == node && to != node &&
+                !is_inside(sketch, node, to)) {
                 inner = to;
             }
         }

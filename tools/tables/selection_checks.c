@@ -17,6 +17,7 @@ struct pass {
     struct items *items; /* NULL for a table. */
     struct csv_row row;
     struct item item;
+    char id[QO_ID_MAX + 1]; /* The last id that observe_part() has seen in a table. */
 };
 
 static struct pass
@@ -221,13 +222,16 @@ find_id_member(void *id_out, const struct member *member)
 
 /* Only the rows of a resource, and the rows of an imported table, are parts of a whole. */
 static void
-observe_part(struct records *records, const struct pass *pass, int32_t id_column, bool is_selected)
+observe_part(struct records *records, struct pass *pass, int32_t id_column, bool is_selected)
 {
     bool has_resources = records->options->rows_are_resources;
     if (id_column >= 0 && (has_resources || !records->options->rows_are_steps)) {
-        exclusions_add_id(&records->exclusions,
-                          selection_cell(&records->selection, &pass->row, (uint32_t)id_column),
-                          is_selected, pass->row.line);
+        struct bytes id = selection_cell(&records->selection, &pass->row, (uint32_t)id_column);
+        /* Some shops write the id only in an order's first row. */
+        if (id.size > 0 || has_resources) {
+            (void)snprintf(pass->id, sizeof pass->id, "%.*s", BYTES_FORMAT(id));
+        }
+        exclusions_add_id(&records->exclusions, bytes_text(pass->id), is_selected, pass->row.line);
     } else if (has_resources) {
         char id[QO_ID_MAX + 1] = "";
         members_visit(&records->columns, pass->item.value, find_id_member, id);

@@ -68,6 +68,12 @@ class Outdated(Bills):
         self.assertNotIn("warning", self.send(SCANS + rows, "--time-zone Europe/Berlin", moved=11))
         self.assertEqual(self.states("abcdef"), "DEPOT " * 5 + "VAN")
 
+    def test_a_refused_row_outdates_nothing(self) -> None:
+        self.send(SCANS + "@a,VAN,2025-03-01, @a,DEPOT,2025-03-02,", moved=2)
+        rows = SCANS + "@a,DONE,2025-03-04T12:00Z, @a,VAN,2025-03-04T07:00Z, @a,DEPOT,2025-03-03,"
+        self.assertIn("not sorted", self.send(rows, moved=1, refused=1))
+        self.assertEqual(self.states("a"), "VAN")
+
     def test_sorted_files_grow_silently(self) -> None:
         rows = SCANS + "@a,DEPOT,2025-03-01, @a,VAN,2025-03-02, @a,DEPOT,2025-03-03, "
         self.assertEqual(self.send(rows, moved=2) + self.send(rows + "@a,VAN,2025-03-04,", moved=1), "")
@@ -120,6 +126,8 @@ class Files(Charges):
         for more in " --dry-run", " -o json":
             self.assertRegex(self.run_file("import", rows, words + more),
                              r"7 selected orders: '\w+0' \(line 6\), .*4' \(line 18\) and more")
+        rows = "id,cents,SKU,Qty,Item @x,5,mug,1,open ,,tea,1,sent"
+        self.assertIn("of 1 selected order", self.run_file("import", rows, words + " --dry-run"))
         rows = "id,part,Tx,Status @a,5,r-1,Done @a,5,r-2,Failed"
         self.assertEqual(self.send(rows, REFUND + "--where Status=Done", moved=1), "")
 

@@ -178,6 +178,7 @@ finish_step(struct sending *sending, struct step *step, bool has_moved)
         report_outdated(sending, step, has_moved);
     }
     if (step->record.problem != NULL) {
+        rows_ignore_time(step->row);
         row_carry_id(step->row, &step->record);
         refused_add(&sending->refused, &step->record);
     } else if (has_moved) {

@@ -117,10 +117,31 @@ find_period_end(const struct record *record)
     return record->entered_us + (record->entered_us % MINUTE_US == 0 ? MINUTE_US : 1);
 }
 
+/* Stops at a row whose value is right already, because the later ones follow from it. */
+static void
+set_newest_times(struct row *first, int64_t newest_us)
+{
+    for (struct row *row = first; row != NULL && row->newest_us != newest_us; row = row->next) {
+        row->newest_us = newest_us;
+        if (row->is_valid && row->id.time_us != 0 && row->id.time_us > newest_us) {
+            newest_us = row->id.time_us;
+        }
+    }
+}
+
+void
+rows_ignore_time(struct row *refused)
+{
+    if (refused->is_valid && refused->id.time_us != 0 && refused->id.time_us > refused->newest_us) {
+        set_newest_times(refused->next, refused->newest_us);
+    }
+}
+
 void
 rows_compare_times(struct row *first, int64_t sent_us)
 {
     int64_t latest_us = INT64_MIN;
+    set_newest_times(first, sent_us);
     for (struct row *row = first; row != NULL; row = row->next) {
         if (row->is_valid && row->id.time_us != 0) {
             row->age = row->until_us <= latest_us ? AGE_BEFORE_EARLIER_ROW

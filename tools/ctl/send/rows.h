@@ -68,6 +68,7 @@ struct row {
     struct id_use use;
     uint64_t line;
     int64_t until_us;  /* The end of the period that `id.time_us` stands for, such as a day. */
+    int64_t newest_us; /* The latest time of an earlier row that was not refused. */
     uint64_t version;  /* The order's event that `match` refers to. */
     size_t offset;     /* In `rows->text`. */
     uint32_t size;     /* The size of the attributes as JSON. */
@@ -105,9 +106,11 @@ struct record rows_record(const struct rows *rows, const struct row *row);
 /* Stores the row's id in its record, for the file of refused rows. */
 void row_carry_id(const struct row *row, struct record *record);
 
-/* Sets the `age` of `first` and all later rows of its order. `sent_us` is the latest time of a row
- * that an earlier file has sent, or INT64_MIN. */
+/* Sets `age` and `newest_us` of `first` and all later rows of its order. `sent_us` is the latest
+ * time of a row that an earlier file has sent, or INT64_MIN. */
 void rows_compare_times(struct row *first, int64_t sent_us);
+/* A refused row outdates no later row: its time may be wrong, or it may depend on that row. */
+void rows_ignore_time(struct row *refused);
 
 /* Reports whether a time or a run tells the row from an equal one in a later file. */
 static inline bool

@@ -65,7 +65,8 @@ report_times(struct sending *sending)
     if (sending->outdated > 0) {
         fprintf(stderr,
                 "Skipping %llu outdated row%s, first in line %llu: the order has been in that "
-                "state, and a newer row came first. To apply every step, send the oldest first.\n",
+                "state, and a newer row came first. To apply every step, sort future files "
+                "oldest first.\n",
                 (unsigned long long)sending->outdated, sending->outdated == 1 ? "" : "s",
                 (unsigned long long)sending->outdated_line);
     }

@@ -278,7 +278,8 @@ plan_valid_row(struct sending *sending, struct step *step, json_t *order)
     } else if (row->match != MATCH_SKIPPED || !row_is_distinct(row)) {
         /* Carriers list scans newest first. Values and new states are never dropped. */
         step->is_outdated = row->match == MATCH_NONE && row->age != AGE_IN_SEQUENCE;
-        if (!step->is_outdated || row->has_values || !has_passed(sending, step)) {
+        if (!step->is_outdated || row->until_us > row->newest_us || row->has_values ||
+            !has_passed(sending, step)) {
             plan_event(sending, step, order, wanted, row->id.run != 0 && row->has_values);
         }
     }

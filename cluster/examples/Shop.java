@@ -31,6 +31,7 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
@@ -172,15 +173,13 @@ public final class Shop {
   /** Records a dispute, a failed refund or a failed capture, which waits for a person. */
   private void receiveReversal(Reversal reversal) {
     if (reversal == null
-        || reversal.id() == null
-        || reversal.paymentId() == null
-        || reversal.currency() == null
-        || reversal.report() == null) {
+        || Stream.of(reversal.id(), reversal.paymentId(), reversal.currency(), reversal.report())
+            .anyMatch(text -> text == null || text.isEmpty())) {
       throw new JsonParseException("expected event_id, payment_id, cents, currency and report");
     }
     Map<String, Object> values =
         Map.of(
-            "cents", reversal.cents(),
+            "cents", Math.max(Math.abs(reversal.cents()), 1), // It may be 0 or negative.
             "currency", reversal.currency(),
             "conflicts_with", reversal.paymentId(),
             "report", reversal.report());

@@ -64,8 +64,10 @@ async function receiveRefund({ payment_id, refund_id, cents }) {
 /** Records a dispute, a failed refund or a failed capture, which waits for a person. */
 async function receiveReversal({ payment_id, event_id, cents, currency, report }) {
   if (!event_id || !payment_id || !report) throw new TypeError('expected event_id, payment_id and report');
-  try {
-    await q.create(`report-${event_id}`, 'remittance', { cents, currency, conflicts_with: payment_id, report });
+  if (!Number.isInteger(cents)) throw new TypeError('expected cents');
+  try { // The amount may be 0 or negative.
+    const values = { cents: Math.max(Math.abs(cents), 1), currency, conflicts_with: payment_id, report };
+    await q.create(`report-${event_id}`, 'remittance', values);
   } catch (error) {
     if (!(error instanceof AlreadyExists)) throw error;
   }

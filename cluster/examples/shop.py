@@ -71,8 +71,9 @@ def receive_reversal(body):
     """Records a dispute, a failed refund or a failed capture, which waits for a person."""
     if not all(body[key] for key in ("event_id", "payment_id", "report")):
         raise ValueError("expected event_id, payment_id and report")
+    cents = max(abs(body["cents"]), 1)  # The amount may be 0 or negative.
     with contextlib.suppress(AlreadyExists):
-        q.create(f"report-{body['event_id']}", "remittance", cents=body["cents"], currency=body["currency"],
+        q.create(f"report-{body['event_id']}", "remittance", cents=cents, currency=body["currency"],
                  conflicts_with=body["payment_id"], report=body["report"])
     return {}
 

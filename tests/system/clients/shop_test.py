@@ -148,8 +148,9 @@ class Shop:
             self.assertEqual(client.call("order.get", id="p-late")["state"], "DEAD")
             self.report("/refunds", payment_id="p-late", refund_id="r-2", cents=500)
             send("report-r-2", "void")
-            failure = {"payment_id": "p-late", "cents": 500, "currency": "EUR", "report": "failed r-2"}
+            failure = {"payment_id": "p-late", "cents": -500, "currency": "EUR", "report": "failed r-2"}
             self.assertEqual(self.request("POST", "/reversals", failure)[0], 400)
+            self.assertEqual(self.request("POST", "/reversals", dict(failure, event_id=""))[0], 400)
             self.report("/reversals", event_id="e-1", **failure)
             send("p-late", "refund")
             job = client.call("order.get", id="p-late")["attributes"]["refund"]

@@ -62,7 +62,7 @@ class Books:
 
     def fail_capture(self, payment):
         payment.refunded += payment.cents
-        return self.report(payment, "capture", f"c-{payment.id}", payment.cents)
+        return self.report(payment, "capture", "failed-capture", payment.cents)
 
     def dispute(self, payment):
         report = self.report(payment, "dispute", f"d-{len(self.reports)}", payment.remainder)

@@ -124,6 +124,26 @@ class Reports(shop.Shop):
         jobs = self.q.orders("refund", match={"payment_id": payment.id})
         self.assertEqual([job.state for job in jobs], ["VOID", "PAID"])
 
+    def check_partial_refunds_that_fail(self):
+        """Together they exceed the payment, but only one is owed."""
+        payment = self.paid("twice")
+        for _ in range(2):
+            refund = self.books.refund(payment.id, 1000)
+            self.deliver_refund(refund)
+            self.deliver_twice(self.books.fail_refund(*refund))
+        self.settle_reports(payment)
+        self.deliver_refund(self.books.refund(payment.id, 1000))
+        self.expect(payment, "DEAD", "SUSPENDED", 1000)
+        self.q.send(payment.id, "dismiss_as_booked", sale=payment.sale)
+        self.resume(payment.sale)
+        self.expect(payment, "APPLIED", "PAID", 1000)
+
+    def check_amounts_that_no_payment_has(self):
+        payment = self.paid("sign")
+        for cents in 0, -1999:
+            self.handlers.on_reversal(self.q, payment.id, f"sign{cents}", cents, "EUR", "reversed")
+        self.assertEqual(len(self.reports(payment)), 2)
+
     def check_worker_that_crashes_after_its_call(self):
         def call_provider(*call):
             calls.append(call)
@@ -163,6 +183,8 @@ class Reports(shop.Shop):
         self.check_failed_capture()
         self.check_return_whose_refunds_fail()
         self.check_partial_refund_that_fails_while_the_rest_is_queued()
+        self.check_partial_refunds_that_fail()
+        self.check_amounts_that_no_payment_has()
         self.check_worker_that_crashes_after_its_call()
         self.check_early_refund()
         self.check_refund_of_an_ended_payment()

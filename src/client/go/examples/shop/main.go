@@ -149,7 +149,8 @@ func (s shop) receiveReversal(ctx context.Context, r report) error {
 	if r.EventID == "" || r.Currency == "" || r.Report == "" {
 		return fmt.Errorf("%w: it needs event_id, currency and report", errInvalid)
 	}
-	values := quorder.Attributes{"cents": r.Cents, "currency": r.Currency, "conflicts_with": r.PaymentID, "report": r.Report}
+	cents := max(r.Cents, -r.Cents, 1) // The amount may be 0 or negative.
+	values := quorder.Attributes{"cents": cents, "currency": r.Currency, "conflicts_with": r.PaymentID, "report": r.Report}
 	_, err := s.q.Create(ctx, "report-"+r.EventID, "remittance", values)
 	if errors.Is(err, quorder.ErrAlreadyExists) {
 		return nil

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "backup/rivals.h"
 #include "common/assert.h"
 #include "common/directory.h"
 #include "common/entropy.h"

@@ -13,8 +13,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "backup/rivals.h"
 #include "common/bytes.h"
+
+struct rivals;
 
 #define REPORT_FILE "lost.json"
 

@@ -278,6 +278,7 @@ one_link_remains(void **state)
             print_connections(1);
             fail_msg("no single link in round %llu", (unsigned long long)round);
         }
+        const uint64_t link_number = links_peer(members[0].links, 2)->link->link_number;
         for (int i = 0; i < 2; i++) {
             struct links_status status;
             members[i].transport.note(members[i].transport.context, i == 0 ? 2 : 1, LAST,
@@ -286,8 +287,9 @@ one_link_remains(void **state)
             opened += status.opened;
         }
         assert_true(world_run(&loop, both_received_the_last_note, NULL));
-        assert_true(have_exactly_one_link(
-            NULL)); /* The notes arrived on this link, which is still the only one. */
+        /* A dial that its member has abandoned can still reach the other one through the proxy. */
+        assert_true(world_run(&loop, have_exactly_one_link, NULL));
+        assert_int_equal(links_peer(members[0].links, 2)->link->link_number, link_number);
         for (uint32_t i = 0; i < paths_count; i++) {
             close_end(&paths[i], 0);
             close_end(&paths[i], 1);

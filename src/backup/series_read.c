@@ -182,6 +182,63 @@ was_removed(const struct series *series, const struct series_segment *segment)
     return segment->fd < 0 && access(path, F_OK) != 0 && errno == ENOENT;
 }
 
+struct span {
+    uint64_t end; /* The index after the last entry. */
+    uint32_t checksum;
+};
+
+static bool
+add_to_span(void *context, const struct journal_entry *entry)
+{
+    struct span *span = context;
+    span->checksum = span->checksum * 31 + journal_checksum(entry);
+    return entry->index + 1 < span->end;
+}
+
+/* Reports whether two segments that have been read differ in the entries that both have. */
+static bool
+are_conflicting(const struct series *series, const struct series_segment *earlier,
+                const struct series_segment *later)
+{
+    char ignored[ARCHIVE_WHY_MAX];
+    const struct series_segment *segments[2] = {earlier, later};
+    uint64_t end = earlier->contents.next < later->contents.next ? earlier->contents.next
+                                                                 : later->contents.next;
+    struct span spans[2] = {{.end = end}, {.end = end}};
+    bool is_read = later->first < end;
+    for (int i = 0; i < 2 && is_read; i++) {
+        uint64_t next = later->first;
+        bool has_ended = false;
+        is_read = walk_series_segment(series, segments[i], &next, add_to_span, &spans[i],
+                                      &has_ended, ignored) &&
+                  has_ended;
+    }
+    return is_read && spans[0].checksum != spans[1].checksum;
+}
+
+/* If the backup host was reverted together with the cluster, it notices nothing, and adds the
+ * second history to its off-site copy. */
+static bool
+check_single_history(const struct series *series, char *why_out)
+{
+    const struct series_segment *end = series->segments + series->segments_count;
+    for (const struct series_segment *earlier = series->segments; earlier < end; earlier++) {
+        for (const struct series_segment *later = earlier + 1;
+             later < end && later->epoch == earlier->epoch && later->first < earlier->contents.next;
+             later++) {
+            if (are_conflicting(series, earlier, later)) {
+                (void)snprintf(why_out, ARCHIVE_WHY_MAX,
+                               "the backup has two histories: %.150s and %.150s have different "
+                               "entries. If the hosts were reverted to disk snapshots, follow "
+                               "docs/operate/runbooks/reverted-cluster.md",
+                               earlier->name, later->name);
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
 bool
 series_verify(struct series *series, char *why_out)
 {
@@ -194,6 +251,7 @@ series_verify(struct series *series, char *why_out)
             right = false;
         }
     }
+    right = right && check_single_history(series, why_out);
     if (!right || series->states_count == 0) {
         return right;
     }

@@ -219,8 +219,10 @@ check_fault(const struct execution *execution, char *why_out)
                        directory);
     } else if (execution->fault == FAULT_OTHER_DIGEST) {
         (void)snprintf(why_out, ARCHIVE_WHY_MAX,
-                       "the log in %.400s does not reproduce the results that the cluster had at "
-                       "entry %" PRIu64 ": restore with the release that the cluster ran",
+                       "the log in %.300s does not reproduce the results that the cluster had at "
+                       "entry %" PRIu64 ": restore with the release that the cluster ran. If it "
+                       "was reverted to a disk snapshot, follow "
+                       "docs/operate/runbooks/reverted-cluster.md",
                        directory, execution->digests->index);
     }
     return execution->fault == FAULT_NONE;

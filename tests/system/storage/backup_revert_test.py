@@ -5,9 +5,12 @@ Method: a copy of a stopped node's directory stands in for a disk snapshot. The 
 is down while the node starts from that copy, and writes a second history.
 """
 
+import datetime
 import re
 import shutil
 import signal
+
+import pytest
 
 import harness
 from harness.backups import BackupTest, microseconds, now
@@ -150,6 +153,18 @@ class WithoutEntries(RevertTest):
         self.trim_log()
         self.assert_does_not_start("another event")
 
+    def test_a_known_revert_is_remembered(self):
+        """The lost write has no event, so nothing shows it once the log is trimmed."""
+        self.back_up()
+        self.take_snapshot()
+        with self.follow() as process:
+            self.ctl("keep", "hold", "lost")
+            self.await_mark()
+            self.revert()
+            self.assert_stops(process, "its log")
+        self.trim_log()
+        self.assert_does_not_start("an earlier run")
+
     def test_the_backup_has_only_a_full_backup(self):
         self.take_snapshot()
         self.ctl("keep", "hold", "without-event")
@@ -184,6 +199,48 @@ class NotReverted(RevertTest):
         self.take_snapshot()
         self.revert()
         self.assertEqual(self.back_up(), self.restored_seq(self.backups))
+
+
+class Copies(RevertTest):
+    def test_the_right_cluster_returns(self):
+        self.take_snapshot()
+        self.back_up()
+        original = self.swap_node(self.place / "snapshot")
+        self.assert_does_not_start("its log")
+        self.swap_node(original)
+        self.assertEqual(self.back_up(), self.restored_seq(self.backups))
+        self.assertEqual(list(self.backups.glob("*.reverted")), [])
+
+
+@pytest.mark.needs("rclone")
+class BackupHost(RevertTest):
+    def upload(self, count):
+        """Writes, and then runs the backup until the bucket has these writes."""
+        seq, copied = self.write(count), self.place / "copied"
+        last = self.cluster.call(1, "backup.point")["index"]
+        copied.write_text("")
+        command = f'rclone copy -q --ignore-existing "$1" {self.bucket} && ls -R {self.bucket} >>{copied}'
+        with self.follow("--copy", command):
+            harness.eventually(lambda: any(int(end) >= last
+                                           for end in re.findall(r"-(\d+)\.log", copied.read_text())),
+                               what="the upload")
+        return seq
+
+    def test_the_bucket_gets_both_histories(self):
+        self.back_up()
+        shutil.copytree(self.backups, self.place / "host", ignore=shutil.ignore_patterns("sealed"))
+        self.take_snapshot()
+        lost = self.upload(3)
+        shutil.rmtree(self.backups)
+        (self.place / "host").rename(self.backups)
+        moment = datetime.datetime.now(datetime.timezone.utc)
+        self.revert()
+        self.upload(8)
+        self.assertRegex(self.ctl("backup", "verify", self.bucket, status=1).stderr,
+                         f"two histories.*{RUNBOOK}")
+        harness.output(["rclone", "copy", "-q", "--min-age", moment.strftime("%FT%T.%fZ"), self.bucket,
+                        self.place / "before"])
+        self.assertEqual(self.restored_seq(self.place / "before"), lost)
 
 
 class SlowMember(BackupTest):

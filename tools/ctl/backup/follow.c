@@ -117,6 +117,7 @@ report_failed_request(struct follow *follow, const struct qo_result *result)
 static void
 stop_after_revert(struct follow *follow, const char *sign)
 {
+    tip_record_revert(&follow->segment, true);
     tip_report_revert(follow->directory, sign, "New writes are not backed up.");
     follow->status = EXIT_ERROR;
     follow->is_reported = true;

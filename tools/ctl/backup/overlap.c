@@ -16,6 +16,9 @@ compare_directory(struct ctl *ctl, const struct segment *segment, struct tip *ti
     tip_read(tip_out, &series, segment->epoch);
     series_close(&series);
     enum tip_verdict verdict = tip_compare(ctl, tip_out, sign_out);
+    if (verdict == TIP_PRESENT && tip_out->was_lost) {
+        tip_record_revert(segment, false);
+    }
     return verdict == TIP_UNKNOWN ? TIP_PRESENT : verdict;
 }
 

@@ -1,10 +1,14 @@
 /* See tip.h. Thread: main. */
 #include "backup/tip.h"
 
+#include <fcntl.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "backup/digest_file.h"
+#include "common/directory.h"
 #include "tools/results.h"
 #include "wire/reader.h"
 
@@ -12,6 +16,32 @@ enum {
     DEADLINE_MS = 5000,
     SEGMENTS_MAX = 16, /* A segment can be empty, or have only Raft's own entries. */
 };
+
+/* -- The record of a revert -------------------------------------------------------------------- */
+
+static void
+make_record_path(const char *directory, const char *cluster_id, uint64_t epoch,
+                 char out[SERIES_PATH_MAX])
+{
+    (void)snprintf(out, SERIES_PATH_MAX, "%s/%s.%" PRIu64 ".reverted", directory, cluster_id,
+                   epoch);
+}
+
+void
+tip_record_revert(const struct segment *segment, bool is_reverted)
+{
+    char path[SERIES_PATH_MAX];
+    make_record_path(segment->directory, segment->cluster_id, segment->epoch, path);
+    if (!is_reverted) {
+        (void)unlink(path);
+        return;
+    }
+    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    if (fd >= 0) {
+        (void)close(fd);
+        (void)directory_sync(segment->directory);
+    }
+}
 
 /* -- Reading the backup ------------------------------------------------------------------------ */
 
@@ -86,7 +116,9 @@ read_newest_state(struct tip *tip, const struct series *series)
 void
 tip_read(struct tip *tip_out, const struct series *series, uint64_t epoch)
 {
-    *tip_out = (struct tip){.epoch = epoch};
+    char path[SERIES_PATH_MAX];
+    make_record_path(series->directory, series->cluster_id, epoch, path);
+    *tip_out = (struct tip){.epoch = epoch, .was_lost = access(path, F_OK) == 0};
     search_segments(tip_out, series, &tip_out->entry_index, read_last_entry);
     search_segments(tip_out, series, &tip_out->seq, read_last_digest);
     read_newest_state(tip_out, series);
@@ -249,7 +281,10 @@ tip_compare(struct ctl *ctl, const struct tip *tip, const char **sign_out)
     if ((verdict == TIP_PRESENT || verdict == TIP_UNKNOWN) && tip->state_index != 0) {
         verdict = compare_state(ctl, tip, &point);
     }
-    if (verdict == TIP_UNKNOWN) {
+    if (verdict == TIP_UNKNOWN && tip->was_lost) {
+        *sign_out = "an earlier run has found that, and has created the file *.reverted";
+        verdict = TIP_LOST;
+    } else if (verdict == TIP_UNKNOWN) {
         *sign_out = "it has another event where the backup ends";
         verdict = compare_event(ctl, tip);
     }

@@ -5,7 +5,9 @@
  * history under the same indexes and seqs, so only the contents show the difference.
  *
  * Log entries are compared while the cluster has them. After that, the time of an event is
- * compared, which neither erasure nor retention changes.
+ * compared, which neither erasure nor retention changes. That misses lost writes without an event,
+ * so a revert is recorded in the directory. Only an equal log entry overrules that record: the
+ * earlier run may have reached a copy of the cluster.
  *
  * Thread: main; blocks on the disk and the cluster.
  */
@@ -24,6 +26,7 @@ struct tip {
     uint64_t state_index; /* The last entry of a full backup that ends after `entry_index`. */
     uint64_t seq;         /* The last event that a digest or a full backup names. */
     int64_t time;         /* The time of the latest entry. No event is later. */
+    bool was_lost;        /* The directory has the record of a revert. */
 };
 
 enum tip_verdict {
@@ -54,6 +57,8 @@ enum tip_verdict tip_compare(struct ctl *ctl, const struct tip *tip, const char 
  * lower it. Returns TIP_PRESENT if the cluster is in `epoch`, and never TIP_LOST. */
 enum tip_verdict tip_request_point(struct ctl *ctl, uint64_t epoch, struct tip_point *point_out);
 
+/* Creates or removes the record of a revert in the segment's epoch. Ignores failures. */
+void tip_record_revert(const struct segment *segment, bool is_reverted);
 /* Prints that the cluster has lost writes, and names the runbook. `consequence` is a sentence. */
 void tip_report_revert(const char *directory, const char *sign, const char *consequence);
 

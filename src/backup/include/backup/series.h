@@ -8,6 +8,7 @@
  *   CLUSTER.EPOCH.FIRST.digests        the cluster's digests after some entries (digest_file.h)
  *   CLUSTER.followed                   the mark, which names the last durable entry:
  *                                      `EPOCH INDEX TIME CHECKSUM`
+ *   CLUSTER.EPOCH.reverted             empty: `backup follow` has found that the cluster went back
  *   *.tar.damaged                      a damaged full backup that has been replaced (scrub.h)
  *   *.tar.omitted                      the manifest of a full backup that a download has omitted
  *   *.tar.failed                       empty: that omitted full backup cannot be downloaded
@@ -109,8 +110,8 @@ bool series_check_epoch(const struct series *series, uint64_t epoch, int64_t tim
 uint64_t series_next_epoch(const struct series *series, uint64_t epoch);
 /* Returns the size of all segments in bytes. */
 uint64_t series_log_size(const struct series *series);
-/* Reads all entries, and checks that none is missing after the last state, and that no later epoch
- * has begun. */
+/* Reads all entries, and checks that none is missing after the last state, that overlapping
+ * segments agree, and that no later epoch has begun. */
 bool series_verify(struct series *series, char *why_out);
 
 /* -- Writing ----------------------------------------------------------------------------------- */

@@ -7,6 +7,8 @@
 struct pool {
     CURLSH *share;
     uint32_t references; /* One for each request, and one while the pool is current. */
+    /* libcurl does not count a pool's connections, but each of these is an upper bound. */
+    uint64_t connects, requests_peak;
 };
 
 static struct pool *
@@ -38,19 +40,35 @@ pool_attach(struct pool **current, CURL *curl)
     }
     CURLcode code = curl_easy_setopt(curl, CURLOPT_SHARE, (*current)->share);
     QO_ASSERT(code == CURLE_OK);
-    (*current)->references++;
+    uint32_t requests = (*current)->references++;
+    if (requests > (*current)->requests_peak) {
+        (*current)->requests_peak = requests;
+    }
     return *current;
 }
 
 void
 pool_detach(struct pool **current, struct pool *used, CURL *curl, CURLcode code)
 {
+    long connects = 0;
+    (void)curl_easy_getinfo(curl, CURLINFO_NUM_CONNECTS, &connects);
+    used->connects += (uint64_t)connects;
     (void)curl_easy_setopt(curl, CURLOPT_SHARE, NULL);
     if (code == CURLE_OPERATION_TIMEDOUT && used == *current) {
         *current = NULL;
         used->references--;
     }
     release_pool(used);
+}
+
+uint64_t
+pool_estimate_idle(const struct pool *current)
+{
+    if (current == NULL) {
+        return 0;
+    }
+    uint64_t unused = current->requests_peak - (current->references - 1);
+    return current->connects < unused ? current->connects : unused;
 }
 
 void

@@ -14,6 +14,7 @@
 #define GATE_HTTP_POOL_H
 
 #include <curl/curl.h>
+#include <stdint.h>
 
 struct pool;
 
@@ -21,6 +22,8 @@ struct pool;
 struct pool *pool_attach(struct pool **current, CURL *curl);
 /* Call this when the request has ended with `code`, and `curl` is in no multi handle. */
 void pool_detach(struct pool **current, struct pool *used, CURL *curl, CURLcode code);
+/* Returns an upper bound of the idle connections. `current` may be NULL. */
+uint64_t pool_estimate_idle(const struct pool *current);
 /* Clears `*current`. Its connections close when its last request has ended. */
 void pool_retire(struct pool **current);
 

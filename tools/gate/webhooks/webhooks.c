@@ -56,8 +56,32 @@ take_events(struct webhooks *webhooks, struct subscriber *subscriber)
     subscriber->taking = calls_send(webhooks, take, handle_taken, subscriber);
 }
 
+static uint32_t
+idle_connections_max(const struct webhooks *webhooks)
+{
+    return webhooks->posts_max / 4;
+}
+
+/* Closes the connections of idle consumers. libcurl limits those of each pool, but not their sum.
+ */
+static void
+close_idle_connections(struct webhooks *webhooks, int64_t now_us)
+{
+    uint64_t left = idle_connections_max(webhooks);
+    for (struct subscriber *one = webhooks->subscribers; one != NULL; one = one->next) {
+        uint64_t idle = pool_estimate_idle(one->pool);
+        idle = idle < idle_connections_max(webhooks) ? idle : idle_connections_max(webhooks);
+        if (idle > left ||
+            (one->posts == 0 && now_us - one->posted_us > GATE_WEBHOOK_IDLE_MS * INT64_C(1000))) {
+            pool_retire(&one->pool);
+        } else {
+            left -= idle;
+        }
+    }
+}
+
 /* Requests a lease for each consumer that is not waiting for one yet. Frees the consumers that were
- * removed, and closes the connections of idle ones. */
+ * removed. */
 static void
 check_subscribers(struct webhooks *webhooks, int64_t now_us)
 {
@@ -68,10 +92,6 @@ check_subscribers(struct webhooks *webhooks, int64_t now_us)
             *at = subscriber->next;
             subscriber_free(subscriber);
             continue;
-        }
-        if (subscriber->posts == 0 &&
-            now_us - subscriber->posted_us > GATE_WEBHOOK_IDLE_MS * INT64_C(1000)) {
-            pool_retire(&subscriber->pool);
         }
         if (subscriber->listed && !subscriber->taking && now_us >= subscriber->pause_until_us &&
             subscriber->posts < webhooks->share && !atomic_load(&webhooks->ending)) {
@@ -178,6 +198,7 @@ deliver_webhooks(void *context)
         list_consumers(webhooks, now_us);
         leases_check(webhooks, now_us);
         check_subscribers(webhooks, now_us);
+        close_idle_connections(webhooks, now_us);
         (void)curl_multi_poll(webhooks->multi, NULL, 0, GATE_WEBHOOK_TICK_MS, NULL);
     }
     return NULL;
@@ -207,7 +228,8 @@ webhooks_new(const struct signing_key *key, const struct targets *targets,
     QO_ASSERT(webhooks->multi != NULL);
     webhooks->posts_max = posts_max();
     /* By default, libcurl would close idle connections whenever few requests are in progress. */
-    (void)curl_multi_setopt(webhooks->multi, CURLMOPT_MAXCONNECTS, (long)webhooks->posts_max / 4);
+    (void)curl_multi_setopt(webhooks->multi, CURLMOPT_MAXCONNECTS,
+                            (long)idle_connections_max(webhooks));
     webhooks->client = qo_client_open(options);
     int error = webhooks->client == NULL
                     ? errno

@@ -87,6 +87,29 @@ class Failover(gate.GateTest):
         sender.kill()  # It would wait for the receiver that hangs.
 
 
+class IdleConnections(gate.GateTest):
+    nodes = 1
+    machines = ("bench",)
+
+    def test_their_sum_is_limited(self):
+        """With 512 descriptors, 64 connections may be idle."""
+        receiver, key, count = Receiver(), self.cluster.directory / "webhook.key", 100
+        key.write_bytes(KEY)
+        for n in range(count):
+            self.cluster.call(1, "consumer.put", name=f"c-{n}", url=receiver.origin)
+        sender = gate.Gate(self.cluster, "--webhook-key", key, "--webhook-allow", receiver.origin, port=11,
+                           launcher=("prlimit", "--nofile=512"))
+        self.cluster.call(1, "order.create", id="o-1", machine="bench")
+        for _ in range(count):
+            receiver.next()
+
+        def count_connections():
+            rows = [row.split() for row in pathlib.Path("/proc/net/tcp").read_text().splitlines()]
+            return sum(row[2].endswith(f":{receiver.server_port:04X}") and row[3] == "01" for row in rows)
+        eventually(lambda: 0 < count_connections() <= 64, what="closed connections")
+        sender.stop()
+
+
 class Provider(unittest.TestCase):
     def test_keys(self):
         company, old, new = Company("failover"), Key("old", "EC"), Key("new", "EC")

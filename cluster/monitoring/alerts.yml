@@ -261,7 +261,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "The clock of {{ $labels.instance }} has jumped ahead by more than an hour"
-          description: "The node ignores the jump for ten minutes. Run `quorderctl timeouts pause`, correct the clock, and do not restart the node: it would accept the wrong time at once. Then run `quorderctl timeouts resume`."
+          description: "The node ignores the jump for ten minutes. Run `quorderctl timeouts pause`, correct the clock, and do not restart the node: it would accept the wrong time at once. If you need longer, stop the node, because retention and erasure are not paused. Resume the timeouts only if `quorderctl cluster status` does not warn about the time: see Clock jumps in docs/operate/troubleshooting.md."
 
       - alert: QuorderBackupClockJumped
         expr: sum by (cluster, job) (increase(quorder_backup_clock_jumps_total[15m])) > 0

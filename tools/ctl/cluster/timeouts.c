@@ -4,7 +4,10 @@
 #include "calls.h"
 #include "cli/failures.h"
 #include "cli/output.h"
+#include "client/leader.h"
 #include "commands.h"
+#include "common/clock_guard.h"
+#include "tools/results.h"
 
 static int
 change_pause(struct ctl *ctl, const char *method, const char *if_changed, const char *if_unchanged)
@@ -36,11 +39,34 @@ run_timeouts_pause(struct ctl *ctl)
                         "All timeouts are already paused; nothing has changed.");
 }
 
+/* Only the leader knows the lead. A cluster can run with one for years, so this is no refusal. */
+static void
+warn_of_time_ahead(struct ctl *ctl)
+{
+    struct qo_request request = {.method = QO_METHOD_STATUS};
+    leader_prefer();
+    struct qo_result *status = ctl_look_up(ctl, &request);
+    int64_t ahead_ms = status != NULL ? integer_of_key(status, "time_ahead_ms") : 0;
+    if (ahead_ms > CLOCK_JUMP_US / 1000) {
+        fprintf(stderr,
+                "quorderctl: warning: the cluster's time is %.1f hours ahead of the clocks, so "
+                "timeouts fire early. Unless you accept that, pause them again, and see \"Clock "
+                "jumps\" in docs/operate/troubleshooting.md.\n",
+                (double)ahead_ms / 3600000);
+    }
+    qo_result_free(status);
+}
+
 int
 run_timeouts_resume(struct ctl *ctl)
 {
-    return change_pause(ctl, "timeouts.resume",
-                        "The timeouts have resumed. Overdue ones fire now, or after the delay that "
-                        "follows an outage.",
-                        "The timeouts are not paused; nothing has changed.");
+    int status =
+        change_pause(ctl, "timeouts.resume",
+                     "The timeouts have resumed. Overdue ones fire now, or after the delay that "
+                     "follows an outage.",
+                     "The timeouts are not paused; nothing has changed.");
+    if (status == EXIT_OK) {
+        warn_of_time_ahead(ctl);
+    }
+    return status;
 }

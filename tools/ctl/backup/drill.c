@@ -29,7 +29,7 @@ enum {
     BACKOFF_MS_MIN = 250,
     BACKOFF_MS_MAX = 20000,
     SIGNAL_CHECK_MS = 50,
-    /* For failures that a failover, or a concurrent upload, expiry or pruning can explain. */
+    /* For failures that a failover or concurrent pruning can explain. */
     ATTEMPTS_MAX = 3,
 };
 
@@ -252,9 +252,9 @@ may_retry(struct drill *drill, bool is_last, uint32_t *failures_in_out)
     case DRILL_BEHIND:
         return !is_last;
     case DRILL_DOWNLOAD:
-    case DRILL_DAMAGED:
+    case DRILL_DAMAGED: /* Some backends show a file while it is being uploaded. */
         drill_discard_download(drill);
-        return !is_last && ++*failures_in_out < ATTEMPTS_MAX;
+        return !is_last;
     case DRILL_CLUSTER:
         return !is_last && ++*failures_in_out < ATTEMPTS_MAX;
     case DRILL_RESTORE:

@@ -270,7 +270,7 @@ find_previous_checksum(const struct consensus *consensus, uint64_t index)
     return 0;
 }
 
-/* A failure keeps the last success, unless the clock was ahead then. */
+/* A failure keeps the last success. */
 static void
 note_drill(struct metrics *metrics, bool has_passed, uint64_t age_ms)
 {
@@ -278,8 +278,6 @@ note_drill(struct metrics *metrics, bool has_passed, uint64_t age_ms)
     metrics->has_drill = true;
     if (has_passed && age_ms < (uint64_t)now_us / 1000) {
         metrics->proven_us = now_us - (int64_t)age_ms * 1000;
-    } else if (metrics->proven_us > now_us) {
-        metrics->proven_us = 0;
     }
 }
 

@@ -292,11 +292,13 @@ sample_backups(const struct metrics_sources *r)
     buf_format(r->out, "quorder_%s{kind=\"copy\"} %" PRIu64 "\n", r->name, metrics->copies);
 }
 
+/* A time from a clock that was ahead would silence the alert until it has passed. */
 static void
 sample_proven_backup(const struct metrics_sources *r)
 {
-    if (r->node->metrics->has_drill) {
-        sample_seconds(r, r->node->metrics->proven_us);
+    const struct metrics *metrics = r->node->metrics;
+    if (metrics->has_drill) {
+        sample_seconds(r, metrics->proven_us <= clock_guarded_us() ? metrics->proven_us : 0);
     }
 }
 
@@ -473,7 +475,7 @@ sample_certificate_expiry(const struct metrics_sources *r)
       "Requests from a `backup follow` with `--copy`. If it rises, copies are expected.",          \
       sample_integer(r, n->metrics->copy_reports))                                                 \
     X("backup_proven_timestamp_seconds", "gauge",                                                  \
-      "`backup drill` has restored all writes before this time; 0 if all drills have failed. "     \
+      "A backup drill has restored all writes before this time; 0 if all drills have failed. "     \
       "Only on a node to which a drill has reported since its start.",                             \
       sample_proven_backup(r))                                                                     \
     X("connections", "gauge", "Client connections.", sample_integer(r, sessions_count(n)))         \

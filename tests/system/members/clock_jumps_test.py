@@ -111,6 +111,7 @@ class ThreeMembers(ClockTest):
             return done.returncode == 0 and "and the cluster's time is 8760." in done.stderr
 
         eventually(warns, what="a warning from a successful check")
+        eventually(lambda: "8760." in self.ctl("timeouts", "resume").stderr, what="a warning from resume")
 
 
 class LateSync(ClockTest):
@@ -175,7 +176,10 @@ class Rewind(ClockTest, BackupTest):
             self.clock.set_ahead(40 * DAY)
             eventually(lambda: self.call("order.get", id="open")["state"] == "EXPIRED"
                        and not self.call("order.get", id="paid")["attributes"], what="the damage")
+            self.call("backup.log", drill_passed=True, drill_age_ms=0)
+            self.assertGreater(self.cluster.metric(1, "quorder_backup_proven_timestamp_seconds"), time.time())
             self.clock.set_ahead(0)
+            self.assertEqual(self.cluster.metric(1, "quorder_backup_proven_timestamp_seconds"), 0)
             self.assertEqual((self.lead(), self.jumps(1)), (40, 0))
             self.assertIn("but the cluster's time is 960.0 hours ahead", self.ctl("cluster", "status").stdout)
             self.await_mark()

@@ -185,26 +185,27 @@ put_full_backup(struct buf *line, const char *name)
     buf_put_u8(line, '*');
 }
 
-/* Appends a command that hides all epochs after `epoch`. No --until selects the history of a rival,
- * and the report of a restore would take its erasures and revocations from the later epochs too. */
+/* Appends a command that hides the epochs after `epoch`, up to `last`. No --until selects the
+ * history of a rival, and the report of a restore would take its erasures and revocations from the
+ * later epochs too. */
 static void
-put_move(struct buf *line, const struct series *series, uint64_t epoch)
+put_move(struct buf *line, const struct series *series, uint64_t epoch, uint64_t last)
 {
     buf_format(line, "(cd ");
     put_quoted(line, series->directory);
     buf_format(line, " && mkdir -p later-epochs && mv -t later-epochs --");
     for (uint32_t i = 0; i < series->states_count; i++) {
-        if (series->states[i].manifest.epoch > epoch) {
+        if (series->states[i].manifest.epoch > epoch && series->states[i].manifest.epoch <= last) {
             put_full_backup(line, series->states[i].name);
         }
     }
     for (uint32_t i = 0; i < series->damaged_count; i++) {
-        if (series->damaged[i].epoch > epoch) {
+        if (series->damaged[i].epoch > epoch && series->damaged[i].epoch <= last) {
             put_full_backup(line, series->damaged[i].name);
         }
     }
     for (uint32_t i = 0; i < series->segments_count; i++) {
-        if (series->segments[i].epoch > epoch) {
+        if (series->segments[i].epoch > epoch && series->segments[i].epoch <= last) {
             epoch = series->segments[i].epoch;
             buf_put_u8(line, ' ');
             put_quoted(line, series->cluster_id);
@@ -215,6 +216,12 @@ put_move(struct buf *line, const struct series *series, uint64_t epoch)
 }
 
 void
+rivals_put_move(struct buf *line, const struct series *series, uint64_t epoch)
+{
+    put_move(line, series, epoch - 1, epoch);
+}
+
+void
 rivals_warn(const struct rivals *rivals, const struct series *series, const char *program)
 {
     char began[MOMENT_TEXT_SIZE], until[MOMENT_TEXT_SIZE];
@@ -222,7 +229,7 @@ rivals_warn(const struct rivals *rivals, const struct series *series, const char
     for (uint32_t i = 0; i < rivals->count; i++) {
         const struct rival *rival = &rivals->items[i];
         struct buf move = {0};
-        put_move(&move, series, rival->epoch);
+        put_move(&move, series, rival->epoch, UINT64_MAX);
         moment_to_text(rival->until, until);
         (void)fprintf(
             stderr,

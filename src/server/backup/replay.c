@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "backup/ranges.h"
+#include "backup/rivals.h"
 #include "backup/successor.h"
 #include "common/progress.h"
 #include "extract.h"
@@ -39,6 +40,9 @@ struct replay {
     /* In an epoch before the restored one: the last event that was not lost, and the last one read.
      */
     uint64_t shared_seq, seq;
+    /* In such an epoch: whether the restored history has forked from it, and after which event. */
+    bool is_forked;
+    struct ancestor fork;
     /* Everything up to this entry was read, or is reported as unread. */
     uint64_t epoch, index;
     int64_t time;
@@ -139,6 +143,10 @@ replay_log(struct replay *replay, struct store *store)
         json_decref(replay->baseline);
         replay->baseline = policy_baseline(replay->restored, store);
         policy_move_superseded(replay->restored, replay->previous, store, replay->report);
+    } else if (!replay->is_forked) {
+        struct store_view *view = store_view_begin(store);
+        replay->is_forked = ancestry_find_fork(replay->losses.restored, view, &replay->fork);
+        store_view_end(view);
     }
     store_remove_copy(store);
 }
@@ -367,6 +375,20 @@ find_next_epoch(const struct series *own, const struct successors *successors, u
     return next;
 }
 
+/* A later epoch may be a staging copy's, whose restrictions do not belong in the report. */
+static void
+check_rivals(struct replay *replay, uint64_t epoch)
+{
+    struct rivals rivals;
+    if (replay->omitted != NULL) {
+        return;
+    }
+    rivals_find(replay->series, epoch, &rivals);
+    report_add_later_rivals(replay->report, &rivals, replay->series,
+                            store_applied(replay->restored)->epoch);
+    rivals_free(&rivals);
+}
+
 /* Goes by epoch and not by directory, because a cluster can return to an earlier id. */
 static void
 replay_directories(struct replay *replay, struct series *own)
@@ -385,6 +407,7 @@ replay_directories(struct replay *replay, struct series *own)
             if (series_next_epoch(series, done) == epoch) {
                 use_series(replay, series);
                 replay_epoch(replay, epoch);
+                check_rivals(replay, epoch);
             }
         }
     }
@@ -424,10 +447,13 @@ report_unknown_epoch(json_t *report, uint64_t epoch, const char *problem)
     ancestry_add_unknown(report, why);
 }
 
-/* Replays an epoch from where the restored history has left it, and keeps only its erasures. */
-static void
-inherit_epoch(const struct replay *parent, struct series *series, struct ancestor branch)
+/* Replays an epoch from `*branch_inout`, where the restored history has left it, and keeps only its
+ * erasures. If the histories have forked earlier, keeps nothing, moves the branch there, and
+ * returns false. */
+static bool
+inherit_from(const struct replay *parent, struct series *series, struct ancestor *branch_inout)
 {
+    const struct ancestor branch = *branch_inout;
     struct replay replay = {.job = parent->job,
                             .restored = parent->restored,
                             .omitted = parent->omitted,
@@ -448,15 +474,29 @@ inherit_epoch(const struct replay *parent, struct series *series, struct ancesto
     replay_epoch(&replay, branch.epoch);
     check_damaged(&replay, series);
     losses_finish(&replay.losses, replay.report);
-    ancestry_inherit(parent->report, replay.report, branch.at);
-    if (!has_start || replay.index == 0 || replay.seq < branch.seq || replay.why[0] != '\0' ||
-        json_array_size(json_object_get(replay.report, "unread")) > 0) {
-        report_unknown_epoch(parent->report, branch.epoch, "could not be read completely");
+    bool is_branch = !replay.is_forked || replay.fork.seq >= branch.seq;
+    if (is_branch) {
+        ancestry_inherit(parent->report, replay.report, branch.at);
+        if (!has_start || replay.index == 0 || replay.seq < branch.seq || replay.why[0] != '\0' ||
+            json_array_size(json_object_get(replay.report, "unread")) > 0) {
+            report_unknown_epoch(parent->report, branch.epoch, "could not be read completely");
+        }
+    } else {
+        *branch_inout = (struct ancestor){branch.epoch, replay.fork.seq, replay.fork.at};
     }
     json_decref(replay.report);
     json_decref(replay.policy);
     ranges_free(&replay.ranges);
     arena_free(&replay.arena);
+    return is_branch;
+}
+
+/* Only the first replay shows whether the cluster was reverted in this epoch. */
+static void
+inherit_epoch(const struct replay *parent, struct series *series, struct ancestor branch)
+{
+    while (!inherit_from(parent, series, &branch)) {
+    }
 }
 
 /* Returns the directory that has an epoch, or NULL. */

@@ -620,6 +620,7 @@ restore_member(const struct restore_options *options, char *why_out)
                          options->identity.members_count);
         (void)fflush(stdout); /* The warning comes last. */
         rivals_warn(&restore.rivals, &restore.series, "quorderd");
+        summary_warn_of_later_epochs(restore.report);
     }
     rivals_free(&restore.rivals);
     buf_free(&restore.omitted);

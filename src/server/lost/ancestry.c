@@ -62,6 +62,43 @@ ancestry_exists(struct store *store)
     return store_closure(store).id != 0 || ancestry_next(store, 0).epoch != 0;
 }
 
+/* Reads both stores' events at the first seq from `seq` on that retention has left in both. Returns
+ * false if there is none. */
+static bool
+read_pair_from(struct store_view *own, struct store_view *other, uint64_t seq,
+               struct ancestor pair_out[2])
+{
+    do {
+        pair_out[0] = read_event_from(own, seq);
+        pair_out[1] = pair_out[0].seq != 0 ? read_event_from(other, pair_out[0].seq) : pair_out[0];
+        seq = pair_out[1].seq;
+    } while (seq > pair_out[0].seq);
+    return seq != 0;
+}
+
+bool
+ancestry_find_fork(struct store_view *own, struct store_view *other, struct ancestor *shared_out)
+{
+    struct ancestor shared = {0}, pair[2];
+    for (uint64_t high = store_view_applied(own)->seq; shared.seq < high;) {
+        uint64_t middle = high - (high - shared.seq) / 2;
+        if (read_pair_from(own, other, middle, pair) && pair[0].epoch == pair[1].epoch &&
+            pair[0].at == pair[1].at) {
+            shared = pair[0];
+        } else {
+            high = middle - 1;
+        }
+    }
+    *shared_out = shared;
+    if (read_pair_from(own, other, shared.seq + 1, pair)) {
+        return pair[0].epoch == pair[1].epoch;
+    }
+    /* Retention has left nothing to compare, but a store cannot have had an event of its future. */
+    const struct applied_point *end = store_view_applied(other);
+    const struct ancestor last = find_last_event(own, end->epoch);
+    return last.epoch == end->epoch && last.seq <= end->seq && last.at > end->time;
+}
+
 void
 ancestry_inherit(json_t *report, const json_t *earlier, int64_t branched_at)
 {

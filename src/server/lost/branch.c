@@ -162,8 +162,15 @@ policy_move_superseded(struct store *restored, const json_t *previous, struct st
     struct store_view *view = store_view_begin(later);
     struct audit_reader records;
     int64_t start = (int64_t)store_applied(later)->epoch * 1000000; /* Epochs count seconds. */
+    const json_t *last = json_object_get(previous, "audit");
+    json_int_t last_number = json_integer_value(json_object_get(last, "number"));
+    json_int_t last_at = json_integer_value(json_object_get(last, "at"));
     audit_reader_open(&records, view, 0, false);
     for (const struct audit *audit; (audit = audit_reader_next(&records)) != NULL;) {
+        /* After a revert, the later history begins before its epoch, and reuses numbers. */
+        if ((json_int_t)audit->number <= last_number && audit->at > last_at && audit->at < start) {
+            start = audit->at;
+        }
         /* Skips only a principal's first access.put: a second may have revoked the grant again. */
         if (audit->at < start || (bytes_equal(audit->method, bytes_text("access.put")) &&
                                   json_object_deln(reapplied, (const char *)audit->target.data,

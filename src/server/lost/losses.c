@@ -22,7 +22,9 @@ losses_begin(struct losses *losses, struct store *restored, uint32_t items_max)
                               .erasures = json_object(),
                               .capacities = json_object(),
                               .epoch = store_applied(restored)->epoch,
-                              .seq = store_applied(restored)->seq};
+                              .seq = store_applied(restored)->seq,
+                              .latest_at = store_applied(restored)->time,
+                              .recent = mem_zalloc(items_max * sizeof *losses->recent)};
 }
 
 static json_t *
@@ -251,6 +253,9 @@ note_event(struct losses *losses, struct store_view *view, const struct event_re
     losses->events++;
     losses->epoch = event->epoch;
     losses->seq = event->seq;
+    losses->latest_at = event->at > losses->latest_at ? event->at : losses->latest_at;
+    losses->recent[event->seq % losses->items_max] =
+        (struct ancestor){event->epoch, event->seq, event->at};
     if (event->version == 1 || find_item(losses->orders, event->id) == NULL) {
         put_item(losses, losses->orders, event->id, json_boolean(event->version == 1));
     }
@@ -267,9 +272,26 @@ note_event(struct losses *losses, struct store_view *view, const struct event_re
     }
 }
 
+/* Reports whether an event is neither restored nor noted. Its history shares no event after
+ * `shared_seq` with the restored one. */
+static bool
+is_new_event(const struct losses *losses, const struct event_record *event, uint64_t shared_seq)
+{
+    const struct ancestor *noted = &losses->recent[event->seq % losses->items_max];
+    if (event->epoch > losses->epoch || event->at > losses->latest_at) {
+        return true;
+    }
+    if (event->epoch < losses->epoch) {
+        return false;
+    }
+    bool has_twin = noted->epoch == event->epoch && noted->seq == event->seq;
+    return event->seq > losses->seq ||
+           (has_twin ? noted->at != event->at : event->seq > shared_seq);
+}
+
 /* Notes the new events from `from` on. */
 static void
-note_events(struct losses *losses, struct store_view *view, uint64_t from)
+note_events(struct losses *losses, struct store_view *view, uint64_t from, uint64_t shared_seq)
 {
     struct store_events *events = store_events_begin(view, from, true);
     struct event_record event;
@@ -278,7 +300,7 @@ note_events(struct losses *losses, struct store_view *view, uint64_t from)
     while (store_events_next(events, &seq, &encoded)) {
         bool is_decoded = event_record_decode(seq, encoded, &event);
         QO_ASSERT(is_decoded);
-        if (event.epoch > losses->epoch || (event.epoch == losses->epoch && seq > losses->seq)) {
+        if (is_new_event(losses, &event, shared_seq)) {
             note_event(losses, view, &event);
         }
     }
@@ -289,8 +311,11 @@ void
 losses_note_store(struct losses *losses, struct store *store)
 {
     struct store_view *view = store_view_begin(store);
-    const struct applied_point *point = store_applied(store);
-    note_events(losses, view, point->epoch == losses->epoch ? losses->seq + 1 : 1);
+    struct ancestor shared;
+    bool is_same_epoch = store_applied(store)->epoch == losses->epoch;
+    bool is_forked = !is_same_epoch && ancestry_find_fork(losses->restored, view, &shared);
+    note_events(losses, view, is_same_epoch ? losses->seq + 1 : 1,
+                is_forked ? shared.seq : UINT64_MAX);
     note_waiting(losses, view);
     store_view_end(view);
 }
@@ -330,7 +355,8 @@ losses_note_entry(struct losses *losses, struct store *store, struct bytes entry
     struct command command;
     struct store_view *view = store_view_begin(store);
     if (results->events_count > 0) {
-        note_events(losses, view, store_applied(store)->seq - results->events_count + 1);
+        note_events(losses, view, store_applied(store)->seq - results->events_count + 1,
+                    UINT64_MAX);
     }
     bool is_decoded = entry_open(entry, &header, &commands);
     for (uint32_t i = 0; i < results->commands_count; i++) {
@@ -386,4 +412,5 @@ losses_finish(struct losses *losses, json_t *report)
     move_set(losses->capacities, json_object_get(report, "commands"));
     store_view_end(losses->restored);
     buf_free(&losses->record);
+    mem_free(losses->recent);
 }

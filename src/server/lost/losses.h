@@ -9,6 +9,7 @@
 
 #include <jansson.h>
 
+#include "ancestry.h"
 #include "apply/apply.h"
 
 struct losses {
@@ -22,6 +23,9 @@ struct losses {
     /* The last event that is restored or noted. */
     uint32_t epoch;
     uint64_t seq;
+    /* These recognise another event with the seq of a noted one (ancestry.h). */
+    int64_t latest_at;       /* No restored or noted event is later. */
+    struct ancestor *recent; /* Noted events, indexed by seq modulo `items_max`. */
     struct buf record;
 };
 

@@ -39,17 +39,26 @@ read_audit(struct store_view *view, uint64_t from, bool descending)
     return item;
 }
 
+json_t *
+point_last_audit(struct store *store)
+{
+    struct store_view *view = store_view_begin(store);
+    json_t *item = read_audit(view, UINT64_MAX, true);
+    store_view_end(view);
+    return item;
+}
+
 void
 point_begin(json_t *report, struct store *restored)
 {
     const struct applied_point *applied = store_applied(restored);
     struct store_view *view = store_view_begin(restored);
-    json_object_set_new(
-        report, "restore_point",
-        json_pack("{s:I, s:I, s:I, s:o, s:o, s:n, s:n}", "epoch", (json_int_t)applied->epoch, "at",
-                  (json_int_t)applied->time, "seq", (json_int_t)applied->seq, "event",
-                  applied->seq > 0 ? read_event(view, applied->seq) : json_null(), "audit",
-                  read_audit(view, UINT64_MAX, true), "next_event", "next_audit"));
+    json_object_set_new(report, "restore_point",
+                        json_pack("{s:I, s:I, s:I, s:o, s:o, s:n, s:n}", "epoch",
+                                  (json_int_t)applied->epoch, "at", (json_int_t)applied->time,
+                                  "seq", (json_int_t)applied->seq, "event",
+                                  applied->seq > 0 ? read_event(view, applied->seq) : json_null(),
+                                  "audit", point_last_audit(restored), "next_event", "next_audit"));
     store_view_end(view);
 }
 

@@ -15,5 +15,7 @@
 void point_begin(json_t *report, struct store *restored);
 /* Notes the first lost items, unless they are known. `later` continues the restored epoch. */
 void point_note_later(json_t *report, struct store *restored, struct store *later);
+/* Returns the `number` and `at` of a store's last audit record, or JSON's null. */
+json_t *point_last_audit(struct store *store);
 
 #endif

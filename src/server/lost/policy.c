@@ -4,6 +4,7 @@
 #include "common/assert.h"
 #include "machine/lineage.h"
 #include "machine/machine.h"
+#include "point.h"
 #include "report.h"
 #include "store/consumer.h"
 #include "store/keep.h"
@@ -295,8 +296,9 @@ json_t *
 policy_read(struct store *store)
 {
     const struct registry *registry = store_registry(store);
-    return json_pack("{s:i, s:b, s:o, s:o, s:o, s:o, s:o}", "level", store_applied(store)->level,
-                     "access_on", store_access_on(store), "principals", read_principals(store),
-                     "holds", read_holds(store), "consumers", read_consumers(store), "machines",
-                     read_machines(store), "definitions", read_definitions(registry));
+    return json_pack("{s:i, s:b, s:o, s:o, s:o, s:o, s:o, s:o}", "level",
+                     store_applied(store)->level, "access_on", store_access_on(store), "principals",
+                     read_principals(store), "holds", read_holds(store), "consumers",
+                     read_consumers(store), "machines", read_machines(store), "definitions",
+                     read_definitions(registry), "audit", point_last_audit(store));
 }

@@ -8,6 +8,7 @@
  *                 decide who receives which data), secret_version, command (its `consumer put`)
  *   machines      by name: keep, forget (microseconds; 0: forever), personal
  *   definitions   a list: machine, version, source
+ *   audit         the last audit record: number, at
  *
  * Thread: main.
  */

@@ -111,6 +111,29 @@ summary_print(const json_t *report, bool is_closed)
 }
 
 void
+summary_warn_of_later_epochs(const json_t *report)
+{
+    const json_t *overlaps = json_object_get(report, "overlaps");
+    for (size_t i = 0; i < json_array_size(overlaps); i++) {
+        const json_t *item = json_array_get(overlaps, i);
+        const char *command = json_string_value(json_object_get(item, "command"));
+        json_int_t later = json_integer_value(json_object_get(item, "later_epoch"));
+        if (later != 0) {
+            (void)fprintf(
+                stderr,
+                "quorderd: warning: two clusters have written to this backup. Epoch %lld "
+                "began at %s, but the older epoch %lld has writes until %s.\n"
+                "The report includes the erasures and revocations of epoch %lld. If that "
+                "epoch is only a copy, such as a staging cluster, do not apply them. Move "
+                "its files away, and restore again:\n  %s\n",
+                later, text_of(item, "from"), json_integer_value(json_object_get(item, "epoch")),
+                text_of(item, "until"), later,
+                command != NULL ? command : "see `quorderctl backup verify`");
+        }
+    }
+}
+
+void
 summary_print_opening(const char *directory)
 {
     if (!report_exists(directory)) {

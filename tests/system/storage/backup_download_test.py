@@ -311,11 +311,13 @@ class SharedBucket(Downloading):
 
     def test_only_writes_after_the_first_backup_of_the_newer_epoch_cause_a_warning(self) -> None:
         self.upload("production-backup", "first")
+        until = self.call("order.get", id="first")["created_at"]
         self.cluster.kill(1)
         shutil.copytree(self.cluster.data(1), self.cluster.directory / "production")
         self.start()
         self.begin_epoch()
         self.create("test-1")
+        self.forget("first")
 
         # The old cluster runs on after the new one has started, as in a prepared restore.
         self.swap_node("staging", "production")
@@ -325,6 +327,7 @@ class SharedBucket(Downloading):
         self.upload("staging-backup", "test-2")
         self.download()
         self.assertEqual(self.verify()[1], [])
+        self.assertIn("'overlaps': []", str(self.restore_copy(self.sealed, "--until", until)))
 
         self.swap_node("staging", "production")
         self.outlast_the_skew()
@@ -337,6 +340,16 @@ class SharedBucket(Downloading):
         self.assertIn("with about 3 events", self.restore())
         self.restore("--closed")
         self.assertRegex(self.open().stdout, r"(?s)Warning: two clusters.*Lost events.*: about 3\.")
+
+        # A rewind restores the older epoch, but its report reads the newer one too.
+        output = self.restore("--closed", "--until", until)
+        (move,) = re.findall(r"(?s)warning: two clusters.*?\n  (\(cd [^\n]*)", output)
+        plan = self.open("--dry-run", "--accept-loss").stdout
+        self.assertRegex(plan, f"(?s)Warning: two clusters.*{re.escape(move)}\n.*Lost events before")
+        self.assertEqual([item["id"] for item in self.read_report()["erasures"]], ["first"])
+        self.assertEqual(self.program("sh", "-c", move).returncode, 0)
+        self.assertNotIn("two clusters", self.restore("--closed", "--until", until))
+        self.assertEqual(self.read_report()["erasures"], [])
 
         # If the old cluster's time was only ahead, its files are older than the new backup.
         segments = {path: path.stat().st_mtime for path in self.partial.glob("*/*.log")}

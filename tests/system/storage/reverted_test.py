@@ -1,5 +1,6 @@
 """
 Goal: `cluster open --reverted` accepts only a report that begins where the cluster has left its backup.
+The reports of later restores distinguish the two histories.
 Method: reverts one node to a copy of its directory, recovers it, and tries the reports of several restores.
 operations/disaster_test.py follows the runbook.
 """
@@ -86,6 +87,65 @@ class RestorePoint(Reverting):
         self.assertEqual((self.has_address("shared"), self.has_address("reused")), (False, True))
         self.assertEqual(self.call("access.list")["principals"][0]["tokens"], [digest("old")])
         self.assertIn("Nothing has changed", self.open("--reverted").stdout)
+
+
+class LaterRestores(Reverting):
+    def repair(self) -> None:
+        second = int(time.time())  # The new epoch must begin after the new writes.
+        harness.eventually(lambda: time.time() > second + 1, what="the next second")
+        self.recover()
+        self.use_report()
+        self.use_report("--until", self.advised_time())
+        self.open("--reverted", "--accept-loss")
+        self.follow()
+        self.finish_backup()
+
+    def write_both_histories(self) -> tuple[int, int]:
+        """Returns a time before the snapshot, and one within the lost history."""
+        self.follow()
+        self.create("a", "send")
+        self.create("b", "send")
+        before = self.call("order.create", id="shared", machine="parcel")["at"]
+        self.take_snapshot()
+        self.create("lost", "send")
+        self.forget("lost")
+        self.root("backup", "create", self.backup)
+        within = self.call("order.create", id="within", machine="parcel")["at"]
+        self.forget("a")
+        self.call("access.put", name="guest", may=["read"])
+        self.create("last")
+        self.finish_backup()
+        self.revert()
+        self.forget("b")
+        self.call("access.put", name="guest", may=["read"])
+        self.call("access.remove", name="guest")
+        self.call("keep.hold", name="lawsuit")
+        self.create("new", "send")
+        return before, within
+
+    def erased(self) -> set[str]:
+        return {item["id"] for item in self.read_report()["erasures"]}
+
+    def test_reports_have_the_restrictions_of_both_histories(self) -> None:
+        before, within = self.write_both_histories()
+        self.repair()
+
+        # The new history has four events, including the erasure that the repair has reapplied.
+        for until, erased, events in (before, {"a", "b", "lost"}, 6 + 4), (within, {"a", "b"}, 2 + 4):
+            self.use_report("--until", until)
+            report = self.read_report()
+            self.assertEqual((self.erased(), report["events"]), (erased, events))
+            self.assertIn("new", report["orders"])
+            self.assertEqual([hold["name"] for hold in report["holds"]], ["lawsuit"])
+            self.assertEqual(report["commands"], [])
+
+        self.restore("--closed")
+        self.report = self.cluster.data(1) / "lost.json"
+        self.assertEqual((self.erased(), self.read_report()["unknown_earlier"]), ({"a", "lost"}, []))
+        self.open("--accept-loss")
+        self.create("lost", "send")
+        self.open("--recreated")
+        self.assertFalse(self.has_address("lost"))
 
 
 class Retention(Reverting):

@@ -36,5 +36,7 @@ void rivals_free(struct rivals *rivals);
 
 /* Prints a warning for each rival to standard error, with a command that selects its history. */
 void rivals_warn(const struct rivals *rivals, const struct series *series, const char *program);
+/* Appends a shell command that hides one epoch's files from a restore. */
+void rivals_put_move(struct buf *line, const struct series *series, uint64_t epoch);
 
 #endif

@@ -8,6 +8,7 @@
 #include "apply/entry.h"
 #include "backup/ranges.h"
 #include "common/arena.h"
+#include "common/clock.h"
 #include "common/moment.h"
 #include "names.h"
 
@@ -15,6 +16,7 @@ enum {
     SECOND_US = 1000000,
     /* Allows for the clocks of two backup hosts. No restore and first backup are faster. */
     SKEW_US = 2 * SECOND_US,
+    FUTURE_US = 600 * SECOND_US,
 };
 
 /* -- Times ------------------------------------------------------------------------------------- */
@@ -141,7 +143,9 @@ rivals_find(struct series *series, uint64_t epoch, struct rivals *rivals)
     for (uint32_t i = 0; i + 1 < ranges.count && ranges.items[i].epoch < epoch; i++) {
         const struct range *range = &ranges.items[i];
         int64_t limit = rivals->began + SKEW_US;
+        /* An epoch that ends in the future was rewound after its clock had jumped. */
         if (range[1].epoch != range->epoch && range->last_time > limit &&
+            range->last_time < clock_wall_us() + FUTURE_US &&
             find_last_copy(series, range->epoch) > limit) {
             rivals->items[rivals->count++] =
                 (struct rival){.epoch = range->epoch,

@@ -5,6 +5,7 @@ Method: the test sets the wall clock and the uptime of each node.
 """
 
 import datetime
+import os
 import ssl
 import time
 
@@ -194,3 +195,6 @@ class Rewind(ClockTest, BackupTest):
             seq = self.write()
             self.await_backup()
         self.assertEqual(self.restored_seq(self.backups), seq)
+        for path in self.backups.glob("*.log"):  # As if the backup host's clock had jumped too.
+            os.utime(path, (time.time() + 40 * DAY,) * 2)
+        self.assertNotIn("two clusters", self.ctl("backup", "verify", self.backups).output)

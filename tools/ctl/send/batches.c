@@ -162,7 +162,7 @@ report_outdated(struct sending *sending, const struct step *step, bool has_moved
     } else if (row->age == AGE_BEFORE_EARLIER_ROW) {
         sending_warn(sending, row->line,
                      "the file is not sorted by time, so orders can end in an outdated state; "
-                     "check them, and sort such files oldest first");
+                     "sort it oldest first, send it again, and check these orders");
     } else if (has_moved) {
         sending_warn(sending, row->line,
                      "the files are not sorted by time, so orders can end in an outdated state; "

@@ -89,6 +89,46 @@ class RestorePoint(Reverting):
         self.assertIn("Nothing has changed", self.open("--reverted").stdout)
 
 
+class Retention(Reverting):
+    def test_removed_events_hide_no_write(self) -> None:
+        """Retention removes the last event before the snapshot, and the first and last one after it."""
+        def put_cart(version: int, keep: str) -> None:
+            self.call("machine.put", source=f"machine: cart\nversion: {version}\nkeep: {keep}\ninitial: A\n"
+                                            "states: {A: {final: true}}\nevents: {}\n")
+
+        def create(*orders: str) -> None:
+            for order in orders:
+                self.call("order.create", id=order, machine="cart" if "cart" in order else "parcel")
+
+        put_cart(1, "400d")
+        self.follow()
+        create("first", "shared", "cart-1")
+        self.take_snapshot()
+        create("lost")
+        self.finish_backup()
+        self.revert()
+        create("cart-2", "new", "cart-3")
+        put_cart(2, "1s")
+        harness.eventually(lambda: not self.call("order.list", machine="cart")["orders"] and any(
+            one["first_seq"] == 7 for one in self.call("keep.status")["machines"]), what="retention")
+        self.recover()
+        self.use_report()
+        self.use_report("--until", self.advised_time())
+        self.assertCountEqual(self.read_report()["orders"], ["cart-1", "lost"])
+        self.assertRegex(self.open("--reverted", "--accept-loss").stdout,
+                         "written the events 3 to 6.* removed the events 3 to 4")
+
+
+class IntactMember(Reverting):
+    def test_the_plan_says_that_nothing_is_lost(self) -> None:
+        self.follow()
+        self.create("a")
+        self.finish_backup()
+        self.recover()
+        self.use_report()
+        self.assertIn("a member that was not reverted", self.open("--reverted", "--dry-run").stdout)
+
+
 class LaterRestores(Reverting):
     def repair(self) -> None:
         second = int(time.time())  # The new epoch must begin after the new writes.

@@ -56,9 +56,7 @@ send_request(struct opening *opening, struct qo_request *request, json_t *params
     }
     if (opening->status == EXIT_OK) {
         struct qo_result *result = ctl_call(opening->ctl, request);
-        bool is_missing = result != NULL && (qo_result_code(result) == QO_CODE_NOT_FOUND ||
-                                             qo_result_code(result) == QO_CODE_POSITION_LOST);
-        if (!may_miss || !is_missing) {
+        if (result == NULL || !may_miss || qo_result_code(result) != QO_CODE_NOT_FOUND) {
             opening->status = ctl_check_result(opening->ctl, result);
             answer = opening->status == EXIT_OK ? json_of_result(result) : NULL;
         }

@@ -55,7 +55,7 @@ bool opening_leaves_erased(const struct opening *opening);
 json_t *opening_items(const struct opening *opening, enum restriction restriction, const char *key);
 
 /* These take `params`, which may be NULL. They return NULL after a failure, and send nothing from
- * then on. For opening_find(), `not_found` and `position_lost` are not failures. */
+ * then on. For opening_find(), `not_found` is no failure. */
 json_t *opening_call(struct opening *opening, const char *method, enum qo_effect effect,
                      json_t *params);
 json_t *opening_find(struct opening *opening, const char *method, json_t *params);

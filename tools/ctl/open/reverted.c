@@ -8,15 +8,21 @@
  * writes since the revert are later than the end of the backup, so the times also show where the
  * fork is. That result is only advice, because a reverted host's clock may have been wrong.
  *
+ * An event that retention has removed could be from either history. So the report must begin at the
+ * last shared write that the cluster still has, and may then list a few shared events as lost.
+ *
  * Thread: main.
  */
 #include <stdio.h>
 
+#include "calls.h"
+#include "cli/failures.h"
 #include "common/moment.h"
 #include "open/opening.h"
 #include "tools/json.h"
+#include "tools/older.h"
 
-/* An event or an audit record. `at` is 0 if it was removed. */
+/* An event, or zeros. */
 struct item {
     json_int_t number, at, epoch;
 };
@@ -27,23 +33,53 @@ struct history {
     struct opening *opening;
     json_int_t epoch;    /* Of the report. */
     json_int_t high_seq; /* The cluster's last event. */
+    json_t *machines;    /* Of keep.status. */
 };
 
 /* -- The cluster's history --------------------------------------------------------------------- */
 
+/* Reads one page from `*from_in_out` on, and advances that position. */
 static struct item
-read_event(const struct history *history, json_int_t seq)
+read_page(const struct history *history, uint64_t *from_in_out)
 {
-    struct item item = {.number = seq};
-    json_t *page = opening_find(history->opening, "feed.read",
-                                json_pack("{s:I, s:i}", "from_seq", seq, "limit", 1));
-    const json_t *event = json_array_get(json_object_get(page, "events"), 0);
-    if (json_integer_at(event, "seq") == seq) {
-        item.at = json_integer_at(event, "at");
-        item.epoch = json_integer_at(event, "epoch");
+    struct opening *opening = history->opening;
+    struct item item = {0};
+    struct qo_request *read = qo_request_new("feed.read", QO_EFFECT_NONE);
+    uint64_t end = older_select(history->machines, from_in_out, read);
+    (void)qo_request_set_integer(read, "from_seq", (int64_t)*from_in_out);
+    (void)qo_request_set_integer(read, "limit", 1);
+    struct qo_result *page = ctl_call(opening->ctl, read);
+    opening->status = ctl_check_result(opening->ctl, page);
+    if (opening->status == EXIT_OK) {
+        size_t count = 0;
+        const struct qo_event *event = qo_result_events(page, &count);
+        uint64_t next = qo_result_page(page)->next_seq;
+        if (count > 0 && event->seq < end) {
+            item = (struct item){(json_int_t)event->seq, event->at_us, (json_int_t)event->epoch};
+        }
+        *from_in_out = next <= *from_in_out ? UINT64_MAX : next < end ? next : end;
     }
-    json_decref(page);
+    qo_result_free(page);
+    qo_request_free(read);
     return item;
+}
+
+/* Returns the first event from `seq` on that retention has left. */
+static struct item
+read_event_from(const struct history *history, json_int_t seq)
+{
+    struct item item = {0};
+    for (uint64_t from = (uint64_t)seq; item.number == 0 && from <= (uint64_t)history->high_seq &&
+                                        history->opening->status == EXIT_OK;) {
+        item = read_page(history, &from);
+    }
+    return item;
+}
+
+static bool
+is_up_to(const struct history *history, struct item event, json_int_t time)
+{
+    return event.number != 0 && event.epoch <= history->epoch && event.at <= time;
 }
 
 /* Binary search for the last event up to a time in the report's epoch. */
@@ -52,11 +88,12 @@ find_last_event(const struct history *history, json_int_t time)
 {
     struct item last = {0};
     for (json_int_t high = history->high_seq; last.number < high;) {
-        const struct item event = read_event(history, high - (high - last.number) / 2);
-        if (event.epoch <= history->epoch && event.at <= time) {
+        json_int_t middle = high - (high - last.number) / 2;
+        const struct item event = read_event_from(history, middle);
+        if (is_up_to(history, event, time)) {
             last = event;
         } else {
-            high = event.number - 1;
+            high = middle - 1;
         }
     }
     return last;
@@ -91,10 +128,10 @@ match_event(const struct history *history, const json_t *wanted)
     if (seq <= 0 || seq > history->high_seq) {
         return seq <= 0 ? MATCH_UNKNOWN : MATCH_DIFFERENT;
     }
-    json_int_t at = read_event(history, seq).at;
-    return at == 0                               ? MATCH_UNKNOWN
-           : at == json_integer_at(wanted, "at") ? MATCH_SAME
-                                                 : MATCH_DIFFERENT;
+    const struct item event = read_event_from(history, seq);
+    return event.number != seq                         ? MATCH_UNKNOWN
+           : event.at == json_integer_at(wanted, "at") ? MATCH_SAME
+                                                       : MATCH_DIFFERENT;
 }
 
 static enum match
@@ -127,15 +164,28 @@ reject_report(struct opening *opening, const char *reason)
     return false;
 }
 
+/* Describes the events after `fork_seq` in the report's epoch. `last_seq` is the last of that epoch
+ * that retention has left. */
 static json_t *
-describe_new_events(json_int_t fork_seq, json_int_t last_seq)
+describe_new_events(const struct history *history, json_int_t fork_seq, json_int_t last_seq)
 {
-    return last_seq <= fork_seq
-               ? json_string("The cluster has written no event since the revert.")
-               : json_sprintf("Between the revert and the recovery, the cluster has written the "
-                              "events %lld to %lld. They reuse the ids of lost events, so "
-                              "receivers may have dropped them as duplicates.",
-                              fork_seq + 1, last_seq);
+    json_int_t recovered = read_event_from(history, last_seq + 1).number;
+    json_int_t end = recovered != 0 ? recovered - 1 : history->high_seq;
+    if (end <= fork_seq) {
+        return json_string("The cluster has written no event since the revert.");
+    }
+    json_int_t first = read_event_from(history, fork_seq + 1).number;
+    first = first != 0 && first <= end ? first : end + 1;
+    json_t *removed = json_sprintf(" Retention has removed the events %lld to %lld, which may "
+                                   "instead be from before the snapshot, and not be lost.",
+                                   fork_seq + 1, first - 1);
+    json_t *text =
+        json_sprintf("Between the revert and the recovery, the cluster has written the "
+                     "events %lld to %lld. They reuse the ids of lost events, so "
+                     "receivers may have dropped them as duplicates.%s",
+                     fork_seq + 1, end, first > fork_seq + 1 ? json_string_value(removed) : "");
+    json_decref(removed);
+    return text;
 }
 
 /* `time` is between the fork and the revert. */
@@ -158,7 +208,36 @@ advise_fork(const struct history *history, json_int_t time, json_int_t last_seq)
                           "with the backup. Restore the backup again with `--until %s`, and use "
                           "that report.",
                           text));
-    json_add(opening->obstacles, describe_new_events(event.number, last_seq));
+    json_add(opening->obstacles, describe_new_events(history, event.number, last_seq));
+}
+
+/* Reports whether the cluster has the last write of the restore point, and so all earlier ones. */
+static bool
+has_point(const struct history *history, const json_t *point)
+{
+    const json_t *audit = json_object_get(point, "audit"), *event = json_object_get(point, "event");
+    enum match audit_match = match_audit(history, audit), event_match = match_event(history, event);
+    json_int_t audit_at = json_integer_at(audit, "at"), event_at = json_integer_at(event, "at");
+    if (!json_is_object(event) && json_integer_at(point, "seq") > 0) {
+        event_at = json_integer_at(point, "at"); /* The backup's retention has removed it. */
+    }
+    return audit_match != MATCH_DIFFERENT && event_match != MATCH_DIFFERENT &&
+           ((audit_match == MATCH_SAME && audit_at >= event_at) ||
+            (event_match == MATCH_SAME && event_at >= audit_at));
+}
+
+/* Reports whether the cluster has a write of the backup after the restore point. `end` is the time
+ * at which the backup ends. */
+static bool
+has_later_write(const struct history *history, const json_t *point, json_int_t end)
+{
+    enum match event_match = match_event(history, json_object_get(point, "next_event"));
+    if (event_match == MATCH_UNKNOWN) {
+        const struct item next = read_event_from(history, json_integer_at(point, "seq") + 1);
+        event_match = is_up_to(history, next, end) ? MATCH_SAME : MATCH_DIFFERENT;
+    }
+    return event_match == MATCH_SAME ||
+           match_audit(history, json_object_get(point, "next_audit")) == MATCH_SAME;
 }
 
 static bool
@@ -176,19 +255,25 @@ check_point(const struct history *history, const json_t *point)
                              "epoch. Check the endpoints and the backup. If the snapshot is from "
                              "before a restore or a recovery, restore to its time");
     }
-    if (audit_match == MATCH_DIFFERENT ||
-        match_event(history, json_object_get(point, "event")) == MATCH_DIFFERENT) {
+    if (!has_point(history, point)) {
         advise_fork(history, json_integer_at(point, "at"), last.number);
         return false;
     }
-    if (match_audit(history, json_object_get(point, "next_audit")) == MATCH_SAME ||
-        match_event(history, json_object_get(point, "next_event")) == MATCH_SAME) {
-        int64_t end = 0;
-        (void)moment_read(opening_text(opening->report, "known_until"), &end);
+    int64_t end = 0;
+    (void)moment_read(opening_text(opening->report, "known_until"), &end);
+    if (has_later_write(history, point, end)) {
         advise_fork(history, end, last.number);
         return false;
     }
-    json_add(opening->notes, describe_new_events(json_integer_at(point, "seq"), last.number));
+    if (!json_is_object(json_object_get(point, "next_event")) &&
+        !json_is_object(json_object_get(point, "next_audit"))) {
+        json_add(opening->notes,
+                 json_string("The cluster has lost no write of this backup. If you have recovered "
+                             "a member that was not reverted, the new writes are only in the old "
+                             "directories of the reverted members: recover one of these instead."));
+    }
+    json_add(opening->notes,
+             describe_new_events(history, json_integer_at(point, "seq"), last.number));
     return true;
 }
 
@@ -215,5 +300,9 @@ opening_check_reverted(struct opening *opening)
                                       "`quorderd recover --closed`, as "
                                       "docs/operate/runbooks/reverted-cluster.md describes");
     }
-    return check_point(&history, point);
+    json_t *retention = opening_call(opening, "keep.status", QO_EFFECT_NONE, NULL);
+    history.machines = json_object_get(retention, "machines");
+    bool is_accepted = check_point(&history, point);
+    json_decref(retention);
+    return is_accepted;
 }

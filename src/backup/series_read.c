@@ -251,7 +251,8 @@ series_verify(struct series *series, char *why_out)
             right = false;
         }
     }
-    right = right && check_single_history(series, why_out);
+    series->has_two_histories = right && !check_single_history(series, why_out);
+    right = right && !series->has_two_histories;
     if (!right || series->states_count == 0) {
         return right;
     }

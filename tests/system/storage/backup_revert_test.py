@@ -6,6 +6,8 @@ is down while the node starts from that copy, and writes a second history.
 """
 
 import datetime
+import json
+import os
 import re
 import shutil
 import signal
@@ -238,6 +240,9 @@ class BackupHost(RevertTest):
         self.upload(8)
         self.assertRegex(self.ctl("backup", "verify", self.bucket, status=1).stderr,
                          f"two histories.*{RUNBOOK}")
+        drill = self.ctl("backup", "drill", self.bucket, self.place, "--wait", "1ms", "-o", "json", status=1,
+                         env={"PATH": f"{harness.SERVER.parent}:{os.environ['PATH']}"})
+        self.assertEqual(json.loads(drill.stdout)["cause"], "other_history")
         harness.output(["rclone", "copy", "-q", "--min-age", moment.strftime("%FT%T.%fZ"), self.bucket,
                         self.place / "before"])
         self.assertEqual(self.restored_seq(self.place / "before"), lost)

@@ -272,7 +272,7 @@ restore_when_ready(struct drill *drill)
     const struct ctl *ctl = drill->ctl;
     int64_t wait_ms = (ctl->given & OWN(KEY_WAIT)) != 0 ? (int64_t)ctl->wait_ms : WAIT_MS_DEFAULT;
     int64_t backoff_ms = BACKOFF_MS_MIN, begin_us = drill->point.monotonic_us;
-    uint32_t failures = 0, moves = 0;
+    uint32_t failures = 0, moves = 0, downloads = 0;
     for (enum drill_cause previous = DRILL_PASSED; drill_signal() == 0; previous = drill->cause) {
         bool is_last = clock_monotonic_us() >= begin_us + wait_ms * 1000;
         drill->cause = DRILL_PASSED;
@@ -291,6 +291,10 @@ restore_when_ready(struct drill *drill)
         }
         int64_t next_us = clock_monotonic_us() + backoff_ms * 1000;
         int64_t end_us = begin_us + wait_ms * 1000;
+        if (drill->cause == DRILL_DOWNLOAD || drill->cause == DRILL_DAMAGED) {
+            /* Each further attempt downloads everything again, so only the last one follows. */
+            next_us = ++downloads < ATTEMPTS_MAX ? next_us : end_us;
+        }
         pause_until(next_us < end_us ? next_us : end_us);
         backoff_ms = backoff_ms * 2 < BACKOFF_MS_MAX ? backoff_ms * 2 : BACKOFF_MS_MAX;
     }

@@ -92,7 +92,9 @@ check_files(struct drill *drill, struct series *series, uint32_t first)
     if (series->damaged_count > 0) {
         return drill_fail(drill, DRILL_DAMAGED, "%s", series->damaged[0].why);
     }
-    return series_verify(series, why) || drill_fail(drill, DRILL_DAMAGED, "%s", why);
+    return series_verify(series, why) ||
+           drill_fail(drill, series->has_two_histories ? DRILL_OTHER_HISTORY : DRILL_DAMAGED, "%s",
+                      why);
 }
 
 static bool

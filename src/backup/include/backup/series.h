@@ -76,6 +76,7 @@ struct series {
     /* The contents of the mark, or zeros if there is no mark. */
     uint64_t epoch, index;
     int64_t time;
+    bool has_two_histories; /* Set by series_verify(). */
 };
 
 /* Finds all states and segments (files of entries). They must belong to one cluster. On success the

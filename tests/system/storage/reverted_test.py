@@ -89,7 +89,7 @@ class RestorePoint(Reverting):
         self.assertIn("Nothing has changed", self.open("--reverted").stdout)
 
 
-class Retention(Reverting):
+class ShortPeriod(Reverting):
     def test_removed_events_hide_no_write(self) -> None:
         """Retention removes the last event before the snapshot, and the first and last one after it."""
         def put_cart(version: int, keep: str) -> None:

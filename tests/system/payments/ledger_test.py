@@ -179,7 +179,8 @@ class History(shop.Shop):
             elif paid and payment.id not in self.books.returned:
                 self.q.send(payment.id, "dismiss_as_booked", sale=paid[0].id)
             elif (unpaid and (payment.cents, payment.currency) == PRICE and self.rng.random() < 0.7
-                  and "reopened" not in order.attributes and payment.id not in self.books.returned):
+                  and not {"refund_ids", "reopened"} & order.attributes.keys()
+                  and payment.id not in self.books.returned):
                 self.q.send(payment.id, "apply", sale=unpaid[0].id)
             else:
                 self.q.send(payment.id, "refund")

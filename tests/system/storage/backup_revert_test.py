@@ -116,6 +116,25 @@ class Reverted(RevertTest):
         harness.eventually(lambda: now() > (epoch + 1) * 1000000, what="the next second")
 
 
+class StillShorter(RevertTest):
+    def test_the_cluster_has_passed_only_the_last_mark(self):
+        self.take_snapshot()
+        with self.follow() as process:
+            self.await_backup()
+            self.write()
+            self.await_mark()
+            self.await_mark()
+            with self.cluster.at(1) as client:
+                for order in [*map(str, range(20)), "the-last-order"]:
+                    client.call("order.create", id=order, machine="note")
+            harness.eventually(lambda: b"the-last-order" in b"".join(self.contents().values()))
+            process.send_signal(signal.SIGSTOP)
+            self.revert()
+            self.write(5)
+            process.send_signal(signal.SIGCONT)
+            self.assert_stops(process, "its log is shorter")
+
+
 class Passed(RevertTest):
     def test_between_two_requests(self):
         self.take_snapshot()

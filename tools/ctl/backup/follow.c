@@ -210,7 +210,8 @@ update_point(struct follow *follow)
     uint64_t point = (uint64_t)integer_of_key(result, "index");
     uint64_t epoch = (uint64_t)integer_of_key(result, "epoch");
     bool is_ok = qo_result_outcome(result) == QO_OUTCOME_OK;
-    if (is_ok && epoch == follow->segment.epoch && point < follow->point) {
+    bool is_shorter = point < follow->point || point < follow->overlap.entry_index;
+    if (is_ok && epoch == follow->segment.epoch && is_shorter) {
         stop_after_revert(follow, TIP_SIGN_SHORTER);
     } else if (is_ok && (epoch == follow->segment.epoch || epoch == 0) &&
                follow->segment.next > follow->point) {

@@ -66,5 +66,8 @@ void
 overlap_advance(struct overlap *overlap, const struct journal_entry *entry)
 {
     overlap->next = entry->index + 1;
-    overlap->previous = entry->bytes.size > 0 ? journal_checksum(entry) : overlap->previous;
+    if (entry->bytes.size > 0) {
+        overlap->previous = journal_checksum(entry);
+        overlap->entry_index = entry->index;
+    }
 }

@@ -18,6 +18,8 @@ struct overlap {
     bool is_compared;  /* The cluster had the tip, or nothing could be compared. */
     uint64_t next;     /* `previous` is valid for a request of this entry. */
     uint32_t previous; /* 0 if unknown. */
+    /* The last appended entry with commands, or 0. The cluster's point is never before it. */
+    uint64_t entry_index;
 };
 
 /* Both functions are for a response to a request of the entry `segment->next`. They return

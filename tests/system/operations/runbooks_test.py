@@ -319,7 +319,7 @@ class Runbooks(Hosts):
         self.assertEqual(blocks_of((PAGES / "undo-recover-or-restore.md").read_text()), [])
         tests.add("undo-recover-or-restore.md")
         for name in ("back-up-and-restore.md", "restore-on-new-hosts.md", "no-majority.md", "lost-writes.md",
-                     "lost-payments.md", "repair-from-a-backup.md"):  # disaster_test.py
+                     "lost-payments.md", "repair-from-a-backup.md", "reverted-cluster.md"):  # disaster_test.py
             self.assertLessEqual(len((PAGES / name).read_text().splitlines()), LINES, name)
             tests.add(name)
         self.assertLessEqual(pages, tests)

@@ -14,6 +14,15 @@ import time
 import harness
 from system.storage.closed import PARCEL, Restoring, digest
 
+SALE = """
+machine: sale
+version: 1
+initial: A
+attributes: {note: {type: string}}
+states: {A: {}, B: {final: true}}
+events: {send: {from: A, to: B, then: [{create: notice, id: note}]}}
+"""
+
 
 class Reverting(Restoring):
     def take_snapshot(self) -> None:
@@ -116,7 +125,30 @@ class ShortPeriod(Reverting):
         self.use_report("--until", self.advised_time())
         self.assertCountEqual(self.read_report()["orders"], ["cart-1", "lost"])
         self.assertRegex(self.open("--reverted", "--accept-loss").stdout,
-                         "written the events 3 to 6.* removed the events 3 to 4")
+                         "written the events 3 to 6.* removed those before 5")
+
+
+class ExpiredEffect(Reverting):
+    def test_the_last_shared_entry_has_lost_only_its_last_event(self) -> None:
+        notice = "machine: notice\ninitial: A\nstates: {A: {final: true}}\nevents: {}\n"
+        self.call("machine.put", source=notice + "version: 1\nkeep: 400d")
+        self.call("machine.put", source=SALE)
+        self.follow()
+        self.call("order.create", id="shared", machine="sale")
+        self.call("order.transition", id="shared", event="send")
+        self.take_snapshot()
+        self.create("lost")
+        self.finish_backup()
+        self.revert()
+        self.create("new")
+        self.call("machine.put", source=notice + "version: 2\nkeep: 1s")
+        harness.eventually(lambda: any(one["first_seq"] > 3 for one in self.call("keep.status")["machines"]),
+                           what="retention")
+        self.recover()
+        self.use_report()
+        self.use_report("--until", self.advised_time())
+        self.assertEqual(self.read_report()["orders"], ["lost"])
+        self.assertIn("written the events 4 to 4", self.open("--reverted", "--accept-loss").stdout)
 
 
 class IntactMember(Reverting):

@@ -176,9 +176,9 @@ describe_new_events(const struct history *history, json_int_t fork_seq, json_int
     }
     json_int_t first = read_event_from(history, fork_seq + 1).number;
     first = first != 0 && first <= end ? first : end + 1;
-    json_t *removed = json_sprintf(" Retention has removed the events %lld to %lld, which may "
-                                   "instead be from before the snapshot, and not be lost.",
-                                   fork_seq + 1, first - 1);
+    json_t *removed = json_sprintf(" Retention has removed those before %lld, which may instead "
+                                   "be from before the snapshot, and not be lost.",
+                                   first);
     json_t *text =
         json_sprintf("Between the revert and the recovery, the cluster has written the "
                      "events %lld to %lld. They reuse the ids of lost events, so "
@@ -220,6 +220,11 @@ has_point(const struct history *history, const json_t *point)
     json_int_t audit_at = json_integer_at(audit, "at"), event_at = json_integer_at(event, "at");
     if (!json_is_object(event) && json_integer_at(point, "seq") > 0) {
         event_at = json_integer_at(point, "at"); /* The backup's retention has removed it. */
+    }
+    /* The events of one entry share their time, so any of them stands for a removed one. */
+    if (event_match == MATCH_UNKNOWN && event_at != 0 &&
+        find_last_event(history, event_at).at == event_at) {
+        event_match = MATCH_SAME;
     }
     return audit_match != MATCH_DIFFERENT && event_match != MATCH_DIFFERENT &&
            ((audit_match == MATCH_SAME && audit_at >= event_at) ||

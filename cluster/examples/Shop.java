@@ -157,17 +157,23 @@ public final class Shop {
     if (refund == null || refund.id() == null || refund.paymentId() == null) {
       throw new JsonParseException("expected refund_id, payment_id and cents");
     }
+    Map<String, Object> values = Map.of("refund_id", refund.id(), "refund_cents", refund.cents());
     try {
-      quorder.send(
-          refund.paymentId(),
-          "record_refund",
-          Map.of("refund_id", refund.id(), "refund_cents", refund.cents()),
-          new WriteOptions().requestId(refund.id()));
+      WriteOptions once = new WriteOptions().requestId(refund.id());
+      if (quorder.send(refund.paymentId(), "record_refund", values, once).replayed()
+          && !isRecorded(refund)) {
+        quorder.send(refund.paymentId(), "record_refund", values); // The first record was undone.
+      }
     } catch (RefusedException e) {
       String report = "refund " + refund.id() + ": " + e.code();
       receiveReversal(
           new Reversal(refund.id(), refund.paymentId(), refund.cents(), "unknown", report));
     }
+  }
+
+  private boolean isRecorded(Refund refund) {
+    Object recorded = quorder.get(refund.paymentId()).attributes().get("refund_ids");
+    return recorded instanceof List<?> ids && ids.contains(refund.id());
   }
 
   /** Records a dispute, a failed refund or a failed capture, which waits for a person. */

@@ -57,10 +57,12 @@ def receive_payment(body):
 
 
 def receive_refund(body):
-    refund_id = body["refund_id"]
+    payment_id, refund_id = body["payment_id"], body["refund_id"]
+    values = {"refund_id": refund_id, "refund_cents": body["cents"]}
     try:
-        q.send(body["payment_id"], "record_refund", refund_id=refund_id, refund_cents=body["cents"],
-               request_id=refund_id)
+        if (q.send(payment_id, "record_refund", values, request_id=refund_id).replayed
+                and refund_id not in q.get(payment_id).attributes.get("refund_ids", [])):
+            q.send(payment_id, "record_refund", values)  # The first record was undone.
     except Refused as error:
         receive_reversal(dict(body, event_id=refund_id, currency="unknown",
                               report=f"refund {refund_id}: {error.code}"))

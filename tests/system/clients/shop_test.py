@@ -147,6 +147,13 @@ class Shop:
             self.pay("o-later", "p-late")
             self.assertEqual(client.call("order.get", id="p-late")["state"], "DEAD")
             self.report("/refunds", payment_id="p-late", refund_id="r-2", cents=500)
+            client.call("order.amend", id="p-late", attributes={"refund_ids": None, "refunded_cents": None},
+                        reason="as an undo would")
+            self.report("/refunds", payment_id="p-late", refund_id="r-2", cents=500)
+            late = client.call("order.get", id="p-late")
+            self.assertEqual(late["attributes"]["refunded_cents"], 500)
+            self.report("/refunds", payment_id="p-late", refund_id="r-2", cents=500)
+            self.assertEqual(client.call("order.get", id="p-late")["version"], late["version"])
             send("report-r-2", "void")
             failure = {"payment_id": "p-late", "cents": -500, "currency": "EUR", "report": "failed r-2"}
             self.assertEqual(self.request("POST", "/reversals", failure)[0], 400)

@@ -154,6 +154,18 @@ class Reports(shop.Shop):
         self.handlers.pay_refunds(self.q, call_provider)
         self.assertEqual(calls, [(payment.id, 1999, f"{payment.id}.refund")] * 2)
 
+    def check_refund_that_was_undone(self):
+        payment = self.paid("undone")
+        refund = self.books.refund(payment.id, 1999)
+        self.deliver_refund(refund)
+        self.undo(payment.id, "--event record_refund --restart APPLIED")
+        self.assertEqual(self.q.get(payment.sale).state, "PAID")
+        self.deliver_refund(refund)
+        recorded = self.q.get(payment.id)
+        self.assertEqual((recorded.state, self.q.get(payment.sale).state), ("REFUNDED_DEAD", "SUSPENDED"))
+        self.deliver_refund(refund)
+        self.assertEqual(self.q.get(payment.id).version, recorded.version)
+
     def check_early_refund(self):
         for sale, arrive in ("webhook", self.deliver), ("file", lambda payment: self.load([payment])):
             payment = self.sell(sale)
@@ -189,3 +201,4 @@ class Reports(shop.Shop):
         self.check_early_refund()
         self.check_refund_of_an_ended_payment()
         self.check_contradiction()
+        self.check_refund_that_was_undone()  # Last, because a file then refuses its row.

@@ -19,6 +19,7 @@ import (
 	"net/http"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -133,8 +134,7 @@ func (s shop) receiveRefund(ctx context.Context, r report) error {
 	if r.RefundID == "" {
 		return fmt.Errorf("%w: it needs refund_id", errInvalid)
 	}
-	values := quorder.Attributes{"refund_id": r.RefundID, "refund_cents": r.Cents}
-	_, err := s.q.Send(ctx, r.PaymentID, "record_refund", values, quorder.WithRequestID(r.RefundID))
+	err := s.recordRefund(ctx, r)
 	var e *quorder.Error
 	if !errors.As(err, &e) || e.Outcome != quorder.ErrRefused {
 		return err
@@ -142,6 +142,22 @@ func (s shop) receiveRefund(ctx context.Context, r report) error {
 	r.EventID, r.Currency = r.RefundID, "unknown"
 	r.Report = fmt.Sprintf("refund %s: %s", r.RefundID, string(e.Code))
 	return s.receiveReversal(ctx, r)
+}
+
+func (s shop) recordRefund(ctx context.Context, r report) error {
+	values := quorder.Attributes{"refund_id": r.RefundID, "refund_cents": r.Cents}
+	receipt, err := s.q.Send(ctx, r.PaymentID, "record_refund", values, quorder.WithRequestID(r.RefundID))
+	if err != nil || !receipt.Replayed {
+		return err
+	}
+	payment, err := s.q.Get(ctx, r.PaymentID)
+	if err != nil {
+		return err
+	}
+	if ids, _ := payment.Attributes["refund_ids"].([]any); !slices.Contains(ids, any(r.RefundID)) {
+		_, err = s.q.Send(ctx, r.PaymentID, "record_refund", values) // The first record was undone.
+	}
+	return err
 }
 
 // receiveReversal records a dispute, a failed refund or a failed capture, which waits for a person.

@@ -67,6 +67,7 @@ point_note_later(json_t *report, struct store *restored, struct store *later)
 {
     json_t *point = json_object_get(report, "restore_point");
     struct store_view *view = store_view_begin(later);
+    json_object_set_new(point, "epoch_end", json_integer(store_applied(later)->time));
     if (json_is_null(json_object_get(point, "next_event"))) {
         json_object_set_new(point, "next_event",
                             read_event(view, store_applied(restored)->seq + 1));

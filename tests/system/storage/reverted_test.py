@@ -151,6 +151,41 @@ class ExpiredEffect(Reverting):
         self.assertIn("written the events 4 to 4", self.open("--reverted", "--accept-loss").stdout)
 
 
+class AfterTheOpening(Reverting):
+    def test_retention_has_removed_the_last_shared_event(self) -> None:
+        notice = "machine: notice\ninitial: A\nstates: {A: {final: true}}\nevents: {}\n"
+        self.call("machine.put", source=notice + "version: 1\nkeep: 400d")
+        self.follow()
+        self.create("first", "send")
+        early = self.moment()
+        self.create("second")
+        self.call("order.create", id="shared", machine="notice")
+        self.take_snapshot()
+        self.create("lost", "send")
+        self.forget("lost")
+        self.finish_backup()
+        self.revert()
+        self.create("new")
+        self.recover()
+        self.use_report()
+        self.use_report("--until", self.advised_time())
+        self.open("--reverted", "--accept-loss")
+        self.follow()
+        self.call("timeouts.resume")
+        self.create("lost", "send")
+        self.call("machine.put", source=notice + "version: 2\nkeep: 1s")
+        harness.eventually(lambda: any(one["first_seq"] > 4 for one in self.call("keep.status")["machines"]),
+                           what="retention")
+        self.assertIn("was not checked", self.open("--reverted", "--accept-loss", "--recreated").stdout)
+        self.assertFalse(self.has_address("lost"))
+
+        self.finish_backup()  # It now ends in the new epoch.
+        self.use_report("--until", early)
+        self.use_report("--until", self.advised_time())
+        self.assertEqual(self.read_report()["restore_point"]["seq"], 3)
+        self.open("--reverted", "--accept-loss", "--recreated")
+
+
 class IntactMember(Reverting):
     def test_the_plan_says_that_nothing_is_lost(self) -> None:
         self.follow()

@@ -211,9 +211,10 @@ advise_fork(const struct history *history, json_int_t time, json_int_t last_seq)
     json_add(opening->obstacles, describe_new_events(history, event.number, last_seq));
 }
 
-/* Reports whether the cluster has the last write of the restore point, and so all earlier ones. */
-static bool
-has_point(const struct history *history, const json_t *point)
+/* Finds out whether the cluster has the last write of the restore point, and so all earlier ones.
+ */
+static enum match
+match_point(const struct history *history, const json_t *point)
 {
     const json_t *audit = json_object_get(point, "audit"), *event = json_object_get(point, "event");
     enum match audit_match = match_audit(history, audit), event_match = match_event(history, event);
@@ -226,13 +227,16 @@ has_point(const struct history *history, const json_t *point)
         find_last_event(history, event_at).at == event_at) {
         event_match = MATCH_SAME;
     }
-    return audit_match != MATCH_DIFFERENT && event_match != MATCH_DIFFERENT &&
-           ((audit_match == MATCH_SAME && audit_at >= event_at) ||
-            (event_match == MATCH_SAME && event_at >= audit_at));
+    if (audit_match == MATCH_DIFFERENT || event_match == MATCH_DIFFERENT) {
+        return MATCH_DIFFERENT;
+    }
+    bool has_last = (audit_match == MATCH_SAME && audit_at >= event_at) ||
+                    (event_match == MATCH_SAME && event_at >= audit_at);
+    return has_last ? MATCH_SAME : MATCH_UNKNOWN;
 }
 
 /* Reports whether the cluster has a write of the backup after the restore point. `end` is the time
- * at which the backup ends. */
+ * at which the backup of that epoch ends. */
 static bool
 has_later_write(const struct history *history, const json_t *point, json_int_t end)
 {
@@ -260,15 +264,21 @@ check_point(const struct history *history, const json_t *point)
                              "epoch. Check the endpoints and the backup. If the snapshot is from "
                              "before a restore or a recovery, restore to its time");
     }
-    if (!has_point(history, point)) {
+    /* Retention resumes after the opening, which the runbook repeats with the same report. */
+    enum match match = match_point(history, point);
+    if (match == MATCH_DIFFERENT || (match == MATCH_UNKNOWN && opening->is_closed)) {
         advise_fork(history, json_integer_at(point, "at"), last.number);
         return false;
     }
-    int64_t end = 0;
-    (void)moment_read(opening_text(opening->report, "known_until"), &end);
+    json_int_t end = json_integer_at(point, "epoch_end");
     if (has_later_write(history, point, end)) {
         advise_fork(history, end, last.number);
         return false;
+    }
+    if (match == MATCH_UNKNOWN) {
+        json_add(opening->notes,
+                 json_string("Retention has removed the write at which the report begins, so that "
+                             "point was not checked. Use the report that has opened the cluster."));
     }
     if (!json_is_object(json_object_get(point, "next_event")) &&
         !json_is_object(json_object_get(point, "next_audit"))) {

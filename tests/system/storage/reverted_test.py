@@ -163,9 +163,11 @@ class AfterTheOpening(Reverting):
         self.take_snapshot()
         self.create("lost", "send")
         self.forget("lost")
+        late = self.moment()
         self.finish_backup()
         self.revert()
-        self.create("new")
+        for number in range(3):
+            self.call("order.create", id=f"new-{number}", machine="notice")
         self.recover()
         self.use_report()
         self.use_report("--until", self.advised_time())
@@ -174,15 +176,17 @@ class AfterTheOpening(Reverting):
         self.call("timeouts.resume")
         self.create("lost", "send")
         self.call("machine.put", source=notice + "version: 2\nkeep: 1s")
-        harness.eventually(lambda: any(one["first_seq"] > 4 for one in self.call("keep.status")["machines"]),
+        harness.eventually(lambda: any(one["first_seq"] > 7 for one in self.call("keep.status")["machines"]),
                            what="retention")
-        self.assertIn("was not checked", self.open("--reverted", "--accept-loss", "--recreated").stdout)
+        self.open("--reverted", "--accept-loss", "--recreated")
         self.assertFalse(self.has_address("lost"))
 
         self.finish_backup()  # It now ends in the new epoch.
-        self.use_report("--until", early)
-        self.use_report("--until", self.advised_time())
-        self.assertEqual(self.read_report()["restore_point"]["seq"], 3)
+        # Retention has removed the cluster's event with the id of the second point, which misses the erasure.
+        for until in early, late:
+            self.use_report("--until", until)
+            self.use_report("--until", self.advised_time())
+            self.assertEqual(self.read_report()["restore_point"]["seq"], 3)
         self.open("--reverted", "--accept-loss", "--recreated")
 
 

@@ -211,6 +211,9 @@ plan_and_apply(struct opening *opening)
         return opening->status;
     }
     bool applies = !opening->ctl->dry_run && json_array_size(opening->obstacles) == 0;
+    if (applies && opening_has_option(opening, KEY_REVERTED)) {
+        opening_mark_report(opening);
+    }
     if (applies) {
         apply_plan(opening);
     }

@@ -36,6 +36,7 @@ struct opening {
     size_t live_again; /* Erased orders whose erasure waits for their end, without --except live. */
     size_t unapplied;  /* With --start-consumers: erased orders that exist, and have no erasure. */
     json_int_t level, voters, members;
+    json_int_t epoch;  /* Only with --reverted: the cluster's epoch. */
     json_t *steps;     /* Objects with `text`, `method` and `params`. */
     json_t *obstacles; /* Sentences that prevent the opening. */
     json_t *notes;     /* Sentences about work that is left to the operator. */
@@ -71,6 +72,9 @@ json_t *opening_command(const struct opening *opening, json_t *words);
 
 /* Returns NULL after printing why the file is not a report. */
 json_t *opening_read_report(const char *path);
+/* Records in the file that the report fits the cluster's epoch. Warns if that fails. */
+void opening_mark_report(const struct opening *opening);
+bool opening_has_marked_report(const struct opening *opening);
 
 /* Returns whether the report of --reverted fits the cluster. Otherwise fails, or adds an obstacle.
  */

@@ -1,11 +1,15 @@
-/* Reads lost.json. A damaged file must not pass for one without restrictions, so every key is
- * checked. Thread: main. */
+/* Reads and marks lost.json. A damaged file must not pass for one without restrictions, so every
+ * key is checked. Thread: main. */
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "common/assert.h"
 #include "open/opening.h"
+#include "replace_file.h"
+#include "tools/json.h"
 
 enum { REPORT_FORMAT = 1 };
 
@@ -123,4 +127,30 @@ opening_read_report(const char *path)
     }
     json_decref(shape);
     return report;
+}
+
+bool
+opening_has_marked_report(const struct opening *opening)
+{
+    json_int_t epoch = json_integer_at(opening->report, "applied_to_epoch");
+    return epoch != 0 && epoch == opening->epoch;
+}
+
+void
+opening_mark_report(const struct opening *opening)
+{
+    struct stat file;
+    if (opening_has_marked_report(opening) || stat(opening->path, &file) != 0 ||
+        !S_ISREG(file.st_mode)) {
+        return;
+    }
+    json_set(opening->report, "applied_to_epoch", json_integer(opening->epoch));
+    char *text = json_dumps(opening->report, JSON_INDENT(2));
+    QO_ASSERT(text != NULL);
+    if (!replace_file(opening->path, bytes_text(text), file.st_mode & ACCESSPERMS)) {
+        fprintf(stderr,
+                "Warning: cannot mark %s as applied: %s. A rerun may ask for a new report.\n",
+                opening->path, strerror(errno));
+    }
+    free(text);
 }

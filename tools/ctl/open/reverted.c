@@ -10,6 +10,8 @@
  *
  * An event that retention has removed could be from either history. So the report must begin at the
  * last shared write that the cluster still has, and may then list a few shared events as lost.
+ * Retention resumes after the opening, and can remove that write too. So the opening marks its
+ * report with the new epoch, and a rerun does not check a marked report again.
  *
  * Thread: main.
  */
@@ -264,9 +266,7 @@ check_point(const struct history *history, const json_t *point)
                              "epoch. Check the endpoints and the backup. If the snapshot is from "
                              "before a restore or a recovery, restore to its time");
     }
-    /* Retention resumes after the opening, which the runbook repeats with the same report. */
-    enum match match = match_point(history, point);
-    if (match == MATCH_DIFFERENT || (match == MATCH_UNKNOWN && opening->is_closed)) {
+    if (match_point(history, point) != MATCH_SAME) {
         advise_fork(history, json_integer_at(point, "at"), last.number);
         return false;
     }
@@ -274,11 +274,6 @@ check_point(const struct history *history, const json_t *point)
     if (has_later_write(history, point, end)) {
         advise_fork(history, end, last.number);
         return false;
-    }
-    if (match == MATCH_UNKNOWN) {
-        json_add(opening->notes,
-                 json_string("Retention has removed the write at which the report begins, so that "
-                             "point was not checked. Use the report that has opened the cluster."));
     }
     if (!json_is_object(json_object_get(point, "next_event")) &&
         !json_is_object(json_object_get(point, "next_audit"))) {
@@ -307,13 +302,16 @@ opening_check_reverted(struct opening *opening)
                                       "the members with a secret, and add --secret-file");
     }
     json_t *feed = opening_call(opening, "feed.read", QO_EFFECT_NONE, NULL);
-    bool is_recovered = json_integer_at(feed, "epoch") != history.epoch;
+    opening->epoch = json_integer_at(feed, "epoch");
     history.high_seq = json_integer_at(feed, "high_seq");
     json_decref(feed);
-    if (!is_recovered) {
+    if (opening->epoch == history.epoch) {
         return reject_report(opening, "the cluster is still in the report's epoch; first run "
                                       "`quorderd recover --closed`, as "
                                       "docs/operate/runbooks/reverted-cluster.md describes");
+    }
+    if (!opening->is_closed && opening_has_marked_report(opening)) {
+        return true;
     }
     json_t *retention = opening_call(opening, "keep.status", QO_EFFECT_NONE, NULL);
     history.machines = json_object_get(retention, "machines");

@@ -113,7 +113,8 @@ const struct command commands[] = {
     {"order", "undo", "", 0, 0,
      OWN(KEY_SINCE) | OWN(KEY_UNTIL) | OWN(KEY_EVENT) | OWN(KEY_ACTOR) | OWN(KEY_MACHINE) |
          OWN(KEY_ID) | OWN(KEY_END) | OWN(KEY_RESTART) | OWN(KEY_LEAVE) | OWN(KEY_REFIRE) |
-         OWN(KEY_REASON) | OWN(KEY_DRY_RUN) | OWN(KEY_REFUSED) | OWN(KEY_RESTORED),
+         OWN(KEY_REASON) | OWN(KEY_DRY_RUN) | OWN(KEY_REFUSED) | OWN(KEY_RESTORED) |
+         OWN(KEY_PRINCIPAL),
      "Revert wrong events, together with their effects.",
      "  quorderctl order undo --since '2h ago' --actor cleanup --end refund=VOID --dry-run\n"
      "  quorderctl order undo --since '1h ago' --id o-1 --event pack --reason 'wrong order'\n\n"

@@ -122,6 +122,7 @@ enum ctl_key {
     KEY_LEAVE,
     KEY_REFIRE,
     KEY_RESTORED,
+    KEY_PRINCIPAL,
     KEY_AGAIN,
     KEY_MAY,
     KEY_ROLE,
@@ -228,7 +229,7 @@ struct ctl {
     const char *ends[FILTERS_MAX], *restarts[FILTERS_MAX], *leaves[FILTERS_MAX],
         *refires[FILTERS_MAX];
     uint32_t ends_count, restarts_count, leaves_count, refires_count;
-    const char *restored_path;
+    const char *restored_path, *principal;
 
     /* Options of `access put`. */
     const char *may; /* Rights, separated by commas. */

@@ -189,8 +189,9 @@ class Rules(Undoing):
 
     def test_wrong_options_and_the_note_of_amend(self):
         self.send(*purchase("a", "cancel"))
-        for words in ([], ["--actor="], ["--id=a", "--end=refund"], ["--id=a", "--end=refund=DUE"],
-                      ["--id=a", "--leave=refund"], ["--id=a", "--leave=refund=DUE"]):
+        for words in ([], ["--actor="], ["--principal="], ["--id=a", "--end=refund"],
+                      ["--id=a", "--end=refund=DUE"], ["--id=a", "--leave=refund"],
+                      ["--id=a", "--leave=refund=DUE"]):
             self.node.ctl(*UNDO, *words, status=2)
         self.assertIn("purchse", self.node.ctl(*UNDO, *CANCELS, "--machine=purchse", status=1).stderr)
         for words in ["--dry-run"], []:
@@ -239,6 +240,36 @@ class Batches(Restoring):
         self.assertEqual([one["number"] for one in records], list(range(1, len(records) + 1)))
         batches = [(one["principal"], one["target"]) for one in records if one["method"] == "order.batch"]
         self.assertEqual(batches, [("fixer", "p"), ("fixer", "erased"), ("fixer", "p")])
+
+
+class Principals(Restoring):
+    def test_a_principal_under_other_actors(self):
+        path = self.cluster.directory / "skipped"
+        for name in "gate", "shop":
+            self.call("access.put", name=name, may=["read", "write", "amend", "impersonate"],
+                      tokens=[digest(name)])
+        senders = {"own": ("gate", None), "posed": ("gate", "shop"), "other": ("shop", None),
+                   "blamed": ("shop", "gate"), "posed-erased": ("gate", "anna"),
+                   "other-erased": ("shop", "anna"), "unknown": ("shop", None)}
+        for order in senders:
+            self.create(order)
+        self.call("access.set", enabled=True)
+        for order, (token, actor) in senders.items():
+            self.connect(token).call("order.transition", id=order, event="send", actor=actor)
+        for order in "posed-erased", "other-erased", "unknown":
+            self.forget(order)
+
+        def undo(*words):
+            done = self.ctl(*UNDO, "--principal=gate", "--event=send", "--refused", path, *words,
+                            token="shop", status=1)
+            rows = map(json.loads, path.read_text().splitlines())
+            self.assertEqual({row["id"]: row["code"] for row in rows},
+                             {"posed-erased": "erased", "unknown": "erased"}, done.stderr)
+            orders = self.call("order.get_many", ids=list(senders))["orders"]
+            return {order["id"] for order in orders if order["state"] == "NEW"}
+
+        self.assertEqual(undo("--actor=shop"), {"posed"})
+        self.assertEqual(undo(), {"own", "posed"})
 
 
 @pytest.mark.slow_sanitized

@@ -123,6 +123,7 @@ static const struct binding bindings[KEYS_END] = {
     [KEY_LEAVE] = LIST(leaves, FILTERS_MAX),
     [KEY_REFIRE] = LIST(refires, FILTERS_MAX),
     [KEY_RESTORED] = STRING(restored_path),
+    [KEY_PRINCIPAL] = STRING(principal),
     [KEY_KEY] = STRING(key_path),
     [KEY_KIND] = STRING(kind),
     [KEY_BOOK] = STRING(book),

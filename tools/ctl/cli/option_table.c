@@ -180,6 +180,8 @@ const struct option_spec option_specs[] = {
      "let this timeout, which does not change the state, fire again;\n"
      "right for a reminder, wrong for a late fee; repeatable"},
     {KEY_RESTORED, 0, "restored", "FILE", "write the restored orders to FILE as JSON Lines"},
+    {KEY_PRINCIPAL, 0, "principal", "NAME",
+     "only events that this principal has sent, under any actor"},
     {KEY_AGAIN, 0, "again", NULL, "deliver the given events again, even if they are done"},
     {KEY_MAY, 0, "may", "LIST",
      "comma-separated permissions: read, write, amend, operate, admin,\nimpersonate"},
@@ -250,7 +252,7 @@ static const struct {
      "reason; stored with the event, and required for one order\nwithout --dry-run"},
     {run_order_amend, KEY_DRY_RUN,
      "change nothing; show the amended order, or the orders that\ncannot be migrated"},
-    {run_order_undo, KEY_ACTOR, "only events that this person or program has sent"},
+    {run_order_undo, KEY_ACTOR, "only events with this actor; see also --principal"},
     {run_order_undo, KEY_REASON, "reason; stored with the events, and required without --dry-run"},
     {run_order_undo, KEY_DRY_RUN, "change nothing; show what would be undone and skipped"},
     {run_order_undo, KEY_REFUSED, "write the skipped steps to FILE as JSON Lines, with reasons"},

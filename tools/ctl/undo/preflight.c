@@ -29,8 +29,12 @@ find_usage_error(const struct ctl *ctl)
     if (ctl->actor != NULL && ctl->actor[0] == '\0') {
         return "requires a name after --actor";
     }
-    if (ctl->events_count == 0 && ctl->ids_count == 0 && ctl->actor == NULL) {
-        return "requires --event, --actor or --id to select the wrong events";
+    if (ctl->principal != NULL && ctl->principal[0] == '\0') {
+        return "requires a name after --principal";
+    }
+    if (ctl->events_count == 0 && ctl->ids_count == 0 && ctl->actor == NULL &&
+        ctl->principal == NULL) {
+        return "requires --event, --actor, --principal or --id to select the wrong events";
     }
     if (ctl->reason == NULL ? !ctl->dry_run
                             : ctl->reason[0] == '\0' || strlen(ctl->reason) > QO_REASON_MAX) {

@@ -30,19 +30,25 @@ is_in_range(const struct feed_scan *scan, const struct wire_event *event)
            ((scan->ctl->given & OWN(KEY_UNTIL)) == 0 || event->at <= scan->ctl->until_us);
 }
 
+/* Applies the filters whose result no erasure can change. */
 static bool
 matches_except_actor(const struct ctl *ctl, const struct wire_event *event)
 {
+    bool checks_principal = ctl->principal != NULL && event->principal.size > 0;
     return event->undoes == 0 && filter_accepts(ctl->events, ctl->events_count, event->event) &&
            filter_accepts(ctl->machines, ctl->machines_count, event->machine) &&
-           filter_accepts(ctl->ids, ctl->ids_count, event->id);
+           filter_accepts(ctl->ids, ctl->ids_count, event->id) &&
+           filter_accepts(&ctl->principal, checks_principal, event->principal);
 }
 
 static bool
 is_selected(const struct ctl *ctl, const struct wire_event *event)
 {
+    /* An event names its principal only if that is not its actor. */
+    bool principal_is_actor = ctl->principal != NULL && event->principal.size == 0;
     return matches_except_actor(ctl, event) &&
-           filter_accepts(&ctl->actor, ctl->actor != NULL, event->actor);
+           filter_accepts(&ctl->actor, ctl->actor != NULL, event->actor) &&
+           filter_accepts(&ctl->principal, principal_is_actor, event->actor);
 }
 
 bool

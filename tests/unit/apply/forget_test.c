@@ -388,12 +388,73 @@ a_machine_has_a_limited_number_of_personal_names(void **state)
     world_close(&world);
 }
 
+#define CARD(version, name, more)                                                                  \
+    "machine: card\nversion: " #version "\ninitial: NEW\n"                                         \
+    "attributes:\n"                                                                                \
+    "  " #name ": {type: string, required: true, personal: true}\n"                                \
+    "  street: {type: string, personal: true}\n"                                                   \
+    "  cents: {type: integer, required: true}\n"                                                   \
+    "states: {NEW: {}, SENT: {final: true, has: [street]}, VOID: {final: true}}\n"                 \
+    "events: {send: {from: NEW, to: SENT, requires: [street]}, void: {from: NEW, to: "             \
+    "VOID}}\n" more
+
+/* Returns the attribute for which the operation is refused, or "". */
+static struct bytes
+amend(struct world *world, struct operation operation, const char *attributes)
+{
+    struct arena arena = {0};
+    operation.kind = OPERATION_AMEND;
+    operation.id = bytes_text("c");
+    operation.reason = bytes_text("correction");
+    operation.attributes = list_of(&arena, attributes);
+    const struct command command = command_of(&operation, 1, NULL);
+    const struct outcome *outcome = world_outcome(world, &command);
+    assert_true(outcome->error == QO_OK || outcome->error == QO_INVALID_ATTRIBUTE);
+    arena_free(&arena);
+    return outcome->error == QO_OK ? bytes_text("") : outcome->attribute;
+}
+
+#define assert_lacks(attribute, name) assert_true(bytes_equal(attribute, bytes_text(name)))
+
+static void
+an_amendment_need_not_supply_erased_values(void **state)
+{
+    const struct operation stay = {0}, revive = {.state = bytes_text("NEW")};
+    struct command level = {.kind = COMMAND_LEVEL, .level = LEVEL_12};
+    struct world world;
+    (void)state;
+    world_open(&world, 0);
+    assert_true(world_outcome(&world, &level)->changed);
+    assert_true(world_define(&world, CARD(1, name, ""))->changed);
+    assert_applied(world_create(&world, "c", "card", "cents=5,name=Ada", NULL));
+    assert_applied(world_send(&world, "c", "send", "street=Hill", NULL));
+    assert_int_equal(forget(&world, "c", "GDPR").forget, FORGET_DONE);
+    assert_lacks(amend(&world, stay, "cents=6"), "name");
+
+    level.level = LEVEL_13;
+    assert_true(world_outcome(&world, &level)->changed);
+    assert_lacks(amend(&world, stay, "cents=6"), "");
+    assert_lacks(amend(&world, stay, "cents=nil"), "cents");
+    assert_lacks(amend(&world, revive, ""), "name");
+    assert_true(
+        world_define(&world, CARD(2, holder, "migrate: {attributes: {name: holder}}"))->changed);
+    assert_lacks(amend(&world, (struct operation){.machine_version = 2, .is_migration = true}, ""),
+                 "");
+    assert_lacks(amend(&world, (struct operation){.state = bytes_text("VOID")}, ""), "");
+    assert_lacks(amend(&world, revive, "holder=Ada"), "");
+    assert_lacks(amend(&world, (struct operation){.state = bytes_text("VOID")}, "holder=nil"),
+                 "holder");
+    assert_verified(&world, "c");
+    world_close(&world);
+}
+
 int
 main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(erases_an_ended_order),
         cmocka_unit_test(repeats_are_harmless),
+        cmocka_unit_test(an_amendment_need_not_supply_erased_values),
         cmocka_unit_test(a_live_order_is_forgotten_after_it_ends),
         cmocka_unit_test(many_events_take_several_entries),
         cmocka_unit_test(forgetting_an_order_that_has_just_ended_needs_a_second_entry),

@@ -80,7 +80,8 @@ def metrics():
 def other_names():
     code = read("src/client/python/**/*.py", "include/*.h", "cluster/definitions/**/*.yaml",
                 "cluster/examples/demos/**/*.py", "cluster/nginx.conf", "tests/run", ".ci/run")
-    return strings_in("src", "tools") | set(re.findall(r"\w+", code))
+    handlers = re.findall(r"^def (\w+)", read("docs/recipes/*.md"), re.M)
+    return strings_in("src", "tools") | set(re.findall(r"\w+", code)) | set(handlers)
 
 
 def unknown_options(span):

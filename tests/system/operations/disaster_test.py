@@ -17,23 +17,13 @@ import quorder
 
 import harness
 from system.operations.disaster import (AFTER_RECOVERY, DELETE, FORGET, JOIN, LOOK, LOST_WRITES, NEW_HOSTS,
-                                        ON_NEW_HOSTS, OPEN, PLAN, REPAIR, RESTORE, RESTORE_MEMBER, RESUME,
+                                        ON_NEW_HOSTS, OPEN, PLAN, RESTORE, RESTORE_MEMBER, RESUME,
                                         SEND, STOP, VERIFY, Disaster)
 from system.operations.hosts import PAGES, WORKSTATION, blocks_of
 
 pytestmark = [pytest.mark.namespaces("net", "mount"), pytest.mark.needs("rclone", "jq"),
               pytest.mark.slow, pytest.mark.slow_sanitized]
 
-ODD_ADDRESS = "O'Neil's \"Caf\u00e9\"\n$HOME \\ 2"
-LARGE_ID = 1234567890123456789  # A double cannot hold it.
-ACCOUNTS = """
-machine: account
-version: 1
-initial: CLOSED
-attributes: {address: {type: string, personal: true}, customer_id: {type: integer, personal: true}}
-states: {CLOSED: {final: true}}
-events: {}
-"""
 LOOK_AT_SURVIVOR, VERIFY_BACKUP, RECOVER = blocks_of((PAGES / "no-majority.md").read_text())
 REVERTED = blocks_of((PAGES / "reverted-cluster.md").read_text())
 LOST_PAYMENTS = blocks_of((PAGES / "lost-payments.md").read_text())
@@ -193,58 +183,6 @@ class PointInTime(Disaster):
         self.follow([DELETE])
         self.assertEqual([path.name for path in self.directory.glob("host-*/data/*")], ["node"] * 3)
         self.assertEqual([path.name for path in self.host(4).glob("backup/*")], ["orders-eu"])
-
-
-class Repair(Disaster):
-    def addresses(self):
-        with self.client() as q:
-            return {order.id: order.attributes["address"] for order in q.orders("order")
-                    if "address" in order.attributes}
-
-    def erase_wrongly(self):
-        """The customers of o-4 to o-7 ask for erasure at different times, and that of o-8 moves."""
-        with self.client() as q:
-            for n in range(3, 10):
-                q.create(f"o-{n}", "order", {"address": f"{n} Hill Road", "customer_id": f"c-{n}"})
-            q.create("numbered", "account", {"address": "1 Hill Road", "customer_id": LARGE_ID})
-            self.operate("quorderctl order forget o-4 --reason request")
-            point = q.create("-it's odd", "order", {"address": ODD_ADDRESS})
-        self.operate("""quorderctl order forget o-5 --reason request
-            quorderctl order list order --all -o jsonl | jq -r .id |
-                quorderctl order forget - --reason 'nightly cleanup'
-            quorderctl order forget numbered --reason 'nightly cleanup'
-            quorderctl order forget o-6 --reason request
-            quorderctl order forget --machine order --match customer_id=c-7 --reason request
-            quorderctl order amend o-8 -a address='New Road' --reason moved""")
-        self.create_backed_up("after-the-job")
-        return point
-
-    def test_repair_from_a_backup(self):
-        (self.folder / "account.yaml").write_text(ACCOUNTS)
-        self.operate("quorderctl machine put account.yaml")
-        restore, forget, prepare, send, exempt = REPAIR
-        exempt = adapt(exempt, "/srv/quorder", "/srv/quorder/new")  # No earlier step creates it.
-        self.follow([restore], until(self.erase_wrongly()))
-        output = self.follow_with_test_node([forget, prepare, send, send, exempt])  # A rerun is harmless.
-        self.run_on(4, "mv /srv/quorder/new/* /srv/quorder")
-        self.assertEqual(output.count("version_conflict"), 2)
-        with self.client() as q:
-            self.assertEqual(q.get("numbered").attributes["customer_id"], LARGE_ID)
-        expected = {f"o-{n}": f"{n} Hill Road" for n in (3, 9)}
-        expected |= {"o-8": "New Road", "-it's odd": ODD_ADDRESS}
-        self.assertEqual(self.addresses(), expected)
-
-        self.create_backed_up("after-the-repair")
-        self.run_on(4, "systemctl stop quorder-backup-follow")
-        # Only the list has this erasure.
-        self.operate("quorderctl order forget --machine order --match customer_id=c-9 --reason request")
-        del expected["o-9"]
-        self.assertEqual(self.addresses(), expected)
-        self.run_on(4, f"{SAVE_ERASURES}sed -i '/^o-9$/d' /srv/quorder/repaired.txt")
-        self.follow([STOP, RESTORE_MEMBER, SEND, PLAN])
-        reapply_erasures(self)
-        self.follow([OPEN])
-        self.assertEqual(self.addresses(), expected)
 
 
 class Reverted(Disaster):

@@ -122,6 +122,19 @@ const struct command commands[] = {
      "or skipped, for example if one of its orders has moved on. The exit status is then 1.\n"
      "A rerun undoes no step twice; with --until, it selects no newer events.\n",
      run_order_undo},
+    {"order", "repair", "MACHINE", 1, 1,
+     OWN(KEY_ERASED) | OWN(KEY_REMOVED) | OWN(KEY_MIGRATION) | OWN(KEY_VALUE) | OWN(KEY_FROM) |
+         OWN(KEY_FROM_SECRET_FILE) | OWN(KEY_REQUESTS) | OWN(KEY_ENCODING) | OWN(KEY_REPAIRED) |
+         OWN(KEY_REASON) | OWN(KEY_DRY_RUN) | OWN(KEY_REFUSED),
+     "Restore data that a migration, an erasure or retention has removed.",
+     "  quorderctl order repair order --migration 2 --value cents --dry-run\n"
+     "  quorderctl order repair order --erased cleanup --from 127.0.0.1:7499 --requests list.txt\n"
+     "  quorderctl order repair order --removed --from 127.0.0.1:7499 --requests list.txt\n\n"
+     "It changes no state and overwrites no later write, and a rerun repairs nothing twice.\n"
+     "The exit status is 1 if something needs your review. The test node never receives the\n"
+     "cluster's credentials. Pass --from-secret-file, or set QUORDER_FROM_TOKEN_FILE,\n"
+     "QUORDER_FROM_CA_FILE and so on, which work like the variables without FROM.\n",
+     run_order_repair},
     {"order", "refusals", "", 0, 0,
      READS | OWN(KEY_MACHINE) | OWN(KEY_ID) | OWN(KEY_CODE) | OWN(KEY_LIMIT) | OWN(KEY_CURSOR) |
          OWN(KEY_ALL),

@@ -46,6 +46,7 @@ int run_order_count(struct ctl *ctl);
 int run_order_take(struct ctl *ctl);
 int run_order_amend(struct ctl *ctl);
 int run_order_undo(struct ctl *ctl);
+int run_order_repair(struct ctl *ctl);
 int run_order_refusals(struct ctl *ctl);
 int run_order_forget(struct ctl *ctl);
 int run_order_forgotten(struct ctl *ctl);

@@ -146,6 +146,14 @@ enum ctl_key {
     KEY_RECREATED,
     KEY_WITHOUT_REPORT,
     KEY_REVERTED,
+    KEY_ERASED,
+    KEY_REMOVED,
+    KEY_MIGRATION,
+    KEY_VALUE,
+    KEY_FROM,
+    KEY_FROM_SECRET_FILE,
+    KEY_REQUESTS,
+    KEY_REPAIRED,
     KEYS_END,
 };
 #define OWN(key) ((option_set)1 << ((key)-KEY_OWN))
@@ -230,6 +238,12 @@ struct ctl {
         *refires[FILTERS_MAX];
     uint32_t ends_count, restarts_count, leaves_count, refires_count;
     const char *restored_path, *principal;
+
+    /* Options of `order repair`. */
+    const char *erased, *from, *from_secret_file, *requests_path, *repaired_path;
+    uint64_t migration;
+    const char *values[ATTRIBUTES_MAX];
+    uint32_t values_count;
 
     /* Options of `access put`. */
     const char *may; /* Rights, separated by commas. */

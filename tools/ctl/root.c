@@ -31,12 +31,12 @@ struct root {
 };
 
 static bool
-read_secret(struct root *root, const char *path)
+read_secret(struct root *root, const char *option, const char *path)
 {
     FILE *file = fopen(path, "re");
     size_t size = file == NULL ? 0 : fread(root->secret, 1, sizeof root->secret, file);
     if (file == NULL || ferror(file) != 0) {
-        fprintf(stderr, "--secret-file: cannot read '%s': %s.\n", path, strerror(errno));
+        fprintf(stderr, "%s: cannot read '%s': %s.\n", option, path, strerror(errno));
     }
     if (file == NULL) {
         return false;
@@ -44,9 +44,8 @@ read_secret(struct root *root, const char *path)
     (void)fclose(file);
     size -= size > 0 && root->secret[size - 1] == '\n' ? 1 : 0;
     if (size < QO_SECRET_BYTES_MIN || size > QO_SECRET_BYTES_MAX) {
-        fprintf(stderr,
-                "--secret-file: '%s' is not a cluster secret, which must have %u to %u bytes.\n",
-                path, QO_SECRET_BYTES_MIN, QO_SECRET_BYTES_MAX);
+        fprintf(stderr, "%s: '%s' is not a cluster secret, which must have %u to %u bytes.\n",
+                option, path, QO_SECRET_BYTES_MIN, QO_SECRET_BYTES_MAX);
         return false;
     }
     root->secret_size = size;
@@ -133,22 +132,41 @@ export_token(const struct root *root)
     explicit_bzero(token, sizeof token);
 }
 
-struct root *
-root_open(const char *path)
+static struct root *
+create_root(const char *option, const char *path)
 {
     struct root *root = mem_zalloc(sizeof *root);
     root->token_fd = root->stop_fd = -1;
-    if (!read_secret(root, path)) {
+    if (!read_secret(root, option, path)) {
         root_close(root);
         return NULL;
     }
     int error = start_renewal(root);
     if (error != 0) {
-        fprintf(stderr, "--secret-file: cannot create a token: %s.\n", strerror(error));
+        fprintf(stderr, "%s: cannot create a token: %s.\n", option, strerror(error));
         root_close(root);
         return NULL;
     }
-    export_token(root);
+    return root;
+}
+
+struct root *
+root_open(const char *path)
+{
+    struct root *root = create_root("--secret-file", path);
+    if (root != NULL) {
+        export_token(root);
+    }
+    return root;
+}
+
+struct root *
+root_open_private(const char *option, const char *path, char path_out[ROOT_PATH_SIZE])
+{
+    struct root *root = create_root(option, path);
+    if (root != NULL) {
+        (void)snprintf(path_out, ROOT_PATH_SIZE, "/proc/self/fd/%d", root->token_fd);
+    }
     return root;
 }
 

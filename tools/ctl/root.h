@@ -17,6 +17,11 @@ struct root;
  * secret in the file `path`. On failure, prints a message and returns NULL. */
 struct root *root_open(const char *path);
 
+enum { ROOT_PATH_SIZE = 64 };
+/* Like root_open(), but for one client, which gets `path_out` as its token file. Needs /proc.
+ * `option` names the secret's file in messages. */
+struct root *root_open_private(const char *option, const char *path, char path_out[ROOT_PATH_SIZE]);
+
 /* Returns the likely cause if a node does not accept root's token, and the remedy. */
 const char *root_advice(const struct root *root);
 

@@ -140,6 +140,13 @@ static const struct binding bindings[KEYS_END] = {
     [KEY_ACCEPT] = LIST(accepts, FILTERS_MAX),
     [KEY_EXCEPT] = LIST(excepts, FILTERS_MAX),
     [KEY_SPELLING] = LIST(spellings, QO_FORGET_SPELLINGS_MAX),
+    [KEY_ERASED] = STRING(erased),
+    [KEY_MIGRATION] = NATURAL(migration, 2, UINT32_MAX),
+    [KEY_VALUE] = LIST(values, ATTRIBUTES_MAX),
+    [KEY_FROM] = STRING(from),
+    [KEY_FROM_SECRET_FILE] = STRING(from_secret_file),
+    [KEY_REQUESTS] = STRING(requests_path),
+    [KEY_REPAIRED] = STRING(repaired_path),
 };
 
 static bool

@@ -217,6 +217,18 @@ const struct option_spec option_specs[] = {
     {KEY_REVERTED, 0, "reverted", NULL,
      "FILE is the backup's report, for a cluster that was reverted to a\ndisk snapshot and then "
      "recovered"},
+    {KEY_ERASED, 0, "erased", "REASON",
+     "revert the erasures with this reason; `timer` for those of a\n`forget` period"},
+    {KEY_REMOVED, 0, "removed", NULL, "import the ended orders that retention has removed"},
+    {KEY_MIGRATION, 0, "migration", "N",
+     "restore values that the migration to version N has dropped or\nreplaced"},
+    {KEY_VALUE, 0, "value", "NAME", "with --migration: attribute to restore; repeatable"},
+    {KEY_FROM, 0, "from", "HOST:PORT", "test node from before the mistake; it is only read"},
+    {KEY_FROM_SECRET_FILE, 0, "from-secret-file", "FILE", "the test node's secret"},
+    {KEY_REQUESTS, 0, "requests", "FILE",
+     "real erasure requests, one order id or NAME=VALUE per line;\nrequired with --from"},
+    {KEY_REPAIRED, 0, "repaired", "FILE",
+     "append the ids that your list of erasures must exempt to FILE"},
 };
 const uint32_t option_specs_count = sizeof option_specs / sizeof option_specs[0];
 static_assert(sizeof option_specs / sizeof option_specs[0] == KEYS_END - 1, "one row for each key");
@@ -256,6 +268,10 @@ static const struct {
     {run_order_undo, KEY_REASON, "reason; stored with the events, and required without --dry-run"},
     {run_order_undo, KEY_DRY_RUN, "change nothing; show what would be undone and skipped"},
     {run_order_undo, KEY_REFUSED, "write the skipped steps to FILE as JSON Lines, with reasons"},
+    {run_order_repair, KEY_REASON, "reason; stored with the events (default: repair)"},
+    {run_order_repair, KEY_DRY_RUN, "change nothing; show what would be repaired and skipped"},
+    {run_order_repair, KEY_REFUSED, "write the orders that need a review to FILE as JSON Lines"},
+    {run_order_repair, KEY_ENCODING, "encoding of --requests (default: detected)"},
     {run_order_forget, KEY_MACHINE,
      "erase personal data from this machine's orders that --match selects"},
     {run_order_forget, KEY_REASON, "reason; stored with the event, and required without --dry-run"},

@@ -1,0 +1,330 @@
+/*
+ * `order repair --migration` restores the values that a migration has dropped or replaced.
+ * Thread: main.
+ *
+ * Clients write while a migration runs, so no backup has the right moment for all orders. The
+ * values come from each order's history, and from the test node only if retention has removed the
+ * event that set them.
+ */
+#include "bulk/window.h"
+#include "machine/lineage.h"
+#include "repair/facts.h"
+#include "repair/reads.h"
+#include "repair/rules.h"
+#include "tools/json.h"
+#include "tools/results.h"
+
+/* An order that has passed the wrong version. */
+struct passage {
+    struct repair *run;
+    struct repair_candidate *order;
+    const json_t *history;
+    size_t index;         /* The position of the migration in `history`. */
+    int64_t left_version; /* The machine version before the migration. */
+    json_t *values;       /* The values to restore, under the names of --value. */
+};
+
+static void
+list_migrated(struct repair *run)
+{
+    struct repair_pages pages = {.side = run->ctl,
+                                 .method = "order.list",
+                                 .params = json_pack("{s:s}", "machine", run->machine)};
+    bool has_personal = false;
+    for (uint32_t i = 0; i < run->ctl->values_count; i++) {
+        has_personal |= repair_is_personal(run, run->ctl->values[i]);
+    }
+    if (has_personal) {
+        repair_requests_add_pending(run, run->ctl);
+    }
+    while (repair_next_page(run, &pages)) {
+        json_t *ids = json_array();
+        for (size_t i = 0; i < json_array_size(pages.orders); i++) {
+            const json_t *order = json_array_get(pages.orders, i);
+            if ((uint64_t)json_integer_at(order, "machine_version") >= run->ctl->migration &&
+                json_integer_at(order, "version") > 1) {
+                (void)json_array_append(ids, json_object_get(order, "id"));
+            }
+        }
+        repair_batch(run, ids);
+        json_decref(ids);
+    }
+}
+
+static struct ctl *
+choose_migrated_history(struct repair *run, const struct repair_candidate *order)
+{
+    return repair_has_text(order->now, "machine", run->machine) ? run->ctl : NULL;
+}
+
+/* -- The migration --------------------------------------------------------------------------- */
+
+static bool
+is_migration(const json_t *event)
+{
+    return json_is_true(json_object_get(event, "migration"));
+}
+
+static bool
+is_older_than_version(const struct repair *run, const json_t *order)
+{
+    const json_t *version = json_array_get(run->versions, run->ctl->migration - 1);
+    return json_integer_at(order, "created_at") <= json_integer_at(version, "at");
+}
+
+/* Finds the event with which the order has reached or skipped the wrong version. */
+static bool
+find_migration(struct passage *passage)
+{
+    const int64_t wrong = (int64_t)passage->run->ctl->migration;
+    const json_t *event = NULL, *before = NULL;
+    while ((event = json_array_get(passage->history, passage->index)) != NULL &&
+           json_integer_at(event, "machine_version") < wrong) {
+        before = event;
+        passage->index++;
+    }
+    if (before != NULL || json_integer_at(event, "version") == 1) {
+        passage->left_version = json_integer_at(before, "machine_version");
+        return is_migration(event);
+    }
+    if (is_migration(event) && json_integer_at(event, "machine_version") == wrong) {
+        passage->left_version = wrong - 1;
+        return true;
+    }
+    if (is_older_than_version(passage->run, passage->order->now)) {
+        passage->order->code = "history_removed";
+    }
+    return false;
+}
+
+/* Returns the value before the migration, which may be JSON null. Returns NULL if it is unknown. */
+static json_t *
+find_earlier_value(struct passage *passage, const char *name)
+{
+    const json_t *then = passage->order->then;
+    for (size_t i = passage->index; i-- > 0;) {
+        json_t *value = repair_value(passage->run, json_array_get(passage->history, i), name);
+        if (value != NULL) {
+            return value;
+        }
+    }
+    const int64_t first = json_integer_at(json_array_get(passage->history, 0), "version");
+    if (first == 1) {
+        return json_null();
+    }
+    /* The retained events must cover all versions between the test node's and the migration. */
+    const int64_t version = json_integer_at(then, "version");
+    if (!repair_is_same_order(passage->order->now, then) || version < first - 1 ||
+        version >= first + (int64_t)passage->index) {
+        return NULL;
+    }
+    if (passage->index == 0) {
+        passage->left_version = json_integer_at(then, "machine_version");
+    }
+    json_t *value = repair_value(passage->run, then, name);
+    return value != NULL ? value : json_null();
+}
+
+static void
+note_use(struct repair_candidate *order, const json_t *event, const char *name)
+{
+    order->used = order->used != NULL ? order->used : json_array();
+    json_add(order->used, json_pack("{s:O, s:O, s:s}", "seq", json_object_get(event, "seq"),
+                                    "event", json_object_get(event, "event"), "attribute", name));
+}
+
+/* Returns the first event that has replaced the wrong value, or NULL. Notes the events that have
+ * read it. A later migration that only renames the value, or gives it a default, replaces none. */
+static const json_t *
+follow_wrong_value(const struct passage *passage, const char *name, const json_t *wrong)
+{
+    const struct repair *run = passage->run;
+    for (size_t i = passage->index + 1; i < json_array_size(passage->history); i++) {
+        const json_t *event = json_array_get(passage->history, i);
+        const json_t *value = repair_value(run, event, name);
+        if (repair_event_reads(run, event, name)) {
+            note_use(passage->order, event, name);
+        }
+        if (value == NULL) {
+            continue;
+        }
+        if (!is_migration(event) || repair_has_mark(event, REPAIR_MARK) ||
+            !(json_is_null(wrong) || repair_is_equal(value, wrong))) {
+            return event;
+        }
+        wrong = value;
+    }
+    return NULL;
+}
+
+/* Returns the reason why a personal value must not return, or NULL. */
+static const char *
+find_erasure(const struct passage *passage)
+{
+    const json_t *migration = json_array_get(passage->history, passage->index);
+    const json_t *erasure = repair_last_erasure(passage->history, INT64_MAX);
+    const bool is_requested = repair_is_requested(passage->run, passage->order);
+    if (json_integer_at(erasure, "version") > json_integer_at(migration, "version")) {
+        return repair_is_scheduled(erasure) ? "due" : "requested";
+    }
+    return is_requested ? "requested" : NULL;
+}
+
+/* Adds the attribute to `values` if it needs a repair. Returns the reason for a skip, or NULL. */
+static const char *
+examine_value(struct passage *passage, const char *name)
+{
+    const struct repair *run = passage->run;
+    const json_t *now = passage->order->now;
+    const char *erasure = repair_is_personal(run, name) ? find_erasure(passage) : NULL;
+    const json_t *wrong = repair_value(run, json_array_get(passage->history, passage->index), name);
+    if (erasure != NULL || wrong == NULL) {
+        return erasure;
+    }
+    json_t *right = find_earlier_value(passage, name);
+    if (right != NULL && repair_is_equal(right, wrong)) {
+        return NULL;
+    }
+    const json_t *writer = follow_wrong_value(passage, name, wrong);
+    if (repair_has_mark(writer, REPAIR_MARK_MIGRATED)) {
+        passage->order->is_done = true;
+        return NULL;
+    }
+    if (right == NULL) {
+        return "history_removed";
+    }
+    if (repair_is_equal(right, repair_value(run, now, name))) {
+        return NULL;
+    }
+    if (writer != NULL) {
+        return "set_later";
+    }
+    if (repair_is_converted(run, name, passage->left_version,
+                            json_integer_at(now, "machine_version"),
+                            (int64_t)run->ctl->migration)) {
+        return "converted";
+    }
+    (void)json_object_set(passage->values, name, right);
+    return NULL;
+}
+
+/* -- The amendment --------------------------------------------------------------------------- */
+
+/* Returns the values under their names in a version, or NULL if it does not declare all. */
+static json_t *
+name_values(const struct passage *passage, const struct machine *version)
+{
+    const char *name = NULL;
+    json_t *value = NULL, *named = json_object();
+    json_object_foreach(passage->values, name, value)
+    {
+        const int32_t attribute = repair_find_attribute(passage->run, version, name);
+        if (attribute < 0) {
+            json_decref(named);
+            return NULL;
+        }
+        const struct bytes own = machine_attribute_name(version, (uint16_t)attribute);
+        (void)json_object_setn(named, (const char *)own.data, own.size, value);
+    }
+    return named;
+}
+
+/* Reports whether `after` has the order's state, and all its values that are not repaired. */
+static bool
+keeps_the_rest(const struct passage *passage, const json_t *after)
+{
+    const struct repair *run = passage->run;
+    const json_t *now = passage->order->now;
+    const char *name = NULL;
+    json_t *value = NULL;
+    bool keeps = json_is_true(json_object_get(after, "final")) &&
+                 lineage_is_same(run->latest, LINEAGE_STATE, bytes_text(repair_text(now, "state")),
+                                 bytes_text(repair_text(after, "state")));
+    json_object_foreach(json_object_get(now, "attributes"), name, value)
+    {
+        keeps &= repair_value(run, passage->order->write, name) != NULL ||
+                 repair_is_equal(value, repair_value(run, after, name));
+    }
+    return keeps;
+}
+
+/* `machine migrate` omits ended orders, so their amendment includes the migration. A dry run shows
+ * whether that would change anything else. If it is refused, the real write reports why. */
+static void
+add_migration(const struct passage *passage, const struct machine *version)
+{
+    struct repair *run = passage->run;
+    struct repair_candidate *order = passage->order;
+    json_set(order->write, "machine_version", json_integer(machine_version(version)));
+    json_set(order->write, "migration", json_true());
+    json_t *params = json_copy(order->write);
+    json_set(params, "dry_run", json_true());
+    struct qo_request *request = repair_make_request("order.amend", QO_EFFECT_WRITE, params);
+    struct qo_result *result = bulk_call(run->ctl, request);
+    if (qo_result_outcome(result) == QO_OUTCOME_OK) {
+        json_t *after = json_of_result(result);
+        if (!keeps_the_rest(passage, after)) {
+            json_decref(order->write);
+            order->write = NULL;
+            order->code = "converted";
+        }
+        json_decref(after);
+    } else if (qo_result_outcome(result) != QO_OUTCOME_REFUSED) {
+        (void)repair_check(run, run->ctl, result);
+    }
+    qo_result_free(result);
+    qo_request_free(request);
+}
+
+static void
+plan_amendment(const struct passage *passage)
+{
+    const struct repair *run = passage->run;
+    struct repair_candidate *order = passage->order;
+    const struct machine *own = repair_definition(run, order->now), *target = NULL;
+    json_t *named = NULL;
+    for (const struct machine *version = run->latest; version != lineage_before(own);
+         version = lineage_before(version)) {
+        json_t *older = name_values(passage, version);
+        if (older != NULL) {
+            json_decref(named);
+            named = older;
+            target = version;
+        }
+    }
+    if (target != own && !json_is_true(json_object_get(order->now, "final"))) {
+        order->code = "not_migrated";
+        json_decref(named);
+        return;
+    }
+    order->write = repair_make_amendment(run, order->now, REPAIR_MARK_MIGRATED, named);
+    if (target != own) {
+        add_migration(passage, target);
+    }
+}
+
+static void
+decide_migrated(struct repair *run, struct repair_candidate *order, json_t *history)
+{
+    struct passage passage = {.run = run, .order = order, .history = history};
+    if (history == NULL || !find_migration(&passage)) {
+        return;
+    }
+    passage.values = json_object();
+    for (uint32_t i = 0; i < run->ctl->values_count; i++) {
+        const char *code = examine_value(&passage, run->ctl->values[i]);
+        if (code != NULL && (order->code == NULL || repair_is_rightful(order->code))) {
+            order->code = code;
+        }
+    }
+    if (json_object_size(passage.values) > 0) {
+        plan_amendment(&passage);
+    }
+    json_decref(passage.values);
+}
+
+const struct repair_mode repair_migrated = {.method = "order.amend",
+                                            .event = "@amend",
+                                            .list = list_migrated,
+                                            .history_side = choose_migrated_history,
+                                            .decide = decide_migrated};

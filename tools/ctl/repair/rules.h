@@ -1,0 +1,18 @@
+/*
+ * rules: derives from the definition what an event has done with an attribute, where the history
+ * does not show that.
+ *
+ * Thread: main.
+ */
+#ifndef CTL_REPAIR_RULES_H
+#define CTL_REPAIR_RULES_H
+
+#include "repair/repair.h"
+
+/* Reports whether the event has read the attribute, in a condition, a computed value, an effect, a
+ * resource or a timeout. Errs towards true. */
+bool repair_event_reads(const struct repair *run, const json_t *event, const char *name);
+/* Reports whether the event can have set a personal attribute, according to its definition. */
+bool repair_event_may_set_personal(const struct repair *run, const json_t *event);
+
+#endif

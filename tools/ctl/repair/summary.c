@@ -1,0 +1,277 @@
+/* See summary.h. Thread: main. */
+#include "repair/summary.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <string.h>
+
+#include "cli/output.h"
+#include "consumers/consumers.h"
+#include "repair/reads.h"
+#include "tools/json.h"
+
+enum { COUNTED_IDS_MAX = 1000000 }; /* Further orders are repaired once, but may count twice. */
+
+static const char *const explanations[][2] = {
+    {"requested", "its erasure was requested"},
+    {"due", "its period in the latest version, `keep` or `forget`, is over"},
+    {"too_new", "it has changed since the test node's time; repeat with a later test node"},
+    {"erased_earlier", "the test node has it erased too; if that was wrong, use an earlier one"},
+    {"pending", "it is live, and an erasure cannot be cancelled; repeat after it has ended"},
+    {"needs_erasure", "an earlier run has repaired it despite a request; run `order forget`"},
+    {"id_reused", "another order has its id"},
+    {"not_removed", "the cluster does not have it, but retention is not the cause"},
+    {"set_later", "a later event has replaced the wrong value; check the result"},
+    {"not_migrated", "its version does not have the attribute; run `machine migrate`"},
+    {"converted", "another migration changes its values too; amend it by hand"},
+    {"history_removed", "retention has removed the events; add --from, or amend it by hand"},
+    {"history_too_long", "it has too many events; amend it by hand"},
+    {"version_conflict", "it has changed meanwhile; run the command again"},
+};
+
+static const char *
+explain_code(const char *code)
+{
+    for (size_t i = 0; i < sizeof explanations / sizeof explanations[0]; i++) {
+        if (strcmp(explanations[i][0], code) == 0) {
+            return explanations[i][1];
+        }
+    }
+    return "the cluster refuses the repair";
+}
+
+bool
+repair_is_rightful(const char *code)
+{
+    return strcmp(code, "requested") == 0 || strcmp(code, "due") == 0;
+}
+
+/* -- Counting -------------------------------------------------------------------------------- */
+
+bool
+repair_summary_open(struct repair_summary *summary, const struct ctl *ctl)
+{
+    summary->reasons = json_object();
+    summary->counted = json_object();
+    if (ctl->repaired_path != NULL && !ctl->dry_run &&
+        (summary->exempt = fopen(ctl->repaired_path, "ae")) == NULL) {
+        fprintf(stderr, "--repaired: cannot write '%s': %s.\n", ctl->repaired_path,
+                strerror(errno));
+        return false;
+    }
+    return bulk_skips_open(&summary->skips, ctl, "problems", ctl->requests_path);
+}
+
+static void
+add_skip(struct repair_summary *summary, const struct repair_candidate *order)
+{
+    summary->skipped++;
+    json_set(summary->reasons, order->code,
+             json_integer(json_integer_at(summary->reasons, order->code) + 1));
+    if (!repair_is_rightful(order->code)) {
+        json_t *row = json_pack("{s:s, s:s, s:s}", "id", order->id, "code", order->code, "message",
+                                explain_code(order->code));
+        (void)json_object_update(row, order->refusal);
+        bulk_skip(&summary->skips, row, "Skipped '%s' (%s): %s.", order->id, order->code,
+                  explain_code(order->code));
+    }
+}
+
+static void
+add_use(struct repair_summary *summary, const char *id, json_t *use)
+{
+    json_t *row = json_pack("{s:s, s:s, s:s}", "id", id, "code", "used", "message",
+                            "the event has read the wrong value; check its results and effects");
+    (void)json_object_update(row, use);
+    summary->used++;
+    bulk_skip(&summary->skips, row,
+              "Check %s of '%s' (seq %" JSON_INTEGER_FORMAT "): it has read the wrong `%s`.",
+              repair_text(use, "event"), id, json_integer_at(use, "seq"),
+              repair_text(use, "attribute"));
+}
+
+void
+repair_summary_add(struct repair_summary *summary, const struct repair_candidate *order)
+{
+    summary->examined++;
+    if (order->is_exempt && summary->exempt != NULL) {
+        fprintf(summary->exempt, "%s\n", order->id);
+    }
+    /* An order that changes its state moves to the end of order.list, and so appears again. */
+    const json_t *earlier = json_object_get(summary->counted, order->id);
+    const json_int_t reported_uses = json_integer_value(earlier);
+    for (size_t i = (size_t)reported_uses; i < json_array_size(order->used); i++) {
+        add_use(summary, order->id, json_array_get(order->used, i));
+    }
+    if (earlier == NULL) {
+        summary->repaired += order->write != NULL;
+        summary->without_personal += order->write != NULL && order->erases;
+        summary->already_repaired += order->write == NULL && order->is_done;
+    }
+    if (earlier == NULL && order->code != NULL) {
+        add_skip(summary, order);
+    }
+    if ((order->write != NULL || order->is_done || order->code != NULL || order->used != NULL) &&
+        json_is_false(json_object_get(order->now, "final")) &&
+        json_object_size(summary->counted) < COUNTED_IDS_MAX) {
+        json_set(summary->counted, order->id, json_natural(json_array_size(order->used)));
+    }
+}
+
+bool
+repair_summary_flush(struct repair_summary *summary)
+{
+    bulk_progress(&summary->progress_us,
+                  "%" PRIu64 " orders examined so far: %" PRIu64 " repairs, %" PRIu64 " skipped",
+                  summary->examined, summary->repaired, summary->skipped);
+    if (summary->exempt != NULL && (fflush(summary->exempt) != 0 || ferror(summary->exempt) != 0)) {
+        fprintf(stderr, "--repaired: cannot write the file; check the free space on its disk.\n");
+        return false;
+    }
+    return true;
+}
+
+bool
+repair_summary_close(struct repair_summary *summary)
+{
+    const bool is_closed = summary->exempt == NULL || fclose(summary->exempt) == 0;
+    if (!is_closed) {
+        fprintf(stderr, "--repaired: the file is incomplete; run the command again.\n");
+    }
+    json_decref(summary->reasons);
+    json_decref(summary->counted);
+    return bulk_skips_close(&summary->skips) && is_closed;
+}
+
+/* -- Printing -------------------------------------------------------------------------------- */
+
+static bool
+filter_admits(const json_t *consumer, const char *key, const char *name)
+{
+    const json_t *filter = json_object_get(consumer, key);
+    bool admits = !json_is_array(filter);
+    for (size_t i = 0; i < json_array_size(filter); i++) {
+        admits |= strcmp(json_string_value(json_array_get(filter, i)), name) == 0;
+    }
+    return admits;
+}
+
+/* Returns the names of the consumers that can receive the repairs, or JSON null if that is unknown.
+ * Ignores the filters that depend on the order. */
+static json_t *
+list_receivers(const struct repair *run)
+{
+    int status = EXIT_OK;
+    struct ctl *ctl = run->ctl;
+    const enum ctl_format format = ctl->format;
+    ctl->format = FORMAT_TABLE; /* A failure must not print a second JSON document. */
+    ctl->arguments_count = 0;   /* The argument would be the name of a consumer. */
+    json_t *consumers = consumers_fetch_settings(ctl, &status);
+    ctl->arguments_count = 1;
+    ctl->format = format;
+    json_t *names = consumers != NULL ? json_array() : json_null();
+    for (size_t i = 0; i < json_array_size(consumers) && run->summary.repaired > 0; i++) {
+        const json_t *consumer = json_array_get(consumers, i);
+        if (filter_admits(consumer, "machines", run->machine) &&
+            filter_admits(consumer, "events", run->mode->event) &&
+            !json_is_array(json_object_get(consumer, "enters")) &&
+            !(run->mode == &repair_removed &&
+              json_is_true(json_object_get(consumer, "skip_imported")))) {
+            (void)json_array_append(names, json_object_get(consumer, "name"));
+        }
+    }
+    json_decref(consumers);
+    return names;
+}
+
+static const char *
+describe_losses(const struct repair *run)
+{
+    if (run->mode == &repair_erased) {
+        return "the erased values, actors, reasons and traces in earlier events";
+    }
+    return run->mode == &repair_removed
+               ? "removed events and their request ids, orders that the test node never had, and "
+                 "amendments after its time"
+               : "the results and effects of events that have read a wrong value";
+}
+
+static void
+print_repair_sentences(const struct repair *run)
+{
+    const struct repair_summary *summary = &run->summary;
+    const char *code = NULL;
+    json_t *count = NULL;
+    printf("%s %" PRIu64 " order%s.\n", run->ctl->dry_run ? "Would repair" : "Repaired",
+           summary->repaired, summary->repaired == 1 ? "" : "s");
+    if (summary->without_personal > 0) {
+        printf("  of these, without personal data: %" PRIu64 "\n", summary->without_personal);
+    }
+    if (summary->already_repaired > 0) {
+        printf("  already repaired: %" PRIu64 "\n", summary->already_repaired);
+    }
+    json_object_foreach(summary->reasons, code, count)
+    {
+        printf("  skipped, %s: %" JSON_INTEGER_FORMAT " (%s)\n", code, json_integer_value(count),
+               explain_code(code));
+    }
+    if (summary->used > 0) {
+        printf("  events that have read a wrong value: %" PRIu64 "\n", summary->used);
+    }
+    if (summary->repaired + summary->already_repaired + summary->skipped + summary->used == 0) {
+        printf("No order needs this repair.%s\n",
+               run->mode == &repair_erased
+                   ? " --erased needs the exact reason of the event @forget in `order history`."
+                   : "");
+    }
+    printf("Not repaired: %s.\n", describe_losses(run));
+}
+
+static void
+print_repair_warnings(const struct repair *run, const json_t *receivers)
+{
+    (void)fflush(stdout); /* The warnings come last, also in a pipe. */
+    repair_requests_warn(&run->requests);
+    for (size_t i = 0; i < json_array_size(receivers); i++) {
+        fprintf(stderr,
+                "Warning: consumer '%s' can receive each repair as an event %s, so its workers "
+                "must skip finished work.\n",
+                json_string_value(json_array_get(receivers, i)), run->mode->event);
+    }
+    if (json_is_null(receivers)) {
+        fprintf(stderr, "Warning: cannot read the consumers, so any may receive the repairs.\n");
+    }
+    if (run->summary.is_incomplete) {
+        fprintf(stderr, "Warning: retention has also removed events from after the test node's "
+                        "time, so more orders may be missing. Repeat with a later test node.\n");
+    }
+    if (run->mode == &repair_erased && run->ctl->repaired_path == NULL &&
+        run->summary.repaired > 0) {
+        fprintf(stderr, "Warning: `order forgotten` still lists repaired orders. If you reapply "
+                        "that list after restores, run this command with --repaired FILE.\n");
+    }
+}
+
+void
+repair_summary_print(struct repair *run)
+{
+    const struct repair_summary *summary = &run->summary;
+    json_t *receivers = list_receivers(run), *sums = json_object();
+    json_set(sums, "dry_run", json_boolean(run->ctl->dry_run));
+    json_set(sums, "repaired", json_natural(summary->repaired));
+    json_set(sums, "without_personal", json_natural(summary->without_personal));
+    json_set(sums, "already_repaired", json_natural(summary->already_repaired));
+    json_set(sums, "skipped", json_natural(summary->skipped));
+    json_set(sums, "reasons", json_incref(summary->reasons));
+    json_set(sums, "used", json_natural(summary->used));
+    json_set(sums, "complete", json_boolean(!summary->is_incomplete));
+    json_set(sums, "not_repaired", json_text(describe_losses(run)));
+    json_set(sums, "consumers", receivers);
+    if (run->ctl->format == FORMAT_TABLE) {
+        print_repair_sentences(run);
+    } else {
+        ctl_print_json(run->ctl, sums);
+    }
+    print_repair_warnings(run, receivers);
+    json_decref(sums);
+}

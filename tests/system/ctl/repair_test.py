@@ -85,7 +85,8 @@ class Erasures(Repairing):
         others = ("phone: {type: string, personal: true, indexed: loose}, mails: {type: list}, "
                   "number: {type: integer, personal: true}, address: {type: string, personal: true}")
         self.put(f"{others}, customer: {{type: string, personal: true}}")
-        people = {"loose": {"phone": "+43 (1) 234-56"}, "listed": {"mails": ["a@example.org", "b@example.org"]},
+        people = {"loose": {"phone": "+43 (1) 234-56"},
+                  "listed": {"mails": ["a@example.org", "b@example.org"]},
                   "numbered": {"number": LARGE}, "renamed": {"customer": "Müller, Jo"}, "a=b": {},
                   "other": {"number": LARGE + 1}}
         for name, values in people.items():
@@ -104,8 +105,8 @@ class Erasures(Repairing):
         self.assertIn("limit 500000", self.run_repair(*WRONG, *node, status=2).stderr)
         self.assertEqual(self.values("address"), {})
 
-        text = (f"phone = +43 123456 \r\n\r\n mails=B@example.org\r\nnumber={LARGE}\r\nclient=\"Müller, Jo\"\r\n"
-                f"\t{self.id_of('a=b')}\r\ncustomer:=\"absent\"")
+        text = (f"phone = +43 123456 \r\n\r\n mails=B@example.org\r\nnumber={LARGE}\r\n"
+                f"client=\"Müller, Jo\"\r\n\t{self.id_of('a=b')}\r\ncustomer:=\"absent\"")
         for encoding in "utf-8-sig", "utf-16", "windows-1252":
             self.requests.write_bytes(text.encode(encoding))
             self.assertEqual(self.repair(*WRONG, *node)["reasons"], {"requested": 5})
@@ -121,7 +122,8 @@ class Erasures(Repairing):
         self.put(PERSON, more="forget: 1s")
         harness.eventually(lambda: not self.values("address"), what="the erasure")
         self.assertEqual(self.repair("--erased", "timer", *node)["reasons"], {"due": 1})
-        self.put(PERSON.replace("address", "street"), more="forget: 90d\nmigrate: {attributes: {address: street}}")
+        self.put(PERSON.replace("address", "street"),
+                 more="forget: 90d\nmigrate: {attributes: {address: street}}")
         self.call("order.amend", "early", machine_version=3, migration=True, reason="rename")
         self.assertEqual(self.repair("--erased", "timer", *node)["repaired"], 1)
         self.assertEqual(self.values("street"), {"early": "early Road"})
@@ -132,7 +134,8 @@ class Erasures(Repairing):
         node = self.start_test_node()
         self.forget("cleanup", "a")
         reader = self.ctl("access", "put", "reader", "--may", "read,amend", token=self.admin).stdout.strip()
-        self.assertIn("`write`", self.run_repair("--removed", *node, "--dry-run", token=reader, status=7).stderr)
+        denied = self.run_repair("--removed", *node, "--dry-run", token=reader, status=7)
+        self.assertIn("`write`", denied.stderr)
 
         # An open copy accepts the cluster's tokens, so a refusal shows that it has received none.
         on_node = ("-e", node[1], "--secret-file", node[3])
@@ -149,7 +152,8 @@ class Erasures(Repairing):
         self.assertEqual(harness.ctl(*on_node, "feed", "tail", "--no-follow").stdout, feed)
 
         self.test_node.kill()
-        self.assertIn("cannot read the test node", self.run_repair(*bare, "-t", "1s", env=own, status=3).stderr)
+        self.assertIn("cannot read the test node",
+                      self.run_repair(*bare, "-t", "1s", env=own, status=3).stderr)
 
     def test_the_test_node_has_its_own_tls(self):
         self.put(PERSON)
@@ -172,8 +176,8 @@ class Erasures(Repairing):
         words = ("--removed", "--requests", self.requests, "--from")
         self.assertIn("not a copy", self.run_repair(*words, staging.address(1), status=2).stderr)
         member = self.cluster.address(self.cluster.leader())
-        self.assertIn("cluster itself",
-                      self.run_repair(*words, member, env={"QUORDER_FROM_TOKEN": self.token}, status=2).stderr)
+        rejected = self.run_repair(*words, member, env={"QUORDER_FROM_TOKEN": self.token}, status=2)
+        self.assertIn("cluster itself", rejected.stderr)
         self.assertEqual(self.orders(), {})
 
 
@@ -221,7 +225,8 @@ class Migrations(Repairing):
         self.put(without_note, more="migrate: {drop: [note]}")
         self.migrate()
         self.send("ended", "close")
-        self.call("order.create", "skipping", machine=self.machine, machine_version=1, attributes={"note": "s"})
+        self.call("order.create", "skipping", machine=self.machine, machine_version=1,
+                  attributes={"note": "s"})
         self.assertIn("declares it again", self.run_repair(*words, status=2).stderr)
         self.put(f"{without_note}, note: {{type: string}}")
         self.assertEqual(self.repair(*words, status=1)["repaired"], 1)
@@ -332,8 +337,10 @@ class Retention(Repairing):
     def remove_all(self, attributes, events="", more="keep: 400d"):
         """Lets retention remove all events and all ended orders, and then corrects the period."""
         self.put(attributes, events, "keep: 1s")
-        harness.eventually(lambda: not any(order.final for order in self.orders().values()), what="the removal")
-        harness.eventually(lambda: not any(self.call("order.history", name)["events"] for name in self.orders()),
+        harness.eventually(lambda: not any(order.final for order in self.orders().values()),
+                           what="the removal")
+        harness.eventually(lambda: not any(self.call("order.history", name)["events"]
+                                           for name in self.orders()),
                            what="the removal of the events")
         if more:
             self.put(attributes, events, more)
@@ -362,8 +369,9 @@ class Retention(Repairing):
             self.assertEqual(summary["consumers"], ["by_state"])
             self.assertEqual({one["name"]: one["lag"] > 0 for one in self.call("consumer.list")["consumers"]},
                              {"by_state": True, "by_entry": False})
-        self.assertEqual((summary["repaired"], summary["without_personal"], summary["complete"]), (3, 2, False))
-        self.assertRegex(summary["not_repaired"], "events and their request ids, orders that the test node never")
+        self.assertEqual((summary["repaired"], summary["without_personal"], summary["complete"]),
+                         (3, 2, False))
+        self.assertRegex(summary["not_repaired"], "request ids, orders that the test node never had")
         self.assertEqual(self.problems(), [("live", "too_new"), ("reused", "id_reused")])
         self.assertEqual(self.values("address"), {"plain": "Hill Road", "reused": "Other Road"})
         self.assertEqual(self.values("cents"), dict.fromkeys(("plain", "listed", "erased"), LARGE))
@@ -372,7 +380,8 @@ class Retention(Repairing):
                          (before["plain"].created_at, before["plain"].entered_at, 1))
 
         summary = self.repair("--removed", *second, status=1)
-        self.assertEqual((summary["repaired"], summary["already_repaired"], summary["complete"]), (2, 4, True))
+        self.assertEqual((summary["repaired"], summary["already_repaired"], summary["complete"]),
+                         (2, 4, True))
         self.assertEqual(self.values("address").keys(), {"plain", "reused", "live", "new"})
 
     def test_due_erasures_refused_imports_and_foreign_orders(self):
@@ -381,7 +390,7 @@ class Retention(Repairing):
         self.create("old", "close", address="Hill Road", age=40, cents=1)
         self.create("refused", "close", address="Hill Road", age=40, years=30)  # Above the placeholder.
         node = self.start_test_node()
-        harness.ctl("-e", node[1], "--secret-file", node[3], "order", "import", "-", "--machine", self.machine,
+        harness.ctl("-e", node[1], "--secret-file", node[3], "order", "import", "-", "-m", self.machine,
                     input=f"id,state,address,age\n{self.id_of('foreign')},DONE,Hill Road,40\n")
         self.remove_all(attributes, more="keep: 400d\nforget: 1s")
         self.assertEqual(self.repair("--removed", *node, status=1)["without_personal"], 1)

@@ -68,7 +68,8 @@ is_migration(const json_t *event)
 static bool
 is_older_than_version(const struct repair *run, const json_t *order)
 {
-    const json_t *version = json_array_get(run->versions, run->ctl->migration - 1);
+    const json_int_t first = json_integer_at(json_array_get(run->versions, 0), "version");
+    const json_t *version = json_array_get(run->versions, run->ctl->migration - (uint64_t)first);
     return json_integer_at(order, "created_at") <= json_integer_at(version, "at");
 }
 

@@ -112,9 +112,11 @@ static void
 check_migration(struct repair *run)
 {
     const struct ctl *ctl = run->ctl;
-    if (ctl->migration > machine_version(run->latest)) {
-        fprintf(stderr, "--migration: machine '%s' has no version %" PRIu64 ".\n", run->machine,
-                ctl->migration);
+    const json_int_t first = json_integer_at(json_array_get(run->versions, 0), "version");
+    if (ctl->migration > machine_version(run->latest) ||
+        (ctl->migration != 0 && ctl->migration <= (uint64_t)first)) {
+        fprintf(stderr, "--migration: machine '%s' has no migration to version %" PRIu64 ".\n",
+                run->machine, ctl->migration);
         run->status = EXIT_USAGE;
     }
     for (uint32_t i = 0; i < ctl->values_count; i++) {

@@ -25,7 +25,7 @@ struct option_spec {
     const char *help;     /* Lines are separated by '\n'. */
 };
 
-enum { OPTIONS_SPECS_MAX = 128, OPTIONS_END = 0, OPTIONS_WRONG = -1 };
+enum { OPTIONS_SPECS_MAX = 160, OPTIONS_END = 0, OPTIONS_WRONG = -1 };
 
 struct options {
     const char *program; /* The program's name, which begins each message. */

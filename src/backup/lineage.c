@@ -72,7 +72,9 @@ lineage_accepts(const char *directory, const char *cluster_id, uint64_t epoch, u
         (void)snprintf(why_out, ARCHIVE_WHY_MAX,
                        "%.400s has a backup of epoch %" PRIu64
                        ", which a restore would prefer to this cluster's epoch %" PRIu64
-                       ": check that this is the right cluster, and use another directory",
+                       ": check that this is the right cluster, and use another directory. If it "
+                       "was reverted to a disk snapshot, follow "
+                       "docs/operate/runbooks/reverted-cluster.md instead",
                        directory, findings.highest_epoch, epoch);
     } else {
         return true;

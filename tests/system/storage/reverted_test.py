@@ -95,7 +95,10 @@ class RestorePoint(Reverting):
         self.assertIn("the events 3 to 4", self.open("--reverted", "--accept-loss").stdout)
         self.assertEqual((self.has_address("shared"), self.has_address("reused")), (False, True))
         self.assertEqual(self.call("access.list")["principals"][0]["tokens"], [digest("old")])
-        self.assertIn("Nothing has changed", self.open("--reverted").stdout)
+        self.assertRegex(self.open("--reverted").stdout, "(?s)the events 3 to 4.*Nothing has changed")
+
+        self.recover()
+        self.assertIn("before the cluster's last recovery", self.open("--reverted", status=1).stderr)
 
 
 class ShortPeriod(Reverting):

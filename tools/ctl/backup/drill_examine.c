@@ -49,7 +49,7 @@ check_epoch(struct drill *drill, const struct series *series, const struct range
         return drill_fail(drill, DRILL_OTHER_CLUSTER,
                           "a restore would select epoch %" PRIu64 " instead of this cluster's "
                           "epoch %" PRIu64 ": a restored copy of the cluster, such as a staging "
-                          "system, has written to %s",
+                          "system, has written to %s. But " DRILL_REVERT_ADVICE,
                           later, epoch, drill->source);
     }
     return end->epoch == epoch ||

@@ -74,7 +74,6 @@ json_t *opening_command(const struct opening *opening, json_t *words);
 json_t *opening_read_report(const char *path);
 /* Records in the file that the report fits the cluster's epoch. Warns if that fails. */
 void opening_mark_report(const struct opening *opening);
-bool opening_has_marked_report(const struct opening *opening);
 
 /* Returns whether the report of --reverted fits the cluster. Otherwise fails, or adds an obstacle.
  */

@@ -1,6 +1,7 @@
 /* Reads and marks lost.json. A damaged file must not pass for one without restrictions, so every
  * key is checked. Thread: main. */
 #include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -129,25 +130,19 @@ opening_read_report(const char *path)
     return report;
 }
 
-bool
-opening_has_marked_report(const struct opening *opening)
-{
-    json_int_t epoch = json_integer_at(opening->report, "applied_to_epoch");
-    return epoch != 0 && epoch == opening->epoch;
-}
-
 void
 opening_mark_report(const struct opening *opening)
 {
+    char path[PATH_MAX];
     struct stat file;
-    if (opening_has_marked_report(opening) || stat(opening->path, &file) != 0 ||
-        !S_ISREG(file.st_mode)) {
+    if (json_integer_at(opening->report, "applied_to_epoch") != 0 ||
+        realpath(opening->path, path) == NULL || stat(path, &file) != 0 || !S_ISREG(file.st_mode)) {
         return;
     }
     json_set(opening->report, "applied_to_epoch", json_integer(opening->epoch));
     char *text = json_dumps(opening->report, JSON_INDENT(2));
     QO_ASSERT(text != NULL);
-    if (!replace_file(opening->path, bytes_text(text), file.st_mode & ACCESSPERMS)) {
+    if (!replace_file(path, bytes_text(text), file.st_mode & ACCESSPERMS)) {
         fprintf(stderr,
                 "Warning: cannot mark %s as applied: %s. A rerun may ask for a new report.\n",
                 opening->path, strerror(errno));

@@ -282,8 +282,6 @@ check_point(const struct history *history, const json_t *point)
                              "a member that was not reverted, the new writes are only in the old "
                              "directories of the reverted members: recover one of these instead."));
     }
-    json_add(opening->notes,
-             describe_new_events(history, json_integer_at(point, "seq"), last.number));
     return true;
 }
 
@@ -310,12 +308,20 @@ opening_check_reverted(struct opening *opening)
                                       "`quorderd recover --closed`, as "
                                       "docs/operate/runbooks/reverted-cluster.md describes");
     }
-    if (!opening->is_closed && opening_has_marked_report(opening)) {
-        return true;
+    const json_int_t marked = json_integer_at(opening->report, "applied_to_epoch");
+    if (marked != 0 && marked != opening->epoch) {
+        return reject_report(opening, "this report was applied before the cluster's last recovery, "
+                                      "so it can miss later erasures; restore the backup again, "
+                                      "and use that report");
     }
     json_t *retention = opening_call(opening, "keep.status", QO_EFFECT_NONE, NULL);
     history.machines = json_object_get(retention, "machines");
-    bool is_accepted = check_point(&history, point);
+    const json_int_t last_seq = find_last_event(&history, INT64_MAX).number;
+    bool is_accepted = (marked != 0 && !opening->is_closed) || check_point(&history, point);
+    if (is_accepted) {
+        json_add(opening->notes,
+                 describe_new_events(&history, json_integer_at(point, "seq"), last_seq));
+    }
     json_decref(retention);
     return is_accepted;
 }

@@ -191,7 +191,7 @@ def restore(world, _):
             host.run(site.manual.block(RESTORE, "systemctl stop"))
         moment = datetime.datetime.fromtimestamp(last.at / 1e6, datetime.UTC)
         site.vault.run(site.manual.block(RESTORE, "quorderd restore", {
-            "2026-01-31T18:00:00Z": f"{moment:%Y-%m-%dT%H:%M:%S.%fZ}", "10.0.0.1": first.ip,
+            "--closed": f"--until {moment:%Y-%m-%dT%H:%M:%S.%fZ} --closed", "10.0.0.1": first.ip,
             "orders-eu": site.cluster}))
         first.run(site.manual.block(RESTORE, "tar -cz", {  # These hosts have no SSH.
             "ssh root@10.0.0.4 ": "", "ssh root@10.0.0.1": "eval",

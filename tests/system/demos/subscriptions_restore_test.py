@@ -1,28 +1,25 @@
 """
-Goal: after the steps of docs/recipes/subscriptions.md for a restore, each period has exactly one invoice.
-Method: lose events of subscriptions and invoices in a rewind with access control. Run the page's commands
-with a refused event, and then twice. Renew until the subscriptions have passed the versions of lost invoices.
-Also lose a migration that changes a value and renames its attribute, an import, a reconciliation, and
-remittances. Restore once without the lost events.
+Goal: after the steps of docs/recipes/subscriptions.md for a restore, each period is charged once.
+Method: a restore loses random renewals, imports, pauses, cancellations, charges, refunds and chargebacks.
+Follow the page, and renew past the versions of the lost invoices. Compare the provider's charges with
+Python's calendar. The provider has forgotten its idempotency keys, so each repeated charge counts.
 """
 
+import collections
+import datetime
 import json
-import os
 import re
-import time
-
-import pytest
+import textwrap
 
 import harness
-from system.demos.subscriptions_test import CENTS, DAY, EPOCH, FILES, MICROSECOND, periods
-from system.payments.shop import APPLY, DEFINITIONS, ESCALATE
-from system.storage.closed import Restoring
-
-pytestmark = pytest.mark.needs("jq")
+from system.demos.subscriptions_test import (CENTS, DAY, EPOCH, FILES, MICROSECOND, months_later, periods,
+                                             timestamp)
+from system.payments import shop
+from system.storage.closed import digest
 
 PAGE = (harness.ROOT / "docs/recipes/subscriptions.md").read_text()
-RECONCILE, DISMISS, LIST_STOPPED = re.findall(r"(?s)```sh\n(.*?)```", PAGE)
-MIGRATION = "{attributes: {cents: price}, set: {periods: periods + 1}}"
+IMPORT_INVOICE, AMEND, LIST_STOPPED = map(textwrap.dedent, re.findall(r"(?s)```sh\n(.*?) *```", PAGE))
+GROUP, STEPS = harness.scale(6, 6, 20), harness.scale(40, 40, 150)
 PAID_BY_REMITTANCE = FILES["invoice.yaml"].partition("states:")[0] + """\
   payment_id: {type: string}
   paid_cents: {type: integer}
@@ -36,255 +33,183 @@ events:
 """
 
 
-class Subscriptions(Restoring):
-    machines = (FILES["invoice.yaml"], FILES["subscription.yaml"])
+def now():
+    return datetime.datetime.now(datetime.UTC).replace(tzinfo=None)
+
+
+def iso(microseconds):
+    return f"{EPOCH + microseconds * MICROSECOND:%FT%T.%fZ}"
+
+
+def period_of(invoice):
+    return invoice["attributes"]["subscription"], invoice["attributes"]["starts_at"]
+
+
+class Restore(shop.Shop):
+    machines = (PAID_BY_REMITTANCE, FILES["subscription.yaml"], *shop.Shop.machines)
 
     def start(self):
         self.cluster.run_joined(1, "--timeout-grace-ms", "0")
         self.await_ready()
 
-    def subscribe(self, order):
-        self.call("order.create", id=order, machine="subscription", attributes={"cents": CENTS})
+    def setUp(self):
+        super().setUp()
+        self.call("access.put", name="billing", may=["write"], roles=["billing"], tokens=[digest("billing")])
+        self.starts = {}  # By subscription.
+        self.charges = {}  # The period of each payment.
+        self.waived = set()  # Periods that were voided, or billed by the old system.
+        self.changed, self.imported = set(), []
 
-    def await_invoice(self, order):
-        harness.eventually(lambda: self.call("order.get", id=order)["attributes"]["periods"],
-                           what="a renewal")
+    def subscribe(self, days_ago=0):
+        """A start in the past makes renewals overdue. The timeouts must then be paused."""
+        order = f"s-{len(self.starts)}"
+        self.q.create(order, "subscription", cents=CENTS)
+        start = self.get(order)[1]["started_at"] - days_ago * DAY // MICROSECOND
+        if days_ago:
+            self.amend(order, "ACTIVE", started_at=start, renews_at=start)
+        self.starts[order] = EPOCH + start * MICROSECOND
+        self.changed.add(order)
 
-    def send(self, order, *events):
-        for event in events:
-            self.ctl("order", "transition", order, event, token=self.token)
+    def subscribe_overdue(self):
+        self.call("timeouts.pause")
+        for _ in range(GROUP):
+            self.subscribe(self.rng.randrange(5, 70) + 0.5)
 
-    def orders(self, machine):
-        lines = self.root("order", "list", machine, "--all", "-o", "jsonl").stdout.splitlines()
-        return {order["id"]: (order["state"], order["attributes"]) for order in map(json.loads, lines)}
+    def import_subscription(self):
+        order, start = f"s-{len(self.starts)}", now() - (self.rng.randrange(32, 70) + 0.5) * DAY
+        self.starts[order] = start
+        self.waived.add((order, timestamp(start)))
+        self.imported.append({"id": order, "state": "ACTIVE", "cents": CENTS, "started_at": timestamp(start),
+                              "periods": 1, "renews_at": timestamp(months_later(start, 1))})
+        self.import_rows("subscription", self.imported[-1:])
+        self.renew(order)
 
-    def shell(self, script):
-        """Runs with noclobber, which the manual sets in the operator's shell."""
-        variables = {"PATH": f"{harness.BUILD}/tools/ctl:{os.environ['PATH']}",
-                     "QUORDER_ENDPOINTS": self.cluster.address(1)}
-        return harness.run(["sh", "-Cc", script], cwd=self.cluster.directory, env=os.environ | variables,
-                           capture_output=True, text=True)
+    def renew(self, order):
+        self.shell(f"quorderctl order transition {order} renew", "billing")
 
-    def reconcile(self):
-        return self.shell(RECONCILE).returncode
+    def await_renewals(self):
+        self.call("timeouts.resume")
+        harness.eventually(lambda: all(order["attributes"]["renews_at"] > timestamp(now())
+                                       for order in self.listed("subscription").values()),
+                           what="the overdue renewals")
 
-    def starts(self, order):
-        return sorted(invoice["starts_at"] for _, invoice in self.orders("invoice").values()
-                      if invoice["subscription"] == order)
+    def pick(self, machine, *states):
+        orders = [order for order in self.listed(machine).values() if order["state"] in states]
+        return self.rng.sample(orders, min(1, len(orders)))
 
-    def last_seq(self, order):
-        return self.call("order.history", id=order)["events"][-1]["seq"]
+    def charge(self, invoice):
+        payment = self.books.charge(invoice["id"], (invoice["attributes"]["cents"], "EUR"))
+        self.charges[payment.id] = period_of(invoice)
+        self.deliver(payment)
 
-    def events_after(self, seq):
-        return self.root("feed", "tail", "--from-seq", str(seq + 1), "--no-follow", "-o", "jsonl").stdout
+    def collect(self):
+        for invoice in self.pick("invoice", "OPEN"):
+            self.charge(invoice)
 
-    def restore_point(self):
-        self.follow()
-        self.subscribe("old")
-        self.await_invoice("old")
-        return self.last_seq("old.invoice.2")
+    def waive(self):
+        for invoice in self.pick("invoice", "OPEN"):
+            self.q.send(invoice["id"], "void")
+            self.waived.add(period_of(invoice))
 
-    def rewind(self, seq):
-        (self.cluster.directory / "lost.jsonl").write_text(self.events_after(seq))
-        self.finish_backup()
-        self.restore("--closed", "--until", seq)
+    def reverse(self):
+        for invoice in self.pick("invoice", "PAID"):
+            payment = self.books.payments[invoice["attributes"]["payment_id"]]
+            if self.rng.random() < 0.5:
+                self.deliver_report(self.books.dispute(payment))
+            elif payment.remainder > 1:
+                self.deliver_refund(self.books.refund(payment.id, self.rng.choice([1, payment.remainder])))
 
+    def change(self):
+        for order in self.pick("subscription", "ACTIVE", "PAUSED"):
+            toggle = "pause" if order["state"] == "ACTIVE" else "resume"
+            if event := self.rng.choice([toggle] * 3 + ["cancel", None]):
+                self.q.send(order["id"], event)
+            else:
+                self.amend(order["id"], order["state"], cents=self.rng.randrange(500, 1500))
+            self.changed.add(order["id"])
 
-class Rewind(Subscriptions):
-    def lose_events(self):
-        """Returns the restore point, at which the first renewal of `overdue` is pending."""
-        for order in "resumed", "paused", "cancelled":
-            self.subscribe(order)
-            self.await_invoice(order)
-        self.root("timeouts", "pause")
-        self.subscribe("overdue")
-        seq = self.last_seq("overdue")
-        self.root("timeouts", "resume")
-        self.subscribe("new")
-        for order in "overdue", "new":
-            self.await_invoice(order)
-        self.send("resumed", "pause", "resume", "renew")
-        self.send("paused", "renew", "pause")
-        self.send("cancelled", "renew", "cancel")
-        self.send("cancelled.invoice.3", "void")
-        for invoice in "resumed.invoice.2", "new.invoice.2":
-            self.send(invoice, "pay")
-        self.root("order", "amend", "new.invoice.2", "--state", "OPEN", "--reason", "chargeback")
-        self.root("order", "amend", "paused.invoice.3", "-a", "cents:=450", "--reason", "discount")
-        (self.cluster.directory / "lost.jsonl").write_text(self.events_after(seq))
-        return seq
+    def trade(self):
+        self.await_renewals()
+        steps = [self.collect, self.change, self.reverse, self.waive]
+        for step in self.rng.choices(steps, [5, 2, 2, 1], k=STEPS):
+            step()
 
-    def test_each_period_has_one_invoice(self):
-        self.root("access", "put", "ann", "--may", "admin")
-        self.token = self.root("access", "put", "shop", "--may", "write", "--role", "billing").stdout.strip()
-        self.root("access", "on")
-        self.follow()
-        seq = self.lose_events()
-        before = self.orders("subscription"), self.orders("invoice")
-        self.finish_backup()
-        self.restore("--closed", "--until", seq)
-        self.assertEqual(len(self.orders("invoice")), 3)
-        refusal = self.root("order", "create", "new.invoice.2", "invoice", status=7).stderr
-        self.assertIn("only an effect or a timeout", refusal)
+    def correct_subscription(self, subscription, invoices):
+        """Follows steps 1 to 3."""
+        order, values = subscription["id"], subscription["attributes"]
+        if order not in self.listed("subscription"):
+            self.call("order.create", id=order, machine="subscription", attributes={"cents": CENTS})
+        restored = set(map(period_of, self.listed("invoice").values()))
+        for invoice in invoices:
+            if period_of(invoice)[0] == order and period_of(invoice) not in restored:
+                self.shell(IMPORT_INVOICE.replace("s-1.invoice.2", invoice["id"])
+                           .replace('"s-1"', json.dumps(order))
+                           .replace("900", str(invoice["attributes"]["cents"]))
+                           .replace("2027-01-04T09:00:00Z", iso(period_of(invoice)[1])))
+        self.shell(AMEND.replace("s-1", order).replace("PAUSED", subscription["state"])
+                   .replace("2027-01-04T09:00:00Z", iso(values["started_at"]))
+                   .replace("2027-02-04T09:00:00Z", iso(values["renews_at"]))
+                   .replace("periods:=1", f"periods:={values['periods']} -a cents:={values['cents']}"))
 
-        lost = self.cluster.directory / "lost.jsonl"
-        events = lost.read_text()
-        lost.write_text(events.replace('"id":"resumed"', '"id":"unknown"'))
-        self.assertNotEqual(self.reconcile(), 0)
-        self.assertNotIn("resumed.invoice.5", self.orders("invoice"))
-        lost.write_text(events)
-        for _ in range(2):
-            self.assertEqual(self.reconcile(), 0)
-            self.assertEqual((self.orders("subscription"), self.orders("invoice")), before)
-        self.open("--accept-loss")
-        self.root("timeouts", "resume")
-        self.subscribe("later")  # Its renewal follows any that are overdue.
-        self.await_invoice("later")
-        self.send("paused", "resume")
-        for order in "resumed", "paused", "overdue", "new":
-            self.send(order, *3 * ["renew"])
+    def correct_invoices(self, lost):
+        """Follows steps 6 and 7."""
+        invoices = {period_of(invoice): invoice for invoice in self.listed("invoice").values()}
+        last_states = {period_of(invoice): invoice["state"] for invoice in lost}
+        for payment, period in self.charges.items():
+            invoice, (state, values) = invoices[period]["id"], self.get(payment)
+            if invoices[period]["state"] != "OPEN":
+                continue
+            if state == "DEAD" and "refund_ids" not in values and not self.reports(self.books.payments[payment]):
+                self.q.send(payment, "apply", sale=invoice)
+            else:
+                self.amend(invoice, last_states[period], payment_id=payment)
+        for period in self.waived & invoices.keys():
+            if invoices[period]["state"] == "OPEN":
+                self.q.send(invoices[period]["id"], "void")
 
-        for order, count in {"resumed": 5, "paused": 5, "cancelled": 2, "overdue": 4, "new": 4}.items():
-            starts = [EPOCH + start * MICROSECOND for start in self.starts(order)]
-            self.assertEqual(starts, periods(starts[0], count), order)
+    def restore_and_reconcile(self):
+        subscriptions = self.listed("subscription")  # These and the invoices stand for the shop's logs.
+        invoices = list(self.listed("invoice").values())
+        self.restore("--closed")
+        self.import_rows("subscription", self.imported, token=None)
+        for order in sorted(self.changed):
+            self.correct_subscription(subscriptions[order], invoices)
+        self.load(list(self.books.payments.values()), token=None)
+        self.books.write_reports(self.folder)
+        self.shell(shop.LOAD_REPORTS + shop.ESCALATE)
+        self.open("--accept-loss", "--recreated")
+        stopped = self.shell(LIST_STOPPED, "operator").split()
+        self.assertCountEqual(stopped, {row["id"] for row in self.imported} - self.changed)
+        for order in stopped:
+            self.renew(order)
+        self.await_renewals()
+        self.handlers.apply_payments(self.q)
+        self.correct_invoices(invoices)
+        self.assertEqual(
+            {order["id"]: (order["state"], order["attributes"]["cents"]) for order in subscriptions.values()},
+            {order.id: (order.state, order.attributes["cents"]) for order in self.q.orders("subscription")})
 
+    def test_each_period_is_charged_once(self):
+        self.subscribe_overdue()
+        self.trade()
+        self.subscribe_overdue()
+        self.root("backup", "create", f"{self.backup}/")
+        self.changed.clear()
+        for _ in range(GROUP // 2):
+            self.subscribe()
+            self.import_subscription()
+        self.trade()
+        self.restore_and_reconcile()
 
-class Migration(Subscriptions):
-    def test_a_lost_migration_applies_once(self):
-        lost, definition = self.cluster.directory / "lost.jsonl", self.cluster.directory / "second.yaml"
-        definition.write_text(
-            FILES["subscription.yaml"].replace("cents: cents}", "cents: price}")
-            .replace("  cents: ", "  price: ")
-            .replace("version: 1", f"version: 2\nmigrate: {MIGRATION}"))
-        seq = self.restore_point()
-        self.subscribe("new")
-        self.await_invoice("new")
-        self.root("order", "amend", "old", "-a", "cents:=450", "--reason", "discount")
-        self.root("machine", "put", definition)
-        self.root("machine", "migrate", "subscription", "--accept", "values,rules")
-        self.root("order", "transition", "new", "renew")
-        events = self.events_after(seq)
-        before = self.orders("subscription"), self.orders("invoice")
-        self.finish_backup()
-        self.restore("--closed", "--until", seq)
-
-        self.root("machine", "put", definition)
-        split = events.rindex("\n", 0, events.index('"migration":true')) + 1
-        lost.write_text(events[:split])
-        self.assertEqual(self.reconcile(), 0)
-        self.root("machine", "migrate", "subscription", "--accept", "values,rules")
-        lost.write_text(events[split:])
-        self.assertEqual(self.reconcile(), 0)
-        self.assertEqual((self.orders("subscription"), self.orders("invoice")), before)
-
-
-class Import(Subscriptions):
-    def test_the_last_step_lists_the_renewals_that_nobody_has_sent(self):
-        now, day, rows = time.time_ns() // 1000, DAY // MICROSECOND, self.cluster.directory / "rows.jsonl"
-        due = {"sent": now - day, "unsent": now - day, "future": now + day}
-        values = {"cents": CENTS, "started_at": now - 30 * day, "periods": 1}
-        rows.write_text("".join(json.dumps({"id": order, "renews_at": at} | values) + "\n"
-                                for order, at in due.items()))
-        seq = self.restore_point()
-        self.root("order", "import", rows, "--machine", "subscription", "--state", "ACTIVE")
-        self.root("order", "transition", "sent", "renew")
-        self.rewind(seq)
-
-        self.assertEqual(self.reconcile(), 0)
-        self.open("--accept-loss")
-        self.assertEqual(self.shell(LIST_STOPPED).stdout, "unsent\n")
-        self.root("order", "transition", "unsent", "renew")
-        self.assertEqual(self.shell(LIST_STOPPED).stdout, "")
-        self.assertEqual({order: self.starts(order) for order in due},
-                         {"sent": [due["sent"]], "unsent": [due["unsent"]], "future": []})
-
-
-class SecondRestore(Subscriptions):
-    def test_a_lost_reconciliation_is_repeated(self):
-        seq = self.restore_point()
-        self.subscribe("new")
-        self.await_invoice("new")
-        before = self.orders("subscription"), self.orders("invoice")
-        for _ in range(2):
-            self.rewind(seq)
-            self.assertEqual(self.reconcile(), 0)
-            self.assertEqual((self.orders("subscription"), self.orders("invoice")), before)
-            self.open("--accept-loss")
-            self.follow()
-
-
-class Remittances(Subscriptions):
-    machines = (PAID_BY_REMITTANCE, FILES["subscription.yaml"], DEFINITIONS["refund"],
-                DEFINITIONS["remittance"])
-
-    def receive(self, payment, order):
-        self.call("order.create", id=payment, machine="remittance",
-                  attributes={"sale": f"{order}.invoice.2", "cents": CENTS, "currency": "EUR"})
-
-    def refund(self, payment, cents):
-        self.call("order.transition", id=payment, event="record_refund",
-                  attributes={"refund_id": f"{payment}-back", "refund_cents": cents})
-
-    def test_no_paid_invoice_is_left_open(self):
-        payments = {"plain-1": "plain", "partial-1": "partial", "repaid-1": "repaid", "repaid-2": "repaid"}
-        refunds = {"partial-1": 200, "repaid-1": CENTS}
-        seq = self.restore_point()
-        for order in "plain", "partial", "repaid":
-            self.subscribe(order)
-            self.await_invoice(order)
-        for payment, order in payments.items():
-            if payment == "repaid-2":
-                self.root("order", "amend", "repaid.invoice.2", "--state", "OPEN", "--reason", "chargeback")
-            self.receive(payment, order)
-            self.call("order.transition", id=payment, event="apply")
-            if payment in refunds:
-                self.refund(payment, refunds[payment])
-        before = self.orders("invoice"), self.orders("remittance")
-        self.rewind(seq)
-
-        self.assertEqual(self.reconcile(), 0)
-        for payment, order in (payments | {"twice": "plain"}).items():
-            self.receive(payment, order)
-        for payment, cents in refunds.items():
-            self.refund(payment, cents)
-        for _ in range(2):
-            self.shell(APPLY)
-            self.shell(ESCALATE)
-            self.assertEqual(self.shell(DISMISS).returncode, 0)
-        remittances = self.orders("remittance")
-        self.assertEqual(remittances.pop("twice")[0], "DEAD")
-        self.assertEqual((self.orders("invoice"), remittances), before)
-
-
-class WithoutTestNode(Subscriptions):
-    def test_each_period_has_one_invoice(self):
-        histories = {"new": [], "paused": ["pause"], "resumed": ["pause", "resume"], "cancelled": ["cancel"]}
-        seq = self.restore_point()
-        for order, events in histories.items():
-            self.subscribe(order)
-            self.await_invoice(order)
-            for event in events:
-                self.call("order.transition", id=order, event=event)
-        subscriptions, invoices = self.orders("subscription"), self.orders("invoice")
-        starts = {order: self.starts(order) for order in histories}
-        self.rewind(seq)
-
-        for order in histories:
-            state, values = subscriptions[order]
-            end = EPOCH + values["renews_at"] * MICROSECOND
-            self.subscribe(order)
-            invoice = {"id": f"{values['invoice']}-restored"} | invoices[values["invoice"]][1]
-            self.root("order", "import", "-", "--machine", "invoice", "--state", "OPEN",
-                      input=json.dumps(invoice))
-            self.root("order", "amend", order, "--state", state, "-a", f"renews_at@={end:%FT%T.%fZ}",
-                      "--reason", "restored")
-        self.open("--accept-loss")
-        self.assertEqual(self.shell(LIST_STOPPED).stdout, "")
-        self.root("timeouts", "resume")
-        self.call("order.transition", id="paused", event="resume")
-        self.subscribe("later")  # Its renewal follows any that are overdue.
-        self.await_invoice("later")
-        self.assertEqual({order: self.starts(order) for order in histories}, starts)
-        for order in "new", "paused", "resumed":
-            self.root("order", "transition", order, "renew")
-            self.assertEqual(self.starts(order), [*starts[order], subscriptions[order][1]["renews_at"]])
+        active, owed = self.orders("subscription", state="ACTIVE"), []
+        for order, start in self.starts.items():
+            early = 3 if order in active else 0
+            for _ in range(early):
+                self.renew(order)
+            begun = sum(time <= now() for time in periods(start, 4))
+            owed += [(order, timestamp(time)) for time in periods(start, begun + early)]
+        for invoice in self.listed("invoice").values():
+            if invoice["state"] == "OPEN":
+                self.charge(invoice)
+        self.assertEqual(collections.Counter(self.charges.values()),
+                         collections.Counter(set(owed) - self.waived))

@@ -19,6 +19,7 @@ RESTORE, NEW_HOSTS, LOST_WRITES, REPAIR, FORGET, DRILLS = (
     for name in ("back-up-and-restore", "restore-on-new-hosts", "lost-writes", "repair-from-a-backup",
                  "forget-a-person", "../drills"))
 STOP, LOOK, VERIFY, RESTORE_MEMBER, SEND, JOIN, PLAN, OPEN, RESUME, DELETE = RESTORE
+REHEARSE, START_TEST_NODE, LIST_LOST, DELETE_TEST_NODE, READ_OLD_MEMBER = DRILLS
 AFTER_RECOVERY = JOIN, PLAN, OPEN, RESUME, DELETE
 ON_NEW_HOSTS = STOP, VERIFY, RESTORE_MEMBER, SEND, *AFTER_RECOVERY
 UNTIL = "--until 2026-01-31T18:00:00Z"
@@ -33,6 +34,12 @@ attributes:
 states: {PAID: {final: true}}
 events: {}
 """
+
+
+def restore_with(options):
+    """Returns the step that restores a member, with the options that the text around it names."""
+    places, block = RESTORE_MEMBER
+    return places, block.replace("--closed", f"{options} --closed")
 
 
 class Disaster(Hosts):
@@ -78,10 +85,9 @@ class Disaster(Hosts):
 
     def follow_with_test_node(self, blocks):
         """Runs blocks between the start and the deletion of the test node, which need one shell."""
-        _, start, delete = DRILLS
         output = self.run_on(4, "trap 'kill $(jobs -p) 2>/dev/null || :' EXIT\n" + "".join(
             block if places else f"ssh root@{NETWORK}.{WORKSTATION} {shlex.quote(self.export + block)}\n"
-            for places, block in (start, *blocks, delete)))
+            for places, block in (START_TEST_NODE, *blocks, DELETE_TEST_NODE)))
         self.assertEqual(list((self.host(4) / "data").iterdir()), [])
         return output
 
@@ -165,7 +171,7 @@ class Disaster(Hosts):
 
     def rehearse_a_restore(self):
         """Also follows the page if the restore names further full backups."""
-        _, block = DRILLS[0]
+        _, block = REHEARSE
         output = self.run_on(4, f"{block.rstrip()} || echo FAILED")
         if names := re.findall(r"^\S+\.tar$", output, re.M):
             (fetch,) = re.findall(r"`(rclone .*? NAME .*?)`", (PAGES.parent / "drills.md").read_text())

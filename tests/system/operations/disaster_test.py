@@ -16,17 +16,18 @@ import pytest
 import quorder
 
 import harness
-from system.operations.disaster import (AFTER_RECOVERY, DELETE, FORGET, JOIN, LOOK, LOST_WRITES, NEW_HOSTS,
-                                        ON_NEW_HOSTS, OPEN, PLAN, RESTORE, RESTORE_MEMBER, RESUME,
-                                        SEND, STOP, VERIFY, Disaster)
+from system.operations.disaster import (AFTER_RECOVERY, DELETE, FORGET, JOIN, LIST_LOST, LOOK, LOST_WRITES,
+                                        NEW_HOSTS, OPEN, PLAN, READ_OLD_MEMBER, RESTORE,
+                                        RESTORE_MEMBER, RESUME, SEND, STOP, VERIFY, Disaster, restore_with)
 from system.operations.hosts import PAGES, WORKSTATION, blocks_of
 
 pytestmark = [pytest.mark.namespaces("net", "mount"), pytest.mark.needs("rclone", "jq"),
               pytest.mark.slow, pytest.mark.slow_sanitized]
 
+RECOVERY_PAGES = ("undo-recover-or-restore", "back-up-and-restore", "restore-on-new-hosts", "no-majority",
+                  "fatal-entry", "reverted-cluster", "lost-writes", "repair-from-a-backup")
 LOOK_AT_SURVIVOR, VERIFY_BACKUP, RECOVER = blocks_of((PAGES / "no-majority.md").read_text())
 REVERTED = blocks_of((PAGES / "reverted-cluster.md").read_text())
-LOST_PAYMENTS = blocks_of((PAGES / "lost-payments.md").read_text())
 (_, SAVE_ERASURES), (_, REAPPLY_ERASURES) = FORGET[-2:]
 
 
@@ -54,6 +55,17 @@ class Length(unittest.TestCase):
         """A block is one command line, and counts once for each host that runs it."""
         self.assertLessEqual(sum(len(places) or 1 for places, _ in RESTORE), 18)
         self.assertIn((PAGES / "back-up-and-restore.md").read_text().count("*Decide:*"), range(1, 6))
+
+    def test_recovery_needs_few_jq_programs(self):
+        recipe = (PAGES.parents[1] / "recipes/subscriptions.md").read_text()
+        undo = (PAGES.parent / "undo.md").read_text()
+        text = "".join([recipe.partition("## After a restore")[2], undo, (PAGES.parent / "drills.md").read_text(),
+                        *((PAGES / f"{name}.md").read_text() for name in RECOVERY_PAGES)])
+        calls = re.findall(r"\bjq .*", text)
+        self.assertLessEqual(len(calls), 3, calls)
+        for call in calls:
+            self.assertRegex(call, r"^jq -\w+ '[^']*'( >\|\w+\.jsonl)?$", "one line, and no pipe to a shell")
+            self.assertNotRegex(call, "@sh|quorderctl")
 
 
 class PointInTime(Disaster):
@@ -101,31 +113,34 @@ class PointInTime(Disaster):
         self.run_on(4, SAVE_ERASURES)
         return point
 
-    def reconcile(self, point, member):
-        (self.folder / "payments.csv").write_text(
-            "id,sale,cents,currency,Status\n" + "".join(f"p-{n},o-{n},900,EUR,Paid\n" for n in (1, 2, 3, 9)))
-        (self.folder / "refunds.csv").write_text("id,RefundId,refund_cents,Status\np-9,r-1,900,Succeeded\n")
-        copy, show, create, amend, capacity = LOST_WRITES
-        load, apply, escalate, find_spent = LOST_PAYMENTS
+    def read_old_member(self, point, member):
         oldest = min(self.host(member).glob("data/node.old-*")).name
         with contextlib.suppress(OSError):  # Without root, the namespace has only one user.
             os.chown(self.host(member) / "data" / oldest, 7401, 7401)
-        self.follow([adapt(adapt(copy, "10.0.0.2", f"10.0.0.{member}"), "node.old-1", oldest)])
-        output = self.follow_with_test_node([adapt(show, "70013", str(point.seq + 1))])
+        self.follow([adapt(adapt(READ_OLD_MEMBER, "10.0.0.2", f"10.0.0.{member}"), "node.old-1", oldest)])
+        output = self.follow_with_test_node([adapt(LIST_LOST, "70013", str(point.seq + 1))])
         for lost in "the-mistake", "o-2", "checkout", "missed-hold":
             self.assertIn(lost, output)
-        (self.folder / "lost.jsonl").write_text("".join(re.findall(r'(?m)^\{"seq".*\n', output)))
+
+    def reconcile(self):
+        """payments/lost_writes_test.py covers reports, and sales that refuse."""
+        payments = "".join(f"p-{n},o-{n},900,EUR,Paid\n" for n in (1, 2, 3, 9))
+        for name, text in {"payments": f"id,sale,cents,currency,Status\n{payments}",
+                           "refunds": "id,RefundId,refund_cents,Status\np-9,r-1,900,Succeeded\n",
+                           "shipped": "id,tracking_id\no-1,t-1\no-2,t-1\n",
+                           "cancelled": "id\no-8\no-9\n"}.items():
+            (self.folder / f"{name}.csv").write_text(text)
+        create, payments, refunds, _, _, apply, escalate, ship, cancel, capacity, _ = LOST_WRITES
         reapply_erasures(self)
-        self.assertIn("3 sent, 1 already sent, 0 refused", self.operate(load[1]))
         self.assertIn("insufficient", self.refuse(create))
-        ctl = "quorderctl --secret-file secret order"
-        self.assertIn("o-3", self.refuse(apply))
-        self.operate(f"{ctl} amend o-3 -a total_cents:=900 --reason restored")
-        for _, block in (adapt(capacity, "mug 3", "mug 99"), create, load, apply, escalate, amend,
-                         adapt(amend, "o-1", "o-2"), find_spent, capacity):
+        for _, block in adapt(capacity, "mug 3", "mug 99"), create:
             self.operate(block)
-        self.operate(f"""{ctl} transition o-9 cancel; {ctl} transition o-8 cancel
-            {ctl} create late order -a address='2 Private Road'""")
+        ctl = "quorderctl --secret-file secret order"
+        self.operate(f"""{ctl} create late order -a address='2 Private Road'
+            {ctl} amend o-3 -a total_cents:=900 --reason restored""")
+        self.assertIn("3 sent, 1 already sent, 0 refused", self.operate(payments[1]))
+        for _, block in refunds, apply, escalate, ship, cancel, capacity:
+            self.operate(block)
         reapply_erasures(self)
 
     def refuse(self, block):
@@ -150,7 +165,7 @@ class PointInTime(Disaster):
     def check_a_repeated_send(self, point):
         self.assertFalse((self.host(4) / "backup/restored").exists())
         before = set(self.host(1).glob("data/*"))
-        self.follow([RESTORE_MEMBER], until(point))
+        self.follow([restore_with(until(point))])
         self.assertIn("quorderd is running", self.refuse(SEND))
         self.assertEqual(set(self.host(1).glob("data/*")), before)
         self.require_three_voters()
@@ -166,11 +181,12 @@ class PointInTime(Disaster):
 
         # The operator forgets --until, notices it in the plan, and begins again.
         for option in "", until(point):
-            output = self.follow([STOP, RESTORE_MEMBER, SEND, JOIN, PLAN], option)
+            output = self.follow([STOP, restore_with(option), SEND, JOIN, PLAN])
         self.assertRegex(output, r"(?s)stock/mug 4.*Set capacities last")
         self.assertNotIn("cluster upgrade", output)
         self.assertEqual(list(self.directory.glob("host-[123]/*/**/*.tar")), [], "backups on a node")
-        self.reconcile(point, members.index(max(members)) + 1)
+        self.read_old_member(point, members.index(max(members)) + 1)
+        self.reconcile()
         self.assertIn("have resumed", self.follow([adapt(OPEN, "-loss", "-loss --recreated"), RESUME]))
         self.check_a_repeated_send(point)
         self.assertEqual(self.order_ids(), {"early", "late"})
@@ -224,7 +240,7 @@ class Reverted(Disaster):
         ((first, last),) = re.findall(r"written the events (\d+) to (\d+)", output)
         self.assertIn(f"up to event {int(first) - 1} of", output)
         self.assertIn("The lost order next-id was erased", output)
-        self.assertIn("lost-order", self.follow_with_test_node([adapt(LOST_WRITES[1], "70013", first)]))
+        self.assertIn("lost-order", self.follow_with_test_node([adapt(LIST_LOST, "70013", first)]))
         self.operate("""quorderctl --secret-file secret order create lost-order order
             jq 'del(.erasures[] | select(.id == "next-id"))' lost.json >edited && mv edited lost.json""")
         self.follow([open_cluster])
@@ -309,5 +325,5 @@ class NoMajority(Disaster):
         self.create_backed_up("the-last-order")
         self.replace_hosts()
         self.assertLess(*positions(self.follow([LOOK_AT_SURVIVOR, VERIFY_BACKUP])))
-        self.follow(ON_NEW_HOSTS, "--cluster orders-eu-2")
+        self.follow([STOP, VERIFY, restore_with("--cluster orders-eu-2"), SEND, *AFTER_RECOVERY])
         self.check_under_the_new_id()

@@ -318,8 +318,11 @@ class Runbooks(Hosts):
         tests.add("replace-a-lost-volume.md")  # packages/kubernetes_test.py
         self.assertEqual(blocks_of((PAGES / "undo-recover-or-restore.md").read_text()), [])
         tests.add("undo-recover-or-restore.md")
-        for name in ("back-up-and-restore.md", "restore-on-new-hosts.md", "no-majority.md", "lost-writes.md",
-                     "lost-payments.md", "repair-from-a-backup.md", "reverted-cluster.md"):  # disaster_test.py
+        # payments/lost_writes_test.py. This page has the steps for orders, payments and shipments.
+        self.assertLessEqual(len((PAGES / "lost-writes.md").read_text().splitlines()), 2 * LINES)
+        tests.add("lost-writes.md")
+        for name in ("back-up-and-restore.md", "restore-on-new-hosts.md", "no-majority.md",
+                     "repair-from-a-backup.md", "reverted-cluster.md"):  # disaster_test.py
             self.assertLessEqual(len((PAGES / name).read_text().splitlines()), LINES, name)
             tests.add(name)
         self.assertLessEqual(pages, tests)

@@ -86,6 +86,10 @@ class Books:
                                        ("", "Failed" if refund in self.failed else "Succeeded"))]
         (folder / "refunds.csv").write_text("id,RefundId,refund_cents,Status\n" + "".join(rows))
 
+    def write_reports(self, folder, first=0):
+        rows = [f"{one.id},{one.payment},{one.kind},{one.cents},EUR\n" for one in self.reports[first:]]
+        (folder / "reports.csv").write_text("ReportId,PaymentId,Type,cents,currency\n" + "".join(rows))
+
     def check_money(self, alerted):
         """Uses nothing from the cluster but the ids of the payments that have raised an alert."""
         covered = {one.id for one in self.payments.values()

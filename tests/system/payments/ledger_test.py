@@ -6,7 +6,6 @@ and retention. The provider and the warehouse keep their own books. A handler th
 and so does that of release 0.8.0.
 """
 
-import collections
 import contextlib
 import re
 
@@ -14,10 +13,9 @@ import quorder
 
 import harness
 from system.payments import released, shop
-from system.payments.books import PRICE
+from system.payments.history import History
+from system.payments.reconciliation import Reconciliation
 
-STEPS = harness.scale(120, 120, 600)  # In each of four periods.
-UNDO_CANCEL = "--event cancel --end refund=VOID --restart PLACED --restart APPLIED"
 DIRECT = """
 from quorder import InvalidTransition, NotFound
 
@@ -31,216 +29,7 @@ def on_payment(q, payment_id, sale, cents, currency):
 """
 
 
-class History(shop.Shop):
-    def setUp(self):
-        super().setUp()
-        self.sales, self.cancelled, self.archive = [], set(), {}
-        self.unreported = []  # Refunds that staff have made at the provider.
-        self.delayed = []  # Reports that the provider has not delivered yet.
-        self.undone = []
-        self.move_in(6)
-
-    def payments(self):
-        return list(self.books.payments.values())
-
-    def pick(self, machine, *states):
-        """Returns a list of at most one order."""
-        orders = list(self.q.orders(machine, states=states))
-        return self.rng.sample(orders, min(1, len(orders)))
-
-    def check_out(self):
-        self.sales.append(f"s-{len(self.sales)}")
-        self.buy(self.sales[-1])
-
-    def pay(self):
-        """Pays for a recent sale, or the next one. Some webhooks are lost."""
-        sale = f"s-{max(0, len(self.sales) - self.rng.randrange(4))}"
-        payment = self.books.charge(sale, self.rng.choice([PRICE] * 8 + [(1, "EUR"), (1999, "JPY")]))
-        if self.rng.random() < 0.8:
-            self.deliver(payment)
-
-    def redeliver(self):
-        self.deliver(self.rng.choice(self.payments()))
-        self.deliver_refund(self.rng.choice(self.books.refunds))
-        for report in self.rng.sample(self.books.reports, min(1, len(self.books.reports))):
-            self.deliver_report(report)
-
-    def load_file(self):
-        self.load(self.payments()[-self.rng.randint(1, 30):])
-
-    def refund_at_provider(self):
-        payment = self.rng.choice(self.payments()[-15:])
-        if payment.remainder > 0 and payment.id not in self.books.disputes:
-            cents = self.rng.choice([payment.remainder, self.rng.randint(1, payment.remainder)])
-            self.unreported.append(self.books.refund(payment.id, cents))
-
-    def reverse_at_provider(self):
-        """Fails a refund or a capture, or opens or closes a dispute. The report may overtake others."""
-        books, payment = self.books, self.rng.choice(self.payments()[-15:])
-        refund = self.rng.choice(books.refunds[-8:])
-        kind = self.rng.choice(["refund"] * 3 + ["dispute"] * 2 + ["won", "lost", "capture"])
-        if kind == "refund" and refund[1] not in books.failed:
-            self.delayed.append(books.fail_refund(*refund))
-        elif payment.id in books.disputes or (kind in ("won", "lost") and books.disputes):
-            disputed = books.payments[self.rng.choice(list(books.disputes))]
-            self.delayed.append(books.close_dispute(disputed, "won" if kind == "won" else "lost"))
-        elif kind == "capture" and payment.refunded == 0:
-            self.delayed.append(books.fail_capture(payment))
-        elif payment.remainder > 0:
-            self.delayed.append(books.dispute(payment))
-        if self.delayed and self.rng.random() < 0.7:
-            self.deliver_report(self.delayed.pop())
-
-    def catch_up(self):
-        """Some refunds and reports precede their payment."""
-        while self.unreported:
-            refund = self.unreported.pop()
-            if self.rng.random() < 0.5:
-                self.deliver(self.books.payments[refund[0]])
-            self.deliver_refund(refund)
-        while self.delayed:
-            self.deliver_report(self.delayed.pop())
-
-    def work(self):
-        """No worker can allow for a report that it cannot know. Its own refunds may stay unreported."""
-        self.catch_up()
-        waiting, count = self.reported(), len(self.books.refunds)
-        super().work()
-        self.assertFalse(waiting & {refund[0] for refund in self.books.refunds[count:]})
-        jobs = collections.Counter(job.attributes["payment_id"]
-                                   for job in self.q.orders("refund", states=["DUE", "PAYING", "DEAD"]))
-        self.assertLessEqual(max(jobs.values(), default=0), 1, jobs)
-
-    def reported(self):
-        reports = self.q.orders("remittance", state="CONFLICT_DEAD")
-        return {report.attributes["conflicts_with"] for report in reports}
-
-    def take_back(self):
-        for order in self.pick("remittance", "APPLIED"):
-            self.q.send(order.id, "refund")
-            if order.id in self.books.shipped.values():
-                self.books.returned.add(order.id)
-
-    def pack(self):
-        for sale in self.pick("purchase", "PACKING"):
-            if sale.attributes["payment_id"] in self.reported():  # Only a missed payment cannot stop it.
-                self.assertNotIn(sale.attributes["payment_id"], self.orders("remittance", state="APPLIED"))
-            self.q.send(sale.id, "ship", tracking_id="t-1")
-            self.assertNotIn(sale.id, self.books.shipped)
-            self.books.shipped[sale.id] = sale.attributes["payment_id"]
-        for sale in self.pick("purchase", "PAID"):
-            self.q.send(sale.id, "pack")
-
-    def cancel(self):
-        for sale in self.pick("purchase", "PLACED", "PAID", "SUSPENDED"):
-            # Refused until staff have found the payment that the import has missed.
-            with contextlib.suppress(quorder.NotFound, quorder.InvalidTransition):
-                self.q.send(sale.id, "cancel")
-                self.cancelled.add(sale.id)
-
-    def undo_something(self):
-        for sale in self.pick("purchase", "PAID"):
-            self.undo(sale.attributes["payment_id"], statuses=(0, 1))
-            if self.q.get(sale.id).state != "PAID":
-                self.undone.append((sale.attributes["payment_id"], shop.UNDO_OPTIONS))
-        for sale in self.pick("purchase", "CANCELLED"):
-            self.undo(sale.id, UNDO_CANCEL, (0, 1))
-            if self.q.get(sale.id).state != "CANCELLED":
-                self.cancelled.discard(sale.id)
-                self.undone.append((sale.id, UNDO_CANCEL))
-
-    def decide_on_reports(self):
-        for report in self.pick("remittance", "CONFLICT_DEAD"):
-            payment = self.books.payments[report.attributes["conflicts_with"]]
-            if payment.id not in self.books.disputes:
-                self.catch_up()
-                self.settle_reports(payment)
-        for sale in self.pick("purchase", "SUSPENDED"):
-            order = self.q.get(sale.attributes["payment_id"])
-            if order.state == "APPLIED" and order.id not in self.reported():
-                self.resume(sale.id)
-
-    def decide(self):
-        """Follows the recipe's tables."""
-        for order in self.pick("remittance", "REFUNDED_DEAD"):
-            sales = (self.archive | self.orders("purchase")).values()
-            if all(sale.attributes.get("payment_id") != order.id for sale in sales):
-                self.q.send(order.id, "confirm_refund")
-        for order in self.pick("remittance", "DEAD"):
-            payment = self.books.payments[order.id]
-            paid = [sale for sale in (self.archive | self.orders("purchase")).values()
-                    if sale.attributes.get("payment_id") == payment.id and sale.state != "CANCELLED"]
-            unpaid = self.pick("purchase", "PLACED")  # Usually not the sale that the payment names.
-            if self.reports(payment):
-                continue
-            if payment.refunded != order.attributes.get("refunded_cents", 0):
-                self.load([payment])
-                self.record_reports(payment)
-            elif paid and payment.id not in self.books.returned:
-                self.q.send(payment.id, "dismiss_as_booked", sale=paid[0].id)
-            elif (unpaid and (payment.cents, payment.currency) == PRICE and self.rng.random() < 0.7
-                  and not {"refund_ids", "reopened"} & order.attributes.keys()
-                  and payment.id not in self.books.returned):
-                self.q.send(payment.id, "apply", sale=unpaid[0].id)
-            else:
-                self.q.send(payment.id, "refund")
-
-    def trade(self):
-        weights = {self.check_out: 7, self.pay: 10, self.redeliver: 5, self.load_file: 1, self.work: 3,
-                   self.refund_at_provider: 3, self.pack: 4, self.cancel: 2, self.decide: 4,
-                   self.undo_something: 1, self.reverse_at_provider: 4, self.decide_on_reports: 3,
-                   self.take_back: 1}
-        for step in self.rng.choices(list(weights), list(weights.values()), k=STEPS):
-            step()
-
-    def settle(self):
-        self.check_out()  # For the last early payment.
-        self.load(self.payments())
-        self.work()
-        while self.pick("purchase", "PAID", "PACKING"):
-            self.pack()
-        self.load(self.payments())
-        self.books.check_money(self.reported() | self.orders("remittance", state="REFUNDED_DEAD").keys())
-
-
-class Ledger(History):
-    def restore_and_reconcile(self, seq, known):
-        """Follows steps 2 to 5 of lost-writes.md."""
-        ended_unpaid = [sale.id for sale in self.q.orders("purchase", state="CANCELLED")
-                        if "payment_id" not in sale.attributes]
-        self.lose_events_after(seq)
-        for order, options in self.undone:
-            self.undo(order, options, (0, 1), token=None)
-        for sale in self.sales:
-            self.call("order.create", id=sale, machine="purchase", attributes=shop.CART,
-                      request_id="checkout")
-        self.load(self.payments(), token=None)
-        for report in (one for one in self.books.reports if f"report-{one.id}" not in known):
-            self.call("order.create", id=f"report-{report.id}", machine="remittance", attributes={
-                "cents": report.cents, "currency": "EUR", "conflicts_with": report.payment,
-                "report": report.kind})
-        for sale in ended_unpaid:
-            if self.call("order.get", id=sale)["state"] == "PLACED":
-                self.call("order.transition", id=sale, event="cancel")
-        self.shell(shop.APPLY, statuses=(0, 1))
-        self.shell(shop.ESCALATE)
-        for sale, payment in self.books.shipped.items():
-            order, values = self.call("order.get", id=sale), {"tracking_id": "t-1"}
-            if "payment_id" not in order["attributes"]:
-                values["payment_id"] = payment
-            elif self.books.payments[order["attributes"]["payment_id"]].sale == sale:
-                # If the customer has paid twice, either payment can cover the goods.
-                self.books.shipped[sale] = order["attributes"]["payment_id"]
-            if order["state"] != "SHIPPED":
-                self.call("order.amend", id=sale, state="SHIPPED", attributes=values, reason="restored")
-        self.open("--accept-loss", "--recreated")
-        for sale in sorted(self.cancelled):
-            if self.q.get(sale).state == "PACKING":
-                self.q.send(sale, "give_back")
-            if self.q.get(sale).state != "CANCELLED":
-                self.q.send(sale, "cancel")
-        self.call("timeouts.resume")
-
+class Ledger(Reconciliation):
     def set_retention(self, increment, keep):
         for name in "purchase", "remittance":
             source = re.sub(r"(?m)(?<=^version: )\d+", lambda old: str(int(old[0]) + increment),
@@ -262,31 +51,11 @@ class Ledger(History):
         self.set_retention(2, "400d")
         self.load_statuses = (0, 1)  # Without its first event, a reassigned payment differs from its row.
 
-    def check(self):
-        self.settle()
-        for order in self.orders("remittance", state="RECEIVED").values():
-            self.assertIn(order.attributes["sale"], self.archive)
-            self.q.send(order.id, "escalate")  # As its timeout would.
-        waiting = self.orders("remittance", states=["DEAD", "REFUNDED_DEAD"])
-        self.books.check_differences(self.orders("remittance"), self.reported() | waiting.keys())
-        for payment in waiting:  # If a file has recreated it after retention, its reports are missing.
-            self.record_reports(self.books.payments[payment])
-        for payment in list(self.books.disputes):
-            self.deliver_report(self.books.close_dispute(self.books.payments[payment], "lost"))
-        for payment in sorted(self.reported()):
-            self.settle_reports(self.books.payments[payment])
-        self.settle()
-        payments = {key: order for key, order in self.orders("remittance").items()
-                    if "report" not in order.attributes}
-        self.books.check_orders(payments, self.archive | self.orders("purchase"))
-
     def test_the_books_agree(self):
         self.trade()
-        self.catch_up()
-        known, seq = self.orders("remittance"), self.back_up()
-        self.undone.clear()
+        self.back_up()
         self.trade()
-        self.restore_and_reconcile(seq, known)
+        self.restore_and_reconcile()
         self.trade()
         self.check()
         self.remove_old_orders()

@@ -17,11 +17,12 @@ from system.storage.closed import Restoring, digest
 
 DEFINITIONS = {path.stem: path.read_text() for path in harness.ROOT.glob("cluster/definitions/shop/*.yaml")}
 RECIPE = (harness.ROOT / "docs/recipes/payment-webhook.md").read_text()
-RUNBOOK = (harness.ROOT / "docs/operate/runbooks/lost-payments.md").read_text()
-LOAD, APPLY, ESCALATE, FIND_SPENT = (block for _, block in blocks_of(RUNBOOK))
-LOAD_PAYMENTS, LOAD_REFUNDS = LOAD.splitlines()
+RUNBOOK = (harness.ROOT / "docs/operate/runbooks/lost-writes.md").read_text()
+(RECREATE, LOAD_PAYMENTS, LOAD_REFUNDS, LOAD_REPORTS, CANCEL_UNPAID, APPLY, ESCALATE, SHIP, CANCEL,
+ SET_CAPACITY, AMEND_SHIPPED) = (block for _, block in blocks_of(RUNBOOK))
 (UNDO_OPTIONS,) = re.findall(r"`(--event apply .*?)`", RECIPE)
 CART = {"customer_id": "c-7", "goods": {"mug": 1}, "total_cents": PRICE[0]}
+MUGS = 10_000
 
 
 def handlers_of(source):
@@ -44,7 +45,7 @@ class Shop(Restoring):
         for name, more in ("shop", []), ("operator", ["amend", "operate"]):
             self.call("access.put", name=name, may=["read", "write", *more], tokens=[digest(name)])
         self.call("access.set", enabled=True)
-        self.call("resource.put", kind="stock", name="mug", capacity=10_000)
+        self.call("resource.put", kind="stock", name="mug", capacity=MUGS)
         self.q = self.enterContext(quorder.Client(self.cluster.address(1), token="shop",
                                                   timeout=harness.HANG))
         # Without backoff, a job that cannot be done reaches DEAD at once, instead of after hours.
@@ -64,6 +65,21 @@ class Shop(Restoring):
 
     def orders(self, machine, **filters):
         return {order.id: order for order in self.q.orders(machine, **filters)}
+
+    def listed(self, machine):
+        """Works in a closed cluster, like get() and send()."""
+        lines = self.root("order", "list", machine, "--all", "-o", "jsonl").stdout.splitlines()
+        return {order["id"]: order for order in map(json.loads, lines)}
+
+    def get(self, order):
+        found = self.call("order.get", id=order)
+        return found["state"], found["attributes"]
+
+    def send(self, order, event, **values):
+        self.call("order.transition", id=order, event=event, attributes=values)
+
+    def amend(self, order, state, **values):
+        self.call("order.amend", id=order, state=state, attributes=values, reason="restored")
 
     def buy(self, sale):
         self.q.create(sale, "purchase", CART, request_id="checkout")
@@ -132,18 +148,9 @@ class Shop(Restoring):
         self.shell(f"quorderctl --secret-file secret order undo --since '1h ago' --id {order} {options} "
                    "--reason wrong", token, statuses)
 
-    def back_up(self):
-        """Returns the number of events in the backup."""
-        self.root("backup", "create", f"{self.backup}/")
-        return int(self.shell("quorderctl feed tail --no-follow -o jsonl | wc -l", "operator"))
-
-    def lose_events_after(self, seq):
-        self.shell(f"quorderctl feed tail --from-seq {seq + 1} --no-follow -o jsonl >lost.jsonl", "operator")
-        self.restore("--closed")
-
-    def import_rows(self, machine, rows):
+    def import_rows(self, machine, rows, token="operator"):
         (self.folder / "rows.jsonl").write_text("".join(json.dumps(row) + "\n" for row in rows))
-        self.shell(f"quorderctl order import rows.jsonl --machine {machine}", "operator")
+        self.shell(f"quorderctl --secret-file secret order import rows.jsonl --machine {machine}", token)
 
     def move_in(self, count):
         """Imports paid sales. The first payment is partly refunded, and the import misses the last one."""

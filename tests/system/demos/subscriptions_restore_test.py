@@ -159,7 +159,8 @@ class Restore(shop.Shop):
             invoice, (state, values) = invoices[period]["id"], self.get(payment)
             if invoices[period]["state"] != "OPEN":
                 continue
-            if state == "DEAD" and "refund_ids" not in values and not self.reports(self.books.payments[payment]):
+            has_report = self.handlers.has_report(self.q, payment)
+            if state == "DEAD" and "refund_ids" not in values and not has_report:
                 self.q.send(payment, "apply", sale=invoice)
             else:
                 self.amend(invoice, last_states[period], payment_id=payment)

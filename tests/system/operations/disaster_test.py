@@ -25,7 +25,8 @@ pytestmark = [pytest.mark.namespaces("net", "mount"), pytest.mark.needs("rclone"
               pytest.mark.slow, pytest.mark.slow_sanitized]
 
 RECOVERY_PAGES = ("undo-recover-or-restore", "back-up-and-restore", "restore-on-new-hosts", "no-majority",
-                  "fatal-entry", "reverted-cluster", "lost-writes", "repair-from-a-backup")
+                  "fatal-entry", "reverted-cluster", "lost-writes", "repair-from-a-backup", "../undo",
+                  "../drills", "../backups")
 LOOK_AT_SURVIVOR, VERIFY_BACKUP, RECOVER = blocks_of((PAGES / "no-majority.md").read_text())
 REVERTED = blocks_of((PAGES / "reverted-cluster.md").read_text())
 (_, SAVE_ERASURES), (_, REAPPLY_ERASURES) = FORGET[-2:]
@@ -58,8 +59,7 @@ class Length(unittest.TestCase):
 
     def test_recovery_needs_few_jq_programs(self):
         recipe = (PAGES.parents[1] / "recipes/subscriptions.md").read_text()
-        undo = (PAGES.parent / "undo.md").read_text()
-        text = "".join([recipe.partition("## After a restore")[2], undo, (PAGES.parent / "drills.md").read_text(),
+        text = "".join([recipe.partition("## After a restore")[2],
                         *((PAGES / f"{name}.md").read_text() for name in RECOVERY_PAGES)])
         calls = re.findall(r"\bjq .*", text)
         self.assertLessEqual(len(calls), 3, calls)

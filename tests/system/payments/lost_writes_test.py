@@ -45,7 +45,8 @@ class Stories(Reconciliation):
 
     def chargebacks(self):
         old, shipped, overtaken = self.paid_order(), self.paid_order(), self.order()
-        self.deliver_report(self.books.dispute(overtaken))
+        for payment in overtaken, self.paid_order():  # The operator's file repeats only the second report.
+            self.deliver_report(self.books.dispute(payment))
         yield
         self.deliver(overtaken)
         self.dispatch(shipped.sale)

@@ -66,7 +66,7 @@ class Reconciliation(History):
         return [row["id"] for row in rows]
 
     def load_reports(self):
-        self.books.write_reports(self.folder, first=max(0, self.reports_in_backup - 2))
+        self.books.write_reports(self.folder, first=max(0, self.reports_in_backup - 1))
         self.shell(shop.LOAD_REPORTS)
 
     def report_shipments(self):

@@ -18,7 +18,7 @@ import quorder
 import harness
 from system.operations.disaster import (AFTER_RECOVERY, DELETE, FORGET, JOIN, LIST_LOST, LOOK, LOST_WRITES,
                                         NEW_HOSTS, OPEN, PLAN, READ_OLD_MEMBER, RESTORE,
-                                        RESTORE_MEMBER, RESUME, SEND, STOP, VERIFY, Disaster, restore_with)
+                                        RESUME, SEND, STOP, VERIFY, Disaster, restore_with)
 from system.operations.hosts import PAGES, WORKSTATION, blocks_of
 
 pytestmark = [pytest.mark.namespaces("net", "mount"), pytest.mark.needs("rclone", "jq"),

@@ -51,7 +51,7 @@ TINY = {
     "scrapes": "1",
     "shop": "HEAD 1 5000",
     "size": "--orders 1000 --data {data}, "
-            "--realistic 6000,9000 --tiny 6000,30000 --seconds 1 --data {data}",
+            "--realistic 6000,9000 --tiny 6000,30000 --invoices 6000,9000 --seconds 1 --data {data}",
     "speed": "reads-during-writes backups",
     "start": "2",
     "sustained": "--build {build} --rounds 2 --minutes 4 --minute-seconds 1 --chart {data}.svg",

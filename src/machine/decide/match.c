@@ -3,6 +3,7 @@
 
 #include "lists.h"
 #include "opened.h"
+#include "wire/reader.h"
 #include "wire/writer.h"
 
 uint8_t
@@ -140,4 +141,23 @@ match_finds(uint8_t form, struct bytes attributes, struct bytes name, struct byt
     bool found = match_values_have(&values, key);
     match_values_free(&values);
     return found;
+}
+
+bool
+match_is_between(struct bytes value, int64_t lowest, int64_t highest)
+{
+    struct wire_reader reader = wire_reader_of(value);
+    struct wire_token token;
+    return wire_next(&reader, &token) && token.kind == WIRE_INTEGER && token.integer >= lowest &&
+           token.integer <= highest;
+}
+
+bool
+match_has_prefix(struct bytes value, struct bytes prefix)
+{
+    struct wire_reader reader = wire_reader_of(value);
+    struct wire_token token;
+    return wire_next(&reader, &token) && token.kind == WIRE_STR &&
+           token.bytes.size >= prefix.size &&
+           bytes_equal(bytes_make(token.bytes.data, prefix.size), prefix);
 }

@@ -201,6 +201,13 @@ matching_next(struct matching *matching, struct bytes *id_out, struct order_reco
 }
 
 bool
+matching_step(struct matching *matching, struct bytes *id_out, struct order_record *record_out)
+{
+    matching->looks = 1;
+    return matching_next(matching, id_out, record_out);
+}
+
+bool
 matching_place(const struct matching *matching, struct matching_place *place_out)
 {
     struct store_indexed row;

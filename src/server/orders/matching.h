@@ -52,6 +52,9 @@ bool matching_begin_newest(struct matching *matching, struct reading *reading, u
  * QO_LIST_LOOK_MAX candidates. */
 bool matching_next(struct matching *matching, struct bytes *id_out,
                    struct order_record *record_out);
+/* Like matching_next(), but examines only one candidate. */
+bool matching_step(struct matching *matching, struct bytes *id_out,
+                   struct order_record *record_out);
 /* Call this once, after matching_next() has returned false. If candidates remain, allows `looks`
  * more of them, and skips most that are not selected by `listing` and `spans` (store/sieve.h).
  * Returns false if no candidates remain, or if too many orders are selected. */

@@ -49,4 +49,9 @@ struct bytes match_key(uint8_t form, const struct attribute *wanted, struct buf 
 /* Whether `key` is among the values that match_values_read() finds. */
 bool match_finds(uint8_t form, struct bytes attributes, struct bytes name, struct bytes key);
 
+/* These test a value from match_values_read(), and return false if it has another type. Both bounds
+ * are included. */
+bool match_is_between(struct bytes value, int64_t lowest, int64_t highest);
+bool match_has_prefix(struct bytes value, struct bytes prefix);
+
 #endif

@@ -119,6 +119,16 @@ machines:
     states: {OPEN: {}, DONE: {final: true}}
     events: {pay: {from: OPEN, to: DONE}}
 
+  - |
+    machine: bill
+    version: 1
+    initial: OPEN
+    attributes:
+      shop:  {type: string, indexed: true}
+      cents: {type: integer, indexed: true}
+    states: {OPEN: {}, PAID: {final: true}}
+    events: {pay: {from: OPEN, to: PAID}}
+
 scenarios:
 
   # -- When a refusal is final ---------------------------------------------------------------------
@@ -357,6 +367,25 @@ scenarios:
         gives: {outcome: ok, states: {OFFERED: 1, WANTED: 1}, total: 2, complete: true}
       - ask: {do: orders, machine: trip, match: {town: c-$}}
         gives: {outcome: refused, code: not_found, what: attribute}
+
+  - name: orders are sorted by an attribute
+    steps:
+      - ask: {do: create, id: high-$, machine: bill, attributes: {shop: s-$, cents: 5000000000}}
+      - ask: {do: create, id: low-$, machine: bill, attributes: {shop: s-$, cents: -5000000000}}
+      - ask: {do: create, id: zero-$, machine: bill, attributes: {shop: s-$, cents: 0}}
+      - ask: {do: create, id: none-$, machine: bill, attributes: {shop: s-$-branch}}
+      - ask: {do: orders, machine: bill, match: {shop: s-$}, by: cents, at_least: -5000000000}
+        gives: {outcome: ok, complete: true, orders: [{id: low-$}, {id: zero-$}, {id: high-$}]}
+      - ask: {do: orders, machine: bill, match: {shop: s-$}, by: cents, at_least: 0, descending: true}
+        gives: {outcome: ok, orders: [{id: high-$}, {id: zero-$}]}
+      - ask: {do: orders, machine: bill, match: {shop: s-$}, by: cents, below: 0, states: [OPEN]}
+        gives: {outcome: ok, orders: [{id: low-$}]}
+      - ask: {do: orders, machine: bill, by: shop, prefix: s-$-b}
+        gives: {outcome: ok, orders: [{id: none-$}]}
+      - ask: {do: orders, machine: bill, by: shop, prefix: ""}
+        gives: {outcome: refused, code: bad_request, field: prefix}
+      - ask: {do: orders, machine: bill, below: 0}
+        gives: {outcome: refused, code: bad_request, field: by}
 
   - name: a waiting worker gets the next order
     steps:

@@ -21,8 +21,8 @@ CLASSES = {
     "ForgetOptions": ("order.forget", "actor spellings dry_run"),
     "HistoryOptions": ("order.history", "from_version descending consistency min_seq"),
     "HoldOptions": ("keep.hold", "seq machine"),
-    "ListOptions": ("order.list", "state states match entered_after entered_before descending consistency "
-                                  "min_seq"),
+    "ListOptions": ("order.list", "state states match entered_after entered_before by at_least below prefix "
+                                  "descending consistency min_seq"),
     "ReadOptions": ("order.get", "consistency min_seq as_of"),
     "RefusalOptions": ("order.refusals", "machine id codes consistency min_seq"),
     "ResourceOptions": ("resource.put", "expect_capacity"),
@@ -40,7 +40,8 @@ BY_TYPE = {
 DURATIONS = {"integer": ("Duration", "%s.toMillis()"),
              "list of integers": ("Duration...", "Stream.of(%s).map(Duration::toMillis).toList()")}
 BY_NAME = {"consistency": ("", '"local"'), "skip_dead": ("boolean", "%s"),
-           "secret_version": ("long", "%s"), "expect_capacity": ("long", "%s")}
+           "secret_version": ("long", "%s"), "expect_capacity": ("long", "%s"),
+           "at_least": ("long", "%s"), "below": ("long", "%s")}
 RENAMED = {"consistency": "local", "id": "order", "retry_ms": "retries", "wait_ms": "maxWait"}
 
 # `%s` is the parameter's sentence in the table of methods.
@@ -55,6 +56,7 @@ SENTENCES = {
     "ConsumerConfig.url": "%s Gateways deliver them as webhooks.",
     "HoldOptions.seq": "%s Orders that ended after it are kept too.",
     "HoldOptions.machine": "Keeps only the data of this machine.",
+    "ListOptions.descending": "Returns the newest first, or with `by` the highest value.",
     "ReadOptions.as_of": "%s Only for a single order.",
     "RefusalOptions.machine": "Only refusals of this machine.",
     "RefusalOptions.id": "Only refusals of this order.",

@@ -384,5 +384,6 @@ func (k *call) report(e *Error) error {
 		}
 	}
 	own.nameMissing(k.params)
+	own.adviseUpgrade(k.method)
 	return &own
 }

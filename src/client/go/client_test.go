@@ -39,6 +39,38 @@ func TestExpectedCluster(t *testing.T) {
 	}
 }
 
+func TestRanges(t *testing.T) {
+	_, q := start(t)
+	must(q.PutMachine(ctx, `{machine: bill, version: 1, initial: A, states: {A: {}, B: {final: true}},
+  attributes: {due: {type: timestamp, indexed: true}, cents: {type: integer, indexed: true},
+    wait_ms: {type: integer, indexed: true}}, events: {pay: {from: A, to: B}}}`))
+	due := time.Date(2999, 12, 31, 0, 0, 0, 0, time.UTC)
+	must(q.Create(ctx, "high", "bill", quorder.Attributes{"due": time.Unix(0, 0), "cents": int64(math.MaxInt64), "wait_ms": time.Hour}))
+	must(q.Create(ctx, "low", "bill", quorder.Attributes{"due": due, "cents": int64(math.MinInt64), "wait_ms": time.Second}))
+	ids := func(by string, bounds ...quorder.Option) (found []string) {
+		for _, order := range all(q.Orders(ctx, "bill", append(bounds, quorder.WithBy(by))...)) {
+			found = append(found, order.ID)
+		}
+		return found
+	}
+	equal(t, ids("due", quorder.WithAtLeast(due)), []string{"low"})
+	equal(t, ids("due", quorder.WithBelow(due)), []string{"high"})
+	equal(t, ids("cents", quorder.WithAtLeast[int64](math.MinInt64), quorder.WithBelow[int64](math.MaxInt64)), []string{"low"})
+	equal(t, ids("wait_ms", quorder.WithAtLeast(time.Minute)), []string{"high"})
+
+	by := quorder.WithBy("cents")
+	is(t, errOf(q.Count(ctx, "bill", by)), quorder.ErrBadRequest)
+	is(t, errOf(q.Take(ctx, "bill", "A", "pay", nil, by)), quorder.ErrBadRequest)
+	is(t, errOf(q.ForgetMatching(ctx, "parcel", quorder.Attributes{"owner": "ann"}, "request", by)), quorder.ErrBadRequest)
+	is(t, q.Work(ctx, "bill", "A", "pay", func(context.Context, *quorder.Job) (quorder.Attributes, error) { return nil, nil }, by), quorder.ErrBadRequest)
+	must(q.PutConsumer(ctx, quorder.ConsumerConfig{Name: "bills"}))
+	is(t, q.Consume(ctx, "bills", func(context.Context, *quorder.Delivery) error { return nil }, by, quorder.WithWait(0)), quorder.ErrBadRequest)
+	for _, err := range q.Feed(ctx, by, quorder.WithFromSeq(1)) {
+		is(t, err, quorder.ErrBadRequest)
+		break
+	}
+}
+
 func must[T any](value T, err error) T {
 	if err != nil {
 		panic(err)

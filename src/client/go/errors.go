@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"quorder.example/quorder/internal/codec"
 )
@@ -150,6 +152,14 @@ func (e *Error) nameMissing(sent params) {
 		e.Message = fmt.Sprintf("The machine `%v` has no %s `%v`.", machine, e.What, name)
 	default:
 		e.Message = fmt.Sprintf("The %s `%v` does not exist.", e.What, name)
+	}
+}
+
+// adviseUpgrade adds the remedy to the error of a node that cannot sort by an attribute.
+func (e *Error) adviseUpgrade(method string) {
+	isSorting := slices.Contains([]string{"by", "at_least", "below", "prefix"}, e.Field)
+	if method == "order.list" && isSorting && strings.Contains(e.Message, "unknown parameter") {
+		e.Message += " The node is too old for `by`: upgrade all nodes to 0.9.0 or later."
 	}
 }
 

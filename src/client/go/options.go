@@ -123,7 +123,25 @@ func WithEnteredAfter(t time.Time) Option { return Option{"entered_after", t} }
 // WithEnteredBefore selects the orders that entered their state before a time.
 func WithEnteredBefore(t time.Time) Option { return Option{"entered_before", t} }
 
-// WithDescending returns the newest orders or events first.
+// WithBy sorts [Client.Orders] by an indexed attribute, and omits the orders without it. A string or
+// a list requires [WithPrefix].
+func WithBy(attribute string) Option { return Option{"by", attribute} }
+
+// A Bound is the value of an integer or a timestamp. It is converted like the attribute's values.
+type Bound interface {
+	~int | ~int8 | ~int16 | ~int32 | ~int64 | ~uint | ~uint8 | ~uint16 | ~uint32 | ~uint64 | time.Time
+}
+
+// WithAtLeast selects the orders whose attribute in [WithBy] has this value or a higher one.
+func WithAtLeast[T Bound](bound T) Option { return Option{"at_least", bound} }
+
+// WithBelow selects the orders whose attribute in [WithBy] has a lower value.
+func WithBelow[T Bound](bound T) Option { return Option{"below", bound} }
+
+// WithPrefix selects the orders whose string or list item in [WithBy] begins with prefix.
+func WithPrefix(prefix string) Option { return Option{"prefix", prefix} }
+
+// WithDescending returns the newest orders or events first, or with [WithBy] the highest value.
 func WithDescending() Option { return Option{"descending", true} }
 
 // WithFromVersion starts a history at this version.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"iter"
 	"maps"
+	"time"
 
 	"quorder.example/quorder/internal/codec"
 )
@@ -181,13 +182,28 @@ func (c *Client) Count(ctx context.Context, machine string, options ...Option) (
 
 // Orders iterates over the orders of a machine, sorted by the time at which they entered their
 // state, or with [WithMatch] by their creation. It also accepts [WithStates], [WithEnteredAfter],
-// [WithEnteredBefore] and [WithDescending].
+// [WithEnteredBefore] and [WithDescending]. [WithBy] sorts by an attribute instead, whose values
+// [WithAtLeast], [WithBelow] and [WithPrefix] restrict.
 //
 // Like all iterators of this package, it requests pages as needed, and ends after an error. It waits
 // for a new index for half of the time until the deadline of ctx, or else for [Config.Timeout].
 // After that, it yields the orders that it finds, and ends with [ErrIncomplete].
 func (c *Client) Orders(ctx context.Context, machine string, options ...Option) iter.Seq2[Order, error] {
-	return list[Order](ctx, c, "order.list", "orders", newParams(options, Option{"machine", machine}))
+	p := newParams(options, Option{"machine", machine})
+	convertDurationBounds(p)
+	return list[Order](ctx, c, "order.list", "orders", p)
+}
+
+// convertDurationBounds gives durations the unit of the attribute in `by`, which depends on its name.
+func convertDurationBounds(p params) {
+	by, _ := p.get("by").(string)
+	for _, key := range []string{"at_least", "below"} {
+		if d, ok := p.get(key).(time.Duration); ok {
+			var bound int64
+			_ = codec.ConvertAttribute(by, d, &bound) // Every duration fits.
+			p.set(key, bound)
+		}
+	}
 }
 
 // History iterates over the events of an order. It accepts [WithFromVersion] and [WithDescending].

@@ -14,6 +14,7 @@ const RETRY_AFTER_MS_MAX = 3_600_000; // A timer with a huge delay would fire at
 const LIST_MS = 500; // Between the starts of two lists. An owner has 600 requests a minute.
 const PAGE_MS = 200; // Each further page of a list delays the next list by this time.
 const PAGE_ORDERS_MAX = 1000;
+const SORTING = ['by', 'atLeast', 'below', 'prefix']; // Options of list() in the Node.js client.
 const DEFAULT_LIMIT = 100;
 const STOCK_NAMES_MAX = 256;
 const STOCK_QUERY_BYTES_MAX = 30_500; // The gateway has 32 KiB for a connection, and headers need the rest.
@@ -610,6 +611,8 @@ export function owner(url, getJwt) {
     orders(filter, callback) {
       const { machine } = filter;
       if (!Array.isArray(filter.states ?? [])) throw badRequest('`states` must be an array');
+      const sorting = SORTING.find((key) => /** @type {any} */ (filter)[key] !== undefined);
+      if (sorting) throw badRequest(`a live list is sorted by time, and has no option \`${sorting}\``);
       const feed = feeds.get(machine) ?? new Feed(gateway, machine);
       const list = new List({ gateway, pacer, feed }, filter, /** @type {any} */ (callback));
       if (feeds.size === 0) {

@@ -1,4 +1,5 @@
-/* missing: adds the name of the missing object to the message of a `not_found`. Thread: any. */
+/* missing: explains errors about an object or a feature that the node does not have. Thread: any.
+ */
 #ifndef CLIENT_RESULTS_MISSING_H
 #define CLIENT_RESULTS_MISSING_H
 
@@ -11,5 +12,9 @@
  * operation, or NULL if the request has no operations. */
 void missing_explain(struct arena *arena, struct qo_failure *failure,
                      const struct prepared *request, const struct wire_operation *operation);
+
+/* Adds the remedy to the `message` of a node that cannot sort by an attribute. */
+void missing_advise_upgrade(struct arena *arena, struct qo_failure *failure,
+                            const struct prepared *request);
 
 #endif

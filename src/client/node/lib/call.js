@@ -5,7 +5,7 @@
 
 const { onAbort } = require('./abort.js');
 const errors = require('./errors.js');
-const { errorOf, explain } = require('./explain.js');
+const { adviseUpgrade, errorOf, explain } = require('./explain.js');
 const { backoff, copyTimeout, isScanning, judge, judgeAll, liveUntil } = require('./judge.js');
 const { EMPTY_FILE, REDIRECTS, RETRY, RETRY_AFTER } = require('./limits.js');
 const { clearTimeout, monotonic, setImmediate, setTimeout } = require('./system.js');
@@ -62,6 +62,7 @@ class Call {
   constructor(cluster, method, params, frame) {
     this.cluster = cluster;
     this.frame = frame;
+    this.method = method;
     this.params = params;
     this.message = new Message(method, params);
     this.deadline = monotonic() + frame.deadlineMs;
@@ -210,7 +211,7 @@ class Call {
       return 'again';
     }
     if (!error) return result.results ? this.#judgeBatch(fromWire(result.results)) : 'done';
-    const last = explain(errorOf(fromWire(error)), this.params);
+    const last = adviseUpgrade(explain(errorOf(fromWire(error)), this.params), this.method);
     this.#last = Object.assign(last, { node: node.address });
     if (last.applied === null) this.doubt();
     if (last instanceof errors.PositionLost && !this.cluster.knowsEpoch()) return 'again';

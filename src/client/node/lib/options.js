@@ -39,6 +39,7 @@ const OPTIONS = {
   'order.history': [...READ, 'fromVersion', 'descending', 'limit'],
   'order.list': [
     ...PAGE, 'state', 'states', 'match', 'enteredAfter', 'enteredBefore', 'descending', 'attribute', 'value',
+    'by', 'atLeast', 'below', 'prefix',
   ],
   'order.count': [...READ, 'match'],
   'order.take': [...READ, 'match', 'limit', 'waitMs', 'actor'],

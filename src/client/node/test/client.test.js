@@ -68,6 +68,34 @@ test('times after the year 2255 are exact', async () => {
   assert.deepEqual((await q.list('toggle', { enteredAfter: due.getTime() * 1000 })).orders, []);
 });
 
+test('bounds can be dates and have 64 bits, and only lists accept them', async () => {
+  await q.putMachine(`{machine: bill, version: 1, initial: A, states: {A: {}, B: {final: true}},
+    attributes: {due: {type: timestamp, indexed: true}, cents: {type: integer, indexed: true}},
+    events: {pay: {from: A, to: B}}}`);
+  const [due, min, max] = [new Date('2999-12-31'), -(2n ** 63n), 2n ** 63n - 1n];
+  await q.create('high', 'bill', { due: new Date(0), cents: max });
+  await q.create('low', 'bill', { due, cents: min });
+  /** @param {Parameters<quorder.Client['list']>[1]} options */
+  const ids = async (options) => (await q.list('bill', options)).orders.map(({ id }) => id);
+  assert.deepEqual(await ids({ by: 'due', atLeast: due }), ['low']);
+  assert.deepEqual(await ids({ by: 'due', below: due }), ['high']);
+  assert.deepEqual(await ids({ by: 'cents', atLeast: min, below: max }), ['low']);
+  assert.deepEqual(await ids({ by: 'cents', atLeast: max }), ['high']);
+  await assert.rejects(ids({ by: 'cents', below: 0.5 }), { code: 'bad_request', field: 'below' });
+  const by = /** @type {any} */ ({ by: 'cents' });
+  for (const call of [
+    () => q.count('bill', by),
+    () => q.take('bill', 'A', 'pay', null, by),
+    () => q.work('bill', 'A', 'pay', () => {}, by),
+    () => q.forgetMatching('bill', { cents: max }, 'request', by),
+    () => q.putConsumer('bills', by),
+    () => q.consume('bills', () => {}, by),
+    () => q.feed(by).next(),
+  ]) {
+    await assert.rejects(async () => call(), { code: 'bad_request', field: 'by' }, String(call));
+  }
+});
+
 test('errors name what does not exist, and the expected type', async () => {
   /** @type {[string, () => PromiseLike<unknown>][]} */
   const cases = [

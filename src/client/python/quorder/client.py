@@ -16,7 +16,7 @@ from .core import ANY, FOREVER, LEADER, Call, Done, Fence
 from .errors import Closed, InvalidAttribute, QuorderError
 from .job import AsyncJob
 from .methods import METHODS, UNKNOWN, add_request_ids, check_call, scoped_ids
-from .pages import Feed, History, Listing, Orders, Pages
+from .pages import SORTING, Feed, History, Listing, Orders, Pages
 from .records import (Consumer, Counts, Erasure, Event, FailedEvent, Machine, Order, Receipt, Record, Refusal,
                       Resource, ResourceChange, Retention, Status)
 from .security import Security
@@ -33,6 +33,7 @@ Attributes = Optional[Mapping[str, Any]]
 FirstOf = Optional[Mapping[str, Union[Sequence[str], Sequence[Sequence[str]], Sequence[Mapping[str, int]]]]]
 Endpoints = Union[str, Iterable[str], None]  # "host:port,host:port", or a list of them.
 Time = Union[int, datetime]  # Microseconds since 1970, or a datetime with a time zone.
+Bound = Union[int, datetime]  # The value of an integer or a timestamp.
 Match = Optional[Mapping[str, Any]]  # All must match. Except in a take, they must be indexed or unique.
 
 
@@ -154,6 +155,7 @@ class AsyncClient:
         self._process = 0  # The id of the process that opened the connections.
         self._is_closed = False
         self._workers: Set[QueueWorker] = set()
+        self._warned: Set[str] = set()  # See _warn_about_sorting().
         self._timeout = timeout
         self._copy_timeout = copy_timeout
 
@@ -322,7 +324,18 @@ class AsyncClient:
                   "attributes": {**(attributes or {}), **more} or None, "limit": limit,
                   "wait_ms": round(wait * 1000) or None}
         taken = await self._call("order.take", params, timeout=timeout)
+        if not taken["orders"]:
+            self._warn_about_sorting(more)
         return [Order(one) for one in taken["orders"]]
+
+    def _warn_about_sorting(self, keywords: Mapping[str, Any]) -> None:
+        """A take with an undeclared attribute skips every order. It cannot reject `by=`, because a machine
+        may have an attribute of this name."""
+        for name in SORTING:
+            if name in keywords and name not in self._warned:
+                self._warned.add(name)
+                _log.warning("take() found no order. It cannot sort, so `%s=` sets an attribute; if that is "
+                             "intended, pass attributes={'%s': ...}", name, name)
 
     # pylint: disable-next=too-many-locals
     async def work(self, machine: str, state: str, event: str, handler: Callable[[AsyncJob], Any], /, *,
@@ -425,18 +438,25 @@ class AsyncClient:
                   "consistency": consistency, "min_seq": min_seq}
         return History(partial(self._call, "order.history"), params)
 
+    # pylint: disable-next=too-many-locals
     def orders(self, machine: str, /, *, state: Optional[str] = None,
                states: Optional[Sequence[str]] = None, match: Match = None,
                entered_after: Optional[Time] = None, entered_before: Optional[Time] = None,
+               by: Optional[str] = None, at_least: Optional[Bound] = None, below: Optional[Bound] = None,
+               prefix: Optional[str] = None,
                descending: bool = False, attribute: Optional[str] = None, value: Any = None,
                consistency: Optional[str] = None, min_seq: Optional[int] = None) -> Pages[Order]:
         """Iterates over the orders of a machine, sorted by the time at which they entered their state. With
         `match`, finds the orders with these attributes, sorted by the time of their creation. The iterator
         waits for a new index. After the client's timeout, it logs that orders may be missing, and its
         `complete` becomes False. With `attribute` and `value`, finds the order that has this value of a
-        unique attribute and is not in a final state."""
+        unique attribute and is not in a final state.
+
+        `by` sorts by an indexed attribute instead, and omits the orders without it. `at_least` and `below`
+        bound an integer or a timestamp. A string or a list requires `prefix`."""
         params = {"machine": machine, "state": state, "states": states, "match": match,
                   "entered_after": entered_after, "entered_before": entered_before,
+                  "by": by, "at_least": at_least, "below": below, "prefix": prefix,
                   "descending": descending or None, "attribute": attribute, "value": value,
                   "consistency": consistency, "min_seq": min_seq}
         return Orders(partial(self._call, "order.list"), params, self._timeout, self._sleep)

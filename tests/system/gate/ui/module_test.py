@@ -393,5 +393,5 @@ class Module(market.MarketTest):
             self.browser.run(f"stock('long{count}', names({count}, {size}))")
             self.see(f"long{count}", live=True)
         for call in ("stock('all', names(257, 3))", "stock('all', names(256, 49))",
-                     "list('all', {states: 'DONE'})"):
+                     "list('all', {states: 'DONE'})", "list('all', {by: 'due_at'})"):
             self.assertEqual(self.browser.run(f"settle((async () => {call})())")["code"], "bad_request")

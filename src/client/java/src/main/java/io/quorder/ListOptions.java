@@ -6,13 +6,23 @@ import java.util.Map;
 
 /**
  * Selects orders. They are sorted by the time at which they entered their state, or with a match by
- * the time of their creation.
+ * the time of their creation. {@link #by} sorts them by an attribute instead.
  */
 public final class ListOptions extends Options<ListOptions> {
 
   /** Selects the live order that has this value of a unique attribute. */
   public ListOptions unique(String attribute, Object value) {
     return param("value", value).param("attribute", attribute);
+  }
+
+  /** The earliest value of the timestamp in {@link #by} to include. */
+  public ListOptions atLeast(Instant atLeast) {
+    return param("at_least", atLeast);
+  }
+
+  /** Only earlier values of the timestamp in {@link #by}. */
+  public ListOptions below(Instant below) {
+    return param("below", below);
   }
 
   // generated: setters (tools/generator/update)
@@ -42,7 +52,27 @@ public final class ListOptions extends Options<ListOptions> {
     return param("entered_before", enteredBefore);
   }
 
-  /** Return the newest first. */
+  /** Only orders with this indexed attribute, sorted by it. */
+  public ListOptions by(String by) {
+    return param("by", by);
+  }
+
+  /** The lowest value of {@code by} to include. */
+  public ListOptions atLeast(long atLeast) {
+    return param("at_least", atLeast);
+  }
+
+  /** Only lower values of {@code by}. */
+  public ListOptions below(long below) {
+    return param("below", below);
+  }
+
+  /** Only values of {@code by} that begin like this. */
+  public ListOptions prefix(String prefix) {
+    return param("prefix", prefix);
+  }
+
+  /** Returns the newest first, or with {@code by} the highest value. */
   public ListOptions descending() {
     return param("descending", true);
   }

@@ -35,8 +35,11 @@ final class Request {
 
   private final boolean waits;
 
+  final String method;
+
   /** Encodes a command. Throws BadRequestException if that is impossible. */
   Request(Command command) {
+    method = command.method;
     waits = command.waitMillis() > 0;
     MessageBufferPacker out = PACKER.get();
     String key = "params";

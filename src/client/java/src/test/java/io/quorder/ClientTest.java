@@ -69,6 +69,27 @@ class ClientTest {
     client.putMachine(MACHINE);
   }
 
+  @Test
+  void boundsAreTimesOrHave64Bits() {
+    client.putMachine(
+        MACHINE
+            .replace("parcel", "bill")
+            .replace("timestamp}", "timestamp, indexed: true}")
+            .replace("extra: {type: map}", "cents: {type: integer, indexed: true}"));
+    Instant due = Instant.parse("2999-12-31T00:00:00Z");
+    client.create("high", "bill", Map.of("due", Instant.EPOCH, "cents", Long.MAX_VALUE));
+    client.create("low", "bill", Map.of("due", due, "cents", Long.MIN_VALUE));
+    assertEquals(List.of("low"), bills(new ListOptions().by("due").atLeast(due)));
+    assertEquals(List.of("high"), bills(new ListOptions().by("due").below(due)));
+    assertEquals(
+        List.of("low"),
+        bills(new ListOptions().by("cents").atLeast(Long.MIN_VALUE).below(Long.MAX_VALUE)));
+  }
+
+  private List<String> bills(ListOptions options) {
+    return client.orders("bill", options).stream().map(Order::id).toList();
+  }
+
   private void createParcels(int count) {
     client
         .batch(

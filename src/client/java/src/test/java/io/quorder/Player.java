@@ -191,6 +191,10 @@ public final class Player {
                     "states",
                     "match",
                     "entered_after",
+                    "by",
+                    "at_least",
+                    "below",
+                    "prefix",
                     "descending"));
         yield map(
             "orders", found.stream().map(Player::order).toList(), "complete", found.isComplete());

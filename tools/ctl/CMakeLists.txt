@@ -32,7 +32,7 @@ add_library(qo_ctl STATIC
     open/retention.c open/reverted.c
     orders/amend.c orders/amendment.c orders/amendments.c orders/attempts.c orders/batch.c
     orders/diagnosis.c orders/feed.c orders/filters.c orders/forget.c orders/lists.c orders/notes.c
-    orders/orders.c orders/preview.c orders/refusals.c orders/resources.c
+    orders/orders.c orders/preview.c orders/range.c orders/refusals.c orders/resources.c
     orders/feed_scan.c orders/overview.c orders/search.c orders/transitions.c
     queue/breaker.c queue/consume.c queue/job.c queue/lease.c queue/outage.c
     queue/printed.c queue/retries.c queue/signals.c queue/skipped.c queue/take.c queue/taker.c

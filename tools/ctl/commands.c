@@ -8,6 +8,8 @@
 
 #define WRITES (OWN(KEY_REQUEST_ID) | OWN(KEY_TRACE))
 #define EVENTS (WRITES | OWN(KEY_ATTRIBUTE) | OWN(KEY_FIRST_OF) | OWN(KEY_ACTOR) | OWN(KEY_REASON))
+#define SORTS                                                                                      \
+    (OWN(KEY_BY) | OWN(KEY_AT_LEAST) | OWN(KEY_BELOW) | OWN(KEY_PREFIX) | OWN(KEY_DESCENDING))
 #define READS (OWN(KEY_CONSISTENCY) | OWN(KEY_MIN_SEQ))
 #define TABLES                                                                                     \
     (OWN(KEY_MAP) | OWN(KEY_WHERE) | OWN(KEY_ENCODING) | OWN(KEY_DECIMAL_MARK) |                   \
@@ -56,14 +58,17 @@ const struct command commands[] = {
      READS | OWN(KEY_STATE) | OWN(KEY_ENTERED_BEFORE) | OWN(KEY_ENTERED_AFTER) |
          OWN(KEY_ENTERED_SINCE) | OWN(KEY_MATCH) | OWN(KEY_NEWEST) | OWN(KEY_LIMIT) |
          OWN(KEY_CURSOR) | OWN(KEY_ALL) | OWN(KEY_FAILING) | OWN(KEY_FAILED) | OWN(KEY_WHY) |
-         OWN(KEY_LAST_REASON),
+         OWN(KEY_LAST_REASON) | SORTS,
      "List the orders of a machine.",
      "  quorderctl order list order --match customer_id=c-7 --newest\n"
      "  quorderctl order list order --state PAID --state SHIPPED --entered-before '2h ago'\n"
+     "  quorderctl order list invoice --state OPEN --by due_at --below 'in 1d'\n"
      "  quorderctl order list refund --failing --all\n"
      "  quorderctl order list charge --state DEAD --last-reason 'bank: *'\n"
      "  quorderctl order list order --all -o jsonl > orders.jsonl\n\n"
-     "Orders are sorted by when they entered their state, or with --match by creation time.\n\n"
+     "Orders are sorted by when they entered their state, or with --match by creation time.\n"
+     "--by sorts by a whole number or a time instead. A string or a list requires --prefix, and\n"
+     "the shortest match comes first.\n\n"
      "--failing reads histories, and shows the attempts, first failure and last reason of orders\n"
      "that await a retry, are being retried, or are dead letters. Without --all, it examines at\n"
      "most 10,000 orders. A + after the attempts (`truncated` in JSON) marks a lower bound.\n\n"
@@ -219,11 +224,12 @@ const struct command commands[] = {
     {"order", "export", "MACHINE", 1, 1,
      READS | OWN(KEY_STATE) | OWN(KEY_ENTERED_BEFORE) | OWN(KEY_ENTERED_AFTER) |
          OWN(KEY_ENTERED_SINCE) | OWN(KEY_MATCH) | OWN(KEY_NEWEST) | OWN(KEY_WITHOUT_PERSONAL) |
-         OWN(KEY_NEW_NAMES),
+         OWN(KEY_NEW_NAMES) | SORTS,
      "Export the orders of a machine as a table (CSV) or JSON.",
      "  quorderctl order export order > orders.csv\n"
      "  quorderctl order export order --entered-since 2026-01-01 --entered-before 2026-02-01\n"
-     "  quorderctl order export order --match customer_id=c-7 --state PAID -o jsonl\n\n"
+     "  quorderctl order export order --match customer_id=c-7 --state PAID -o jsonl\n"
+     "  quorderctl order export order --by total_cents --at-least 50000 --descending\n\n"
      "`order import` reads the output. In a table, a value that a spreadsheet would run as a\n"
      "formula is prefixed with an apostrophe, which `order import` removes.\n",
      run_order_export},

@@ -60,6 +60,10 @@ enum ctl_key {
     KEY_ENTERED_AFTER,
     KEY_ENTERED_SINCE,
     KEY_MATCH,
+    KEY_BY,
+    KEY_AT_LEAST,
+    KEY_BELOW,
+    KEY_PREFIX,
     KEY_NEWEST,
     KEY_WHY,
     KEY_LAST_REASON,
@@ -194,6 +198,7 @@ struct ctl {
     uint32_t states_count, machines_count, ids_count, codes_count, shards_count;
     const char *matches[ATTRIBUTES_MAX]; /* The values of --match: "attribute=value". */
     uint32_t matches_count;
+    const char *by, *at_least, *below, *prefix; /* See orders/range.h. */
     const char *last_reason, *selection;
     const char *spellings[QO_FORGET_SPELLINGS_MAX]; /* For `order forget`. */
     uint32_t spellings_count;

@@ -104,6 +104,18 @@ class Quorderctl(NewIndex, harness.Test):
             return done.returncode == 1 and WARNING in done.stderr
         harness.eventually(fails, what="the failure")
 
+    def test_by_waits_or_warns_as_match_does(self):
+        def search(command, timeout):
+            return self.ctl("order", command, self.add_index(), "--by", "store", "--prefix", "s",
+                            "-o", "jsonl", "--timeout", timeout, status=None)
+
+        def warns(command, status):
+            done = search(command, "250ms")
+            return done.returncode == status and WARNING in done.stderr
+        self.assertEqual(search("list", "30s").stdout.count("\n"), ORDERS)
+        harness.eventually(lambda: warns("list", 0), what="the warning")
+        harness.eventually(lambda: warns("export", 1), what="the failure")
+
     def test_forget_advises_to_wait_for_the_index(self):
         def fails():
             words = ("order", "forget", "-m", self.add_index(), "--match", "store=s", "--dry-run")

@@ -165,7 +165,8 @@ ctl_describe_missing(const struct ctl *ctl, const char *what, struct buf *out)
     } else if (what != NULL && strcmp(what, "kind") == 0) {
         text_format(out, "no machine uses resources of this kind");
     } else if (what != NULL && strcmp(what, "attribute") == 0) {
-        text_format(out, "--match requires an indexed or unique attribute");
+        text_format(out, "%s--match requires an indexed or unique attribute",
+                    ctl->by != NULL ? "--by requires an indexed attribute, and " : "");
     } else {
         text_format(out, "%s not found", what != NULL ? what : "object");
     }

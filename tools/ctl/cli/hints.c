@@ -195,15 +195,30 @@ explain_attribute(struct ctl *ctl, const struct machine *machine, const struct q
     }
 }
 
-/* Lists the attributes that --match accepts. */
+/* Reports whether --by, and not --match, names the attribute that has no index. */
+static bool
+is_by_unindexed(const struct ctl *ctl, const struct machine *machine)
+{
+    if (ctl->by == NULL) {
+        return false;
+    }
+    int32_t attribute = machine_attribute_find(machine, bytes_text(ctl->by));
+    return ctl->matches_count == 0 || attribute < 0 ||
+           !machine_attribute_indexed(machine, (uint16_t)attribute);
+}
+
+/* Lists the attributes that --match or --by accepts. */
 static void
-explain_match(const struct machine *machine, struct buf *out)
+explain_index(const struct ctl *ctl, const struct machine *machine, struct buf *out)
 {
     uint32_t count = 0;
-    text_format(out, "--match requires an indexed or unique attribute of `%.*s`: ",
+    bool is_by = is_by_unindexed(ctl, machine);
+    text_format(out, "%s attribute of `%.*s`: ",
+                is_by ? "--by requires an indexed" : "--match requires an indexed or unique",
                 BYTES_FORMAT(machine_name(machine)));
     for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
-        if (machine_attribute_indexed(machine, i) || machine_attribute_unique(machine, i)) {
+        if (machine_attribute_indexed(machine, i) ||
+            (!is_by && machine_attribute_unique(machine, i))) {
             text_format(out, "%s`%.*s`", count++ == 0 ? "" : ", ",
                         BYTES_FORMAT(machine_attribute_name(machine, i)));
         }
@@ -248,7 +263,7 @@ hint_about_failure(struct ctl *ctl, const struct qo_failure *failure, struct buf
     if (machine != NULL && is_attribute) {
         explain_attribute(ctl, machine, failure, out);
     } else if (machine != NULL && is_match) {
-        explain_match(machine, out);
+        explain_index(ctl, machine, out);
     } else if (machine != NULL && event != NULL) {
         char name[QO_NAME_MAX + 1];
         (void)snprintf(name, sizeof name, "%.*s", BYTES_FORMAT(machine_name(machine)));

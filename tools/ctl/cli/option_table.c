@@ -65,6 +65,11 @@ const struct option_spec option_specs[] = {
     {KEY_MATCH, 0, "match", "NAME=VALUE",
      "only orders with this value of an indexed or unique attribute;\nrepeatable, and all must "
      "match"},
+    {KEY_BY, 0, "by", "ATTRIBUTE", "sort by an indexed attribute, and omit orders without it"},
+    {KEY_AT_LEAST, 0, "at-least", "VALUE",
+     "with --by: the lowest value to include: -5, 2026-12-24, 'in 1d'"},
+    {KEY_BELOW, 0, "below", "VALUE", "with --by: only lower values"},
+    {KEY_PREFIX, 0, "prefix", "TEXT", "with --by: only strings or list items that begin with TEXT"},
     {KEY_NEWEST, 0, "newest", NULL, "newest first"},
     {KEY_WHY, 0, "why", NULL, "show each order's last event and reason"},
     {KEY_LAST_REASON, 0, "last-reason", "TEXT",
@@ -291,6 +296,8 @@ static const struct {
     {run_order_list, KEY_FAILED,
      "with --failing: event that workers send after a failure (default:\ninferred from the timeout "
      "of the working state)"},
+    {run_order_list, KEY_DESCENDING, "with --by: highest value first; otherwise like --newest"},
+    {run_order_export, KEY_DESCENDING, "with --by: highest value first; otherwise like --newest"},
     {run_order_count, KEY_WHY, "count by state, last event and reason"},
     {run_order_count, KEY_ALL, "with --why: examine more than 10,000 orders"},
     {run_order_transition, KEY_REFUSED,

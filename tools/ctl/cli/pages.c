@@ -72,8 +72,10 @@ pages_end(struct pages *pages, bool is_ok)
         ctl_print_json(pages->ctl, page);
         json_decref(page);
     } else if (is_ok && json_is_string(pages->next)) {
-        fprintf(stderr, "This is not the end of the list. Continue with --%s '%s', or use --all.\n",
-                pages->option, json_string_value(pages->next));
+        fprintf(stderr,
+                "This is not the end of the list. Continue with --%s '%s'%s, or use --all.\n",
+                pages->option, json_string_value(pages->next),
+                pages->further_options != NULL ? pages->further_options : "");
     } else if (is_ok && json_is_integer(pages->next)) {
         fprintf(stderr,
                 "This is not the end of the history. Continue with --from-version %lld, or use "

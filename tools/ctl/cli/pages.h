@@ -17,6 +17,8 @@ struct pages {
     struct ctl *ctl;
     const char *name;   /* The key of the list in JSON output, such as "orders". */
     const char *option; /* The parameter that requests the next page, such as "cursor". */
+    /* Options that the next page also needs, each after a space. May be NULL. */
+    const char *further_options;
     const struct table_column *columns;
     uint32_t columns_count;
     /* For a result with the key `complete`: the warning if that is false. Otherwise NULL. */

@@ -396,12 +396,12 @@ write_all(struct export *export, struct filters *filters)
  * that is sorted by the time when they entered their state, newest first. An order that changes its
  * state during the export moves to the front of the list, which has already been read, so this
  * function reads the front again. With --match, the list is sorted by time of creation, so no order
- * moves. */
+ * moves. With --by, an order can move to any place, so a second pass would not help. */
 static int
 write_moved(struct export *export, struct filters *filters)
 {
     struct ctl *ctl = export->ctl;
-    if ((ctl->given & OWN(KEY_NEWEST)) == 0 || ctl->matches_count > 0 ||
+    if (!filters_are_descending(filters) || ctl->matches_count > 0 || ctl->by != NULL ||
         export->first_cursor[0] == '\0') {
         return EXIT_OK;
     }
@@ -417,6 +417,12 @@ report_counts(const struct export *export)
 {
     fprintf(stderr, "%llu order%s\n", (unsigned long long)export->written,
             export->written == 1 ? "" : "s");
+    if (export->ctl->by != NULL) {
+        fprintf(stderr,
+                "Warning: the export omits orders without `%s`, and can miss orders whose value "
+                "changed while it ran.\n",
+                export->ctl->by);
+    }
     if (export->moved > 0) {
         fprintf(stderr,
                 "%llu of them changed during the export; the output shows each one as it was when "
@@ -468,8 +474,8 @@ run_order_export(struct ctl *ctl)
                             .omits_personal = (ctl->given & OWN(KEY_WITHOUT_PERSONAL)) != 0};
     struct filters filters;
     ctl->subject_machine = ctl->arguments[0];
-    int status =
-        filters_open(&filters, ctl, QO_LIMIT_MAX) ? write_export(&export, &filters) : EXIT_USAGE;
+    int status = filters_open(&filters, ctl, QO_LIMIT_MAX);
+    status = status == EXIT_OK ? write_export(&export, &filters) : status;
     filters_close(&filters);
     json_decref(export.columns);
     json_decref(export.personal);

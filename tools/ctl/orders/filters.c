@@ -48,6 +48,12 @@ set_period(const struct ctl *ctl, struct qo_request *request)
     }
 }
 
+bool
+filters_are_descending(const struct filters *filters)
+{
+    return (filters->ctl->given & (OWN(KEY_NEWEST) | OWN(KEY_DESCENDING))) != 0;
+}
+
 /* Makes the request for the first page. */
 static struct qo_request *
 make_list_request(const struct filters *filters, bool is_old_cluster)
@@ -56,6 +62,8 @@ make_list_request(const struct filters *filters, bool is_old_cluster)
     struct qo_request *request = qo_request_new("order.list", QO_EFFECT_NONE);
     ctl_set_consistency(ctl, request);
     (void)qo_request_set_text(request, "machine", ctl->arguments[0]);
+    /* This comes before the filters, so that every older node names `by` in its error. */
+    range_set_params(&filters->range, request);
     if (filters->match != NULL && is_old_cluster) {
         set_old_match(request, ctl->matches[0]);
     } else if (filters->match != NULL) {
@@ -67,7 +75,7 @@ make_list_request(const struct filters *filters, bool is_old_cluster)
         (void)qo_request_set_texts(request, "states", ctl->states, ctl->states_count);
     }
     set_period(ctl, request);
-    if ((ctl->given & OWN(KEY_NEWEST)) != 0) {
+    if (filters_are_descending(filters)) {
         (void)qo_request_set_boolean(request, "descending", true);
     }
     if (filters->limit > 0) {
@@ -79,15 +87,19 @@ make_list_request(const struct filters *filters, bool is_old_cluster)
     return request;
 }
 
-bool
+int
 filters_open(struct filters *filters, struct ctl *ctl, uint64_t limit)
 {
     *filters = (struct filters){.ctl = ctl, .limit = limit};
+    int status = range_open(&filters->range, ctl);
+    if (status != EXIT_OK) {
+        return status;
+    }
     if (!ctl_read_match(ctl, &filters->match)) {
-        return false;
+        return EXIT_USAGE;
     }
     filters->request = make_list_request(filters, false);
-    return true;
+    return EXIT_OK;
 }
 
 void
@@ -95,6 +107,7 @@ filters_close(struct filters *filters)
 {
     qo_request_free(filters->request);
     qo_attributes_free(filters->match);
+    range_close(&filters->range);
 }
 
 struct qo_result *
@@ -105,7 +118,7 @@ filters_fetch(struct filters *filters)
     const struct qo_failure *failure = result != NULL ? qo_result_failure(result) : NULL;
     bool is_unknown = failure != NULL && failure->code == QO_CODE_BAD_REQUEST &&
                       failure->field != NULL && strcmp(failure->field, "match") == 0;
-    if (is_unknown && ctl->matches_count == 1) {
+    if (is_unknown && ctl->matches_count == 1 && ctl->by == NULL) {
         qo_result_free(result);
         qo_request_free(filters->request);
         filters->request = make_list_request(filters, true);

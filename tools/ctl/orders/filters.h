@@ -8,19 +8,23 @@
 #define CTL_ORDERS_FILTERS_H
 
 #include "ctl.h"
+#include "orders/range.h"
 
 struct filters {
     struct ctl *ctl;
     uint64_t limit;              /* Orders per page, or 0 for the node's default. */
     struct qo_attributes *match; /* The attributes of --match, or NULL. */
+    struct range range;
     struct qo_request *request;
     bool is_incomplete; /* For pages_await_index(). */
 };
 
 /* Prepares the request for the first page. The first argument on the command line names the
- * machine. Returns false after printing that --match is invalid. */
-bool filters_open(struct filters *filters, struct ctl *ctl, uint64_t limit);
+ * machine. Returns the exit status. Close the filters in any case. */
+int filters_open(struct filters *filters, struct ctl *ctl, uint64_t limit);
 void filters_close(struct filters *filters);
+
+bool filters_are_descending(const struct filters *filters);
 
 struct qo_result *filters_fetch(struct filters *filters);
 /* Like ctl_check_result(), for a result of filters_fetch(). Also fails if that function has

@@ -29,6 +29,7 @@ print_pages(struct filters *filters)
                           .columns_count = ORDERS_COLUMNS};
     bool all = (ctl->given & OWN(KEY_ALL)) != 0;
     int status = EXIT_OK;
+    range_extend_pages(&filters->range, &pages);
     for (bool more = true; more && status == EXIT_OK;) {
         struct qo_result *result = filters_fetch(filters);
         status = ctl_check_result(ctl, result);
@@ -48,6 +49,7 @@ print_pages(struct filters *filters)
             if (more) {
                 filters_continue(filters, cursor);
             }
+            range_fill_column(&filters->range, rows);
             pages_add(&pages, rows, json_text(cursor));
         }
         qo_result_free(result);
@@ -67,12 +69,12 @@ print_filtered(struct ctl *ctl, enum search_output output)
         return EXIT_USAGE;
     }
     ctl->subject_machine = ctl->arguments[0];
-    if (!filters_open(&filters, ctl, all ? QO_LIMIT_MAX : ctl->limit)) {
-        return EXIT_USAGE;
-    }
+    int status = filters_open(&filters, ctl, all ? QO_LIMIT_MAX : ctl->limit);
     bool reads_histories =
         (ctl->given & (OWN(KEY_FAILING) | OWN(KEY_WHY) | OWN(KEY_LAST_REASON))) != 0;
-    int status = reads_histories ? search_print(&filters, output) : print_pages(&filters);
+    if (status == EXIT_OK) {
+        status = reads_histories ? search_print(&filters, output) : print_pages(&filters);
+    }
     filters_close(&filters);
     return status;
 }

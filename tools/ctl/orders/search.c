@@ -165,12 +165,14 @@ print_matches(struct search *search)
                           .columns = search->shows_event ? why_columns : failing_columns,
                           .columns_count = COUNT(why_columns)};
     int status = EXIT_OK;
+    range_extend_pages(&search->filters->range, &pages);
     for (bool more = true; more && status == EXIT_OK;) {
         json_t *rows = json_array();
         status = fill_page(search, rows);
         more = (search->ctl->given & OWN(KEY_ALL)) != 0 && json_is_string(search->cursor);
         /* An empty first page would print the header before the column widths are known. */
         if (status == EXIT_OK && (!more || json_array_size(rows) > 0)) {
+            range_fill_column(&search->filters->range, rows);
             pages_add(&pages, json_incref(rows), json_incref(search->cursor));
         }
         json_decref(rows);

@@ -149,8 +149,10 @@ static void
 migrate_all(struct migration_run *run, const struct machine *latest)
 {
     struct filters filters;
-    if (!filters_open(&filters, run->ctl, QO_LIMIT_MAX)) {
-        run->status = EXIT_USAGE;
+    int status = filters_open(&filters, run->ctl, QO_LIMIT_MAX);
+    if (status != EXIT_OK) {
+        filters_close(&filters);
+        run->status = status;
         return;
     }
     run->oldest = run->version = machine_version(latest);

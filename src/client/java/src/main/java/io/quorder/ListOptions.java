@@ -57,12 +57,12 @@ public final class ListOptions extends Options<ListOptions> {
     return param("by", by);
   }
 
-  /** The lowest value of {@code by} to include. */
+  /** Only values of {@code by} from this one on. */
   public ListOptions atLeast(long atLeast) {
     return param("at_least", atLeast);
   }
 
-  /** Only lower values of {@code by}. */
+  /** Only values of {@code by} below this one. */
   public ListOptions below(long below) {
     return param("below", below);
   }

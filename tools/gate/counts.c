@@ -7,6 +7,7 @@
 #include "machines.h"
 #include "tools/json.h"
 #include "tools/results.h"
+#include "versions.h"
 
 /* Responds with the number of orders in each state. The response lists all states of the
  * definition, even those without orders, and the states of older versions that still have orders.
@@ -27,10 +28,14 @@ static enum MHD_Result
 call_count(struct exchange *exchange)
 {
     struct param_error error = {"", ""};
+    if (machines_has_unknown_names(exchange) && versions_are_unread(exchange)) {
+        return versions_summarize(exchange, counts_call);
+    }
     if (!machines_convert_values(exchange, &error)) {
         return exchange_reject(exchange, error.field, error.message);
     }
     const struct machine *machine = machines_open(exchange->gate->machines, exchange->result);
+    json_decref(exchange->kept);
     exchange->kept = json_object();
     for (uint16_t i = 0; machine != NULL && i < machine_state_count(machine); i++) {
         struct bytes name = machine_state_name(machine, i);

@@ -17,6 +17,7 @@
 #include "tools/json.h"
 #include "tools/picture.h"
 #include "tools/results.h"
+#include "versions.h"
 
 struct machines {
     pthread_mutex_t mutex;
@@ -135,17 +136,48 @@ parse_integer(const char *text)
     return end != text && *end == '\0' && errno == 0 ? json_integer(integer) : NULL;
 }
 
-/* Converts a string to the type of the attribute. Returns NULL if it is not a value of that type.
- */
+static int32_t
+find_attribute(struct exchange *exchange, const char *name, size_t size)
+{
+    const struct machine *machine = machines_open(exchange->gate->machines, exchange->result);
+    return machine != NULL ? machine_attribute_find(machine, bytes_make(name, size)) : -1;
+}
+
+bool
+machines_has_unknown_names(struct exchange *exchange)
+{
+    const char *name = param_text(exchange, "attribute");
+    json_t *pairs = json_object_get(exchange->given, "match");
+    bool is_unknown = name != NULL && find_attribute(exchange, name, strlen(name)) < 0;
+    for (size_t i = 0; !is_unknown && i < json_array_size(pairs); i++) {
+        const char *pair = json_string_value(json_array_get(pairs, i));
+        is_unknown = find_attribute(exchange, pair, strcspn(pair, "=")) < 0;
+    }
+    return is_unknown;
+}
+
+/* Returns the type of an attribute, or `otherwise` if no known version has it. */
+static enum machine_type
+find_type(struct exchange *exchange, const char *name, enum machine_type otherwise)
+{
+    const struct machine *machine = machines_open(exchange->gate->machines, exchange->result);
+    int32_t attribute = machine != NULL ? machine_attribute_find(machine, bytes_text(name)) : -1;
+    if (attribute >= 0) {
+        return machine_attribute_type(machine, (uint16_t)attribute);
+    }
+    json_t *summary = versions_find_summary(exchange);
+    const json_t *old = json_object_get(json_object_get(summary, "types"), name);
+    enum machine_type type = old != NULL ? (enum machine_type)json_integer_value(old) : otherwise;
+    json_decref(summary);
+    return type;
+}
+
+/* Returns NULL if the string is not a value of the type. */
 static json_t *
-convert_value(const struct machine *machine, const char *name, const char *text)
+convert_value(enum machine_type type, const char *text)
 {
     int64_t us;
-    int32_t attribute = machine != NULL ? machine_attribute_find(machine, bytes_text(name)) : -1;
-    if (attribute < 0) {
-        return json_string(text);
-    }
-    switch (machine_attribute_type(machine, (uint16_t)attribute)) {
+    switch (type) {
     case MACHINE_INTEGER:
         return parse_integer(text);
     case MACHINE_TIMESTAMP:
@@ -170,7 +202,7 @@ convert_value(const struct machine *machine, const char *name, const char *text)
 /* Converts `pair`, a string of the form `name=value`, and adds it to the object `match`. Returns
  * false if the pair is invalid. */
 static bool
-convert_pair(const struct machine *machine, const char *pair, json_t *match)
+convert_pair(struct exchange *exchange, const char *pair, json_t *match)
 {
     char name[QO_NAME_MAX + 1];
     size_t size = strcspn(pair, "=");
@@ -178,17 +210,37 @@ convert_pair(const struct machine *machine, const char *pair, json_t *match)
         return false;
     }
     (void)snprintf(name, sizeof name, "%.*s", (int)size, pair);
-    json_t *value = convert_value(machine, name, pair + size + 1);
+    json_t *value = convert_value(find_type(exchange, name, MACHINE_STRING), pair + size + 1);
     if (value != NULL) {
         json_set(match, name, value);
     }
     return value != NULL;
 }
 
+/* The node rejects a `by` that is missing, or neither an integer nor a timestamp. */
+static bool
+convert_bound(struct exchange *exchange, const char *name, struct param_error *error)
+{
+    const char *text = param_text(exchange, name), *by = param_text(exchange, "by");
+    if (text == NULL) {
+        return true;
+    }
+    bool is_integer = by != NULL && find_type(exchange, by, MACHINE_TIMESTAMP) == MACHINE_INTEGER;
+    json_t *value = convert_value(is_integer ? MACHINE_INTEGER : MACHINE_TIMESTAMP, text);
+    if (value == NULL) {
+        return param_fail(error, name, "`%s` must be %s.", name,
+                          is_integer ? "an integer of 64 bits, like the attribute in `by`"
+                                     : "a time such as 2026-12-24T18:00:00Z, or an integer of 64 "
+                                       "bits. To search strings, use `prefix`");
+    }
+    json_set(exchange->given, name, value);
+    return true;
+}
+
 bool
 machines_convert_values(struct exchange *exchange, struct param_error *error_out)
 {
-    const struct machine *machine = machines_open(exchange->gate->machines, exchange->result);
+    const char *name = param_text(exchange, "attribute");
     const char *text = param_text(exchange, "value");
     json_t *pairs = json_object_get(exchange->given, "match");
     json_t *match = json_object();
@@ -197,9 +249,9 @@ machines_convert_values(struct exchange *exchange, struct param_error *error_out
     bool valid = true;
     json_array_foreach(pairs, place, value)
     {
-        valid = valid && convert_pair(machine, json_string_value(value), match);
+        valid = valid && convert_pair(exchange, json_string_value(value), match);
     }
-    value = text != NULL ? convert_value(machine, param_text(exchange, "attribute"), text) : NULL;
+    value = text != NULL ? convert_value(find_type(exchange, name, MACHINE_STRING), text) : NULL;
     if (!valid || (text != NULL && value == NULL)) {
         json_decref(match);
         json_decref(value);
@@ -215,7 +267,8 @@ machines_convert_values(struct exchange *exchange, struct param_error *error_out
         json_set(exchange->given, "match", json_incref(match));
     }
     json_decref(match);
-    return true;
+    return convert_bound(exchange, "at_least", error_out) &&
+           convert_bound(exchange, "below", error_out);
 }
 
 /* -- The outline ----------------------------------------------------------------------------- */
@@ -343,8 +396,8 @@ add_money(json_t *attribute, const struct machine *machine, struct bytes money)
     }
 }
 
-static json_t *
-outline_of_attributes(const struct machine *machine)
+json_t *
+machine_describe_attribute(const struct machine *machine, uint16_t index)
 {
     static const char *const types[] = {
         [MACHINE_STRING] = "string",       [MACHINE_INTEGER] = "integer",
@@ -353,28 +406,34 @@ outline_of_attributes(const struct machine *machine)
         [MACHINE_LIST] = "list",           [MACHINE_MAP] = "map",
         [MACHINE_COUNTS] = "counts",       [MACHINE_AMOUNTS] = "amounts",
     };
+    json_t *attribute = json_object();
+    json_t *values = json_array();
+    for (uint32_t v = 0; v < machine_enum_count(machine, index); v++) {
+        json_add(values, json_bytes(machine_enum_value(machine, index, v)));
+    }
+    json_set(attribute, "name", json_bytes(machine_attribute_name(machine, index)));
+    json_set(attribute, "type", json_string(types[machine_attribute_type(machine, index)]));
+    json_set(attribute, "required", json_boolean(machine_attribute_required(machine, index)));
+    json_set(attribute, "immutable", json_boolean(machine_attribute_immutable(machine, index)));
+    json_set(attribute, "unique", json_boolean(machine_attribute_unique(machine, index)));
+    json_set(attribute, "indexed", json_boolean(machine_attribute_indexed(machine, index)));
+    if (match_form(machine, index) == MATCH_LOOSE) {
+        json_set(attribute, "loose", json_true());
+    }
+    if (machine_attribute_personal(machine, index)) {
+        json_set(attribute, "personal", json_true());
+    }
+    add_money(attribute, machine, machine_attribute_money(machine, index));
+    json_set(attribute, "values", values);
+    return attribute;
+}
+
+static json_t *
+outline_of_attributes(const struct machine *machine)
+{
     json_t *attributes = json_array();
     for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
-        json_t *attribute = json_object();
-        json_t *values = json_array();
-        for (uint32_t v = 0; v < machine_enum_count(machine, i); v++) {
-            json_add(values, json_bytes(machine_enum_value(machine, i, v)));
-        }
-        json_set(attribute, "name", json_bytes(machine_attribute_name(machine, i)));
-        json_set(attribute, "type", json_string(types[machine_attribute_type(machine, i)]));
-        json_set(attribute, "required", json_boolean(machine_attribute_required(machine, i)));
-        json_set(attribute, "immutable", json_boolean(machine_attribute_immutable(machine, i)));
-        json_set(attribute, "unique", json_boolean(machine_attribute_unique(machine, i)));
-        json_set(attribute, "indexed", json_boolean(machine_attribute_indexed(machine, i)));
-        if (match_form(machine, i) == MATCH_LOOSE) {
-            json_set(attribute, "loose", json_true());
-        }
-        if (machine_attribute_personal(machine, i)) {
-            json_set(attribute, "personal", json_true());
-        }
-        add_money(attribute, machine, machine_attribute_money(machine, i));
-        json_set(attribute, "values", values);
-        json_add(attributes, attribute);
+        json_add(attributes, machine_describe_attribute(machine, i));
     }
     return attributes;
 }
@@ -464,12 +523,34 @@ machine_put(struct exchange *exchange)
     return exchange_call(exchange, &request, named_answer);
 }
 
+/* Adds the keys that a program needs to show the orders of earlier versions. Omits empty lists. */
+static void
+add_earlier_versions(json_t *outline, const struct exchange *exchange)
+{
+    static const char *const keys[] = {"old_names", "old_indexes", "old_live_states"};
+    json_t *summary = versions_find_summary(exchange);
+    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+        json_t *list = json_object_get(summary, keys[i]);
+        if (json_array_size(list) > 0) {
+            json_set(outline, keys[i], json_incref(list));
+        }
+    }
+    json_decref(summary);
+}
+
 static enum MHD_Result
 answer_machine(struct exchange *exchange)
 {
+    bool is_latest = json_object_get(exchange->given, "version") == NULL;
+    if (is_latest && versions_are_unread(exchange)) {
+        return versions_summarize(exchange, machine_get);
+    }
     const struct machine *machine = machines_open(exchange->gate->machines, exchange->result);
     json_t *answer = json_of_result(exchange->result);
     json_set(answer, "outline", machine != NULL ? machine_outline(machine) : json_null());
+    if (is_latest && machine != NULL) {
+        add_earlier_versions(json_object_get(answer, "outline"), exchange);
+    }
     return exchange_json(exchange, MHD_HTTP_OK, answer);
 }
 

@@ -38,11 +38,17 @@ json_t *machines_find_summary(struct machines *machines, const char *checksum);
  * when the result has arrived. */
 enum MHD_Result machines_call(struct exchange *exchange, exchange_fn then);
 
-/* The query parameters `match` and `value` contain values of attributes, as strings. Converts them
- * to the types that the machine declares for these attributes. Before this call, machines_call()
- * must have read the machine's definition. Values of unknown attributes stay strings; the cluster
- * rejects them. */
+/* The query parameters `match`, `value`, `at_least` and `below` contain values of attributes, as
+ * strings. Converts them to the types that the machine declares for these attributes. Before this
+ * call, machines_call() must have read the machine's definition. The types of renamed and removed
+ * attributes come from the cached summary (versions.h). Values of unknown attributes stay strings;
+ * the cluster rejects them. */
 bool machines_convert_values(struct exchange *exchange, struct param_error *error_out);
+/* Reports whether `match` or `attribute` names an attribute that this definition does not have. */
+bool machines_has_unknown_names(struct exchange *exchange);
+
+/* Returns an attribute as the outline describes it. */
+json_t *machine_describe_attribute(const struct machine *machine, uint16_t index);
 
 enum MHD_Result machine_put(struct exchange *exchange);
 enum MHD_Result machine_get(struct exchange *exchange);

@@ -16,6 +16,7 @@
 #include "machines.h"
 #include "tools/json.h"
 #include "tools/results.h"
+#include "versions.h"
 
 /* -- Writes ---------------------------------------------------------------------------------- */
 
@@ -108,6 +109,9 @@ static enum MHD_Result
 list_by_values(struct exchange *exchange)
 {
     struct param_error error = {"", ""};
+    if (machines_has_unknown_names(exchange) && versions_are_unread(exchange)) {
+        return versions_summarize(exchange, order_list);
+    }
     if (!machines_convert_values(exchange, &error)) {
         return exchange_reject(exchange, error.field, error.message);
     }
@@ -122,7 +126,9 @@ order_list(struct exchange *exchange)
         return exchange_reject(exchange, by_unique ? "value" : "attribute",
                                "`attribute` and `value` must be given together.");
     }
-    if (by_unique || json_object_get(exchange->given, "match") != NULL) {
+    bool has_bound =
+        param_text(exchange, "at_least") != NULL || param_text(exchange, "below") != NULL;
+    if (by_unique || has_bound || json_object_get(exchange->given, "match") != NULL) {
         return machines_call(exchange, list_by_values);
     }
     return named_call(exchange);

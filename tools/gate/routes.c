@@ -90,7 +90,7 @@ const struct route routes[] = {
      .begin = order_list,
      .type = "Orders",
      .about = "List orders, sorted by the time they entered their state. With `match`, they are "
-              "sorted by the time of their creation."},
+              "sorted by the time of their creation. With `by`, they are sorted by that attribute."},
     {.method = "GET",
      .path = "/orders/{id}",
      .name = "getOrder",

@@ -22,22 +22,86 @@ add_forms(json_t *forms, const struct machine *machine)
     }
 }
 
+static void
+add_types(json_t *types, const struct machine *machine)
+{
+    for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
+        struct bytes name = machine_attribute_name(machine, i);
+        (void)json_object_setn_new(types, (const char *)name.data, name.size,
+                                   json_integer(machine_attribute_type(machine, i)));
+    }
+}
+
+/* Describes the indexed attributes that the latest version no longer indexes under any name. */
+static json_t *
+find_old_indexes(const struct machine *const *versions, size_t count, const json_t *renames)
+{
+    json_t *found = json_array(), *seen = json_object();
+    for (size_t v = count; v > 0; v--) {
+        const struct machine *version = versions[v - 1];
+        for (uint16_t i = 0; i < machine_attribute_count(version); i++) {
+            struct bytes name = machine_attribute_name(version, i);
+            if (!machine_attribute_indexed(version, i) ||
+                json_object_getn(seen, (const char *)name.data, name.size) != NULL) {
+                continue;
+            }
+            (void)json_object_setn_new(seen, (const char *)name.data, name.size, json_true());
+            if (v < count) {
+                json_add(found, machine_describe_attribute(version, i));
+            }
+        }
+        renames_complete(renames, machine_name(version), seen);
+    }
+    json_decref(seen);
+    return found;
+}
+
+static bool
+is_live_in_any(const struct machine *const *versions, size_t count, struct bytes name)
+{
+    for (size_t v = 0; v < count; v++) {
+        int32_t state = machine_state_find(versions[v], name);
+        if (state >= 0 && !machine_state_final(versions[v], (uint16_t)state)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static json_t *
+find_old_live_states(const struct machine *const *versions, size_t count)
+{
+    json_t *found = json_array();
+    for (uint16_t i = 0; count > 0 && i < machine_state_count(versions[count - 1]); i++) {
+        struct bytes name = machine_state_name(versions[count - 1], i);
+        if (machine_state_final(versions[count - 1], i) && is_live_in_any(versions, count, name)) {
+            json_add(found, json_bytes(name));
+        }
+    }
+    return found;
+}
+
 static json_t *
 make_summary(struct machines *machines, const json_t *checksums)
 {
     size_t count = json_array_size(checksums), found = 0;
     const struct machine **versions = (const struct machine **)mem_zalloc(count * sizeof *versions);
     json_t *summary = json_object(), *forms = json_object(), *renames = json_object();
+    json_t *types = json_object();
     for (size_t i = count; i > 0; i--) {
         const struct machine *version =
             machines_find(machines, json_string_value(json_array_get(checksums, i - 1)));
         if (version != NULL) {
             versions[found++] = version;
             add_forms(forms, version);
+            add_types(types, version);
             renames_add(renames, version);
         }
     }
     json_set(summary, "forms", forms);
+    json_set(summary, "types", types);
+    json_set(summary, "old_indexes", find_old_indexes(versions, found, renames));
+    json_set(summary, "old_live_states", find_old_live_states(versions, found));
     json_set(summary, "renames", renames);
     if (found == count) {
         json_set(summary, "old_names", old_names_find(versions, count, NULL));
@@ -75,12 +139,33 @@ add_version(struct exchange *exchange)
     return exchange->summarized(exchange);
 }
 
-enum MHD_Result
-versions_summarize(struct exchange *exchange, exchange_fn then)
+json_t *
+versions_find_summary(const struct exchange *exchange)
 {
     size_t count = 0;
     const char *latest = qo_result_machines(exchange->result, &count)->checksum;
-    json_t *known = machines_find_summary(exchange->gate->machines, latest);
+    return machines_find_summary(exchange->gate->machines, latest);
+}
+
+bool
+versions_are_unread(const struct exchange *exchange)
+{
+    size_t count = 0;
+    if (exchange->summarized != NULL ||
+        qo_result_machines(exchange->result, &count)->version == 1) {
+        return false;
+    }
+    json_t *known = versions_find_summary(exchange);
+    bool is_unread = known == NULL;
+    json_decref(known);
+    return is_unread;
+}
+
+enum MHD_Result
+versions_summarize(struct exchange *exchange, exchange_fn then)
+{
+    json_t *known = versions_find_summary(exchange);
+    json_decref(exchange->kept);
     exchange->kept = known != NULL ? known : json_array();
     exchange->summarized = then;
     return known != NULL ? then(exchange) : add_version(exchange);

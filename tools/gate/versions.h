@@ -9,8 +9,18 @@
  * and calls `then`. If a call fails, responds with the error instead.
  *
  *   forms      the form (machine/match.h) of each attribute's index in any version, unless it is 0
+ *   types      the type (enum machine_type) of each attribute in the last version that has it
+ *   old_indexes, old_live_states   see the outline in schemas.txt
  *   renames    see tools/renames.h
  *   old_names  see tools/old_names.h; absent if this gateway is too old for one of the versions */
 enum MHD_Result versions_summarize(struct exchange *exchange, exchange_fn then);
+
+/* `exchange->result` must have the latest version. Reports whether there are earlier versions, and
+ * neither the cache nor this request has summarized them. */
+bool versions_are_unread(const struct exchange *exchange);
+
+/* `exchange->result` must have the latest version. Returns its summary, which the caller releases,
+ * or NULL if it is not cached. */
+json_t *versions_find_summary(const struct exchange *exchange);
 
 #endif

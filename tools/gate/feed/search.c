@@ -82,16 +82,28 @@ begin_search(struct exchange *exchange)
     return request_page(exchange, NULL);
 }
 
+static enum MHD_Result request_machine(struct exchange *exchange);
+
 /* Continues search_orders() when the cluster has returned the machine's definition. Converts the
  * value in the parameter `match` to its attribute's type, and finds the form of its index. */
 static enum MHD_Result
 convert_match(struct exchange *exchange)
 {
     struct param_error error = {"", ""};
+    if (machines_has_unknown_names(exchange) && versions_are_unread(exchange)) {
+        return versions_summarize(exchange, request_machine);
+    }
     if (!machines_convert_values(exchange, &error)) {
         return exchange_reject(exchange, error.field, error.message);
     }
     return versions_summarize(exchange, begin_search);
+}
+
+static enum MHD_Result
+request_machine(struct exchange *exchange)
+{
+    struct qo_request request = {.method = QO_METHOD_MACHINE_GET, .machine = machine_of(exchange)};
+    return exchange_call(exchange, &request, convert_match);
 }
 
 enum MHD_Result
@@ -102,7 +114,6 @@ search_orders(struct exchange *exchange, exchange_fn then)
         return exchange_reject(exchange, "match",
                                "A feed supports one `match`, together with one `machine`.");
     }
-    struct qo_request request = {.method = QO_METHOD_MACHINE_GET, .machine = machine_of(exchange)};
     exchange->searched = then;
-    return exchange_call(exchange, &request, convert_match);
+    return request_machine(exchange);
 }

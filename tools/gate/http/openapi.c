@@ -67,6 +67,9 @@ schema_of_form(enum json_form form, const struct wire_param *param)
     case FORM_TIME:
         return packed(json_pack("{s:[o, {s:s, s:s}]}", "oneOf", schema_of_number(param), "type",
                                 "string", "format", "date-time"));
+    case FORM_BOUND:
+        return packed(json_pack("{s:[{s:s, s:s}, {s:s, s:s}]}", "oneOf", "type", "integer",
+                                "format", "int64", "type", "string", "format", "date-time"));
     case FORM_BOOLEAN:
         return packed(json_pack("{s:s}", "type", "boolean"));
     case FORM_ATTRIBUTES:

@@ -51,6 +51,7 @@ parse_value(enum json_form form, const char *text)
     int64_t us;
     switch (form) {
     case FORM_STRING:
+    case FORM_BOUND:
         return json_string(text);
     case FORM_NUMBER:
         return parse_number(text);
@@ -81,6 +82,8 @@ describe_form(enum json_form form)
     case FORM_TIME:
         return "a time such as 2026-12-24T18:00:00Z or 2026-12-24T18:00:00+01:00, or microseconds "
                "since 1970";
+    case FORM_BOUND:
+        return "an integer or a time";
     case FORM_BOOLEAN:
         return "true or false";
     case FORM_ATTRIBUTES:
@@ -99,6 +102,7 @@ has_form(enum json_form form, json_t *value)
 {
     switch (form) {
     case FORM_STRING:
+    case FORM_BOUND:
         return json_is_string(value);
     case FORM_NUMBER:
     case FORM_TIME:

@@ -248,7 +248,7 @@ param_form(const struct wire_param *param, bool in_body, bool *is_list_out)
         [WIRE_TYPE_SOURCE] = {FORM_STRING, false},
         [WIRE_TYPE_NAME] = {FORM_STRING, false},
         [WIRE_TYPE_NATURAL] = {FORM_NUMBER, false},
-        [WIRE_TYPE_INTEGER] = {FORM_NUMBER, false},
+        [WIRE_TYPE_INTEGER] = {FORM_BOUND, false},
         [WIRE_TYPE_TIME] = {FORM_TIME, false},
         [WIRE_TYPE_RANGE] = {FORM_NUMBER, false},
         [WIRE_TYPE_RANGE_64] = {FORM_NUMBER, false},

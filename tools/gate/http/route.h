@@ -88,6 +88,8 @@ enum json_form {
     FORM_STRING,
     FORM_NUMBER,
     FORM_TIME, /* Microseconds since 1970, or a string such as 2026-12-24T18:00:00Z. */
+    /* A bound of `by`. It stays a string until machines_convert_values() knows its type. */
+    FORM_BOUND,
     FORM_BOOLEAN,
     FORM_ATTRIBUTES,
     FORM_FIRST_OF,

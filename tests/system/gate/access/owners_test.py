@@ -77,6 +77,11 @@ class Owners(market.MarketTest):
                          attributes={"tip": 1, "slot": "m", "coupon": "m"})
         self.assertEqual(self.expect(stream, "m-8 2")[0]["attributes"], {"slot": "m", "tip": 1})
 
+    def test_owners_cannot_search_by_an_attribute(self):
+        """A cursor could reveal the value of another owner."""
+        for query in "by=driver&prefix=d", "by=tip", "at_least=1", "below=1", "prefix=d":
+            self.assertEqual(self.get("a", f"/orders?machine=trip&{query}").status, 400, query)
+
     def test_an_owner_with_many_orders(self):
         attributes = {"customer": "big", f"{MARKER}_margin": 0}
         self.market.create("big-first", customer="big")

@@ -8,6 +8,14 @@ export const attributeOf = (outline, name) => outline?.attributes.find((attribut
 export const typeOf = (outline, name) => attributeOf(outline, name)?.type;
 export const searchable = (outline) => (outline?.attributes || []).filter(({ indexed, unique }) => indexed || unique);
 
+/* Like searchable(), but adds the indexes that only earlier versions declare, which still find orders. */
+export function findable(outline) {
+  const old = outline?.old_indexes ?? [];
+  return [...searchable(outline).filter(({ name }) => !old.some((one) => one.name === name)), ...old];
+}
+
+export const sortable = (outline) => findable(outline).filter(({ indexed, type }) => indexed && (type === 'timestamp' || type === 'integer'));
+
 /* Reports whether the text can be a value of the attribute. The gateway rejects a search for a value of the wrong
  * type. */
 export function fitsType({ type, values }, text) {
@@ -38,9 +46,9 @@ const PLAIN_AMOUNT_NAME = /^((amount|price)(_?cents)?|cents)$/i;
 const ANY_TOTAL = /(?<!sub_?)total/i;
 
 /* Returns the attribute that is most likely the total of a machine's orders. Definitions do not mark it, so its name
- * decides, and the page must show that name with the value. */
-export function amountAttribute(outline) {
-  const integers = (outline?.attributes ?? []).filter(({ type }) => type === 'integer');
+ * decides, and the page must show that name with the value. Considers only attributes that pass `isCandidate`. */
+export function amountAttribute(outline, isCandidate = () => true) {
+  const integers = (outline?.attributes ?? []).filter((attribute) => attribute.type === 'integer' && isCandidate(attribute));
   const amounts = integers.filter(({ money }) => money);
   const named = (attributes, pattern) => attributes.find(({ name }) => pattern.test(name));
   return named(amounts, /^grand_?total/i) ?? named(amounts, PLAIN_TOTAL) ?? named(amounts, PLAIN_AMOUNT_NAME) ?? named(integers, PLAIN_TOTAL)

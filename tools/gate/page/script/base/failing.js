@@ -62,10 +62,10 @@ export async function findFailure(events) {
   return null;
 }
 
-/* Returns the states of a machine that have orders, except the final ones of its latest version. */
+/* Returns the states of a machine that have orders, except those that are final in the latest version and were never live. */
 export function liveStates(name) {
   const { counts, outline } = machines.get(name);
-  return statesOf(name).filter((state) => counts.states[state] > 0 && !isFinal(outline, state));
+  return statesOf(name).filter((state) => counts.states[state] > 0 && (!isFinal(outline, state) || outline.old_live_states?.includes(state)));
 }
 
 /* Returns the live states that can have failing jobs. These include the states that only older versions have. */

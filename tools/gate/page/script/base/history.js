@@ -1,5 +1,7 @@
 // Recognises and describes the events in an order's history.
 
+import { ownValue } from './json.js';
+
 /* Reports whether `quorderctl order import` has sent the event. Such an event has the time of the import, not the time
  * at which it originally happened. */
 export const isImported = (event) => /^import-[0-9a-f]{32}$/.test(event.request_id);
@@ -11,7 +13,7 @@ const OWN_EVENTS = { '@amend': 'corrected', '@import': 'imported', '@forget': 'p
 export const eventLabel = (event) => (event.event === '@forget' && !Object.keys(event.attributes).length
   ? 'forgotten, but no attribute is marked as personal'
   : event.undoes ? 'undone'
-  : event.migration ? `migrated to version ${event.machine_version}` : OWN_EVENTS[event.event] || event.event);
+  : event.migration ? `migrated to version ${event.machine_version}` : ownValue(OWN_EVENTS, event.event) ?? event.event);
 
 export const describeMove = ({ from, to }) => (from && from !== to ? `${from} → ${to}` : to);
 

@@ -2,6 +2,7 @@
 
 import { attributeOf } from './attributes.js';
 import { callGateway, path } from './gateway.js';
+import { ownValue } from './json.js';
 import { covers } from './rights.js';
 import { statesInSequence } from './states.js';
 
@@ -61,13 +62,25 @@ export async function latestOutline(name) {
   return machine.outline;
 }
 
+/* Returns the renames of attributes that have happened since the version of an order or an event. */
+const renamesSince = ({ machine, machine_version: version }) =>
+  (machines.get(machine)?.outline?.old_names ?? []).filter(({ first, last }) => version >= first && version <= last);
+
+/* Returns the name under which an order stores an attribute. Orders keep old names until they are migrated. */
+export const storedName = (one, name) => renamesSince(one).find((row) => row.name === name)?.old ?? name;
+export const storedValue = (one, name) => ownValue(one.attributes, storedName(one, name));
+
+/* Reverses storedName(). The table lists the latest names first. */
+export const latestName = (one, old) => renamesSince(one).find((row) => row.old === old)?.name ?? old;
+
 /* Returns the outline of the machine version that an order or an event uses. Its attributes also get `money` and
  * `personal` from the latest version, because both apply to older orders too. */
-export async function outlineOf({ machine, machine_version: version }) {
-  const [own, latest] = await Promise.all([readOutline(machine, version), latestOutline(machine)]);
+export async function outlineOf(one) {
+  const [own, latest] = await Promise.all([readOutline(one.machine, one.machine_version), latestOutline(one.machine)]);
   const complete = (attribute) => {
-    const { type, money, personal } = attributeOf(latest, attribute.name) ?? {};
-    return { personal, ...(type === attribute.type && { money }), ...attribute };
+    const { type, money, personal } = attributeOf(latest, latestName(one, attribute.name)) ?? {};
+    const ownMoney = money?.attribute ? { attribute: storedName(one, money.attribute) } : money;
+    return { personal, ...(type === attribute.type && { money: ownMoney }), ...attribute };
   };
   return own && { ...own, attributes: own.attributes.map(complete) };
 }

@@ -1,4 +1,4 @@
-// Shows failed requests in the banner of all pages, also those of background updates.
+// Shows failed requests and errors of the script in the banner of all pages, also those of background updates.
 
 import { Problem, login } from '../base/gateway.js';
 import { $ } from './dom.js';
@@ -13,8 +13,17 @@ export function drawHealth(tone, text) {
   $('#health').textContent = text;
 }
 
+/* Shows an error that the script has not expected. It stays until the user navigates. */
+export function showScriptError(error) {
+  $('#broken').textContent = `The web UI has failed, so this page may be incomplete. Reload it, and report this error if it returns: ${error}`;
+  $('#broken').hidden = false;
+}
+
 export function showError(error) {
-  if (!(error instanceof Problem)) throw error;
+  if (!(error instanceof Problem)) {
+    window.reportError(error); // Logs the stack, and reaches showScriptError() through the event `error`.
+    return;
+  }
   if (error.status === 401) {
     logIn(login.session ? error.message : null);
     return;

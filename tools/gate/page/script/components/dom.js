@@ -1,6 +1,6 @@
 // Finds and creates elements.
 
-import { formatAge, formatTime } from '../base/format.js';
+import { formatAge, formatTime, toDate } from '../base/format.js';
 
 export const $ = (selector) => document.querySelector(selector);
 
@@ -16,18 +16,19 @@ export function element(tag, properties, ...children) {
 }
 
 /* Shows a date and time, with its zone. */
-export const dateElement = (us) => element('time', { dateTime: new Date(us / 1000).toISOString(), className: 'number' }, formatTime(us));
+export const dateElement = (us) => element('time', { dateTime: toDate(us).toJSON() ?? '', className: 'number' }, formatTime(us));
 
 /* Shows the time since or until a date, and keeps it current. See formatAge() for `plain`. */
 export function timeElement(us, plain) {
-  const date = new Date(us / 1000);
-  return element('time', { dateTime: date.toISOString(), title: formatTime(us), 'aria-live': 'off', 'data-age': plain ? 'plain' : '' }, formatAge(date, plain));
+  const ms = Number(us) / 1000;
+  return element('time', { dateTime: toDate(us).toJSON() ?? '', title: formatTime(us), 'aria-live': 'off', 'data-age': plain ? 'plain' : '', 'data-ms': ms },
+    formatAge(ms, plain));
 }
 
 /* Updates all relative times on the page. */
 export function refreshAges() {
   for (const time of document.querySelectorAll('time[data-age]')) {
-    const text = formatAge(new Date(time.dateTime), time.dataset.age === 'plain');
+    const text = formatAge(Number(time.dataset.ms), time.dataset.age === 'plain');
     if (text !== time.textContent) time.firstChild.data = text; // A new text node would restyle a long list.
   }
 }

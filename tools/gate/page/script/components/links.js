@@ -19,9 +19,11 @@ export function linkToView(change, text, title) {
 
 export const linkTo = (id, machine = chosen.machine) => linkToView({ machine, order: id, show: null }, id);
 
+export const describeMatches = ({ machine, name, value }) => `Orders of “${machine}” with ${name} ${value}`;
+
 /* Creates a link to the orders of a machine that have a value in an indexed attribute. Without `text`, it describes them. */
 export function linkToMatches({ machine, name, value }, text) {
-  const description = `Orders of “${machine}” with ${name} ${value}`;
+  const description = describeMatches({ machine, name, value });
   return linkToView({ ...WHOLE_LIST, machine, match: `${name}=${value}` }, text ?? description, text && description);
 }
 

@@ -1,9 +1,9 @@
 // Shows the values of an order's attributes. Lists of items become tables.
 
-import { attributeOf, fitsType, typeOf, withCurrency } from '../base/attributes.js';
+import { attributeOf, findable, fitsType, typeOf, withCurrency } from '../base/attributes.js';
 import { describeValue } from '../base/format.js';
 import { isMap, isNumber, ownValue } from '../base/json.js';
-import { machines } from '../base/machines.js';
+import { latestName, machines } from '../base/machines.js';
 import { currencyOf } from '../base/money.js';
 import { element } from './dom.js';
 import { linkTo, linkToMatches, stateOf } from './links.js';
@@ -23,12 +23,13 @@ function valueContent(value, type, mentioned, linkOf = () => null) {
 
 /* Returns the `linkOf` for an indexed attribute, whose values link to the orders that have them. An index covers all
  * versions of its machine. */
-function matchLinker({ machine, attributes }, name) {
-  const attribute = attributeOf(machines.get(machine)?.outline, name);
+function matchLinker(order, name) {
+  const { machine, attributes } = order;
+  const attribute = findable(machines.get(machine)?.outline).find((one) => one.name === latestName(order, name));
   return (part, text) => {
     const value = Array.isArray(attributes[name]) ? part : attributes[name]; // `part` can be formatted money.
     const isFindable = attribute?.indexed && value !== '' && typeof value !== 'object' && fitsType(attribute, String(value));
-    return isFindable ? linkToMatches({ machine, name, value }, text) : null;
+    return isFindable ? linkToMatches({ machine, name: attribute.name, value }, text) : null;
   };
 }
 

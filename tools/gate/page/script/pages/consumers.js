@@ -20,7 +20,7 @@ const STOPS = new Map([
   ['restored', 'It is stopped, because the cluster was restored from a backup: run `consumer start` once the original cluster is off.']]);
 
 export const hasLevel6 = (one) => 'waiting' in one;
-const workingLeases = (one) => one.leases.filter(({ until }) => until / 1000 > Date.now());
+const workingLeases = (one) => one.leases.filter(({ until }) => Number(until) / 1000 > Date.now());
 
 /* Below level 6, workers that wait for events are not listed. So a worker is known to be missing only if events wait. */
 const lacksWorker = (one) => !one.waiting?.length && workingLeases(one).length === 0 && (hasLevel6(one) || one.lag > 0);
@@ -76,7 +76,7 @@ function confirmSkip(name, { seq, id }) {
 export function failedItem(name, one, title) {
   return element('li', {},
     element('div', { className: 'pair' }, title, element('span', { className: 'soft small' },
-      ...(one.retry_at === null ? ['dead letter'] : one.retry_at / 1000 < Date.now() ? ['retry due'] : ['retry at ', dateElement(one.retry_at)]))),
+      ...(one.retry_at === null ? ['dead letter'] : Number(one.retry_at) / 1000 < Date.now() ? ['retry due'] : ['retry at ', dateElement(one.retry_at)]))),
     element('div', { className: 'small whole' }, one.error || 'failed'),
     element('div', { className: 'soft small' }, `event ${one.seq}, ${count(one.attempts, 'attempt')}`),
     can('operate') && element('div', { className: 'buttons' }, consumerButton(name, 'Retry now', 'retry', { seqs: [one.seq] }),

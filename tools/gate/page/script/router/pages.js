@@ -94,6 +94,7 @@ export function readAddress() {
     shownAddress = location.hash;
     leaveDialog();
     clearNotices();
+    $('#broken').hidden = true;
   }
   const [place, options] = location.hash.slice(1).split('?');
   const [machine, state, id] = place.split('/').map((part) => {

@@ -3,7 +3,7 @@
 import { choose, chosen, connectRouter, shown } from '../base/address.js';
 import { findMachines, findNewest, machines, watchMachines } from '../base/machines.js';
 import { can } from '../base/rights.js';
-import { showError } from '../components/alerts.js';
+import { showError, showScriptError } from '../components/alerts.js';
 import { showDefinition } from '../components/definition.js';
 import { ignoreRepeatedInput } from '../components/dialog.js';
 import { $, refreshAges } from '../components/dom.js';
@@ -61,6 +61,8 @@ addEventListener('visibilitychange', () => {
   else start();
 });
 
+addEventListener('error', ({ error, message }) => showScriptError(error ?? message));
+addEventListener('unhandledrejection', ({ reason }) => showScriptError(reason));
 connectRouter({ readAddress, updateView });
 watchMachines(drawAllCounts);
 window.history.scrollRestoration = 'manual'; // The browser would scroll before the list is visible again.

@@ -3,7 +3,7 @@
 //   needed     the user must give a value
 //   text       the initial text, or `map` for a value that is edited entry by entry, or `items` to choose counts from
 
-import { TIME_ZONE, toLocal } from '../../base/format.js';
+import { TIME_ZONE, toDate, toLocal } from '../../base/format.js';
 import { formatValue } from '../../base/json.js';
 import { currencyOf } from '../../base/money.js';
 import { element } from '../dom.js';
@@ -11,17 +11,22 @@ import { InputError, TYPES, labelled, moneyEditor } from './inputs.js';
 import { itemsEditor } from './items.js';
 import { mapEditor } from './maps.js';
 
+/* A date field cannot hold every timestamp, so the others are edited as microseconds. */
+const isMicroseconds = (text) => /^-?\d+$/.test(text);
+const timeUnit = (text) => (isMicroseconds(text) ? 'microseconds since 1970' : TIME_ZONE);
+
 const fieldTitle = ({ attribute, needed, text }) =>
-  `${attribute.name}${attribute.type === 'timestamp' ? `, in ${TIME_ZONE}` : ''}${needed || text !== undefined ? '' : ' (optional)'}`;
+  `${attribute.name}${attribute.type === 'timestamp' ? `, in ${timeUnit(text)}` : ''}${needed || text !== undefined ? '' : ' (optional)'}`;
 
 /* Creates a form field for an attribute. `text` is the initial value of the field, if it has one. */
 function formField({ attribute, needed, text }) {
   const common = { name: attribute.name, required: needed };
+  const timeField = isMicroseconds(text) ? { pattern: '-?\\d+' } : { type: 'datetime-local', step: text ? '0.001' : '60', max: '9999-12-31T23:59:59.999' };
   const isChoice = attribute.type === 'enum' || attribute.type === 'boolean';
   const control = isChoice
     ? element('select', common, element('option', { value: '' }, needed ? 'Select' : '–'),
       ...(attribute.type === 'enum' ? attribute.values : ['true', 'false']).map((value) => element('option', { value }, value)))
-    : element(text?.includes('\n') ? 'textarea' : 'input', { ...common, autocomplete: 'off', ...(attribute.type === 'timestamp' && { type: 'datetime-local', step: text ? '0.001' : '60' }),
+    : element(text?.includes('\n') ? 'textarea' : 'input', { ...common, autocomplete: 'off', ...(attribute.type === 'timestamp' && timeField),
       inputMode: attribute.type === 'integer' ? 'numeric' : attribute.type === 'number' ? 'decimal' : 'text',
       placeholder: { list: '[…]', map: '{…}' }[attribute.type] || '' });
   if (text !== undefined) control.value = text;
@@ -31,7 +36,8 @@ function formField({ attribute, needed, text }) {
 /* Converts the value of an attribute to the text of its field. */
 export function valueToField({ type }, value) {
   if (value === undefined || value === null) return '';
-  return type === 'timestamp' ? toLocal(Number(value) / 1000, 23) : formatValue(value);
+  const year = type === 'timestamp' ? toDate(value).getFullYear() : NaN;
+  return year >= 1 && year <= 9999 ? toLocal(toDate(value), 23) : formatValue(value);
 }
 
 /* Converts the text of a field to JSON of the attribute's type. A number keeps all its digits. */
@@ -39,7 +45,7 @@ export function fieldToJson(attribute, text) {
   switch (attribute.type) {
     case 'integer': case 'number': case 'boolean': case 'list': case 'map': case 'counts': case 'amounts':
       try { JSON.parse(text); return text; } catch { return JSON.stringify(text); }
-    case 'timestamp': return String(new Date(text).getTime() * 1000);
+    case 'timestamp': return String(isMicroseconds(text) ? BigInt(text) : BigInt(new Date(text).getTime()) * 1000n);
     default: return JSON.stringify(text);
   }
 }

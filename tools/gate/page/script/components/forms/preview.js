@@ -42,7 +42,7 @@ function resourceChanges({ levels = {}, resources = {} }) {
     ...[...counted].flatMap(([name, level]) => [element('dt', {}, name),
       element('dd', {}, line('capacity', level.capacity, level.capacity_change), line('held', level.held, level.held_change))]),
     ...[...byResource(resources)].filter(([name]) => !counted.has(name)).flatMap(([name, more]) =>
-      changeElements(name, null, `${number(Math.abs(more))} ${more < 0 ? 'held' : 'released'}`)),
+      changeElements(name, null, `${number(more < 0 ? -more : more)} ${more < 0 ? 'held' : 'released'}`)),
   ];
 }
 

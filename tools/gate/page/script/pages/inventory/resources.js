@@ -1,9 +1,11 @@
 // Resources, such as the stock of goods, and the orders that hold them.
 
 import { choose, chosen, pollView, watchAddress } from '../../base/address.js';
+import { distinct, liveStates } from '../../base/failing.js';
 import { number } from '../../base/format.js';
 import { callGateway, path } from '../../base/gateway.js';
-import { findOutlines, machines } from '../../base/machines.js';
+import { ownValue } from '../../base/json.js';
+import { countOrders, findOutlines, machines, outlineOf } from '../../base/machines.js';
 import { can, rights } from '../../base/rights.js';
 import { showError } from '../../components/alerts.js';
 import { $, element } from '../../components/dom.js';
@@ -36,21 +38,36 @@ async function findKinds() {
 /* Returns how many units of the resource `name` the value of an attribute stands for. The value is a name, a list of
  * names, or counts such as {"mug": 2}. */
 const amountIn = (value, name) => (typeof value === 'string' ? Number(value === name)
-  : Array.isArray(value) ? Number(value.includes(name)) : Number(value?.[name] || 0));
+  : Array.isArray(value) ? Number(value.includes(name)) : Number(ownValue(value ?? {}, name)));
+
+/* Returns the holders among the latest orders in these states. The version of each order decides what it holds. */
+async function readHolders(kind, name, machine, states) {
+  if (states.length === 0) return [];
+  const { orders } = await callGateway(`/orders?${new URLSearchParams({ machine, states, descending: true, limit: HOLDERS_SEARCHED })}`);
+  const amounts = await Promise.all(orders.map(async (one) => {
+    const use = (await outlineOf(one))?.resources.find((used) => used.kind === kind && used.held_in.includes(one.state));
+    return (use?.attributes ?? []).reduce((sum, attribute) => sum + amountIn(ownValue(one.attributes, attribute), name), 0);
+  }));
+  return orders.map((one, place) => ({ ...one, amount: amounts[place] })).filter((one) => one.amount > 0);
+}
+
+const heldBy = (holders) => holders.reduce((sum, { amount }) => sum + amount, 0);
 
 async function findHolders(kind, { name, held }) {
-  const places = (await findKinds()).get(kind).filter((place) => held > 0 && place.held_in.length > 0);
-  const pages = await Promise.all(places.map(async ({ machine, attributes, held_in: states }) => {
-    const { orders } = await callGateway(`/orders?${new URLSearchParams({ machine, states, descending: true, limit: HOLDERS_SEARCHED })}`);
-    const amount = (one) => attributes.reduce((sum, attribute) => sum + amountIn(one.attributes[attribute], name), 0);
-    return orders.map((one) => ({ ...one, amount: amount(one) })).filter((one) => one.amount > 0);
+  const places = held > 0 ? (await findKinds()).get(kind) : [];
+  const holders = (await Promise.all(places.map(({ machine, held_in: states }) => readHolders(kind, name, machine, states)))).flat();
+  if (heldBy(holders) >= held) return holders;
+  // Orders of earlier versions can hold it in other states.
+  const older = await Promise.all(places.filter(({ machine }) => machines.get(machine).versionCount > 1).map(async ({ machine, held_in: states }) => {
+    await countOrders(machine);
+    return readHolders(kind, name, machine, liveStates(machine).filter((state) => !states.includes(state)));
   }));
-  return pages.flat();
+  return distinct([...holders, ...older.flat()]);
 }
 
 /* The cluster's count `held` reveals whether the list is complete. */
 function holdersList(holders, held, buttons) {
-  const found = holders.reduce((sum, { amount }) => sum + amount, 0);
+  const found = heldBy(holders);
   return element('div', { className: 'inner' },
     holders.length > 0 && element('h2', {}, 'Reserved by'),
     holders.length > 0 && element('ul', { className: 'holders' }, ...holders.map((one) => element('li', { className: 'pair' },

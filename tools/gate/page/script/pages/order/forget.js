@@ -1,10 +1,11 @@
 // The dialog that forgets a person. It shows the result of a dry run, and after the confirmation the real result.
 
 import { chosen } from '../../base/address.js';
-import { searchable } from '../../base/attributes.js';
+import { attributeOf, findable, searchable } from '../../base/attributes.js';
 import { count, describeValue, number } from '../../base/format.js';
 import { Problem, callGateway, changeHeaders } from '../../base/gateway.js';
 import { formatValue } from '../../base/json.js';
+import { machines, storedName, storedValue } from '../../base/machines.js';
 import { closeButtons, isInOpenDialog, problemElement, showDialog, showProblem } from '../../components/dialog.js';
 import { element } from '../../components/dom.js';
 import { isRejected } from '../../components/forms/changes.js';
@@ -21,11 +22,15 @@ function isSearched({ name, loose }, value) {
 
 /* Returns the choices of the dialog: the order alone, or all orders that share a personal or searched value with it.
  * Other values, such as a seller, may be shared by the orders of many persons. */
-function forgetScopes({ id, machine, attributes }, outline) {
-  const shared = searchable(outline).filter(({ name, type }) => (type === 'string' || type === 'integer') && Object.hasOwn(attributes, name))
-    .filter((attribute) => attribute.personal || isSearched(attribute, attributes[attribute.name]));
-  return [{ label: 'Only this order', selects: { id } }, ...shared.map(({ name, indexed }) => (
-    { label: `All ${indexed ? '' : 'live orders '}with ${name} ${attributes[name]}`, selects: { machine, match: { [name]: attributes[name] } } }))];
+function forgetScopes(order, outline) {
+  const { id, machine } = order;
+  const latest = findable(machines.get(machine)?.outline);
+  const own = searchable(outline).filter(({ name }) => !latest.some((one) => storedName(order, one.name) === name));
+  const shared = [...latest, ...own].map((attribute) => ({ ...attribute, value: storedValue(order, attribute.name) }))
+    .filter(({ type, value }) => (type === 'string' || type === 'integer') && value !== null)
+    .filter((one) => one.personal || attributeOf(outline, storedName(order, one.name))?.personal || isSearched(one, one.value));
+  return [{ label: 'Only this order', selects: { id } }, ...shared.map(({ name, indexed, value }) => (
+    { label: `All ${indexed ? '' : 'live orders '}with ${name} ${value}`, selects: { machine, match: { [name]: value } } }))];
 }
 
 const noneForgotten = () => ({ forgotten: 0, waiting: 0, erased: [], personal: [], waiting_orders: [], selected: [], spellings: [] });

@@ -129,7 +129,6 @@ function drawDetail(history, outline) {
   const attributes = Object.entries(order.attributes).sort((a, b) => isTable(a) - isTable(b));
   const sum = totalAttribute(order, outline);
   $('#amount').replaceChildren(...(currencyOf(sum, order.attributes) ? [element('span', { className: 'small' }, `${sum.name} `), describeOwn(order, sum.name)] : []));
-  showNote('order', '');
   drawActions(outline);
   drawPlace();
   replaceContent($('#facts'),
@@ -139,6 +138,7 @@ function drawDetail(history, outline) {
       links.length > 0 && panel('Linked orders', ...links),
       otherActions(outline)),
     panel('History', element('ol', { id: 'line' }, ...historyItems(history.events, outline)), historyNote(history)));
+  showNote('order', '');
 }
 
 export async function drawOrder() {

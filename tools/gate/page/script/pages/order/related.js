@@ -2,10 +2,10 @@
 //
 // Definitions do not mark references, so this file compares values with ids. Possible coincidences are shown apart.
 
-import { searchable } from '../../base/attributes.js';
+import { findable } from '../../base/attributes.js';
 import { IDS_MAX, ID_BYTES_MAX, isNumericId } from '../../base/common.js';
 import { callGateway } from '../../base/gateway.js';
-import { findOutlines, mayHaveOrders } from '../../base/machines.js';
+import { findOutlines, mayHaveOrders, storedValue } from '../../base/machines.js';
 import { $, element } from '../../components/dom.js';
 import { linkTo, linkToMatches, stateBadge } from '../../components/links.js';
 
@@ -30,12 +30,12 @@ async function findMentioned({ id, attributes }) {
  * `longer` has the attributes with further orders. */
 async function findReferring({ id }) {
   const places = [...await findOutlines()].filter(([machine]) => mayHaveOrders(machine)).flatMap(([machine, outline]) =>
-    searchable(outline).filter(({ type }) => type === 'string' || type === 'list').map(({ name }) => ({ machine, name, value: id })));
+    findable(outline).filter(({ type }) => type === 'string' || type === 'list').map(({ name }) => ({ machine, name, value: id })));
   const pages = await Promise.all(places.slice(0, REFERRING_MAX).map(({ machine, name }) => callGateway(
     `/orders?${new URLSearchParams({ machine, match: `${name}=${id}`, descending: true, limit: REFERRING_ROWS, consistency: 'local' })}`)));
   const orders = pages.flatMap((page, place) => page.orders.map((one) => ({ ...one, name: places[place].name })));
   return {
-    orders: orders.filter((one) => one.id !== id && stringsIn(one.attributes[one.name]).includes(id)), // A loose index also finds similar ids.
+    orders: orders.filter((one) => one.id !== id && stringsIn(storedValue(one, one.name)).includes(id)), // A loose index also finds similar ids.
     longer: places.filter((_, place) => pages[place]?.cursor),
     isPartial: places.length > REFERRING_MAX || pages.some(({ complete }) => complete === false),
   };

@@ -3,12 +3,13 @@
 import { choose, chosen, shown } from '../../base/address.js';
 import { number } from '../../base/format.js';
 import { callGateway, path } from '../../base/gateway.js';
-import { machineExists, machines, total } from '../../base/machines.js';
+import { machineExists, machines, statesOf, total } from '../../base/machines.js';
 import { mayCreate } from '../../base/rights.js';
 import { toneOf } from '../../base/states.js';
 import { showError } from '../../components/alerts.js';
 import { $, element } from '../../components/dom.js';
-import { replaceItems } from '../../components/focus.js';
+import { replaceContent, replaceItems } from '../../components/focus.js';
+import { linkToView } from '../../components/links.js';
 import { describeCount } from './listing.js';
 import { isFiltered } from './query.js';
 
@@ -85,6 +86,16 @@ async function drawPicture(name) {
   const forgets = machine.outline?.forget;
   $('#about').textContent = `${about ? `${about}. ` : ''}${kept ? `Ended orders are kept for ${kept}. ` : ''}${forgets ? `Personal data is erased ${forgets} after an order has ended. ` : ''}Boxes are states with their number of orders; arrows are events. Select a state to list its orders.`;
   markPicture();
+}
+
+/* Names the renamed and removed states that still have orders, which the picture and a filter by state would hide. */
+export function drawOldStates() {
+  const { outline } = machines.get(chosen.machine) ?? {};
+  const isOld = (state) => state !== chosen.state && !outline.states.some(({ name }) => name === state);
+  const states = outline && (chosen.diagram || chosen.state) ? statesOf(chosen.machine).filter(isOld) : [];
+  const links = states.flatMap((state, place) => [place > 0 && ', ', linkToView({ state }, `${state} (${describeCount(state)})`)]);
+  const line = element('p', {}, ...(states.length > 0 ? ['Orders of other versions are in states that this version does not have: ', ...links] : []));
+  if (line.textContent !== $('#old-states').textContent) replaceContent($('#old-states'), ...line.childNodes);
 }
 
 /* Updates the number of orders in each state of the picture. Highlights the selected state. */

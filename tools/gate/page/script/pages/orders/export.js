@@ -1,11 +1,12 @@
 // Saves the whole list as a table, in the form that `quorderctl order import` reads.
 
 import { chosen } from '../../base/address.js';
+import { typeOf } from '../../base/attributes.js';
 import { forCsv, forSheet } from '../../base/csv.js';
-import { count, number } from '../../base/format.js';
+import { count, formatIso, number } from '../../base/format.js';
 import { Problem } from '../../base/gateway.js';
-import { formatValue } from '../../base/json.js';
-import { machines } from '../../base/machines.js';
+import { formatValue, ownValue } from '../../base/json.js';
+import { machines, outlineOf } from '../../base/machines.js';
 import { $, saveFile } from '../../components/dom.js';
 import { clearNotices, showNotice } from '../../components/notices.js';
 import { isNarrowed, isReading, listing, shownOrders } from './listing.js';
@@ -14,20 +15,15 @@ import { INDEX_INCOMPLETE, listQuery, readOrders } from './query.js';
 const EXPORT_PAGE = 1000; // Orders per request of an export.
 const EXPORT_ROWS_MAX = 100000;
 
-const isoTime = (us) => {
-  const text = new Date(Math.floor(us / 1000)).toISOString();
-  return us % 1000000 === 0 ? text.replace('.000Z', 'Z') : text.replace('Z', `${String(us % 1000).padStart(3, '0')}Z`);
-};
-
-function makeTable(orders, outline) {
-  const types = new Map((outline?.attributes || []).map(({ name, type }) => [name, type]));
-  const columns = [...new Set([...types.keys(), ...orders.flatMap((one) => Object.keys(one.attributes))])];
+/* Each order has the `outline` of its own version, which knows the types of attributes that `latest` no longer has. */
+function makeTable(orders, latest) {
+  const columns = [...new Set([...(latest?.attributes ?? []).map(({ name }) => name), ...orders.flatMap((one) => Object.keys(one.attributes))])];
   const times = ['created_at', 'entered_at'].filter((name) => !columns.includes(name));
   const title = (name) => (['id', 'machine', 'state', 'refused_because'].includes(name.toLowerCase()) ? `attributes.${name}` : name);
-  const cell = (name, value) => (value === undefined || value === null ? '' : typeof value === 'string' ? forSheet(value)
-    : types.get(name) === 'timestamp' ? isoTime(Number(value)) : formatValue(value));
+  const cell = (value, type) => (value === null ? '' : typeof value === 'string' ? forSheet(value)
+    : type === 'timestamp' ? formatIso(value) : formatValue(value));
   const rows = orders.map((one) => [forSheet(one.id), forSheet(one.machine), forSheet(one.state),
-    ...columns.map((name) => cell(name, one.attributes[name])), ...times.map((name) => isoTime(one[name]))]);
+    ...columns.map((name) => cell(ownValue(one.attributes, name), typeOf(one.outline, name))), ...times.map((name) => formatIso(one[name]))]);
   return [['id', 'machine', 'state', ...columns.map((name) => forSheet(title(name))), ...times], ...rows]
     .map((row) => `${row.map(forCsv).join(',')}\n`).join('');
 }
@@ -38,7 +34,7 @@ async function collectOrders(query, found) {
   do {
     const page = await readOrders(query, next, EXPORT_PAGE);
     if (page.isPartial) throw new Problem(503, { detail: `Nothing was exported. ${INDEX_INCOMPLETE}` });
-    for (const one of page.orders) found.set(one.id, one);
+    for (const one of page.orders) found.set(one.id, { ...one, outline: await outlineOf(one) });
     next = page.cursor;
     $('#export').textContent = count(found.size, 'order');
   } while (next !== null && found.size < EXPORT_ROWS_MAX);
@@ -48,10 +44,11 @@ async function collectOrders(query, found) {
 /* Adds the orders that changed their state during the export. The list is sorted by the time of entering the state, so
  * such an order becomes the newest. If the export began with the newest orders, it has already passed that place and
  * would miss the order. So this function reads the newest orders again. With `match`, the list is sorted by creation,
- * so no order moves. Returns false if it stopped at EXPORT_ROWS_MAX. */
+ * so no order moves. With `by`, an order can move to any place, so no second pass helps. Returns false
+ * if it stopped at EXPORT_ROWS_MAX. */
 async function collectMoved(query, found) {
   const [first] = found.values();
-  if (!first || !query.has('descending') || query.has('match')) return true;
+  if (!first || !query.has('descending') || query.has('match') || query.has('by')) return true;
   const again = new URLSearchParams(query);
   again.delete('descending');
   again.set('entered_after', first.entered_at - 1);
@@ -74,6 +71,9 @@ export async function exportOrders() {
     const warning = !isComplete ? `The file has the first ${number(orders.length)} orders of this list. \`quorderctl order export\` exports all of them.`
       : isLoadedOnly && (listing.cursor !== null || listing.isPartial || isReading()) && 'The file has only the listed orders. Orders that are not loaded may match too.';
     if (warning) showNotice(warning);
+    if (query.has('by') && !isLoadedOnly) {
+      showNotice(`The file has only orders with ${query.get('by')}. An order whose ${query.get('by')} changed during the export may be missing.`);
+    }
   } finally {
     button.disabled = false;
     button.textContent = 'Export';

@@ -3,14 +3,17 @@
 import { choose, chosen } from '../../base/address.js';
 import { $, element } from '../../components/dom.js';
 import { focusList } from './listing.js';
-import { drawPeriod, usePeriod } from './period.js';
+import { PeriodFields } from './period.js';
+import { drawRange, useRange } from './range.js';
+import { drawSorting, useSorting } from './sorting.js';
+
+const enteredPeriod = new PeriodFields('#range', '#range-problem');
 
 export function drawFilters() {
-  const [sort, time] = [$('#filters [name=sort]'), $('#filters [name=time]')];
-  const isRange = (chosen.time || '').includes('/');
-  sort.value = chosen.sort || '';
-  time.value = isRange ? '/' : chosen.time || '';
-  drawPeriod();
+  $('#filters [name=time]').value = chosen.time?.includes('/') ? '/' : chosen.time || '';
+  enteredPeriod.draw(chosen.time);
+  drawSorting();
+  drawRange();
   $('#only-failing').hidden = !chosen.failing;
   $('#matched').hidden = !chosen.match;
   $('#matched').replaceChildren(...(chosen.match ? [element('span', { className: 'cut' }, chosen.match.replace('=', ': ')), '×'] : []));
@@ -21,9 +24,10 @@ export function drawFilters() {
 }
 
 export function useFilters() {
-  usePeriod();
+  enteredPeriod.use((time) => choose({ time }));
+  useSorting();
+  useRange();
   $('#filters [name=state]').onchange = ({ target }) => choose({ state: target.value });
-  $('#filters [name=sort]').onchange = ({ target }) => choose({ sort: target.value });
   $('#filters [name=time]').onchange = ({ target }) => choose({ time: target.value });
   $('#filters [name=reason]').oninput = ({ target }) => choose({ reason: target.value }, { replaces: true });
   $('#unfold').onclick = () => choose({ diagram: chosen.diagram ? null : 'true' }, { replaces: true });

@@ -17,6 +17,7 @@ export const listing = {
   loaded: [],        // The orders of the list, each with its `outline`.
   isLoading: false,
   hasFailed: false,  // A request for the list has failed.
+  rejection: null,   // The reason, if the cluster has rejected the list's filters.
   isPartial: false,  // The list may omit orders: failing jobs are sampled, or an index is being built.
   outdated: false,   // A refresh was postponed because the user is working with the list, or is on another page.
   shownReason: null, // If set, the list shows only this group.
@@ -39,7 +40,8 @@ export function describeCount(state) {
   const counts = isFiltered() ? listing.filtered.key === filterKey() && listing.filtered.counts : machines.get(chosen.machine)?.counts;
   if (!counts) return '…';
   if (counts.isUnknown) return '?';
-  return `${number(state ? ownValue(counts.states, state) ?? 0 : counts.total)}${counts.complete === false ? '+' : ''}`;
+  const isExact = counts.complete !== false || (state && state === counts.exactState);
+  return `${number(state ? ownValue(counts.states, state) ?? 0 : counts.total)}${isExact ? '' : '+'}`;
 }
 
 /* Moves the focus to the start of the list, from a control that is about to disappear. */

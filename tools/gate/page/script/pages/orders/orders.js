@@ -4,8 +4,8 @@ import { chosen, shown } from '../../base/address.js';
 import { attributeOf } from '../../base/attributes.js';
 import { forEachInWindow, sleep } from '../../base/common.js';
 import { number } from '../../base/format.js';
-import { formatValue, ownValue } from '../../base/json.js';
-import { countOrders, machineExists, machines, outlineOf } from '../../base/machines.js';
+import { formatValue } from '../../base/json.js';
+import { countOrders, machineExists, machines, outlineOf, storedValue } from '../../base/machines.js';
 import { diagnose, reasonOf } from '../../base/reasons.js';
 import { showError, throttle } from '../../components/alerts.js';
 import { $ } from '../../components/dom.js';
@@ -13,9 +13,11 @@ import { showNote } from '../../components/tables.js';
 import { drawMachine, drawTabs, revealTab } from './diagram.js';
 import { drawFilters } from './filters.js';
 import { focusList, isReading, listing, matchingOrders, selection, shownOrders } from './listing.js';
-import { INDEX_INCOMPLETE, SELECTION_MAX, listKey, listQuery, readFailing, readOrders } from './query.js';
+import { INDEX_INCOMPLETE, SELECTION_MAX, listKey, listQuery, readFailing, readOrders, sortedName } from './query.js';
+import { drawRange } from './range.js';
 import { drawRows } from './rows.js';
 import { deselectHidden, drawGroups, drawSelection } from './selection.js';
+import { drawSorting } from './sorting.js';
 import { countFiltered, drawCounts } from './totals.js';
 
 export const ROWS = 50;              // Orders per page.
@@ -32,10 +34,11 @@ function describeList(isEmpty) {
   if (listing.isPartial && !chosen.failing) return INDEX_INCOMPLETE;
   if (listing.isPartial) return `Only the oldest and the newest ${SELECTION_MAX / 2} orders of each state were examined. Filter by time to examine others.`;
   if (isLiveOnly() && listing.cursor === null) return `Only live orders can be found by ${match.split('=')[0]}, because it is not indexed.`;
-  if (isEmpty) return match || time || chosen.failing ? 'No orders match these filters.' : state ? 'There are no orders in this state.' : 'This machine has no orders yet.';
+  if (isEmpty) return match || time || chosen.by || chosen.failing ? 'No orders match these filters.' : state ? 'There are no orders in this state.' : 'This machine has no orders yet.';
   if (chosen.reason && listing.cursor !== null) return `Only the ${number(listing.loaded.length)} loaded orders were searched for this reason. Load more to search the others.`;
   if (shownOrders().length === 0) return 'No order in this list has such a reason.';
   if (listing.cursor === null) return '';
+  if (chosen.by) return `Sorted by ${sortedName()}. An order whose value changes while you load more can be missing.`;
   return match ? 'Sorted by the time of creation.' : 'Sorted by the time of entering the state. Imported orders count from their import.';
 }
 
@@ -52,8 +55,10 @@ function drawList() {
   if (!matchingOrders().some((one) => reasonOf(one) === listing.shownReason)) listing.shownReason = null;
   deselectHidden();
   drawRows();
+  drawSorting();
+  drawRange();
   $('#orders-title').textContent = `${chosen.failing ? 'Failing jobs' : 'Orders'}${chosen.state ? ` in ${chosen.state}` : ''}`;
-  if (listing.hasFailed) showNote('orders', 'The list is incomplete, because a request has failed. Press “Refresh”.', 'bad');
+  if (listing.hasFailed) showNote('orders', listing.rejection ?? 'The list is incomplete, because a request has failed. Press “Refresh”.', 'bad');
   else if (isReading()) showNote('orders', 'Loading…', listing.loaded.length === 0 ? 'loading' : '');
   else showNote('orders', describeList(listing.loaded.length === 0));
   $('#more').hidden = listing.cursor === null;
@@ -66,7 +71,7 @@ function drawList() {
 
 async function readPage(query, from, limit, isWanted) {
   if (!await machineExists(query.get('machine'))) return { orders: [], cursor: null };
-  const page = await (chosen.failing ? readFailing(query, isWanted) : readOrders(query, from, limit));
+  const page = await (chosen.failing ? readFailing(query, isWanted) : readOrders(query, from, limit, isWanted));
   return { ...page, orders: await Promise.all(page.orders.map(async (one) => ({ ...one, outline: await outlineOf(one) }))) };
 }
 
@@ -90,7 +95,8 @@ async function readReasons() {
 async function offerReload(load) {
   const query = listing.listed;
   await load().catch((error) => {
-    if (query === listing.listed) [listing.hasFailed, listing.isLoading] = [true, false];
+    const rejection = [400, 404].includes(error.status) ? error.message : null;
+    if (query === listing.listed) Object.assign(listing, { hasFailed: true, isLoading: false, rejection });
     drawList();
     throw error;
   });
@@ -116,7 +122,7 @@ export async function loadMore(limit) {
   [listing.isLoading, listing.hasFailed] = [true, false];
   drawList();
   await offerReload(async () => {
-    const page = await readPage(listQuery(), listing.cursor, limit); // The bound of “older than” has moved since `query`.
+    const page = await readPage(listQuery(), listing.cursor, limit, () => query === listing.listed); // Relative bounds have moved since `query`.
     if (query === listing.listed) await showPage(before, page);
   });
 }
@@ -158,12 +164,19 @@ async function resumeList(isArrival) {
   await offerReload(readReasons);
 }
 
+/* Redraws the controls that depend on the machine's outline. */
+function drawOutlined() {
+  drawSorting();
+  drawRange();
+  drawCounts();
+}
+
 export async function openList(isArrival) {
   const isKept = listing.listedKey === listKey();
   drawFilters();
   drawTabs();
   revealTab();
-  await Promise.all([isKept ? resumeList(isArrival) : listOrders(), drawMachine().then(drawCounts),
+  await Promise.all([isKept ? resumeList(isArrival) : listOrders(), drawMachine().then(drawOutlined),
     (isArrival || !isKept) && countFiltered(), isArrival && pollList()]);
 }
 
@@ -191,8 +204,9 @@ export function discardList() {
 export function updateRow(current) {
   const old = listing.loaded.find(({ id, seq }) => id === current.id && seq < current.seq);
   if (!old || !listing.listedKey) return;
-  const { state, match, time, failing } = JSON.parse(listing.listedKey);
-  const matched = ({ attributes }) => match && formatValue(ownValue(attributes, match.split('=')[0]));
+  const { state, match, by, time, failing } = JSON.parse(listing.listedKey);
+  const names = [match?.split('=')[0], by && listing.listed.get('by')].filter(Boolean);
+  const matched = (one) => formatValue(names.map((name) => storedValue(one, name)));
   const leaves = matched(old) !== matched(current) || (state && state !== current.state) || ((time || failing) && old.entered_at !== current.entered_at);
   selection.delete(old.id);
   listing.loaded = listing.loaded.flatMap((one) => (one !== old ? [one] : leaves ? [] : [current]));

@@ -6,26 +6,36 @@ import { callGateway, path } from '../../base/gateway.js';
 import { machines, statesOf } from '../../base/machines.js';
 import { throttle } from '../../components/alerts.js';
 import { $ } from '../../components/dom.js';
-import { drawTabs, markPicture } from './diagram.js';
+import { drawOldStates, drawTabs, markPicture } from './diagram.js';
 import { describeCount, listing } from './listing.js';
-import { SELECTION_MAX, filterKey, isFiltered, listQuery, readOrders, timeRange } from './query.js';
+import { SELECTION_MAX, filterKey, isCountedByListing, isFiltered, listQuery, readOrders } from './query.js';
 
-const COUNTED_MAX = 1000; // The cluster cannot count by time, so the page reads up to this many orders and counts them.
+const COUNTED_MAX = 1000; // The cluster cannot count by time or range, so the page reads up to this many orders and counts them.
 
-async function countByListing() {
-  const query = listQuery();
-  query.delete('state');
-  const { orders, cursor: next, isPartial } = await readOrders(query, null, COUNTED_MAX);
+async function countListed(query, isWanted) {
+  const { orders, cursor: next, isPartial } = await readOrders(query, null, COUNTED_MAX, isWanted);
   const states = Object.create(null);
   for (const { state } of orders) states[state] = (states[state] ?? 0) + 1;
   return { states, total: orders.length, complete: next === null && !isPartial };
 }
 
+/* A count of all states can end before it reaches the selected one, as with a few overdue orders among many ended ones.
+ * That state is then counted alone, and becomes `exactState` if this succeeds. */
+async function countByListing(isWanted) {
+  const query = listQuery();
+  const state = query.get('state');
+  const all = await countListed(new URLSearchParams([...query].filter(([name]) => name !== 'state')), isWanted);
+  if (all.complete || !state || !isWanted()) return all;
+  const own = await countListed(query, isWanted);
+  const total = all.total - (all.states[state] ?? 0) + own.total;
+  return { states: { ...all.states, [state]: own.total }, total, complete: false, exactState: own.complete ? state : null };
+}
+
 export async function countFiltered() {
-  const { machine, match, time } = chosen;
+  const { machine, match } = chosen;
   const key = filterKey();
   if (shown !== 'orders' || !isFiltered() || !machines.has(machine)) return;
-  const counts = await (timeRange(time).some(Boolean) ? countByListing()
+  const counts = await (isCountedByListing() ? countByListing(() => key === filterKey())
     : callGateway(`/machines/${path(machine)}/counts?${new URLSearchParams({ match })}`));
   if (key !== filterKey()) return;
   listing.filtered = { key, counts };
@@ -51,17 +61,18 @@ function describeTotal() {
   const { loaded, cursor, isLoading, hasFailed, isPartial } = listing;
   const counted = describeCount(chosen.state);
   if (chosen.failing) return isLoading || hasFailed ? '…' : `${number(loaded.length)}${isPartial ? '+' : ''} found`;
-  // The count by time covers all states, so it may have stopped before the orders of this one.
-  const isListBetter = !isLoading && !hasFailed && chosen.time && counted.endsWith('+') && (cursor === null || loaded.length > parseInt(counted.replaceAll(',', ''), 10));
+  // The user may have loaded more orders than the count has read.
+  const isListBetter = !isLoading && !hasFailed && isCountedByListing() && counted.endsWith('+') && (cursor === null || loaded.length > parseInt(counted.replaceAll(',', ''), 10));
   return `${isListBetter ? `${number(loaded.length)}${cursor === null && !isPartial ? '' : '+'}` : counted} ${isFiltered() ? 'found' : 'in total'}`;
 }
 
 export function drawCounts() {
   if (shown !== 'orders') return;
   const fits = Number(describeCount(chosen.state).replaceAll(',', '')) <= SELECTION_MAX;
-  $('#total').textContent = machines.has(chosen.machine) ? describeTotal() : '';
+  $('#total').textContent = machines.has(chosen.machine) && !(listing.hasFailed && listing.rejection) ? describeTotal() : '';
   $('#load-all').textContent = fits ? `Load all ${describeCount(chosen.state)}` : `Load up to ${number(SELECTION_MAX)}`;
   drawStates();
   markPicture();
+  drawOldStates();
   drawTabs();
 }

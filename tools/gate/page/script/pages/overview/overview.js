@@ -32,7 +32,7 @@ function stateCells(machine, state, format = number) {
   const sample = sampleOf(machine, state);
   const orders = machines.get(machine).counts.states[state];
   if (orders === 0) return [stateBadge({ state }, 'over'), element('span', { className: 'soft number' }, '0'), null];
-  return [stateBadge({ state }, troubleTone(machine, state)), element('b', { className: 'number' }, format(orders)),
+  return [stateBadge({ state }, troubleTone(machine, state)), element('b', { className: 'number' }, sample?.isMixed && 'up to ', format(orders)),
     Number.isFinite(sample?.oldest) && element('span', { className: 'soft' }, 'oldest ', timeElement(sample.oldest, true), sample.mayBeOlder && '+')];
 }
 
@@ -86,8 +86,9 @@ function machineTile(machine) {
   const states = tileStates(machine);
   const { failing, isExact } = countFailing(machine);
   const live = states.reduce((sum, state) => sum + machines.get(machine).counts.states[state], 0);
+  const bound = states.some((state) => sampleOf(machine, state)?.isMixed) && 'up to '; // The counts include ended orders.
   return element('li', { className: 'card' },
-    element('div', { className: 'pair' }, element('h3', { className: 'whole' }, machine), element('span', { className: 'soft number' }, `${number(live)} live`)),
+    element('div', { className: 'pair' }, element('h3', { className: 'whole' }, machine), element('span', { className: 'soft number' }, bound, `${number(live)} live`)),
     ...states.map((state) => figureLink({ machine, state }, '', ...stateCells(machine, state))),
     hasSurveyed && failing === 0 && !isExact && figureLink({ machine, failing: 'true' }, 'soft small', 'No failures found, but not all jobs were checked. Check more'));
 }

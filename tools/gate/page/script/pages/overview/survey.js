@@ -24,15 +24,19 @@ export let hasSurveyed = false;
 const isSurveyWanted = () => shown === 'overview' && can('read');
 
 async function sampleState(machine, state, isSuspect) {
-  const page = await (isSuspect ? readBothEnds({ machine, state }, FAILING_SAMPLE)
+  const declared = machines.get(machine).outline?.states.find(({ name }) => name === state);
+  // If only earlier versions are live in this state, their orders are mixed with ended ones.
+  const page = await (isSuspect || declared?.final ? readBothEnds({ machine, state }, FAILING_SAMPLE)
     : callGateway(`/orders?${new URLSearchParams({ machine, state, limit: AGE_SAMPLE })}`));
   const isComplete = page.isComplete ?? page.cursor === null;
   const live = page.orders.filter(({ final }) => !final);
   return {
     isSuspect,
     isComplete,
-    hasEnded: live.length === 0 && page.orders.length > 0, // The state is final in an older version.
-    oldest: Math.min(...live.map((one) => one.entered_at)),
+    // The state is final in some versions. If it is live in the latest, newer orders than the sample may be live.
+    hasEnded: live.length === 0 && page.orders.length > 0 && (isComplete || declared?.final !== false),
+    isMixed: live.length < page.orders.length,
+    oldest: Math.min(...live.map((one) => Number(one.entered_at))),
     // Imported orders are listed in the sequence of their import, so an older one may be outside the sample.
     mayBeOlder: !isComplete && live.some((one, place) => one.entered_at < live[place - 1]?.entered_at),
     suspects: isSuspect ? live.filter(mayHaveFailed) : [],

@@ -1,0 +1,52 @@
+"""The common part of the tests that find orders in the web UI: one node, and a browser in New Zealand."""
+
+import csv
+import io
+
+import pytest
+
+from harness import eventually
+from system.gate.ui import page
+
+ZONE = "Pacific/Auckland"  # Its days differ much from those of UTC.
+
+
+@pytest.mark.slow_sanitized
+class FindingTest(page.PageTest):
+    nodes = 1
+    machines = ()
+    maxDiff = None
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.browser.call("Emulation.setTimezoneOverride", timezoneId=ZONE)
+
+    def tearDown(self):
+        self.assertEqual([one for one in self.browser.complaints() if one.get("source") != "network"], [])
+
+    @classmethod
+    def must(cls, method, path, body=None):
+        answer = cls.gate.ask(method, path, body)
+        assert answer.status < 300, answer
+        return answer.json
+
+    @classmethod
+    def create(cls, machine, orders):
+        """`orders` maps ids to attributes."""
+        cls.must("POST", "/batch", {"atomic": True, "operations": [
+            {"op": "create", "id": order, "machine": machine, "attributes": attributes}
+            for order, attributes in orders.items()]})
+
+    def open(self, view, text, within="body", **screen):
+        self.browser.look_at(f"{self.url}#{view}", **screen)
+        self.see(text, within)
+
+    def lists(self, *orders):
+        eventually(lambda: self.texts("#rows .id") == list(orders) and "loaded" in self.text("#loaded"),
+                   what=f"{orders} in the list")
+
+    def export(self):
+        self.browser.run("window.saved = null; saveFile = (name, type, text) => { window.saved = text; }")
+        self.tap("#export")
+        return list(csv.DictReader(io.StringIO(eventually(lambda: self.browser.run("saved"))[1:])))

@@ -35,9 +35,9 @@ FORMS = ("orders.example", ""), ("cities.example", "/graz")
 
 class Nginx(gate.SecureGate):
     """`upstreams` has the addresses of two gateways for each upstream in the file. With `authority`,
-    they serve HTTPS. `city` replaces Linz."""
+    they serve HTTPS. `city` replaces Linz. With `logs_errors`, `log` also has the gateways' failures."""
 
-    def __init__(self, cluster, *upstreams, authority=None, city="linz"):
+    def __init__(self, cluster, *upstreams, authority=None, city="linz", logs_errors=True):
         directory, self.port = cluster.directory, harness.reserve_ports(1)
         self.plain_port = harness.reserve_ports(1)  # Saves the time of many handshakes.
         files = pki.Pki(directory)
@@ -46,6 +46,8 @@ class Nginx(gate.SecureGate):
         self.listen, self.log = "orders.example", directory / "nginx.log"
         text = (harness.ROOT / "cluster/nginx.conf").read_text().replace("linz", city)
         text = text.replace(":7479", f":{harness.reserve_ports(1)}")
+        if logs_errors:
+            text = text.replace("/var/log/nginx/error.log crit", "stderr")
         if authority:
             tls = (harness.ROOT / "cluster/nginx-tls.conf").read_text()
             (directory / "nginx-tls.conf").write_text(tls.replace("/etc/quorder/ca.pem", str(authority)))
@@ -179,6 +181,17 @@ class Resending(gate.GateTest):
         for request, response in self.walk(nginx):
             self.assertIn("X-Content-Type-Options", response.headers, f"no gateway has received {request}")
         self.assertRegex(nginx.log.read_text(), "Connection refused.*POST /resources/")
+
+    def test_a_failed_gateway_puts_no_query_into_the_logs(self):
+        nginx = Nginx(self.cluster, [f"127.0.0.1:{harness.reserve_ports(1)}", self.gate.listen],
+                      logs_errors=False)
+        for name, prefix in 2 * FORMS:
+            response = nginx.ask("GET", f"{prefix}/orders?machine=m&by=phone&prefix=private", Host=name)
+            self.assertEqual(response.status, 404)
+        nginx.stop()
+        logs = "".join((nginx.log.parent / name).read_text() for name in ("error.log", "quorder.log"))
+        self.assertIn("502, 404", logs)
+        self.assertNotIn("private", logs + nginx.log.read_text())
 
 
 class Https(gate.GateTest):

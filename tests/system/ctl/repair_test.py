@@ -81,6 +81,21 @@ class Erasures(Repairing):
         self.assertEqual(self.values("address"),
                          {"closed": "Old Road", "moved": "New Road", "live": "Old Road", "new": "new Road"})
 
+    def test_a_later_test_node_has_the_wrong_erasures_as_pending(self):
+        self.put(PERSON, MOVE)
+        for name in "closed", "moved":
+            self.create(name, address="Old Road")
+        first = self.start_test_node()
+        self.forget("cleanup", "closed", "moved")
+        self.send("moved", "move", address="New Road")
+        second = self.start_test_node()
+        for name in "closed", "moved":
+            self.send(name, "close")
+        harness.eventually(lambda: not self.values("address"), what="the erasures")
+        self.assertEqual(self.repair(*WRONG, *first, status=1)["reasons"], {"too_new": 1})
+        self.repair(*WRONG, *second)
+        self.assertEqual(self.values("address"), {"closed": "Old Road", "moved": "New Road"})
+
     def test_the_list_of_requests(self):
         others = ("phone: {type: string, personal: true, indexed: loose}, mails: {type: list}, "
                   "number: {type: integer, personal: true}, address: {type: string, personal: true}")
@@ -202,6 +217,27 @@ class Migrations(Repairing):
         self.assertEqual(self.values("cents"),
                          {"plain": LARGE, "raced": 7, "billed": LARGE, "repriced": 9, "new": 0})
         self.assertRegex(self.run_repair(*CENTS, status=1).stdout, "Not repaired: .*effects")
+
+    def test_a_later_event_has_computed_the_wrong_value_rightly(self):
+        events = "settle: {from: OPEN, set: {cents: '0'}}"
+        self.put(MONEY, events)
+        self.create("settled", cents=100)
+        self.put(MONEY, events, OVERWRITE)
+        self.migrate()
+        self.send("settled", "settle")
+        self.repair(*CENTS, status=1)
+        self.assertEqual(self.problems(), [("settled", "set_later")])
+        self.assertEqual(self.values("cents"), {"settled": 0})
+
+    def test_a_request_names_a_value_that_the_migration_has_replaced(self):
+        self.put(PERSON)
+        for name in "kept", "listed":
+            self.create(name, address=name)
+        self.put(PERSON, more="migrate: {set: {address: '\"unknown\"'}}")
+        self.migrate()
+        self.requests.write_text("address=listed\n")
+        self.repair("--migration", 2, "--value", "address", "--requests", self.requests)
+        self.assertEqual(self.values("address"), {"kept": "kept", "listed": "unknown"})
 
     def test_effects_and_conditions_read_values(self):
         attributes = "cents: {type: integer}, child: {type: string}"
@@ -361,8 +397,8 @@ class Retention(Repairing):
         self.put(REQUIRED, more="keep: 400d")
         self.create("reused", address="Other Road", age=20)
         self.call("order.create", "interrupted", machine=self.machine, state="DONE",
-                  created_at=before["interrupted"].created_at, attributes={"address": "erased", "age": 18},
-                  request_id="order-repair.removed.erase")
+                  created_at=before["interrupted"].created_at, request_id="order-repair.removed.erase",
+                  attributes={"address": "erased", "age": 18, "cents": LARGE})
         self.requests.write_text(f"{self.id_of('listed')}\n")
         with self.consumers(by_state=("--state", "DONE"), by_entry=("--enters", "DONE")):
             summary = self.repair("--removed", *first, status=1)
@@ -374,7 +410,8 @@ class Retention(Repairing):
         self.assertRegex(summary["not_repaired"], "request ids, orders that the test node never had")
         self.assertEqual(self.problems(), [("live", "too_new"), ("reused", "id_reused")])
         self.assertEqual(self.values("address"), {"plain": "Hill Road", "reused": "Other Road"})
-        self.assertEqual(self.values("cents"), dict.fromkeys(("plain", "listed", "erased"), LARGE))
+        self.assertEqual(self.values("cents"),
+                         dict.fromkeys(("plain", "listed", "erased", "interrupted"), LARGE))
         plain = self.orders()["plain"]
         self.assertEqual((plain.created_at, plain.entered_at, plain.machine_version),
                          (before["plain"].created_at, before["plain"].entered_at, 1))
@@ -383,6 +420,20 @@ class Retention(Repairing):
         self.assertEqual((summary["repaired"], summary["already_repaired"], summary["complete"]),
                          (2, 4, True))
         self.assertEqual(self.values("address").keys(), {"plain", "reused", "live", "new"})
+
+    def test_a_later_test_node_contradicts_an_import(self):
+        self.put(MONEY)
+        for name in "plain", "amended", "reopened":
+            self.create(name, "close", cents=100)
+        first = self.start_test_node()
+        self.amend("amended", cents=60)
+        self.call("order.amend", "reopened", state="OPEN", reason="test")
+        second = self.start_test_node()
+        self.send("reopened", "close")
+        self.remove_all(MONEY)
+        self.assertEqual(self.repair("--removed", *first, status=1)["repaired"], 3)
+        self.assertEqual(self.repair("--removed", *second, status=1)["already_repaired"], 1)
+        self.assertEqual(self.problems(), [("amended", "differs"), ("reopened", "differs")])
 
     def test_due_erasures_refused_imports_and_foreign_orders(self):
         attributes = f"{REQUIRED}, years: {{type: integer, max: age}}"

@@ -6,13 +6,14 @@
 #include "repair/rules.h"
 #include "tools/json.h"
 
+/* Ignores the test node's pending erasures, which may be the wrong ones. A real one has given its
+ * own reason to the event `@forget`. */
 static void
 list_erased(struct repair *run)
 {
     struct repair_pages pages = {.side = run->ctl,
                                  .method = "order.forgotten",
                                  .params = json_pack("{s:b}", "waiting", true)};
-    repair_requests_add_pending(run, run->test_node.side);
     while (repair_next_page(run, &pages)) {
         repair_batch(run, pages.orders);
     }
@@ -75,7 +76,9 @@ is_written_after(const struct repair *run, const json_t *history, int64_t versio
 {
     for (size_t i = 0; i < json_array_size(history); i++) {
         const json_t *event = json_array_get(history, i);
-        if (json_integer_at(event, "version") > version && repair_value(run, event, name) != NULL) {
+        if (json_integer_at(event, "version") > version &&
+            (repair_value(run, event, name) != NULL ||
+             repair_event_may_compute(run, event, name))) {
             return true;
         }
     }

@@ -146,6 +146,9 @@ follow_wrong_value(const struct passage *passage, const char *name, const json_t
         if (repair_event_reads(run, event, name)) {
             note_use(passage->order, event, name);
         }
+        if (value == NULL && repair_event_may_compute(run, event, name)) {
+            return event;
+        }
         if (value == NULL) {
             continue;
         }
@@ -164,7 +167,9 @@ find_erasure(const struct passage *passage)
 {
     const json_t *migration = json_array_get(passage->history, passage->index);
     const json_t *erasure = repair_last_erasure(passage->history, INT64_MAX);
-    const bool is_requested = repair_is_requested(passage->run, passage->order);
+    /* The migration may have dropped the value that a request names. */
+    const bool was_requested = repair_is_requested_in(passage->run, passage->history);
+    const bool is_requested = repair_is_requested(passage->run, passage->order) || was_requested;
     if (json_integer_at(erasure, "version") > json_integer_at(migration, "version")) {
         return repair_is_scheduled(erasure) ? "due" : "requested";
     }

@@ -39,11 +39,8 @@ list_removed(struct repair *run)
 static struct ctl *
 choose_removed_history(struct repair *run, const struct repair_candidate *order)
 {
-    if (!json_is_true(json_object_get(order->then, "final"))) {
-        return NULL;
-    }
     if (!repair_is_same_order(order->now, order->then)) {
-        return run->test_node.side;
+        return json_is_true(json_object_get(order->then, "final")) ? run->test_node.side : NULL;
     }
     /* If the order has changed, an earlier run may have imported it. */
     return json_integer_at(order->now, "seq") != json_integer_at(order->then, "seq") ? run->ctl
@@ -132,6 +129,35 @@ plan_import(const struct repair *run, struct repair_candidate *order)
         run->ctl->reason, "request_id", order->erases ? MARK_TO_ERASE : MARK_WHOLE);
 }
 
+/* Reports whether `one` has a value that `other` does not have. */
+static bool
+has_other_value(const struct repair *run, const json_t *one, const json_t *other,
+                bool skips_personal)
+{
+    const char *name = NULL;
+    json_t *value = NULL;
+    bool differs = false;
+    json_object_foreach(json_object_get(one, "attributes"), name, value)
+    {
+        differs |= !(skips_personal && repair_is_personal(run, name)) &&
+                   !repair_is_equal(value, repair_value(run, other, name));
+    }
+    return differs;
+}
+
+/* Reports whether this test node contradicts the import, which may come from an earlier one. */
+static bool
+contradicts_import(const struct repair *run, const json_t *then, const json_t *history)
+{
+    const json_t *import = json_array_get(history, 0);
+    const bool is_erased =
+        repair_has_mark(import, MARK_TO_ERASE) || repair_last_erasure(history, INT64_MAX) != NULL;
+    return json_integer_at(then, "seq") < json_integer_at(import, "seq") &&
+           (!repair_has_text(import, "to", repair_text(then, "state")) ||
+            has_other_value(run, then, import, is_erased) ||
+            has_other_value(run, import, then, is_erased));
+}
+
 /* Examines an order that both sides have. `history` is the cluster's. */
 static void
 check_earlier_import(struct repair *run, struct repair_candidate *order, const json_t *history)
@@ -141,7 +167,8 @@ check_earlier_import(struct repair *run, struct repair_candidate *order, const j
         return;
     }
     const bool is_requested = repair_is_requested(run, order);
-    order->is_done = true;
+    order->code = contradicts_import(run, order->then, history) ? "differs" : NULL;
+    order->is_done = order->code == NULL;
     if (repair_last_erasure(history, INT64_MAX) != NULL) {
         return;
     }

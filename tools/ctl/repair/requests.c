@@ -358,6 +358,16 @@ repair_is_requested(struct repair *run, const struct repair_candidate *order)
     return is_found_then || is_found_now || json_object_get(run->requests.keys, order->id) != NULL;
 }
 
+bool
+repair_is_requested_in(struct repair *run, const json_t *events)
+{
+    bool is_found = false;
+    for (size_t i = 0; i < json_array_size(events) && run->requests.keys != NULL; i++) {
+        is_found |= has_requested_value(run, json_array_get(events, i));
+    }
+    return is_found;
+}
+
 void
 repair_requests_warn(const struct repair_requests *requests)
 {
@@ -376,7 +386,8 @@ repair_requests_warn(const struct repair_requests *requests)
     if (count > printed) {
         fprintf(stderr, " and %zu more", count - printed);
     }
-    fprintf(stderr, " of --requests. Check the spelling.\n");
+    fprintf(stderr, " of --requests. That is right if the request was carried out, or this "
+                    "repair has no order of that person. Otherwise correct the spelling.\n");
 }
 
 void

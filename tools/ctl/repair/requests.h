@@ -29,6 +29,8 @@ void repair_requests_read(struct repair *run, const char *path);
 void repair_requests_add_pending(struct repair *run, struct ctl *side);
 
 bool repair_is_requested(struct repair *run, const struct repair_candidate *order);
+/* Reports whether a request names a value that one of these events has set. */
+bool repair_is_requested_in(struct repair *run, const json_t *events);
 /* Warns of the values that no candidate had. */
 void repair_requests_warn(const struct repair_requests *requests);
 void repair_requests_free(struct repair_requests *requests);

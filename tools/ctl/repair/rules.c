@@ -100,6 +100,16 @@ repair_event_reads(const struct repair *run, const json_t *event, const char *na
     return search.is_found;
 }
 
+bool
+repair_event_may_compute(const struct repair *run, const json_t *event, const char *name)
+{
+    const struct machine *machine = repair_definition(run, event);
+    const int32_t number = machine_event_find(machine, bytes_text(repair_text(event, "event")));
+    const int32_t attribute = repair_find_attribute(run, machine, name);
+    return number >= 0 && attribute >= 0 &&
+           machine_event_sets(machine, (uint16_t)number, (uint16_t)attribute);
+}
+
 static bool
 event_may_set(const struct machine *machine, uint16_t event, uint16_t attribute)
 {

@@ -12,6 +12,9 @@
 /* Reports whether the event has read the attribute, in a condition, a computed value, an effect, a
  * resource or a timeout. Errs towards true. */
 bool repair_event_reads(const struct repair *run, const json_t *event, const char *name);
+/* Reports whether the event can compute the attribute. If the result equals the order's value, the
+ * event does not show it. */
+bool repair_event_may_compute(const struct repair *run, const json_t *event, const char *name);
 /* Reports whether the event can have set a personal attribute, according to its definition. */
 bool repair_event_may_set_personal(const struct repair *run, const json_t *event);
 

@@ -15,13 +15,16 @@ enum { COUNTED_IDS_MAX = 1000000 }; /* Further orders are repaired once, but may
 static const char *const explanations[][2] = {
     {"requested", "its erasure was requested"},
     {"due", "its period in the latest version, `keep` or `forget`, is over"},
-    {"too_new", "it has changed since the test node's time; repeat with a later test node"},
-    {"erased_earlier", "the test node has it erased too; if that was wrong, use an earlier one"},
+    {"too_new", "it was created or changed after the test node's time; use a later test node"},
+    {"erased_earlier", "the test node has it erased too; if that was wrong, use an earlier one, "
+                       "and first extend --requests back to its time"},
     {"pending", "it is live, and an erasure cannot be cancelled; repeat after it has ended"},
     {"needs_erasure", "an earlier run has repaired it despite a request; run `order forget`"},
+    {"differs", "an earlier run has imported another state or other values than this test node "
+                "has; amend it to those of the later test node"},
     {"id_reused", "another order has its id"},
     {"not_removed", "the cluster does not have it, but retention is not the cause"},
-    {"set_later", "a later event has replaced the wrong value; check the result"},
+    {"set_later", "a later event may have replaced the wrong value; check the result"},
     {"not_migrated", "its version does not have the attribute; run `machine migrate`"},
     {"converted", "another migration changes its values too; amend it by hand"},
     {"history_removed", "retention has removed the events; add --from, or amend it by hand"},
@@ -193,7 +196,8 @@ describe_losses(const struct repair *run)
     return run->mode == &repair_removed
                ? "removed events and their request ids, orders that the test node never had, and "
                  "amendments after its time"
-               : "the results and effects of events that have read a wrong value";
+               : "the results and effects of events and later migrations that have read a wrong "
+                 "value";
 }
 
 static void

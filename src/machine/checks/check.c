@@ -86,36 +86,80 @@ check_acyclic(struct draft *draft)
 
 /* -- `has` ----------------------------------------------------------------------------------- */
 
-/* Called if `state` lists `attribute` under `has`, but an order can enter the state without it.
- * Adds an error that names the event by which this can happen. */
+static bool
+may_start_without(const struct draft *draft, uint16_t state, uint16_t attribute)
+{
+    const struct attribute_set required = held_required(draft);
+    bool may_start = draft->creations_count == 0 && state == draft->definition.initial &&
+                     !set_contains(&required, attribute);
+    for (uint32_t i = 0; !may_start && i < draft->creations_count; i++) {
+        struct attribute_set after = held_after(draft, draft->creations[i].rule, required);
+        may_start = draft->creations[i].to == state && !set_contains(&after, attribute);
+    }
+    return may_start;
+}
+
+static bool
+sets_attribute(const struct draft *draft, uint32_t entry, uint16_t attribute)
+{
+    const struct definition_rule *rule = &draft->rules[entry];
+    bool sets = false;
+    for (uint32_t i = rule->sets; i < rule->sets + rule->sets_count; i++) {
+        sets = sets || draft->definition.sets[i].attribute == attribute;
+    }
+    return sets;
+}
+
+/* Called if `state` lists `attribute` under `has`, but an order can be in the state without it.
+ * Adds an error that names the creation or the event by which this can happen. */
 static void
 report_missing_attribute(struct draft *draft, uint16_t state, uint16_t attribute,
                          const struct node *item, const struct attribute_set *held)
 {
-    for (uint32_t i = 0; i < draft->edges_count; i++) {
+    bool may_start = may_start_without(draft, state, attribute);
+    for (uint32_t i = 0; !may_start && i < draft->edges_count; i++) {
         const struct draft_edge *edge = &draft->edges[i];
-        if (edge->to != state || edge->from == state) {
+        if (edge->to != state) {
             continue;
         }
-        struct attribute_set after = held_after(draft, edge->rule, held[edge->from]);
+        struct attribute_set after =
+            held_after(draft, edge->rule,
+                       set_union(held[edge->from], draft->definition.states[edge->from].has));
         if (!set_contains(&after, attribute)) {
-            (void)DRAFT_ERROR(draft, item,
-                              "event `%s` from `%s` may lead here without `%s`: require it in that "
-                              "event or an earlier one",
+            (void)DRAFT_ERROR(draft, item, "event `%s` from `%s` may lead here without `%s`: %s",
                               CHECK_NAME(draft, events, edge->event),
                               CHECK_NAME(draft, states, edge->from),
-                              CHECK_NAME(draft, attributes, attribute));
+                              CHECK_NAME(draft, attributes, attribute),
+                              sets_attribute(draft, edge->rule, attribute)
+                                  ? "give it a value under `set` that cannot be absent"
+                                  : "set or require it in that event or an earlier one");
             return;
         }
     }
     (void)DRAFT_ERROR(draft, item,
-                      "an order may start here without `%s`: declare it with `required: true`",
+                      "an order may start here without `%s`: set it in `create`, or declare it "
+                      "with `required: true`",
                       CHECK_NAME(draft, attributes, attribute));
 }
 
-static void
-check_has(struct draft *draft, const struct attribute_set *held)
+static bool
+is_has_violated(const struct draft *draft, const struct attribute_set *held)
 {
+    bool is_violated = false;
+    for (uint16_t i = 0; i < draft->states.count; i++) {
+        struct attribute_set missing = set_without(draft->definition.states[i].has, held[i]);
+        is_violated = is_violated || !set_empty(&missing);
+    }
+    return is_violated;
+}
+
+/* Reports only the first state on each path whose `has` is violated. An error for a later state
+ * would blame an event that merely keeps the attributes, and its advice would be harmful. */
+static void
+report_violated_has(struct draft *draft)
+{
+    struct attribute_set held[QO_STATES_MAX];
+    held_solve_trusting_has(draft, held);
     for (uint16_t i = 0; i < draft->states.count; i++) {
         uint16_t state = draft->states.in_source[i];
         const struct node *has = draft->state_nodes[state].has;
@@ -153,7 +197,9 @@ draft_check(struct draft *draft)
     }
     struct attribute_set held[QO_STATES_MAX];
     held_solve(draft, held);
-    check_has(draft, held);
+    if (is_has_violated(draft, held)) {
+        report_violated_has(draft);
+    }
     if (all_reached) { /* For unreachable states, `held` has no meaning. */
         check_events(draft, held);
     }

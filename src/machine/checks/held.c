@@ -136,9 +136,18 @@ follow_held(const struct draft *draft, const struct draft_edge *edge, struct att
     return remove_others(&held[edge->to], held_after(draft, edge->rule, held[edge->from]));
 }
 
+static bool
+follow_trusting_has(const struct draft *draft, const struct draft_edge *edge,
+                    struct attribute_set *held)
+{
+    struct attribute_set before =
+        set_union(held[edge->from], draft->definition.states[edge->from].has);
+    return remove_others(&held[edge->to], held_after(draft, edge->rule, before));
+}
+
 /* follow_edges() terminates, because every change removes an attribute from a set. */
-void
-held_solve(const struct draft *draft, struct attribute_set *held)
+static void
+solve_from_creations(const struct draft *draft, struct attribute_set *held, follow_fn follow)
 {
     struct attribute_set required = held_required(draft);
     for (uint16_t i = 0; i < draft->states.count; i++) {
@@ -151,7 +160,19 @@ held_solve(const struct draft *draft, struct attribute_set *held)
         const struct draft_edge *creation = &draft->creations[i];
         (void)remove_others(&held[creation->to], held_after(draft, creation->rule, required));
     }
-    follow_edges(draft, held, follow_held);
+    follow_edges(draft, held, follow);
+}
+
+void
+held_solve(const struct draft *draft, struct attribute_set *held)
+{
+    solve_from_creations(draft, held, follow_held);
+}
+
+void
+held_solve_trusting_has(const struct draft *draft, struct attribute_set *held)
+{
+    solve_from_creations(draft, held, follow_trusting_has);
 }
 
 /* -- Attributes that no order has lost ------------------------------------------------------- */

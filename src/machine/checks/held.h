@@ -33,6 +33,11 @@ struct attribute_set held_after(const struct draft *draft, uint32_t entry,
  * state. */
 void held_solve(const struct draft *draft, struct attribute_set *held);
 
+/* Like held_solve(), but assumes that an order that leaves a state has all attributes under its
+ * `has`. So a state that violates its `has` does not make the states after it violate theirs. If
+ * no state violates it, the results are the same. */
+void held_solve_trusting_has(const struct draft *draft, struct attribute_set *held);
+
 /* Finds the attributes that some order in a state may have. Begins with none, and adds each
  * attribute that is provided on at least one path to the state. */
 void held_solve_possible(const struct draft *draft, struct attribute_set *possible);

@@ -482,6 +482,21 @@ rejects_a_state_whose_orders_may_lack_an_attribute(void **state)
                   "  in: {from: A, to: C}\n  back: {from: C, to: A, requires: [p]}\n"
                   "  go: {from: C, to: B}\n",
          "an order may start here without `p`"},
+        {"an event that stays removes it",
+         HEAD TWO "states:\n  A: {}\n  C: {has: [^p]}\n  B: {final: true}\nevents:\n"
+                  "  in: {from: A, to: C, requires: [p]}\n  clear: {from: C, set: {p: nil}}\n"
+                  "  go: {from: C, to: B}\n",
+         "event `clear` from `C` may lead here without `p`: give it a value under `set`"},
+        {"the start, and not the return to it",
+         HEAD TWO "states:\n  C: {has: [p]}\n  A: {has: [^p]}\n  B: {final: true}\nevents:\n"
+                  "  pause: {from: A, to: C}\n  resume: {from: C, to: A}\n"
+                  "  go: {from: A, to: B}\n",
+         "an order may start here without `p`: set it in `create`"},
+        {"the way into a cycle, and not the cycle",
+         HEAD TWO "states:\n  A: {}\n  C: {has: [^p]}\n  D: {}\n  B: {final: true}\nevents:\n"
+                  "  pause: {from: C, to: D}\n  resume: {from: D, to: C}\n"
+                  "  in: {from: A, to: C}\n  go: {from: C, to: B}\n",
+         "event `in` from `A` may lead here without `p`"},
         {"over a long way, written backwards",
          HEAD TWO "states:\n  A: {}\n  D: {}\n  E: {}\n  C: {}\n  B: {final: true, has: [^p]}\n"
                   "events:\n  go: {from: C, to: B}\n  three: {from: E, to: C}\n"

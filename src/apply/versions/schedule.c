@@ -1,6 +1,7 @@
 /* See schedule.h. Thread: any; pure. */
 #include "versions/schedule.h"
 
+#include "common/attributes.h"
 #include "common/level.h"
 #include "machine/lineage.h"
 
@@ -9,7 +10,7 @@ struct timeout {
     struct bytes event;
     bool may_stay;                /* Its event can leave the order in the state. */
     int64_t nominal;              /* Its time by the definition, without restarts; 0 for never. */
-    struct order_timeout pending; /* Only for an old timeout. */
+    struct order_timeout pending; /* Only for a stored timeout. */
     int64_t rank;                 /* Sorts the timeouts of a version by when they fire. */
     struct timeout *partner;      /* In the other version. May be NULL. */
 };
@@ -41,13 +42,13 @@ list_timeouts(struct order_side side, int64_t since, struct timeouts *list)
 }
 
 static void
-list_old_timeouts(const struct migration_input *input, struct timeouts *olds)
+list_stored_timeouts(const struct machine *machine, const struct order_record *record,
+                     struct timeouts *list)
 {
-    const struct order_record *record = input->record;
-    list_timeouts((struct order_side){input->from, record->state, record->attributes},
-                  record->entered_at, olds);
-    for (uint32_t i = 0; i < olds->count; i++) {
-        olds->of[i].pending = record->timeouts_count > 0
+    list_timeouts((struct order_side){machine, record->state, record->attributes},
+                  record->entered_at, list);
+    for (uint32_t i = 0; i < list->count; i++) {
+        list->of[i].pending = record->timeouts_count > 0
                                   ? record->timeouts[i]
                                   : (struct order_timeout){.due = record->deadline};
     }
@@ -310,7 +311,7 @@ schedule_decide(const struct migration_input *input, struct migration *migration
     bool is_unchanged[MACHINE_TIMEOUTS_MAX] = {false};
     bool keeps_past = step->stays && input->level >= FEATURE_KEPT_PAST;
     if (step->stays) {
-        list_old_timeouts(input, &schedule.olds);
+        list_stored_timeouts(input->from, input->record, &schedule.olds);
     }
     list_timeouts(schedule.after, step->stays ? input->record->entered_at : input->now, news);
     for (uint32_t i = 0; i < news->count; i++) {
@@ -335,5 +336,53 @@ schedule_decide(const struct migration_input *input, struct migration *migration
             hazards_add_timeout(hazards, schedule.after, i);
         }
         migration->timeouts[i].due = due;
+    }
+}
+
+/* -- Corrections ------------------------------------------------------------------------------- */
+
+/* Returns the time in the attribute of a timeout with `at`, or else 0. */
+static int64_t
+find_base_time(const struct timeout *timeout, struct bytes attributes)
+{
+    struct attribute base;
+    return timeout->declared.after_us == 0 &&
+                   attributes_find(attributes, timeout->declared.attribute, &base)
+               ? value_integer(base.value)
+               : 0;
+}
+
+/* Pairs a timeout that counts as fired with an old one that has fired. Returns false if none is
+ * left. An old timeout does not qualify if the correction has set its attribute to a later time. */
+static bool
+pair_fired(struct schedule *schedule, struct bytes old_attributes, struct timeout *now)
+{
+    int64_t base = find_base_time(now, schedule->after.attributes);
+    for (uint32_t i = 0; i < schedule->olds.count; i++) {
+        struct timeout *old = &schedule->olds.of[i];
+        if (old->partner == NULL && bytes_equal(old->event, now->event) && has_fired(old) &&
+            (old->declared.after_us != 0 || base <= find_base_time(old, old_attributes))) {
+            old->partner = now;
+            return true;
+        }
+    }
+    return false;
+}
+
+void
+schedule_add_skipped(const struct machine *from, const struct order_record *before,
+                     const struct machine *to, const struct order_record *after,
+                     struct hazards *hazards)
+{
+    struct schedule schedule = {.after = {to, after->state, after->attributes}, .hazards = hazards};
+    if (after->entered_version == before->entered_version) {
+        list_stored_timeouts(from, before, &schedule.olds);
+    }
+    list_stored_timeouts(to, after, &schedule.news);
+    for (uint32_t i = 0; i < schedule.news.count; i++) {
+        struct timeout *now = &schedule.news.of[i];
+        if (has_fired(now) && !pair_fired(&schedule, before->attributes, now)) {
+            add_timeout_hazard(&schedule, now->event, "is overdue, and will not fire");
+        }
     }
 }

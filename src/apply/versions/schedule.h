@@ -15,4 +15,10 @@
 void schedule_decide(const struct migration_input *input, struct migration *migration,
                      struct hazards *hazards);
 
+/* A correction that changes the version treats each overdue reminder as fired (timeouts_update()).
+ * Adds a hazard for those that have not fired, given the order's record before and after it. */
+void schedule_add_skipped(const struct machine *from, const struct order_record *before,
+                          const struct machine *to, const struct order_record *after,
+                          struct hazards *hazards);
+
 #endif

@@ -39,6 +39,44 @@ class Past(bags.Test):
         leaving = edit(REMINDED, "remind: {from: PACKED", "remind: {to: DONE, from: PACKED")
         self.assertIn("never takes the order out", self.message(3, leaving))
 
+    def test_correction_skips_an_overdue_reminder(self):
+        self.put(2, REMINDED)
+        fired = self.bag("fired", "pack")
+        self.cluster.advance(2 * HOUR)
+        self.call("timeouts.pause")
+        self.addCleanup(self.call, "timeouts.resume")
+        overdue, entering = self.bag("overdue", "pack"), self.bag("entering")
+        self.cluster.advance(2 * HOUR)
+        pending = self.bag("pending", "pack")
+        self.put(3, REMINDED + "description: next\n")
+        self.put(4, edit(REMINDED, "{after: 72h", "{after: 3h, event: remind}, {after: 72h"))
+
+        def reasons(order, version, **params):
+            result = self.call("order.amend", id=order, reason="test", machine_version=version,
+                               explain=True, dry_run=True, **params)
+            return [reason for hazard in result["hazards"] for reason in hazard["reasons"]]
+
+        skipped = ["the timeout `remind` of `PACKED` is overdue, and will not fire"]
+        self.assertEqual(reasons(overdue, 3), skipped)
+        self.assertEqual(reasons(fired, 4), skipped)  # It has had only the first of two reminders.
+        self.assertEqual([reasons(fired, 3), reasons(pending, 3), reasons(entering, 3, state="PACKED"),
+                          reasons(overdue, 3, migration=True)], [[]] * 4)
+        amended = self.ctl("order", "amend", overdue, "--to-version", "3", "--reason", "test")
+        self.assertIn(skipped[0], amended.stderr)
+        order = self.get(overdue)
+        self.assertEqual(order["deadline"]["at"], order["entered_at"] + 72 * HOUR * 10**6)
+
+    def test_correction_moves_the_time_of_a_fired_reminder(self):
+        dated = edit(REMINDED, "after: 1h", "at: due", "  note:", "  due: {type: timestamp}\n  note:")
+        self.put(2, dated)
+        order = self.bag(1, "pack", due=10)
+        self.cluster.advance(HOUR)
+        self.put(3, edit(dated, "at: due", "at: day", "  due: {", "  due: {type: string}\n  day: {"))
+        for day, expected in (10, {"values"}), (11, {"values", "timeout"}):
+            result = self.call("order.amend", id=order, reason="test", machine_version=3, explain=True,
+                               dry_run=True, attributes={"due": "soon", "day": day})
+            self.assertEqual(set(counts(result)), expected)
+
     def test_ambiguous_pairing(self):
         self.put(2, edit(REMINDED, "{after: 72h", "{after: 9h, event: remind}, {after: 72h"))
         reminded = self.bag(1, "pack")

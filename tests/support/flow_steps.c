@@ -11,7 +11,7 @@
 
 static const char *const kinds[] = {
     [FLOW_EVENT] = "event", [FLOW_PUT] = "put",           [FLOW_WAIT] = "wait",
-    [FLOW_ORDER] = "order", [FLOW_RESOURCE] = "resource",
+    [FLOW_ORDER] = "order", [FLOW_RESOURCE] = "resource", [FLOW_WAIT_UNTIL] = "wait_until",
 };
 
 static json_t *

@@ -194,7 +194,13 @@ class Flows(unittest.TestCase):
             ("p-1 bring {count: 1 -> HERE", "invalid map: "),
             ("p-1 bring -> HERE LOST", "unexpected 'LOST'"),
             ("wait", "the time is missing; example: wait 30m"),
-            ("wait long", "a time must be at most 3650d, not 'long'"),
+            ("wait 3651d", "a duration must be at most 3650d, not '3651d'"),
+            ("wait 4d12h", "`wait` needs a date, or a whole number with one unit (ms, s, m, h, d or w)"),
+            ("wait 1mo", "`wait` needs a date, or a whole number with one unit"),
+            ("wait 2025-12-31", "the date must be at or after the flow's current time, 2026-01-01T00:00:00Z"),
+            ("wait 2036-01-01", "the date must be at most 3650d after the flow's current time"),
+            ("wait 2026-02-30", "`wait` needs a date"),
+            ("wait 2026-03-01T25:00:00Z", "`wait` needs a date"),
             ("put mug 5", "a resource must be KIND/NAME, not 'mug'"),
             ("stock/mug = 3", "the word `free` is missing"))
         path = self.file(*(text for line, _ in wrong for text in (CREATE, line, "p-1 = NEVER", "")))
@@ -210,6 +216,11 @@ class Flows(unittest.TestCase):
             "p-1 bring {count: two} !! invalid_attribute {attribute: count, why: type}",
             "p-1 bring {count: 1} by eva -> HERE {count: 1, due: nil}",
             "wait 1h", "p-1 = HERE", "", "p-1 = nil", CREATE, "wait 10s", "p-1 = LOST"))
+
+    def test_wait_for_a_date(self):
+        self.play(0, self.file(
+            "wait 2026-01-01", "wait 2026-03-01", CREATE, "wait 2026-03-01T01:00:09+01:00", "p-1 = SENT",
+            "wait 2026-03-01T00:00:10Z", "p-1 = LOST"))
 
     def test_resources(self):
         begin = ("put stock/mug 3", "s-1 create sale {items: {mug: 2}} -> OPEN")

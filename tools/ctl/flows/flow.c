@@ -66,7 +66,7 @@ enum form {
 };
 static const char *const forms[] = {
     [FORM_PUT] = "put stock/mug 5",
-    [FORM_WAIT] = "wait 30m",
+    [FORM_WAIT] = "wait 30m, or wait 2026-03-01T12:00:00Z",
     [FORM_ORDER] = "o-1 = PAID {total_cents: 900}, or o-1 = nil",
     [FORM_RESOURCE] = "stock/mug = 3 free",
     [FORM_CREATE] =
@@ -294,15 +294,27 @@ read_put(struct words *words, struct flow_step *step)
 static bool
 read_wait(struct words *words, struct flow_step *step)
 {
-    struct bytes span;
+    char why[TIME_WHY_SIZE];
+    struct time_day day;
+    struct bytes time;
     words->form = FORM_WAIT;
     step->kind = FLOW_WAIT;
-    if (!read_flow_word(words, "the time", &span)) {
+    if (!read_flow_word(words, "the time", &time)) {
         return false;
     }
-    if (!time_read_span(span, &step->number) || step->number > FLOW_WAIT_US_MAX) {
-        return reject_flow_line(words, "a time must be at most 3650d, not '%.*s'",
-                                BYTES_FORMAT(span));
+    if (time_read_span(time, &step->number)) {
+        return step->number <= FLOW_WAIT_US_MAX
+                   ? check_line_end(words)
+                   : reject_flow_line(words, "a duration must be at most 3650d, not '%.*s'",
+                                      BYTES_FORMAT(time));
+    }
+    step->kind = FLOW_WAIT_UNTIL;
+    /* `why` is not shown, because it suggests relative times, which `wait` rejects. */
+    if (!time_read_day(time, &day) || !time_read(time, &step->number, why)) {
+        return reject_flow_line(words,
+                                "`wait` needs a date, or a whole number with one unit (ms, s, m, "
+                                "h, d or w), not '%.*s'",
+                                BYTES_FORMAT(time));
     }
     return check_line_end(words);
 }

@@ -37,12 +37,13 @@ bool flow_next(struct flow_reader *reader, struct bytes *text_out);
 /* -- Reading lines --------------------------------------------------------------------------- */
 
 enum flow_kind {
-    FLOW_NOTHING,  /* Only a comment. */
-    FLOW_EVENT,    /* Creates an order, sends it an event, or migrates it. */
-    FLOW_PUT,      /* Sets the capacity of a resource. */
-    FLOW_WAIT,     /* Waits for `number` microseconds. */
-    FLOW_ORDER,    /* Checks the order `params.id`. */
-    FLOW_RESOURCE, /* Checks that `number` units of the resource `params.name` are free. */
+    FLOW_NOTHING,    /* Only a comment. */
+    FLOW_EVENT,      /* Creates an order, sends it an event, or migrates it. */
+    FLOW_PUT,        /* Sets the capacity of a resource. */
+    FLOW_WAIT,       /* Waits for `number` microseconds. */
+    FLOW_WAIT_UNTIL, /* Waits until the time `number`. */
+    FLOW_ORDER,      /* Checks the order `params.id`. */
+    FLOW_RESOURCE,   /* Checks that `number` units of the resource `params.name` are free. */
     /* A rule. `params.rule` is its text, and each of `params.parts` has `id`, and `state` or
      * `where`. */
     FLOW_NEVER,

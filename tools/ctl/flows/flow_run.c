@@ -417,16 +417,30 @@ run_order(struct flow_run *run, const struct flow_step *step, struct buf *why)
 }
 
 static bool
-run_wait(struct flow_run *run, const struct flow_step *step, struct buf *why)
+run_wait(struct flow_run *run, int64_t span_us, struct buf *why)
 {
     char time[TIME_TEXT_SIZE];
     int64_t begin = rehearsal_now(run->rehearsal);
-    if (rehearsal_wait(run->rehearsal, step->number)) {
+    if (rehearsal_wait(run->rehearsal, span_us)) {
         return true;
     }
     span_to_text(rehearsal_now(run->rehearsal) - begin, time);
     text_format(why, "%u timeouts within %s: they follow each other forever",
                 REHEARSAL_TIMEOUTS_MAX, time);
+    return false;
+}
+
+static bool
+run_wait_until(struct flow_run *run, int64_t time_us, struct buf *why)
+{
+    char now[TIME_TEXT_SIZE];
+    int64_t span_us = time_us - rehearsal_now(run->rehearsal);
+    if (span_us >= 0 && span_us <= FLOW_WAIT_US_MAX) {
+        return run_wait(run, span_us, why);
+    }
+    time_to_short_text(rehearsal_now(run->rehearsal), now);
+    text_format(why, "the date must be %s the flow's current time, %s",
+                span_us < 0 ? "at or after" : "at most 3650d after", now);
     return false;
 }
 
@@ -462,7 +476,9 @@ flow_run_step(struct flow_run *run, const struct flow_step *step, struct buf *wh
     case FLOW_PUT:
         return run_put(run, step, why);
     case FLOW_WAIT:
-        return run_wait(run, step, why);
+        return run_wait(run, step->number, why);
+    case FLOW_WAIT_UNTIL:
+        return run_wait_until(run, step->number, why);
     case FLOW_ORDER:
         return run_order(run, step, why);
     case FLOW_RESOURCE:

@@ -141,6 +141,13 @@ lineage_sets(const struct machine *machine, uint16_t attribute)
            machine->definition.migration->sets[attribute].size > 0;
 }
 
+bool
+lineage_defaults(const struct machine *machine, uint16_t attribute)
+{
+    return machine->definition.migration != NULL &&
+           machine->definition.migration->defaults[attribute].size > 0;
+}
+
 struct bytes
 lineage_late_source(const struct machine *machine, uint16_t attribute)
 {

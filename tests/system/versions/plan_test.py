@@ -31,6 +31,32 @@ class Uploads(bags.Test):
         self.assertEqual(counts(self.plan(1, BAG)), {"outdated": 0})
         self.assertIn("as version 3", self.put(1, BAG).stderr)
 
+    def test_competing_orders(self):
+        self.call("resource.put", kind="stock", name="rare", capacity=1)
+        self.fill(3, goods={"rare": 1})
+        holding = edit(BAG, "NEW: {}", "NEW: {holds: [stock]}")
+        self.assertIn("compete for a resource", str(self.plan(2, holding)["unchecked"]))
+        self.put(2, holding)
+        accept = ("--accept", "rules,stock")
+        self.assertIn("checked alone", self.migrate(*accept, "--dry-run")["unchecked"][0])
+        for words in (("machine", "migrate", self.name, *accept),
+                      ("order", "amend", "--machine", self.name, "--from-version", "1", "--to-version", "2")):
+            self.assertIn("checked alone", self.ctl(*words, "--dry-run", status=None).stderr)
+        self.assertEqual(self.migrate(*accept, status=4)["left"], 2)
+
+    def test_releases_do_not_compete(self):
+        for suffix in 1, 2:
+            self.bag(suffix, "pack", goods={"mug": 1})
+        self.put(2, edit(BAG, "holds: [stock], ", "", "NEW: {}", "NEW: {holds: [stock]}"))
+        self.assertEqual(self.migrate("--accept", "rules,stock", "--dry-run")["unchecked"], [])
+
+    def test_shared_default_of_a_unique_value(self):
+        self.fill(2)
+        self.put(2, BAG, "default: {code: '\"none\"'}")
+        accept = ("--accept", "rules,values")
+        self.assertIn("share a value of `code`", self.migrate(*accept, "--dry-run")["unchecked"][0])
+        self.assertEqual(self.migrate(*accept, status=4)["left"], 1)
+
     def test_doubts(self):
         self.bag(1, "pack", note="n")
         self.assertIn("becomes unique",

@@ -14,6 +14,7 @@
 #include "orders/amendment.h"
 #include "tools/json.h"
 #include "tools/text.h"
+#include "versions/competition.h"
 #include "versions/hazards.h"
 
 enum { ATTEMPTS_MAX = 100 };
@@ -329,6 +330,11 @@ print_sums(struct amendments *all)
                 "%llu order%s: %llu %s, %llu refused\n", (unsigned long long)all->orders,
                 all->orders == 1 ? "" : "s", (unsigned long long)all->amended,
                 ctl->dry_run ? "can be amended" : "amended", (unsigned long long)refused);
+    }
+    if (ctl->dry_run && all->amended > 1 && competition_is_possible(&all->report, all->to)) {
+        (void)fflush(stdout);
+        fprintf(stderr, "Not checked: whether the orders compete for a resource or a unique value; "
+                        "each was checked alone.\n");
     }
     pages_end(&all->refused, false);
 }

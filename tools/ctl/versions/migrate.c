@@ -17,6 +17,7 @@
 #include "tools/json.h"
 #include "tools/pending.h"
 #include "tools/results.h"
+#include "versions/competition.h"
 #include "versions/effects.h"
 #include "versions/hazards.h"
 #include "versions/upload.h"
@@ -182,6 +183,9 @@ print_migration(struct migration_run *run)
         json_t *all = json_pack("{sososososb}", "version", json_natural(run->version), "migrated",
                                 json_natural(run->migrated), "left", json_natural(run->left),
                                 "hazards", hazards, "dry_run", (int)ctl->dry_run);
+        if (ctl->dry_run) {
+            json_set(all, "unchecked", json_incref(run->cluster.unchecked));
+        }
         ctl_print_json(ctl, all);
         json_decref(all);
         return;
@@ -201,6 +205,15 @@ print_migration(struct migration_run *run)
         printf("If you intend this, add --accept %.*s\n", BYTES_FORMAT(buf_bytes(&names)));
         buf_free(&names);
     }
+}
+
+static void
+note_competition(struct migration_run *run, struct bytes name)
+{
+    const struct catalog *catalog = &run->cluster.catalog;
+    const struct definition *oldest =
+        registry_find(catalog->registry, REGISTRY_PUBLISHED, name, (uint32_t)run->oldest);
+    competition_note(&run->cluster, &run->report, oldest->machine, catalog_latest(catalog, name));
 }
 
 int
@@ -223,7 +236,12 @@ run_machine_migrate(struct ctl *ctl)
         migrate_all(&run, catalog_latest(catalog, bytes_text(name)));
     }
     if (run.status == EXIT_OK) {
+        if (ctl->dry_run && run.selected > 1) {
+            note_competition(&run, bytes_text(name));
+        }
         print_migration(&run);
+        (void)fflush(stdout);
+        upload_print_unchecked(&run.cluster);
         if (!ctl->dry_run) {
             effects_warn_after_migration(&run.cluster, bytes_text(name));
         }

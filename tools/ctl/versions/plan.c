@@ -10,6 +10,7 @@
 #include "machines/definitions.h"
 #include "tools/json.h"
 #include "tools/results.h"
+#include "versions/competition.h"
 #include "versions/effects.h"
 #include "versions/hazards.h"
 #include "versions/samples.h"
@@ -270,17 +271,7 @@ note_doubts(struct upload *upload, const struct machine_plan *plan)
     if (plan->from != NULL && oldest != plan->to) {
         note_unsafe_changes(upload, plan);
     }
-    for (uint16_t i = 0; i < machine_attribute_count(plan->to); i++) {
-        struct bytes name = machine_attribute_name(plan->to, i);
-        int32_t old = lineage_find(plan->to, LINEAGE_ATTRIBUTE, oldest, name);
-        if (machine_attribute_unique(plan->to, i) && old >= 0 &&
-            !machine_attribute_unique(oldest, (uint16_t)old)) {
-            json_add(upload->unchecked,
-                     json_sprintf("whether orders of `%s` share a value of `%.*s`, which becomes "
-                                  "unique; only the first of them can move",
-                                  plan->name, BYTES_FORMAT(name)));
-        }
-    }
+    competition_note(upload, &plan->report, oldest, plan->to);
 }
 
 static int

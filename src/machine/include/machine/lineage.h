@@ -56,6 +56,8 @@ struct bytes lineage_renamed_from(const struct machine *machine, uint16_t attrib
 bool lineage_has_migration(const struct machine *machine);
 /* Reports whether `migrate` of this version has `set` for the attribute. */
 bool lineage_sets(const struct machine *machine, uint16_t attribute);
+/* Like lineage_sets(), for `default`. */
+bool lineage_defaults(const struct machine *machine, uint16_t attribute);
 /* Like lineage_renamed_from(), but only for a late mapping. */
 struct bytes lineage_late_source(const struct machine *machine, uint16_t attribute);
 /* Returns the cluster level that a linked version needs for the names under its `migrate`. */

@@ -9,6 +9,7 @@ import collections
 import datetime
 import json
 import pathlib
+import zoneinfo
 
 import harness
 from harness import ROOT, eventually
@@ -17,7 +18,8 @@ from system.manual import page
 
 FILES = {step.name: step.text for step in page.steps_of((ROOT / "docs/recipes/subscriptions.md").read_text())
          if isinstance(step, page.File)}
-ARITHMETIC = pathlib.Path(__file__).with_name("subscription-arithmetic.yaml").read_text()
+HERE = pathlib.Path(__file__).parent
+ARITHMETIC = (HERE / "subscription-arithmetic.yaml").read_text()
 EPOCH = datetime.datetime(1970, 1, 1)
 MICROSECOND, DAY = datetime.timedelta(microseconds=1), datetime.timedelta(days=1)
 START = datetime.datetime(2028, 1, 31, 18, 30)
@@ -52,6 +54,13 @@ class Subscriptions(harness.Test):
 
     def send(self, order, event):
         self.call("order.transition", id=order, event=event)
+
+    def amend(self, order, state=None, **attributes):
+        self.call("order.amend", id=order, reason="test", attributes=attributes,
+                  **({"state": state} if state else {}))
+
+    def state(self, order):
+        return self.call("order.get", id=order)["state"]
 
     def billed(self):
         """Returns the start of each invoice's period, by subscription."""
@@ -97,8 +106,9 @@ class Pauses(Subscriptions):
         self.send("long", "resume")
         self.send("cancelled", "cancel")
         self.advance(months_later(START, 5))
-        self.assertEqual(self.billed(), {"short": periods(START, 6), "long": [START, *periods(back, 2)],
-                                         "cancelled": [START]})
+        noon = back.replace(hour=12, minute=0)
+        self.assertEqual(self.billed(), {"short": periods(START, 6), "cancelled": [START],
+                                         "long": [START, back, months_later(noon, 1)]})
 
 
 class Check(Subscriptions):
@@ -119,8 +129,7 @@ class Imports(Subscriptions):
                           input="".join(json.dumps(row) + "\n" for row in rows))
         self.assertIn("3 timeouts expired before the import", result.stderr)
         self.send("owed", "renew")
-        self.ctl("order", "amend", "skipped", "--reason", "import", "-a", "periods:=4",
-                 "-a", f"renews_at:={timestamp(months_later(START, 4))}")
+        self.amend("skipped", renews_at=timestamp(months_later(START, 4)))
         self.advance(months_later(START, 5))
         dates = periods(START, 6)
         self.assertEqual(self.billed(), {"current": dates[4:], "owed": dates[2:], "skipped": dates[4:]})
@@ -133,12 +142,91 @@ class WrongImports(Subscriptions):
         rows = [{"id": order, "cents": CENTS, "started_at": timestamp(start), "periods": count,
                  "renews_at": timestamp(START if order == "amended" else due)}
                 for order, start, count in (("low", begun, 1), ("high", begun, 3),
-                                            ("hour", begun + DAY / 2, 2), ("amended", START, 0))]
+                                            ("day", begun + DAY, 2), ("amended", START, 0))]
         self.ctl("order", "import", "-", "--machine", "subscription", "--state", "ACTIVE",
                  input="".join(json.dumps(row) + "\n" for row in rows))
         self.ctl("order", "amend", "amended", "--reason", "import", "-a", f"renews_at:={timestamp(due)}")
         self.advance(months_later(due, 3))
         self.assertEqual(self.billed(), {row["id"]: periods(due, 4) for row in rows})
+
+
+class WrongDates(Subscriptions):
+    def test_an_early_date_waits_for_a_person(self):
+        self.advance(START)
+        orders = "milliseconds", "billed", "paused", "cancelled"
+        for order in orders:
+            self.subscribe(order)
+        self.advance(START + 2 * DAY)
+        due = timestamp(months_later(START, 1))
+        self.call("order.create", id="imported", machine="subscription", state="ACTIVE",
+                  attributes={"cents": CENTS, "started_at": timestamp(START) // 1000, "renews_at": due})
+        self.send("paused", "pause")
+        for order in "milliseconds", "paused", "cancelled", "imported":
+            self.amend(order, renews_at=due // 1000)
+        self.amend("billed", renews_at=timestamp(START))
+        self.send("paused", "resume")
+        self.advance(START + 3 * DAY)
+        self.assertEqual({self.state(order) for order in (*orders, "imported")}, {"DEAD"})
+        self.send("cancelled", "cancel")
+        self.amend("milliseconds", "ACTIVE", renews_at=due)
+        self.advance(months_later(START, 2))
+        self.assertEqual(self.billed(), dict.fromkeys(orders, [START]) | {"milliseconds": periods(START, 3)})
+        self.refused(202, self.call, "order.create", id="early", machine="subscription",
+                     attributes={"cents": CENTS, "started_at": due // 1000})
+
+
+class FreeMonth(Subscriptions):
+    def test_the_billing_day_stays(self):
+        self.advance(START)
+        dates = periods(START, 6)
+        amended = {"rounded": dates[3] - MICROSECOND, "midnight": dates[3].replace(hour=0, minute=0),
+                   "moved": dates[3] + DAY - MICROSECOND}
+        for order in amended:
+            self.subscribe(order)
+        self.advance(START + DAY)
+        for order, time in amended.items():
+            self.amend(order, renews_at=timestamp(time))
+        self.advance(dates[5] + DAY)
+        self.assertEqual(self.billed(), {"rounded": [START, amended["rounded"], *dates[4:]],
+                                         "midnight": [START, amended["midnight"], *dates[4:]],
+                                         "moved": [START, *periods(amended["moved"], 3)]})
+
+
+class LocalDates(Subscriptions):
+    def test_imports_keep_their_local_day_for_a_year(self):
+        self.advance(START)
+        starts = {"summer": datetime.datetime(2027, 7, 1), "winter": datetime.datetime(2028, 1, 1)}
+        rows = "".join(f"{order},{CENTS},{start:%F},2028-03-01\n" for order, start in starts.items())
+        self.ctl("order", "import", "-", "--machine", "subscription", "--state", "ACTIVE",
+                 "--time-zone=-12:00", input="id,cents,started_at,renews_at\n" + rows)
+        self.advance(datetime.datetime(2029, 2, 2))
+        billed = self.billed()
+        for zone in map(zoneinfo.ZoneInfo, ("Europe/Berlin", "Australia/Sydney", "America/Los_Angeles")):
+            for order in starts:
+                days = [time.replace(tzinfo=datetime.UTC).astimezone(zone).day for time in billed[order]]
+                self.assertEqual(days, [1] * 12)
+
+
+class Upgrade(Subscriptions):
+    machines = (FILES["invoice.yaml"], (HERE / "subscription@1.yaml").read_text())
+
+    def test_version_1_keeps_its_dates(self):
+        self.advance(START)
+        for order in "active", "paused", "overdue":
+            self.subscribe(order)
+        self.advance(months_later(START, 1) + DAY)
+        self.send("paused", "pause")
+        path = self.cluster.directory / "subscription.yaml"
+        path.write_text(FILES[path.name])
+        self.ctl("machine", "put", path)
+        self.ctl("machine", "migrate", "subscription", "--accept", "rules", "--limit", "2")
+        self.send("paused", "resume")
+        self.ctl("timeouts", "pause")
+        self.advance(months_later(START, 2) + DAY)
+        self.ctl("machine", "migrate", "subscription", "--accept", "rules")
+        self.ctl("timeouts", "resume")
+        self.advance(months_later(START, 4))
+        self.assertEqual(self.billed(), dict.fromkeys(("active", "paused", "overdue"), periods(START, 5)))
 
 
 class Outage(Subscriptions):

@@ -245,10 +245,13 @@ transition_sentence(const struct wire_failure *f, char *out, size_t size)
     if (f->attribute.data != NULL) {
         (void)snprintf(absent, sizeof absent, ", and `%.*s` is absent", SHOWN(f->attribute, "?"));
     }
+    const struct bytes when = wire_cut_text(f->when, QO_ERROR_MESSAGE_MAX);
+    if (f->from.size == 0) {
+        return snprintf(out, size, "An order can be created only when %.*s%s.", BYTES_FORMAT(when),
+                        absent);
+    }
     return snprintf(out, size, "The state `%.*s` accepts the event `%.*s` only when %.*s%s.",
-                    SHOWN(f->from, "?"), SHOWN(f->event, "?"),
-                    (int)wire_cut_text(f->when, QO_ERROR_MESSAGE_MAX).size,
-                    (const char *)f->when.data, absent);
+                    SHOWN(f->from, "?"), SHOWN(f->event, "?"), BYTES_FORMAT(when), absent);
 }
 
 static int

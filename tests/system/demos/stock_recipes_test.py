@@ -73,7 +73,8 @@ class Upgrade(Recipe):
         for machine, count in ("parcel", 2), ("return", 1):
             self.q.create(machine, machine, sale="returned", goods={"mug": count})
         path = self.cluster.directory / "split-sale.yaml"
-        path.write_text(SPLIT["split-sale"].replace("attributes:\n", "attributes:\n  kept: {type: counts}\n")
+        source = SPLIT["split-sale"].replace("attributes:\n", "attributes:\n  kept: {type: counts}\n")
+        path.write_text(source.replace("open <= goods", "open <= goods and kept = nil")
                         + re.search(r"migrate: \{set: \{goods.*", NOTES)[0])
         self.ctl("machine", "put", path)
         self.ctl(*re.search(r"machine migrate split-sale .*", NOTES)[0].split())
@@ -85,6 +86,12 @@ class Upgrade(Recipe):
             order = self.q.get(sale)
             self.assertEqual((order.state, order.attributes["total"]), ("SHIPPED", 100 * count))
         self.assertEqual(self.level("stock"), (4, 0))
+
+        old = {"goods": {"mug": 3}, "open": {}, "kept": {"mug": 1}, "prices": {"mug": 100}, "total": 100}
+        self.q.call("order.create", {"id": "imported", "machine": "split-sale", "state": "SHIPPED",
+                                     "attributes": old})
+        with self.assertRaises(quorder.InvalidTransition):
+            self.q.create("twice", "return", sale="imported", goods={"mug": 3})
 
 
 class TwoPrices(Recipe):

@@ -175,6 +175,14 @@ class WrongDates(Subscriptions):
                      attributes={"cents": CENTS, "started_at": due // 1000})
 
 
+class PastStart(Subscriptions):
+    def test_the_refusal_names_the_condition(self):
+        done = self.ctl("order", "create", "s", "subscription", "-acents:=900", "-astarted_at@=2020-01-01",
+                        status=4)
+        self.assertIn("can be created only when started_at > now - 1d", done.stderr)
+        self.assertNotIn("has no event", done.stderr)
+
+
 class FreeMonth(Subscriptions):
     def test_the_billing_day_stays(self):
         self.advance(START)

@@ -53,6 +53,14 @@ put_similar_name(struct buf *out, const struct machine *machine, const char *typ
     return nearest.name.data != NULL;
 }
 
+/* Reports whether a condition of `create` has failed. The node's message names it. */
+static bool
+is_refused_creation(const struct qo_failure *failure)
+{
+    return failure->code == QO_CODE_INVALID_TRANSITION &&
+           (failure->from == NULL || failure->from[0] == '\0');
+}
+
 /* Explains that the machine does not have the event. Appends nothing if the machine has it. */
 static void
 explain_event(const struct machine *machine, const char *event, struct buf *out)
@@ -264,7 +272,7 @@ hint_about_failure(struct ctl *ctl, const struct qo_failure *failure, struct buf
         explain_attribute(ctl, machine, failure, out);
     } else if (machine != NULL && is_match) {
         explain_index(ctl, machine, out);
-    } else if (machine != NULL && event != NULL) {
+    } else if (machine != NULL && event != NULL && !is_refused_creation(failure)) {
         char name[QO_NAME_MAX + 1];
         (void)snprintf(name, sizeof name, "%.*s", BYTES_FORMAT(machine_name(machine)));
         const struct machine *latest = machine_cache_get(&cache, name, 0);
@@ -272,7 +280,7 @@ hint_about_failure(struct ctl *ctl, const struct qo_failure *failure, struct buf
         if (latest == NULL || machine_event_find(latest, bytes_text(event)) < 0) {
             explain_event(machine, event, out);
         }
-    } else if (machine != NULL) {
+    } else if (machine != NULL && event == NULL) {
         explain_state(machine, state, out);
     }
     machine_cache_free(&cache);

@@ -93,7 +93,9 @@ class Erasures(Repairing):
             self.send(name, "close")
         harness.eventually(lambda: not self.values("address"), what="the erasures")
         self.assertEqual(self.repair(*WRONG, *first, status=1)["reasons"], {"too_new": 1})
+        self.assertNotIn("must list", self.result.stderr)
         self.repair(*WRONG, *second)
+        self.assertIn("must list the real requests since the first wrong", self.result.stderr)
         self.assertEqual(self.values("address"), {"closed": "Old Road", "moved": "New Road"})
 
     def test_the_list_of_requests(self):
@@ -236,8 +238,13 @@ class Migrations(Repairing):
         self.put(PERSON, more="migrate: {set: {address: '\"unknown\"'}}")
         self.migrate()
         self.requests.write_text("address=listed\n")
-        self.repair("--migration", 2, "--value", "address", "--requests", self.requests)
+        words = "--migration", 2, "--value", "address", "--requests", self.requests
+        self.assertIn("is personal", self.run_repair(*words[:4], status=2).stderr)
+        self.repair(*words)
         self.assertEqual(self.values("address"), {"kept": "kept", "listed": "unknown"})
+        self.requests.write_text("address=listed\naddress=kept\n")
+        self.repair(*words, status=1)
+        self.assertEqual(self.problems(), [("kept", "needs_erasure")])
 
     def test_effects_and_conditions_read_values(self):
         attributes = "cents: {type: integer}, child: {type: string}"
@@ -306,7 +313,8 @@ class Migrations(Repairing):
         self.migrate()
         self.send("erased", "close")
         self.forget("request", "pending", "erased")
-        self.assertEqual(self.repair("--migration", 2, "--value", "address")["reasons"], {"requested": 2})
+        summary = self.repair("--migration", 2, "--value", "address", "--requests", self.requests)
+        self.assertEqual(summary["reasons"], {"requested": 2})
         self.assertEqual(self.values("address"), {"kept": "Hill Road", "pending": "unknown"})
 
     def test_a_long_history_is_skipped(self):

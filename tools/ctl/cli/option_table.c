@@ -231,7 +231,8 @@ const struct option_spec option_specs[] = {
     {KEY_FROM, 0, "from", "HOST:PORT", "test node from before the mistake; it is only read"},
     {KEY_FROM_SECRET_FILE, 0, "from-secret-file", "FILE", "the test node's secret"},
     {KEY_REQUESTS, 0, "requests", "FILE",
-     "real erasure requests, one order id or NAME=VALUE per line;\nrequired with --from"},
+     "real erasure requests, one order id or NAME=VALUE per line;\nrequired with --from, and for a "
+     "personal --value"},
     {KEY_REPAIRED, 0, "repaired", "FILE",
      "append the ids that your list of erasures must exempt to FILE"},
 };

@@ -6,14 +6,13 @@
 #include "repair/rules.h"
 #include "tools/json.h"
 
-/* Ignores the test node's pending erasures, which may be the wrong ones. A real one has given its
- * own reason to the event `@forget`. */
 static void
 list_erased(struct repair *run)
 {
     struct repair_pages pages = {.side = run->ctl,
                                  .method = "order.forgotten",
                                  .params = json_pack("{s:b}", "waiting", true)};
+    repair_requests_add_pending(run, run->test_node.side);
     while (repair_next_page(run, &pages)) {
         repair_batch(run, pages.orders);
     }
@@ -143,6 +142,9 @@ decide_erased(struct repair *run, struct repair_candidate *order, json_t *histor
     const int64_t version = json_integer_at(erasure, "version");
     order->code = is_requested ? "requested" : find_obstacle(run, order, history, version);
     if (order->code == NULL) {
+        /* The first request gives `@forget` its reason, so a pending erasure on the test node is
+         * the wrong one. A real request may have followed it, even before the test node's time. */
+        run->summary.needs_older_requests |= repair_is_pending(run, order);
         copy_values(run, order, history, version);
     }
 }

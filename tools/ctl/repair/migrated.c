@@ -161,19 +161,40 @@ follow_wrong_value(const struct passage *passage, const char *name, const json_t
     return NULL;
 }
 
-/* Returns the reason why a personal value must not return, or NULL. */
+static bool
+has_repaired_value(const struct passage *passage, const char *name)
+{
+    bool is_repaired = false;
+    for (size_t i = passage->index; i < json_array_size(passage->history); i++) {
+        const json_t *event = json_array_get(passage->history, i);
+        is_repaired |= repair_has_mark(event, REPAIR_MARK_MIGRATED) &&
+                       repair_value(passage->run, event, name) != NULL;
+    }
+    return is_repaired;
+}
+
+/* Returns the reason why a personal value must not or cannot return, or NULL. */
 static const char *
-find_erasure(const struct passage *passage)
+find_erasure(const struct passage *passage, const char *name)
 {
     const json_t *migration = json_array_get(passage->history, passage->index);
     const json_t *erasure = repair_last_erasure(passage->history, INT64_MAX);
     /* The migration may have dropped the value that a request names. */
     const bool was_requested = repair_is_requested_in(passage->run, passage->history);
     const bool is_requested = repair_is_requested(passage->run, passage->order) || was_requested;
-    if (json_integer_at(erasure, "version") > json_integer_at(migration, "version")) {
-        return repair_is_scheduled(erasure) ? "due" : "requested";
+    if (repair_is_pending(passage->run, passage->order)) {
+        return "requested";
     }
-    return is_requested ? "requested" : NULL;
+    if (json_integer_at(erasure, "version") <= json_integer_at(migration, "version")) {
+        return !is_requested                       ? NULL
+               : has_repaired_value(passage, name) ? "needs_erasure"
+                                                   : "requested";
+    }
+    if (!repair_was_erased(passage->history, INT64_MAX)) {
+        /* A repair has reverted the erasure, but not that of the history. */
+        return is_requested ? "needs_erasure" : "history_removed";
+    }
+    return repair_is_scheduled(erasure) ? "due" : "requested";
 }
 
 /* Adds the attribute to `values` if it needs a repair. Returns the reason for a skip, or NULL. */
@@ -182,7 +203,7 @@ examine_value(struct passage *passage, const char *name)
 {
     const struct repair *run = passage->run;
     const json_t *now = passage->order->now;
-    const char *erasure = repair_is_personal(run, name) ? find_erasure(passage) : NULL;
+    const char *erasure = repair_is_personal(run, name) ? find_erasure(passage, name) : NULL;
     const json_t *wrong = repair_value(run, json_array_get(passage->history, passage->index), name);
     if (erasure != NULL || wrong == NULL) {
         return erasure;

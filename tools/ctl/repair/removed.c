@@ -202,7 +202,8 @@ decide_removed(struct repair *run, struct repair_candidate *order, json_t *histo
     } else if ((uint64_t)json_integer_at(ending, "seq") >= run->first_seq) {
         order->code = "not_removed";
     } else {
-        order->erases = is_requested || repair_was_erased(history, INT64_MAX) ||
+        order->erases = is_requested || repair_is_pending(run, order) ||
+                        repair_was_erased(history, INT64_MAX) ||
                         repair_is_due(machine_forget(run->latest, &period), ended_at);
         plan_import(run, order);
     }

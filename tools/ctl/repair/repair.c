@@ -45,8 +45,8 @@ find_repair_usage_error(const struct ctl *ctl)
         return "requires --from with the address of a test node";
     }
     if (ctl->from != NULL && ctl->requests_path == NULL) {
-        return "requires --requests FILE with the real erasure requests since the test node's "
-               "time, because the cluster has no trace of some. If there were none, pass an empty "
+        return "requires --requests FILE with the real erasure requests since the mistake "
+               "began, because the cluster has no trace of some. If there were none, pass an empty "
                "file";
     }
     if (is_same_path(ctl->repaired_path, ctl->requests_path) ||
@@ -124,6 +124,13 @@ check_migration(struct repair *run)
             fprintf(stderr,
                     "--value: the latest version has no attribute `%s`. If the migration has "
                     "dropped it, put a version that declares it again, and migrate.\n",
+                    ctl->values[i]);
+            run->status = EXIT_USAGE;
+        } else if (ctl->requests_path == NULL && repair_is_personal(run, ctl->values[i])) {
+            fprintf(stderr,
+                    "--value: `%s` is personal, so add --requests FILE with the erasure requests "
+                    "since the migration, which may have missed these orders. If there were none, "
+                    "pass an empty file.\n",
                     ctl->values[i]);
             run->status = EXIT_USAGE;
         }

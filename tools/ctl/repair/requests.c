@@ -84,7 +84,7 @@ count_request(struct repair *run)
     if (++run->requests.count > REPAIR_REQUESTS_MAX && run->status == EXIT_OK) {
         fprintf(stderr,
                 "quorderctl: too many erasure requests and pending erasures (limit %d). List only "
-                "the requests since the test node's time.\n",
+                "the requests since the mistake began.\n",
                 REPAIR_REQUESTS_MAX);
         run->status = EXIT_USAGE;
     }
@@ -308,13 +308,14 @@ repair_requests_add_pending(struct repair *run, struct ctl *side)
     struct repair_pages erased = {
         .side = side, .method = "order.forgotten", .params = json_object()};
     size_t index = 0;
+    run->requests.pending = json_object();
     while (repair_next_page(run, &all)) {
         for (size_t i = 0; i < json_array_size(all.orders); i++) {
             const char *id = json_string_value(json_array_get(all.orders, i));
             const char *next = seek_id(run, &erased, &index, id);
             if (next == NULL || strcmp(next, id) != 0) {
                 count_request(run);
-                add_key(&run->requests, bytes_text(id), 0);
+                json_set(run->requests.pending, id, json_true());
             }
         }
     }
@@ -345,6 +346,12 @@ has_requested_value(struct repair *run, const json_t *order)
     }
     buf_free(&key);
     return is_found;
+}
+
+bool
+repair_is_pending(const struct repair *run, const struct repair_candidate *order)
+{
+    return json_object_get(run->requests.pending, order->id) != NULL;
 }
 
 bool
@@ -394,5 +401,6 @@ void
 repair_requests_free(struct repair_requests *requests)
 {
     json_decref(requests->keys);
+    json_decref(requests->pending);
     json_decref(requests->unmatched);
 }

@@ -19,7 +19,8 @@ enum { REPAIR_REQUESTS_MAX = 500000, REPAIR_REQUEST_SIZE_MAX = 4096 };
 
 /* To start, zero the struct. */
 struct repair_requests {
-    json_t *keys;      /* Maps each id and each value to its line, or to 0 if it is pending. */
+    json_t *keys;      /* Maps each id and each value to its line. */
+    json_t *pending;   /* Its keys are the ids from repair_requests_add_pending(). */
     json_t *unmatched; /* The lines with a value that no candidate had so far. */
     uint64_t count;
 };
@@ -28,6 +29,8 @@ struct repair_requests {
 void repair_requests_read(struct repair *run, const char *path);
 void repair_requests_add_pending(struct repair *run, struct ctl *side);
 
+bool repair_is_pending(const struct repair *run, const struct repair_candidate *order);
+/* Reports whether a line of the file selects the order. */
 bool repair_is_requested(struct repair *run, const struct repair_candidate *order);
 /* Reports whether a request names a value that one of these events has set. */
 bool repair_is_requested_in(struct repair *run, const json_t *events);

@@ -21,7 +21,7 @@ static const char *const explanations[][2] = {
     {"pending", "it is live, and an erasure cannot be cancelled; repeat after it has ended"},
     {"needs_erasure", "an earlier run has repaired it despite a request; run `order forget`"},
     {"differs", "an earlier run has imported another state or other values than this test node "
-                "has; amend it to those of the later test node"},
+                "has; check which are right"},
     {"id_reused", "another order has its id"},
     {"not_removed", "the cluster does not have it, but retention is not the cause"},
     {"set_later", "a later event may have replaced the wrong value; check the result"},
@@ -244,6 +244,11 @@ print_repair_warnings(const struct repair *run, const json_t *receivers)
     }
     if (json_is_null(receivers)) {
         fprintf(stderr, "Warning: cannot read the consumers, so any may receive the repairs.\n");
+    }
+    if (run->summary.needs_older_requests) {
+        fprintf(stderr, "Warning: some of the wrong erasures were requested before the test node's "
+                        "time. So --requests must list the real requests since the first wrong "
+                        "`order.forget` in `quorderctl audit list`.\n");
     }
     if (run->summary.is_incomplete) {
         fprintf(stderr, "Warning: retention has also removed events from after the test node's "

@@ -32,9 +32,11 @@ add_types(json_t *types, const struct machine *machine)
     }
 }
 
-/* Describes the indexed attributes that the latest version no longer indexes under any name. */
+/* Describes the indexed attributes that the latest version no longer indexes under any name. Omits
+ * those that have got another type, because a query's values are converted to the last one. */
 static json_t *
-find_old_indexes(const struct machine *const *versions, size_t count, const json_t *renames)
+find_old_indexes(const struct machine *const *versions, size_t count, const json_t *renames,
+                 const json_t *types)
 {
     json_t *found = json_array(), *seen = json_object();
     for (size_t v = count; v > 0; v--) {
@@ -46,7 +48,8 @@ find_old_indexes(const struct machine *const *versions, size_t count, const json
                 continue;
             }
             (void)json_object_setn_new(seen, (const char *)name.data, name.size, json_true());
-            if (v < count) {
+            const json_t *type = json_object_getn(types, (const char *)name.data, name.size);
+            if (v < count && json_integer_value(type) == machine_attribute_type(version, i)) {
                 json_add(found, machine_describe_attribute(version, i));
             }
         }
@@ -100,7 +103,7 @@ make_summary(struct machines *machines, const json_t *checksums)
     }
     json_set(summary, "forms", forms);
     json_set(summary, "types", types);
-    json_set(summary, "old_indexes", find_old_indexes(versions, found, renames));
+    json_set(summary, "old_indexes", find_old_indexes(versions, found, renames, types));
     json_set(summary, "old_live_states", find_old_live_states(versions, found));
     json_set(summary, "renames", renames);
     if (found == count) {

@@ -143,3 +143,11 @@ class Values(finding.FindingTest):
         self.open("bag//old?match=account=v-1", "History")
         self.click("#forget")
         self.see("All with account v-1", "#ask")
+
+    def test_an_index_whose_type_has_changed_is_not_searched(self):
+        for version, declaration, more in ((1, "string, indexed: true", ""),
+                                           (2, "integer", "migrate: {drop: [ref]}")):
+            self.cluster.call(1, "machine.put", source=(
+                f"machine: ship\nversion: {version}\ninitial: A\nstates: {{A: {{final: true}}}}\n"
+                f"attributes: {{ref: {{type: {declaration}}}}}\nevents: {{}}\n{more}"))
+        self.assertNotIn("old_indexes", self.must("GET", "/machines/ship")["outline"])

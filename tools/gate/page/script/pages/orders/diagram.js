@@ -93,7 +93,8 @@ export function drawOldStates() {
   const { outline } = machines.get(chosen.machine) ?? {};
   const isOld = (state) => state !== chosen.state && !outline.states.some(({ name }) => name === state);
   const states = outline && (chosen.diagram || chosen.state) ? statesOf(chosen.machine).filter(isOld) : [];
-  const links = states.flatMap((state, place) => [place > 0 && ', ', linkToView({ state }, `${state} (${describeCount(state)})`)]);
+  const describe = (state) => `${state} (${describeCount(state)})`.replace(/ \(0\+\)$/, ''); // The count may have stopped before this state.
+  const links = states.flatMap((state, place) => [place > 0 && ', ', linkToView({ state }, describe(state))]);
   const line = element('p', {}, ...(states.length > 0 ? ['Orders of other versions are in states that this version does not have: ', ...links] : []));
   if (line.textContent !== $('#old-states').textContent) replaceContent($('#old-states'), ...line.childNodes);
 }

@@ -81,7 +81,7 @@ class Erasures(Repairing):
         self.assertEqual(self.values("address"),
                          {"closed": "Old Road", "moved": "New Road", "live": "Old Road", "new": "new Road"})
 
-    def test_a_later_test_node_has_the_wrong_erasures_as_pending(self):
+    def test_an_erasure_that_is_pending_on_the_test_node_may_be_real(self):
         self.put(PERSON, MOVE)
         for name in "closed", "moved":
             self.create(name, address="Old Road")
@@ -93,10 +93,9 @@ class Erasures(Repairing):
             self.send(name, "close")
         harness.eventually(lambda: not self.values("address"), what="the erasures")
         self.assertEqual(self.repair(*WRONG, *first, status=1)["reasons"], {"too_new": 1})
-        self.assertNotIn("must list", self.result.stderr)
-        self.repair(*WRONG, *second)
-        self.assertIn("must list the real requests since the first wrong", self.result.stderr)
-        self.assertEqual(self.values("address"), {"closed": "Old Road", "moved": "New Road"})
+        self.assertEqual(self.repair(*WRONG, *second, status=1)["already_repaired"], 1)
+        self.assertEqual(self.problems(), [("moved", "erased_earlier")])
+        self.assertEqual(self.values("address"), {"closed": "Old Road"})
 
     def test_the_list_of_requests(self):
         others = ("phone: {type: string, personal: true, indexed: loose}, mails: {type: list}, "
@@ -240,7 +239,9 @@ class Migrations(Repairing):
         self.requests.write_text("address=listed\n")
         words = "--migration", 2, "--value", "address", "--requests", self.requests
         self.assertIn("is personal", self.run_repair(*words[:4], status=2).stderr)
-        self.repair(*words)
+        self.repair(*words, status=1)
+        self.assertEqual(self.problems(), [("listed", "needs_erasure")])
+        self.forget("request", "listed")
         self.assertEqual(self.values("address"), {"kept": "kept", "listed": "unknown"})
         self.requests.write_text("address=listed\naddress=kept\n")
         self.repair(*words, status=1)

@@ -64,7 +64,9 @@ find_obstacle(const struct repair *run, const struct repair_candidate *order, co
         return "too_new";
     }
     const int64_t version = json_integer_at(order->then, "version");
-    if (version >= erased_version || repair_was_erased(history, version)) {
+    /* An erasure that was pending there may be a real one, even if it has the same reason. */
+    if (version >= erased_version || repair_was_erased(history, version) ||
+        repair_is_pending(run, order)) {
         return "erased_earlier";
     }
     return is_copy_current(run, order, history, erased_version) ? NULL : "too_new";
@@ -142,9 +144,6 @@ decide_erased(struct repair *run, struct repair_candidate *order, json_t *histor
     const int64_t version = json_integer_at(erasure, "version");
     order->code = is_requested ? "requested" : find_obstacle(run, order, history, version);
     if (order->code == NULL) {
-        /* The first request gives `@forget` its reason, so a pending erasure on the test node is
-         * the wrong one. A real request may have followed it, even before the test node's time. */
-        run->summary.needs_older_requests |= repair_is_pending(run, order);
         copy_values(run, order, history, version);
     }
 }

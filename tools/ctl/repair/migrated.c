@@ -161,21 +161,9 @@ follow_wrong_value(const struct passage *passage, const char *name, const json_t
     return NULL;
 }
 
-static bool
-has_repaired_value(const struct passage *passage, const char *name)
-{
-    bool is_repaired = false;
-    for (size_t i = passage->index; i < json_array_size(passage->history); i++) {
-        const json_t *event = json_array_get(passage->history, i);
-        is_repaired |= repair_has_mark(event, REPAIR_MARK_MIGRATED) &&
-                       repair_value(passage->run, event, name) != NULL;
-    }
-    return is_repaired;
-}
-
 /* Returns the reason why a personal value must not or cannot return, or NULL. */
 static const char *
-find_erasure(const struct passage *passage, const char *name)
+find_erasure(const struct passage *passage)
 {
     const json_t *migration = json_array_get(passage->history, passage->index);
     const json_t *erasure = repair_last_erasure(passage->history, INT64_MAX);
@@ -186,9 +174,7 @@ find_erasure(const struct passage *passage, const char *name)
         return "requested";
     }
     if (json_integer_at(erasure, "version") <= json_integer_at(migration, "version")) {
-        return !is_requested                       ? NULL
-               : has_repaired_value(passage, name) ? "needs_erasure"
-                                                   : "requested";
+        return is_requested ? "needs_erasure" : NULL; /* The request may have missed the order. */
     }
     if (!repair_was_erased(passage->history, INT64_MAX)) {
         /* A repair has reverted the erasure, but not that of the history. */
@@ -203,7 +189,7 @@ examine_value(struct passage *passage, const char *name)
 {
     const struct repair *run = passage->run;
     const json_t *now = passage->order->now;
-    const char *erasure = repair_is_personal(run, name) ? find_erasure(passage, name) : NULL;
+    const char *erasure = repair_is_personal(run, name) ? find_erasure(passage) : NULL;
     const json_t *wrong = repair_value(run, json_array_get(passage->history, passage->index), name);
     if (erasure != NULL || wrong == NULL) {
         return erasure;

@@ -16,10 +16,10 @@ static const char *const explanations[][2] = {
     {"requested", "its erasure was requested"},
     {"due", "its period in the latest version, `keep` or `forget`, is over"},
     {"too_new", "it was created or changed after the test node's time; use a later test node"},
-    {"erased_earlier", "the test node has it erased too; if that was wrong, use an earlier one, "
-                       "and first extend --requests back to its time"},
+    {"erased_earlier", "its erasure was requested before the test node's time; if that was wrong, "
+                       "extend --requests back to an earlier test node, or amend it by hand"},
     {"pending", "it is live, and an erasure cannot be cancelled; repeat after it has ended"},
-    {"needs_erasure", "an earlier run has repaired it despite a request; run `order forget`"},
+    {"needs_erasure", "--requests selects it, but it has personal data; run `order forget`"},
     {"differs", "an earlier run has imported another state or other values than this test node "
                 "has; check which are right"},
     {"id_reused", "another order has its id"},
@@ -244,11 +244,6 @@ print_repair_warnings(const struct repair *run, const json_t *receivers)
     }
     if (json_is_null(receivers)) {
         fprintf(stderr, "Warning: cannot read the consumers, so any may receive the repairs.\n");
-    }
-    if (run->summary.needs_older_requests) {
-        fprintf(stderr, "Warning: some of the wrong erasures were requested before the test node's "
-                        "time. So --requests must list the real requests since the first wrong "
-                        "`order.forget` in `quorderctl audit list`.\n");
     }
     if (run->summary.is_incomplete) {
         fprintf(stderr, "Warning: retention has also removed events from after the test node's "

@@ -18,8 +18,7 @@ struct repair_summary {
     json_t *reasons;         /* The number of skipped orders, by code. */
     json_t *counted;         /* Ids of live orders, which a list can return twice. */
     uint64_t examined, repaired, without_personal, already_repaired, skipped, used;
-    bool is_incomplete;        /* Retention has removed events that are newer than the test node. */
-    bool needs_older_requests; /* The mistake began before the test node's time. */
+    bool is_incomplete; /* Retention has removed events that are newer than the test node. */
     int64_t progress_us;
 };
 

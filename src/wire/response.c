@@ -2,6 +2,7 @@
 #include "wire/response.h"
 
 #include "common/assert.h"
+#include "common/attributes.h"
 #include "common/limits.h"
 #include "common/right.h"
 #include "record.h"
@@ -284,9 +285,9 @@ wire_put_event(struct buf *buf, const struct wire_event *event)
 }
 
 static void
-put_limits(struct buf *buf)
+put_limits(struct buf *buf, uint32_t level)
 {
-    static const struct {
+    const struct {
         const char *name;
         uint64_t maximum;
     } limits[] = {
@@ -296,7 +297,7 @@ put_limits(struct buf *buf)
         {"actor", QO_ACTOR_MAX},
         {"reason", QO_REASON_MAX},
         {"trace", QO_TRACE_MAX},
-        {"attributes", QO_ATTRIBUTES_MAX},
+        {"attributes", attributes_max(level)},
         {"message", QO_MESSAGE_MAX},
         {"operations", QO_OPERATIONS_MAX},
         {"nesting", QO_NESTING_MAX},
@@ -360,7 +361,7 @@ wire_put_hello(struct buf *buf, const struct wire_hello *hello)
     wire_put_map(buf, sizeof hello_fields / sizeof hello_fields[0] + more);
     record_put_pairs(buf, ALL(hello_fields), hello);
     wire_put_key(buf, "limits");
-    put_limits(buf);
+    put_limits(buf, hello->level);
     if (hello->has_principal) {
         wire_put_key(buf, "principal");
         wire_put_text(buf, hello->principal);

@@ -288,7 +288,8 @@ struct wire_hello {
     /* NULL if access control is off; the keys are then omitted. */
     const struct wire_grants *grants;
     bool has_owners_role; /* If false, the key is omitted. */
-    /* The key `limits` has no field here: the encoder takes the values from common/limits.h. */
+    /* The encoder takes the key `limits` from common/limits.h, for this cluster level. */
+    uint32_t level;
 };
 
 struct wire_ping {

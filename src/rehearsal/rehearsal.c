@@ -32,6 +32,12 @@ struct rehearsal {
 struct rehearsal *
 rehearsal_open(void)
 {
+    return rehearsal_open_at(LEVEL_NEWEST);
+}
+
+struct rehearsal *
+rehearsal_open_at(uint32_t level)
+{
     struct scratch scratch;
     if (!scratch_make(&scratch)) {
         return NULL;
@@ -47,10 +53,8 @@ rehearsal_open(void)
     const struct apply_options apply_options = {.cache_bytes = MEMORY_BYTES};
     rehearsal->store = store_open(&store_options);
     rehearsal->apply = apply_open(rehearsal->store, &apply_options);
-    /* Enables all features, as in a new cluster, by raising the level (common/level.h) to the
-     * newest one. */
-    const struct command level = {.kind = COMMAND_LEVEL, .level = LEVEL_NEWEST};
-    (void)rehearsal_command(rehearsal, &level);
+    const struct command raise = {.kind = COMMAND_LEVEL, .level = (uint8_t)level};
+    (void)rehearsal_command(rehearsal, &raise);
     return rehearsal;
 }
 

@@ -96,11 +96,6 @@ counts_explain_limit(enum machine_type type, json_t *counts, char why[VALUE_WHY_
     if (!are_counts(counts)) {
         return false;
     }
-    if (json_object_size(counts) > QO_COUNTS_MAX) {
-        (void)snprintf(why, VALUE_WHY_SIZE, "has %zu names; an order can count at most %u items",
-                       json_object_size(counts), QO_COUNTS_MAX);
-        return true;
-    }
     json_object_foreach(counts, name, count)
     {
         if (type == MACHINE_AMOUNTS && json_integer_value(count) < 0) {

@@ -64,11 +64,6 @@ records_merge(const struct records *records, struct record *record, uint16_t att
     {
         agrees = merge_member(record, map, bytes_text(item), number, is_sum) && agrees;
     }
-    if (json_object_size(map) > QO_COUNTS_MAX && record->problem == NULL) {
-        (void)record_reject(record,
-                            "`%.*s` has too many names; an order can count at most %u items",
-                            BYTES_FORMAT(name), QO_COUNTS_MAX);
-    }
     return agrees;
 }
 

@@ -5,6 +5,7 @@
 
 #include "common/assert.h"
 #include "tables/records.h"
+#include "tables/sizes.h"
 #include "tools/text.h"
 
 void
@@ -51,4 +52,13 @@ record_reject(struct record *record, const char *format, ...)
         drop_cut_characters(record->problem);
     }
     return false;
+}
+
+bool
+record_check_sizes(struct record *record, int64_t level)
+{
+    char why[SIZES_WHY_SIZE];
+    return record->problem == NULL &&
+           (sizes_check(record->machine, record->attributes, level, why) ||
+            record_reject(record, "%s", why));
 }

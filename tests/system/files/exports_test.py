@@ -120,7 +120,7 @@ class Exports(harness.Test):
         self.check("id,s,p\n@1,mug,9.50\n@1,mug,8.00\n", "--map p*100=prices[s]", 1, {},
                    "different values of `prices`")
         self.check("id,s,p\n@1,mug,9.00\n", "--map p=prices[s]", 1, {}, "--map 'p*100=prices[s]'")
-        self.check("id,goods\n" + "".join(f"@1,s{n}=1\n" for n in range(257)), "", 1, {}, "at most 256")
+        self.check("id,goods\n" + "".join(f"@1,s{n}=1\n" for n in range(2049)), "", 1, {}, "at most 2048")
         self.check(",,,\nid,Item,Qty,Total\n,,,\n@1,,3,US $9.00\n@1,71,1,\n@1,72,2,\n\n"
                    "1,record(s) downloaded,\n"
                    "Seller ID : s\n", "--map Qty=goods[Item?] --map Qty+=pieces --map Total*100=cents", 0,

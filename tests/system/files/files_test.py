@@ -733,15 +733,15 @@ class Orders(Files):
 
     def test_dry_run_rejects_the_same_rows(self):
         rows = ("d-1,NEW,a,1,EUR,,", "d-2,NEW,a,1,EURO,,", "d-3,NEW,a,-1,EUR,,", "d-4,NEW,,1,EUR,,",
-                f"{'d' * 129},NEW,a,1,EUR,,", f"d-6,NEW,{'a' * 9000},1,EUR,{'z' * 9000},",
+                f"{'d' * 129},NEW,a,1,EUR,,", f"d-6,NEW,{'a' * 33000},1,EUR,{'z' * 33000},",
                 f"d-7,NEW,a,1,EUR,,\"{'[' * 17}{']' * 17}\"", "d-8,NEW,a,0,CHF,,")
         table = "\n".join(("id,state,customer,total,currency,parcel,items", *rows))
         message = ("line 3: `currency` must be CHF, EUR or USD, not EURO.",
                    "line 4: `total` must be at least 0, not -1.",
                    "line 5: `customer` is missing; every order must have it.",
                    "line 6: the id is longer than 128 bytes.",
-                   "line 7: the attributes have 18043 bytes; the limit of an order is 16384.",
-                   "line 8: `items` is nested deeper than 16 levels or longer than 16 KiB.")
+                   "line 7: the attributes have 66043 bytes; the limit of an order is 65535.",
+                   "line 8: `items` is nested deeper than 16 levels or longer than 65535 bytes.")
         for words in (("--dry-run",), ()):
             sums, err = self.load(1, table, "-m", "shop", *words)
             self.assertEqual((sums["imported"], sums["refused"]), (2, 6), err)

@@ -163,10 +163,13 @@ explain_value(const struct ctl *ctl, const struct machine *machine, uint16_t att
     char name_string[QO_NAME_MAX + 1];
     (void)snprintf(name_string, sizeof name_string, "%.*s", BYTES_FORMAT(name));
     char why[VALUE_WHY_SIZE];
-    if (counts_is_type(type) &&
-        counts_explain_limit(type, json_object_get(ctl->brought, name_string), why)) {
+    json_t *counts = counts_is_type(type) ? json_object_get(ctl->brought, name_string) : NULL;
+    if (counts_explain_limit(type, counts, why)) {
         text_format(out, "`%s` %s", name_string, why);
         return;
+    }
+    if (json_object_size(counts) > QO_NAMES_MAX) {
+        return; /* The node's message has the limit of its level. */
     }
     text_format(out, "`%s` must be ", name_string);
     if (!is_wrong_type) {

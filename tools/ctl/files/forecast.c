@@ -52,7 +52,7 @@ forecast_open(struct ctl *ctl, int64_t level)
     }
     qo_result_free(hello);
     forecast->decoder.level = level < LEVEL_NEWEST ? (uint32_t)level : LEVEL_NEWEST;
-    mirror_open(&forecast->mirror, ctl);
+    mirror_open(&forecast->mirror, ctl, forecast->decoder.level);
     return forecast;
 }
 

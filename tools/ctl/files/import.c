@@ -128,6 +128,7 @@ read_level(struct import *import)
     struct qo_result *result = ctl_call(import->ctl, &request);
     int status = ctl_check_result(import->ctl, result);
     import->level = status == EXIT_OK ? ctl_confirm_level(import->ctl, result) : 0;
+    import->plans.level = import->level;
     bool wants_events = (import->ctl->given & OWN(KEY_EVENTS)) != 0;
     import->places_orders = !wants_events && import->level >= FEATURE_IMPORTED_STATES;
     if (status == EXIT_OK && import->keeps_versions && !import->places_orders) {
@@ -252,7 +253,8 @@ place_order(struct import *import, struct transfer *transfer)
     struct plan_step step;
     char why[PLAN_WHY_SIZE], name[QO_NAME_MAX + 1], request_id[QO_REQUEST_ID_MAX + 1];
     struct qo_attributes *attributes = NULL;
-    if (plan_place(machine, (uint16_t)record->state, record->attributes, &step, why)) {
+    if (plan_place(machine, import->level, (uint16_t)record->state, record->attributes, &step,
+                   why)) {
         attributes = plan_step_attributes(machine, &step, record->attributes, 0, why);
     }
     if (attributes == NULL) {

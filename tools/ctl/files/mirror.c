@@ -242,7 +242,7 @@ put_row(struct mirror *mirror, struct bytes kind_name, struct bytes name,
 static void
 commit_rows(struct mirror *mirror)
 {
-    const struct command command = {.kind = COMMAND_LEVEL, .level = LEVEL_NEWEST};
+    const struct command command = {.kind = COMMAND_LEVEL, .level = (uint8_t)mirror->level};
     (void)rehearsal_command(mirror->rehearsal, &command);
 }
 
@@ -497,15 +497,17 @@ mirror_fetch(struct mirror *mirror)
 /* -- The mirror ------------------------------------------------------------------------------ */
 
 void
-mirror_open(struct mirror *mirror, struct ctl *ctl)
+mirror_open(struct mirror *mirror, struct ctl *ctl, uint32_t level)
 {
+    /* Placing copies needs newer features than old clusters have. Level 12 has their limits. */
     *mirror = (struct mirror){.ctl = ctl,
+                              .level = level > LEVEL_12 ? level : LEVEL_12,
                               .wanted_ids = json_array(),
                               .wanted_values = json_array(),
                               .wanted_names = json_object(),
                               .held_outside = json_object(),
                               .first_holders = json_object()};
-    mirror->rehearsal = rehearsal_open();
+    mirror->rehearsal = rehearsal_open_at(mirror->level);
     if (mirror->rehearsal == NULL) {
         set_problem(mirror, json_sprintf("no temporary directory can be created (%s); set TMPDIR",
                                          strerror(errno)));

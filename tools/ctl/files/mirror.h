@@ -30,6 +30,7 @@ struct mirror {
     int status;
 
     /* The other members are private. */
+    uint32_t level;        /* The level of the rehearsal. */
     struct seen named;     /* Keys of all requested machines, orders, values and resources. */
     struct seen copied;    /* Ids of copied orders. */
     json_t *machines;      /* The cluster's answer to machine.list. */
@@ -43,8 +44,9 @@ struct mirror {
     json_t *first_holders;
 };
 
-/* Sets `problem` if the rehearsal cannot be opened. `ctl->client` must already be open. */
-void mirror_open(struct mirror *mirror, struct ctl *ctl);
+/* Sets `problem` if the rehearsal cannot be opened. `ctl->client` must already be open.
+ * `level` is the cluster's level. */
+void mirror_open(struct mirror *mirror, struct ctl *ctl, uint32_t level);
 void mirror_close(struct mirror *mirror);
 
 /* Returns a version of a machine, or the latest version if `version` is 0. The first call for a

@@ -240,7 +240,8 @@ link_rows(struct rows *rows)
 }
 
 void
-rows_read(struct rows *rows, struct records *records, const char *run, bool keeps_source)
+rows_read(struct rows *rows, struct records *records, const char *run, int64_t level,
+          bool keeps_source)
 {
     struct record record;
     size_t capacity = 0;
@@ -249,6 +250,7 @@ rows_read(struct rows *rows, struct records *records, const char *run, bool keep
             capacity = capacity * 2 + QO_IDS_MAX;
             rows->list = mem_realloc(rows->list, capacity * sizeof *rows->list);
         }
+        (void)record_check_sizes(&record, level);
         rows->machine = record.machine;
         rows->has_created = rows->has_created || record.created_us != 0;
         rows->has_entered = rows->has_entered || record.entered_us != 0;

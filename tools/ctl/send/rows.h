@@ -94,7 +94,8 @@ struct rows {
 };
 
 /* Reads the rest of `records`. `run` may be NULL. A file of refused rows needs `keeps_source`. */
-void rows_read(struct rows *rows, struct records *records, const char *run, bool keeps_source);
+void rows_read(struct rows *rows, struct records *records, const char *run, int64_t level,
+               bool keeps_source);
 void rows_free(struct rows *rows);
 
 /* Returns the id of the row's order, or "". */

@@ -34,6 +34,8 @@ struct rehearsal;
 
 /* Returns NULL and sets errno if the temporary directory cannot be created. */
 struct rehearsal *rehearsal_open(void);
+/* The same with this cluster level (common/level.h), instead of the newest one. */
+struct rehearsal *rehearsal_open_at(uint32_t level);
 void rehearsal_close(struct rehearsal *rehearsal); /* NULL is allowed. */
 
 /* The time of the next entry, in microseconds since the Unix epoch. */

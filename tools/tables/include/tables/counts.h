@@ -32,8 +32,9 @@ bool counts_likely(struct bytes text);
  * it. */
 json_t *counts_read(enum machine_type type, struct bytes text, char why[VALUE_WHY_SIZE]);
 
-/* If a map of integers has too many names or a number that is too low, returns true and writes the
- * problem to `why`, in the same form as counts_read(). Returns false for any other value. */
+/* If a map of integers has a number that is too low, returns true and writes the problem to `why`,
+ * in the same form as counts_read(). Returns false for any other value. tables/sizes.h checks the
+ * number of names. */
 bool counts_explain_limit(enum machine_type type, json_t *counts, char why[VALUE_WHY_SIZE]);
 
 #endif

@@ -1,0 +1,23 @@
+/*
+ * sizes: checks attributes from a file against the limits of an order, which depend on the
+ * cluster's level.
+ *
+ * Thread: any.
+ */
+#ifndef TOOLS_SIZES_H
+#define TOOLS_SIZES_H
+
+#include <jansson.h>
+#include <stdbool.h>
+
+#include "machine/machine.h"
+
+enum { SIZES_WHY_SIZE = 256 };
+
+/* Checks the encoded size of `attributes`, and the number of names in its counts and amounts. If
+ * they exceed a limit of `level`, returns false and writes a phrase without a full stop to `why`.
+ */
+bool sizes_check(const struct machine *machine, json_t *attributes, int64_t level,
+                 char why[SIZES_WHY_SIZE]);
+
+#endif

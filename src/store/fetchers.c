@@ -16,9 +16,11 @@ enum { PARTS_PER_THREAD = 2 };
 struct job {
     const struct store_order_key *keys;
     struct bytes *records;
-    uint32_t count, part_size;
+    uint32_t count; /* Lowered to `begun` once `bytes` exceeds its limit. */
+    uint32_t part_size;
     /* How many orders were assigned to a thread, and how many were read. */
     uint32_t begun, finished;
+    uint64_t bytes; /* The size of the records that were read. */
 };
 
 struct fetcher {
@@ -41,11 +43,13 @@ struct fetchers {
 
 /* -- Any thread ---------------------------------------------------------------------------- */
 
-static void
+/* Returns the size of the records. */
+static uint64_t
 read_orders(struct rocks *rocks, const struct store_order_key *keys, uint32_t count,
             struct arena *arena, struct bytes *records_out)
 {
     struct key rows[ROCKS_GET_ORDERS_MAX];
+    uint64_t bytes = 0;
     for (uint32_t from = 0, some; from < count; from += some) {
         some = count - from < ROCKS_GET_ORDERS_MAX ? count - from : ROCKS_GET_ORDERS_MAX;
         for (uint32_t i = 0; i < some; i++) {
@@ -53,6 +57,10 @@ read_orders(struct rocks *rocks, const struct store_order_key *keys, uint32_t co
         }
         rocks_get_orders(rocks, rows, some, arena, records_out + from);
     }
+    for (uint32_t i = 0; i < count; i++) {
+        bytes += records_out[i].size;
+    }
+    return bytes;
 }
 
 /* Reads parts of the job until no part is left to start. The caller holds the mutex, which is
@@ -68,8 +76,12 @@ read_parts(struct fetchers *fetchers, struct arena *arena)
         uint32_t count = left < job->part_size ? left : job->part_size;
         job->begun += count;
         (void)pthread_mutex_unlock(&fetchers->mutex);
-        read_orders(fetchers->rocks, keys, count, arena, records);
+        uint64_t bytes = read_orders(fetchers->rocks, keys, count, arena, records);
         (void)pthread_mutex_lock(&fetchers->mutex);
+        job->bytes += bytes;
+        if (job->bytes > QO_FETCH_BYTES_MAX) {
+            job->count = job->begun;
+        }
         job->finished += count;
         QO_ASSERT(job->finished <= job->begun);
         if (job->finished == job->count) {
@@ -97,7 +109,15 @@ run_fetcher(void *argument)
 
 /* -- The state thread ---------------------------------------------------------------------- */
 
-static void
+static uint32_t
+choose_part_size(uint32_t count, uint32_t threads)
+{
+    uint32_t size = 1 + count / (PARTS_PER_THREAD * threads);
+    return size < QO_FETCH_ORDERS_MAX / threads ? size : QO_FETCH_ORDERS_MAX / threads;
+}
+
+/* Returns the number of orders that were read. */
+static uint32_t
 run_job(struct fetchers *fetchers, struct job job, uint32_t helpers, struct arena *arena)
 {
     (void)pthread_mutex_lock(&fetchers->mutex);
@@ -106,15 +126,17 @@ run_job(struct fetchers *fetchers, struct job job, uint32_t helpers, struct aren
         arena_reset(&fetchers->each[i].arena);
     }
     fetchers->job = job;
-    fetchers->job.part_size = 1 + job.count / (PARTS_PER_THREAD * (helpers + 1));
+    fetchers->job.part_size = choose_part_size(job.count, helpers + 1);
     for (uint32_t i = 0; i < helpers; i++) {
         (void)pthread_cond_signal(&fetchers->job_begun);
     }
     read_parts(fetchers, arena);
-    while (fetchers->job.finished < job.count) {
+    while (fetchers->job.finished < fetchers->job.count) {
         (void)pthread_cond_wait(&fetchers->job_finished, &fetchers->mutex);
     }
+    uint32_t finished = fetchers->job.finished;
     (void)pthread_mutex_unlock(&fetchers->mutex);
+    return finished;
 }
 
 uint32_t
@@ -126,22 +148,28 @@ fetchers_needed(uint32_t available, int64_t sample_us, uint32_t remaining)
     return wanted < most ? (uint32_t)wanted : most;
 }
 
-void
+uint32_t
 fetchers_read(struct fetchers *fetchers, const struct store_order_key *keys, uint32_t count,
               struct arena *arena, struct bytes *records_out)
 {
     QO_PRE(thread_is(THREAD_STATE));
-    if (fetchers->count == 0 || count <= QO_FETCH_SAMPLE_ORDERS) {
-        read_orders(fetchers->rocks, keys, count, arena, records_out);
-        return;
+    if (count <= QO_FETCH_SAMPLE_ORDERS) {
+        (void)read_orders(fetchers->rocks, keys, count, arena, records_out);
+        return count;
+    }
+    if (fetchers->count == 0) {
+        const struct job all = {.keys = keys, .records = records_out, .count = count};
+        return run_job(fetchers, all, 0, arena);
     }
     int64_t begun_us = clock_monotonic_us();
-    read_orders(fetchers->rocks, keys, QO_FETCH_SAMPLE_ORDERS, arena, records_out);
-    const struct job rest = {.keys = keys + QO_FETCH_SAMPLE_ORDERS,
-                             .records = records_out + QO_FETCH_SAMPLE_ORDERS,
-                             .count = count - QO_FETCH_SAMPLE_ORDERS};
-    run_job(fetchers, rest,
-            fetchers_needed(fetchers->count, clock_monotonic_us() - begun_us, rest.count), arena);
+    const struct job rest = {
+        .keys = keys + QO_FETCH_SAMPLE_ORDERS,
+        .records = records_out + QO_FETCH_SAMPLE_ORDERS,
+        .count = count - QO_FETCH_SAMPLE_ORDERS,
+        .bytes = read_orders(fetchers->rocks, keys, QO_FETCH_SAMPLE_ORDERS, arena, records_out)};
+    uint32_t helpers =
+        fetchers_needed(fetchers->count, clock_monotonic_us() - begun_us, rest.count);
+    return QO_FETCH_SAMPLE_ORDERS + run_job(fetchers, rest, helpers, arena);
 }
 
 struct fetchers *

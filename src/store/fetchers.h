@@ -26,8 +26,8 @@ void fetchers_close(struct fetchers *fetchers);
 
 /* See store_get_orders(). Reads the first orders on the calling thread and measures the time. The
  * slower these reads are, the more fetchers it wakes for the remaining orders. */
-void fetchers_read(struct fetchers *fetchers, const struct store_order_key *keys, uint32_t count,
-                   struct arena *arena, struct bytes *records_out);
+uint32_t fetchers_read(struct fetchers *fetchers, const struct store_order_key *keys,
+                       uint32_t count, struct arena *arena, struct bytes *records_out);
 
 /* Returns how many of `available` fetchers to wake for `remaining` orders, if the first
  * QO_FETCH_SAMPLE_ORDERS orders took `sample_us`. */

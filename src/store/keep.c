@@ -311,7 +311,7 @@ store_prefetch_ended(struct store *store, uint16_t machine, uint64_t from, uint6
             (struct store_order_key){arena_copy(&arena, row.id), hash_shard(row.id, store->shards)};
     }
     store_list_end(list);
-    store_get_orders(store, keys, count, &arena, records);
+    (void)store_get_orders(store, keys, count, &arena, records);
     arena_free(&arena);
 }
 

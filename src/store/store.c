@@ -641,11 +641,11 @@ store_get_page(struct store *store, struct bytes id, uint32_t shard, uint8_t pla
     return row_get(store->rocks, NULL, FAMILY_INDEX, &key, out);
 }
 
-void
+uint32_t
 store_get_orders(struct store *store, const struct store_order_key *keys, uint32_t count,
                  struct arena *arena, struct bytes *records_out)
 {
-    fetchers_read(store->fetchers, keys, count, arena, records_out);
+    return fetchers_read(store->fetchers, keys, count, arena, records_out);
 }
 
 uint64_t

@@ -63,32 +63,45 @@ compare_positions(const void *left, const void *right)
     return (a->position > b->position) - (a->position < b->position);
 }
 
-/* Reads the orders into the cache. Returns the size of their records. */
-static uint64_t
-read_expected(struct apply *apply, const struct expected *orders, size_t count)
+/* Sorts the orders, and removes duplicates. Returns the number of remaining orders. */
+static size_t
+sort_expected(struct expected *orders, size_t count)
 {
-    uint64_t bytes = 0;
-    uint32_t keys_count = 0;
+    size_t distinct = 0;
+    if (count > 1) {
+        qsort(orders, count, sizeof orders[0], compare_positions);
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (distinct == 0 || !bytes_equal(orders[i].id, orders[distinct - 1].id)) {
+            orders[distinct++] = orders[i];
+        }
+    }
+    return distinct;
+}
+
+/* Reads the first orders into the cache, and adds the size of their records to `*bytes`. Returns
+ * their number. Needs no more memory than the orders of one entry. */
+static uint32_t
+read_expected(struct apply *apply, const struct expected *orders, size_t left, uint64_t *bytes)
+{
+    uint32_t count = left < QO_ENTRY_OPERATIONS_MAX ? (uint32_t)left : QO_ENTRY_OPERATIONS_MAX;
     arena_reset(&apply->scratch);
     struct store_order_key *keys = arena_alloc(&apply->scratch, count * sizeof keys[0]);
     struct bytes *records = arena_alloc(&apply->scratch, count * sizeof records[0]);
-    for (size_t i = 0; i < count; i++) {
-        if (i == 0 || !bytes_equal(orders[i].id, orders[i - 1].id)) {
-            uint32_t shard = order_prepare(apply, orders[i].id).shard;
-            keys[keys_count++] = (struct store_order_key){orders[i].id, shard};
-        }
+    for (uint32_t i = 0; i < count; i++) {
+        keys[i] = (struct store_order_key){orders[i].id, order_prepare(apply, orders[i].id).shard};
     }
-    store_get_orders(apply->store, keys, keys_count, &apply->scratch, records);
-    for (uint32_t i = 0; i < keys_count; i++) {
+    count = store_get_orders(apply->store, keys, count, &apply->scratch, records);
+    for (uint32_t i = 0; i < count; i++) {
         if (records[i].data != NULL) {
             apply->orders_read++;
             apply->counters.cache_misses++;
-            bytes += records[i].size;
+            *bytes += records[i].size;
             cache_put(apply->cache, keys[i].id, hash_xxh64(keys[i].id), records[i]);
         }
     }
     cache_trim(apply->cache);
-    return bytes;
+    return count;
 }
 
 void
@@ -99,15 +112,10 @@ apply_read_ahead(struct apply *apply)
         uint8_t *bytes;
         struct expected *orders;
     } all = {.bytes = apply->expected.data};
-    size_t count = apply->expected.size / sizeof(struct expected);
+    size_t count = sort_expected(all.orders, apply->expected.size / sizeof(struct expected));
     uint64_t bytes = 0, bytes_max = cache_bytes_max(apply->cache) / QO_READ_AHEAD_CACHE_SHARE;
-    if (count > 1) {
-        qsort(all.orders, count, sizeof all.orders[0], compare_positions);
-    }
-    /* Each step needs no more memory than the orders of one entry. */
-    for (size_t from = 0, some; from < count && bytes < bytes_max; from += some) {
-        some = count - from < QO_ENTRY_OPERATIONS_MAX ? count - from : QO_ENTRY_OPERATIONS_MAX;
-        bytes += read_expected(apply, all.orders + from, some);
+    for (size_t from = 0; from < count && bytes < bytes_max;) {
+        from += read_expected(apply, all.orders + from, count - from, &bytes);
     }
     buf_free(&apply->expected);
 }

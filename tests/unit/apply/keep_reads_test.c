@@ -15,17 +15,17 @@ enum { ORDERS = 2 * KEEP_RANGE_ORDERS + 10, EVENTS = 6, TEXT_BYTES = 4000, FEW_R
 static uint32_t fetched_orders;
 
 /* NOLINTNEXTLINE(readability-identifier-naming): the linker prescribes the name. */
-void __real_fetchers_read(struct fetchers *fetchers, const struct store_order_key *keys,
-                          uint32_t count, struct arena *arena, struct bytes *records_out);
-void __wrap_fetchers_read(struct fetchers *fetchers, const struct store_order_key *keys,
-                          uint32_t count, struct arena *arena, struct bytes *records_out);
+uint32_t __real_fetchers_read(struct fetchers *fetchers, const struct store_order_key *keys,
+                              uint32_t count, struct arena *arena, struct bytes *records_out);
+uint32_t __wrap_fetchers_read(struct fetchers *fetchers, const struct store_order_key *keys,
+                              uint32_t count, struct arena *arena, struct bytes *records_out);
 
-void
+uint32_t
 __wrap_fetchers_read(struct fetchers *fetchers, const struct store_order_key *keys, uint32_t count,
                      struct arena *arena, struct bytes *records_out)
 {
     fetched_orders += count;
-    __real_fetchers_read(fetchers, keys, count, arena, records_out);
+    return __real_fetchers_read(fetchers, keys, count, arena, records_out);
 }
 
 static uint64_t

@@ -46,6 +46,8 @@ target_link_options(apply_light_test PRIVATE -Wl,--wrap=store_stalls -Wl,--wrap=
 target_include_directories(apply_light_test PRIVATE "${PROJECT_SOURCE_DIR}/src/store")
 qo_unit_test(apply/warm LINKS qo_store qo_machine)
 qo_unit_test(apply/read_ahead LINKS qo_store qo_machine)
+qo_unit_test(apply/prefetch LINKS qo_store qo_machine qo_wire)
+target_include_directories(apply_prefetch_test PRIVATE "${PROJECT_SOURCE_DIR}/src/store")
 qo_unit_test(apply/wrong_leader LINKS qo_store qo_machine qo_consumers qo_feed)
 qo_unit_test(apply/twins LINKS qo_store qo_machine qo_feed)
 qo_unit_test(apply/twins_changes LINKS qo_store qo_machine)

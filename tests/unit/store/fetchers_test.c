@@ -26,7 +26,7 @@ check_read(struct world *world, struct fetchers *fetchers, uint32_t count)
                                            .shard = order->shard};
         records[i] = bytes_text("not read");
     }
-    fetchers_read(fetchers, keys, count, &arena, records);
+    assert_int_equal(fetchers_read(fetchers, keys, count, &arena, records), count);
     for (uint32_t i = 0; i < count; i++) {
         const struct world_order *order = &world->orders[i % world->orders_count];
         if (i % ABSENT_EVERY == 0) {

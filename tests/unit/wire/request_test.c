@@ -270,6 +270,26 @@ checks_each_limit_exactly(void **state)
 }
 
 static void
+limits_the_attributes_by_the_level(void **state)
+{
+    static const struct refusal_case small[] = {
+        {CREATE(", 'attributes': {'t': 'x'#16379}"), "attributes", 16384}};
+    static const struct refusal_case large[] = {
+        {CREATE(", 'attributes': {'t': 'x'#65529}"), NULL, 0},
+        {CREATE(", 'attributes': {'t': 'x'#65530}"), "attributes", 65535},
+        /* The value alone has 65,535 bytes, and then one more than a stored value can have. */
+        {CREATE(", 'attributes': {'t': 'x'#65532}"), "attributes", 65535},
+        {CREATE(", 'attributes': {'t': 'x'#65533}"), "attributes", 65535},
+    };
+    (void)state;
+    decoder.level = LEVEL_12;
+    CHECK(small);
+    decoder.level = LEVEL_13;
+    CHECK(large);
+    decoder.level = 0;
+}
+
+static void
 an_error_has_the_name_of_the_attribute(void **state)
 {
     static const struct refusal_case cases[] = {
@@ -676,6 +696,7 @@ main(void)
         cmocka_unit_test(rejects_invalid_contents),
         cmocka_unit_test(an_error_has_the_path_in_a_batch),
         cmocka_unit_test(checks_each_limit_exactly),
+        cmocka_unit_test(limits_the_attributes_by_the_level),
         cmocka_unit_test(an_error_has_the_name_of_the_attribute),
         cmocka_unit_test(closes_the_connection_after_an_invalid_message),
         cmocka_unit_test(an_error_names_the_control_character),

@@ -182,14 +182,15 @@ uint32_t store_get_listed(struct store *store, uint16_t machine, uint16_t state,
 /* Reads a row of store_put_spilled(). Returns the number of versions, at most `max`. */
 uint32_t store_get_spilled(struct store *store, struct bytes id, uint32_t shard,
                            uint64_t fingerprint, uint64_t *versions_out, uint32_t max);
-/* Reads many orders in one call. records_out[i] is BYTES_NONE if the order does not exist. Records
- * are valid until the arena is reset or the function is called again. */
 struct store_order_key {
     struct bytes id;
     uint32_t shard;
 };
-void store_get_orders(struct store *store, const struct store_order_key *keys, uint32_t count,
-                      struct arena *arena, struct bytes *records_out);
+/* Reads many orders in one call, and returns the number of keys that it has read: all, or the first
+ * ones if their records exceed QO_FETCH_BYTES_MAX. records_out[i] is BYTES_NONE if the order does
+ * not exist. Records are valid until the arena is reset or the function is called again. */
+uint32_t store_get_orders(struct store *store, const struct store_order_key *keys, uint32_t count,
+                          struct arena *arena, struct bytes *records_out);
 /* Returns the number by which an order is sorted in the store's files. `hash` is hash_xxh64() of
  * its id. Orders are read fastest in ascending order of these numbers. */
 uint64_t store_order_position(uint32_t shard, uint64_t hash);

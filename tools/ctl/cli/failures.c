@@ -230,7 +230,8 @@ explain_known_outcome(struct ctl *ctl, const struct qo_failure *failure)
     print_problem(ctl, failure);
     const char *name = failure->attribute != NULL ? failure->attribute : "NAME";
     if (failure->code == QO_CODE_INVALID_ATTRIBUTE && failure->why != NULL &&
-        strcmp(failure->why, "type") == 0 && is_given_as_string(ctl, name)) {
+        strcmp(failure->why, "type") == 0 && is_given_as_string(ctl, name) &&
+        !json_is_object(json_object_get(ctl->brought, name))) { /* The string was read as counts. */
         fprintf(stderr,
                 "NAME=VALUE sets a string. Use -a '%s:=JSON' for a number, boolean, list or map, "
                 "and -a '%s@=TIME' for a time.\n",

@@ -25,6 +25,7 @@ import { findRelated, noneRelated, relatedElements } from './related.js';
 import { discardList, updateRow } from '../orders/orders.js';
 
 const VALUES_LENGTH_MAX = 160; // If the values of an event need more characters, they are folded.
+const RESERVATIONS_MAX = 12;   // If an event changes more resources, they are folded.
 
 function eventValues(seq, facts, outline, values) {
   const id = `values-${seq}`; // A redraw finds the earlier element, and keeps it unfolded.
@@ -47,6 +48,14 @@ function describeReservations({ resources, levels }) {
     .filter(([, change]) => change).map(([name, change]) => `${name}: ${change}`);
 }
 
+function eventReservations(event) {
+  const id = `reservations-${event.seq}`; // Stays unfolded, as in eventValues().
+  const chips = describeReservations(event).map((text) => element('span', { className: 'reservation small whole' }, text));
+  return chips.length <= RESERVATIONS_MAX ? chips
+    : [element('details', { id, open: Boolean($(`#${id}`)?.open) },
+      element('summary', { className: 'soft small' }, `${count(chips.length, 'resource')} changed`), ...chips)];
+}
+
 function historyItem(event, outline, values) {
   const facts = Object.entries(event.attributes);
   return element('li', { 'data-tone': toneOf({ state: event.to, final: isFinal(outline, event.to) }) },
@@ -57,7 +66,7 @@ function historyItem(event, outline, values) {
     event.cause && element('div', { className: 'soft small' }, 'caused by ', linkTo(event.cause.id)),
     event.reason && element('div', { className: 'whole' }, `“${event.reason}”`),
     facts.length > 0 && eventValues(event.seq, facts, outline, values),
-    ...describeReservations(event).map((text) => element('span', { className: 'reservation small whole' }, text)),
+    ...eventReservations(event),
     ...(event.not_done || []).map((effect) => element('div', { className: 'small whole' }, `${effect.event} was refused for `, linkTo(effect.order), `: ${effect.code}`)));
 }
 

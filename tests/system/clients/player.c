@@ -54,16 +54,14 @@ number(const json_t *map, const char *key)
 }
 
 static void
-add_counts(struct qo_attributes *made, const char *name, json_t *counts)
+add_container(struct qo_attributes *made, const char *name, json_t *value)
 {
     struct buf raw = {0};
-    (void)json_to_messagepack(counts, &raw);
+    (void)json_to_messagepack(value, &raw);
     (void)qo_attributes_add_raw(made, name, raw.data, raw.size);
     buf_free(&raw);
 }
 
-/* In scenarios, the value of an attribute is a scalar or of the type `counts`, a map of integers.
- */
 static struct qo_attributes *
 attributes(json_t *map)
 {
@@ -80,8 +78,8 @@ attributes(json_t *map)
             (void)qo_attributes_add_number(made, name, json_real_value(value));
         } else if (json_is_boolean(value)) {
             (void)qo_attributes_add_boolean(made, name, json_is_true(value));
-        } else if (json_is_object(value)) {
-            add_counts(made, name, value);
+        } else if (json_is_object(value) || json_is_array(value)) {
+            add_container(made, name, value);
         } else {
             (void)qo_attributes_add_nil(made, name);
         }
@@ -353,7 +351,7 @@ put_order(json_t *map, const struct qo_order *order)
     for (size_t i = 0; i < order->attributes_count; i++) {
         const struct qo_value *value = &order->attributes[i].value;
         put(held, order->attributes[i].name,
-            value->type == QO_TYPE_TEXT ? json_string(value->text) : json_integer(value->integer));
+            json_of_messagepack(bytes_make(value->raw, value->raw_size)));
     }
     put_text(map, "id", order->id);
     put_text(map, "state", order->state);

@@ -17,6 +17,7 @@ import pytest
 import harness
 from harness import relay
 from harness.relay import TRACE, Message, archived_seq, eventually, read_archive
+from system.files.large import INVOICE, SALE
 from system.relay import brokers, incoming
 from system.relay.incoming import line
 
@@ -170,6 +171,21 @@ class Common:
         self.broker.process.send_signal(signal.SIGCONT)
         running.start()
         self.check_delivery("slow", self.feed()[seq - 1:])
+
+    def test_an_invoice_with_2048_items_fits_the_default_limits(self):
+        self.call("machine.put", source=SALE)
+        self.call("resource.put", kind="stock", name="*", capacity=10)
+        self.call("consumer.put", name="invoices", machines=["sale"], include=["*"])
+        self.create_both("orders")
+        self.broker.create("invoices")
+        self.send("orders", line("invoice", machine="sale", attributes=INVOICE))
+        self.into("orders")
+        self.wait_for_order("invoice")
+        self.out("invoices")
+        self.wait_until_done("invoices")
+        event = json.loads(self.broker.read("invoices")[0].body)["data"]
+        self.assertTrue(event["attributes"] == event["order"]["attributes"] == INVOICE)
+        self.assertEqual(len(event["levels"]["stock"]), 2048)
 
     def test_out_continues_after_a_large_event(self):
         self.create_with_limit("small", 3000)

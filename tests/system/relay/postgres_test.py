@@ -24,6 +24,7 @@ import pytest
 import harness
 from harness import BUILD, ROOT, pki, relay
 from harness.relay import PROGRAM, eventually
+from system.files import large
 from system.manual import page, reader
 from system.relay import postgres
 from system.relay.postgres import check_agreement, read_cluster
@@ -183,6 +184,22 @@ class Base(relay.Test):
         running.stop()
         self.sql("TRUNCATE @.position, @.orders, @.events")
         return running
+
+
+class LargeOrders(Base):
+    machines = (SLIP,)
+
+    def test_first_copy_and_events(self):
+        """The orders of the first copy do not fit into one message."""
+        large.create_orders(self.client)
+        for n in range(30):
+            self.create(f"invoice-{n}", "sale", attributes=large.INVOICE)
+        self.copy()
+        self.caught_up()
+        self.send("twin", "take")
+        self.send("invoice", "ship")
+        self.caught_up()
+        self.assertTrue(server.tables(self.name)[1:] == read_cluster(self.client))
 
 
 class Tables(Base):

@@ -479,7 +479,7 @@ events:
             ("POST", "/orders", {**order, "attributes": [1]}, "attributes"),
             ("POST", "/orders", {**order, "id": "x" * 129}, "id"),
             ("POST", "/orders", {**order, "timeout_ms": 60001}, "timeout_ms"),
-            ("POST", "/orders", {**order, "attributes": {"items": "x" * 20000}}, "attributes"),
+            ("POST", "/orders", {**order, "attributes": {"items": "x" * 70000}}, "attributes"),
             ("POST", "/batch", {"atomic": False, "operations": []}, "operations"),
             ("POST", "/batch", {"atomic": False, "operations": [{"op": "x", "id": "a"}]},
              "operations[0].op"),

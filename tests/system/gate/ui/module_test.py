@@ -104,6 +104,16 @@ class Module(market.MarketTest):
         self.assertEqual(self.browser.run("views.done.flatMap((view) => view.orders)"), [])
         self.assertEqual(self.proxy.count("GET /feed"), 1)
 
+    def test_a_large_order_arrives_through_the_stream(self):
+        address = "\n" * 60000
+        self.market.create("large")
+        self.open_app("lea driver")
+        self.browser.run("list('all')")
+        self.see("all", orders=[], live=True)
+        self.market.assign("large", driver="lea", address=address)
+        self.see("all", orders=["large 2"], live=True)
+        self.assertTrue(self.browser.run("views.all.at(-1).orders[0].attributes.address") == address)
+
     def test_an_ended_order_has_the_new_names(self):
         for version, name, migrate in (1, "cents", ""), (2, "total", "migrate: {attributes: {cents: total}}"):
             self.market.call("machine.put", source=f"""

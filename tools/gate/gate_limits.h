@@ -199,7 +199,8 @@
 #define GATE_OWNER_WRITE_KIB_MIN 128u
 #define GATE_OWNER_WRITE_KIB_MAX (1u << 24)
 #define GATE_OWNER_WRITE_UNIT 256u /* Writes are rounded up to a multiple of these bytes. */
-/* The 16 KiB of an order's attributes fit, even if JSON escapes all characters outside ASCII. */
+/* Bounds the memory that an owner can make the gateway use. The largest orders do not fit: a
+ * backend must create those. */
 #define GATE_OWNER_BODY_BYTES_MAX QO_KIB(64u)
 /* Without --owners: how long the gateway trusts a node's answer that the principal of a JWT has no
  * owner's role. It only saves a call for each request of a busy gateway. */

@@ -506,18 +506,18 @@ class Bytes(harness.Test):
 
     def test_limits_of_attributes(self):
         call = self.cluster.at(self.n).call
-        room = 16384 - len(msgpack.packb({"note": ""})) - 2  # The header of the long string has 2 more bytes.
+        room = 65535 - len(msgpack.packb({"note": ""})) - 2  # The header of the long string has 2 more bytes.
         call("order.create", id="at-limit", machine="toggle", attributes={"note": "n" * room})
-        self.over("attributes", 16384, "order.create", id="over-limit", machine="toggle",
+        self.over("attributes", 65535, "order.create", id="over-limit", machine="toggle",
                   attributes={"note": "n" * (room + 1)})
         # The limit also applies to the order's attributes after the change.
         base = {"owner": "o", "code": "held"}
-        call("order.create", id="held", machine="parcel", attributes=dict(base, note="n" * 9000))
-        self.over("attributes", 16384, "order.transition", id="held", event="mark",
-                  attributes={"extra": {"k": "e" * 9000}})
+        call("order.create", id="held", machine="parcel", attributes=dict(base, note="n" * 33000))
+        self.over("attributes", 65535, "order.transition", id="held", event="mark",
+                  attributes={"extra": {"k": "e" * 33000}})
         with self.assertRaisesRegex(Refused, "would exceed"):
             self.cluster.at(self.n).call("order.transition", id="held", event="mark",
-                                         attributes={"extra": {"k": "e" * 9000}})
+                                         attributes={"extra": {"k": "e" * 33000}})
 
         def nested(levels):
             value = 1

@@ -273,9 +273,9 @@ class Errors(harness.Test):
     def test_messages_name_the_exceeded_limit(self):
         call = self.connection.call
         call("machine.put", source=CART)
-        full = {f"a-{n}": 1 for n in range(256)}
+        full = {f"a-{n}": 1 for n in range(2048)}
         call("order.create", id="cart", machine="cart", attributes={"goods": full, "next": "cart-2"})
-        too_many, too_large = "has too many names: at most 256", "at most 9007199254740992"
+        too_many, too_large = "has too many names: at most 2048", "at most 9007199254740992"
         for event, attributes, why, message in (
                 ("edit", {"prices": {**full, "b": 1}}, "type", f"The attribute `prices` {too_many}"),
                 ("edit", {"prices": {"x" * 129: 1}}, "type", "use 1 to 128 bytes"),
@@ -283,7 +283,7 @@ class Errors(harness.Test):
                 ("edit", {"prices": {"a": 2**53 + 1}}, "type", too_large),
                 ("edit", {"prices": {"a": -1}}, "type", "integers of 0 or more"),
                 ("edit", {"weight": 2**53 + 1}, "type", "cannot hold exactly"),
-                ("edit", {"seats": [*full, "b"]}, "type", f"The attribute `seats` {too_many}"),
+                ("edit", {"seats": [*full][:257]}, "type", "`seats` has too many names: at most 256 are allowed."),
                 ("add", {"part": {"b": 1}}, "max", f"A calculation with `goods` {too_many}"),
                 ("remove", {"part": {"b": 1}}, "min", "has a count below 0"),
                 ("share", {"people": 0}, "max", "divides by zero"),

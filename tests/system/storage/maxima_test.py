@@ -3,7 +3,7 @@ Goal: no combination of the documented maxima stops a member or exceeds its budg
 accepted can be read.
 Method: each round defines two machines with a random mix of maxima: effects, kinds, articles, indexes and
 timeouts. It moves their orders with batches and timeouts, on three nodes with the budget of a container of
-512 MiB. The first round has all maxima. The time limit is that of every test.
+512 MiB. The first two rounds have all maxima. The time limit is that of every test.
 """
 
 import collections
@@ -18,10 +18,12 @@ from harness import HANG, eventually
 pytestmark = [pytest.mark.slow, pytest.mark.no_asan("limits memory, which the sanitizer multiplies")]
 
 BUDGET = 384 << 20
-OPERATIONS, MESSAGE, ATTRIBUTES, COST = 1024, 1 << 20, 16384, 64 << 20
+OPERATIONS, MESSAGE, ATTRIBUTES, COST = 1024, 1 << 20, 65535, 64 << 20
 ROWS = harness.scale(200_000, 600_000, 3_000_000)  # Resources and index rows of a round's orders.
 Shape = collections.namedtuple("Shape", "effects kinds articles indexes timeouts")
+# An order holds at most 8,192 resources, so kinds and articles cannot both have their maximum.
 MAXIMA = Shape(effects=16, kinds=32, articles=256, indexes=127, timeouts=4)
+MANY_ARTICLES = MAXIMA._replace(kinds=4, articles=2048)
 
 
 def sale_machine(name, shape):
@@ -146,7 +148,8 @@ class Volume(Rounds):
 class Maxima(Rounds):
     def test_combined_maxima(self):
         mixes = [Shape(*mix) for mix in itertools.product(*((most, 1) for most in MAXIMA))]
-        for number, shape in enumerate([MAXIMA, *self.rng.sample(mixes[1:], harness.scale(3, 8, 31))]):
+        others = self.rng.sample(mixes[1:], harness.scale(2, 8, 31))
+        for number, shape in enumerate([MAXIMA, MANY_ARTICLES, *others]):
             print(shape, flush=True)
             self.read_round(number, shape, self.write_round(number, shape))
             self.check_members()

@@ -7,7 +7,11 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Optional, Union
 
+import msgpack
+
 INT_MIN, INT_MAX = -2**63, 2**63 - 1
+NAMES_MAX = 2048  # In counts and amounts.
+VALUE_MAX = 65535  # Bytes of a computed map, as MessagePack.
 UNITS = {"ms": 1000, "s": 10**6, "m": 60 * 10**6, "h": 3600 * 10**6, "d": 86400 * 10**6}
 WORDS = ("now", "id", "actor", "true", "false", "nil", "not", "and", "or")
 CALCULATIONS = ("+", "-", "*", "/", "min", "max", "sum", "size", "add_months")
@@ -231,18 +235,27 @@ def add_months(time: int, months: int) -> int:
     return time + (end - start).days * UNITS["d"] + months // 4800 * cycle
 
 
+def checked_map(result: dict[str, int]) -> dict[str, int]:
+    if len(result) > NAMES_MAX or len(msgpack.packb(result)) > VALUE_MAX:
+        raise Unfit("max")
+    return result
+
+
 def calculate(sign: str, left: object, right: object) -> object:
     """Returns the result of `*`, `/` or a function. Of counts and amounts, `right` is the amounts."""
     if sign in ("sum", "size"):
         assert right is None or isinstance(right, (dict, list))
-        return sum(right.values()) if sign == "sum" and isinstance(right, dict) else len(right or ())
+        total = sum(right.values()) if sign == "sum" and isinstance(right, dict) else len(right or ())
+        if total > INT_MAX:
+            raise Unfit("max")
+        return total
     if left is None or right is None:
         return None
     if isinstance(left, dict) and isinstance(right, dict):
         for name in sorted(left):
             if name not in right or left[name] * right[name] > 2**53:
                 raise Unfit("max" if name in right else "missing")
-        return {name: left[name] * right[name] for name in left}
+        return checked_map({name: left[name] * right[name] for name in left})
     assert isinstance(left, int) and isinstance(right, int)
     if sign in ("min", "max"):
         return min(left, right) if sign == "min" else max(left, right)
@@ -276,7 +289,7 @@ def add(left: object, right: object, sign: int) -> object:
         raise Unfit("min")
     if any(count > 2**53 for count in counts.values()):
         raise Unfit("max")
-    return {name: count for name, count in counts.items() if count != 0}
+    return checked_map({name: count for name, count in counts.items() if count != 0})
 
 
 def compare(sign: str, left: object, right: object) -> bool:

@@ -11,13 +11,13 @@ from hashlib import sha256
 from typing import Optional
 
 import msgpack
-from expressions import INT_MAX, Scope, Unfit, Value, named
+from expressions import INT_MAX, NAMES_MAX, Scope, Unfit, Value, named
 from machines import Attribute, Effect, Entry, Machine, State, Timeout
 
 SECOND = 10**6
 EFFECTS_MAX = 16
 EVENTS_MAX = 1024
-ATTRIBUTES_MAX = 16384  # Bytes as MessagePack.
+ATTRIBUTES_MAX = 65535  # Bytes as MessagePack.
 # Limits for one call of World.wait(). Quorder's own limits are higher.
 TIMEOUTS_MAX = 2000
 ORDERS_MAX = 1000
@@ -120,7 +120,7 @@ def fits(attribute: Attribute, value: object) -> Optional[str]:
             return "type"
         return None if value in attribute.values else "enum"
     if kind in ("counts", "amounts"):
-        good = isinstance(value, dict) and len(value) <= 256 and all(
+        good = isinstance(value, dict) and len(value) <= NAMES_MAX and all(
             1 <= len(name.encode()) <= 128 and isinstance(count, int) and
             not isinstance(count, bool) and (kind == "counts") <= count <= 2**53
             for name, count in value.items())

@@ -34,12 +34,42 @@ events:
   edit:   {from: A, accepts: [text]}
   stop:   {from: A, to: B}
 """], [
-    {"do": "group", "operations": [{"id": "o", "machine": "full", "attributes": {"text": "x" * 16375}}]},
+    {"do": "group", "operations": [{"id": "o", "machine": "full", "attributes": {"text": "x" * 65526}}]},
     {"do": "group", "operations": [{"id": "o", "event": "remind"}]},
     {"do": "wait", "us": 10**6},
     *({"do": "group", "operations": [{"id": "o", "event": "edit", "attributes": {"text": "y" * size}}]}
-      for size in (16375, 16374, 16375)),
+      for size in (65526, 65525, 65526)),
     {"do": "group", "operations": [{"id": "o", "event": "stop"}]}])
+
+
+def large_order(id_: str, names: int, width: int, count: int) -> list[Line]:
+    def goods(letter: str, size: int) -> dict[str, int]:
+        return {f"{letter}{n:0{width}}": count for n in range(size)}
+
+    events = [("total", {}), ("price", {"prices": dict.fromkeys(goods("a", names), 1)}),
+              *(("add", {"more": goods("b", size)}) for size in (names, 1)), ("total", {}), ("stop", {})]
+    operations = [{"machine": "large", "attributes": {"goods": goods("a", names)}},
+                  *({"event": event, "attributes": attributes} for event, attributes in events)]
+    return [{"do": "group", "operations": [{"id": id_, **operation}]} for operation in operations]
+
+
+# These orders reach the limits of names, of a computed map and of sum().
+LARGE_ORDERS = Scene(["""
+machine: large
+version: 1
+initial: A
+attributes: {goods: {type: counts}, more: {type: counts}, prices: {type: amounts}, total: {type: integer}}
+resources: {stock: goods}
+states: {A: {}, HELD: {holds: [stock]}, B: {final: true}}
+events:
+  add:   {from: [A, HELD], requires: [more], set: {goods: goods + more, more: nil}}
+  total: {from: [A, HELD], set: {total: sum(goods)}}
+  price: {from: A, to: HELD, requires: [prices], set: {total: sum(goods * prices), prices: nil}}
+  stop:  {from: [A, HELD], to: B, spends: [stock]}
+"""], [{"do": "put", "kind": "stock", "name": "*", "capacity": 9},
+       *(line for place, shape in enumerate([(2048, 7, 2), (2049, 7, 2), (1024, 7, 1), (400, 99, 1),
+                                             (1023, 7, 2**53)])
+         for line in large_order(f"o-{place}", *shape))])
 
 
 class Run:
@@ -136,9 +166,10 @@ def main() -> int:
     commands = 1_000_000 if options.full else options.commands
     run = Run(Stage(options.stage))
     seed = first
-    if (found := difference(run.stage, FULL_ORDER)) is not None:
-        show(seed, FULL_ORDER, found)
-        return 1
+    for scene in FULL_ORDER, LARGE_ORDERS:
+        if (found := difference(run.stage, scene)) is not None:
+            show(seed, scene, found)
+            return 1
     while seed - first < options.scenes if options.scenes else run.commands() < commands:
         scene = run.scene(seed)
         found = difference(run.stage, scene)

@@ -14,10 +14,27 @@
 #include "common/right.h"
 #include "machine/machine.h"
 #include "story.h"
+#include "wire/writer.h"
 
 enum { COPY_DIGITS = 8 };
 
 static struct arena arena; /* Contains the data of the last command. */
+
+static struct bytes
+large_prices(void)
+{
+    static struct buf prices;
+    if (prices.size == 0) {
+        wire_put_map(&prices, QO_COUNTS_MAX);
+        for (uint32_t i = 0; i < QO_COUNTS_MAX; i++) {
+            char name[16];
+            (void)snprintf(name, sizeof name, "sku-%04u", i);
+            wire_put_text(&prices, bytes_text(name));
+            wire_put_integer(&prices, i);
+        }
+    }
+    return buf_bytes(&prices);
+}
 
 static void
 attributes_of(const struct wish *wish, struct buf *out)
@@ -38,6 +55,9 @@ attributes_of(const struct wish *wish, struct buf *out)
     if (wish->note != 0) {
         uint8_t note = (uint8_t)wish->note;
         attributes_append(&builder, bytes_text("note"), VALUE_INTEGER, bytes_make(&note, 1));
+    }
+    if (wish->create && model_is_large(wish->key)) {
+        attributes_append(&builder, bytes_text("prices"), VALUE_MAP, large_prices());
     }
     (void)attributes_built(&builder);
 }

@@ -344,6 +344,9 @@ run_seed(uint64_t seed, const struct run_options *given)
         members->count, members->first_count, members->voters_count, climate.clients_count,
         (unsigned long long)members->log_bytes_max, members->queue_max, climate.kinds,
         (long long)climate.faults_us / 1000000);
+    if (model_needs_level_7(seed)) {
+        members->segment_bytes *= 8; /* So that a full entry of large orders fits. */
+    }
     members_create(members);
     cuts_start(seed);
     if (given->queues) {

@@ -45,6 +45,7 @@ static const char source_of_level_7[] =
     "  keys: {type: list, indexed: true}\n"
     "  cents: {type: integer}\n"
     "  goods: {type: counts}\n"
+    "  prices: {type: amounts}\n"
     "resources: {stock: goods}\n"
     "states:\n"
     "  NEW: {timeouts: [{after: 4s, event: expire}, {after: 2s, event: touch}], holds: [stock]}\n"
@@ -78,6 +79,12 @@ uint32_t
 model_goods(uint32_t key)
 {
     return uses_level_7 ? 1 + key % 3 : 0;
+}
+
+bool
+model_is_large(uint32_t key)
+{
+    return uses_level_7 && key % 8 == 1;
 }
 
 const char *

@@ -38,10 +38,12 @@ class Writers(large.Stored, relay.Test):
         orders = "".join(json.dumps({"id": order, "state": "PAID", "attributes": INVOICE}) + "\n"
                          for order in ids)
         for words, summary in ((), "30 imported"), (("--dry-run",), "30 exist already"):
-            self.assertIn(summary, self.ctl("order", "import", "-", "-m", "bulk", *words, input=orders).stdout)
-        rows = "".join(json.dumps({"id": order, "state": "PAID", "attributes": {"part": GOODS}}) + "\n"
+            out, _ = self.ctl("order", "import", "-", "-m", "bulk", *words, input=orders)
+            self.assertIn(summary, out)
+        rows = "".join(json.dumps({"id": order, "key": order, "attributes": {"part": GOODS}}) + "\n"
                        for order in ids)
-        self.ctl("order", "send", "-", "-m", "bulk", "--event", "refund", input=rows)
+        self.ctl("order", "send", "-", "-m", "bulk", "--event", "refund", "--request-id-column", "key",
+                 "--assume-new", input=rows)
         self.assertEqual({one["attributes"]["total"] for one in self.lines("order", "get", *ids)}, {0})
         self.ctl("order", "undo", "--since", "1h ago", "-m", "bulk", "--event", "refund", "--reason", "test")
         self.same([one["attributes"] for one in self.lines("order", "export", "bulk")], [INVOICE] * 30)
@@ -63,7 +65,7 @@ class Writers(large.Stored, relay.Test):
                 _, err = self.ctl("order", command, "-", "-m", "sale", *words, input=table, status=1)
                 self.assertIn("line 2: the attributes have 65557 bytes; the limit of an order is 65535.", err)
                 self.assertIn("line 3: `goods` has 2049 names; an order can count at most 2048.", err)
-        _, err = self.ctl("order", "create", "b", "sale", "-a", f"goods={many}", status=1)
+        _, err = self.ctl("order", "create", "b", "sale", "-a", f"goods={many}", status=4)
         self.assertTrue(err.endswith("has too many names: at most 2048 are allowed.\n"), err)
 
 
@@ -98,6 +100,6 @@ class Owner(market.MarketTest):
         (event,) = self.gate.ask("GET", "/orders/large/history", Authorization=bearer).json["events"]
         for found in order, event:
             self.assertTrue({name: found["attributes"][name] for name in values} == values)
-        change = {"attributes": values}
-        self.assertEqual(self.gate.ask("POST", "/orders/large/events/change", change, Authorization=bearer).status,
-                         413)
+        sent = self.gate.ask("POST", "/orders/large/events/change", {"attributes": values},
+                             Authorization=bearer)
+        self.assertEqual(sent.status, 413)

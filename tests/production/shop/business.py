@@ -24,6 +24,8 @@ PRICES = {"mug": 1400, "bowl": 1900, "vase": 6800, "lamp": 9900}
 OUTCOMES = {"SHIPPED": 6, "CANCELLED": 3, "EXPIRED": 1}  # With their weights.
 SALES_PER_SECOND, CARTS_PER_SECOND, CUSTOMERS = 5, 20, 4
 TASKS_MAX = 32
+CATALOGUE = {f"article-{number:016}": number for number in range(2048)}  # 57 KB.
+LARGE_SALE_SHARE = 0.02
 FIRST_STOCK = 100000
 PAYMENT_SECONDS, DEADLINE_SECONDS = 0.5, 25  # The deadline is in sale.yaml.
 PATIENCE_SECONDS = 300
@@ -65,6 +67,7 @@ class Shop:
         self.site, self.rng, self.companies = site, rng, Companies(site.clock)
         self.sales, self.deliveries = [], {}
         self.version, self.losses = 1, 0
+        self.has_large_sales = not site.is_last_release
         self.newest = collections.defaultdict(str)  # For each kind of call, the newest sale that it served.
         self.tasks, self.closures, self.lock = 0, 0, threading.Lock()
         self.desk = threading.Lock()  # The staff's only gateway is restarted while they have a break.
@@ -150,7 +153,9 @@ class Shop:
 
     def serve(self, sale, version):
         began = journal.now()
-        persist("a checkout", lambda: self.check_out(sale, version))
+        is_large = self.has_large_sales and self.rng.random() < LARGE_SALE_SHARE
+        more = {"prices": CATALOGUE} if is_large else {}
+        persist("a checkout", lambda: self.check_out(sale, version, **more))
         harness.pause(PAYMENT_SECONDS)  # The customer decides.
         if sale.outcome == "SHIPPED":
             is_in_time = journal.now() - began < DEADLINE_SECONDS / 2

@@ -7,6 +7,7 @@ attributes:
   customer_id: {type: string, required: true, indexed: true}
   address:     {type: string, personal: true}
   goods:       {type: counts, required: true}
+  prices:      {type: amounts}
   cents_1:     {type: integer, required: true}
   invoice:     {type: string}
   refund:      {type: string}

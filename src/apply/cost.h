@@ -26,6 +26,11 @@ enum {
     /* Written bytes are copied several times before they are in the store. */
     COST_ATTRIBUTE_BYTE = 2,
     COST_NAME_BYTE = 6,
+    /* Added for each byte of an order above COST_LARGE_SIZE. Measured: a changed order needs almost
+     * six times its size. Below FEATURE_LARGE_ORDERS, not even a timeout reaches this size, so the
+     * costs of those orders stay the same. */
+    COST_LARGE_BYTE = 4,
+    COST_LARGE_SIZE = 2 * QO_ATTRIBUTES_SMALL_MAX + 1024,
 };
 
 static inline void

@@ -186,10 +186,11 @@ struct apply {
     struct cache *cache;
     struct applied_point applied; /* Includes the executed commands of the current entry. */
     struct apply_counters counters;
-    uint64_t orders_read;         /* Orders that were read from the store after a cache miss. */
-    int64_t shortfall;            /* The missing units of the last refused claim, for forecast.c. */
-    bool has_missed;              /* The latest entry read an order from the store. */
-    struct buf expected;          /* The orders of apply_expect(), for read_ahead.c. */
+    uint64_t orders_read;  /* Orders that were read from the store after a cache miss. */
+    int64_t shortfall;     /* The missing units of the last refused claim, for forecast.c. */
+    bool has_missed;       /* The latest entry read an order from the store. */
+    uint64_t loaded_bytes; /* Records that order_load() has read from the store in this entry. */
+    struct buf expected;   /* The orders of apply_expect(), for read_ahead.c. */
     struct store_members members; /* Includes the changes of the current entry. */
     struct store_keep keep;       /* Includes the changes of the current entry. */
 

@@ -8,12 +8,28 @@
 /* Most arenas belong to one small request or result. A chunk of the full size would be slow for
  * them: malloc merges its free lists whenever 64 KiB are freed at once. */
 enum { FIRST_CHUNK_SIZE = 2 * 1024, CHUNK_SIZE = 64 * 1024, ALIGNMENT = 8 };
+/* A large arena gets larger chunks. Otherwise each allocation of about CHUNK_SIZE, such as a large
+ * order, would leave the rest of a chunk unused, and so double the memory. */
+enum { GROWTH_SHARE = 8, GROWN_CHUNK_SIZE_MAX = 1024 * 1024 };
 
 struct arena_chunk {
     struct arena_chunk *next;
     size_t capacity;
+    size_t before; /* The capacity of the earlier chunks when this one was allocated. */
     alignas(ALIGNMENT) uint8_t data[];
 };
+
+static size_t
+usual_capacity(size_t before, size_t size)
+{
+    size_t grown = before / GROWTH_SHARE;
+    if (before == 0 && size <= FIRST_CHUNK_SIZE) {
+        return FIRST_CHUNK_SIZE;
+    }
+    return grown < CHUNK_SIZE             ? CHUNK_SIZE
+           : grown < GROWN_CHUNK_SIZE_MAX ? grown
+                                          : GROWN_CHUNK_SIZE_MAX;
+}
 
 /* Moves on to the next chunk. If that chunk is too small for `size`, a larger one replaces it. If
  * the small chunk were kept, the list could keep growing when an arena is reused for allocations of
@@ -25,11 +41,13 @@ arena_grow(struct arena *arena, size_t size)
     size = (size + ALIGNMENT - 1) & ~(size_t)(ALIGNMENT - 1);
     struct arena_chunk **next = arena->current == NULL ? &arena->first : &arena->current->next;
     if (*next == NULL || (*next)->capacity < size) {
-        size_t usual =
-            arena->first == NULL && size <= FIRST_CHUNK_SIZE ? FIRST_CHUNK_SIZE : CHUNK_SIZE;
+        const struct arena_chunk *current = arena->current;
+        size_t before = current == NULL ? 0 : current->before + current->capacity;
+        size_t usual = usual_capacity(before, size);
         size_t capacity = size > usual ? size : usual;
         struct arena_chunk *chunk = mem_alloc(sizeof *chunk + capacity);
         chunk->capacity = capacity;
+        chunk->before = before;
         chunk->next = *next == NULL ? NULL : (*next)->next;
         mem_free(*next);
         *next = chunk;

@@ -56,7 +56,7 @@ attributes_of(const struct wish *wish, struct buf *out)
         uint8_t note = (uint8_t)wish->note;
         attributes_append(&builder, bytes_text("note"), VALUE_INTEGER, bytes_make(&note, 1));
     }
-    if (wish->create && model_is_large(wish->key)) {
+    if (wish->create && model_goods(wish->key) > 0 && wish->key % 8 == 1) {
         attributes_append(&builder, bytes_text("prices"), VALUE_MAP, large_prices());
     }
     (void)attributes_built(&builder);

@@ -81,6 +81,17 @@ group_receipts(struct apply *apply, struct group *group, uint64_t first)
     return true;
 }
 
+/* The search for a request id has no cost, so nothing else limits the orders that it adds to the
+ * cache. Drops the order if order_load() has just read it, and the entry has read many bytes. */
+static void
+drop_searched_order(struct apply *apply, const struct group *group, uint32_t index,
+                    uint64_t loaded_before)
+{
+    if (apply->loaded_bytes > loaded_before && loaded_before > QO_FETCH_BYTES_MAX) {
+        cache_drop(apply->cache, group->command->operations[index].id, group->prepared[index].hash);
+    }
+}
+
 /* Looks up the request id in the histories of all orders of the group. The group is a repeat if one
  * earlier command with the same content has used the id for all these orders. For VERDICT_REUSED,
  * `seq_out` receives the seq of an event that has the request id. `index_out` receives the index of
@@ -97,6 +108,7 @@ group_find_request_id(struct apply *apply, struct group *group, uint32_t *index_
         const struct operation *operation = &command->operations[i];
         const struct prepared_operation *prepared = &group->prepared[i];
         struct request_use hit;
+        const uint64_t loaded_before = apply->loaded_bytes;
         bool exists = order_load(apply, operation->id, prepared, &apply->record);
         group->exists = exists;
         if (exists && light_is_active(apply) &&
@@ -112,6 +124,9 @@ group_find_request_id(struct apply *apply, struct group *group, uint32_t *index_
             found = hit;
         } else {
             same = same && hit.first == found.first;
+        }
+        if (count > 1 || found.seq != 0) { /* Otherwise group_decide() uses the record. */
+            drop_searched_order(apply, group, i, loaded_before);
         }
     }
     if (found.seq == 0) {

@@ -54,6 +54,7 @@ order_load(struct apply *apply, struct bytes id, const struct prepared_operation
             return false;
         }
         encoded = buf_bytes(&apply->fetched);
+        apply->loaded_bytes += encoded.size;
         cache_put(apply->cache, id, prepared->hash, encoded);
         bool cached = cache_get(apply->cache, id, prepared->hash, &encoded);
         QO_ASSERT(cached);

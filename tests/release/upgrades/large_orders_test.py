@@ -19,7 +19,8 @@ MORE = {"more": {"b": 1}}
 REQUESTS = (
     ("order.create", {"id": "names", "machine": "basket", "attributes": {"goods": counts(257)}},
      204, {"attribute": "goods", "why": "type"}),
-    ("order.create", {"id": "import", "machine": "basket", "state": "FULL", "attributes": {"goods": counts(257)}},
+    ("order.create", {"id": "import", "machine": "basket", "state": "FULL",
+                      "attributes": {"goods": counts(257)}},
      204, {"attribute": "goods", "why": "type"}),
     ("order.create", {"id": "bytes", "machine": "basket", "attributes": filled("note", 16385)},
      100, {"field": "attributes", "limit": 16384}),

@@ -81,12 +81,6 @@ model_goods(uint32_t key)
     return uses_level_7 ? 1 + key % 3 : 0;
 }
 
-bool
-model_is_large(uint32_t key)
-{
-    return uses_level_7 && key % 8 == 1;
-}
-
 const char *
 model_source(uint64_t seed)
 {

@@ -47,8 +47,6 @@ bool model_forgets(uint64_t seed);
 bool model_needs_level_7(uint64_t seed);
 /* Returns the units of that article in an order with this key, or 0 if the run has no article. */
 uint32_t model_goods(uint32_t key);
-/* Reports whether the order with this key has `prices` with the most names. */
-bool model_is_large(uint32_t key);
 /* Prepares the model for the definition of this run. */
 void model_start(uint64_t seed);
 /* Returns true for one seed in four. In these runs, clients turn access control on and off. They

@@ -15,6 +15,7 @@ from system.storage.maxima_test import ATTRIBUTES, BUDGET, OPERATIONS, events_fo
 pytestmark = [pytest.mark.slow, pytest.mark.no_asan("limits memory, which the sanitizer multiplies")]
 
 PER_MESSAGE, ERASED_EVENTS = 15, 256
+LARGEST_GROUP = 145  # Maximal orders that cost almost 64 MiB.
 CRATE = """
 machine: crate
 version: {version}
@@ -90,15 +91,18 @@ class Batches(Crates):
         halves = orders[:OPERATIONS], orders[OPERATIONS:]
         self.create(orders, lambda: {"note": self.text(100), "text": self.text(ATTRIBUTES - 116)})
         self.check_peaks("the creation")
-        self.assertEqual(self.batch(events_for(halves[0], "unknown")), {"invalid_transition"})
         details = self.refused(100, self.call, "order.batch", atomic=True,
-                               operations=events_for(halves[1], "send"))
+                               operations=events_for(halves[0], "send"))
         self.assertRegex(details["field"], "cost$")
+        self.assertEqual(self.batch(events_for(halves[1], "unknown")), {"invalid_transition"})
         self.check_peaks("refused batches")
         if self.nodes > 1:
             self.catch_up_with(orders)
-        for half in halves:
-            self.assertEqual(self.batch(events_for(half, "send")), {None})
+        self.call("order.batch", atomic=True, operations=events_for(orders[:LARGEST_GROUP], "touch"))
+        self.check_peaks("an atomic batch")
+        for half in 2 * halves:  # The second time, all operations are retries.
+            self.assertEqual(self.batch([{**one, "request_id": "send"} for one in events_for(half, "send")]),
+                             {None})
         self.check_peaks("full batches")
 
         self.write_long_history("diary")

@@ -91,7 +91,7 @@ class Rounds(harness.Test):
         attributes = sale_attributes(number, shape)
         rows = shape.kinds * shape.articles + shape.indexes * len(attributes["i0"])
         tours = {f"{number}-{n}": [f"{number}-{n}-{k}".ljust(128, ".") for k in range(shape.effects)]
-                 for n in range(min(OPERATIONS, all_rows // (rows * shape.effects)))}
+                 for n in range(min(OPERATIONS, max(1, all_rows // (rows * shape.effects))))}
         creations = [{"op": "create", "id": order, "machine": sale["machine"], "attributes": attributes}
                      for sales in tours.values() for order in sales]
         if refused := self.run_batches(creations, atomic=True):
@@ -125,7 +125,7 @@ class Rounds(harness.Test):
                          [event for event in events if event["id"] == order])
         self.assertEqual(self.client.call("order.get", id=order)["attributes"], attributes)
         stock = self.client.call("resource.get", kind=f"k{shape.kinds - 1:063}",
-                                 names=list(attributes["goods"]))["resources"]
+                                 names=list(attributes["goods"])[-256:])["resources"]
         self.assertEqual({(one["capacity"], one["held"]) for one in stock}, {(10**6 - sales, 0)})
 
     def check_members(self):

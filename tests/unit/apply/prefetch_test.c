@@ -11,7 +11,7 @@
 #include "support.h"
 #include "wire/writer.h"
 
-enum { ORDERS = 400, NOTE_BYTES = QO_ATTRIBUTES_MAX - 9 };
+enum { ORDERS = 400, GROUP_MAX = 145, NOTE_BYTES = QO_ATTRIBUTES_MAX - 9 };
 enum { FETCHED_MIN = QO_FETCH_BYTES_MAX / (QO_ATTRIBUTES_MAX + 1024) };
 enum { FETCHED_MAX = QO_FETCH_BYTES_MAX / NOTE_BYTES + QO_FETCH_ORDERS_MAX + 2 };
 
@@ -79,13 +79,16 @@ fetchers_read_only_the_first_large_orders(void **state)
 static void
 a_group_finds_the_orders_that_were_not_prefetched(void **state)
 {
-    struct operation sends[FETCHED_MAX + 1];
+    struct operation sends[ORDERS];
     (void)state;
-    for (uint32_t i = 0; i <= FETCHED_MAX; i++) {
+    for (uint32_t i = 0; i < ORDERS; i++) {
         sends[i] = transition_of(ids[i], "send", BYTES_NONE);
     }
-    assert_false(submit_group(&world, sends, FETCHED_MAX + 1, NULL).failed);
-    assert_int_equal(world_numbers(&world, ids[FETCHED_MAX]).version, 2);
+    /* The search for the request id reads all orders, but the cost ends the group early. */
+    assert_string_equal(submit_group(&world, sends, ORDERS, "all").outcomes->field, "cost");
+    world_reopen(&world);
+    assert_false(submit_group(&world, sends, GROUP_MAX, "first").failed);
+    assert_int_equal(world_numbers(&world, ids[GROUP_MAX - 1]).version, 2);
 }
 
 int

@@ -28,11 +28,26 @@ does_not_grow_with_the_number_of_uses(void **state)
     arena_free(&arena);
 }
 
+static void
+wastes_little_on_pieces_as_large_as_a_chunk(void **state)
+{
+    enum { PIECE = 65600, PIECES = 300 };
+    struct arena arena = {0};
+    (void)state;
+    for (size_t i = 0; i < PIECES; i++) {
+        (void)arena_alloc(&arena, PIECE);
+        (void)arena_alloc(&arena, 8);
+    }
+    assert_in_range(arena_capacity(&arena), PIECES * PIECE, PIECES * PIECE / 4 * 5);
+    arena_free(&arena);
+}
+
 int
 main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(does_not_grow_with_the_number_of_uses),
+        cmocka_unit_test(wastes_little_on_pieces_as_large_as_a_chunk),
     };
     return cmocka_run_group_tests_name("common/arena", tests, NULL, NULL);
 }

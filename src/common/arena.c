@@ -22,7 +22,7 @@ struct arena_chunk {
 static size_t
 usual_capacity(size_t before, size_t size)
 {
-    size_t grown = before / GROWTH_SHARE;
+    size_t grown = before / GROWTH_SHARE / ALIGNMENT * ALIGNMENT;
     if (before == 0 && size <= FIRST_CHUNK_SIZE) {
         return FIRST_CHUNK_SIZE;
     }
@@ -55,7 +55,7 @@ arena_grow(struct arena *arena, size_t size)
     arena->current = *next;
     arena->at = arena->current->data;
     arena->left = arena->current->capacity;
-    QO_POST(arena->left >= size);
+    QO_POST(arena->left >= size && arena->left % ALIGNMENT == 0);
 }
 
 void *

@@ -247,6 +247,20 @@ class Migrations(Repairing):
         self.repair(*words, status=1)
         self.assertEqual(self.problems(), [("kept", "needs_erasure")])
 
+    def test_a_forgotten_rename_is_repaired_under_its_old_name(self):
+        note, remark = "note: {type: string}", "remark: {type: string}"
+        self.put(note)
+        self.create("damaged", note="n")
+        self.put(remark, more="migrate: {drop: [note]}")
+        self.migrate()
+        self.put(remark, more="migrate: {attributes: {note: remark}}")
+        self.migrate()
+        self.assertIn("old name", self.run_repair("--migration", 2, "--value", "remark", status=2).stderr)
+        self.put(f"{note}, {remark}")
+        self.migrate()
+        self.repair("--migration", 2, "--value", "note")
+        self.assertEqual(self.values("note"), {"damaged": "n"})
+
     def test_effects_and_conditions_read_values(self):
         attributes = "cents: {type: integer}, child: {type: string}"
         events = (f"spawn: {{from: OPEN, then: [{{create: {self.machine}, id: child, with: [cents]}}]}}, "

@@ -84,6 +84,9 @@ find_migration(struct passage *passage)
         before = event;
         passage->index++;
     }
+    if (repair_has_mark(event, REPAIR_MARK)) {
+        return false; /* An earlier repair has moved this ended order. */
+    }
     if (before != NULL || json_integer_at(event, "version") == 1) {
         passage->left_version = json_integer_at(before, "machine_version");
         return is_migration(event);

@@ -10,6 +10,7 @@
 #include "cli/failures.h"
 #include "commands.h"
 #include "files/forecast.h"
+#include "machine/lineage.h"
 #include "repair/facts.h"
 #include "repair/reads.h"
 #include "tools/json.h"
@@ -108,6 +109,23 @@ read_definitions(struct repair *run)
     run->versions = repair_read_versions(run, run->ctl);
 }
 
+/* Returns the old name from which a late mapping (machine/lineage.h) fills the attribute, or no
+ * data. A history does not show that both names have the same value. */
+static struct bytes
+find_late_source(const struct repair *run, const char *name)
+{
+    struct bytes source = BYTES_NONE;
+    for (const struct machine *version = run->latest;
+         version != NULL && machine_version(version) >= run->ctl->migration && source.data == NULL;
+         version = lineage_before(version)) {
+        const int32_t attribute = repair_find_attribute(run, version, name);
+        if (attribute >= 0 && lineage_has_migration(version)) {
+            source = lineage_late_source(version, (uint16_t)attribute);
+        }
+    }
+    return source;
+}
+
 static void
 check_migration(struct repair *run)
 {
@@ -120,7 +138,16 @@ check_migration(struct repair *run)
         run->status = EXIT_USAGE;
     }
     for (uint32_t i = 0; i < ctl->values_count; i++) {
-        if (repair_find_attribute(run, run->latest, ctl->values[i]) < 0) {
+        const struct bytes source = find_late_source(run, ctl->values[i]);
+        if (source.data != NULL) {
+            fprintf(
+                stderr,
+                "--value: `%s` was added before it replaced `%.*s`, so its history does not have "
+                "those values. Put a version that declares the old name again, migrate, and "
+                "repair that attribute.\n",
+                ctl->values[i], BYTES_FORMAT(source));
+            run->status = EXIT_USAGE;
+        } else if (repair_find_attribute(run, run->latest, ctl->values[i]) < 0) {
             fprintf(stderr,
                     "--value: the latest version has no attribute `%s`. If the migration has "
                     "dropped it, put a version that declares it again, and migrate.\n",

@@ -89,8 +89,9 @@ const struct route routes[] = {
      .calls = WIRE_ORDER_LIST,
      .begin = order_list,
      .type = "Orders",
-     .about = "List orders, sorted by the time they entered their state. With `match`, they are "
-              "sorted by the time of their creation. With `by`, they are sorted by that attribute."},
+     .about =
+         "List orders, sorted by the time they entered their state. With `match`, they are "
+         "sorted by the time of their creation. With `by`, they are sorted by that attribute."},
     {.method = "GET",
      .path = "/orders/{id}",
      .name = "getOrder",

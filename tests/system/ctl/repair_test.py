@@ -261,6 +261,18 @@ class Migrations(Repairing):
         self.repair("--migration", 2, "--value", "note")
         self.assertEqual(self.values("note"), {"damaged": "n"})
 
+    def test_an_order_has_passed_other_steps_in_the_same_event(self):
+        price, cents, fee = (f"{name}: {{type: integer}}" for name in ("price", "cents", "fee"))
+        self.put(f"{price}, {fee}")
+        self.create("skipping", price=700)
+        self.put(f"{cents}, {fee}", more="migrate: {drop: [price]}")
+        self.put(f"{cents}, {fee}", more="migrate: {attributes: {price: cents}, default: {fee: '70'}}")
+        self.put(f"{cents}, {fee}", more="migrate: {set: {cents: '0'}, drop: [fee]}")
+        self.migrate()
+        for name in "cents", "fee":
+            self.assertEqual(self.repair("--migration", 4, "--value", name, status=1)["repaired"], 0)
+            self.assertEqual(self.problems(), [("skipping", "converted")])
+
     def test_effects_and_conditions_read_values(self):
         attributes = "cents: {type: integer}, child: {type: string}"
         events = (f"spawn: {{from: OPEN, then: [{{create: {self.machine}, id: child, with: [cents]}}]}}, "

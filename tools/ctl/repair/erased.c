@@ -102,7 +102,7 @@ copy_values(const struct repair *run, struct repair_candidate *order, const json
         const int32_t attribute = repair_find_attribute(run, machine, name);
         if (attribute < 0 ||
             repair_is_converted(run, name, json_integer_at(order->then, "machine_version"),
-                                machine_version(machine), 0)) {
+                                machine_version(machine))) {
             order->code = "converted";
             continue;
         }

@@ -54,14 +54,12 @@ repair_is_equal(const json_t *a, const json_t *b)
 }
 
 bool
-repair_is_converted(const struct repair *run, const char *name, int64_t from, int64_t to,
-                    int64_t except)
+repair_is_converted(const struct repair *run, const char *name, int64_t from, int64_t to)
 {
     for (const struct machine *version = run->latest;
          version != NULL && machine_version(version) > from; version = lineage_before(version)) {
         const int32_t attribute = repair_find_attribute(run, version, name);
-        if (machine_version(version) <= to && machine_version(version) != except &&
-            attribute >= 0 &&
+        if (machine_version(version) <= to && attribute >= 0 &&
             (lineage_sets(version, (uint16_t)attribute) ||
              lineage_renames_values(version, (uint16_t)attribute))) {
             return true;

@@ -22,9 +22,8 @@ json_t *repair_value(const struct repair *run, const json_t *record, const char 
 bool repair_is_equal(const json_t *a, const json_t *b);
 
 /* Reports whether `migrate` of a version after `from`, up to `to`, replaces the attribute's values.
- * Ignores the version `except`. */
-bool repair_is_converted(const struct repair *run, const char *name, int64_t from, int64_t to,
-                         int64_t except);
+ */
+bool repair_is_converted(const struct repair *run, const char *name, int64_t from, int64_t to);
 
 bool repair_is_same_order(const json_t *now, const json_t *then);
 /* Reports whether the event's request id begins with `mark`. */

@@ -84,7 +84,7 @@ find_migration(struct passage *passage)
         before = event;
         passage->index++;
     }
-    if (repair_has_mark(event, REPAIR_MARK)) {
+    if (is_migration(event) && repair_has_mark(event, REPAIR_MARK)) {
         return false; /* An earlier repair has moved this ended order. */
     }
     if (before != NULL || json_integer_at(event, "version") == 1) {
@@ -186,6 +186,42 @@ find_erasure(const struct passage *passage)
     return repair_is_scheduled(erasure) ? "due" : "requested";
 }
 
+/* Reports whether `migrate` of a version would change a value, which may be JSON null. */
+static bool
+changes_value(const struct repair *run, const struct machine *version, const char *name,
+              const json_t *value)
+{
+    const int32_t found = repair_find_attribute(run, version, name);
+    if (found < 0) { /* After the wrong version, this only continues its mistake. */
+        return machine_version(version) < run->ctl->migration && !json_is_null(value);
+    }
+    const uint16_t attribute = (uint16_t)found;
+    return lineage_has_migration(version) &&
+           (lineage_sets(version, attribute) || lineage_renames_values(version, attribute) ||
+            lineage_late_source(version, attribute).data != NULL ||
+            (json_is_null(value)
+                 ? lineage_defaults(version, attribute)
+                 : lineage_drops(version, machine_attribute_name(version, attribute))));
+}
+
+/* One event can pass several versions, and shows only their joint result. So the value before that
+ * event is right only if no other version, up to `last`, would have changed it. */
+static bool
+is_changed_by_other_version(const struct passage *passage, const char *name, const json_t *right,
+                            int64_t last)
+{
+    const struct repair *run = passage->run;
+    bool is_changed = false;
+    for (const struct machine *version = run->latest;
+         version != NULL && machine_version(version) > passage->left_version;
+         version = lineage_before(version)) {
+        is_changed |= machine_version(version) <= last &&
+                      machine_version(version) != run->ctl->migration &&
+                      changes_value(run, version, name, right);
+    }
+    return is_changed;
+}
+
 /* Adds the attribute to `values` if it needs a repair. Returns the reason for a skip, or NULL. */
 static const char *
 examine_value(struct passage *passage, const char *name)
@@ -194,12 +230,16 @@ examine_value(struct passage *passage, const char *name)
     const json_t *now = passage->order->now;
     const char *erasure = repair_is_personal(run, name) ? find_erasure(passage) : NULL;
     const json_t *wrong = repair_value(run, json_array_get(passage->history, passage->index), name);
-    if (erasure != NULL || wrong == NULL) {
+    if (erasure != NULL) {
         return erasure;
     }
     json_t *right = find_earlier_value(passage, name);
-    if (right != NULL && repair_is_equal(right, wrong)) {
-        return NULL;
+    if (wrong == NULL || (right != NULL && repair_is_equal(right, wrong))) {
+        /* The wrong version may have undone the step of an earlier one. */
+        return is_changed_by_other_version(passage, name, right != NULL ? right : json_null(),
+                                           (int64_t)run->ctl->migration)
+                   ? "converted"
+                   : NULL;
     }
     const json_t *writer = follow_wrong_value(passage, name, wrong);
     if (repair_has_mark(writer, REPAIR_MARK_MIGRATED)) {
@@ -215,9 +255,8 @@ examine_value(struct passage *passage, const char *name)
     if (writer != NULL) {
         return "set_later";
     }
-    if (repair_is_converted(run, name, passage->left_version,
-                            json_integer_at(now, "machine_version"),
-                            (int64_t)run->ctl->migration)) {
+    if (is_changed_by_other_version(passage, name, right,
+                                    json_integer_at(now, "machine_version"))) {
         return "converted";
     }
     (void)json_object_set(passage->values, name, right);

@@ -320,6 +320,35 @@ class Migrations(Repairing):
         self.repair("--migration", 4, "--value", "cents", status=1)
         self.assertEqual(self.problems(), [("old", "converted")])
 
+    def end_after_wrong_version(self):
+        self.put("cents: {type: integer}, note: {type: string}")
+        self.create("ended", cents=900, note="fragile")
+        self.put("cents: {type: integer}", more="migrate: {drop: [note], set: {cents: 0}}")
+        self.migrate()
+        self.send("ended", "close")
+
+    def test_the_rename_in_one_repair_does_not_count_as_another(self):
+        self.end_after_wrong_version()
+        self.put("total: {type: integer}, note: {type: string}", more="migrate: {attributes: {cents: total}}")
+        for name in "note", "total":
+            self.assertEqual(self.repair("--migration", 2, "--value", name)["repaired"], 1)
+        self.assertEqual((self.values("note"), self.values("total")), ({"ended": "fragile"}, {"ended": 900}))
+        rerun = self.repair("--migration", 2, "--value", "note", "--value", "total")
+        self.assertEqual((rerun["repaired"], rerun["already_repaired"]), (0, 1))
+
+    def test_an_ended_order_gains_no_default(self):
+        self.end_after_wrong_version()
+        self.put("cents: {type: integer}, note: {type: string}, fee: {type: integer}",
+                 more="migrate: {default: {fee: 7000}}")
+        self.assertEqual(self.repair("--migration", 2, "--value", "note", status=1)["repaired"], 0)
+        self.assertEqual(self.problems(), [("ended", "converted")])
+
+    def test_a_repaired_value_skips_no_conversion(self):
+        self.end_after_wrong_version()
+        self.put("cents: {type: integer}, note: {type: string}", more="migrate: {set: {cents: cents * 10}}")
+        self.assertEqual(self.repair(*CENTS, "--value", "note", status=1)["repaired"], 0)
+        self.assertEqual(self.problems(), [("ended", "converted")])
+
     def test_renames_and_refusals(self):
         self.put("cents: {type: integer}")
         self.create("small", cents=5)

@@ -138,7 +138,8 @@ note_use(struct repair_candidate *order, const json_t *event, const char *name)
 }
 
 /* Returns the first event that has replaced the wrong value, or NULL. Notes the events that have
- * read it. A later migration that only renames the value, or gives it a default, replaces none. */
+ * read it. A later migration that only renames the value, or gives it a default, replaces none.
+ * That of a repair gives no defaults: see changes_only_repaired(). */
 static const json_t *
 follow_wrong_value(const struct passage *passage, const char *name, const json_t *wrong)
 {
@@ -155,8 +156,8 @@ follow_wrong_value(const struct passage *passage, const char *name, const json_t
         if (value == NULL) {
             continue;
         }
-        if (!is_migration(event) || repair_has_mark(event, REPAIR_MARK) ||
-            !(json_is_null(wrong) || repair_is_equal(value, wrong))) {
+        const bool is_default = json_is_null(wrong) && !repair_has_mark(event, REPAIR_MARK);
+        if (!is_migration(event) || !(is_default || repair_is_equal(value, wrong))) {
             return event;
         }
         wrong = value;
@@ -284,23 +285,41 @@ name_values(const struct passage *passage, const struct machine *version)
     return named;
 }
 
-/* Reports whether `after` has the order's state, and all its values that are not repaired. */
+/* Reports whether `other` has all values of `one` that are not repaired. */
 static bool
-keeps_the_rest(const struct passage *passage, const json_t *after)
+has_the_rest(const struct passage *passage, const json_t *one, const json_t *other)
 {
     const struct repair *run = passage->run;
+    const char *name = NULL;
+    json_t *value = NULL;
+    bool has = true;
+    json_object_foreach(json_object_get(one, "attributes"), name, value)
+    {
+        has &= repair_value(run, passage->order->write, name) != NULL ||
+               repair_is_equal(value, repair_value(run, other, name));
+    }
+    return has;
+}
+
+/* The migration of an ended order may only rename: it must not add, drop or convert any value, nor
+ * be meant to convert a repaired one. */
+static bool
+changes_only_repaired(const struct passage *passage, const json_t *after)
+{
     const json_t *now = passage->order->now;
     const char *name = NULL;
     json_t *value = NULL;
-    bool keeps = json_is_true(json_object_get(after, "final")) &&
-                 lineage_is_same(run->latest, LINEAGE_STATE, bytes_text(repair_text(now, "state")),
-                                 bytes_text(repair_text(after, "state")));
-    json_object_foreach(json_object_get(now, "attributes"), name, value)
+    bool is_converted = false;
+    json_object_foreach(passage->values, name, value)
     {
-        keeps &= repair_value(run, passage->order->write, name) != NULL ||
-                 repair_is_equal(value, repair_value(run, after, name));
+        is_converted |= is_changed_by_other_version(passage, name, value,
+                                                    json_integer_at(after, "machine_version"));
     }
-    return keeps;
+    return !is_converted && json_is_true(json_object_get(after, "final")) &&
+           lineage_is_same(passage->run->latest, LINEAGE_STATE,
+                           bytes_text(repair_text(now, "state")),
+                           bytes_text(repair_text(after, "state"))) &&
+           has_the_rest(passage, now, after) && has_the_rest(passage, after, now);
 }
 
 /* `machine migrate` omits ended orders, so their amendment includes the migration. A dry run shows
@@ -318,7 +337,7 @@ add_migration(const struct passage *passage, const struct machine *version)
     struct qo_result *result = bulk_call(run->ctl, request);
     if (qo_result_outcome(result) == QO_OUTCOME_OK) {
         json_t *after = json_of_result(result);
-        if (!keeps_the_rest(passage, after)) {
+        if (!changes_only_repaired(passage, after)) {
             json_decref(order->write);
             order->write = NULL;
             order->code = "converted";

@@ -349,6 +349,40 @@ class Migrations(Repairing):
         self.assertEqual(self.repair(*CENTS, "--value", "note", status=1)["repaired"], 0)
         self.assertEqual(self.problems(), [("ended", "converted")])
 
+    def test_a_pending_inverse_set_is_not_preempted(self):
+        self.put(MONEY)
+        self.create("live", cents=900)
+        self.put(MONEY, more="migrate: {set: {cents: cents + 500}}")
+        self.migrate()
+        self.put(MONEY, more="migrate: {set: {cents: cents - 500}}")
+        self.repair(*CENTS, status=1)
+        self.assertEqual(self.problems(), [("live", "not_migrated")])
+        self.migrate()
+        self.assertEqual(self.repair(*CENTS)["repaired"], 0)
+        self.assertEqual(self.values("cents"), {"live": 900})
+
+    def test_the_repair_of_another_migration_does_not_count(self):
+        self.put("cents: {type: integer}, fee: {type: integer}")
+        self.create("live", fee=250)
+        self.put("cents: {type: integer}", more="migrate: {drop: [fee]}")
+        self.migrate()
+        self.put("cents: {type: integer}, fee: {type: integer}", more="migrate: {default: {fee: 0}}")
+        self.migrate()
+        self.repair("--migration", 3, "--value", "fee")
+        summary = self.repair("--migration", 2, "--value", "fee", status=1)
+        self.assertEqual((summary["already_repaired"], self.problems()), (0, [("live", "set_later")]))
+
+    def test_a_personal_value_that_is_due_stays_away(self):
+        self.put(PERSON)
+        self.create("ended", address="Hill Road")
+        self.put(PERSON, more="migrate: {set: {address: nil}}")
+        self.migrate()
+        self.send("ended", "close")
+        self.put(PERSON, more="forget: 1s")
+        words = ("--migration", 2, "--value", "address", "--requests", self.requests)
+        harness.eventually(lambda: "due" in self.run_repair(*words, "--dry-run").stdout, what="the period")
+        self.assertEqual(self.repair(*words)["reasons"], {"due": 1})
+
     def test_renames_and_refusals(self):
         self.put("cents: {type: integer}")
         self.create("small", cents=5)
@@ -511,6 +545,18 @@ class Retention(Repairing):
         self.assertEqual(self.repair("--removed", *node, status=1)["without_personal"], 1)
         self.assertEqual(self.problems(), [("foreign", "not_removed"), ("refused", "invalid_attribute")])
         self.assertEqual(self.orders()["old"].attributes, {"cents": 1})
+
+    def test_an_imported_order_may_have_passed_a_wrong_migration(self):
+        self.put(MONEY)
+        self.create("ended", cents=900)
+        self.put(MONEY, more=OVERWRITE)
+        self.migrate()
+        self.send("ended", "close")
+        node = self.start_test_node()
+        self.remove_all(MONEY)
+        self.assertEqual(self.repair("--removed", *node, status=None)["repaired"], 1)
+        self.repair(*CENTS, status=1)
+        self.assertEqual(self.problems(), [("ended", "history_removed")])
 
     def test_a_migration_whose_history_is_removed(self):
         self.put(MONEY)

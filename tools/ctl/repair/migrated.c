@@ -6,6 +6,8 @@
  * values come from each order's history, and from the test node only if retention has removed the
  * event that set them.
  */
+#include <stdio.h>
+
 #include "bulk/window.h"
 #include "machine/lineage.h"
 #include "repair/facts.h"
@@ -22,7 +24,16 @@ struct passage {
     size_t index;         /* The position of the migration in `history`. */
     int64_t left_version; /* The machine version before the migration. */
     json_t *values;       /* The values to restore, under the names of --value. */
+    char mark[sizeof REPAIR_MARK_MIGRATED "4294967295."]; /* Names the wrong version. */
 };
+
+static bool
+is_older_than_version(const struct repair *run, const json_t *order)
+{
+    const json_int_t first = json_integer_at(json_array_get(run->versions, 0), "version");
+    const json_t *version = json_array_get(run->versions, run->ctl->migration - (uint64_t)first);
+    return json_integer_at(order, "created_at") <= json_integer_at(version, "at");
+}
 
 static void
 list_migrated(struct repair *run)
@@ -42,7 +53,7 @@ list_migrated(struct repair *run)
         for (size_t i = 0; i < json_array_size(pages.orders); i++) {
             const json_t *order = json_array_get(pages.orders, i);
             if ((uint64_t)json_integer_at(order, "machine_version") >= run->ctl->migration &&
-                json_integer_at(order, "version") > 1) {
+                (json_integer_at(order, "version") > 1 || is_older_than_version(run, order))) {
                 (void)json_array_append(ids, json_object_get(order, "id"));
             }
         }
@@ -65,14 +76,6 @@ is_migration(const json_t *event)
     return json_is_true(json_object_get(event, "migration"));
 }
 
-static bool
-is_older_than_version(const struct repair *run, const json_t *order)
-{
-    const json_int_t first = json_integer_at(json_array_get(run->versions, 0), "version");
-    const json_t *version = json_array_get(run->versions, run->ctl->migration - (uint64_t)first);
-    return json_integer_at(order, "created_at") <= json_integer_at(version, "at");
-}
-
 /* Finds the event with which the order has reached or skipped the wrong version. */
 static bool
 find_migration(struct passage *passage)
@@ -87,7 +90,10 @@ find_migration(struct passage *passage)
     if (is_migration(event) && repair_has_mark(event, REPAIR_MARK)) {
         return false; /* An earlier repair has moved this ended order. */
     }
-    if (before != NULL || json_integer_at(event, "version") == 1) {
+    /* An order that --removed has imported has lost its earlier events. */
+    const bool is_first =
+        json_integer_at(event, "version") == 1 && !repair_has_mark(event, REPAIR_MARK);
+    if (before != NULL || is_first) {
         passage->left_version = json_integer_at(before, "machine_version");
         return is_migration(event);
     }
@@ -165,6 +171,16 @@ follow_wrong_value(const struct passage *passage, const char *name, const json_t
     return NULL;
 }
 
+static bool
+is_erasure_due(const struct passage *passage)
+{
+    const json_t *now = passage->order->now;
+    struct bytes period;
+    return json_is_true(json_object_get(now, "final")) &&
+           repair_is_due(machine_forget(passage->run->latest, &period),
+                         json_integer_at(now, "entered_at"));
+}
+
 /* Returns the reason why a personal value must not or cannot return, or NULL. */
 static const char *
 find_erasure(const struct passage *passage)
@@ -178,7 +194,8 @@ find_erasure(const struct passage *passage)
         return "requested";
     }
     if (json_integer_at(erasure, "version") <= json_integer_at(migration, "version")) {
-        return is_requested ? "needs_erasure" : NULL; /* The request may have missed the order. */
+        /* The request may have missed the order. */
+        return is_requested ? "needs_erasure" : is_erasure_due(passage) ? "due" : NULL;
     }
     if (!repair_was_erased(passage->history, INT64_MAX)) {
         /* A repair has reverted the erasure, but not that of the history. */
@@ -243,7 +260,7 @@ examine_value(struct passage *passage, const char *name)
                    : NULL;
     }
     const json_t *writer = follow_wrong_value(passage, name, wrong);
-    if (repair_has_mark(writer, REPAIR_MARK_MIGRATED)) {
+    if (repair_has_mark(writer, passage->mark)) {
         passage->order->is_done = true;
         return NULL;
     }
@@ -256,9 +273,14 @@ examine_value(struct passage *passage, const char *name)
     if (writer != NULL) {
         return "set_later";
     }
-    if (is_changed_by_other_version(passage, name, right,
-                                    json_integer_at(now, "machine_version"))) {
+    const int64_t own_version = json_integer_at(now, "machine_version");
+    if (is_changed_by_other_version(passage, name, right, own_version)) {
         return "converted";
+    }
+    /* A later version may be meant to correct the value too, and would change the right one. */
+    if (!json_is_true(json_object_get(now, "final")) &&
+        repair_is_converted(run, name, own_version, machine_version(run->latest))) {
+        return "not_migrated";
     }
     (void)json_object_set(passage->values, name, right);
     return NULL;
@@ -371,7 +393,7 @@ plan_amendment(const struct passage *passage)
         json_decref(named);
         return;
     }
-    order->write = repair_make_amendment(run, order->now, REPAIR_MARK_MIGRATED, named);
+    order->write = repair_make_amendment(run, order->now, passage->mark, named);
     if (target != own) {
         add_migration(passage, target);
     }
@@ -384,6 +406,8 @@ decide_migrated(struct repair *run, struct repair_candidate *order, json_t *hist
     if (history == NULL || !find_migration(&passage)) {
         return;
     }
+    (void)snprintf(passage.mark, sizeof passage.mark, REPAIR_MARK_MIGRATED "%u.",
+                   (unsigned)run->ctl->migration);
     passage.values = json_object();
     for (uint32_t i = 0; i < run->ctl->values_count; i++) {
         const char *code = examine_value(&passage, run->ctl->values[i]);

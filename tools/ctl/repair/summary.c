@@ -25,7 +25,7 @@ static const char *const explanations[][2] = {
     {"id_reused", "another order has its id"},
     {"not_removed", "the cluster does not have it, but retention is not the cause"},
     {"set_later", "a later event may have replaced the wrong value; check the result"},
-    {"not_migrated", "its version does not have the attribute; run `machine migrate`"},
+    {"not_migrated", "a later version declares or converts the attribute; run `machine migrate`"},
     {"converted", "another migration changes its values too; amend it by hand"},
     {"history_removed", "retention has removed the events; add --from, or amend it by hand"},
     {"history_too_long", "it has too many events; amend it by hand"},

@@ -55,6 +55,17 @@ class Writers(large.Stored, relay.Test):
         self.ctl("order", "amend", "batched", "--reason", "discount", "-a", f"prices:={json.dumps(prices)}")
         self.same(self.attributes("batched"), dict(INVOICE, prices=prices))
 
+    def test_money_is_measured_in_minor_units(self):
+        """With the four decimals that a file's amounts have at first, neither row would fit."""
+        self.call("machine.put", source="{machine: priced, version: 1, initial: A, states: {A: {final: true}}, "
+                  "events: {}, attributes: {currency: {type: string}, prices: {type: amounts, money: currency}}}")
+        rows = "".join(json.dumps({"id": f"priced-{size}", "currency": "EUR", "lines": [
+            {"sku": f"{n:0{size}}", "price": "19.99"} for n in range(2048)]}) + "\n" for size in (27, 28))
+        _, err = self.ctl("order", "send", "-", "-m", "priced", "--event", "create",
+                          "--map", "lines.price*money=prices[lines.sku]", input=rows, status=1)
+        self.assertIn("line 2: the attributes have", err)
+        self.assertEqual(set(self.attributes("priced-27")["prices"].values()), {1999})
+
     def test_only_the_oversized_rows_are_refused(self):
         """The length of the first note does not fit into 16 bits."""
         self.create("open", "sale", attributes={"goods": {"mug": 1}})

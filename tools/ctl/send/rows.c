@@ -222,6 +222,14 @@ rows_request_id(const struct rows *rows, const struct row *row)
     return at;
 }
 
+bool
+rows_convert_money(const struct rows *rows, struct record *record, json_t *stored)
+{
+    const bool has_money = record->money_notes.size > 0;
+    return record_convert_money(record, stored) &&
+           (!has_money || record_check_sizes(record, rows->level));
+}
+
 static void
 link_rows(struct rows *rows)
 {
@@ -245,12 +253,15 @@ rows_read(struct rows *rows, struct records *records, const char *run, int64_t l
 {
     struct record record;
     size_t capacity = 0;
+    rows->level = level;
     while (records_next(records, &record)) {
         if (rows->count == capacity) {
             capacity = capacity * 2 + QO_IDS_MAX;
             rows->list = mem_realloc(rows->list, capacity * sizeof *rows->list);
         }
-        (void)record_check_sizes(&record, level);
+        if (record.money_notes.size == 0) { /* Otherwise see rows_convert_money(). */
+            (void)record_check_sizes(&record, level);
+        }
         rows->machine = record.machine;
         rows->has_created = rows->has_created || record.created_us != 0;
         rows->has_entered = rows->has_entered || record.entered_us != 0;

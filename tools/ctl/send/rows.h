@@ -86,6 +86,7 @@ struct row {
 
 struct rows {
     const struct machine *machine;
+    int64_t level; /* The cluster's, which decides the size limits. */
     struct row *list;
     size_t count;
     struct buf text;
@@ -104,6 +105,8 @@ const char *rows_order(const struct rows *rows, const struct row *row);
 const char *rows_request_id(const struct rows *rows, const struct row *row);
 /* Returns a copy of the row's record, which the caller releases. */
 struct record rows_record(const struct rows *rows, const struct row *row);
+/* Calls record_convert_money(), and then checks the size limits, which apply to its result. */
+bool rows_convert_money(const struct rows *rows, struct record *record, json_t *stored);
 /* Stores the row's id in its record, for the file of refused rows. */
 void row_carry_id(const struct row *row, struct record *record);
 

@@ -121,7 +121,7 @@ plan_transition(struct sending *sending, struct transition *one, json_t *order)
     }
     check_state(sending, record);
     if (record->problem != NULL ||
-        !record_convert_money(record, json_object_get(order, "attributes"))) {
+        !rows_convert_money(&sending->rows, record, json_object_get(order, "attributes"))) {
         return;
     }
     one->adds_immutable =

@@ -9,7 +9,7 @@ import json
 import msgpack
 
 import harness
-from harness import Refused, eventually
+from harness import Refused, eventually, gate
 
 ATTRIBUTES, NAMES, RESOURCES = 65535, 2048, 8192
 KINDS = [f"k{n}" for n in range(5)]
@@ -113,6 +113,15 @@ class LargeOrders(harness.Test):
         changed = [sum(map(len, event.get("resources", {}).values()))
                    for event in self.cluster.history(self.follower, "four")]
         self.assertEqual(changed, [0, RESOURCES, RESOURCES, RESOURCES])
+
+    def test_a_stream_for_a_resource_has_the_events_without_levels(self):
+        server = gate.Gate(self.cluster)
+        stream = gate.Stream(server, "?resource=k0")
+        self.addCleanup(stream.close)
+        self.create("streamed", "four", goods={f"{name}-of-streamed": 1 for name in counts(NAMES)})
+        self.send("streamed", "supply")
+        event = next(data for _, _, data in iter(stream.next, None) if "id" in data)
+        self.assertEqual((event["event"], event["shortened"], "levels" in event), ("supply", True, False))
 
     def test_an_order_that_a_timeout_has_doubled_can_be_read_moved_and_erased(self):
         self.call("consumer.put", name="all", machines=["basket"], events=["swap"], include=["*"])

@@ -252,7 +252,7 @@ has_resource(const json_t *set, const struct frame *frame)
             return true;
         }
     }
-    return false;
+    return frame->is_shortened;
 }
 
 bool

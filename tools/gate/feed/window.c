@@ -50,7 +50,7 @@ frame_make(const struct qo_event *event)
 {
     char head[128], shard[12];
     struct buf text = {0}, offsets = {0}, resources = {0};
-    struct qo_value map = {0};
+    struct qo_value map = {0}, flag = {0};
     (void)snprintf(shard, sizeof shard, "%u", event->shard);
     int head_size = snprintf(
         head, sizeof head, "id: %llu-%llu\nevent: %.32s\ndata: ", (unsigned long long)event->epoch,
@@ -76,6 +76,7 @@ frame_make(const struct qo_event *event)
         .to = copy_text(&rest, event->to),
         .shard = copy_text(&rest, shard),
         .owners = "",
+        .is_shortened = qo_event_value(event, "shortened", &flag) && flag.boolean,
     };
     frame->resources = memcpy(rest, resources.data, resources.size);
     if (offsets.size > 0) {

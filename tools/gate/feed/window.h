@@ -32,6 +32,7 @@ struct frame {
     /* Each kind and each `kind/name` in the event's `levels`, with a NUL after it. An empty string
      * ends the list. */
     const char *resources;
+    bool is_shortened; /* The event has no `levels`, so it may have changed any resource. */
     /* In a gateway for owners, this replaces `text`: for each owner and former owner, its id and
      * then its server-sent event, both with a NUL after them. An empty id ends the list. */
     const char *owners;

@@ -22,7 +22,7 @@ READS = """order get, order history, order list, order count, order refusals, or
 # Commands that write, by the reason why they need no comparison.
 EXEMPT = {
     "a history has the old values": """order create, order transition, order take, order amend, order undo,
-        order batch, order import, order send, machine put, machine migrate, resource put""",
+        order batch, order import, order send, order repair, machine put, machine migrate, resource put""",
     "erased data must not be printed": "order forget, keep clean, cluster open",
     "it only handles the events that it is asked to": "consumer run, consumer retry, consumer skip",
     "the opposite command reverts it": """consumer stop, consumer start, access on, access off,

@@ -57,8 +57,9 @@ class Writers(large.Stored, relay.Test):
 
     def test_money_is_measured_in_minor_units(self):
         """With the four decimals that a file's amounts have at first, neither row would fit."""
-        self.call("machine.put", source="{machine: priced, version: 1, initial: A, states: {A: {final: true}}, "
-                  "events: {}, attributes: {currency: {type: string}, prices: {type: amounts, money: currency}}}")
+        self.call("machine.put", source="""
+            {machine: priced, version: 1, initial: A, states: {A: {final: true}}, events: {},
+             attributes: {currency: {type: string}, prices: {type: amounts, money: currency}}}""")
         rows = "".join(json.dumps({"id": f"priced-{size}", "currency": "EUR", "lines": [
             {"sku": f"{n:0{size}}", "price": "19.99"} for n in range(2048)]}) + "\n" for size in (27, 28))
         _, err = self.ctl("order", "send", "-", "-m", "priced", "--event", "create",

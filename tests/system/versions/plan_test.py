@@ -210,7 +210,7 @@ class Migrations(bags.Test):
                 (BAG, "set: {total: 1 / total}", "division by zero"),
                 (edit(BAG, "note: {type: string", "note: {type: list"), "set: {note: note}", "not fit")):
             self.assertIn(why, self.plan(2, body, migrate)["hazards"][0]["message"])
-        self.bag(2, note="n" * 9000)
+        self.bag(2, note="n" * 33000)
         self.assertIn("limit of its attributes", str(self.plan(2, BAG, "default: {phone: note}")))
 
     def test_a_bad_version_is_passed(self):

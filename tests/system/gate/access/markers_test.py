@@ -124,7 +124,7 @@ class Markers(market.MarketTest):
                  ("change", {"slot": "taken"}, "resource_taken", None),
                  ("change", {"tip": NUMBER * 2}, "invalid_attribute", "tip"),
                  ("change", {"driver": "me"}, "invalid_attribute", "driver"),
-                 ("change", {"address": "x" * 16370}, "bad_request", None),
+                 ("change", {"address": "x" * 65521}, "bad_request", None),
                  ("haggle", {}, "invalid_transition", None), ("unknown", {}, "invalid_transition", None),
                  ("probe", {"tip": 1}, "forbidden", None), ("probe", {"tip": NUMBER * 2}, "forbidden", None),
                  ("settle", {"tip": 9}, "invalid_attribute", None), ("rebill", {}, "already_exists", None)]

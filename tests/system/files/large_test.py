@@ -3,6 +3,7 @@ Goal: the tools and the gateway read the largest orders, and the tools write the
 Method: one order has 2,048 items, and another has the largest JSON that an order can have.
 """
 
+import itertools
 import json
 
 from harness import relay
@@ -69,14 +70,23 @@ class Writers(large.Stored, relay.Test):
 
     def test_only_the_oversized_rows_are_refused(self):
         """The length of the first note does not fit into 16 bits."""
-        self.create("open", "sale", attributes={"goods": {"mug": 1}})
+        for order in "open", "other":
+            self.create(order, "sale", attributes={"goods": {"mug": 1}})
         many = ";".join(f"s{n}=1" for n in range(2049))
         for command, state in ("import", "PAID"), ("send", "SHIPPED"):
-            table = f"id,state,goods,note\nopen,{state},a=1,{'n' * 65536}\nb,{state},{many},\n"
+            table = f"id,state,goods,note\nopen,{state},a=1,{'n' * 65536}\nother,{state},{many},\n"
             for words in ("--dry-run",), ():
                 _, err = self.ctl("order", command, "-", "-m", "sale", *words, input=table, status=1)
                 self.assertIn("line 2: the attributes have 65557 bytes; the limit of an order is 65535.", err)
                 self.assertIn("line 3: `goods` has 2049 names; an order can count at most 2048.", err)
+        row = json.dumps({"id": "open", "key": "k", "attributes": {"note": "n" * 65536}})
+        events = ["create", "--map", "key="], ["add", "--request-id-column", "key", "--assume-new"]
+        for event, words in itertools.product(events, (["--dry-run"], [])):
+            _, err = self.ctl("order", "send", "-", "-m", "sale", "--event", *event, *words, input=row,
+                              status=1)
+            self.assertIn("the limit of an order is 65535.", err)
+        state = self.call("order.get", id="open")["state"]
+        self.ctl("order", "send", "-", "-m", "sale", input=f"id,state,note\nopen,{state},{'n' * 65536}\n")
         _, err = self.ctl("order", "create", "b", "sale", "-a", f"goods={many}", status=4)
         self.assertTrue(err.endswith("has too many names: at most 2048 are allowed.\n"), err)
 

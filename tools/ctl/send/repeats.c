@@ -598,9 +598,9 @@ load_candidates(struct matching *matching, struct row *first)
     matching->rows = matching->rows_end = mem_alloc(count * sizeof *matching->rows);
     for (struct row *row = first; row != NULL; row = row->next) {
         struct record record = rows_record(&matching->sending->rows, row);
-        bool is_valid = record.problem == NULL &&
-                        rows_convert_money(&matching->sending->rows, &record,
-                                           json_object_get(matching->order, "attributes"));
+        bool is_valid =
+            record.problem == NULL &&
+            record_convert_money(&record, json_object_get(matching->order, "attributes"));
         row->match = MATCH_NONE;
         *matching->rows_end++ = (struct candidate){
             .row = row, .attributes = is_valid ? json_incref(record.attributes) : NULL};

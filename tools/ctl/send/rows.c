@@ -222,14 +222,6 @@ rows_request_id(const struct rows *rows, const struct row *row)
     return at;
 }
 
-bool
-rows_convert_money(const struct rows *rows, struct record *record, json_t *stored)
-{
-    const bool has_money = record->money_notes.size > 0;
-    return record_convert_money(record, stored) &&
-           (!has_money || record_check_sizes(record, rows->level));
-}
-
 static void
 link_rows(struct rows *rows)
 {
@@ -248,19 +240,14 @@ link_rows(struct rows *rows)
 }
 
 void
-rows_read(struct rows *rows, struct records *records, const char *run, int64_t level,
-          bool keeps_source)
+rows_read(struct rows *rows, struct records *records, const char *run, bool keeps_source)
 {
     struct record record;
     size_t capacity = 0;
-    rows->level = level;
     while (records_next(records, &record)) {
         if (rows->count == capacity) {
             capacity = capacity * 2 + QO_IDS_MAX;
             rows->list = mem_realloc(rows->list, capacity * sizeof *rows->list);
-        }
-        if (record.money_notes.size == 0) { /* Otherwise see rows_convert_money(). */
-            (void)record_check_sizes(&record, level);
         }
         rows->machine = record.machine;
         rows->has_created = rows->has_created || record.created_us != 0;

@@ -86,7 +86,6 @@ struct row {
 
 struct rows {
     const struct machine *machine;
-    int64_t level; /* The cluster's, which decides the size limits. */
     struct row *list;
     size_t count;
     struct buf text;
@@ -95,8 +94,7 @@ struct rows {
 };
 
 /* Reads the rest of `records`. `run` may be NULL. A file of refused rows needs `keeps_source`. */
-void rows_read(struct rows *rows, struct records *records, const char *run, int64_t level,
-               bool keeps_source);
+void rows_read(struct rows *rows, struct records *records, const char *run, bool keeps_source);
 void rows_free(struct rows *rows);
 
 /* Returns the id of the row's order, or "". */
@@ -105,8 +103,6 @@ const char *rows_order(const struct rows *rows, const struct row *row);
 const char *rows_request_id(const struct rows *rows, const struct row *row);
 /* Returns a copy of the row's record, which the caller releases. */
 struct record rows_record(const struct rows *rows, const struct row *row);
-/* Calls record_convert_money(), and then checks the size limits, which apply to its result. */
-bool rows_convert_money(const struct rows *rows, struct record *record, json_t *stored);
 /* Stores the row's id in its record, for the file of refused rows. */
 void row_carry_id(const struct row *row, struct record *record);
 

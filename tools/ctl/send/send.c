@@ -218,8 +218,7 @@ send_file(struct sending *sending)
     struct ctl *ctl = sending->ctl;
     ctl->timeout_ms = ctl->has_timeout ? ctl->timeout_ms : bulk_deadline_ms(ctl);
     sending->level = cluster_level(ctl);
-    rows_read(&sending->rows, sending->records, ctl->run, sending->level,
-              sending->refused.skips.file != NULL);
+    rows_read(&sending->rows, sending->records, ctl->run, sending->refused.skips.file != NULL);
     bool has_ids = ctl->request_id_column != NULL;
     sending->forecast = ctl->dry_run ? forecast_open(ctl, sending->level) : NULL;
     int status = creates_orders(ctl) ? sending_run_creations(sending)

@@ -121,13 +121,13 @@ plan_transition(struct sending *sending, struct transition *one, json_t *order)
     }
     check_state(sending, record);
     if (record->problem != NULL ||
-        !rows_convert_money(&sending->rows, record, json_object_get(order, "attributes"))) {
+        !record_convert_money(record, json_object_get(order, "attributes"))) {
         return;
     }
     one->adds_immutable =
         stored_remove_immutable(&sending->versions, sending->ctl->events[0], record, order,
                                 use->status == ID_USED ? &use->sent : NULL);
-    if (record->problem != NULL) {
+    if (!record_check_sizes(record, sending->level)) {
         return;
     }
     bool is_expiring = use->at_us <= sending_expired_us(sending) + EXPIRY_MARGIN_US;

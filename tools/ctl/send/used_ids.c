@@ -139,9 +139,8 @@ predict_replay(const struct sending *sending, const struct row *row, json_t *ord
         return index >= 0 ? REPLAY_EXPECTED : REPLAY_UNKNOWN;
     }
     struct record record = rows_record(&sending->rows, row);
-    bool is_same =
-        record.problem == NULL &&
-        rows_convert_money(&sending->rows, &record, json_object_get(order, "attributes"));
+    bool is_same = record.problem == NULL &&
+                   record_convert_money(&record, json_object_get(order, "attributes"));
     (void)stored_remove_immutable(&sending->versions, string_at(event, "event"), &record, order,
                                   original);
     json_t *sent = versions_translate(&sending->versions, machine, record.attributes);

@@ -383,6 +383,27 @@ class Migrations(Repairing):
         harness.eventually(lambda: "due" in self.run_repair(*words, "--dry-run").stdout, what="the period")
         self.assertEqual(self.repair(*words)["reasons"], {"due": 1})
 
+    def test_an_undone_repair_is_reported(self):
+        self.put(MONEY)
+        self.create("live", cents=900)
+        self.put(MONEY, more=OVERWRITE)
+        self.migrate()
+        self.repair(*CENTS)
+        self.ctl("order", "undo", "--since", "1h ago", "-m", self.machine, "--principal", "repairer",
+                 "--reason", "test", token=self.admin)
+        self.repair(*CENTS, status=1)
+        self.assertEqual(self.problems(), [("live", "set_later")])
+
+    def test_an_event_has_booked_an_emptied_value(self):
+        attributes = "goods: {type: counts}"
+        events = "receive: {from: OPEN, supplies: {stock: goods}}"
+        self.put(attributes, events)
+        self.create("received", goods={"mug": 2})
+        self.put(attributes, events, "migrate: {set: {goods: nil}}")
+        self.migrate()
+        self.send("received", "receive")
+        self.assertEqual(self.repair("--migration", 2, "--value", "goods", status=1)["used"], 1)
+
     def test_renames_and_refusals(self):
         self.put("cents: {type: integer}")
         self.create("small", cents=5)

@@ -172,6 +172,20 @@ follow_wrong_value(const struct passage *passage, const char *name, const json_t
 }
 
 static bool
+is_undone(const struct passage *passage, const json_t *event)
+{
+    const int64_t seq = json_integer_at(event, "seq");
+    for (size_t i = passage->index; i < json_array_size(passage->history); i++) {
+        const json_t *later = json_array_get(passage->history, i);
+        const int64_t undoes = json_integer_at(later, "undoes");
+        if (undoes > 0 && undoes <= seq && json_integer_at(later, "seq") > seq) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
 is_erasure_due(const struct passage *passage)
 {
     const json_t *now = passage->order->now;
@@ -201,7 +215,14 @@ find_erasure(const struct passage *passage)
         /* A repair has reverted the erasure, but not that of the history. */
         return is_requested ? "needs_erasure" : "history_removed";
     }
-    return repair_is_scheduled(erasure) ? "due" : "requested";
+    if (!repair_is_scheduled(erasure)) {
+        return "requested";
+    }
+    struct bytes period;
+    return repair_is_due(machine_forget(passage->run->latest, &period),
+                         json_integer_at(repair_last_entry(passage->history), "at"))
+               ? "due"
+               : "history_removed";
 }
 
 /* Reports whether `migrate` of a version would change a value, which may be JSON null. */
@@ -260,7 +281,7 @@ examine_value(struct passage *passage, const char *name)
                    : NULL;
     }
     const json_t *writer = follow_wrong_value(passage, name, wrong);
-    if (repair_has_mark(writer, passage->mark)) {
+    if (repair_has_mark(writer, passage->mark) && !is_undone(passage, writer)) {
         passage->order->is_done = true;
         return NULL;
     }

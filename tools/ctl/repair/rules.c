@@ -91,9 +91,11 @@ repair_event_reads(const struct repair *run, const json_t *event, const char *na
         return false;
     }
     int32_t kind = -1;
-    search.is_found =
-        machine_names_resource(machine, search.attribute, &kind) &&
-        (json_object_get(event, "resources") != NULL || json_object_get(event, "levels") != NULL);
+    const bool shows_resources =
+        json_object_get(event, "resources") != NULL || json_object_get(event, "levels") != NULL;
+    /* An event that has booked an empty value shows no resources. */
+    search.is_found = machine_event_books(machine, search.event, search.attribute) ||
+                      (shows_resources && machine_names_resource(machine, search.attribute, &kind));
     check_conditions_and_timeouts(&search);
     probe_each_assignment(machine, check_assignment, &search);
     machine_each_effect(machine, from, event_name, check_effect, &search);

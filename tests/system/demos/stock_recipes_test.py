@@ -55,6 +55,12 @@ class LargeSale(Recipe):
         self.assertTrue(was_refused)
         return goods
 
+    def test_the_open_goods_are_neither_missing_nor_replaced(self):
+        sale = {"goods": {"mug": 3}, "prices": {"mug": 100}}
+        for more in {"state": "OPEN", "attributes": sale}, {"attributes": sale | {"open": {"mug": 1}}}:
+            with self.assertRaisesRegex(quorder.QuorderError, "open"):
+                self.q.call("order.create", {"id": "incomplete", "machine": "split-sale", **more})
+
     def test_parcels_and_returns_of_every_sku(self):
         half = dict.fromkeys(self.create_largest(), 1)
         for n, machine in enumerate(("parcel", "return", "parcel", "return")):

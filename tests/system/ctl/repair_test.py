@@ -130,6 +130,18 @@ class Erasures(Repairing):
         self.assertEqual((self.values("address"), self.values("number")),
                          ({"other": "Hill Road"}, {"other": LARGE + 1}))
 
+    def test_an_undone_repair_is_repeated_with_a_longer_list(self):
+        self.put(PERSON)
+        self.create_people("wrong", "requested")
+        node = self.start_test_node()
+        self.forget("cleanup", "wrong", "requested")
+        self.repair("--erased", "cleanup", *node)
+        self.undo_repairs()
+        self.requests.write_text(self.id_of("requested"))
+        self.assertEqual(self.repair("--erased", "cleanup", *node, status=1)["repaired"], 1)
+        self.assertEqual(self.problems(), [("requested", "needs_erasure")])
+        self.assertEqual(self.values("address"), {"wrong": "wrong Road"})
+
     def test_a_short_forget(self):
         self.put(PERSON)
         self.create_people("early", "requested")
@@ -383,26 +395,28 @@ class Migrations(Repairing):
         harness.eventually(lambda: "due" in self.run_repair(*words, "--dry-run").stdout, what="the period")
         self.assertEqual(self.repair(*words)["reasons"], {"due": 1})
 
-    def test_an_undone_repair_is_reported(self):
-        self.put(MONEY)
+    def test_an_undone_repair_is_repeated(self):
+        self.put(MONEY, BILLING)
         self.create("live", cents=900)
-        self.put(MONEY, more=OVERWRITE)
+        self.put(MONEY, BILLING, OVERWRITE)
         self.migrate()
         self.repair(*CENTS)
-        self.ctl("order", "undo", "--since", "1h ago", "-m", self.machine, "--principal", "repairer",
-                 "--reason", "test", token=self.admin)
-        self.repair(*CENTS, status=1)
-        self.assertEqual(self.problems(), [("live", "set_later")])
+        self.undo_repairs()
+        self.send("live", "bill")
+        summary = self.repair(*CENTS, status=1)
+        self.assertEqual((summary["repaired"], summary["used"], self.values("cents")), (1, 1, {"live": 900}))
 
     def test_an_event_has_booked_an_emptied_value(self):
         attributes = "goods: {type: counts}"
-        events = "receive: {from: OPEN, supplies: {stock: goods}}"
+        events = "receive: {from: OPEN, accepts: [goods], supplies: {stock: goods}}"
         self.put(attributes, events)
-        self.create("received", goods={"mug": 2})
+        for name in "received", "resent":
+            self.create(name, goods={"mug": 2})
         self.put(attributes, events, "migrate: {set: {goods: nil}}")
         self.migrate()
         self.send("received", "receive")
-        self.assertEqual(self.repair("--migration", 2, "--value", "goods", status=1)["used"], 1)
+        self.call("order.transition", "resent", event="receive", attributes={"goods": {"mug": 2}})
+        self.assertEqual(self.repair("--migration", 2, "--value", "goods", status=1)["used"], 2)
 
     def test_renames_and_refusals(self):
         self.put("cents: {type: integer}")

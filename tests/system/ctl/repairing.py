@@ -113,6 +113,10 @@ class Repairing(harness.Test):
                          {name: order.state for name, order in before.items()})
         return summary
 
+    def undo_repairs(self):
+        self.ctl("order", "undo", "--since", "1h ago", "-m", self.machine, "--principal", "repairer",
+                 "--event", "@amend", "--reason", "test", token=self.admin)
+
     def problems(self):
         rows = map(json.loads, self.refused_file.read_text().splitlines())
         return sorted((row["id"].removeprefix(self.id_of("")), row["code"]) for row in rows)

@@ -73,22 +73,30 @@ find_obstacle(const struct repair *run, const struct repair_candidate *order, co
 }
 
 static bool
-is_written_after(const struct repair *run, const json_t *history, int64_t version, const char *name)
+is_written(const struct repair *run, const json_t *events, const char *name)
 {
-    for (size_t i = 0; i < json_array_size(history); i++) {
-        const json_t *event = json_array_get(history, i);
-        if (json_integer_at(event, "version") > version &&
-            (repair_value(run, event, name) != NULL ||
-             repair_event_may_compute(run, event, name))) {
+    for (size_t i = 0; i < json_array_size(events); i++) {
+        const json_t *event = json_array_get(events, i);
+        if (repair_value(run, event, name) != NULL || repair_event_may_compute(run, event, name)) {
             return true;
         }
     }
     return false;
 }
 
+static bool
+has_repair(const json_t *events)
+{
+    bool has = false;
+    for (size_t i = 0; i < json_array_size(events); i++) {
+        has |= repair_has_mark(json_array_get(events, i), REPAIR_MARK_ERASED);
+    }
+    return has;
+}
+
+/* `later` has the events after the erasure. */
 static void
-copy_values(const struct repair *run, struct repair_candidate *order, const json_t *history,
-            int64_t erased_version)
+copy_values(const struct repair *run, struct repair_candidate *order, const json_t *later)
 {
     const struct machine *machine = repair_definition(run, order->now);
     const char *name = NULL;
@@ -96,7 +104,7 @@ copy_values(const struct repair *run, struct repair_candidate *order, const json
     json_object_foreach(json_object_get(order->then, "attributes"), name, value)
     {
         if (!repair_is_personal(run, name) || repair_value(run, order->now, name) != NULL ||
-            is_written_after(run, history, erased_version, name)) {
+            is_written(run, later, name)) {
             continue;
         }
         const int32_t attribute = repair_find_attribute(run, machine, name);
@@ -135,17 +143,21 @@ decide_erased(struct repair *run, struct repair_candidate *order, json_t *histor
                                : !repair_has_text(erasure, "reason", run->ctl->erased)) {
         return;
     }
-    const bool is_requested = repair_is_requested(run, order);
-    if (!repair_was_erased(history, INT64_MAX)) {
-        order->code = is_requested ? "needs_erasure" : NULL;
-        order->is_done = order->is_exempt = !is_requested;
+    if (repair_is_requested(run, order)) {
+        /* Even a repair that was undone has left the values in the history. */
+        order->code = repair_was_erased(history, INT64_MAX) ? "requested" : "needs_erasure";
         return;
     }
-    const int64_t version = json_integer_at(erasure, "version");
-    order->code = is_requested ? "requested" : find_obstacle(run, order, history, version);
-    if (order->code == NULL) {
-        copy_values(run, order, history, version);
+    json_t *later = repair_effective_events(history, erasure);
+    if (has_repair(later)) {
+        order->is_done = order->is_exempt = true;
+    } else {
+        order->code = find_obstacle(run, order, history, json_integer_at(erasure, "version"));
+        if (order->code == NULL) {
+            copy_values(run, order, later);
+        }
     }
+    json_decref(later);
 }
 
 const struct repair_mode repair_erased = {.method = "order.amend",

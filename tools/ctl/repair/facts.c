@@ -123,6 +123,32 @@ repair_was_erased(const json_t *history, int64_t version)
 }
 
 json_t *
+repair_effective_events(const json_t *history, const json_t *base)
+{
+    const int64_t base_seq = json_integer_at(base, "seq");
+    json_t *events = json_array();
+    for (size_t i = 0; i < json_array_size(history); i++) {
+        json_t *event = json_array_get(history, i);
+        if (json_integer_at(event, "seq") > base_seq) {
+            (void)json_array_append(events, event);
+        }
+    }
+    int64_t undone_seq = INT64_MAX; /* The events from this seq on are undone. */
+    for (size_t i = json_array_size(events); i-- > 0;) {
+        const json_t *event = json_array_get(events, i);
+        const int64_t seq = json_integer_at(event, "seq"),
+                      undoes = json_integer_at(event, "undoes");
+        if (seq < undone_seq && undoes > base_seq) {
+            undone_seq = undoes;
+        }
+        if (seq >= undone_seq) {
+            (void)json_array_remove(events, i);
+        }
+    }
+    return events;
+}
+
+json_t *
 repair_last_entry(const json_t *history)
 {
     for (size_t i = json_array_size(history); i-- > 0;) {

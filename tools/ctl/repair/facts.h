@@ -34,6 +34,9 @@ bool repair_is_scheduled(const json_t *erasure);
 json_t *repair_last_erasure(const json_t *history, int64_t version);
 /* Reports whether the order was erased at a version, unless a repair had reverted that. */
 bool repair_was_erased(const json_t *history, int64_t version);
+/* Returns a new array of the events after `base` that still count: without those that an undo has
+ * reverted, and without that undo. An undo that reverts `base` too counts like any other write. */
+json_t *repair_effective_events(const json_t *history, const json_t *base);
 /* Returns the event with which the order has entered its state, or NULL. */
 json_t *repair_last_entry(const json_t *history);
 /* Reports whether a period of `keep` or `forget` is over. A period of 0 never ends. */

@@ -22,6 +22,7 @@ struct passage {
     struct repair_candidate *order;
     const json_t *history;
     size_t index;         /* The position of the migration in `history`. */
+    json_t *later;        /* The effective events after the migration. */
     int64_t left_version; /* The machine version before the migration. */
     json_t *values;       /* The values to restore, under the names of --value. */
     char mark[sizeof REPAIR_MARK_MIGRATED "4294967295."]; /* Names the wrong version. */
@@ -150,8 +151,8 @@ static const json_t *
 follow_wrong_value(const struct passage *passage, const char *name, const json_t *wrong)
 {
     const struct repair *run = passage->run;
-    for (size_t i = passage->index + 1; i < json_array_size(passage->history); i++) {
-        const json_t *event = json_array_get(passage->history, i);
+    for (size_t i = 0; i < json_array_size(passage->later); i++) {
+        const json_t *event = json_array_get(passage->later, i);
         const json_t *value = repair_value(run, event, name);
         if (repair_event_reads(run, event, name)) {
             note_use(passage->order, event, name);
@@ -169,20 +170,6 @@ follow_wrong_value(const struct passage *passage, const char *name, const json_t
         wrong = value;
     }
     return NULL;
-}
-
-static bool
-is_undone(const struct passage *passage, const json_t *event)
-{
-    const int64_t seq = json_integer_at(event, "seq");
-    for (size_t i = passage->index; i < json_array_size(passage->history); i++) {
-        const json_t *later = json_array_get(passage->history, i);
-        const int64_t undoes = json_integer_at(later, "undoes");
-        if (undoes > 0 && undoes <= seq && json_integer_at(later, "seq") > seq) {
-            return true;
-        }
-    }
-    return false;
 }
 
 static bool
@@ -215,7 +202,7 @@ find_erasure(const struct passage *passage)
         /* A repair has reverted the erasure, but not that of the history. */
         return is_requested ? "needs_erasure" : "history_removed";
     }
-    if (!repair_is_scheduled(erasure)) {
+    if (is_requested || !repair_is_scheduled(erasure)) {
         return "requested";
     }
     struct bytes period;
@@ -281,7 +268,7 @@ examine_value(struct passage *passage, const char *name)
                    : NULL;
     }
     const json_t *writer = follow_wrong_value(passage, name, wrong);
-    if (repair_has_mark(writer, passage->mark) && !is_undone(passage, writer)) {
+    if (repair_has_mark(writer, passage->mark)) {
         passage->order->is_done = true;
         return NULL;
     }
@@ -429,6 +416,7 @@ decide_migrated(struct repair *run, struct repair_candidate *order, json_t *hist
     }
     (void)snprintf(passage.mark, sizeof passage.mark, REPAIR_MARK_MIGRATED "%u.",
                    (unsigned)run->ctl->migration);
+    passage.later = repair_effective_events(history, json_array_get(history, passage.index));
     passage.values = json_object();
     for (uint32_t i = 0; i < run->ctl->values_count; i++) {
         const char *code = examine_value(&passage, run->ctl->values[i]);
@@ -439,6 +427,7 @@ decide_migrated(struct repair *run, struct repair_candidate *order, json_t *hist
     if (json_object_size(passage.values) > 0) {
         plan_amendment(&passage);
     }
+    json_decref(passage.later);
     json_decref(passage.values);
 }
 

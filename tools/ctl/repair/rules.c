@@ -85,17 +85,19 @@ repair_event_reads(const struct repair *run, const json_t *event, const char *na
                                    .from = (uint16_t)from,
                                    .event = (uint16_t)number,
                                    .attribute = (uint16_t)attribute};
+    /* An event spends what the order held before it, and shows no resources if that was nothing. */
+    if (machine_event_books(machine, search.event, search.attribute)) {
+        return true;
+    }
     /* An event that brings a value reads that one, and not the order's. */
     if (repair_value(run, event, name) != NULL &&
         !machine_event_sets(machine, search.event, search.attribute)) {
         return false;
     }
     int32_t kind = -1;
-    const bool shows_resources =
-        json_object_get(event, "resources") != NULL || json_object_get(event, "levels") != NULL;
-    /* An event that has booked an empty value shows no resources. */
-    search.is_found = machine_event_books(machine, search.event, search.attribute) ||
-                      (shows_resources && machine_names_resource(machine, search.attribute, &kind));
+    search.is_found =
+        machine_names_resource(machine, search.attribute, &kind) &&
+        (json_object_get(event, "resources") != NULL || json_object_get(event, "levels") != NULL);
     check_conditions_and_timeouts(&search);
     probe_each_assignment(machine, check_assignment, &search);
     machine_each_effect(machine, from, event_name, check_effect, &search);

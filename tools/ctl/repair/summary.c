@@ -27,7 +27,7 @@ static const char *const explanations[][2] = {
     {"set_later", "a later event may have replaced the wrong value; check the result"},
     {"not_migrated", "a later version declares or converts the attribute; run `machine migrate`"},
     {"converted", "another migration changes its values too; amend it by hand"},
-    {"history_removed", "retention has removed the events; add --from, or amend it by hand"},
+    {"history_removed", "its history no longer has the values; add --from, or amend it by hand"},
     {"history_too_long", "it has too many events; amend it by hand"},
     {"version_conflict", "it has changed meanwhile; run the command again"},
 };

@@ -30,6 +30,7 @@ TINY = {
     "explore": "100",
     "failover": "--times 2, --times 2 --silent, --times 2 --dropped",
     "fairness": "0.1",
+    "followers": "--builds {build} {build} --seconds 1 --orders 100 --data {data}",
     "gateway": "--requests 100 {build}/tools/gate/quorder-gate {build}/tools/gate/quorder-gate",
     "growth": "--orders 10000,20000 --active 10000 --seconds 1 --data {data}",
     "indexes": "1",

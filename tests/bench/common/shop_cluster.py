@@ -1,4 +1,4 @@
-"""A new cluster that is filled with shop orders, for tests/bench/memory and tests/bench/size."""
+"""A new cluster that is filled with shop orders, for benchmarks such as tests/bench/size."""
 
 import json
 import os
@@ -47,11 +47,12 @@ def peak_bytes(pid):
 
 
 class Cluster:
-    def __init__(self, data, nodes, flags):
+    def __init__(self, data, nodes, flags, build=BUILD):
         self.data, self.nodes, self.flags = data.resolve(), nodes, flags
+        self.build, self.ctl = build, build / CTL.relative_to(BUILD)
         self.address = f"127.0.0.1:{PORT + 1}"
         self.environment = {
-            **os.environ, "QUORDER_BUILD": str(BUILD), "QUORDER_POINTER": str(self.data / "pointer"),
+            **os.environ, "QUORDER_BUILD": str(build), "QUORDER_POINTER": str(self.data / "pointer"),
             "QUORDER_ENDPOINTS": ",".join(f"127.0.0.1:{PORT + n}" for n in range(1, nodes + 1))}
         self.started = []
         self.events = self.loads = 0
@@ -62,7 +63,7 @@ class Cluster:
         try:
             self.local("start", "--nodes", self.nodes, "--base-port", PORT, "--", *self.flags)
             (self.data / "probe.yaml").write_text(PROBE)
-            self.run(CTL, "machine", "put", self.data / "probe.yaml")
+            self.run(self.ctl, "machine", "put", self.data / "probe.yaml")
         except BaseException:
             self.__exit__()
             raise

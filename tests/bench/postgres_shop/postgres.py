@@ -1,5 +1,6 @@
 """Runs PostgreSQL with two standbys on 127.0.0.1, and loads it with pgbench."""
 
+import contextlib
 import os
 import pathlib
 import pwd
@@ -17,6 +18,7 @@ from common.builds import PROGRAM, ROOT, WARMUP_S
 HERE = pathlib.Path(__file__).resolve().parent
 STANDBYS = ("standby1", "standby2")
 START_S = 60
+READ_ATTEMPTS = 1000
 CONNECT_S = 3  # Events that were due while the clients connected do not count.
 
 # A commit waits until the primary and one of the two standbys have synced it. That is a majority of
@@ -50,6 +52,12 @@ def find_programs():
     return newest.parent
 
 
+def cpu_ticks(pid):
+    """Returns the CPU time of a process, and of its children that have ended."""
+    fields = pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
+    return sum(map(int, fields[11:15]))
+
+
 class Postgres:
     """A primary on `port` and its standbys on the next two ports. Their data is in a temporary
     directory in `parent`."""
@@ -58,6 +66,7 @@ class Postgres:
         self.programs = programs or find_programs()
         self.port = port
         self.runs = 0
+        self.cpu_seconds_after_load = 0.0  # Of the primary, in the last log_events(), before its check.
         self.started = []
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="postgres-", dir=parent))
         self.environment = {"PATH": os.environ["PATH"], "PGHOST": "127.0.0.1", "PGPORT": str(port),
@@ -110,6 +119,16 @@ class Postgres:
     def version(self):
         return self.query("SHOW server_version")
 
+    def primary_cpu_seconds(self):
+        """Returns the CPU time of all the primary's processes, including those that have ended."""
+        postmaster = (self.directory / "primary" / "postmaster.pid").read_text().split()[0]
+        children = pathlib.Path(f"/proc/{postmaster}/task/{postmaster}/children")
+        for _ in range(READ_ATTEMPTS):  # The time of a child that ends meanwhile moves to the postmaster.
+            pids = children.read_text().split()
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+                return sum(map(cpu_ticks, [postmaster, *pids])) / os.sysconf("SC_CLK_TCK")
+        sys.exit(f"{PROGRAM}: the processes of PostgreSQL keep changing")
+
     def fill_for_reads(self):
         self.query("SELECT step('read-' || n, 0, n, 100, 400, 700) FROM generate_series(0, 999) AS n; "
                    "VACUUM")
@@ -136,6 +155,7 @@ class Postgres:
             output = pgbench.stdout.read()
         if pgbench.returncode != 0:
             sys.exit(f"{PROGRAM}: pgbench failed:\n{output}")
+        self.cpu_seconds_after_load = self.primary_cpu_seconds()
         self.check_stock()
         with open(self.directory / f"times.{pgbench.pid}", encoding="ascii") as log:
             for line in log:

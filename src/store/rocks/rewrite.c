@@ -186,7 +186,8 @@ static uint64_t
 step_bytes_max(const struct rewriting *rewriting)
 {
     const struct store_clean_room *room = rewriting->room;
-    uint64_t compaction = rewriting->store->rocks->memtable_bytes * COMPACTION_MEMTABLES;
+    uint64_t compaction =
+        rocks_file_scale(rewriting->store->rocks->memtable_bytes) * COMPACTION_MEMTABLES;
     uint64_t kept = room->free_bytes > room->reserve_bytes ? room->reserve_bytes : room->kept_bytes;
     uint64_t spare = room->free_bytes - lower(kept + compaction, room->free_bytes);
     return lower(spare / SPARE_BYTES_PER_STEP_BYTE, compaction * STEP_COMPACTIONS);
@@ -195,14 +196,16 @@ step_bytes_max(const struct rewriting *rewriting)
 /* A compaction also rewrites neighbours of the step's files. For events, its limit leaves room for
  * only half a file of them, but it can have two files even if the step has one. */
 static uint64_t
-largest_compaction_bytes(const struct rocks *rocks, enum family family,
+largest_compaction_bytes(const struct rocks *rocks, enum family family, const struct tables *tables,
                          const struct tables_step *step)
 {
+    uint64_t scale = rocks_file_scale(rocks->memtable_bytes);
     if (family != FAMILY_EVENTS) {
-        return step->bytes + rocks->memtable_bytes * COMPACTION_MEMTABLES;
+        return higher(step->bytes + scale * COMPACTION_MEMTABLES,
+                      tables_widest_merge_bytes(tables));
     }
-    uint64_t file = rocks->memtable_bytes * EVENTS_MEMTABLES_PER_FILE;
-    uint64_t neighbours = rocks->memtable_bytes * EVENTS_COMPACTION_MEMTABLES - file;
+    uint64_t file = scale * EVENTS_MEMTABLES_PER_FILE;
+    uint64_t neighbours = scale * EVENTS_COMPACTION_MEMTABLES - file;
     return higher(step->bytes, 2 * file) + neighbours;
 }
 
@@ -214,9 +217,9 @@ needed_bytes(const struct rewriting *rewriting, enum family family, const struct
              const struct tables_step *step)
 {
     struct rocks *rocks = rewriting->store->rocks;
-    uint64_t bytes = lower(
-        higher(largest_compaction_bytes(rocks, family, step), tables_first_level_bytes(tables)),
-        rocks_family_bytes(rocks, family));
+    uint64_t bytes = lower(higher(largest_compaction_bytes(rocks, family, tables, step),
+                                  tables_first_level_bytes(tables)),
+                           rocks_family_bytes(rocks, family));
     uint64_t copy =
         rocks_family_bytes(rocks, FAMILY_ORDERS) + rocks_family_bytes(rocks, FAMILY_INDEX);
     return rewriting->room->rejects_writes ? lower(bytes, copy) : bytes;

@@ -91,6 +91,9 @@ rocks_open(const char *directory, const struct rocks_options *options)
     if (chosen.memtable_bytes == 0) {
         chosen.memtable_bytes = QO_MEMTABLE_BYTES_DEFAULT;
     }
+    if (chosen.memtable_bytes > (uint64_t)MEMTABLE_MIB_MAX << 20) {
+        chosen.memtable_bytes = (uint64_t)MEMTABLE_MIB_MAX << 20;
+    }
     if (rocks_holds_filters(directory, options->filter_bytes)) {
         chosen.filter_bytes = 0;
     }

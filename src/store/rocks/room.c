@@ -57,8 +57,10 @@ largest_compaction_bytes(struct rocks *rocks)
 {
     struct tables tables = tables_open(rocks, FAMILY_ORDERS);
     uint64_t flushed = tables_first_level_bytes(&tables);
+    uint64_t widest = tables_widest_merge_bytes(&tables);
+    uint64_t usual = rocks_file_scale(rocks->memtable_bytes) * COMPACTION_MEMTABLES;
     tables_close(&tables);
-    return flushed + rocks->memtable_bytes * COMPACTION_MEMTABLES;
+    return flushed + (widest > usual ? widest : usual);
 }
 
 /* Returns the space for the largest compaction of orders. Lists their files only if a whole copy

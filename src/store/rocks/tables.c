@@ -58,6 +58,35 @@ tables_first_level_bytes(const struct tables *tables)
     return bytes;
 }
 
+static bool
+reaches(const struct table *earlier, const struct table *table)
+{
+    return earlier != NULL && bytes_compare(earlier->last, table->first) >= 0;
+}
+
+uint64_t
+tables_widest_merge_bytes(const struct tables *tables)
+{
+    /* The last file so far of each level, and the size of its merge so far. Flushed files are
+     * merged into the first level instead, so level 0 stays empty. */
+    const struct table *latest[ROCKS_LEVELS + 1] = {NULL};
+    uint64_t merge[ROCKS_LEVELS] = {0}, widest = 0;
+    for (uint32_t i = 0; i < tables->count; i++) {
+        const struct table *table = &tables->list[i];
+        int level = table->level;
+        if (level == 0) {
+            continue;
+        }
+        const struct table *below = latest[level + 1];
+        latest[level] = table;
+        merge[level] = table->bytes + (reaches(below, table) ? below->bytes : 0);
+        merge[level - 1] += reaches(latest[level - 1], table) ? table->bytes : 0;
+        widest = merge[level] > widest ? merge[level] : widest;
+        widest = merge[level - 1] > widest ? merge[level - 1] : widest;
+    }
+    return widest;
+}
+
 /* Reports whether a step can end before `table`: one of its files ends earlier, and only files of
  * higher levels continue. `latest` has the step's last file of each level, or NULL. */
 static bool

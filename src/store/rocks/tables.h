@@ -27,6 +27,11 @@ void tables_close(struct tables *tables);
  * whatever its limit. */
 uint64_t tables_first_level_bytes(const struct tables *tables);
 
+/* Returns the size of the largest merge of one file with the files that it overlaps in the next
+ * level. RocksDB cannot divide such a merge, whatever its limit. It normally writes narrow files,
+ * but one in a tier of 0.7.0 can overlap all orders. */
+uint64_t tables_widest_merge_bytes(const struct tables *tables);
+
 struct tables_step {
     struct key next; /* The first key after the step; empty if the step includes the last file. */
     uint64_t bytes;  /* The size of the files that overlap the step. */

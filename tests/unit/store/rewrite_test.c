@@ -1,7 +1,8 @@
 /*
  * Goal: a cleaning needs much less free space than a copy of the store. It pauses when a step does
  *     not fit, or when the files that a backup keeps would not, and resumes at the same place. Of
- *     the events, it rewrites only files with erased data.
+ *     the events, it rewrites only files with erased data. No merge of a wide file escapes the
+ *     checks for space.
  * Method: a real store with tiny memtables. The linker's --wrap sets the free space that it sees,
  *     and records its steps.
  */
@@ -11,6 +12,8 @@
 
 #include "cleaning.h"
 #include "rocks/rocks_private.h"
+#include "rocks/tables.h"
+#include "store/room.h"
 
 enum { MEMTABLE_BYTES = 64 * 1024, PER_ENTRY = 500, RESERVE_BYTES = 1000 };
 
@@ -218,6 +221,48 @@ pauses_only_if_the_files_of_a_backup_would_not_fit(void **state)
     finish(phone);
 }
 
+/* Leaves one small file that overlaps the whole last level, like a tier of 0.7.0. */
+static void
+add_wide_file(void)
+{
+    static const char *const names[] = {"max_bytes_for_level_base", "max_compaction_bytes",
+                                        "target_file_size_base",
+                                        "level0_file_num_compaction_trigger"};
+    static const char *const values[] = {"4194304", "1073741824", "1073741824", "1"};
+    struct rocks *rocks = world.store->rocks;
+    char *error = NULL;
+    rocksdb_set_options_cf(rocks->db, rocks->families[FAMILY_ORDERS], 4, names, values, &error);
+    assert_null(error);
+    create_visits(PER_ENTRY);
+    store_flush(world.store);
+    for (bool has_flushed = true; has_flushed;) {
+        struct tables tables = tables_open(rocks, FAMILY_ORDERS);
+        has_flushed = false;
+        for (uint32_t i = 0; i < tables.count; i++) {
+            has_flushed |= tables.list[i].level == 0;
+        }
+        tables_close(&tables);
+    }
+}
+
+static void
+waits_for_room_to_merge_a_wide_file(void **state)
+{
+    struct store_clean_room room;
+    uint64_t copy_bytes;
+    (void)state;
+    const struct marker *phone = fill_and_erase(&copy_bytes);
+    store_check_room(world.store, copy_bytes / 2, RESERVE_BYTES);
+    assert_false(store_lacks_room(world.store));
+    add_wide_file();
+    store_check_room(world.store, copy_bytes / 2, RESERVE_BYTES);
+    assert_true(store_lacks_room(world.store));
+    assert_false(rewrite_with(copy_bytes / 2, &room));
+    assert_int_equal(disk.steps[FAMILY_ORDERS], 0);
+    assert_true(rewrite_with(room.needed_bytes, &room));
+    finish(phone);
+}
+
 /* Adds large events, which all belong to one order. */
 static void
 edit_draft(uint32_t count)
@@ -321,6 +366,7 @@ main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(pauses_on_a_full_disk_and_resumes),
+        cmocka_unit_test(waits_for_room_to_merge_a_wide_file),
         cmocka_unit_test(pauses_only_if_the_files_of_a_backup_would_not_fit),
         cmocka_unit_test(rewrites_many_files_of_events_with_room_for_three),
         cmocka_unit_test(drops_removed_events_one_file_at_a_time),

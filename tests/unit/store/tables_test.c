@@ -1,6 +1,6 @@
 /*
  * Goal: the steps of a compaction advance until its end, divide no file of the last level, and
- *     exceed their size only by the files that overlap their last one.
+ *     exceed their size only by the files that overlap their last one. The widest merge is found.
  * Method: seeded layouts of files, whose keys are single bytes.
  */
 #include "support/test.h"
@@ -63,9 +63,6 @@ steps_cover_all_files(void **state)
     static struct table list[ROCKS_LEVELS * KEYS];
     uint64_t seed = seed_init();
     (void)state;
-    for (uint32_t i = 0; i < KEYS; i++) {
-        keys[i] = (uint8_t)i;
-    }
     for (uint32_t round = 0; round < 1000; round++) {
         const struct tables tables = {.list = list, .count = make_layout(&seed, list)};
         uint64_t bytes_max = seed_below(&seed, UINT64_C(30) * FILE_BYTES);
@@ -78,9 +75,45 @@ steps_cover_all_files(void **state)
     }
 }
 
+static uint64_t
+merge_bytes(const struct tables *tables, const struct table *upper)
+{
+    uint64_t bytes = upper->bytes;
+    for (const struct table *table = tables->list; table < tables->list + tables->count; table++) {
+        bool overlaps = table->first.data[0] <= upper->last.data[0] &&
+                        table->last.data[0] >= upper->first.data[0];
+        bytes += overlaps && table->level == upper->level + 1 ? table->bytes : 0;
+    }
+    return bytes;
+}
+
+static void
+finds_the_widest_merge(void **state)
+{
+    static struct table list[ROCKS_LEVELS * KEYS];
+    uint64_t seed = seed_init();
+    (void)state;
+    for (uint32_t round = 0; round < 1000; round++) {
+        const struct tables tables = {.list = list, .count = make_layout(&seed, list)};
+        uint64_t widest = 0;
+        for (uint32_t i = 0; i < tables.count; i++) {
+            list[i].bytes = 1 + seed_below(&seed, FILE_BYTES);
+        }
+        for (uint32_t i = 0; i < tables.count; i++) {
+            uint64_t bytes = list[i].level > 0 ? merge_bytes(&tables, &list[i]) : 0;
+            widest = bytes > widest ? bytes : widest;
+        }
+        assert_int_equal(tables_widest_merge_bytes(&tables), widest);
+    }
+}
+
 int
 main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(steps_cover_all_files)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(steps_cover_all_files),
+                                       cmocka_unit_test(finds_the_widest_merge)};
+    for (uint32_t i = 0; i < KEYS; i++) {
+        keys[i] = (uint8_t)i;
+    }
     return cmocka_run_group_tests_name("store/tables", tests, NULL, NULL);
 }

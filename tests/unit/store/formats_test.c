@@ -1,12 +1,16 @@
 /*
  * Goal: every version of RocksDB writes tables in the format of 7.8, so that members and backups of
  *     all builds can exchange them. No version continues a manifest, which would keep erased keys.
- * Method: flush a real RocksDB, and read the footers of its tables and the name of its manifest.
+ *     None compacts a file for its age, or writes one that is too large for a backup.
+ * Method: flush a real RocksDB, and read the footers of its tables, the name of its manifest, and
+ *     the options that it has saved.
  */
 #include "support/test.h"
 
 #include <glob.h>
 
+#include "backup/tar.h"
+#include "common/limits.h"
 #include "rocks/rocks_private.h"
 #include "world.h"
 
@@ -102,12 +106,60 @@ each_flush_starts_a_new_manifest(void **state)
     world_copy(directory, NULL);
 }
 
+/* Returns the highest value that a family has for an option. */
+static uint64_t
+read_highest_option(const char *directory, const char *name)
+{
+    char pattern[PATH_BYTES], line[1024], start[NAME_BYTES];
+    uint64_t highest = 0;
+    uint32_t families = 0;
+    glob_t files;
+    (void)snprintf(pattern, sizeof pattern, "%s/OPTIONS-*", directory);
+    size_t start_size = (size_t)snprintf(start, sizeof start, "  %s=", name);
+    assert_int_equal(glob(pattern, 0, NULL, &files), 0);
+    FILE *file = fopen(files.gl_pathv[files.gl_pathc - 1], "r");
+    assert_non_null(file);
+    while (fgets(line, sizeof line, file) != NULL) {
+        if (strncmp(line, start, start_size) == 0) {
+            uint64_t value = strtoull(line + start_size, NULL, 10);
+            highest = value > highest ? value : highest;
+            families++;
+        }
+    }
+    assert_int_equal(families, FAMILIES);
+    assert_int_equal(fclose(file), 0);
+    globfree(&files);
+    return highest;
+}
+
+static void
+files_do_not_age_and_fit_into_a_backup(void **state)
+{
+    enum { LAST_LEVEL_FACTOR = 16, EXCESS_FACTOR = 2 };
+    const struct rocks_options largest = {.shards = WORLD_SHARDS,
+                                          .memtable_bytes = UINT64_C(1) << 36};
+    char directory[256];
+    (void)state;
+    world_directory(directory);
+    rocks_close(rocks_open(directory, &largest));
+    assert_int_equal(read_highest_option(directory, "ttl"), 0);
+    assert_int_equal(read_highest_option(directory, "periodic_compaction_seconds"), 0);
+    assert_true(MEMTABLES_MAX * read_highest_option(directory, "write_buffer_size") < TAR_SIZE_MAX);
+    assert_true(read_highest_option(directory, "max_compaction_bytes") < TAR_SIZE_MAX / 2);
+    /* Events have the largest base, but only the files of the other families grow with the level.
+     */
+    uint64_t base = read_highest_option(directory, "target_file_size_base") / 2;
+    assert_true(base * LAST_LEVEL_FACTOR * EXCESS_FACTOR < TAR_SIZE_MAX);
+    world_copy(directory, NULL);
+}
+
 int
 main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(tables_have_the_format_of_the_oldest_version),
         cmocka_unit_test(each_flush_starts_a_new_manifest),
+        cmocka_unit_test(files_do_not_age_and_fit_into_a_backup),
     };
     return cmocka_run_group_tests_name("store/formats", tests, NULL, NULL);
 }

@@ -17,6 +17,8 @@ if(rocksdb_major LESS 9)
         -Wl,--wrap=_ZN7rocksdb18GenericRateLimiter7RequestElNS_3Env10IOPriorityEPNS_10StatisticsE)
 endif()
 qo_unit_test(store/formats LINKS qo_machine PkgConfig::ROCKSDB Threads::Threads)
+target_include_directories(store_formats_test PRIVATE "${PROJECT_SOURCE_DIR}/src"
+    "${PROJECT_SOURCE_DIR}/src/backup/include")
 qo_unit_test(store/fetchers LINKS qo_machine PkgConfig::ROCKSDB Threads::Threads)
 qo_unit_test(store/tiers LINKS qo_machine PkgConfig::ROCKSDB Threads::Threads)
 target_link_options(store_tiers_test PRIVATE -Wl,--wrap=rocks_options_of)

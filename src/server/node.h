@@ -51,6 +51,7 @@ struct node_options {
     uint64_t compaction_bytes_per_s;    /* 0: default */
     uint64_t transfer_bytes_per_s;      /* For backups and rebuilds; 0: default */
     uint32_t heartbeat_ms, election_ms; /* 0: default */
+    uint32_t cleaning_period_hours;     /* 0: default */
     uint32_t slow_request_ms;
     bool is_temporary;   /* A node for tests (process/temporary.h). */
     int64_t clock;       /* The start of a temporary node's manual clock; 0 if it has none. */

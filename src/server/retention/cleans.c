@@ -85,6 +85,13 @@ cleans_unclean_us(const struct node *node)
     return since_us == 0 ? 0 : age_us > 0 ? age_us : 1;
 }
 
+int64_t
+cleans_period_us(const struct node *node)
+{
+    uint32_t hours = node->options.cleaning_period_hours;
+    return (hours != 0 ? hours : QO_CLEAN_PERIOD_HOURS_DEFAULT) * INT64_C(3600000000);
+}
+
 /* -- Questions to the leader ------------------------------------------------------------------- */
 
 static uint64_t
@@ -466,7 +473,8 @@ is_due(struct node *node)
         rank += status.members[i].id < node->identity->node_id;
         others += status.members[i].id != node->identity->node_id;
     }
-    return unclean_us > clean_delay_us(store_unclean_since(node->store), rank, others + 1);
+    return unclean_us > clean_delay_us(store_unclean_since(node->store), cleans_period_us(node),
+                                       rank, others + 1);
 }
 
 void

@@ -1,7 +1,8 @@
 /*
  * cleans: rewrites the files of this node until they no longer contain data that was erased or
  * removed (store/clean.h). One such cleaning is called a run. A run starts when a client calls
- * keep.clean, some hours after an erasure (clean_delay.h), or at once if the store needs a repair.
+ * keep.clean, within a period after an erasure (clean_delay.h), or at once if the store needs a
+ * repair.
  *
  * A run first rewrites the files of the store. Then the Raft log, whose commands also contain the
  * data, deletes all segments that exist at that time. The log can do this only after new entries
@@ -38,5 +39,6 @@ void cleans_parcel(struct node *node, uint32_t from, struct bytes body);
 void cleans_tick(struct node *node, int64_t now_us);
 /* Returns the time since the oldest erasure whose data may still be in files, or 0. */
 int64_t cleans_unclean_us(const struct node *node);
+int64_t cleans_period_us(const struct node *node);
 
 #endif

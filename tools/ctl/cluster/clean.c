@@ -10,6 +10,7 @@
 #include "cluster/members.h"
 #include "commands.h"
 #include "common/entropy.h"
+#include "common/limits.h"
 #include "tools/json.h"
 
 enum {
@@ -18,7 +19,10 @@ enum {
     START_MS = 1000,
     /* Time limit of the second request, which waits until the cleaning is done. The member may have
      * to read and write its whole store. */
-    WAIT_MS = 12 * 60 * 60 * 1000,
+    WAIT_HOURS = 12,
+    WAIT_MS = WAIT_HOURS * 60 * 60 * 1000,
+    /* That request is retried, because a large store can need a whole cleaning period. */
+    WAITS_MAX = QO_CLEAN_PERIOD_HOURS_MAX / WAIT_HOURS,
 };
 
 /* `request_id` may be NULL. */
@@ -51,16 +55,32 @@ clean_member(struct ctl *ctl, const char *address, uint32_t timeout_ms)
     return result;
 }
 
+/* The last attempt before the deadline may have lost its connection. */
+static bool
+has_wait_expired(const struct qo_result *result)
+{
+    return result != NULL && (qo_result_code(result) == QO_CODE_TIMEOUT ||
+                              qo_result_code(result) == QO_CODE_UNREACHABLE);
+}
+
 /* Waits until a node has cleaned its files, and returns the exit status. Pings the node first,
  * because a request that it does not answer would be retried silently for WAIT_MS. */
 static int
 await_node(struct ctl *ctl, const char *endpoint)
 {
-    struct qo_request ping = {.method = QO_METHOD_PING, .node = endpoint};
-    struct qo_result *result = ctl_call(ctl, &ping);
-    if (result != NULL && qo_result_outcome(result) == QO_OUTCOME_OK) {
+    struct qo_result *result = NULL;
+    for (int waits = 0; waits < WAITS_MAX; waits++) {
+        struct qo_request ping = {.method = QO_METHOD_PING, .node = endpoint};
+        qo_result_free(result);
+        result = ctl_call(ctl, &ping);
+        if (result == NULL || qo_result_outcome(result) != QO_OUTCOME_OK) {
+            break;
+        }
         qo_result_free(result);
         result = clean_member(ctl, endpoint, WAIT_MS);
+        if (!has_wait_expired(result)) {
+            break;
+        }
     }
     int status = ctl_check_result(ctl, result);
     qo_result_free(result);

@@ -43,6 +43,7 @@ spec:
           image: quorder:0.9.0
           workingDir: /var/lib/quorder
           # A directory holds one cluster, so a new cluster id gets a new directory.
+          # For a large store, add --full-every (docs/operate/backups.md).
           args: [quorderctl, backup, follow, "backup-$(QUORDER_CLUSTER)", --keep, 14d,
                  --copy, 'rclone copy --immutable --size-only "$1" vault:quorder
                           ${QUORDER_COPY_LIST:+--no-traverse --files-from "$QUORDER_COPY_LIST"}']
@@ -80,7 +81,7 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         resources:
-          requests: {storage: 200Gi} # A full backup for each day of --keep, the log, and a restore.
+          requests: {storage: 200Gi} # A full backup for each period in --keep, the log, and a restore.
 ---
 apiVersion: batch/v1
 kind: CronJob

@@ -575,10 +575,11 @@ wire_put_piece_head(struct buf *buf, const struct wire_piece *piece)
 void
 wire_put_log(struct buf *buf, const struct wire_log *log)
 {
-    wire_put_map(buf, 5);
+    wire_put_map(buf, 6);
     put_natural(buf, "index", log->index);
     put_natural(buf, "epoch", log->epoch);
     put_binary(buf, "bytes", log->bytes);
     put_natural(buf, "lineage", log->lineage);
     put_natural(buf, "previous", log->previous);
+    put_natural(buf, "full_period_ms", log->full_period_ms);
 }

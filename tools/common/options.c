@@ -294,7 +294,7 @@ parse_natural(const char *what, const char *text, uint64_t min, uint64_t max, ui
 }
 
 bool
-parse_duration_ms(const char *what, const char *text, uint64_t max_ms, uint64_t *ms_out)
+duration_to_ms(const char *text, uint64_t max_ms, uint64_t *ms_out)
 {
     static const struct {
         const char *unit;
@@ -309,6 +309,15 @@ parse_duration_ms(const char *what, const char *text, uint64_t max_ms, uint64_t 
                 return true;
             }
         }
+    }
+    return false;
+}
+
+bool
+parse_duration_ms(const char *what, const char *text, uint64_t max_ms, uint64_t *ms_out)
+{
+    if (duration_to_ms(text, max_ms, ms_out)) {
+        return true;
     }
     fprintf(stderr,
             "%s must be a duration such as 500ms, 10s or 2m, from 1 ms to %llu s, not '%s'.\n",

@@ -427,8 +427,9 @@ const struct command commands[] = {
     /* -- Keeping data -- */
     {"keep", "clean", "", 0, 0, 0, "Remove erased data from all members' files now.",
      "  quorderctl keep clean\n\n"
-     "Each member does this automatically within 24 hours. The command waits for all members,\n"
-     "which takes minutes after a large erasure. With --node, it cleans only that member.\n",
+     "Each member does this automatically within twice its cleaning_period_hours, by default\n"
+     "within 24 hours. The command waits for all members, which takes minutes after a large\n"
+     "erasure. With --node, it cleans only that member.\n",
      run_keep_clean},
     {"keep", "status", "[MACHINE [PERIOD]]", 0, 2, 0,
      "Show the retention periods, and the holds that delay removal.",
@@ -557,7 +558,8 @@ const struct command commands[] = {
      "restore` creates a cluster from it. --consistency local backs up one node's data, even\n"
      "if the cluster has lost its majority.\n",
      run_backup_create},
-    {"backup", "follow", "DIR", 1, 1, OWN(KEY_KEEP) | OWN(KEY_HOLD) | OWN(KEY_COPY),
+    {"backup", "follow", "DIR", 1, 1,
+     OWN(KEY_KEEP) | OWN(KEY_FULL_EVERY) | OWN(KEY_HOLD) | OWN(KEY_COPY),
      "Run a continuous backup, seconds behind the cluster, until interrupted.",
      "  quorderctl backup follow /backups\n"
      "  quorderctl backup follow /backups --keep 7d\n"
@@ -567,6 +569,8 @@ const struct command commands[] = {
      "  quorderctl backup follow /backups --hold backup   keeps data until it is backed up\n\n"
      "Rerun the command to resume after an interruption. `quorderd restore --from /backups\n"
      "--until TIME` restores any point in time in the backup.\n"
+     "With --copy, the command prints the lifecycle rule that the bucket needs. Change that rule\n"
+     "before you raise --keep or --full-every.\n"
      "If $QUORDER_COPY_LIST is set, that file lists the paths in $1 that are not yet copied.\n"
      "With QUORDER_COPY_CONCURRENT=1, a second run of the command copies the log while a full\n"
      "backup uploads. The command must then copy only the listed paths.\n",

@@ -95,6 +95,7 @@ enum ctl_key {
     KEY_CHECK,
     KEY_EXPECT_CAPACITY,
     KEY_KEEP,
+    KEY_FULL_EVERY,
     KEY_ID,
     KEY_CODE,
     KEY_WAIT,
@@ -216,9 +217,9 @@ struct ctl {
     uint32_t accepts_count;
     const char *excepts[FILTERS_MAX]; /* For `cluster open`. */
     uint32_t excepts_count;
-    const char *keep, *hold, *copy; /* For `backup follow`. */
-    uint64_t expect_capacity;       /* For `resource put`. */
-    const char *kind, *book;        /* For `resource put`. */
+    const char *keep, *full_every, *hold, *copy; /* For `backup follow`. */
+    uint64_t expect_capacity;                    /* For `resource put`. */
+    const char *kind, *book;                     /* For `resource put`. */
     /* Options of `order send`. */
     const char *request_id_column, *run;
     /* Options of `order take`. */

@@ -2,6 +2,7 @@
 #include "backups.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
 #include "apply/apply.h"
 #include "backup/journal.h"
@@ -20,6 +21,7 @@
 enum {
     PIECE_BYTES = 960 * 1024,
     IDLE_MS = 60000, /* A backup expires after this time without a request. */
+    SCHEDULE_LIFETIME_US = 60000000,
 };
 static_assert(PIECE_BYTES + 1024 <= QO_MESSAGE_MAX, "a piece and its head fit a message");
 
@@ -35,6 +37,8 @@ struct backups {
     bool is_read;               /* The client has requested the end of the last file. */
     /* The newest entry when a backup of the log was last counted. Always valid. */
     uint64_t log_goal;
+    struct backup_schedule schedule;
+    int64_t schedule_us; /* When it was reported (wall clock). */
 };
 
 /* Returns whether a client is creating a backup. */
@@ -281,6 +285,13 @@ note_drill(struct metrics *metrics, bool has_passed, uint64_t age_ms)
     }
 }
 
+struct backup_schedule
+backups_schedule(const struct backups *backups)
+{
+    bool is_recent = llabs(clock_guarded_us() - backups->schedule_us) <= SCHEDULE_LIFETIME_US;
+    return is_recent ? backups->schedule : (struct backup_schedule){0};
+}
+
 /* Handles backup.log. A node that knows no leader rejects the request, because its log may stay
  * outdated for a long time. */
 static void
@@ -306,6 +317,10 @@ read_log(struct node *node, struct request *request, const struct wire_request *
     if (wire->has_drill_passed) {
         note_drill(node->metrics, wire->drill_passed && is_restorable, wire->drill_age_ms);
     }
+    if (wire->full_period_ms != 0) {
+        node->backups->schedule = (struct backup_schedule){wire->full_period_ms, wire->full_due};
+        node->backups->schedule_us = clock_guarded_us();
+    }
     if (is_restorable && wire->index > node->backups->log_goal) {
         node->backups->log_goal = last;
         node->metrics->log_backups++;
@@ -314,7 +329,8 @@ read_log(struct node *node, struct request *request, const struct wire_request *
                                  .epoch = node->view->epoch,
                                  .lineage = node->view->lineage,
                                  .bytes = buf_bytes(bytes),
-                                 .previous = find_previous_checksum(node->consensus, wire->index)};
+                                 .previous = find_previous_checksum(node->consensus, wire->index),
+                                 .full_period_ms = backups_schedule(node->backups).period_ms};
     struct buf *out = request_result_begin(node, request);
     wire_put_log(out, &log);
     request_finish(node, request);

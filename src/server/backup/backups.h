@@ -24,6 +24,16 @@ struct backups;
 
 struct backups *backups_open(struct node *node);
 
+/* The schedule of full backups, as `backup follow` reports it. */
+struct backup_schedule {
+    uint32_t period_ms;
+    bool is_due;
+};
+
+/* Returns zeros unless the report is recent: the command may have moved to another node, and may
+ * have another period there. */
+struct backup_schedule backups_schedule(const struct backups *backups);
+
 /* Called every QO_TICK_MS. */
 void backups_tick(struct backups *backups);
 

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "backup/backups.h"
 #include "common/assert.h"
 #include "common/clock.h"
 #include "common/clock_guard.h"
@@ -461,6 +462,8 @@ sample_certificate_expiry(const struct metrics_sources *r)
       "Time since the oldest removal or erasure whose bytes may still be in this node's files, "   \
       "else 0.",                                                                                   \
       sample_seconds(r, cleans_unclean_us(n)))                                                     \
+    X("keep_cleaning_period_seconds", "gauge", "The period of this node's automatic cleanings.",   \
+      sample_seconds(r, cleans_period_us(n)))                                                      \
     X("tls_certificate_expiry_seconds", "gauge",                                                   \
       "Earliest expiry in the node's certificate chain, in Unix time. Only with tls_cert_file.",   \
       sample_certificate_expiry(r))                                                                \
@@ -474,6 +477,13 @@ sample_certificate_expiry(const struct metrics_sources *r)
     X("backup_copy_reports_total", "counter",                                                      \
       "Requests from a `backup follow` with `--copy`. If it rises, copies are expected.",          \
       sample_integer(r, n->metrics->copy_reports))                                                 \
+    X("backup_full_period_seconds", "gauge",                                                       \
+      "The period of full backups that `backup follow` has reported to this node within the last " \
+      "minute, else 0.",                                                                           \
+      sample_seconds(r, backups_schedule(n->backups).period_ms *INT64_C(1000)))                    \
+    X("backup_full_due", "gauge",                                                                  \
+      "1 if, by that report, the period has ended and the next full backup has not finished.",     \
+      sample_integer(r, backups_schedule(n->backups).is_due))                                      \
     X("backup_proven_timestamp_seconds", "gauge",                                                  \
       "A backup drill has restored all writes before this time; 0 if all drills have failed. "     \
       "Only on a node to which a drill has reported since its start.",                             \

@@ -17,6 +17,7 @@
 #include "commands.h"
 #include "common/assert.h"
 #include "common/clock.h"
+#include "common/limits.h"
 #include "common/moment.h"
 #include "tools/json.h"
 #include "tools/results.h"
@@ -26,6 +27,7 @@
 enum {
     WAIT_MS_DEFAULT = 300000,    /* An off-site copy is up to two minutes behind. */
     DEADLINE_MS_DEFAULT = 30000, /* A request outlasts an election. */
+    PERIOD_DEADLINE_MS = 5000,   /* A member may be down. */
     BACKOFF_MS_MIN = 250,
     BACKOFF_MS_MAX = 20000,
     SIGNAL_CHECK_MS = 50,
@@ -97,6 +99,33 @@ check_response(struct drill *drill, const struct qo_result *result)
     return qo_result_outcome(result) == QO_OUTCOME_OK || drill_fail_request(drill, result);
 }
 
+/* `result` is a response to backup.log. */
+static void
+note_period(struct drill *drill, const struct qo_result *result)
+{
+    int64_t ms = integer_of_key(result, "full_period_ms");
+    if (ms <= QO_FULL_PERIOD_MS_MAX && ms > drill->full_period_us / 1000) {
+        drill->full_period_us = ms * 1000;
+    }
+}
+
+void
+drill_ask_period(struct drill *drill)
+{
+    const struct endpoints *endpoints = &drill->ctl->endpoints;
+    for (uint32_t i = 0; i < endpoints->count && drill_signal() == 0; i++) {
+        struct qo_request *request = qo_request_new("backup.log", QO_EFFECT_NONE);
+        request->node = endpoints->items[i];
+        request->deadline_ms = PERIOD_DEADLINE_MS;
+        struct qo_result *result = qo_call(drill->ctl->client, request);
+        qo_request_free(request);
+        if (qo_result_outcome(result) == QO_OUTCOME_OK) {
+            note_period(drill, result);
+        }
+        qo_result_free(result);
+    }
+}
+
 static bool
 identify_cluster(struct drill *drill)
 {
@@ -112,6 +141,7 @@ identify_cluster(struct drill *drill)
     }
     if (is_known) {
         drill->lineage = (uint64_t)integer_of_key(result, "lineage");
+        note_period(drill, result);
         drill->point.epoch = (uint64_t)integer_of_key(result, "epoch");
     }
     qo_result_free(result);
@@ -357,7 +387,10 @@ open_scratch(struct drill *drill, const char *parent)
 int
 run_backup_drill(struct ctl *ctl)
 {
-    struct drill drill = {.ctl = ctl, .source = ctl->arguments[0], .status = EXIT_ERROR};
+    struct drill drill = {.ctl = ctl,
+                          .source = ctl->arguments[0],
+                          .full_period_us = QO_FULL_PERIOD_MS_DEFAULT * INT64_C(1000),
+                          .status = EXIT_ERROR};
     const char *parent = ctl->arguments[1];
     if (drill.source[0] == '\0' || parent[0] == '\0') {
         fprintf(stderr, "quorderctl: SOURCE and DIR must not be empty.\n");

@@ -57,6 +57,7 @@ struct drill {
     char cluster_id[QO_CLUSTER_ID_MAX + 1];
     uint64_t lineage; /* See backup/lineage.h. */
     struct drill_point point;
+    int64_t full_period_us; /* The longest period of full backups that a node has reported. */
 
     /* Set by drill_fetch(). */
     char remote[SERIES_PATH_MAX];    /* The part of an off-site copy that has this cluster. */
@@ -81,6 +82,8 @@ bool drill_fail_request(struct drill *drill, const struct qo_result *result);
 bool drill_fail_program(struct drill *drill, enum drill_cause cause, int status, const char *what,
                         const char *why);
 bool drill_ask_point(struct drill *drill, struct drill_point *point_out);
+/* Asks all endpoints for `full_period_us`, because `backup follow` reports to only one node. */
+void drill_ask_period(struct drill *drill);
 
 /* Sets `is_remote`, and rejects a scratch directory within the source. */
 bool drill_classify_source(struct drill *drill, const char *parent);

@@ -8,8 +8,9 @@
 #include "backup/tip.h"
 #include "common/moment.h"
 
-/* `backup follow` takes a full backup each day while the log grows (keep.c). */
-#define LOG_SPAN_US_MAX (INT64_C(2) * 24 * 3600 * 1000000)
+/* `backup follow` takes a full backup in each period while the log grows (keep.c). A second period
+ * allows for taking and uploading it. */
+enum { LOG_PERIODS_MAX = 2 };
 
 static const struct series_state *
 newest_state(const struct series *series)
@@ -130,11 +131,16 @@ check_full_backup_age(struct drill *drill, const struct series *series, const st
     (void)series_walk(series, newest->epoch, newest->index + 1, note_first_time, &first_time,
                       ignored);
     moment_to_text(newest->at, time);
-    return end->last_time - first_time <= LOG_SPAN_US_MAX ||
+    int64_t span_us = end->last_time - first_time;
+    if (span_us > LOG_PERIODS_MAX * drill->full_period_us) {
+        drill_ask_period(drill);
+    }
+    int64_t span_max_us = LOG_PERIODS_MAX * drill->full_period_us;
+    return span_us <= span_max_us ||
            drill_fail(drill, DRILL_OLD_FULL_BACKUP,
-                      "full backups have stopped: the newest is of %s, and more than two days of "
+                      "full backups have stopped: the newest is of %s, and more than %g days of "
                       "log follow it; check the messages of `backup follow`",
-                      time);
+                      time, (double)span_max_us / 86400e6);
 }
 
 /* Returns the position of the full backup from which a restore up to `until` starts, or

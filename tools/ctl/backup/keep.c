@@ -20,21 +20,20 @@
 
 /* A continuous backup consists of *states*, which are snapshots of the cluster's data, and the log
  * between them (keep.h). A new state is due when the log since the newest state has more bytes than
- * LOG_BYTES_MAX and more than the file of that state. It is also due when the newest state is a day
- * old and the log has grown. These rules limit the time for a restore, which loads a state and then
- * executes the log after it. Executing LOG_BYTES_MAX of log takes seconds.
+ * LOG_BYTES_MAX and more than the file of that state. It is also due when the newest state is older
+ * than --full-every and the log has grown. These rules limit the time for a restore, which loads a
+ * state and then executes the log after it. Executing LOG_BYTES_MAX of log takes seconds.
  *
- * The daily state also lets erased data leave the backup. A state has such data until its member
+ * The periodic state also lets erased data leave the backup. A state has such data until its member
  * has cleaned its files. But each cleaning adds entries to the log, so a clean state follows even
  * in an idle cluster. */
 #define LOG_BYTES_MAX (INT64_C(256) * 1024 * 1024)
-#define DAY_US (INT64_C(24) * 3600 * 1000000)
 enum { RETRY_US = 10000000, UNFINISHED_S = 3600 };
-/* If the cluster's clock is far behind, as in tests, each new state is already a day old. */
-enum { DAILY_PAUSE_US = 5000000 };
+/* If the cluster's clock is far behind, as in tests, each new state is already too old. */
+enum { PERIODIC_PAUSE_US = 5000000 };
 enum { SCRUB_US = 10000000 };
 /* A disk that damages every file must not fill up with replacements. */
-#define REPLACEMENT_PAUSE_US (DAY_US / 24)
+#define REPLACEMENT_PAUSE_US (INT64_C(3600) * 1000000)
 
 extern char **environ;
 
@@ -50,38 +49,53 @@ keep_open(struct keep *keep, struct ctl *ctl)
 {
     *keep = (struct keep){.ctl = ctl,
                           .scrub = {.directory = ctl->arguments[0], .on_deleted = log_deletion}};
-    return ctl->keep == NULL || policy_parse("--keep", ctl->keep, &keep->scrub);
+    return (ctl->keep == NULL || policy_parse("--keep", ctl->keep, &keep->scrub)) &&
+           policy_parse_period(ctl->full_every, &keep->period_us);
 }
 
-void
+bool
 keep_choose_policy(struct keep *keep)
 {
-    policy_choose(&keep->policy, keep->ctl->keep, &keep->scrub);
+    if (!policy_choose(&keep->policy, keep->ctl->keep, keep->period_us, &keep->scrub)) {
+        return false;
+    }
+    if (copy_is_enabled(keep->ctl->copy)) {
+        policy_print_lifecycle(&keep->scrub, keep->period_us);
+    }
+    return true;
 }
 
 /* -- Creating states ------------------------------------------------------------------------- */
 
 static bool
-is_due(const struct keep *keep, const struct segment *segment)
+is_period_over(const struct keep *keep, const struct segment *segment)
 {
     const struct scrub_result *result = &keep->scrub.result;
     int64_t now_us = clock_guarded_us();
+    bool is_old =
+        segment->next - 1 > result->state_index && now_us - result->state_time > keep->period_us;
+    /* A bucket expires files by age, so it needs new ones even from an idle cluster. If a file
+     * server's clock is behind, a file can look old as soon as it is written. After the clock
+     * has been set back, both times are in the future. */
+    bool may_expire = copy_is_enabled(keep->ctl->copy) &&
+                      llabs(now_us - result->state_written_us) > keep->period_us &&
+                      llabs(now_us - keep->created_us) > keep->period_us;
+    return is_old || may_expire;
+}
+
+static bool
+is_due(const struct keep *keep)
+{
+    const struct scrub_result *result = &keep->scrub.result;
     /* With --keep N, a state that is due only to a wrong clock would push out a good one. Its name
      * would also have the wrong time, because the creator has not seen the clock before. */
     if (clock_guard_poll() != CLOCK_STEADY) {
         return !result->is_restorable;
     }
     bool is_long = result->log_bytes > LOG_BYTES_MAX && result->log_bytes > result->state_bytes;
-    bool is_old = segment->next - 1 > result->state_index && now_us - result->state_time > DAY_US;
-    /* A bucket expires files by age, so it needs new ones even from an idle cluster. If a file
-     * server's clock is behind, a file can look old as soon as it is written. After the clock
-     * has been set back, both times are in the future. */
-    bool may_expire = copy_is_enabled(keep->ctl->copy) &&
-                      llabs(now_us - result->state_written_us) > DAY_US &&
-                      llabs(now_us - keep->created_us) > DAY_US;
     return !result->is_restorable || is_long ||
            (result->has_damaged && clock_monotonic_us() >= keep->next_replacement_us) ||
-           ((is_old || may_expire) && clock_monotonic_us() >= keep->next_daily_us);
+           (keep->is_period_over && clock_monotonic_us() >= keep->next_periodic_us);
 }
 
 /* Starts this program again, as `quorderctl backup create DIR`. */
@@ -133,7 +147,8 @@ reap_creator(struct keep *keep)
     bool is_created = WIFEXITED(status) && WEXITSTATUS(status) == EXIT_OK;
     keep->creator = 0;
     keep->next_us = is_created ? 0 : clock_monotonic_us() + RETRY_US;
-    keep->next_daily_us = clock_monotonic_us() + DAILY_PAUSE_US;
+    keep->next_periodic_us = clock_monotonic_us() + PERIODIC_PAUSE_US;
+    keep->is_period_over = keep->is_period_over && !is_created;
     keep->created_us = is_created ? clock_guarded_us() : keep->created_us;
     return is_created;
 }
@@ -230,8 +245,10 @@ finish_scrub(struct keep *keep, const struct segment *segment)
     if (keep->scrub.has_replacement && !result->is_restorable) {
         keep->next_us = clock_monotonic_us() + RETRY_US;
     }
+    keep->is_period_over =
+        result->is_restorable && !keep->has_created && is_period_over(keep, segment);
     if (result->is_listed && keep->creator == 0 && !keep->has_created &&
-        clock_monotonic_us() >= keep->next_us && is_due(keep, segment)) {
+        clock_monotonic_us() >= keep->next_us && is_due(keep)) {
         start_creator(keep, segment->directory);
     }
     return keep->scrub.has_replacement && result->is_restorable;

@@ -26,6 +26,7 @@ struct keep {
     struct ctl *ctl;
     struct scrub scrub;   /* Belongs to `thread` while `is_scrubbing`. */
     struct policy policy; /* The same. */
+    int64_t period_us;    /* --full-every */
     pthread_t thread;
     atomic_bool has_result;
     bool is_scrubbing;
@@ -34,20 +35,22 @@ struct keep {
     bool has_created;               /* A state has been completed since the last scrub began. */
     char reported[ARCHIVE_WHY_MAX]; /* The problem that was printed last. */
 
-    pid_t creator;         /* The process that creates a state, or 0. */
-    int64_t next_us;       /* After a failure, the earliest time to try again (monotonic clock). */
-    int64_t next_daily_us; /* The same for a state that is only due by age. */
+    pid_t creator;   /* The process that creates a state, or 0. */
+    int64_t next_us; /* After a failure, the earliest time to try again (monotonic clock). */
+    int64_t next_periodic_us;    /* The same for a state that is only due by age. */
     int64_t next_replacement_us; /* The same for a state that replaces a damaged one. */
     int64_t created_us;          /* When `creator` last succeeded (wall clock), or 0. */
     /* At the last scrub, the log continued the newest state without a gap. */
     bool is_restorable;
+    bool is_period_over;  /* At the last scrub, a state was due by age, and none has followed. */
     uint64_t state_index; /* The last entry in that state if `is_restorable`, else 0. */
 };
 
-/* Reads --keep. Returns false after printing what is wrong with it. */
+/* Reads --keep and --full-every. Returns false after printing what is wrong with them. */
 bool keep_open(struct keep *keep, struct ctl *ctl);
-/* Decides which files stay (backup/policy.h). Call it once the directory is locked. */
-void keep_choose_policy(struct keep *keep);
+/* Decides which files stay (backup/policy.h). Call it once the directory is locked. Returns false
+ * after printing why the options do not fit together. */
+bool keep_choose_policy(struct keep *keep);
 
 /* Starts to create a state if one is due, and removes files that are no longer needed. `segment` is
  * the newest segment, to which entries are being appended. Never blocks. Returns true once for each

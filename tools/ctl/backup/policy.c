@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "common/directory.h"
+#include "common/limits.h"
 #include "replace_file.h"
 #include "tools/options.h"
 
@@ -34,6 +35,29 @@ policy_parse(const char *what, const char *value, struct scrub *scrub)
                         : parse_duration_ms(what, value, STATES_MAX * DAY_MS, &ms);
     scrub->period_us = (int64_t)ms * 1000;
     return is_valid;
+}
+
+bool
+policy_parse_period(const char *value, int64_t *period_us_out)
+{
+    uint64_t ms = QO_FULL_PERIOD_MS_DEFAULT;
+    if (value != NULL &&
+        (!duration_to_ms(value, QO_FULL_PERIOD_MS_MAX, &ms) || ms < QO_FULL_PERIOD_MS_DEFAULT)) {
+        fprintf(stderr,
+                "--full-every must be a duration from 1d to 7d, such as 36h or 3d, not '%s'.\n",
+                value);
+        return false;
+    }
+    *period_us_out = (int64_t)ms * 1000;
+    return true;
+}
+
+/* The default period fits every window, so that --keep can be shorter than a day. */
+static bool
+fits_window(const struct scrub *scrub, int64_t full_period_us)
+{
+    return scrub->count > 0 || full_period_us <= scrub->period_us ||
+           full_period_us == QO_FULL_PERIOD_MS_DEFAULT * INT64_C(1000);
 }
 
 static void
@@ -80,8 +104,27 @@ fits_default(const char *directory)
     return fits;
 }
 
-void
-policy_choose(struct policy *policy, const char *given, struct scrub *scrub)
+static void
+print_choice(const struct policy *policy, const char *source, const struct scrub *scrub)
+{
+    const char *value = policy->value;
+    if (value[strlen(value) - 1] == 'm') {
+        fprintf(stderr,
+                "quorderctl: warning: --keep %s is in minutes, not months: give months in days, "
+                "or write %llds if you mean minutes.\n",
+                value, (long long)(scrub->period_us / 1000000));
+    }
+    if (policy->needs_record && policy->recorded[0] != '\0') {
+        fprintf(stderr, "quorderctl: pruning %s with --keep %s; it was --keep %s.\n",
+                scrub->directory, value, policy->recorded);
+    } else {
+        fprintf(stderr, "quorderctl: pruning %s with --keep %s%s.\n", scrub->directory, value,
+                source);
+    }
+}
+
+bool
+policy_choose(struct policy *policy, const char *given, int64_t full_period_us, struct scrub *scrub)
 {
     char path[SERIES_PATH_MAX];
     const char *value = given, *source = "";
@@ -101,22 +144,35 @@ policy_choose(struct policy *policy, const char *given, struct scrub *scrub)
     scrub->keeps_all = value == NULL || !policy_parse(path, value, scrub);
     if (scrub->keeps_all) {
         policy_warn_of_suspension(scrub->directory);
-        return;
+        return true;
     }
-    if (value[strlen(value) - 1] == 'm') {
-        fprintf(stderr,
-                "quorderctl: warning: --keep %s is in minutes, not months: give months in days, "
-                "or write %llds if you mean minutes.\n",
-                value, (long long)(scrub->period_us / 1000000));
+    if (!fits_window(scrub, full_period_us)) {
+        fprintf(
+            stderr,
+            "quorderctl: --full-every exceeds --keep %s%s; lower --full-every, or raise --keep.\n",
+            value, source);
+        return false;
     }
     policy->value = value;
     policy->needs_record = strcmp(value, policy->recorded) != 0;
-    if (policy->needs_record && policy->recorded[0] != '\0') {
-        fprintf(stderr, "quorderctl: pruning %s with --keep %s; it was --keep %s.\n",
-                scrub->directory, value, policy->recorded);
-    } else {
-        fprintf(stderr, "quorderctl: pruning %s with --keep %s%s.\n", scrub->directory, value,
-                source);
+    print_choice(policy, source, scrub);
+    return true;
+}
+
+/* The oldest moment of the window needs a full backup that is up to one period older. One more day
+ * allows for a late one. */
+void
+policy_print_lifecycle(const struct scrub *scrub, int64_t full_period_us)
+{
+    const int64_t day_us = DAY_MS * 1000;
+    int64_t window_us =
+        scrub->count > 0 ? (int64_t)scrub->count * full_period_us : scrub->period_us;
+    if (!scrub->keeps_all) {
+        fprintf(
+            stderr,
+            "quorderctl: the bucket's lifecycle rule must keep objects for %lld days; with fewer, "
+            "it deletes full backups that a restore needs.\n",
+            (long long)((window_us + full_period_us + day_us - 1) / day_us + 1));
     }
 }
 

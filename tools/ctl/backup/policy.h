@@ -4,6 +4,8 @@
  * The directory records its last value, so that a run without the option deletes no more than the
  * run before it. The record is outside sealed/, because files in an off-site copy must not change.
  *
+ * The period of full backups is not recorded, because its default is the safest value.
+ *
  * Thread: one at a time; blocks on the disk.
  */
 #ifndef CTL_BACKUP_POLICY_H
@@ -23,8 +25,16 @@ struct policy {
  * returns false. */
 bool policy_parse(const char *what, const char *value, struct scrub *scrub);
 
-/* Chooses the value, applies it to `scrub`, and prints it. `given` is a valid --keep, or NULL. */
-void policy_choose(struct policy *policy, const char *given, struct scrub *scrub);
+/* Parses --full-every, which may be NULL. Returns false after printing what is wrong with it. */
+bool policy_parse_period(const char *value, int64_t *period_us_out);
+
+/* Chooses the value, applies it to `scrub`, and prints it. `given` is a valid --keep, or NULL.
+ * Returns false, after a message, if the period of full backups exceeds the value. */
+bool policy_choose(struct policy *policy, const char *given, int64_t full_period_us,
+                   struct scrub *scrub);
+
+/* Prints for how long a bucket must keep its objects, unless the value is unknown. */
+void policy_print_lifecycle(const struct scrub *scrub, int64_t full_period_us);
 
 /* Records the value, unless the directory has it already. A failure is only reported, because
  * pruning must continue on a full disk. The next call tries again. */

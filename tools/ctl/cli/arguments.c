@@ -103,6 +103,7 @@ static const struct binding bindings[KEYS_END] = {
     [KEY_WITH] = STRING(with),
     [KEY_EXPECT_CAPACITY] = NATURAL(expect_capacity, 0, QO_COUNT_MAX),
     [KEY_KEEP] = STRING(keep),
+    [KEY_FULL_EVERY] = STRING(full_every),
     [KEY_ID] = LIST(ids, FILTERS_MAX),
     [KEY_CODE] = LIST(codes, FILTERS_MAX),
     [KEY_WAIT] = OTHER,

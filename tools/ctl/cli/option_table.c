@@ -124,6 +124,9 @@ const struct option_spec option_specs[] = {
     {KEY_KEEP, 0, "keep", "N|DURATION",
      "number of full backups to keep, or the restore window, such as 7d\n"
      "(default: the directory's last value, or 2 in a new one)"},
+    {KEY_FULL_EVERY, 0, "full-every", "DURATION",
+     "period of full backups, from 1d (default) to 7d, and at most the\n"
+     "restore window; the directory does not record it"},
     {KEY_ID, 0, "id", "ID", "only this order; repeatable"},
     {KEY_CODE, 0, "code", "CODE", "only this error code, such as not_unique; repeatable"},
     {KEY_WAIT, 0, "wait", "DURATION",

@@ -320,6 +320,7 @@ struct wire_log {
     uint64_t epoch, lineage;
     struct bytes bytes;
     uint32_t previous; /* A checksum of the last entry with commands before `bytes`, or 0. */
+    uint32_t full_period_ms;
 };
 
 /* One version of a machine: the result of machine.get or machine.put. Only machine.get has

@@ -502,7 +502,8 @@ groups:
       # The first term expects a backup each day, once the cluster has had events for that long. Delete it if
       # you make backups in another way. The second term finds full backups that keep starting and failing,
       # which `backup follow` needs although it copies the log. The third finds those that never reach a node:
-      # `backup follow` takes one daily if there are new events, or if it makes off-site copies.
+      # `backup follow` takes one daily if there are new events, or if it makes off-site copies. If it has
+      # reported a longer period, the fourth term applies instead: a full backup has been due for a day.
       - alert: QuorderBackupMissing
         expr: >-
           (max by (cluster, job) (max_over_time(quorder_events_total[1h] offset 24h)) > 0
@@ -515,7 +516,12 @@ groups:
             and (max by (cluster, job) (max_over_time(quorder_events_total[1h] offset 1d))
                 > max by (cluster, job) (max_over_time(quorder_events_total[1h] offset 2d))
               or sum by (cluster, job) (increase(quorder_backup_copy_reports_total[1h] offset 2d)) > 0)
-            unless sum by (cluster, job) (increase(quorder_backups_total{kind="full"}[2d])) > 0)
+            unless sum by (cluster, job) (increase(quorder_backups_total{kind="full"}[2d])) > 0
+            unless max by (cluster, job) (max_over_time(quorder_backup_full_period_seconds[1d])) > 86400)
+          or (max by (cluster, job) (max_over_time(quorder_backup_full_period_seconds[1d])) > 86400
+            and max by (cluster, job) (max_over_time(quorder_backup_full_due[1h] offset 1d)) > 0
+            and max by (cluster, job) (max_over_time(quorder_backup_full_due[1h])) > 0
+            unless sum by (cluster, job) (increase(quorder_backups_total{kind="full"}[25h])) > 0)
         for: 2h
         labels: {severity: ticket}
         annotations:
@@ -546,9 +552,13 @@ groups:
           summary: "Data of the machine {{ $labels.machine }} is kept {{ $value | humanizeDuration }} too long"
           description: "`quorderctl keep status` lists the retention holds. If an archive or `backup follow --hold` has stopped, start it again, or release its hold. During a legal hold, silence this alert."
 
-      # A cleaning starts within 12 hours after an erasure, and the data must be gone after 24.
+      # A cleaning starts within one period after an erasure, and the data must be gone after two. A node that
+      # reports no period has 12 hours.
       - alert: QuorderCleaningLate
-        expr: quorder_keep_unclean_seconds > 18 * 3600 <= 86400
+        expr: >-
+          quorder_keep_unclean_seconds
+            > 1.5 * (quorder_keep_cleaning_period_seconds or 0 * quorder_keep_unclean_seconds + 12 * 3600)
+            <= 2 * (quorder_keep_cleaning_period_seconds or 0 * quorder_keep_unclean_seconds + 12 * 3600)
         for: 5m
         labels: {severity: ticket}
         annotations:
@@ -556,9 +566,11 @@ groups:
           description: "Its cleaning cannot start, keeps pausing, or is slow. The log line `cleaning_waits` shows how many bytes must be free, and `copy=yes` that a backup or transfer keeps the old files. Without that line, wait for these to end, or raise `compaction_bytes_per_s`."
 
       - alert: QuorderUnclean
-        expr: quorder_keep_unclean_seconds > 86400
+        expr: >-
+          quorder_keep_unclean_seconds
+            > 2 * (quorder_keep_cleaning_period_seconds or 0 * quorder_keep_unclean_seconds + 12 * 3600)
         for: 5m
         labels: {severity: ticket}
         annotations:
           summary: "Files of {{ $labels.instance }} may still have data that was erased {{ $value | humanizeDuration }} ago"
-          description: "A member removes erased data from its files within a day. Run `quorderctl keep clean` and look at its log."
+          description: "A member removes erased data from its files within twice its `cleaning_period_hours`. Run `quorderctl keep clean` and look at its log."

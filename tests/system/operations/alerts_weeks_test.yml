@@ -36,6 +36,66 @@ tests:
           - {labels: '{job="stops"}', value: 1}
           - {labels: '{job="stops-idle-with-copies"}', value: 1}
 
+  - name: full backups every three days that take 20 hours, stop, become daily, or are no longer reported
+    interval: 30m
+    input_series:
+      - {series: 'quorder_events_total{job="works"}', values: '0+9x240'}
+      - {series: 'quorder_backups_total{job="works", kind="log"}', values: '0+9x240'}
+      - {series: 'quorder_backups_total{job="works", kind="full"}', values: '0 1x183 2x55'}
+      - {series: 'quorder_backup_full_period_seconds{job="works"}', values: '259200x240'}
+      - {series: 'quorder_backup_full_due{job="works"}', values: '0x144 1x39 0x55'}
+      - {series: 'quorder_events_total{job="stops"}', values: '0+9x240'}
+      - {series: 'quorder_backups_total{job="stops", kind="log"}', values: '0+9x240'}
+      - {series: 'quorder_backups_total{job="stops", kind="full"}', values: '0 1x239'}
+      - {series: 'quorder_backup_full_period_seconds{job="stops"}', values: '259200x240'}
+      - {series: 'quorder_backup_full_due{job="stops"}', values: '0x144 1x95'}
+      - {series: 'quorder_events_total{job="shortened"}', values: '0+9x240'}
+      - {series: 'quorder_backups_total{job="shortened", kind="log"}', values: '0+9x240'}
+      - {series: 'quorder_backups_total{job="shortened", kind="full"}', values: '0 1x149 2x47 3x41'}
+      - {series: 'quorder_backup_full_period_seconds{job="shortened"}', values: '259200x130 86400x109'}
+      - {series: 'quorder_backup_full_due{job="shortened"}', values: '0x130 1x19 0x89'}
+      - {series: 'quorder_events_total{job="unreported"}', values: '0+9x240'}
+      - {series: 'quorder_backups_total{job="unreported", kind="log"}', values: '0+9x240'}
+      - {series: 'quorder_backups_total{job="unreported", kind="full"}', values: '0 1x239'}
+      - {series: 'quorder_backup_full_period_seconds{job="unreported"}', values: '259200x130 0x109'}
+      - {series: 'quorder_backup_full_due{job="unreported"}', values: '0x240'}
+      - {series: 'quorder_events_total{job="daily"}', values: '0+9x240'}
+      - {series: 'quorder_backups_total{job="daily", kind="log"}', values: '0+9x240'}
+      - {series: 'quorder_backups_total{job="daily", kind="full"}', values: '0 1x239'}
+      - {series: 'quorder_backup_full_period_seconds{job="daily"}', values: '86400x240'}
+      - {series: 'quorder_backup_full_due{job="daily"}', values: '0x240'}
+    promql_expr_test:
+      - expr: 'group by (job) (count_over_time(ALERTS{alertname="QuorderBackupMissing"}[80h]))'
+        eval_time: 80h
+        exp_samples:
+          - {labels: '{job="daily"}', value: 1}
+      - expr: 'group by (job) (count_over_time(ALERTS{alertname="QuorderBackupMissing", alertstate="firing"}[120h]))'
+        eval_time: 120h
+        exp_samples:
+          - {labels: '{job="daily"}', value: 1}
+          - {labels: '{job="stops"}', value: 1}
+          - {labels: '{job="unreported"}', value: 1}
+
+  - name: members with cleaning periods of 12 and 48 hours, and one that reports none
+    interval: 1h
+    input_series:
+      - {series: 'quorder_keep_unclean_seconds{instance="default"}', values: '0+3600x100'}
+      - {series: 'quorder_keep_cleaning_period_seconds{instance="default"}', values: '43200x100'}
+      - {series: 'quorder_keep_unclean_seconds{instance="long"}', values: '0+3600x100'}
+      - {series: 'quorder_keep_cleaning_period_seconds{instance="long"}', values: '172800x100'}
+      - {series: 'quorder_keep_unclean_seconds{instance="old"}', values: '0+3600x100'}
+    promql_expr_test:
+      # The hours for which each alert has been active.
+      - expr: 'sum by (alertname, instance) (count_over_time(ALERTS{instance!=""}[100h]))'
+        eval_time: 100h
+        exp_samples:
+          - {labels: '{alertname="QuorderCleaningLate", instance="default"}', value: 6}
+          - {labels: '{alertname="QuorderCleaningLate", instance="old"}', value: 6}
+          - {labels: '{alertname="QuorderCleaningLate", instance="long"}', value: 24}
+          - {labels: '{alertname="QuorderUnclean", instance="default"}', value: 76}
+          - {labels: '{alertname="QuorderUnclean", instance="old"}', value: 76}
+          - {labels: '{alertname="QuorderUnclean", instance="long"}', value: 4}
+
   - name: drills that pass on changing nodes, never run, never pass, stop, and pass again
     interval: 1h
     input_series:

@@ -169,6 +169,10 @@ static const struct setting settings[] = {
      "the store's write buffer, by default up to 16777216"},
     {"compaction_bytes_per_s", SIZE(node.compaction_bytes_per_s, UINT64_C(1) << 40),
      "rate limit for writing the store's files, default 134217728"},
+    {"cleaning_period_hours",
+     NUMBER("N", node.cleaning_period_hours, QO_CLEAN_PERIOD_HOURS_DEFAULT,
+            QO_CLEAN_PERIOD_HOURS_MAX),
+     "period of the cleanings that purge erased data; default 12"},
     {"transfer_bytes_per_s", SIZE(node.transfer_bytes_per_s, UINT64_MAX),
      "rate limit for backups and for snapshots sent to\n"
      "another member, default 52428800"},

@@ -69,13 +69,13 @@ class OldCluster(updates.Updates):
         self.stop_and_update()
         names = list(GOODS)[:300]
         imports = {"names": {"goods": dict.fromkeys(names, 1)}, "bytes": {"goods": {}, "note": "n" * 20000},
-                   "small": {"goods": dict.fromkeys(names[:200], 1)}}
+                   "small": {"goods": dict.fromkeys(names[:200], 1)}, "empty": {"goods": {}}}
         for err in self.load(["import"], imports, 1):
             self.assertIn("at most 256, or 2048 after `quorderctl cluster upgrade`", err)
             self.assertIn("is 16384, or 65535 after `quorderctl cluster upgrade`", err)
         # In the first row, only the result is too large.
         send = ["send", "--event", "add", "--request-id-column", "key", "--assume-new"]
-        sends = {"small": {"part": dict.fromkeys(names[200:], 1)}, "names": {"part": dict.fromkeys(names, 1)}}
+        sends = {"small": {"part": dict.fromkeys(names[200:], 1)}, "empty": {"part": dict.fromkeys(names, 1)}}
         for err in self.load(send, sends, 1):
             self.assertRegex(err, "line 1: .*256.*cluster upgrade")
             self.assertRegex(err, "line 2: .*cluster upgrade")

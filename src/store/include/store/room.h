@@ -2,7 +2,7 @@
  * room: prevents RocksDB's own compactions of orders from filling the disk.
  *
  * A compaction deletes its old files only after it has written the new ones. If the disk has no
- * room for the largest one, about 32 memtables, the files of orders are not compacted. Reads and
+ * room for the largest one (rocks/room.c), the files of orders are not compacted. Reads and
  * writes continue, but reads become slower with each flush. A compaction that has already started
  * continues. When the disk has room again, writes continue while RocksDB merges the files that have
  * piled up. A cleaning checks the room for each of its steps instead (store/clean.h).

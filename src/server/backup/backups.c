@@ -317,7 +317,9 @@ read_log(struct node *node, struct request *request, const struct wire_request *
     if (wire->has_drill_passed) {
         note_drill(node->metrics, wire->drill_passed && is_restorable, wire->drill_age_ms);
     }
-    if (wire->full_period_ms != 0) {
+    /* With several continuous backups, the last report would be chosen by chance. */
+    if (wire->full_period_ms != 0 &&
+        wire->full_period_ms >= backups_schedule(node->backups).period_ms) {
         node->backups->schedule = (struct backup_schedule){wire->full_period_ms, wire->full_due};
         node->backups->schedule_us = clock_guarded_us();
     }

@@ -30,8 +30,8 @@ struct backup_schedule {
     bool is_due;
 };
 
-/* Returns zeros unless the report is recent: the command may have moved to another node, and may
- * have another period there. */
+/* Returns the recent report with the longest period, or zeros. Old reports expire, because the
+ * command may have moved to another node, and may have another period there. */
 struct backup_schedule backups_schedule(const struct backups *backups);
 
 /* Called every QO_TICK_MS. */

@@ -112,15 +112,17 @@ class Shifted(BackupTest):
         return set(self.backups.glob("*.tar"))
 
 
-class Options(BackupTest):
-    def rejection(self, *words):
-        return self.ctl("backup", "follow", self.backups, *words, status=2).stderr
-
+class Starting(BackupTest):
     def start(self, *words):
         self.log.unlink(missing_ok=True)
         with self.follow(*words):
             self.await_backup()
         return self.log.read_text()
+
+
+class Options(Starting):
+    def rejection(self, *words):
+        return self.ctl("backup", "follow", self.backups, *words, status=2).stderr
 
     def test_the_range(self):
         for value in "23h", "169h", "3", "0d", "weekly", "":
@@ -139,10 +141,12 @@ class Options(BackupTest):
         self.assertIn("for 16 days", self.start("--keep", "14d", "--copy=true"))
         self.assertNotIn("bucket", self.start())
 
-    def test_the_unit(self):
+
+class Unit(Starting):
+    def test_the_period(self):
         unit = read_assignments((harness.ROOT / "cluster/quorder-backup-follow.service").read_text())
         defaults = dict(word.split("=") for word in unit["Environment"].split()) | {"QUORDER_CLUSTER": "c"}
-        for variables, days in ({"BACKUP_FULL_EVERY": "3d"}, 3), ({"BACKUP_KEEP": "1h"}, 1):
+        for variables, days in ({"BACKUP_KEEP": "1h"}, 1), ({"BACKUP_FULL_EVERY": "3d"}, 3):
             self.start(*command_line(unit, defaults | variables)[4:])
             self.assertEqual(self.cluster.metric(1, PERIOD), days * DAY)
 
@@ -170,6 +174,18 @@ class FullBackups(Shifted):
         with self.follow(program=self.program):
             self.assert_full_backups_after(0, 3)
             eventually(lambda: self.cluster.metric(1, PERIOD) == DAY, what="the report")
+
+    def test_the_longest_recent_period_counts(self):
+        def report(days):
+            return node.call("backup.log", index=index, full_period_ms=days * DAY * 1000)["full_period_ms"]
+
+        self.let_pass(61)
+        self.addCleanup(self.let_pass, 61)
+        with self.cluster.connect(1) as node:
+            index = node.call("backup.log")["index"]
+            self.assertEqual([report(days) / 1000 / DAY for days in (1, 3, 1, 2)], [1, 3, 3, 3])
+            self.let_pass(61)
+            self.assertEqual(report(1), DAY * 1000)
 
     def test_it_is_due_until_it_has_finished_but_not_during_a_clock_jump(self):
         with self.follow("--full-every", "3d", program=self.program):

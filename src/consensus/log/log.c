@@ -269,15 +269,19 @@ static bool
 repair_copies(struct log *log, const bool repairs[2], struct log_failure *failure_out)
 {
     uint8_t vote[LOG_VOTE_BYTES];
+    const char *file = "vote";
     int error = 0;
     if (repairs[0] && !log->vote.in_turn) {
         error = log_pair_repair(&log->vote, log->disk, vote_bytes(log, vote));
     }
     if (error == 0 && repairs[1] && !log->manifest.in_turn) {
+        file = "manifest";
         error = log_pair_repair(&log->manifest, log->disk, buf_bytes(&log->loaded_manifest));
     }
-    return error == 0 || log_report(failure_out, FATAL_STORAGE,
-                                    "cannot write a copy of vote or manifest: %s", strerror(error));
+    return error == 0 ||
+           log_report(failure_out, FATAL_STORAGE,
+                      "cannot repair file '%s' of the log: %s; check the disk and its free space",
+                      file, strerror(error));
 }
 
 struct log *

@@ -354,67 +354,72 @@ class Spellings(harness.Test):
         return self.ctl("order", "forget", "--machine", self.machine, *words, status=status).output
 
     def test_the_caller_chooses(self):
-        values = ["annalena@x.org", "anna-lena@x.org", "Anna Lena@X.org", "a-nnalena@x.org",
-                  "(anna)lena@x.org"]
+        values = ["annalena@example.org", "anna-lena@example.org", "Anna Lena@Example.org",
+                  "a-nnalena@example.org", "(anna)lena@example.org"]
         self.create(*values)
-        self.assert_must_choose("annalena@x.org")
-        predicted = self.forget("annalena@x.org", dry_run=True)
+        self.assert_must_choose("annalena@example.org")
+        predicted = self.forget("annalena@example.org", dry_run=True)
         self.assertEqual((predicted["forgotten"], predicted["spellings"]), (0, values[:2] + values[3:]))
         self.assertEqual([one["attributes"]["email"] for one in predicted["selected"]], values)
-        self.assert_must_choose("annalena@x.org", spellings=["annalena@x.org", "annalina@x.org"])
+        self.assert_must_choose("annalena@example.org",
+                                spellings=["annalena@example.org", "annalina@example.org"])
         self.assertEqual(self.left(), values)
-        self.assertEqual(self.forget("annalena@x.org", spellings=["ANNALENA@x.org"])["forgotten"], 2)
-        self.assertEqual(self.forget("annalena@x.org", spellings=values[3:])["forgotten"], 2)
-        self.assert_must_choose("annalena@x.org")  # A repeat finds only the other person.
-        self.assertEqual(self.left(), ["anna-lena@x.org"])
-        self.assertEqual(self.forget("Anna-Lena@x.org")["forgotten"], 1)
-        self.assertNotIn("x.org", self.cluster.log(1).read_text())
+        chosen = self.forget("annalena@example.org", spellings=["ANNALENA@example.org"])
+        self.assertEqual(chosen["forgotten"], 2)
+        self.assertEqual(self.forget("annalena@example.org", spellings=values[3:])["forgotten"], 2)
+        self.assert_must_choose("annalena@example.org")  # A repeat finds only the other person.
+        self.assertEqual(self.left(), ["anna-lena@example.org"])
+        self.assertEqual(self.forget("Anna-Lena@example.org")["forgotten"], 1)
+        self.assertNotIn("example.org", self.cluster.log(1).read_text())
 
     def test_a_later_page_has_another_spelling(self):
-        self.create(*["eva@x.org"] * 3, "e-va@x.org", *["eva@x.org"] * 3)
-        self.assert_must_choose("eva@x.org", limit=2)
-        for params, counts in (({"dry_run": True}, [0, 0, 0, 0]), ({"spellings": ["eva@x.org"]}, [2, 2, 2])):
-            pages = [self.forget("eva@x.org", limit=2, **params)]
+        self.create(*["eva@example.org"] * 3, "e-va@example.org", *["eva@example.org"] * 3)
+        self.assert_must_choose("eva@example.org", limit=2)
+        for params, counts in (({"dry_run": True}, [0, 0, 0, 0]),
+                               ({"spellings": ["eva@example.org"]}, [2, 2, 2])):
+            pages = [self.forget("eva@example.org", limit=2, **params)]
             while pages[-1]["cursor"]:
-                pages.append(self.forget("eva@x.org", limit=2, cursor=pages[-1]["cursor"], **params))
+                pages.append(self.forget("eva@example.org", limit=2, cursor=pages[-1]["cursor"], **params))
             self.assertEqual([page["forgotten"] for page in pages], counts)
-        self.assertEqual(self.left(), ["e-va@x.org"])
+        self.assertEqual(self.left(), ["e-va@example.org"])
 
     def test_another_spelling_appears_between_pages(self):
-        self.create(*["eva@x.org"] * 3)
-        cursor = self.forget("eva@x.org", limit=2)["cursor"]
-        self.create("e-va@x.org")
-        self.assert_must_choose("eva@x.org", limit=2, cursor=cursor)
-        self.assertEqual(self.left(), ["eva@x.org", "e-va@x.org"])
+        self.create(*["eva@example.org"] * 3)
+        cursor = self.forget("eva@example.org", limit=2)["cursor"]
+        self.create("e-va@example.org")
+        self.assert_must_choose("eva@example.org", limit=2, cursor=cursor)
+        self.assertEqual(self.left(), ["eva@example.org", "e-va@example.org"])
 
     def test_numbers(self):
         self.create("+43 1 234-56", "+431234-56", "12/3", "1/23", name="phone")
         self.assertEqual(self.forget({"phone": "+43123456"})["forgotten"], 2)
         self.assert_must_choose({"phone": "12/3"})
-        self.create("anna-1@x.org")
-        self.assert_must_choose("anna1@x.org")
+        self.create("anna-1@example.org")
+        self.assert_must_choose("anna1@example.org")
 
     def test_two_attributes(self):
-        self.create("eva@x.org", phone="1-2")
-        self.create("e-va@x.org", phone="12")
-        match = {"email": "eva@x.org", "phone": "12"}
+        self.create("eva@example.org", phone="1-2")
+        self.create("e-va@example.org", phone="12")
+        match = {"email": "eva@example.org", "phone": "12"}
         self.assertEqual(self.forget(match, dry_run=True)["spellings"],
-                         ["eva@x.org", "e-va@x.org", "1-2", "12"])
-        self.assertEqual(self.forget(match, spellings=["eva@x.org"])["forgotten"], 1)
-        self.assertEqual(self.left(), ["e-va@x.org"])
+                         ["eva@example.org", "e-va@example.org", "1-2", "12"])
+        self.assertEqual(self.forget(match, spellings=["eva@example.org"])["forgotten"], 1)
+        self.assertEqual(self.left(), ["e-va@example.org"])
 
     def test_a_list_in_a_later_version(self):
-        self.create("eva@x.org")
+        self.create("eva@example.org")
         self.client.call("machine.put", source=GUEST.replace("guest", self.machine).replace(
             "version: 1", "version: 2").replace("string, personal: true, indexed: loose",
                                                 "list, personal: true, indexed: true", 1))
-        self.create(["bob@x.org", "Eva@x.org"], ["bob@x.org", "e-va@x.org"])
+        self.create(["bob@example.org", "Eva@example.org"], ["bob@example.org", "e-va@example.org"])
         eventually(lambda: self.client.call("order.list", machine=self.machine,
-                                            match={"email": "eva@x.org"})["complete"], what="the new index")
-        self.assertEqual(self.forget("eva@x.org", dry_run=True)["spellings"], ["eva@x.org", "e-va@x.org"])
-        self.assert_must_choose("eva@x.org")
-        self.assertEqual(self.forget("eva@x.org", spellings=["eva@x.org"])["forgotten"], 2)
-        self.assertEqual(self.left(), [["bob@x.org", "e-va@x.org"]])
+                                            match={"email": "eva@example.org"})["complete"],
+                   what="the new index")
+        self.assertEqual(self.forget("eva@example.org", dry_run=True)["spellings"],
+                         ["eva@example.org", "e-va@example.org"])
+        self.assert_must_choose("eva@example.org")
+        self.assertEqual(self.forget("eva@example.org", spellings=["eva@example.org"])["forgotten"], 2)
+        self.assertEqual(self.left(), [["bob@example.org", "e-va@example.org"]])
 
     def test_many_spellings_and_long_values(self):
         self.create(*["a" + "-" * 10000 + "-" * n for n in range(30)])
@@ -424,15 +429,15 @@ class Spellings(harness.Test):
         self.assertEqual(len(self.forget("a", dry_run=True, cursor=predicted["cursor"])["selected"]), 3)
 
     def test_the_command(self):
-        self.create("eva@x.org", "e-va@x.org")
-        match = ("--match", "email=eva@x.org")
+        self.create("eva@example.org", "e-va@example.org")
+        match = ("--match", "email=eva@example.org")
         self.assertRegex(self.run_forget(*match, "--dry-run"),
-                         r"(?s)-001 .*e-va@x.org.*nothing would be erased")
+                         r"(?s)-001 .*e-va@example.org.*nothing would be erased")
         self.assertRegex(self.run_forget(*match, "--reason", "request", status=1),
-                         r"(?s)`eva@x.org`, `e-va@x.org`.*--spelling VALUE")
-        self.assertRegex(self.run_forget(*match, "--reason", "request", "--spelling", "eva@x.org"),
+                         r"(?s)`eva@example.org`, `e-va@example.org`.*--spelling VALUE")
+        self.assertRegex(self.run_forget(*match, "--reason", "request", "--spelling", "eva@example.org"),
                          "forgotten +1")
-        self.assertEqual(self.left(), ["e-va@x.org"])
+        self.assertEqual(self.left(), ["e-va@example.org"])
 
     def test_the_list_includes_waiting_orders(self):
         self.create("a", "b")

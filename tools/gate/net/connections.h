@@ -2,8 +2,13 @@
  * connections: limits the connections that wait for their clients, and closes the idle ones of a
  * gateway that stops (src/decisions/0030-public-gateway.md).
  *
- * Above the soft limit, responses end their connections, so no request is lost. At the hard limit,
- * a new client waits, or *evicts* another connection, whose request may be on its way.
+ * Above the soft limit, responses end their connections, so no request is lost. Connections that
+ * have been kept before stay until halfway to the hard limit, so newcomers rarely displace a busy
+ * pool. The hard limit is a quarter above the soft one, unless the process has too few files.
+ *
+ * At the hard limit, a new client waits in the listen backlog. If slow connections take a sixteenth
+ * of the soft limit, it *evicts* the oldest one in the most common state, or an even older new or
+ * idle one. The request of that connection may be on its way.
  *
  * A connection is evicted by shutting its socket down, which any thread can do. Its own loop then
  * sees the end of the socket, and frees it.

@@ -7,7 +7,8 @@
  * migration keeps it when it moves an order to another list.
  *
  * The store records at which seqs the imports of each machine and day are. These records only speed
- * up reads. They are not part of the digest, and may differ between members.
+ * up reads. They are not part of the digest, and may differ between members. A day has a few ranges
+ * of seqs, so if its imports are scattered, a read also examines the orders between them.
  *
  * Thread: see each function.
  */

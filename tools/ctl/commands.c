@@ -135,7 +135,7 @@ const struct command commands[] = {
      "  quorderctl order repair order --migration 2 --value cents --dry-run\n"
      "  quorderctl order repair order --erased cleanup --from 127.0.0.1:7499 --requests list.txt\n"
      "  quorderctl order repair order --removed --from 127.0.0.1:7499 --requests list.txt\n\n"
-     "It changes no state and overwrites no later write, and a rerun repairs nothing twice.\n"
+     "Orders stay in their current state, and newer values are kept. It is safe to rerun.\n"
      "The exit status is 1 if something needs your review. The test node never receives the\n"
      "cluster's credentials. Pass --from-secret-file, or set QUORDER_FROM_TOKEN_FILE,\n"
      "QUORDER_FROM_CA_FILE and so on, which work like the variables without FROM.\n",

@@ -131,7 +131,8 @@ report_missing_attribute(struct draft *draft, uint16_t state, uint16_t attribute
                               CHECK_NAME(draft, states, edge->from),
                               CHECK_NAME(draft, attributes, attribute),
                               sets_attribute(draft, edge->rule, attribute)
-                                  ? "give it a value under `set` that cannot be absent"
+                                  ? "its expression under `set` may have no value; use one that "
+                                    "always has a value"
                                   : "set or require it in that event or an earlier one");
             return;
         }

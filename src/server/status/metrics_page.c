@@ -482,11 +482,11 @@ sample_certificate_expiry(const struct metrics_sources *r)
       "minute, else 0.",                                                                           \
       sample_seconds(r, backups_schedule(n->backups).period_ms *INT64_C(1000)))                    \
     X("backup_full_due", "gauge",                                                                  \
-      "1 if, by that report, the period has ended and the next full backup has not finished.",     \
+      "1 if `backup follow` reports that a full backup is due and has not finished.",              \
       sample_integer(r, backups_schedule(n->backups).is_due))                                      \
     X("backup_proven_timestamp_seconds", "gauge",                                                  \
-      "A backup drill has restored all writes before this time; 0 if all drills have failed. "     \
-      "Only on a node to which a drill has reported since its start.",                             \
+      "Unix time up to which a drill has verified the backup; 0 if all drills have failed. "       \
+      "Absent after a restart, until a drill reports to this node.",                               \
       sample_proven_backup(r))                                                                     \
     X("connections", "gauge", "Client connections.", sample_integer(r, sessions_count(n)))         \
     X("connection_buffer_bytes", "gauge",                                                          \

@@ -43,7 +43,7 @@ class Outdated(Bills):
         rows = SCANS + "@a,VAN,2025-03-04T07:00Z, @a,DEPOT,2025-03-03T22:00Z, @b,VAN,2025-03-04T07:00Z,"
         for moved in 2, 0:
             messages = self.send(rows, moved=moved)
-            self.assertEqual(messages.count("Skipping 1 outdated row, first in line 3"), 2)
+            self.assertEqual(messages.count("Skipping 1 outdated row (the first is on line 3)"), 2)
             self.assertNotIn("warning", messages)
         late = self.table(SCANS + "@b,DEPOT,2025-03-03,")
         sums = json.loads(self.ctl("order", "send", "-", "-ojson", input=late).stdout)
@@ -156,7 +156,7 @@ class Files(Charges):
         self.assertNotIn("--where", err)
         only_linz = "name,capacity mug,5 tea,2"
         self.assertIn("2 booked before", self.put(only_linz, "--book received --id in").stdout)
-        self.assertIn("one --id for each selection", self.put(STOCK, received + "Graz").stderr)
+        self.assertIn("with a new --id", self.put(STOCK, received + "Graz").stderr)
         self.assertIn("another file", self.put(STOCK.replace("5,G", "6,G"), received + "Graz", 4).stderr)
         sums = json.loads(self.put(STOCK, received.replace("in", "in2") + "Graz -ojson").stdout)
         mug, = self.client.call("resource.get", kind="stock", names=["mug"])["resources"]

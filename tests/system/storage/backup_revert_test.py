@@ -101,7 +101,7 @@ class Reverted(RevertTest):
             self.assert_stops(process, "its log is shorter")
         self.assert_does_not_start("its log is shorter")
         self.write(10)
-        self.assert_does_not_start("another entry")
+        self.assert_does_not_start("last log entry differs")
         self.assertEqual(self.restored_seq(self.backups), seq)
 
         self.cluster.kill(1)
@@ -146,7 +146,7 @@ class Passed(RevertTest):
             self.revert()
             self.write(10)
             process.send_signal(signal.SIGCONT)
-            self.assert_stops(process, "another entry")
+            self.assert_stops(process, "last log entry differs")
         self.assertEqual(self.restored_seq(self.backups), seq)
 
     def test_an_election_does_not_hide_the_previous_entry(self):
@@ -172,7 +172,7 @@ class WithoutEntries(RevertTest):
         self.revert()
         self.write(10)
         self.trim_log()
-        self.assert_does_not_start("another event")
+        self.assert_does_not_start("last event differs")
 
     def test_a_known_revert_is_remembered(self):
         """The lost write has no event, so nothing shows it once the log is trimmed."""
@@ -194,7 +194,7 @@ class WithoutEntries(RevertTest):
         self.revert()
         self.assert_does_not_start("its log")
         self.write(5)
-        self.assert_does_not_start("another entry")
+        self.assert_does_not_start("last log entry differs")
 
     def test_a_directory_without_a_log_gets_a_warning(self):
         self.take_snapshot()

@@ -128,7 +128,7 @@ class ShortPeriod(Reverting):
         self.use_report("--until", self.advised_time())
         self.assertCountEqual(self.read_report()["orders"], ["cart-1", "lost"])
         self.assertRegex(self.open("--reverted", "--accept-loss").stdout,
-                         "written the events 3 to 6.* removed those before 5")
+                         "written the events 3 to 6.* removed the events before 5")
 
 
 class ExpiredEffect(Reverting):

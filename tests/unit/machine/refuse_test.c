@@ -486,7 +486,7 @@ rejects_a_state_whose_orders_may_lack_an_attribute(void **state)
          HEAD TWO "states:\n  A: {}\n  C: {has: [^p]}\n  B: {final: true}\nevents:\n"
                   "  in: {from: A, to: C, requires: [p]}\n  clear: {from: C, set: {p: nil}}\n"
                   "  go: {from: C, to: B}\n",
-         "event `clear` from `C` may lead here without `p`: give it a value under `set`"},
+         "event `clear` from `C` may lead here without `p`: its expression under `set`"},
         {"the start, and not the return to it",
          HEAD TWO "states:\n  C: {has: [p]}\n  A: {has: [^p]}\n  B: {final: true}\nevents:\n"
                   "  pause: {from: A, to: C}\n  resume: {from: C, to: A}\n"

@@ -244,9 +244,10 @@ restore_point(struct drill *drill)
                           drill->until);
     }
     if (status == 0 && is_partial) {
-        add_warning(drill, "the backup has all events, but no log, so it is missing later changes "
-                           "without an event, such as audit records or tokens, and its digest was "
-                           "not compared with the cluster's");
+        add_warning(
+            drill,
+            "the backup has all events, but no log, so recent audit records, tokens and other "
+            "changes may be missing. The restored state was not compared with the cluster's");
     } else if (status == 0 && digest[0] == '\0') {
         add_warning(drill, "the leader runs an older release without digests, so the restored "
                            "state was not compared with the cluster's");

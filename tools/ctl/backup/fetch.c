@@ -481,7 +481,8 @@ check_history(const struct backup_fetch *fetch)
     }
     tip_report_revert(fetch->directory, sign,
                       has_log ? "Write the new backup to another directory."
-                              : "The new backup is stored, but a restore can pick either history.");
+                              : "The new backup is stored, but conflicts with the older ones: to "
+                                "restore one, pass its own path to --from.");
     return !has_log;
 }
 

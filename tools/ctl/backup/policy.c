@@ -110,8 +110,8 @@ print_choice(const struct policy *policy, const char *source, const struct scrub
     const char *value = policy->value;
     if (value[strlen(value) - 1] == 'm') {
         fprintf(stderr,
-                "quorderctl: warning: --keep %s is in minutes, not months: give months in days, "
-                "or write %llds if you mean minutes.\n",
+                "quorderctl: warning: --keep %s is in minutes, not months. For months, use days, "
+                "such as 90d. To silence this warning, write %llds.\n",
                 value, (long long)(scrub->period_us / 1000000));
     }
     if (policy->needs_record && policy->recorded[0] != '\0') {

@@ -285,7 +285,7 @@ tip_compare(struct ctl *ctl, const struct tip *tip, const char **sign_out)
         *sign_out = "an earlier run has found that, and has created the file *.reverted";
         verdict = TIP_LOST;
     } else if (verdict == TIP_UNKNOWN) {
-        *sign_out = "it has another event where the backup ends";
+        *sign_out = "the backup's last event differs from the cluster's";
         verdict = compare_event(ctl, tip);
     }
     return verdict;

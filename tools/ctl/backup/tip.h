@@ -40,7 +40,7 @@ enum tip_verdict {
 };
 
 #define TIP_SIGN_SHORTER "its log is shorter"
-#define TIP_SIGN_OTHER_ENTRY "its log has another entry where the backup ends"
+#define TIP_SIGN_OTHER_ENTRY "the backup's last log entry differs from the cluster's"
 
 /* The position of the cluster: a result of backup.point. */
 struct tip_point {

@@ -90,7 +90,7 @@ const struct option_spec option_specs[] = {
      "import a column or JSON key as an attribute, id, state, created_at\nor entered_at; COLUMN= "
      "ignores it; repeatable"},
     {KEY_WHERE, 0, "where", "COLUMN=VALUE",
-     "use only the rows with this value; if repeated, any value of a\ncolumn, and all columns"},
+     "use only the rows with this value; repeatable (OR within a\ncolumn, AND across columns)"},
     {KEY_ENCODING, 0, "encoding", "NAME",
      "encoding of the file, such as windows-1252 (default: detected)"},
     {KEY_DECIMAL_MARK, 0, "decimal-mark", "MARK",
@@ -234,10 +234,11 @@ const struct option_spec option_specs[] = {
     {KEY_FROM, 0, "from", "HOST:PORT", "test node from before the mistake; it is only read"},
     {KEY_FROM_SECRET_FILE, 0, "from-secret-file", "FILE", "the test node's secret"},
     {KEY_REQUESTS, 0, "requests", "FILE",
-     "real erasure requests, one order id or NAME=VALUE per line;\nrequired with --from, and for a "
-     "personal --value"},
+     "legitimate erasure requests, one order id or NAME=VALUE per\n"
+     "line; required with --from, and for a personal --value"},
     {KEY_REPAIRED, 0, "repaired", "FILE",
-     "append the ids that your list of erasures must exempt to FILE"},
+     "append the ids of repaired orders to FILE, so that you can skip\nthem when you reapply "
+     "erasures after a restore"},
 };
 const uint32_t option_specs_count = sizeof option_specs / sizeof option_specs[0];
 static_assert(sizeof option_specs / sizeof option_specs[0] == KEYS_END - 1, "one row for each key");

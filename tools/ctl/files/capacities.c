@@ -199,8 +199,8 @@ report_split_resources(const struct capacity_file *file)
     if (excluded->split > 0 && (book == NULL || strcmp(book, "counted") == 0)) {
         fprintf(stderr,
                 "--where excludes other rows of %llu item%s: %.*s. The selected rows replace the "
-                "whole capacity; to add up several locations, select them all in one --book "
-                "counted.\n",
+                "whole capacity. To add up several locations, select them all in a single run with "
+                "`--book counted`.\n",
                 (unsigned long long)excluded->split, excluded->split == 1 ? "" : "s",
                 BYTES_FORMAT(excluded->split_names));
     }

@@ -223,9 +223,10 @@ ask_about_reused_id(struct opening *opening, const json_t *item)
     }
     moment_to_text(json_integer_at(order, "created_at"), time);
     json_add(opening->obstacles,
-             json_sprintf("The lost order %s was erased, and the cluster has an order with this id "
-                          "from %s. If it is a different order, remove the id from `erasures` in "
-                          "the report. Once only recreated orders remain, add --recreated.",
+             json_sprintf("The lost order %s was erased, but the cluster has an order with this "
+                          "id, created at %s. If it is a different order, remove the id from "
+                          "`erasures` in the report. If you have recreated it, add --recreated, "
+                          "which erases every order that is still in that list.",
                           opening_text(item, "id"), time));
     json_decref(order);
     return true;

@@ -178,9 +178,10 @@ describe_new_events(const struct history *history, json_int_t fork_seq, json_int
     }
     json_int_t first = read_event_from(history, fork_seq + 1).number;
     first = first != 0 && first <= end ? first : end + 1;
-    json_t *removed = json_sprintf(" Retention has removed those before %lld, which may instead "
-                                   "be from before the snapshot, and not be lost.",
-                                   first);
+    json_t *removed = json_sprintf(
+        " Retention has removed the events before %lld, so they could not be compared. Some of "
+        "them may predate the snapshot, and are then not lost, although the report lists them.",
+        first);
     json_t *text =
         json_sprintf("Between the revert and the recovery, the cluster has written the "
                      "events %lld to %lld. They reuse the ids of lost events, so "
@@ -201,8 +202,10 @@ advise_fork(const struct history *history, json_int_t time, json_int_t last_seq)
     fork = event.at > fork ? event.at : fork;
     moment_to_text(fork, text);
     if (fork == 0) {
-        (void)reject_report(opening, "the cluster has no write in common with the report's backup; "
-                                     "check the endpoints, or restore that backup instead");
+        (void)reject_report(opening,
+                            "the cluster has no write in common with the report's backup; check "
+                            "the endpoints. If they are correct, restore the cluster from that "
+                            "backup, as docs/operate/runbooks/back-up-and-restore.md describes");
         return;
     }
     json_add(opening->obstacles,
@@ -261,10 +264,10 @@ check_point(const struct history *history, const json_t *point)
     /* A clone shares the earlier history, but not the epoch, whose number is its first second. */
     if (last.epoch != history->epoch &&
         (audit_match != MATCH_SAME || json_integer_at(audit, "at") / 1000000 < history->epoch)) {
-        return reject_report(opening,
-                             "the report belongs to another cluster: this one has no write of its "
-                             "epoch. Check the endpoints and the backup. If the snapshot is from "
-                             "before a restore or a recovery, restore to its time");
+        return reject_report(
+            opening, "the report belongs to another cluster or epoch; check the endpoints and the "
+                     "backup. If the disk snapshot predates a restore or a recovery, restore the "
+                     "backup again with --until set to the snapshot's time, and use that report");
     }
     if (match_point(history, point) != MATCH_SAME) {
         advise_fork(history, json_integer_at(point, "at"), last.number);
@@ -292,8 +295,8 @@ opening_check_reverted(struct opening *opening)
     struct history history = {.opening = opening, .epoch = json_integer_at(point, "epoch")};
     if (history.epoch == 0) {
         return reject_report(opening,
-                             "--reverted needs the report of a restore of the backup, by this "
-                             "release and without --skip-report");
+                             "--reverted cannot use this report; create a new lost.json with this "
+                             "release's `quorderd restore --closed`, without --skip-report");
     }
     if (opening->is_closed && opening->ctl->secret_file == NULL) {
         return reject_report(opening, "--reverted reads the events of the closed cluster; start "

@@ -46,9 +46,8 @@ find_repair_usage_error(const struct ctl *ctl)
         return "requires --from with the address of a test node";
     }
     if (ctl->from != NULL && ctl->requests_path == NULL) {
-        return "requires --requests FILE with the real erasure requests since the mistake "
-               "began, because the cluster has no trace of some. If there were none, pass an empty "
-               "file";
+        return "requires --requests FILE with the legitimate erasure requests since the mistake "
+               "began, so that their data stays erased. If there were none, pass an empty file";
     }
     if (is_same_path(ctl->repaired_path, ctl->requests_path) ||
         is_same_path(ctl->repaired_path, ctl->refused_path)) {
@@ -140,12 +139,11 @@ check_migration(struct repair *run)
     for (uint32_t i = 0; i < ctl->values_count; i++) {
         const struct bytes source = find_late_source(run, ctl->values[i]);
         if (source.data != NULL) {
-            fprintf(
-                stderr,
-                "--value: `%s` was added before it replaced `%.*s`, so its history does not have "
-                "those values. Put a version that declares the old name again, migrate, and "
-                "repair that attribute.\n",
-                ctl->values[i], BYTES_FORMAT(source));
+            fprintf(stderr,
+                    "--value: cannot repair `%s`, because the original values are stored under its "
+                    "old name `%.*s`. Put a version that declares the old name again, migrate, and "
+                    "pass that name to --value.\n",
+                    ctl->values[i], BYTES_FORMAT(source));
             run->status = EXIT_USAGE;
         } else if (repair_find_attribute(run, run->latest, ctl->values[i]) < 0) {
             fprintf(stderr,

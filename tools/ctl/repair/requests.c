@@ -212,8 +212,8 @@ check_ids(struct repair *run, json_t *ids)
                 strchr(id, '=') != NULL
                     ? "names an attribute that the machine does not have"
                     : "is not the id of an order in the cluster or on the test node. For a "
-                      "person, write NAME=VALUE, such as customer_id=c-7. If only a later test "
-                      "node has the order, use a copy of the list without this line here");
+                      "person, write NAME=VALUE, such as customer_id=c-7. If the order was created "
+                      "after the test node's time, omit this line for this run only");
         }
     }
     json_decref(now);
@@ -393,8 +393,8 @@ repair_requests_warn(const struct repair_requests *requests)
     if (count > printed) {
         fprintf(stderr, " and %zu more", count - printed);
     }
-    fprintf(stderr, " of --requests. That is right if the request was carried out, or this "
-                    "repair has no order of that person. Otherwise correct the spelling.\n");
+    fprintf(stderr, " of --requests. Check for typos, or the repair may restore data that must "
+                    "stay erased. If there are none, ignore this warning.\n");
 }
 
 void

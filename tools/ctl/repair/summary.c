@@ -16,15 +16,18 @@ static const char *const explanations[][2] = {
     {"requested", "its erasure was requested"},
     {"due", "its period in the latest version, `keep` or `forget`, is over"},
     {"too_new", "it was created or changed after the test node's time; use a later test node"},
-    {"erased_earlier", "its erasure was requested before the test node's time; if that was wrong, "
-                       "extend --requests back to an earlier test node, or amend it by hand"},
+    {"erased_earlier",
+     "its erasure was requested before the test node's time; if that was a mistake too, use an "
+     "earlier test node, and list all legitimate requests since its time in --requests"},
     {"pending", "it is live, and an erasure cannot be cancelled; repeat after it has ended"},
-    {"needs_erasure", "--requests selects it, but it has personal data; run `order forget`"},
+    {"needs_erasure",
+     "it matches an erasure request, but still has personal data; run `order forget`"},
     {"differs", "an earlier run has imported another state or other values than this test node "
                 "has; check which are right"},
     {"id_reused", "another order has its id"},
     {"not_removed", "the cluster does not have it, but retention is not the cause"},
-    {"set_later", "a later event may have replaced the wrong value; check the result"},
+    {"set_later",
+     "an event after the migration may have set the attribute; check its current value"},
     {"not_migrated", "a later version declares or converts the attribute; run `machine migrate`"},
     {"converted", "another migration changes its values too; amend it by hand"},
     {"history_removed", "its history no longer has the values; add --from, or amend it by hand"},
@@ -84,11 +87,12 @@ static void
 add_use(struct repair_summary *summary, const char *id, json_t *use)
 {
     json_t *row = json_pack("{s:s, s:s, s:s}", "id", id, "code", "used", "message",
-                            "the event has read the wrong value; check its results and effects");
+                            "the event used the damaged value; check its results and effects");
     (void)json_object_update(row, use);
     summary->used++;
     bulk_skip(&summary->skips, row,
-              "Check %s of '%s' (seq %" JSON_INTEGER_FORMAT "): it has read the wrong `%s`.",
+              "Event %s of '%s' (seq %" JSON_INTEGER_FORMAT
+              ") used the damaged value of `%s`; check its results and effects.",
               repair_text(use, "event"), id, json_integer_at(use, "seq"),
               repair_text(use, "attribute"));
 }

@@ -64,9 +64,9 @@ report_times(struct sending *sending)
     }
     if (sending->outdated > 0) {
         fprintf(stderr,
-                "Skipping %llu outdated row%s, first in line %llu: the order has been in that "
-                "state, and a newer row came first. To apply every step, sort future files "
-                "oldest first.\n",
+                "Skipping %llu outdated row%s (the first is on line %llu): a newer row came first, "
+                "and the order has already been in the skipped row's state. To apply every step, "
+                "sort future files oldest first.\n",
                 (unsigned long long)sending->outdated, sending->outdated == 1 ? "" : "s",
                 (unsigned long long)sending->outdated_line);
     }

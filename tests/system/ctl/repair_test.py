@@ -240,6 +240,7 @@ class Migrations(Repairing):
         self.send("settled", "settle")
         self.repair(*CENTS, status=1)
         self.assertEqual(self.problems(), [("settled", "set_later")])
+        self.assertIn('"attribute":"cents"', self.refused_file.read_text())
         self.assertEqual(self.values("cents"), {"settled": 0})
 
     def test_a_request_names_a_value_that_the_migration_has_replaced(self):
@@ -417,6 +418,43 @@ class Migrations(Repairing):
         self.send("received", "receive")
         self.call("order.transition", "resent", event="receive", attributes={"goods": {"mug": 2}})
         self.assertEqual(self.repair("--migration", 2, "--value", "goods", status=1)["used"], 2)
+
+    def test_the_events_of_a_wrong_owner_are_listed(self):
+        attributes = "buyer: {type: string, indexed: true}, payer: {type: string, indexed: true}"
+        owners = "owners: {customer: {is: buyer}, bank: {is: payer}}"
+        events = ("cancel: {from: OPEN, to: DONE, roles: [customer]}, audit: {from: OPEN, roles: [bank]}, "
+                  "give: {from: OPEN, requires: [buyer], roles: [customer]}")
+        self.put(attributes, events, owners)
+        for name in "cancel", "give", "audit":
+            self.create(name, buyer="c-1", payer="c-2")
+        self.put(attributes, events, owners + "\nmigrate: {set: {buyer: payer}}")
+        self.migrate()
+        token = self.ctl("access", "put", "portal", "--may", "write,impersonate", "--role", "customer",
+                         "--role", "bank", token=self.admin).stdout.strip()
+        for event, *more in ("cancel",), ("give", "-a", "buyer=c-3"), ("audit",):
+            self.ctl("order", "transition", self.id_of(event), event, "--actor", "c-2", *more, token=token)
+        self.repair("--migration", 2, "--value", "buyer", status=1)
+        self.assertEqual(self.problems(), [("cancel", "used"), ("give", "set_later"), ("give", "used")])
+        self.assertEqual(self.values("buyer"), {"cancel": "c-1", "give": "c-3", "audit": "c-1"})
+
+    def test_a_required_attribute_returns_as_an_optional_one(self):
+        required = "prices: {type: amounts, required: true, immutable: true}"
+        self.put(required)
+        self.create("old", prices={"mug": 950})
+        self.put("", more="migrate: {drop: [prices]}")
+        self.migrate()
+        self.create("new")
+        self.put("prices: {type: amounts, immutable: true}")
+        self.ctl("machine", "migrate", self.machine, token=self.admin)
+        self.repair("--migration", 2, "--value", "prices")
+        self.assertEqual(self.values("prices"), {"old": {"mug": 950}})
+
+        self.put(required)
+        refused = self.ctl("machine", "migrate", self.machine, "--accept=rules", token=self.admin, status=4)
+        self.assertIn(self.id_of("new"), refused.stdout + refused.stderr)
+        self.amend("new", prices={"mug": 900})
+        self.ctl("machine", "migrate", self.machine, "--accept=rules", token=self.admin)
+        self.assertEqual({order.machine_version for order in self.orders().values()}, {4})
 
     def test_renames_and_refusals(self):
         self.put("cents: {type: integer}")

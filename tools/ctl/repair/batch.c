@@ -117,6 +117,7 @@ refuse_order(struct repair_candidate *order, enum qo_code code, json_t *details)
     order->is_overtaken = code == QO_CODE_VERSION_CONFLICT || code == QO_CODE_ALREADY_EXISTS ||
                           code == QO_CODE_REQUEST_ID_REUSED;
     order->code = qo_code_name(code);
+    order->attribute = NULL;
     order->refusal = details;
 }
 

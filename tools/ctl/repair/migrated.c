@@ -371,6 +371,7 @@ add_migration(const struct passage *passage, const struct machine *version)
             json_decref(order->write);
             order->write = NULL;
             order->code = "converted";
+            order->attribute = NULL;
         }
         json_decref(after);
     } else if (qo_result_outcome(result) != QO_OUTCOME_REFUSED) {
@@ -398,6 +399,7 @@ plan_amendment(const struct passage *passage)
     }
     if (target != own && !json_is_true(json_object_get(order->now, "final"))) {
         order->code = "not_migrated";
+        order->attribute = NULL;
         json_decref(named);
         return;
     }
@@ -422,6 +424,7 @@ decide_migrated(struct repair *run, struct repair_candidate *order, json_t *hist
         const char *code = examine_value(&passage, run->ctl->values[i]);
         if (code != NULL && (order->code == NULL || repair_is_rightful(order->code))) {
             order->code = code;
+            order->attribute = run->ctl->values[i];
         }
     }
     if (json_object_size(passage.values) > 0) {

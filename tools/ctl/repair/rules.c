@@ -4,6 +4,7 @@
 #include "machine/events.h"
 #include "machine/lineage.h"
 #include "machine/outline.h"
+#include "machine/owners.h"
 #include "machine/probe.h"
 #include "machine/rules.h"
 #include "repair/facts.h"
@@ -70,6 +71,43 @@ check_conditions_and_timeouts(struct reader_search *search)
     }
 }
 
+/* The `owners` that applied to an event are those of the version that was the latest at its time,
+ * which can be any from the order's own version on. */
+static bool
+is_owner_named_by(const struct repair *run, const struct machine *own, struct bytes role,
+                  const char *name)
+{
+    bool is_named = false;
+    for (const struct machine *version = run->latest; version != lineage_before(own);
+         version = lineage_before(version)) {
+        const int32_t owner = owners_find_role(version, role);
+        const int32_t attribute = repair_find_attribute(run, version, name);
+        is_named |= owner >= 0 && attribute >= 0 &&
+                    bytes_equal(owners_attribute(version, (uint32_t)owner),
+                                machine_attribute_name(version, (uint16_t)attribute));
+    }
+    return is_named;
+}
+
+/* Reports whether the attribute can have decided who may send the event. */
+static bool
+admits_owner(const struct repair *run, const struct reader_search *search, const char *name)
+{
+    const struct machine *machine = search->machine;
+    bool admits = false;
+    for (uint32_t i = 0; i < machine_ways_count(machine); i++) {
+        const struct machine_way way = machine_way(machine, i);
+        if (way.from != search->from || way.event != search->event) {
+            continue;
+        }
+        const struct machine_roles roles = machine_way_roles(machine, i);
+        for (uint32_t role = 0; role < roles.count; role++) {
+            admits |= is_owner_named_by(run, machine, roles.list[role], name);
+        }
+    }
+    return admits;
+}
+
 bool
 repair_event_reads(const struct repair *run, const json_t *event, const char *name)
 {
@@ -85,8 +123,10 @@ repair_event_reads(const struct repair *run, const json_t *event, const char *na
                                    .from = (uint16_t)from,
                                    .event = (uint16_t)number,
                                    .attribute = (uint16_t)attribute};
-    /* An event spends what the order held before it, and shows no resources if that was nothing. */
-    if (machine_event_books(machine, search.event, search.attribute)) {
+    /* An event spends what the order held before it, and shows no resources if that was nothing.
+     * Its sender is also checked before it. */
+    if (machine_event_books(machine, search.event, search.attribute) ||
+        admits_owner(run, &search, name)) {
         return true;
     }
     /* An event that brings a value reads that one, and not the order's. */

@@ -75,11 +75,13 @@ add_skip(struct repair_summary *summary, const struct repair_candidate *order)
     json_set(summary->reasons, order->code,
              json_integer(json_integer_at(summary->reasons, order->code) + 1));
     if (!repair_is_rightful(order->code)) {
-        json_t *row = json_pack("{s:s, s:s, s:s}", "id", order->id, "code", order->code, "message",
-                                explain_code(order->code));
+        json_t *row =
+            json_pack("{s:s, s:s, s:s, s:s*}", "id", order->id, "code", order->code, "message",
+                      explain_code(order->code), "attribute", order->attribute);
         (void)json_object_update(row, order->refusal);
-        bulk_skip(&summary->skips, row, "Skipped '%s' (%s): %s.", order->id, order->code,
-                  explain_code(order->code));
+        const char *attribute = repair_text(row, "attribute");
+        bulk_skip(&summary->skips, row, "Skipped '%s' (%s%s%s): %s.", order->id, order->code,
+                  attribute[0] != '\0' ? ", attribute " : "", attribute, explain_code(order->code));
     }
 }
 

@@ -22,18 +22,31 @@ add_forms(json_t *forms, const struct machine *machine)
     }
 }
 
+static bool
+is_matched_as_string(enum machine_type type)
+{
+    return type != MACHINE_INTEGER && type != MACHINE_TIMESTAMP && type != MACHINE_NUMBER &&
+           type != MACHINE_BOOLEAN;
+}
+
+/* A removed attribute that has ever had strings is searched for strings, as in earlier releases. */
 static void
-add_types(json_t *types, const struct machine *machine)
+add_types(json_t *types, const struct machine *machine, bool is_latest)
 {
     for (uint16_t i = 0; i < machine_attribute_count(machine); i++) {
-        struct bytes name = machine_attribute_name(machine, i);
-        (void)json_object_setn_new(types, (const char *)name.data, name.size,
-                                   json_integer(machine_attribute_type(machine, i)));
+        const struct bytes name = machine_attribute_name(machine, i);
+        const enum machine_type type = machine_attribute_type(machine, i);
+        const json_t *earlier = json_object_getn(types, (const char *)name.data, name.size);
+        if (is_latest || earlier == NULL || is_matched_as_string(type) ||
+            !is_matched_as_string((enum machine_type)json_integer_value(earlier))) {
+            (void)json_object_setn_new(types, (const char *)name.data, name.size,
+                                       json_integer(type));
+        }
     }
 }
 
 /* Describes the indexed attributes that the latest version no longer indexes under any name. Omits
- * those that have got another type, because a query's values are converted to the last one. */
+ * those for which a query's values are converted to another type. */
 static json_t *
 find_old_indexes(const struct machine *const *versions, size_t count, const json_t *renames,
                  const json_t *types)
@@ -97,7 +110,7 @@ make_summary(struct machines *machines, const json_t *checksums)
         if (version != NULL) {
             versions[found++] = version;
             add_forms(forms, version);
-            add_types(types, version);
+            add_types(types, version, i == 1);
             renames_add(renames, version);
         }
     }

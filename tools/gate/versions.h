@@ -9,7 +9,7 @@
  * and calls `then`. If a call fails, responds with the error instead.
  *
  *   forms      the form (machine/match.h) of each attribute's index in any version, unless it is 0
- *   types      the type (enum machine_type) of each attribute in the last version that has it
+ *   types      the type (enum machine_type) to which a query's values for an attribute convert
  *   old_indexes, old_live_states   see the outline in schemas.txt
  *   renames    see tools/renames.h
  *   old_names  see tools/old_names.h; absent if this gateway is too old for one of the versions */

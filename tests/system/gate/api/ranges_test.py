@@ -119,6 +119,18 @@ class Ranges(gate.GateTest):
         self.assertEqual((answer.status, answer.json["field"]), (400, "by"))
         self.assertIn("Upgrade quorderd on all nodes", answer.json["detail"])
 
+    def test_a_removed_attribute_keeps_finding_its_strings(self):
+        attributes = "ref: {type: string, indexed: true}", "ref: {type: integer}", ""
+        for version, attribute in enumerate(attributes, 1):
+            source = (f"machine: tag\nversion: {version}\ninitial: OPEN\nattributes: {{{attribute}}}\n"
+                      "states: {OPEN: {}, DONE: {final: true}}\nevents: {close: {from: OPEN, to: DONE}}\n")
+            self.assertEqual(self.gate.ask("PUT", "/machines", source).status, 200)
+            if version == 1:
+                self.create("tag-abc", "tag", ref="abc")
+                self.create("tag-123", "tag", ref="123")
+        for value in "abc", "123":
+            self.assertEqual(self.ids(f"match=ref={value}", "tag"), f"tag-{value}")
+
     def test_searches_renamed_and_removed_attributes(self):
         self.assertEqual(self.gate.ask("PUT", "/machines", BAG).status, 200)
         self.create("bag-1", "bag", cents=500, shelf=7)

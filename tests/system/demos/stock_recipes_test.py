@@ -100,6 +100,31 @@ class Upgrade(Recipe):
             self.q.create("twice", "return", sale="imported", goods={"mug": 3})
 
 
+class LostParcel(Recipe):
+    machines = (SPLIT["split-sale"].replace("states:\n", "states:\n  SUSPENDED: {holds: [stock]}\n")
+                + "  suspend: {from: OPEN, to: SUSPENDED}\n  resume: {from: SUSPENDED, to: OPEN}\n",
+                SPLIT["parcel"])
+
+    def test_a_suspended_sale_keeps_the_rest(self):
+        self.q.put_resource("stock", "mug", 100)
+        self.q.create("s-1", "split-sale", goods={"mug": 10}, prices={"mug": 100})
+        self.q.create("box-1", "parcel", sale="s-1", goods={"mug": 3})
+        self.q.send("s-1", "suspend")
+        with self.assertRaises(quorder.InvalidTransition):
+            self.q.create("box-2", "parcel", sale="s-1", goods={"mug": 2})
+        recipe = (harness.ROOT / "docs/recipes/split-shipments.md").read_text()
+        for command in re.findall(r"```\n(.*?)```", recipe.split("## After a restore")[1], re.S):
+            program = f"{harness.CTL} -e {self.cluster.address(1)}"
+            harness.output(["sh", "-c", command.replace("quorderctl --secret-file secret", program)])
+        self.q.put_resource("stock", "mug", self.level("stock")[0] - 2)
+        self.assertEqual((self.q.get("s-1").state, self.level("stock")), ("SUSPENDED", (95, 5)))
+        self.assertEqual(self.q.get("box-2").attributes, {"sale": "s-1", "goods": {"mug": 2}})
+
+        self.q.send("s-1", "resume")
+        self.q.create("box-3", "parcel", sale="s-1", goods={"mug": 5})
+        self.assertEqual((self.q.get("s-1").state, self.level("stock")), ("SHIPPED", (90, 0)))
+
+
 class TwoPrices(Recipe):
     machines = (SPLIT["two-prices"],)
 

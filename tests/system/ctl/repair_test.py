@@ -419,6 +419,19 @@ class Migrations(Repairing):
         self.call("order.transition", "resent", event="receive", attributes={"goods": {"mug": 2}})
         self.assertEqual(self.repair("--migration", 2, "--value", "goods", status=1)["used"], 2)
 
+    def test_each_skipped_value_is_reported(self):
+        attributes = "cents: {type: integer}, tax: {type: integer}"
+        self.put(attributes)
+        self.create("edited", cents=100, tax=19)
+        self.put(attributes, more="migrate: {set: {cents: 0, tax: 0}}")
+        self.migrate()
+        self.amend("edited", cents=1, tax=1)
+        summary = self.repair(*CENTS, "--value", "tax", status=1)
+        self.assertEqual((summary["skipped"], summary["reasons"]), (1, {"set_later": 1}))
+        self.assertEqual(self.problems(), [("edited", "set_later")] * 2)
+        for name in "cents", "tax":
+            self.assertIn(f'"attribute":"{name}"', self.refused_file.read_text())
+
     def test_the_events_of_a_wrong_owner_are_listed(self):
         attributes = "buyer: {type: string, indexed: true}, payer: {type: string, indexed: true}"
         owners = "owners: {customer: {is: buyer}, bank: {is: payer}}"

@@ -117,7 +117,6 @@ refuse_order(struct repair_candidate *order, enum qo_code code, json_t *details)
     order->is_overtaken = code == QO_CODE_VERSION_CONFLICT || code == QO_CODE_ALREADY_EXISTS ||
                           code == QO_CODE_REQUEST_ID_REUSED;
     order->code = qo_code_name(code);
-    order->attribute = NULL;
     order->refusal = details;
 }
 
@@ -233,6 +232,7 @@ attempt_batch(struct batch *batch, json_t *ids, bool is_last)
         }
         json_decref(order->write);
         json_decref(order->used);
+        json_decref(order->skipped);
         json_decref(order->refusal);
     }
     json_decref(now);

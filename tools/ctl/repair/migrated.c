@@ -371,7 +371,6 @@ add_migration(const struct passage *passage, const struct machine *version)
             json_decref(order->write);
             order->write = NULL;
             order->code = "converted";
-            order->attribute = NULL;
         }
         json_decref(after);
     } else if (qo_result_outcome(result) != QO_OUTCOME_REFUSED) {
@@ -399,7 +398,6 @@ plan_amendment(const struct passage *passage)
     }
     if (target != own && !json_is_true(json_object_get(order->now, "final"))) {
         order->code = "not_migrated";
-        order->attribute = NULL;
         json_decref(named);
         return;
     }
@@ -407,6 +405,13 @@ plan_amendment(const struct passage *passage)
     if (target != own) {
         add_migration(passage, target);
     }
+}
+
+static void
+note_skip(struct repair_candidate *order, const char *code, const char *name)
+{
+    order->skipped = order->skipped != NULL ? order->skipped : json_array();
+    json_add(order->skipped, json_pack("{s:s, s:s}", "code", code, "attribute", name));
 }
 
 static void
@@ -422,9 +427,10 @@ decide_migrated(struct repair *run, struct repair_candidate *order, json_t *hist
     passage.values = json_object();
     for (uint32_t i = 0; i < run->ctl->values_count; i++) {
         const char *code = examine_value(&passage, run->ctl->values[i]);
-        if (code != NULL && (order->code == NULL || repair_is_rightful(order->code))) {
+        if (code != NULL && repair_is_rightful(code)) {
             order->code = code;
-            order->attribute = run->ctl->values[i];
+        } else if (code != NULL) {
+            note_skip(order, code, run->ctl->values[i]);
         }
     }
     if (json_object_size(passage.values) > 0) {

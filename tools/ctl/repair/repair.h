@@ -25,13 +25,13 @@ struct repair_candidate {
     json_t *now, *then; /* The order in the cluster and on the test node; NULL if it is missing. */
 
     /* The decision. An order that the mistake has not affected has none of these. */
-    json_t *write;         /* The parameters of the mode's method. */
-    bool erases;           /* order.forget must follow. */
-    bool is_done;          /* An earlier run has repaired the order. */
-    bool is_exempt;        /* Its id belongs in the file of --repaired. */
-    const char *code;      /* Why the order, or one of its values, is skipped. */
-    const char *attribute; /* The skipped value, if `code` concerns only one. */
-    json_t *used;          /* The events that have read a wrong value. */
+    json_t *write;    /* The parameters of the mode's method. */
+    bool erases;      /* order.forget must follow. */
+    bool is_done;     /* An earlier run has repaired the order. */
+    bool is_exempt;   /* Its id belongs in the file of --repaired. */
+    const char *code; /* Why the order is skipped, or a value that must not return. */
+    json_t *skipped;  /* The `code` and `attribute` of each other value that is not repaired. */
+    json_t *used;     /* The events that have read a wrong value. */
 
     json_t *refusal;   /* The details of the cluster's refusal. */
     bool is_overtaken; /* The order has changed since it was read. */

@@ -69,20 +69,32 @@ repair_summary_open(struct repair_summary *summary, const struct ctl *ctl)
 }
 
 static void
+report_skip(struct repair_summary *summary, const char *id, const char *code, json_t *details)
+{
+    json_t *row =
+        json_pack("{s:s, s:s, s:s}", "id", id, "code", code, "message", explain_code(code));
+    (void)json_object_update(row, details);
+    const char *attribute = repair_text(details, "attribute");
+    bulk_skip(&summary->skips, row, "Skipped '%s' (%s%s%s): %s.", id, code,
+              attribute[0] != '\0' ? ", attribute " : "", attribute, explain_code(code));
+}
+
+/* Reports each problem, but counts the order once, preferably under a code that needs a review. */
+static void
 add_skip(struct repair_summary *summary, const struct repair_candidate *order)
 {
-    summary->skipped++;
-    json_set(summary->reasons, order->code,
-             json_integer(json_integer_at(summary->reasons, order->code) + 1));
-    if (!repair_is_rightful(order->code)) {
-        json_t *row =
-            json_pack("{s:s, s:s, s:s, s:s*}", "id", order->id, "code", order->code, "message",
-                      explain_code(order->code), "attribute", order->attribute);
-        (void)json_object_update(row, order->refusal);
-        const char *attribute = repair_text(row, "attribute");
-        bulk_skip(&summary->skips, row, "Skipped '%s' (%s%s%s): %s.", order->id, order->code,
-                  attribute[0] != '\0' ? ", attribute " : "", attribute, explain_code(order->code));
+    const char *code = order->code;
+    for (size_t i = 0; i < json_array_size(order->skipped); i++) {
+        json_t *value = json_array_get(order->skipped, i);
+        report_skip(summary, order->id, repair_text(value, "code"), value);
     }
+    if (code != NULL && !repair_is_rightful(code)) {
+        report_skip(summary, order->id, code, order->refusal);
+    } else if (order->skipped != NULL) {
+        code = repair_text(json_array_get(order->skipped, 0), "code");
+    }
+    summary->skipped++;
+    json_set(summary->reasons, code, json_integer(json_integer_at(summary->reasons, code) + 1));
 }
 
 static void
@@ -117,10 +129,11 @@ repair_summary_add(struct repair_summary *summary, const struct repair_candidate
         summary->without_personal += order->write != NULL && order->erases;
         summary->already_repaired += order->write == NULL && order->is_done;
     }
-    if (earlier == NULL && order->code != NULL) {
+    const bool is_skipped = order->code != NULL || order->skipped != NULL;
+    if (earlier == NULL && is_skipped) {
         add_skip(summary, order);
     }
-    if ((order->write != NULL || order->is_done || order->code != NULL || order->used != NULL) &&
+    if ((order->write != NULL || order->is_done || is_skipped || order->used != NULL) &&
         json_is_false(json_object_get(order->now, "final")) &&
         json_object_size(summary->counted) < COUNTED_IDS_MAX) {
         json_set(summary->counted, order->id, json_natural(json_array_size(order->used)));

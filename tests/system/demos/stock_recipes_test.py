@@ -101,28 +101,47 @@ class Upgrade(Recipe):
 
 
 class LostParcel(Recipe):
-    machines = (SPLIT["split-sale"].replace("states:\n", "states:\n  SUSPENDED: {holds: [stock]}\n")
-                + "  suspend: {from: OPEN, to: SUSPENDED}\n  resume: {from: SUSPENDED, to: OPEN}\n",
-                SPLIT["parcel"])
+    """The sale has the states and attributes of the payment recipe too."""
 
-    def test_a_suspended_sale_keeps_the_rest(self):
-        self.q.put_resource("stock", "mug", 100)
-        self.q.create("s-1", "split-sale", goods={"mug": 10}, prices={"mug": 100})
-        self.q.create("box-1", "parcel", sale="s-1", goods={"mug": 3})
-        self.q.send("s-1", "suspend")
+    machines = (SPLIT["split-sale"].replace("initial: OPEN", "initial: PLACED")
+                .replace("attributes:\n", "attributes:\n  payment_id: {type: string}\n"
+                         "  paid_cents: {type: integer}\n")
+                .replace("states:\n", "states:\n  SUSPENDED: {holds: [stock], has: [payment_id]}\n"
+                         "  PLACED: {holds: [stock], timeout: {after: 30m, event: cancel}}\n")
+                + "  pay: {from: PLACED, to: OPEN, requires: [payment_id]}\n"
+                "  suspend: {from: OPEN, to: SUSPENDED}\n"
+                "  cancel: {from: [PLACED, SUSPENDED], to: CLOSED}\n", SPLIT["parcel"])
+
+    def book_by_hand(self, sale, parcel):
         with self.assertRaises(quorder.InvalidTransition):
-            self.q.create("box-2", "parcel", sale="s-1", goods={"mug": 2})
+            self.q.create(parcel, "parcel", sale=sale, goods={"mug": 2})
         recipe = (harness.ROOT / "docs/recipes/split-shipments.md").read_text()
+        program = f"{harness.CTL} -e {self.cluster.address(1)}"
         for command in re.findall(r"```\n(.*?)```", recipe.split("## After a restore")[1], re.S):
-            program = f"{harness.CTL} -e {self.cluster.address(1)}"
+            command = command.replace("s-1", sale).replace("box-2", parcel)
             harness.output(["sh", "-c", command.replace("quorderctl --secret-file secret", program)])
         self.q.put_resource("stock", "mug", self.level("stock")[0] - 2)
-        self.assertEqual((self.q.get("s-1").state, self.level("stock")), ("SUSPENDED", (95, 5)))
-        self.assertEqual(self.q.get("box-2").attributes, {"sale": "s-1", "goods": {"mug": 2}})
+        self.assertEqual(self.q.get(parcel).attributes, {"sale": sale, "goods": {"mug": 2}})
 
-        self.q.send("s-1", "resume")
-        self.q.create("box-3", "parcel", sale="s-1", goods={"mug": 5})
-        self.assertEqual((self.q.get("s-1").state, self.level("stock")), ("SHIPPED", (90, 0)))
+    def test_a_disputed_and_an_unpaid_sale_keep_the_rest(self):
+        self.q.put_resource("stock", "mug", 100)
+        for sale, count in ("disputed", 10), ("unpaid", 7):
+            self.q.create(sale, "split-sale", goods={"mug": count}, prices={"mug": 100})
+        self.q.send("disputed", "pay", payment_id="p-1")
+        self.q.create("first", "parcel", sale="disputed", goods={"mug": 3})
+        self.q.send("disputed", "suspend")
+        for sale in "disputed", "unpaid":
+            self.book_by_hand(sale, f"{sale}.lost")
+            order = self.q.get(sale)
+            self.assertEqual((order.state, order.deadline, order.attributes["payment_id"]),
+                             ("SUSPENDED", None, "p-1"))
+        self.assertEqual(self.level("stock"), (93, 10))
+
+        for sale in "disputed", "unpaid":
+            self.ctl("order", "amend", sale, "--state", "OPEN", "--reason", "resumed")
+            self.q.create(f"{sale}.last", "parcel", sale=sale, goods={"mug": 5})
+            self.assertEqual(self.q.get(sale).state, "SHIPPED")
+        self.assertEqual(self.level("stock"), (83, 0))
 
 
 class TwoPrices(Recipe):

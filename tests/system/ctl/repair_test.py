@@ -419,6 +419,23 @@ class Migrations(Repairing):
         self.call("order.transition", "resent", event="receive", attributes={"goods": {"mug": 2}})
         self.assertEqual(self.repair("--migration", 2, "--value", "goods", status=1)["used"], 2)
 
+    def test_readers_of_a_value_that_is_computed_from_the_wrong_one(self):
+        events = BILLING + ", reduce: {from: OPEN, set: {cents: cents - 1}}"
+        self.put(MONEY, events)
+        for name in "reduced", "repriced":
+            self.create(name, cents=100)
+        self.put(MONEY, events, OVERWRITE)
+        self.migrate()
+        self.send("reduced", "reduce")
+        seq = self.send("reduced", "bill")["seq"]
+        self.send("repriced", "reduce")
+        self.send("repriced", "reprice", cents=99)
+        self.send("repriced", "bill")
+        self.repair(*CENTS, status=1)
+        self.assertEqual([name for name, code in self.problems() if code == "used"],
+                         ["reduced", "reduced", "repriced"])
+        self.assertIn(f'"seq":{seq},', self.refused_file.read_text())
+
     def test_each_skipped_value_is_reported(self):
         attributes = "cents: {type: integer}, tax: {type: integer}"
         self.put(attributes)

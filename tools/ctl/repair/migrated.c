@@ -144,32 +144,43 @@ note_use(struct repair_candidate *order, const json_t *event, const char *name)
                                     "event", json_object_get(event, "event"), "attribute", name));
 }
 
+/* A later migration that only renames the value, or gives it a default, does not replace it. That
+ * of a repair gives no defaults: see changes_only_repaired(). */
+static bool
+replaces_value(const struct repair *run, const json_t *event, const char *name, const json_t *wrong)
+{
+    const json_t *value = repair_value(run, event, name);
+    if (value == NULL) {
+        return repair_event_may_compute(run, event, name);
+    }
+    const bool is_default = json_is_null(wrong) && !repair_has_mark(event, REPAIR_MARK);
+    return !is_migration(event) || !(is_default || repair_is_equal(value, wrong));
+}
+
 /* Returns the first event that has replaced the wrong value, or NULL. Notes the events that have
- * read it. A later migration that only renames the value, or gives it a default, replaces none.
- * That of a repair gives no defaults: see changes_only_repaired(). */
+ * read it, or a later value that may be computed from it. `right` may be NULL. */
 static const json_t *
-follow_wrong_value(const struct passage *passage, const char *name, const json_t *wrong)
+follow_wrong_value(const struct passage *passage, const char *name, const json_t *wrong,
+                   const json_t *right)
 {
     const struct repair *run = passage->run;
-    for (size_t i = 0; i < json_array_size(passage->later); i++) {
+    const json_t *writer = NULL;
+    bool is_wrong = true;
+    for (size_t i = 0; is_wrong && i < json_array_size(passage->later); i++) {
         const json_t *event = json_array_get(passage->later, i);
         const json_t *value = repair_value(run, event, name);
-        if (repair_event_reads(run, event, name)) {
+        const bool reads = repair_event_reads(run, event, name);
+        if (reads) {
             note_use(passage->order, event, name);
         }
-        if (value == NULL && repair_event_may_compute(run, event, name)) {
-            return event;
+        if (replaces_value(run, event, name, wrong)) {
+            writer = writer != NULL ? writer : event;
+            is_wrong = is_migration(event) ? right == NULL || !repair_is_equal(value, right)
+                                           : reads && repair_event_may_compute(run, event, name);
         }
-        if (value == NULL) {
-            continue;
-        }
-        const bool is_default = json_is_null(wrong) && !repair_has_mark(event, REPAIR_MARK);
-        if (!is_migration(event) || !(is_default || repair_is_equal(value, wrong))) {
-            return event;
-        }
-        wrong = value;
+        wrong = value != NULL ? value : wrong;
     }
-    return NULL;
+    return writer;
 }
 
 static bool
@@ -267,7 +278,7 @@ examine_value(struct passage *passage, const char *name)
                    ? "converted"
                    : NULL;
     }
-    const json_t *writer = follow_wrong_value(passage, name, wrong);
+    const json_t *writer = follow_wrong_value(passage, name, wrong, right);
     if (repair_has_mark(writer, passage->mark)) {
         passage->order->is_done = true;
         return NULL;

@@ -144,6 +144,26 @@ class LostParcel(Recipe):
         self.assertEqual(self.level("stock"), (83, 0))
 
 
+class PartlyShipped(Recipe):
+    machines = (SPLIT["split-sale"] + "  cancel: {from: OPEN, to: CLOSED, when: open = goods}\n",
+                SPLIT["parcel"], SPLIT["return"])
+
+    def test_only_a_sale_without_delivered_goods_is_cancelled(self):
+        self.q.put_resource("stock", "mug", 20)
+        for sale in "kept", "returned":
+            self.q.create(sale, "split-sale", goods={"mug": 10}, prices={"mug": 100})
+            self.q.create(f"{sale}.box", "parcel", sale=sale, goods={"mug": 9})
+        self.q.create("back", "return", sale="returned", goods={"mug": 9})
+        self.q.send("returned", "cancel")
+        with self.assertRaises(quorder.InvalidTransition):
+            self.q.send("kept", "cancel")
+        self.ctl("order", "amend", "kept", "--state", "SHIPPED", "-a", "open:={}", "-a", "goods=mug=9",
+                 "-a", "total:=900", "--reason", "refunded")
+        self.assertEqual(self.level("stock"), (2, 0))
+        with self.assertRaises(quorder.InvalidTransition):
+            self.q.create("too-many", "return", sale="kept", goods={"mug": 10})
+
+
 class TwoPrices(Recipe):
     machines = (SPLIT["two-prices"],)
 

@@ -100,34 +100,53 @@ class Upgrade(Recipe):
             self.q.create("twice", "return", sale="imported", goods={"mug": 3})
 
 
-class LostParcel(Recipe):
-    """The sale has the states and attributes of the payment recipe too."""
+def blocks_of(heading):
+    section = (harness.ROOT / "docs/recipes/split-shipments.md").read_text().split(f"## {heading}\n")[1]
+    return re.findall(r"```\n(.*?)```", section.split("\n## ")[0], re.S)
 
-    machines = (SPLIT["split-sale"].replace("initial: OPEN", "initial: PLACED")
-                .replace("attributes:\n", "attributes:\n  payment_id: {type: string}\n"
-                         "  paid_cents: {type: integer}\n")
-                .replace("states:\n", "states:\n  SUSPENDED: {holds: [stock], has: [payment_id]}\n"
-                         "  PLACED: {holds: [stock], timeout: {after: 30m, event: cancel}}\n")
-                + "  pay: {from: PLACED, to: OPEN, requires: [payment_id]}\n"
-                "  suspend: {from: OPEN, to: SUSPENDED}\n"
-                "  cancel: {from: [PLACED, SUSPENDED], to: CLOSED}\n", SPLIT["parcel"])
+
+def paid_sale():
+    """Combines `split-sale` with the payment recipe."""
+    attributes = ("  payment_id: {type: string}\n  paid_cents: {type: integer}\n"
+                  "  paid_currency: {type: string}\n")
+    states = ("  PLACED: {holds: [stock], timeout: {after: 30m, event: cancel}}\n"
+              "  SUSPENDED: {holds: [stock], has: [payment_id]}\n  CANCELLED: {final: true}\n")
+    events = ("  pay: {from: PLACED, to: PAID, requires: [payment_id, paid_cents, paid_currency]}\n"
+              "  suspend: {from: PAID, to: SUSPENDED}\n")
+    source = SPLIT["split-sale"].replace("initial: OPEN", "initial: PLACED").replace("OPEN", "PAID")
+    source = source.replace("attributes:\n", "attributes:\n" + attributes)
+    [cancel] = blocks_of("With the payment recipe")
+    return source.replace("states:\n", "states:\n" + states) + events + cancel
+
+
+class WithPayments(Recipe):
+    shop = harness.ROOT / "cluster/definitions/shop"
+    machines = ((shop / "refund.yaml").read_text(), (shop / "remittance.yaml").read_text(), paid_sale(),
+                SPLIT["parcel"], SPLIT["return"])
+
+    def setUp(self):
+        super().setUp()
+        self.q.put_resource("stock", "mug", 100)
+
+    def sell(self, sale, count, is_paid=True):
+        self.q.create(sale, "split-sale", goods={"mug": count}, prices={"mug": 100})
+        if is_paid:
+            self.q.create(f"{sale}.payment", "remittance", sale=sale, cents=100 * count, currency="EUR")
+            self.q.send(f"{sale}.payment", "apply")
 
     def book_by_hand(self, sale, parcel):
         with self.assertRaises(quorder.InvalidTransition):
             self.q.create(parcel, "parcel", sale=sale, goods={"mug": 2})
-        recipe = (harness.ROOT / "docs/recipes/split-shipments.md").read_text()
         program = f"{harness.CTL} -e {self.cluster.address(1)}"
-        for command in re.findall(r"```\n(.*?)```", recipe.split("## After a restore")[1], re.S):
+        for command in blocks_of("After a restore"):
             command = command.replace("s-1", sale).replace("box-2", parcel)
             harness.output(["sh", "-c", command.replace("quorderctl --secret-file secret", program)])
         self.q.put_resource("stock", "mug", self.level("stock")[0] - 2)
         self.assertEqual(self.q.get(parcel).attributes, {"sale": sale, "goods": {"mug": 2}})
 
-    def test_a_disputed_and_an_unpaid_sale_keep_the_rest(self):
-        self.q.put_resource("stock", "mug", 100)
-        for sale, count in ("disputed", 10), ("unpaid", 7):
-            self.q.create(sale, "split-sale", goods={"mug": count}, prices={"mug": 100})
-        self.q.send("disputed", "pay", payment_id="p-1")
+    def test_a_disputed_and_an_unpaid_sale_keep_the_rest_of_a_lost_parcel(self):
+        self.sell("disputed", 10)
+        self.sell("unpaid", 7, is_paid=False)
         self.q.create("first", "parcel", sale="disputed", goods={"mug": 3})
         self.q.send("disputed", "suspend")
         for sale in "disputed", "unpaid":
@@ -138,28 +157,27 @@ class LostParcel(Recipe):
         self.assertEqual(self.level("stock"), (93, 10))
 
         for sale in "disputed", "unpaid":
-            self.ctl("order", "amend", sale, "--state", "OPEN", "--reason", "resumed")
+            self.ctl("order", "amend", sale, "--state", "PAID", "--reason", "resumed")
             self.q.create(f"{sale}.last", "parcel", sale=sale, goods={"mug": 5})
             self.assertEqual(self.q.get(sale).state, "SHIPPED")
         self.assertEqual(self.level("stock"), (83, 0))
 
-
-class PartlyShipped(Recipe):
-    machines = (SPLIT["split-sale"] + "  cancel: {from: OPEN, to: CLOSED, when: open = goods}\n",
-                SPLIT["parcel"], SPLIT["return"])
-
-    def test_only_a_sale_without_delivered_goods_is_cancelled(self):
-        self.q.put_resource("stock", "mug", 20)
+    def test_only_a_sale_without_a_parcel_is_cancelled(self):
+        for sale in "unshipped", "kept", "returned":
+            self.sell(sale, 10)
         for sale in "kept", "returned":
-            self.q.create(sale, "split-sale", goods={"mug": 10}, prices={"mug": 100})
             self.q.create(f"{sale}.box", "parcel", sale=sale, goods={"mug": 9})
         self.q.create("back", "return", sale="returned", goods={"mug": 9})
-        self.q.send("returned", "cancel")
-        with self.assertRaises(quorder.InvalidTransition):
-            self.q.send("kept", "cancel")
-        self.ctl("order", "amend", "kept", "--state", "SHIPPED", "-a", "open:={}", "-a", "goods=mug=9",
-                 "-a", "total:=900", "--reason", "refunded")
-        self.assertEqual(self.level("stock"), (2, 0))
+        self.q.send("unshipped", "cancel")
+        for sale, count in ("kept", 9), ("returned", 0):
+            with self.assertRaises(quorder.InvalidTransition):
+                self.q.send(sale, "cancel")
+            goods = f'goods:={{"mug": {count}}}' if count else "goods:={}"
+            self.ctl("order", "amend", sale, "--state", "SHIPPED", "-a", "open:={}", "-a", goods,
+                     "-a", f"total:={100 * count}", "--reason", "ended")
+        self.assertEqual([one.attributes["payment_id"] for one in self.q.orders("refund")],
+                         ["unshipped.payment"])
+        self.assertEqual(self.level("stock"), (82, 0))
         with self.assertRaises(quorder.InvalidTransition):
             self.q.create("too-many", "return", sale="kept", goods={"mug": 10})
 

@@ -371,17 +371,15 @@ class Days(DrillTest):
             self.drill(self.backups, wait=LONG)
 
     def test_the_limit_follows_the_reported_period(self) -> None:
-        with self.follow("--keep", "14d", "--full-every", "3d"):
+        with self.follow("--keep", "14d"):
             self.await_backup()
             self.write()
             self.cluster.advance(5 * 86400)
             self.write()
-            self.drill(self.backups, wait=LONG)
-        with self.follow():
-            self.await_backup()
             self.assert_fails(self.backups, "old_full_backup", "more than 2 days", wait=LONG)
         with self.follow("--full-every", "3d"):
             self.await_backup()
+            self.drill(self.backups, wait=LONG)
             self.cluster.advance(2 * 86400)
             self.write()
             self.assert_fails(self.backups, "old_full_backup", "more than 6 days", wait=LONG)

@@ -391,6 +391,8 @@ class Migrations(Repairing):
         self.put(PERSON, more="migrate: {set: {address: nil}}")
         self.migrate()
         self.send("ended", "close")
+        # Otherwise the erasure could run during the repair.
+        self.ctl("keep", "hold", self.machine, "--machine", self.machine, token=self.admin)
         self.put(PERSON, more="forget: 1s")
         words = ("--migration", 2, "--value", "address", "--requests", self.requests)
         harness.eventually(lambda: "due" in self.run_repair(*words, "--dry-run").stdout, what="the period")

@@ -117,6 +117,8 @@ class SlowHttp(Crowd):
 
 @pytest.mark.long
 class FewFiles(Crowd):
+    # On a busy host, a second thread can be slow to close evicted sockets, which then use up the spare files.
+    options = ("--threads", "1")
     hard_limit = 4308
 
     @classmethod

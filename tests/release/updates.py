@@ -1,7 +1,7 @@
 #!/usr/bin/env -S sh -c 'exec "${0%/*}/../support/python" "$0" "$@"'
 """Clusters of an earlier release that are updated to this build.
 
-As a program, builds the recent releases from their commits and prints the build directories. The tests do
+As a program, builds the last release from its commit and prints the build directory. The tests do
 not build releases themselves, because a compiler would disturb the clusters of other tests."""
 
 import argparse
@@ -13,11 +13,10 @@ import pytest
 import harness
 from harness import ROOT
 
-LAST = "96caf32f"  # The commit of the last release.
+LAST = "96caf32f"  # The commit of the last release. Only its tests run for each change.
 # The releases before it, oldest first.
 OLDER = ("5fa66b4", "1c09339", "2556c6c0", "8028be82", "67f8a2dc", "ec3dee1d", "c886e4b0", "7cb9c5e1",
          "290362cf")
-RECENT = ("c886e4b0", "7cb9c5e1", "290362cf", LAST)  # The tests of these releases run for each change.
 LAST_LEVEL = 12
 LEVEL = 13  # The highest feature level of this build: LEVEL_NEWEST in common/level.h.
 SINCE = 1700000000000000
@@ -71,7 +70,7 @@ def make_build(release):
 def make_builds():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--all", action="store_true", help="also build the older releases")
-    for release in (*OLDER, LAST) if parser.parse_args().all else RECENT:
+    for release in (*OLDER, LAST) if parser.parse_args().all else (LAST,):
         try:
             if not is_built(release):
                 make_build(release)
@@ -132,7 +131,7 @@ class Updates(harness.Test):
 
 def needs(*releases):
     """Returns the markers of tests that run the programs of these releases."""
-    step, option = ("updates", "") if set(releases) <= set(RECENT) else ("older_releases", " --all")
+    step, option = ("updates", "") if set(releases) == {LAST} else ("older_releases", " --all")
     return [pytest.mark.step(step),
             pytest.mark.skipif(not all(map(is_built, releases)),
                                reason=f"a release is not built; run tests/release/updates.py{option}")]

@@ -64,6 +64,8 @@ class Browser:
         os.write(self.write_end, json.dumps(message).encode() + b"\0")
         while True:
             answer = self.read()
+            # The browser would not answer until somebody closes the dialog.
+            assert answer.get("method") != "Page.javascriptDialogOpening", answer
             if answer.get("id") == self.last_id:
                 if answer.get("error", {}).get("code") == -32000:
                     raise Loading(answer)

@@ -7,7 +7,6 @@ Method: Chromium against one node. To record requests and to shorten pages, the 
 import datetime
 import zoneinfo
 
-from harness import eventually
 from system.gate import older
 from system.gate.ui import finding
 
@@ -128,7 +127,8 @@ class Ranges(finding.FindingTest):
         self.see("Send to 3 orders", "#ask")
         self.browser.type("paid in cash")
         self.browser.press("Enter")
-        eventually(lambda: self.must("GET", "/machines/fee/counts")["states"] == {"OPEN": 2, "PAID": 3})
+        self.see("Sent to 3 of 3", "#preview")
+        self.assertEqual(self.must("GET", "/machines/fee/counts")["states"], {"OPEN": 2, "PAID": 3})
 
     def test_counts_a_state_behind_many_other_orders(self):
         self.must("PUT", "/machines", INVOICE.replace("invoice", "rent"))

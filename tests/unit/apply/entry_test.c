@@ -499,17 +499,19 @@ field_tags_never_change(void **state)
                                  .seq = 8,
                                  .definition = 2};
     const struct keep hold = {.action = KEEP_HOLD, .name = bytes_text("h")};
+    struct content_digest content;
+    memcpy(content.bytes, CONTENT, sizeof content.bytes);
     const struct command commands[] = {
         {.kind = COMMAND_GROUP,
          .atomic = true,
          .request_id = bytes_text("q"),
          .trace = bytes_text("t"),
-         .content = {.bytes = CONTENT},
+         .content = content,
          .operations_count = 3,
          .operations = operations},
         {.kind = COMMAND_GROUP,
          .dry_run = true,
-         .content = {.bytes = CONTENT},
+         .content = content,
          .operations_count = 1,
          .operations = &operations[2]},
         {.kind = COMMAND_TIMER,

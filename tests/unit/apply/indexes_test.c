@@ -46,9 +46,9 @@ find_all(struct store_view *view, uint8_t zone, bool descending)
     struct store_indexed place = {.attribute = indexes->items[0].number,
                                   .value = bytes_make(&zone, 1)};
     uint8_t last[QO_ID_MAX];
-    uint32_t found = 0, pages = 0;
+    uint32_t found = 0;
     int at = descending ? ORDERS : -1;
-    for (bool more = true; more; pages++) {
+    for (bool more = true; more;) {
         uint32_t looks = PAGE;
         struct bytes id, record;
         struct store_matches *matches = store_matches_begin(view, &place, descending);

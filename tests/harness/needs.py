@@ -46,12 +46,7 @@ def build_go():
 
 
 def build_node():
-    # One of the packages compiles SQLite, which takes a minute with optimisation. Despite -w, gcc would
-    # spend most of its time on checking the indentation.
-    variables = dict(os.environ, CFLAGS="-O0 -w -Wno-misleading-indentation", CXXFLAGS="-O0 -w")
-    if shutil.which("ccache"):
-        variables.update(CC="ccache cc", CXX="ccache c++")
-    passes(SUPPORT / "with-node", SUPPORT / "npm-install", cwd=NODE, env=variables)
+    passes(SUPPORT / "with-node", SUPPORT / "npm-install", cwd=NODE)
 
 
 @functools.cache

@@ -1,9 +1,9 @@
 module quorder.example/drivers
 
-go 1.23.0
+go 1.27
 
 require (
-	github.com/jackc/pgx/v5 v5.7.6
+	github.com/jackc/pgx/v5 v5.14.1
 	quorder.example/quorder v0.0.0-00010101000000-000000000000
 )
 
@@ -12,8 +12,7 @@ require (
 	github.com/jackc/pgservicefile v0.0.0-20240606120523-5a60cdf6a761 // indirect
 	github.com/vmihailenco/msgpack/v5 v5.4.1 // indirect
 	github.com/vmihailenco/tagparser/v2 v2.0.0 // indirect
-	golang.org/x/crypto v0.37.0 // indirect
-	golang.org/x/text v0.24.0 // indirect
+	golang.org/x/text v0.45.0 // indirect
 )
 
 replace quorder.example/quorder => ../../../src/client/go

@@ -19,9 +19,9 @@ HERE = pathlib.Path(__file__).resolve().parent
 OUTPUT = BUILD / "drivers"
 CLIENTS = ROOT / "src" / "client"
 # go.mod has the version of pgx.
-PYTHON_PACKAGES = ("psycopg2-binary==2.9.11", "asyncpg==0.30.0", "msgpack==1.1.2")
-PG = "pg@8.16.3"
-JDBC_VERSION = "42.7.8"
+PYTHON_PACKAGES = ("psycopg2-binary==2.9.13", "asyncpg==0.32.0", "msgpack==1.2.4")
+PG = "pg@8.23.1"
+JDBC_VERSION = "42.7.15"
 
 
 def run(*line, cwd=HERE):

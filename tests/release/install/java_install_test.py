@@ -54,7 +54,7 @@ POM = """<project xmlns="http://maven.apache.org/POM/4.0.0">
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter-api</artifactId>
-      <version>5.11.4</version>
+      <version>5.11.4</version> <!-- The client itself is built with JUnit 6. -->
       <scope>test</scope>
     </dependency>
   </dependencies>

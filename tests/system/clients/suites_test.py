@@ -38,11 +38,8 @@ class Go(unittest.TestCase):
 
     @pytest.mark.step("packages")
     def test_staticcheck(self):
-        # Each release of staticcheck supports only some releases of Go.
-        versions = {"go1.23": "v0.6.1", "go1.24": "v0.6.1", "go1.25": "v0.7.0"}
-        version = versions.get(passes("go", "env", "GOVERSION", cwd=GO)[:6], "v0.8.2")
         passes("go", "install", "-gcflags=honnef.co/...=-N -l",
-               f"honnef.co/go/tools/cmd/staticcheck@{version}", env=dict(os.environ, GOBIN=f"{CLIENTS}/go"))
+               "honnef.co/go/tools/cmd/staticcheck@v0.8.2", env=dict(os.environ, GOBIN=f"{CLIENTS}/go"))
         passes(CLIENTS / "go/staticcheck", "./...", cwd=GO)
 
 

@@ -170,7 +170,7 @@ class Kafka(Broker):
         def fill(directory):
             (directory / "pom.xml").write_text(POM)
             download(["mvn", "--batch-mode", "--quiet", "-DoutputDirectory=lib",
-                      "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies"], directory)
+                      "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies"], directory)
         return cached(f"kafka-{KAFKA_VERSION}", fill)
 
     def settings(self, **more):

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
 /**
- * A JUnit 5 extension that runs a {@link TestNode}.
+ * An extension for JUnit 5 and 6 that runs a {@link TestNode}.
  *
  * <pre>
  * &#64;RegisterExtension final QuorderExtension node = new QuorderExtension("machines/order.yaml");

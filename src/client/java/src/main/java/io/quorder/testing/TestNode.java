@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
  * with this JVM at the latest. The program is found in the variable QUORDERD, or as quorderd on the
  * PATH.
  *
- * <p>This class works with any test framework. For JUnit 5, see {@link QuorderExtension}.
+ * <p>This class works with any test framework. For JUnit, see {@link QuorderExtension}.
  */
 public final class TestNode implements AutoCloseable {
   /** The time of the clock of a new node, unless the test chooses another. */

@@ -456,6 +456,14 @@ list_of(struct arena *arena, const char *name)
     return list;
 }
 
+static struct content_digest
+digest_of(const char *bytes)
+{
+    struct content_digest digest;
+    memcpy(digest.bytes, bytes, sizeof digest.bytes);
+    return digest;
+}
+
 /* In an entry, each field is preceded by its tag, a number that identifies it. All releases must
  * use the same tags. If this release swapped the tags of two fields with the same type, its encoder
  * and decoder would still agree. Only this test, which compares with fixed bytes, would fail. */
@@ -499,19 +507,17 @@ field_tags_never_change(void **state)
                                  .seq = 8,
                                  .definition = 2};
     const struct keep hold = {.action = KEEP_HOLD, .name = bytes_text("h")};
-    struct content_digest content;
-    memcpy(content.bytes, CONTENT, sizeof content.bytes);
     const struct command commands[] = {
         {.kind = COMMAND_GROUP,
          .atomic = true,
          .request_id = bytes_text("q"),
          .trace = bytes_text("t"),
-         .content = content,
+         .content = digest_of(CONTENT),
          .operations_count = 3,
          .operations = operations},
         {.kind = COMMAND_GROUP,
          .dry_run = true,
-         .content = content,
+         .content = digest_of(CONTENT),
          .operations_count = 1,
          .operations = &operations[2]},
         {.kind = COMMAND_TIMER,

@@ -5,6 +5,7 @@ Method: use it as the tests of a service would, with unittest and with pytest.
 """
 
 import asyncio
+import contextlib
 import os
 import pathlib
 import signal
@@ -161,7 +162,8 @@ class Testing(unittest.TestCase):
                 with self.assertRaises(quorder.Unreachable):
                     await q.consume("mail", None, wait=0.3)
                 self.assertFalse(feed.done() or worker.done())
-                async with await asyncio.start_server(serve, sock=port):
+                # Since Python 3.12, `async with` would wait for the client's connection to end.
+                with contextlib.closing(await asyncio.start_server(serve, sock=port)):
                     self.assertEqual([(await one).id for one in (other, feed, events.get())], ["o-1"] * 3)
                     worker.cancel()
                     await asyncio.wait([worker])

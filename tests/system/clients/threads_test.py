@@ -111,7 +111,10 @@ class Threads(Base):
     def is_interrupted(self, point, request_id):
         points = itertools.count()
 
-        def interrupt(_frame, event, _argument):
+        def interrupt(_frame, event, function):
+            # Python 3.15 reports the return of a lock's __enter__(), but runs no signal handler there.
+            if event == "c_return" and function.__name__ == "__enter__":
+                return
             if event in ("call", "c_return") and next(points) == point:
                 raise KeyboardInterrupt
 

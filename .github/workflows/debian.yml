@@ -36,21 +36,16 @@ jobs:
       - run: apt-get dist-upgrade -y
       # The runner pipes core files to a service, also for containers. One test reads a node's core file.
       - run: echo core >/proc/sys/kernel/core_pattern
-      # The tests of the clients need newer releases than Debian's.
-      - uses: actions/setup-node@v6
-        with:
-          node-version: 26
-      - uses: actions/setup-java@v5
-        with:
-          distribution: temurin
-          java-version: 25
-      # The release steps install servers and other versions of RocksDB from conda-forge.
+      # The release steps also install servers and other versions of RocksDB from conda-forge.
       - uses: mamba-org/setup-micromamba@v2
-        if: inputs.name == 'release'
         with:
           init-shell: none
           generate-run-shell: false
           post-cleanup: none
+      # The tests need newer releases of these languages than Debian's.
+      - run: |
+          micromamba create --yes --quiet --prefix /opt/languages --channel conda-forge nodejs=26 openjdk=25 maven
+          for name in node npm npx java javac jar mvn; do ln -s "/opt/languages/bin/$name" /usr/local/bin; done
       - run: $COMMAND
         env:
           COMMAND: ${{ inputs.command }}

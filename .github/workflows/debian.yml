@@ -45,7 +45,7 @@ jobs:
       # The tests need newer releases of these languages than Debian's.
       - run: |
           micromamba create --yes --quiet --prefix /opt/languages --channel conda-forge nodejs=26 openjdk=25 maven
-          for name in node npm npx java javac jar mvn; do ln -s "/opt/languages/bin/$name" /usr/local/bin; done
+          for name in node npm npx java javac jar mvn; do ln -sf "/opt/languages/bin/$name" /usr/local/bin; done
       - run: $COMMAND
         env:
           COMMAND: ${{ inputs.command }}

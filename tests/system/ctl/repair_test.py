@@ -371,8 +371,22 @@ class Migrations(Repairing):
         self.repair(*CENTS, status=1)
         self.assertEqual(self.problems(), [("live", "not_migrated")])
         self.migrate()
-        self.assertEqual(self.repair(*CENTS)["repaired"], 0)
+        self.assertEqual(self.repair(*CENTS, status=1)["repaired"], 0)
+        self.assertEqual(self.problems(), [("live", "set_later")])
         self.assertEqual(self.values("cents"), {"live": 900})
+
+    def test_a_later_version_gives_the_old_value_by_chance(self):
+        self.put(MONEY)
+        self.create("two-steps", cents=500)
+        self.put(MONEY, more=OVERWRITE)
+        self.migrate()
+        self.call("order.create", "one-step", machine=self.machine, machine_version=1,
+                  attributes={"cents": 500})
+        self.put(MONEY, more="migrate: {set: {cents: cents + 500}}")
+        self.migrate()
+        self.assertEqual(self.values("cents"), {"one-step": 500, "two-steps": 500})  # Both owe 1,000.
+        self.assertEqual(self.repair(*CENTS, status=1)["repaired"], 0)
+        self.assertCountEqual(self.problems(), [("one-step", "converted"), ("two-steps", "set_later")])
 
     def test_the_repair_of_another_migration_does_not_count(self):
         self.put("cents: {type: integer}, fee: {type: integer}")

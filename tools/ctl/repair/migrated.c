@@ -266,15 +266,16 @@ examine_value(struct passage *passage, const char *name)
     const struct repair *run = passage->run;
     const json_t *now = passage->order->now;
     const char *erasure = repair_is_personal(run, name) ? find_erasure(passage) : NULL;
-    const json_t *wrong = repair_value(run, json_array_get(passage->history, passage->index), name);
+    const json_t *migration = json_array_get(passage->history, passage->index);
+    const json_t *wrong = repair_value(run, migration, name);
     if (erasure != NULL) {
         return erasure;
     }
     json_t *right = find_earlier_value(passage, name);
     if (wrong == NULL || (right != NULL && repair_is_equal(right, wrong))) {
-        /* The wrong version may have undone the step of an earlier one. */
+        /* The steps of the wrong version and of another one may have cancelled each other. */
         return is_changed_by_other_version(passage, name, right != NULL ? right : json_null(),
-                                           (int64_t)run->ctl->migration)
+                                           json_integer_at(migration, "machine_version"))
                    ? "converted"
                    : NULL;
     }
@@ -286,7 +287,8 @@ examine_value(struct passage *passage, const char *name)
     if (right == NULL) {
         return "history_removed";
     }
-    if (repair_is_equal(right, repair_value(run, now, name))) {
+    /* Only the user knows whether a later version has restored the old value on purpose. */
+    if (!is_migration(writer) && repair_is_equal(right, repair_value(run, now, name))) {
         return NULL;
     }
     if (writer != NULL) {

@@ -215,8 +215,7 @@ describe_losses(const struct repair *run)
     return run->mode == &repair_removed
                ? "removed events and their request ids, orders that the test node never had, and "
                  "amendments after its time"
-               : "the results and effects of events and later migrations that have read a wrong "
-                 "value";
+               : "the results and effects of events and later migrations that used a damaged value";
 }
 
 static void
@@ -239,7 +238,7 @@ print_repair_sentences(const struct repair *run)
                explain_code(code));
     }
     if (summary->used > 0) {
-        printf("  events that have read a wrong value: %" PRIu64 "\n", summary->used);
+        printf("  events that used a damaged value: %" PRIu64 "\n", summary->used);
     }
     if (summary->repaired + summary->already_repaired + summary->skipped + summary->used == 0) {
         printf("No order needs this repair.%s\n",

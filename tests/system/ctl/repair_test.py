@@ -388,6 +388,18 @@ class Migrations(Repairing):
         self.assertEqual(self.repair(*CENTS, status=1)["repaired"], 0)
         self.assertCountEqual(self.problems(), [("one-step", "converted"), ("two-steps", "set_later")])
 
+    def test_a_later_version_gives_a_dropped_value_by_chance(self):
+        self.put(MONEY)
+        self.create("live", cents=500, note="n")
+        self.put("", more="migrate: {drop: [cents, note]}")
+        self.migrate()
+        self.put(MONEY, more="migrate: {set: {cents: cents + 500}, default: {note: '\"n\"'}}")
+        self.migrate()
+        self.assertEqual(self.orders()["live"].attributes, {"cents": 500, "note": "n"})
+        self.repair("--migration", 2, "--value", "note")  # The old value would have overridden the default.
+        self.assertEqual(self.repair(*CENTS, status=1)["repaired"], 0)
+        self.assertEqual(self.problems(), [("live", "converted")])
+
     def test_the_repair_of_another_migration_does_not_count(self):
         self.put("cents: {type: integer}, fee: {type: integer}")
         self.create("live", fee=250)

@@ -287,16 +287,17 @@ examine_value(struct passage *passage, const char *name)
     if (right == NULL) {
         return "history_removed";
     }
-    /* Only the user knows whether a later version has restored the old value on purpose. */
-    if (!is_migration(writer) && repair_is_equal(right, repair_value(run, now, name))) {
-        return NULL;
-    }
+    /* Another version can give the old value on purpose or by chance. Only the user knows which. */
+    const bool has_old_value = repair_is_equal(right, repair_value(run, now, name));
     if (writer != NULL) {
-        return "set_later";
+        return has_old_value && !is_migration(writer) ? NULL : "set_later";
     }
     const int64_t own_version = json_integer_at(now, "machine_version");
     if (is_changed_by_other_version(passage, name, right, own_version)) {
         return "converted";
+    }
+    if (has_old_value) {
+        return NULL;
     }
     /* A later version may be meant to correct the value too, and would change the right one. */
     if (!json_is_true(json_object_get(now, "final")) &&

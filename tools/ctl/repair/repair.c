@@ -147,9 +147,9 @@ check_migration(struct repair *run)
             run->status = EXIT_USAGE;
         } else if (repair_find_attribute(run, run->latest, ctl->values[i]) < 0) {
             fprintf(stderr,
-                    "--value: the latest version has no attribute `%s`. If it was dropped by "
-                    "mistake, put a version that declares it again, and migrate. Otherwise omit "
-                    "this --value.\n",
+                    "--value: the latest version has no attribute `%s`. Check the spelling. If "
+                    "it was dropped by mistake, put a version that declares it again, and migrate. "
+                    "If it was dropped on purpose, omit this --value.\n",
                     ctl->values[i]);
             run->status = EXIT_USAGE;
         } else if (ctl->requests_path == NULL && repair_is_personal(run, ctl->values[i])) {

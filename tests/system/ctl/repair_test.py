@@ -377,16 +377,19 @@ class Migrations(Repairing):
 
     def test_a_later_version_gives_the_old_value_by_chance(self):
         self.put(MONEY)
-        self.create("two-steps", cents=500)
+        for name in "two-steps", "written":
+            self.create(name, cents=500)
         self.put(MONEY, more=OVERWRITE)
         self.migrate()
+        self.amend("written", cents=0)  # A client saves the value that it has read.
         self.call("order.create", "one-step", machine=self.machine, machine_version=1,
                   attributes={"cents": 500})
         self.put(MONEY, more="migrate: {set: {cents: cents + 500}}")
         self.migrate()
-        self.assertEqual(self.values("cents"), {"one-step": 500, "two-steps": 500})  # Both owe 1,000.
+        self.assertEqual(list(self.values("cents").values()), [500] * 3)  # Each owes 1,000.
         self.assertEqual(self.repair(*CENTS, status=1)["repaired"], 0)
-        self.assertCountEqual(self.problems(), [("one-step", "converted"), ("two-steps", "set_later")])
+        self.assertEqual(dict(self.problems()),
+                         {"one-step": "converted", "two-steps": "set_later", "written": "set_later"})
 
     def test_a_later_version_gives_a_dropped_value_by_chance(self):
         self.put(MONEY)

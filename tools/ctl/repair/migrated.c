@@ -287,17 +287,16 @@ examine_value(struct passage *passage, const char *name)
     if (right == NULL) {
         return "history_removed";
     }
-    /* Another version can give the old value on purpose or by chance. Only the user knows which. */
-    const bool has_old_value = repair_is_equal(right, repair_value(run, now, name));
-    if (writer != NULL) {
-        return has_old_value && !is_migration(writer) ? NULL : "set_later";
-    }
     const int64_t own_version = json_integer_at(now, "machine_version");
+    /* Another version can give the old value on purpose or by chance. Only the user knows which. */
     if (is_changed_by_other_version(passage, name, right, own_version)) {
-        return "converted";
+        return writer != NULL ? "set_later" : "converted";
     }
-    if (has_old_value) {
+    if (repair_is_equal(right, repair_value(run, now, name))) {
         return NULL;
+    }
+    if (writer != NULL) {
+        return "set_later";
     }
     /* A later version may be meant to correct the value too, and would change the right one. */
     if (!json_is_true(json_object_get(now, "final")) &&

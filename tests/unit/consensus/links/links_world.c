@@ -247,10 +247,29 @@ stopped(void *context)
     return member->listener < 0 && (member->links == NULL || member->closed);
 }
 
+/* Replaces a listener with a socket that is only bound, so that dials are refused, but no other
+ * process can take the port. Reserves only the port of the latest call. */
+static void
+close_and_reserve(int listener)
+{
+    static int reserved = -1;
+    struct sockaddr_storage name;
+    socklen_t size = sizeof name;
+    int yes = 1;
+    assert_int_equal(getsockname(listener, (void *)&name, &size), 0);
+    if (reserved >= 0) {
+        (void)close(reserved);
+    }
+    reserved = socket(name.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    assert_int_equal(setsockopt(reserved, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes), 0);
+    (void)close(listener);
+    (void)bind(reserved, (void *)&name, size); /* Fails if a test has duplicated the listener. */
+}
+
 void
 member_stop(struct member *member)
 {
-    (void)close(member->listener);
+    close_and_reserve(member->listener);
     uv_close((uv_handle_t *)&member->incoming, poll_closed);
     if (member->links != NULL) {
         links_close(member->links, links_closed, member);

@@ -65,7 +65,8 @@ bool member_up(const struct member *member, uint32_t other);
  * Otherwise `member` would refuse a connection on which the test itself claims to be that process
  * (struct raw). */
 void member_saw(struct member *member, uint32_t other, uint64_t process);
-/* Closes the links and the listener, as the end of a process does. Waits until they are closed. */
+/* Closes the links and the listener, as the end of a process does. Waits until they are closed.
+ * The member that has stopped last can listen on its port again. */
 void member_stop(struct member *member);
 
 typedef bool (*world_fn)(void *context);

@@ -116,7 +116,6 @@ set(CPACK_PACKAGE_CONTACT "${QUORDER_MAINTAINER}")
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_RELEASE 1)
 set(CPACK_DEBIAN_PACKAGE_PRIORITY optional)
-set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_GENERATE_SHLIBS ON) # Dependency information for programs that use the library.
 set(CPACK_DEBIAN_PACKAGE_GENERATE_SHLIBS_POLICY ">=")
@@ -127,6 +126,7 @@ set(CPACK_DEBIAN_QUORDER_PACKAGE_SECTION database)
 set(CPACK_DEBIAN_QUORDER_PACKAGE_DEPENDS "adduser, ca-certificates")
 set(CPACK_DEBIAN_QUORDER_PACKAGE_RECOMMENDS "tzdata") # For `quorderctl order import --time-zone`.
 set(CPACK_DEBIAN_QUORDER_PACKAGE_SUGGESTS "rclone, jq, python3") # The runbooks use them.
+set(CPACK_DEBIAN_QUORDER_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_QUORDER_PACKAGE_CONTROL_EXTRA
     "${CMAKE_CURRENT_SOURCE_DIR}/preinst;${CMAKE_CURRENT_SOURCE_DIR}/postinst"
     "${CMAKE_CURRENT_SOURCE_DIR}/prerm;${CMAKE_CURRENT_SOURCE_DIR}/postrm")
@@ -140,6 +140,7 @@ This package contains the node quorderd with its service, and quorderctl.")
 set(CPACK_DEBIAN_RELAYS_PACKAGE_NAME quorder-relay)
 set(CPACK_DEBIAN_RELAYS_PACKAGE_SECTION database)
 set(CPACK_DEBIAN_RELAYS_PACKAGE_DEPENDS "adduser, ca-certificates")
+set(CPACK_DEBIAN_RELAYS_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_RELAYS_PACKAGE_CONTROL_EXTRA
     "${CMAKE_CURRENT_SOURCE_DIR}/relay/postinst;${CMAKE_CURRENT_SOURCE_DIR}/relay/prerm"
     "${CMAKE_CURRENT_SOURCE_DIR}/relay/postrm")
@@ -150,7 +151,9 @@ files, and applies the messages of a broker to its orders.")
 
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_NAME libquorder${QUORDER_SOVERSION})
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_SECTION libs)
-set(CPACK_DEBIAN_LIBRARY_PACKAGE_CONTROL_EXTRA "${CMAKE_CURRENT_SOURCE_DIR}/triggers")
+# This file must have mode 644. With CONTROL_STRICT_PERMISSION, CMake 4.4 would make it executable.
+configure_file(triggers triggers COPYONLY NO_SOURCE_PERMISSIONS)
+set(CPACK_DEBIAN_LIBRARY_PACKAGE_CONTROL_EXTRA "${CMAKE_CURRENT_BINARY_DIR}/triggers")
 set(CPACK_DEBIAN_LIBRARY_DESCRIPTION
 "client library of Quorder
 Finds the leader of a Quorder cluster, sends commands and retries them until

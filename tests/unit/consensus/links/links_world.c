@@ -247,8 +247,8 @@ stopped(void *context)
     return member->listener < 0 && (member->links == NULL || member->closed);
 }
 
-/* Replaces a listener with a socket that is only bound, so that dials are refused, but no other
- * process can take the port. Reserves only the port of the latest call. */
+/* Replaces a listener with a socket that is only bound, so that dials are refused, but the kernel
+ * does not offer the port as a free one. Reserves only the port of the latest call. */
 static void
 close_and_reserve(int listener)
 {

@@ -68,6 +68,6 @@ set(CPACK_DEBIAN_PACKAGE_RELEASE 0quorder) # Sorts before Debian's own packages 
 set(CPACK_DEBIAN_PACKAGE_SOURCE "librdkafka (${debian_version})")
 set(CPACK_DEBIAN_PACKAGE_SECTION libs)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
-configure_file(../triggers triggers COPYONLY NO_SOURCE_PERMISSIONS)
+configure_file(../triggers triggers COPYONLY NO_SOURCE_PERMISSIONS) # Must have mode 644.
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA "${PROJECT_BINARY_DIR}/triggers")
 include(CPack)

@@ -12,7 +12,7 @@ x-node-environment: &node-environment
   QUORDER_SECRET_FILE: /var/lib/quorder/secret
 
 x-container: &container
-  image: quorder:0.9.0
+  image: quorder:0.10.0
   pull_policy: never # The service `setup` builds it.
   read_only: true
   tmpfs: [/tmp] # For the temporary files of quorderctl.

@@ -40,7 +40,7 @@ spec:
                   matchLabels: {app: quorder}
       containers:
         - name: backup
-          image: quorder:0.9.0
+          image: quorder:0.10.0
           workingDir: /var/lib/quorder
           # A directory holds one cluster, so a new cluster id gets a new directory.
           # For a large store, add --full-every (docs/operate/backups.md).
@@ -110,7 +110,7 @@ spec:
             seccompProfile: {type: RuntimeDefault}
           containers:
             - name: drill
-              image: quorder:0.9.0
+              image: quorder:0.10.0
               workingDir: /var/lib/quorder
               args: [quorderctl, backup, drill, "vault:quorder", .]
               env:

@@ -73,7 +73,7 @@ spec:
                 matchLabels: {app: quorder}
       containers:
         - name: quorderd
-          image: quorder:0.9.0 # A fixed version, so that a restarted pod never upgrades by itself.
+          image: quorder:0.10.0 # A fixed version, so that a restarted pod never upgrades by itself.
           args: [--listen, "0.0.0.0:7401"]
           env:
             - {name: QUORDER_CLUSTER, value: orders}
@@ -189,7 +189,7 @@ spec:
             matchLabels: {app: quorder-gate}
       containers:
         - name: quorder-gate
-          image: quorder:0.9.0
+          image: quorder:0.10.0
           command: [quorder-gate]
           # Kubernetes sends SIGTERM while hosts and ingresses still route connections to the pod.
           args: [--listen, "0.0.0.0:7480", --metrics-listen, "0.0.0.0:7481", --stop-delay, "10"]

@@ -13,12 +13,12 @@ import pytest
 import harness
 from harness import ROOT
 
-LAST = "96caf32f"  # The commit of the last release. Only its tests run for each change.
+LAST = "8357125b"  # The commit of the last release. Only its tests run for each change.
 # The releases before it, oldest first.
 OLDER = ("5fa66b4", "1c09339", "2556c6c0", "8028be82", "67f8a2dc", "ec3dee1d", "c886e4b0", "7cb9c5e1",
-         "290362cf")
-LAST_LEVEL = 12
-LEVEL = 13  # The highest feature level of this build: LEVEL_NEWEST in common/level.h.
+         "290362cf", "96caf32f")
+LAST_LEVEL = 13
+LEVEL = 14  # The highest feature level of this build: LEVEL_NEWEST in common/level.h.
 SINCE = 1700000000000000
 
 # This machine needs level 4.

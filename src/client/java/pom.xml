@@ -5,7 +5,7 @@
 
   <groupId>io.quorder</groupId>
   <artifactId>quorder</artifactId>
-  <version>0.9.0</version>
+  <version>0.10.0</version>
   <name>Quorder for Java</name>
   <description>The client of Quorder, a replicated store for order state machines.</description>
   <licenses>

@@ -24,7 +24,7 @@ function(qo_unit_test path)
     get_filename_component(library "${module}" NAME)
     string(REPLACE "/" "_" target "${path}_test")
     add_executable(${target} "unit/${path}_test.c")
-    target_include_directories(${target} PRIVATE "${PROJECT_SOURCE_DIR}/src/${module}")
+    target_include_directories(${target} PRIVATE $<TARGET_PROPERTY:qo_${library},SOURCE_DIR>)
     target_link_libraries(${target} PRIVATE qo_test_support qo_${library} ${arg_LINKS} qo_flags)
     target_compile_definitions(${target} PRIVATE QO_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
     # Tests are compiled without optimisation, which would take longer than most of them run. The code

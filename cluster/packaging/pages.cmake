@@ -1,4 +1,4 @@
-# Installs pages so that their links work. Runs at install time: see src/client/CMakeLists.txt and the
+# Installs pages so that their links work. Runs at install time: see src/client/c/CMakeLists.txt and the
 # top CMakeLists.txt.
 #
 # Each argument after `destination` is PATH=PLACE: a file or directory of the source, and its place

@@ -145,7 +145,7 @@ class FindPackage(Base):
         self.expect(self.run_program("cmake", "-S", source, "-B", self.folder / "build", "-G", "Ninja",
                                      "-DQUORDER_CLIENT_ONLY=ON"), 0, "Configuring done")
         package.mkdir()
-        shutil.copy(self.folder / "build/src/client/quorder-config-version.cmake", package)
+        shutil.copy(self.folder / "build/src/client/c/quorder-config-version.cmake", package)
         (package / "quorder-config.cmake").touch()  # The real one needs the compiled library.
         for wanted, status in ("0.1", 0), ("1.0", 0), ("7.1", 0), ("7.2", 1):
             (self.folder / "CMakeLists.txt").write_text(

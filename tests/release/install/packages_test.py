@@ -44,7 +44,7 @@ PROJECT = """
 cmake_minimum_required(VERSION 3.25)
 project(stranger C)
 {how}
-add_executable(move_order "{root}/src/client/examples/move_order.c")
+add_executable(move_order "{root}/src/client/c/examples/move_order.c")
 target_link_libraries(move_order PRIVATE quorder::quorder)
 """
 
@@ -294,7 +294,7 @@ class Debian(unittest.TestCase):
         self.inside("apt-get", "update", "-qq")
         library = [f"/tmp/{package.name}" for package in self.packages[:2]]
         self.install("gcc", "libc6-dev", "pkgconf", *library)
-        shutil.copy2(ROOT / "src/client/examples/move_order.c", self.debian / "srv")
+        shutil.copy2(ROOT / "src/client/c/examples/move_order.c", self.debian / "srv")
         self.inside("sh", "-c", "cc -D_POSIX_C_SOURCE=200809L /srv/move_order.c -o /srv/move_order "
                     "$(pkg-config --cflags --libs quorder) && ldd /srv/move_order | "
                     "grep -q libquorder.so.0.1")

@@ -11,7 +11,7 @@ target_sources(qo_steady PRIVATE walk.c)
 # The example consumer, which keeps its position in the feed in SQLite.
 pkg_check_modules(SQLITE IMPORTED_TARGET sqlite3)
 if(SQLITE_FOUND)
-    add_executable(qo_consumer "${PROJECT_SOURCE_DIR}/src/client/examples/consumer.c")
+    add_executable(qo_consumer "${PROJECT_SOURCE_DIR}/src/client/c/examples/consumer.c")
     set_target_properties(qo_consumer PROPERTIES OUTPUT_NAME consumer)
     target_include_directories(qo_consumer PRIVATE "${PROJECT_SOURCE_DIR}/include")
     target_link_libraries(qo_consumer PRIVATE qo_flags quorder PkgConfig::SQLITE)
@@ -20,12 +20,12 @@ endif()
 # player.c, built with a deliberately faulty client library that treats every refusal as final. A
 # scenario must detect this fault.
 get_target_property(client_sources qo_client SOURCES)
-list(TRANSFORM client_sources PREPEND "${PROJECT_SOURCE_DIR}/src/client/")
+list(TRANSFORM client_sources PREPEND "${PROJECT_SOURCE_DIR}/src/client/c/")
 add_executable(qo_believing_player EXCLUDE_FROM_ALL player.c ${client_sources})
 add_dependencies(mutants qo_believing_player)
 set_target_properties(qo_believing_player PROPERTIES OUTPUT_NAME believing_player)
 target_compile_definitions(qo_believing_player PRIVATE QO_MUTANT_BELIEVE_REFUSALS)
 target_include_directories(qo_believing_player PRIVATE "${PROJECT_SOURCE_DIR}/include"
-    "${PROJECT_SOURCE_DIR}/src/client" "${PROJECT_SOURCE_DIR}/src/client/include")
+    "${PROJECT_SOURCE_DIR}/src/client/c" "${PROJECT_SOURCE_DIR}/src/client/c/include")
 target_link_libraries(qo_believing_player PRIVATE qo_flags qo_tools qo_tls qo_wire qo_common
     PkgConfig::JANSSON Threads::Threads)

@@ -41,7 +41,7 @@ class Examples(harness.Test):
         sanitizers = shlex.split(cls.cached(cache, "CMAKE_C_FLAGS"))
         for name in ("move_order", "follow_feed"):
             run([compiler, *sanitizers, "-std=c17", "-D_POSIX_C_SOURCE=200809L",
-                 harness.ROOT / "src" / "client" / "examples" / f"{name}.c",
+                 harness.ROOT / "src" / "client" / "c" / "examples" / f"{name}.c",
                  "-o", cls.cluster.directory / name, *flags, "-pthread"],
                 env=cls.environment_of_programs)
 
@@ -63,7 +63,7 @@ class Examples(harness.Test):
         with self.cluster.client(self.rng) as client:
             client.call("machine.put", source=(
                 root / "cluster" / "machines" / "marketplace@3.yaml").read_text())
-        header = (root / "src" / "client" / "examples" / "move_order.c").read_text()
+        header = (root / "src" / "client" / "c" / "examples" / "move_order.c").read_text()
         line = next(line for line in header.splitlines() if line.startswith(" *     move_order "))
         words = line.split()[3:]
         output = self.program("move_order", *words)

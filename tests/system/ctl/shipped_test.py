@@ -24,7 +24,7 @@ def successor(path):
 
 OLDER = sorted((path for path in ROOT.glob("cluster/machines/**/*.yaml") if successor(path).exists()),
                key=version)
-GUIDES = ("README.md", "docs/**/*.md", "cluster/*/*.md", "src/client/*/README.md", "src/client/examples/*.c",
+GUIDES = ("README.md", "docs/**/*.md", "cluster/*/*.md", "src/client/*/README.md", "src/client/c/examples/*.c",
           "tools/ctl/**/*.c", "tools/gate/page/script/**/*.js", "tools/*/main.c", "include/*.md",
           "cluster/definitions/**/*.yaml", "cluster/packaging/archive/README.txt")
 CLUSTER = ROOT / "cluster"

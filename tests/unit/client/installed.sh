@@ -15,7 +15,7 @@ eval "set -- $cflags" # CMake keeps the flags in the syntax of the shell.
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 prefix=$work/prefix
-examples=$source_dir/src/client/examples
+examples=$source_dir/src/client/c/examples
 
 cmake --install "$build_dir" --component client --prefix "$prefix" >"$work/install.log"
 libdir=$(dirname "$(find "$prefix" -name quorder.pc)")

@@ -17,5 +17,5 @@ qo_unit_test(gate/url)
 qo_unit_test(gate/waiting)
 qo_unit_test(gate/window)
 foreach(test filters match window) # For frames.h.
-    target_include_directories(gate_${test}_test PRIVATE "${PROJECT_SOURCE_DIR}/src/client")
+    target_include_directories(gate_${test}_test PRIVATE "${PROJECT_SOURCE_DIR}/src/client/c")
 endforeach()

@@ -12,7 +12,7 @@ from harness import ROOT, jvm, needs
 
 COMPAT = ROOT / "tests/compat"
 
-pytestmark = [pytest.mark.slow, pytest.mark.slow_sanitized]
+pytestmark = pytest.mark.slow
 
 
 def data_sets():

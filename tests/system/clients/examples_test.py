@@ -9,8 +9,6 @@ import pathlib
 import shlex
 import threading
 
-import pytest
-
 import harness
 from harness import scale
 
@@ -22,7 +20,6 @@ def run(line, **more):
     return done.stdout
 
 
-@pytest.mark.slow_sanitized
 class Examples(harness.Test):
     machines = (harness.TOGGLE,)
 

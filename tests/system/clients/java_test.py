@@ -112,7 +112,6 @@ def believing_player():
     return ["java", *jvm.FRUGAL, "-cp", f"{directory.name}:{jvm.classpath()}", PLAYER]
 
 
-@pytest.mark.slow_sanitized
 class Scenarios(scenarios_test.Scenarios, players.Java):
     make_player = Session
 

@@ -69,7 +69,6 @@ async def unanswered_batch(operations):
 
 
 @pytest.mark.smoke
-@pytest.mark.slow_sanitized
 class Library(harness.Test):
     machines = (harness.TOGGLE, BOX)
     flags = harness.CALM

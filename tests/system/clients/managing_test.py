@@ -4,8 +4,6 @@ describes.
 Method: use them on a real cluster.
 """
 
-import pytest
-
 import harness
 import quorder
 
@@ -21,7 +19,6 @@ events: {send: {from: OPEN, to: SENT}}
 """
 
 
-@pytest.mark.slow_sanitized
 class Managing(harness.Test):
     machines = (LETTER,)
     flags = harness.CALM

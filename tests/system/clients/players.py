@@ -9,7 +9,6 @@ import harness
 from harness import BUILD, CLIENTS, ROOT, jvm, needs
 
 
-@pytest.mark.slow_sanitized
 class Played(harness.Test):
     player_line = ()
 

@@ -6,8 +6,6 @@ Method: create orders that compete for the same drivers and seats, on a real clu
 
 from datetime import datetime, timedelta, timezone
 
-import pytest
-
 import harness
 import quorder
 
@@ -53,7 +51,6 @@ events:
 """
 
 
-@pytest.mark.slow_sanitized
 class Rules(harness.Test):
     machines = (TRIP, PAYMENT)
 

@@ -361,7 +361,6 @@ class C(Scenarios, players.C):
     pass
 
 
-@pytest.mark.slow_sanitized
 class Python(Scenarios, players.Python):
     pass
 
@@ -373,12 +372,10 @@ class BlockingPython(Stage, players.BlockingPython):
     """It has the same core, so only scenarios that depend on sockets and timers are repeated."""
 
 
-@pytest.mark.slow_sanitized
 class Node(Scenarios, players.Node):
     pass
 
 
-@pytest.mark.slow_sanitized
 class Go(Scenarios, players.Go):
     pass
 

@@ -11,8 +11,6 @@ import signal
 import socket
 import sys
 
-import pytest
-
 import harness
 from harness import HANG, ROOT
 
@@ -74,7 +72,6 @@ def kill_with_workers(process):
         process.wait()
 
 
-@pytest.mark.slow_sanitized
 class Servers(harness.Test):
     nodes = 1
     machines = (harness.TOGGLE,)

@@ -11,7 +11,7 @@ import pytest
 from harness import CLIENTS, ROOT, jvm
 from harness.needs import GO, NODE, passes
 
-pytestmark = [pytest.mark.slow, pytest.mark.slow_sanitized]
+pytestmark = pytest.mark.slow
 
 
 @pytest.mark.needs("go")

@@ -17,7 +17,6 @@ from datetime import datetime, timedelta, timezone
 from unittest import mock
 
 import freezegun
-import pytest
 
 import harness
 import quorder
@@ -52,7 +51,6 @@ def test_fixture(quorder_node):
 """
 
 
-@pytest.mark.slow_sanitized
 class Testing(unittest.TestCase):
     def setUp(self):
         signal.alarm(HANG_S)

@@ -15,8 +15,6 @@ import sys
 import threading
 from unittest import mock
 
-import pytest
-
 import harness
 import quorder
 from harness import HANG
@@ -34,7 +32,6 @@ def connection_of(client):
     return next(iter(poller_of(client).streams)).end
 
 
-@pytest.mark.slow_sanitized
 class Base(harness.Test):
     nodes = 1
     machines = (COUNTER,)

@@ -7,15 +7,12 @@ stops each leader with SIGTERM and restarts it. It prints the longest time witho
 
 import signal
 
-import pytest
-
 import harness
 from system.clients.steady import Steady
 
 EVENTS = 400  # The number of events between two changes of the leader.
 
 
-@pytest.mark.slow_sanitized
 class Transfer(harness.Test):
     machines = (harness.TOGGLE,)
 

@@ -138,7 +138,6 @@ def scenario(timeout=LONG, orders=1):
     return decorate
 
 
-@pytest.mark.slow_sanitized
 class Stage(harness.Test):
     flags = (*harness.CALM, "--timeout-grace-ms", "0")
 

@@ -9,8 +9,6 @@ import json
 import re
 import unittest
 
-import pytest
-
 import harness
 from harness import ROOT
 
@@ -175,7 +173,6 @@ class Dates(Files):
 WARNINGS = "lost effect|is in minutes|is counted again"
 
 
-@pytest.mark.slow_sanitized
 class Shipped(Files):
     def check(self, sources):
         """Tests definitions together. The searches are cut short, which may fail their flows."""

@@ -39,7 +39,6 @@ CHILD = machine("A: {}", END, name="child")
 
 
 @pytest.mark.slow
-@pytest.mark.slow_sanitized
 class Explore(unittest.TestCase):
     def setUp(self):
         held = tempfile.TemporaryDirectory()

@@ -69,7 +69,6 @@ CREATE = "p-1 create parcel {key: a} -> SENT"
 
 
 @pytest.mark.slow
-@pytest.mark.slow_sanitized
 class Flows(unittest.TestCase):
     def setUp(self):
         held = tempfile.TemporaryDirectory()

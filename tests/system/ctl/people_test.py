@@ -9,8 +9,6 @@ import os
 import re
 import shutil
 
-import pytest
-
 import harness
 from harness import BUILD, CTL
 
@@ -31,7 +29,6 @@ events: {create: {set: {booked_by: actor}}, end: {from: ASKED, to: OVER}}
 """
 
 
-@pytest.mark.slow_sanitized
 class People(harness.Test):
     machines = (DEFINITION, TRIP)
 

@@ -25,7 +25,6 @@ BEGIN_US = 1767225600_000000  # 2026-01-01, as in `machine test`.
 UNITS_US = {"ms": 10**3, "s": 10**6, "m": 60 * 10**6, "h": 3600 * 10**6, "d": 86400 * 10**6}
 
 
-@pytest.mark.slow_sanitized
 @pytest.mark.long
 class Played(harness.Test):
     """Runs one flow. flows() creates a subclass for each flow."""

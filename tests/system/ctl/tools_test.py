@@ -39,7 +39,6 @@ PORTER_WITH_A_CART = PORTER.replace("version: 1", "version: 2").replace(
 
 
 @pytest.mark.slow
-@pytest.mark.slow_sanitized
 class Tools(harness.Test):
     machines = (harness.TOGGLE, harness.PARCEL)
     flags = harness.CALM

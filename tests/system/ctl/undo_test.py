@@ -272,7 +272,6 @@ class Principals(Restoring):
         self.assertEqual(undo(), {"own", "posed"})
 
 
-@pytest.mark.slow_sanitized
 class Failures(harness.Test):
     machines = SHOP
 

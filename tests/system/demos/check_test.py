@@ -13,8 +13,6 @@ import yaml
 import harness
 from system.demos.demo import DEMOS, Demo
 
-pytestmark = pytest.mark.slow_sanitized
-
 
 @pytest.mark.long
 class Agreement(unittest.TestCase):

@@ -12,15 +12,12 @@ import unittest
 from importlib import import_module
 from unittest import mock
 
-import pytest
-
 import harness
 from harness import ROOT
 from system.demos.demo import DEMOS
 from system.demos.runbook import Operator, check_never
 from system.manual import reader
 
-pytestmark = pytest.mark.slow_sanitized
 
 CUSTOMERS = 3
 

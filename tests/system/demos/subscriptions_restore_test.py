@@ -11,8 +11,6 @@ import json
 import re
 import textwrap
 
-import pytest
-
 import harness
 from system.demos.subscriptions_test import (CENTS, DAY, EPOCH, FILES, MICROSECOND, months_later, periods,
                                              timestamp)
@@ -47,7 +45,6 @@ def period_of(invoice):
     return invoice["attributes"]["subscription"], invoice["attributes"]["starts_at"]
 
 
-@pytest.mark.slow_sanitized
 class Restore(shop.Shop):
     machines = (PAID_BY_REMITTANCE, FILES["subscription.yaml"], *shop.Shop.machines)
 

@@ -17,7 +17,7 @@ from harness import eventually
 from harness.browser import Browser, Loading
 from system.demos.demo import Demo
 
-pytestmark = [pytest.mark.needs("chromium"), pytest.mark.slow_sanitized]
+pytestmark = pytest.mark.needs("chromium")
 
 
 class Visit(unittest.TestCase):

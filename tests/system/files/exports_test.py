@@ -9,8 +9,6 @@ import json
 import re
 import shlex
 
-import pytest
-
 import harness
 from harness import ROOT
 
@@ -36,7 +34,6 @@ def utc(text):
     return int(datetime.datetime.fromisoformat(text + "+00:00").timestamp()) * 1000000
 
 
-@pytest.mark.slow_sanitized
 class Exports(harness.Test):
     nodes = 1
     machines = (CART, (EXPORTS / "sale.yaml").read_text())

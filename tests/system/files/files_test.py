@@ -242,7 +242,6 @@ events:
 
 
 @pytest.mark.slow
-@pytest.mark.slow_sanitized
 class Orders(Files):
     machines = (SHOP,)
 

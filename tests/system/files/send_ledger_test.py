@@ -8,8 +8,6 @@ import collections
 import json
 import subprocess
 
-import pytest
-
 import quorder
 
 import harness
@@ -31,7 +29,6 @@ events:
 OPTIONS = "--event pay --request-id-column Tx --map Tx=payment_id --map Date=entered_at -o json".split()
 
 
-@pytest.mark.slow_sanitized
 class Ledger(harness.Test):
     machines = (INVOICE,)
 

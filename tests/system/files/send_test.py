@@ -9,8 +9,6 @@ import re
 import subprocess
 from typing import Any
 
-import pytest
-
 import harness
 
 BILL = """
@@ -83,7 +81,6 @@ class Bills(harness.Test):
         return messages
 
 
-@pytest.mark.slow_sanitized
 class Send(Bills):
     nodes = 1
 
@@ -297,7 +294,6 @@ class Send(Bills):
         self.send("id,cents @a,1", PAY)
 
 
-@pytest.mark.slow_sanitized
 class Undone(Bills):
     """Has its own node, because the `keep` of another test would limit the reach of `order undo`."""
 

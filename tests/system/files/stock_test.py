@@ -13,8 +13,6 @@ import random
 import re
 import tempfile
 
-import pytest
-
 import harness
 from harness import CTL
 
@@ -72,7 +70,6 @@ events: {pay: {from: DUE, to: PAID}}
 """
 
 
-@pytest.mark.slow_sanitized
 class Stock(harness.Test):
     nodes = 1
     machines = (SALE, STOCK)
@@ -373,7 +370,6 @@ class Retention(harness.Test):
         self.assertIs(json.loads(self.ctl(*words, "-o", "json").stdout)["complete"], False)
 
 
-@pytest.mark.slow_sanitized
 class DryRuns(harness.Test):
     nodes = 1
     machines = (TRIP, CARD, BILL)

@@ -24,7 +24,6 @@ def pages():
 
 
 @pytest.mark.slow
-@pytest.mark.slow_sanitized
 @pytest.mark.parametrize("path", pages())
 def test_page(path):
     reader.check(path)

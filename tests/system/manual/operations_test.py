@@ -13,8 +13,6 @@ import unittest
 
 import yaml
 
-import pytest
-
 import harness
 import operations
 from description import ROOT
@@ -42,7 +40,6 @@ def dead_links(top):
     return found
 
 
-@pytest.mark.slow_sanitized
 class Pages(unittest.TestCase):
     maxDiff = None
 
@@ -64,7 +61,6 @@ class Pages(unittest.TestCase):
         self.assertEqual(explained, sorted(operations.logged_events()))
 
 
-@pytest.mark.slow_sanitized
 class Installed(unittest.TestCase):
     maxDiff = None
 

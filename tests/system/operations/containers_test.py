@@ -75,7 +75,6 @@ class Containers(unittest.TestCase):
         self.ctl("order", "create", "o-1", "bench")
 
 
-@pytest.mark.slow_sanitized
 class EntryPoint(Containers):
     BIRTH = {"QUORDER_BIRTH": "yes", "QUORDER_CLUSTER": "one"}
 
@@ -128,7 +127,6 @@ class EntryPoint(Containers):
         return pid and len(list(pathlib.Path("/proc", pid, "task").iterdir())) > 1 and int(pid)
 
 
-@pytest.mark.slow_sanitized
 class Compose(Containers):
     endpoints = [f"127.0.0.{n}:7401" for n in (1, 2, 3)]
 

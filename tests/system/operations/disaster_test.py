@@ -22,7 +22,7 @@ from system.operations.disaster import (AFTER_RECOVERY, DELETE, FORGET, JOIN, LI
 from system.operations.hosts import PAGES, WORKSTATION, blocks_of
 
 pytestmark = [pytest.mark.namespaces("net", "mount"), pytest.mark.needs("rclone", "jq"),
-              pytest.mark.slow, pytest.mark.slow_sanitized]
+              pytest.mark.slow]
 
 RECOVERY_PAGES = ("undo-recover-or-restore", "back-up-and-restore", "restore-on-new-hosts", "no-majority",
                   "fatal-entry", "reverted-cluster", "lost-writes", "repair-from-a-backup", "../undo",

@@ -10,8 +10,6 @@ import pathlib
 import signal
 import socket
 
-import pytest
-
 import harness
 from harness import Gone
 
@@ -26,7 +24,6 @@ def state(pid):
     return None if letter in "ZX" else letter
 
 
-@pytest.mark.slow_sanitized
 class Local(harness.Test):
     exit_statuses = (0, -signal.SIGKILL)  # These tests stop nodes without the harness.
 

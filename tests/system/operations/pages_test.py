@@ -10,15 +10,12 @@ import re
 import subprocess
 import tempfile
 
-import pytest
-
 import harness
 from harness import BUILD, ROOT
 
 QUICKSTART = "127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403"
 
 
-@pytest.mark.slow_sanitized
 class Pages(harness.Test):
     machines = ((ROOT / "cluster" / "machines" / "order@2.yaml").read_text(),)
 

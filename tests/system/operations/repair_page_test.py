@@ -12,7 +12,7 @@ import harness
 from system.operations.disaster import FORGET, OPEN, PLAN, REPAIR, RESTORE_MEMBER, SEND, STOP, Disaster
 
 pytestmark = [pytest.mark.namespaces("net", "mount"), pytest.mark.needs("rclone", "jq"),
-              pytest.mark.slow, pytest.mark.slow_sanitized]
+              pytest.mark.slow]
 
 MIGRATION, RESTORE_COPY, TOKEN, PREPARE, COMMANDS, CLEAN_UP = REPAIR
 (_, SAVE_ERASURES), (_, REAPPLY_ERASURES) = FORGET[-2:]

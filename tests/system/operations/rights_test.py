@@ -11,8 +11,6 @@ import secrets
 import shlex
 import sys
 
-import pytest
-
 import harness
 from harness import CTL
 
@@ -96,7 +94,6 @@ ping
 """
 
 
-@pytest.mark.slow_sanitized
 class Operator(harness.Test):
     nodes = 1
 

@@ -60,7 +60,6 @@ def section_of(name, title):
 
 
 @pytest.mark.slow
-@pytest.mark.slow_sanitized
 class Runbooks(Hosts):
     def setUp(self):
         self.secret = secrets.token_hex(32)

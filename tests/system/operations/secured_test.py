@@ -14,8 +14,6 @@ import tempfile
 import threading
 import unittest
 
-import pytest
-
 import harness
 from harness import collector
 from harness import CTL
@@ -32,7 +30,6 @@ class Hook(http.server.BaseHTTPRequestHandler):
         self.end_headers()
 
 
-@pytest.mark.slow_sanitized
 class Secured(unittest.TestCase):
     def setUp(self):
         self.directory = pathlib.Path(tempfile.mkdtemp())

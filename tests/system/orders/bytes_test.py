@@ -137,7 +137,6 @@ class Bystander(threading.Thread):
         return self.longest
 
 
-@pytest.mark.slow_sanitized
 @pytest.mark.slow
 @pytest.mark.long
 class Bytes(harness.Test):
@@ -699,7 +698,6 @@ class Bytes(harness.Test):
             self.assertEqual(details["line"], line, details)
 
 
-@pytest.mark.slow_sanitized
 @pytest.mark.long
 class Definitions(harness.Test):
     flags = harness.CALM

@@ -211,7 +211,6 @@ class Crash(harness.Test):
         self.assertEqual(([order["id"] for order in found["orders"]], found["complete"]), (["e-1"], True))
 
 
-@pytest.mark.slow_sanitized
 class ManyOrders(harness.Test):
     """The customer `big` has two OPEN orders, too many DONE ones, one OPEN, too many BUSY, and one OPEN."""
 

@@ -53,7 +53,6 @@ def files_with(cluster, n, values):
             pass  # The node has deleted or renamed a file meanwhile.
 
 
-@pytest.mark.slow_sanitized
 class Forget(harness.Test):
     nodes = 3
     flags = ("--log-level", "debug")

@@ -9,8 +9,6 @@ import json
 import subprocess
 import unittest
 
-import pytest
-
 import harness
 from harness import BUILD, HANG, ROOT, eventually
 
@@ -54,7 +52,6 @@ def sale(name, version=1, **replaced):
     return source
 
 
-@pytest.mark.slow_sanitized
 class Language(harness.Test):
     """Each test has its own machine, whose name is also the prefix of its ids."""
     make_cluster = harness.TemporaryNode

@@ -74,7 +74,6 @@ class Watcher(threading.Thread):
 
 
 @pytest.mark.slow
-@pytest.mark.slow_sanitized
 @pytest.mark.long
 class Replay(harness.Test):
     machines = (MACHINE,)

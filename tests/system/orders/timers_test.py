@@ -88,7 +88,6 @@ class Waiting(harness.Test):
 
 
 @pytest.mark.tsan
-@pytest.mark.slow_sanitized
 @pytest.mark.smoke
 class Deadlines(Waiting):
     make_cluster = harness.TemporaryNode
@@ -121,7 +120,6 @@ class Deadlines(Waiting):
 
 
 @pytest.mark.tsan
-@pytest.mark.slow_sanitized
 class Timers(Waiting):
     def final_histories(self, orders):
         """Waits until all orders are in a final state. Returns their histories, which must be
@@ -240,7 +238,6 @@ class Timers(Waiting):
 
 
 @pytest.mark.tsan
-@pytest.mark.slow_sanitized
 class OneNode(harness.Test):
     nodes = 1  # With one node, the leader never changes.
     machines = (harness.TOGGLE, RESTLESS)

@@ -9,7 +9,6 @@ and so does that of release 0.8.0.
 import contextlib
 import re
 
-import pytest
 import quorder
 
 import harness
@@ -30,7 +29,6 @@ def on_payment(q, payment_id, sale, cents, currency):
 """
 
 
-@pytest.mark.slow_sanitized
 class Ledger(Reconciliation):
     def set_retention(self, increment, keep):
         for name in "purchase", "remittance":

@@ -32,7 +32,6 @@ def handlers_of(source):
 
 
 @pytest.mark.needs("jq")
-@pytest.mark.slow_sanitized
 class Shop(Restoring):
     machines = tuple(DEFINITIONS.values())
     load_statuses = (0,)

@@ -17,7 +17,6 @@ import harness
 
 
 @pytest.mark.slow
-@pytest.mark.slow_sanitized
 class Samples(unittest.TestCase):
     @classmethod
     def setUpClass(cls):

@@ -16,7 +16,6 @@ from harness.backups import BackupTest, corrupt, microseconds
 
 
 @pytest.mark.slow
-@pytest.mark.slow_sanitized
 class Mistakes(BackupTest):
     def entries(self):
         return {(one["epoch"], index) for one in self.ranges()

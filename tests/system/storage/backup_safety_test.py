@@ -95,7 +95,6 @@ class Ranges(BackupTest):
         self.assertIn("--until must be", self.restore(self.backups, "--until", "1970-01-01").stderr)
 
 
-@pytest.mark.slow_sanitized
 class Attempts(BackupTest):
     def lost_events(self, until):
         self.assertEqual(self.restored_seq(self.backups, "--closed", "--until", until), until)

@@ -505,7 +505,6 @@ def now():
 
 
 @pytest.mark.slow
-@pytest.mark.slow_sanitized
 class Follows(WithBackups):
     """`backup follow` is killed repeatedly. Each time, the directory has all events that it
     claims to have, and the next run continues."""

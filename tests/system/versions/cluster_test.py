@@ -8,8 +8,6 @@ import collections
 import concurrent.futures
 import subprocess
 
-import pytest
-
 import harness
 import harness.relay
 from harness.settings import CTL
@@ -17,7 +15,6 @@ from system.versions import bags
 from system.versions.bags import RENAMED, RENAMES
 
 
-@pytest.mark.slow_sanitized
 class Interruptions(bags.Test):
     make_cluster = harness.Cluster
     nodes = 3

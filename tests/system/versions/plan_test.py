@@ -6,8 +6,6 @@ the migration, and with the differences between the orders before and after it.
 
 import collections
 
-import pytest
-
 from system.versions import bags
 from system.versions.bags import BAG, HOUR, NEW_RULES, RENAMED, RENAMES, counts, edit, messages
 
@@ -311,7 +309,6 @@ CHANGES = (
 SAME_RULES = (*CHANGES[5:8], CHANGES[-1])
 
 
-@pytest.mark.slow_sanitized
 class Forecasts(bags.Test):
     def create_orders(self):
         self.bag("holder", code="taken", phone="5", total=0)

@@ -23,7 +23,6 @@ def run(*words):
 
 @unittest.skipUnless(shutil.which("npm"), "npm is not installed")
 @pytest.mark.slow
-@pytest.mark.slow_sanitized
 class OpenApi(gate.GateTest):
     @classmethod
     def setUpClass(cls):

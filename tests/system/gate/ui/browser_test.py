@@ -28,7 +28,6 @@ class BadGateway(http.server.BaseHTTPRequestHandler):
 
 
 @pytest.mark.slow
-@pytest.mark.slow_sanitized
 class Page(page.PageTest):
     def create(self, order, **attributes):
         body = {"id": order, "machine": "order", "attributes": {**gate.SHOP, **attributes}}

@@ -3,15 +3,12 @@
 import csv
 import io
 
-import pytest
-
 from harness import eventually
 from system.gate.ui import page
 
 ZONE = "Pacific/Auckland"  # Its days differ much from those of UTC.
 
 
-@pytest.mark.slow_sanitized
 class FindingTest(page.PageTest):
     nodes = 1
     machines = ()

@@ -99,7 +99,6 @@ class IncidentTest(page.PageTest):
         eventually(lambda: self.browser.run("sends === holdAfter + WINDOW"))
 
 
-@pytest.mark.slow_sanitized
 class BankOutage(IncidentTest):
     flags = ()
     machines = ("meals/provider", "meals/charge", "meals/charge@2")
@@ -157,7 +156,6 @@ class BankOutage(IncidentTest):
 
 
 @pytest.mark.slow
-@pytest.mark.slow_sanitized
 @pytest.mark.long
 class Jobs(IncidentTest):
     @classmethod

@@ -47,7 +47,6 @@ AXE = """axe.run({ runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22
   .then(({ violations }) => violations.map(({ id, nodes: [one] }) => [id, one.html, one.failureSummary]))"""
 
 
-@pytest.mark.slow_sanitized
 class LayoutTest(page.PageTest):
     maxDiff = None
 

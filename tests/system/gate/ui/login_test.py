@@ -27,7 +27,6 @@ def install():
 
 
 @pytest.mark.slow
-@pytest.mark.slow_sanitized
 class Login(page.PageTest):
     @classmethod
     def setUpClass(cls):

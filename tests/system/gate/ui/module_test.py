@@ -45,7 +45,6 @@ class Files(http.server.SimpleHTTPRequestHandler):
 
 
 @pytest.mark.needs("chromium")
-@pytest.mark.slow_sanitized
 class Module(market.MarketTest):
     @classmethod
     def setUpClass(cls):

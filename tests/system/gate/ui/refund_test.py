@@ -66,7 +66,6 @@ INTERCEPT = """{
 
 
 @pytest.mark.slow
-@pytest.mark.slow_sanitized
 @pytest.mark.long
 class Refund(page.PageTest):
     @classmethod

@@ -40,7 +40,6 @@ ADDRESS = {"street": "1 Mill Lane", "zip": "01234", "floor": 2, "lift": True, "n
 
 
 @pytest.mark.slow
-@pytest.mark.slow_sanitized
 class Staff(page.PageTest):
     @classmethod
     def setUpClass(cls):

@@ -43,7 +43,6 @@ LOSE_AN_ANSWER = """{
 
 
 @pytest.mark.slow
-@pytest.mark.slow_sanitized
 @pytest.mark.long
 class Stock(page.PageTest):
     """The tests run in the order of their names, and the first one installs the machine `stock`."""

@@ -63,7 +63,6 @@ FORMULAS = ["=1+1", "+49 30 1234", "-5", "@SUM(A1)", "\uff1d1+1", "'=1+1", "a\"b
 
 
 @pytest.mark.slow
-@pytest.mark.slow_sanitized
 class Support(page.PageTest):
     machines = ()
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Reserves ports of 127.0.0.1 for a test. No other test on the host gets them, even while nothing listens.
 
     tests/harness/ports.py [COUNT]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Reads the variables and the command line of a systemd unit. As a program, runs the unit in standard input,
 without its user and sandbox, and finds the unit's program in PATH."""
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """
 Goal: an owner's role counts only for that owner's orders, at the moment of each command.
 Method: random versions with random `owners` and `roles`, and log entries with several commands of clients

@@ -38,7 +38,8 @@ struct engine {
     struct engine_counts counts;
     /* A linked list of all requests between engine_begin() and engine_end(). */
     struct list requests;
-    int64_t next_time_report_us; /* For report_time_ahead(). */
+    int64_t next_time_report_us;  /* For report_time_ahead(). */
+    int64_t next_floor_report_us; /* 0 before the first tick below the floor. */
     /* The last delivered entry that may raise the level. 0 if there was none. */
     uint64_t level_index;
     uint32_t executed_epoch;           /* Unlike `view.epoch`, it may have ended. */

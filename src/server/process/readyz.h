@@ -8,6 +8,7 @@
 #define READYZ_OK "ok"
 #define READYZ_CATCHING_UP "this node is catching up"
 #define READYZ_JUST_ELECTED "this node has just become the leader"
+#define READYZ_BELOW_FLOOR "the cluster is below level 13: upgrade the other members"
 #define READYZ_STALLED "writes are stalled: no majority stores new entries"
 
 #endif

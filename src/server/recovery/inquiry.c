@@ -57,6 +57,7 @@ shows_leader(struct bytes line)
 {
     return bytes_equal(line, bytes_text(READYZ_OK)) ||
            bytes_equal(line, bytes_text(READYZ_CATCHING_UP)) ||
+           bytes_equal(line, bytes_text(READYZ_BELOW_FLOOR)) ||
            bytes_equal(line, bytes_text(READYZ_STALLED)) ||
            bytes_equal(line, bytes_text(READYZ_JUST_ELECTED));
 }

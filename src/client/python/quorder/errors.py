@@ -214,6 +214,7 @@ class Unavailable(Failed):
     number, code = 301, "unavailable"
     # details.get("retry_after_ms"): How long to wait before a retry.
     # details.get("reason"): `closed` after a restore or a recovery, until `quorderctl cluster open`;
+    # `upgrading` until a cluster of an older release has reached the lowest level that this node serves;
     # `scanning` if `order.take` has not finished searching its queue; `indexing` if `order.forget` needs an
     # index that is still being built.
 

@@ -174,6 +174,7 @@ struct engine_options {
     uint64_t queue_bytes;
     struct engine_paused paused;
     uint32_t timeout_grace_ms; /* The longest grace period after an outage (engine/grace.h). */
+    uint8_t floor;             /* LEVEL_FLOOR (floor.h). The simulator's old members have less. */
 };
 
 /* -- Start ------------------------------------------------------------------------------------- */
@@ -283,7 +284,7 @@ void engine_begin(struct engine *engine, struct engine_request *request);
 void engine_end(struct engine *engine, struct engine_request *request);
 
 /* Returns whether this node can answer requests that need the leader: writes, and linearizable
- * reads. */
+ * reads. It cannot below LEVEL_FLOOR. */
 bool engine_leads(const struct engine *engine, bool write);
 
 /* Returns whether any request waits for the result of a proposed entry. */
@@ -308,6 +309,8 @@ bool engine_write(struct engine *engine, struct engine_request *request,
 /* Returns whether the level in engine_view() is certainly the cluster's level. Below the newest
  * level, only a leader knows this, once it has executed all committed entries that raise it. */
 bool engine_level_is_known(const struct engine *engine);
+/* Returns whether this node has the state of an older release, below LEVEL_FLOOR. */
+bool engine_awaits_floor(const struct engine *engine);
 /* Returns the id of a member that does not support the newest level (common/level.h), or has not
  * yet reported which level it supports. Returns 0 if all members support the newest level; a
  * COMMAND_LEVEL may then be written. */

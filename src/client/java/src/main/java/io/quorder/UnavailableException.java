@@ -19,8 +19,10 @@ public final class UnavailableException extends FailedException {
 
   /**
    * {@code closed} after a restore or a recovery, until {@code quorderctl cluster open}; {@code
-   * scanning} if {@code order.take} has not finished searching its queue; {@code indexing} if
-   * {@code order.forget} needs an index that is still being built. If it is missing: null.
+   * upgrading} until a cluster of an older release has reached the lowest level that this node
+   * serves; {@code scanning} if {@code order.take} has not finished searching its queue; {@code
+   * indexing} if {@code order.forget} needs an index that is still being built. If it is missing:
+   * null.
    */
   public String reason() {
     return fields().string("reason");

@@ -15,7 +15,7 @@ from level5 import story as level_5
 from level5.story import PARTS, flush
 from level8 import story as level_8
 
-RELEASE = kit.HERE / "programs" / "0.6.0-7cb9c5e1"
+HERE = kit.HERE / "level10"
 PORTS = range(12780, 12786)
 *MEMBERS, RESTORED, GATE, RECEIVER = (f"127.0.0.1:{port}" for port in PORTS)
 UNLESS_WAITING, UNLESS_FREE = 2, 3  # The kinds of guards in the log entry of a take.
@@ -27,7 +27,7 @@ PAYMENTS = {"run": ("id,cents", ["5", "5", "7"], ["--run", "march"]),
 
 
 def source_of(name, part):
-    return (RELEASE / f"{name}.yaml").read_text().replace("kit.", f"{part}.")
+    return (HERE / f"{name}.yaml").read_text().replace("kit.", f"{part}.")
 
 
 def ctl(nodes, *words):

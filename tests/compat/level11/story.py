@@ -14,7 +14,7 @@ from level5.story import PARTS, PAST, drain, flush
 from level8 import story as level_8
 from level10.story import ctl
 
-RELEASE = kit.HERE / "programs" / "0.7.0-290362cf"
+HERE = kit.HERE / "level11"
 PORTS = range(12790, 12796)
 *MEMBERS, RESTORED, GATE, RECEIVER = (f"127.0.0.1:{port}" for port in PORTS)
 DAY = 86400 * 10**6
@@ -38,7 +38,7 @@ events: {close: {from: OPEN, to: DONE}}
 
 
 def source_of(name, part):
-    return (RELEASE / f"{name}.yaml").read_text().replace("kit.", f"{part}.")
+    return (HERE / f"{name}.yaml").read_text().replace("kit.", f"{part}.")
 
 
 def time_of(day):

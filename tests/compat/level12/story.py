@@ -18,8 +18,7 @@ from level7 import postgres
 from level10.story import copy_off_site, ctl
 from level11 import story as level_11
 
-PROGRAMS = kit.HERE / "programs"
-RELEASE = PROGRAMS / "0.8.0-96caf32f"
+HERE = kit.HERE / "level12"
 PORTS = range(12800, 12806)
 *MEMBERS, RESTORED, GATE, RECEIVER = (f"127.0.0.1:{port}" for port in PORTS)
 KEEP = 3  # The value of --keep that the backup remembers.
@@ -55,10 +54,10 @@ def put_shop(nodes):
 
 
 def run_shop(nodes, phase, *prefixes):
-    """Runs a phase of programs/client12.py, and returns its faults."""
+    """Runs a phase of shop.py, and returns its faults."""
     environment = dict(nodes.environment, QUORDER_TOKEN=kit.token("admin"), PYTHONDONTWRITEBYTECODE="1",
                        PYTHONPATH=str(nodes.build.project / "src/client/python"))
-    done = subprocess.run([sys.executable, PROGRAMS / "client12.py", nodes.addresses[0], phase, *prefixes],
+    done = subprocess.run([sys.executable, HERE / "shop.py", nodes.addresses[0], phase, *prefixes],
                           env=environment, capture_output=True, text=True, timeout=kit.HANG, check=False)
     return [] if done.returncode == 0 else [f"the shop: {done.stdout}{done.stderr[-600:]}"]
 
@@ -115,7 +114,7 @@ class Story(level_11.Story):
         self.admin.call("machine.put", source=stock.replace(": stock\n", f": {self.part}.stock\n")
                         .replace("{stock:", f"{{{self.part}.stock:"))
         for name in "rent", "tenant":
-            source = (RELEASE / f"{name}.yaml").read_text()
+            source = (HERE / f"{name}.yaml").read_text()
             self.admin.call("machine.put", source=source.replace("kit.", f"{self.part}."))
 
     def rents(self):

@@ -2,6 +2,7 @@
 
 from harness.case import Test
 from harness.cluster import Cluster, TemporaryNode
+from harness.definitions import definition
 from harness.ports import reserve as reserve_ports
 from harness.processes import ANY_EXIT, FAULTS, Process, output, run
 from harness.quorderctl import ctl
@@ -15,6 +16,6 @@ __all__ = [
     "ANY_EXIT", "BUILD", "CALM", "CLIENTS", "CTL", "FAULTS", "HANG", "LINK_OPENING", "LOCAL", "PARCEL",
     "PYTHON", "REMOVED", "ROOT", "SCALE", "SERVER", "TOGGLE", "TRY_AGAIN", "UNSETTLED", "Client", "Cluster",
     "Connection", "Gone", "Process", "Refused", "TemporaryNode", "Test", "Unsettled", "Walker", "check_feed",
-    "ctl", "directory", "eventually", "load", "one_of_many", "output", "pause", "preloaded",
+    "ctl", "definition", "directory", "eventually", "load", "one_of_many", "output", "pause", "preloaded",
     "reserve_ports", "run", "scale", "seed", "settled", "toggle_event",
 ]

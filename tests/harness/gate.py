@@ -14,10 +14,10 @@ import threading
 import time
 
 import harness
-from harness import ROOT, collector
+from harness import collector
 from harness.recordings import Recording
 
-MACHINES = ROOT / "cluster" / "machines"
+MACHINES = harness.ROOT / "cluster" / "machines"  # Goes with that folder: use harness.definition().
 SHOP = {"customer_id": "c-7", "total_cents": 1999, "currency": "EUR"}
 
 
@@ -114,7 +114,7 @@ class Gate:
 
     def put_machines(self, *names):
         for name in names:
-            answer = self.ask("PUT", "/machines", (MACHINES / f"{name}.yaml").read_text())
+            answer = self.ask("PUT", "/machines", harness.definition(name).read_text())
             assert answer.status == 200, answer
 
     def ask_monitor(self, path):
@@ -237,7 +237,7 @@ class GateTest(harness.Test):
 
     flags = harness.CALM
     options = ()
-    machines = ("order", "bench")  # Names in cluster/machines.
+    machines = ("order@1", "bench")  # Names for harness.definition().
 
     @classmethod
     def prepare_cluster(cls):

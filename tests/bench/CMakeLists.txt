@@ -1,8 +1,3 @@
-# tests/bench/shop links this program itself, with the libraries of each version. The target lets
-# tests/lint-new check it.
-add_executable(qo_cost_lives EXCLUDE_FROM_ALL workloads/lives.c)
-target_link_libraries(qo_cost_lives PRIVATE qo_apply qo_store qo_machine qo_wire qo_common qo_flags)
-
 add_executable(wire_benchmark workloads/wire.c)
 target_link_libraries(wire_benchmark PRIVATE qo_wire qo_common qo_flags)
 

@@ -54,7 +54,7 @@ class MixedCluster:
         for member, build in builds.items():
             run(*self.quorderd(build, member, "init", "--cluster", "mixed", "--id", member, *members))
             self.start(member, build)
-        self.ctl("machine", "put", ROOT / "cluster/machines/bench.yaml")
+        self.ctl("machine", "put", ROOT / "cluster/definitions/bench.yaml")
 
     def add_orders(self):
         """Adds orders, and waits until all members have the same state."""

@@ -1,5 +1,5 @@
 qo_builtin_machine("${PROJECT_SOURCE_DIR}/cluster/definitions/bench.yaml")
-qo_builtin_machine("${PROJECT_SOURCE_DIR}/cluster/machines/order@2.yaml" shop_machine)
+qo_builtin_machine("${CMAKE_CURRENT_SOURCE_DIR}/order@2.yaml" shop_machine)
 
 # All sources except main.c, for the unit tests.
 add_library(qo_bench STATIC

@@ -1,5 +1,5 @@
 /*
- * shop: the workload that plays whole lives of cluster/machines/order@2.yaml.
+ * shop: the workload that plays whole lives of order@2.yaml.
  *
  * A life has four steps: create (with goods and an address), pay, ship and deliver. The creation
  * reserves the goods, and shipping spends them. The goods of an order are calculated from its

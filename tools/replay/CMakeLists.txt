@@ -1,4 +1,4 @@
-qo_builtin_machine("${PROJECT_SOURCE_DIR}/cluster/machines/marketplace.yaml")
+qo_builtin_machine("${PROJECT_SOURCE_DIR}/cluster/definitions/marketplace.yaml")
 
 # All sources except main.c, for the unit tests.
 add_library(qo_replay STATIC replay.c report.c rows.c steps.c)

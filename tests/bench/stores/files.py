@@ -66,7 +66,7 @@ def repeating(action: Callable[[], None], seconds: float) -> Iterator[None]:
 
 
 def cold_cache(store: pathlib.Path) -> contextlib.AbstractContextManager[None]:
-    """Evicts the store's files from the page cache, as in tests/bench/cold."""
+    """Evicts the store's files from the page cache."""
     return repeating(lambda: evict(store.glob("*.sst")), EVICT_EVERY_SECONDS)
 
 

@@ -75,10 +75,10 @@ def has_update(options):
 def create_world(options, directory):
     prefix = first = (options.programs or install(harness.BUILD, directory / "new")).resolve()
     if has_update(options):
-        if not updates.is_built(updates.LAST):
+        if not updates.is_built():
             journal.note(f"building the last release, {updates.LAST}")
-            updates.make_build(updates.LAST)
-        first = install(updates.old_build(updates.LAST), directory / "old")
+            updates.make_build()
+        first = install(updates.LAST_BUILD, directory / "old")
     journal.note("starting the deployment")
     network = Network(directory)
     os.environ["TMPDIR"] = tempfile.tempdir = "/run"  # It disappears with the namespace.

@@ -3,6 +3,6 @@
 # Faults of this build. The repair of one removes its line.
 OPEN: dict[str, str] = {}
 
-# Steps that 0.8.0 need not pass, which wait for the step `update`.
+# Steps that the last release need not pass, which wait for the step `update`.
 LAST_RELEASE = dict.fromkeys(("restore", "recover", "test_restore", "backup_drill", "bad_deployment"),
                              "the step follows a runbook that is written for this build")

@@ -67,7 +67,6 @@ class Shop:
         self.site, self.rng, self.companies = site, rng, Companies(site.clock)
         self.sales, self.deliveries = [], {}
         self.version, self.losses = 1, 0
-        self.has_large_sales = not site.is_last_release
         self.newest = collections.defaultdict(str)  # For each kind of call, the newest sale that it served.
         self.tasks, self.closures, self.lock = 0, 0, threading.Lock()
         self.desk = threading.Lock()  # The staff's only gateway is restarted while they have a break.
@@ -153,7 +152,7 @@ class Shop:
 
     def serve(self, sale, version):
         began = journal.now()
-        is_large = self.has_large_sales and self.rng.random() < LARGE_SALE_SHARE
+        is_large = self.rng.random() < LARGE_SALE_SHARE
         more = {"prices": CATALOGUE} if is_large else {}
         persist("a checkout", lambda: self.check_out(sale, version, **more))
         harness.pause(PAYMENT_SECONDS)  # The customer decides.

@@ -194,7 +194,6 @@ def update(world, rng):
     site.backup = site.start_backup()
     site.operate(site.manual.block("updates", "cluster upgrade"))
     journal.wait_until(lambda: site.status().level > level, "a higher level", Rule.EFFECT)
-    world.shop.has_large_sales = True
 
 
 def night(world, rng):

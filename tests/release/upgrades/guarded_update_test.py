@@ -15,7 +15,7 @@ import time
 import harness
 from harness import BUILD, eventually
 from release import updates
-from release.updates import LEVEL, TABLES, old_build
+from release.updates import LAST_BUILD, LAST_LEVEL, LEVEL, TABLES
 
 SECRET, TOKEN = "a secret of the cluster", "the token of the shop"
 LETTERS = """
@@ -49,8 +49,6 @@ class TokenClient(harness.Client):
 
 
 class GuardedUpdate(updates.Updates):
-    release = updates.LAST
-    release_level = updates.LAST_LEVEL
     machines = (harness.TOGGLE, TABLES, LETTERS)
 
     @classmethod
@@ -78,8 +76,7 @@ class GuardedUpdate(updates.Updates):
         self.root.call("access.set", enabled=True)
         self.root.call("consumer.put", name="mail", machines=["letter"])
         self.root.call("keep.hold", name="archive", machine="letter")
-        self.letters = []
-        self.tables = []  # The resources that the cluster has stored.
+        self.letters = []  # Each has a resource of the same name.
         self.delivered = set()
 
     def replace(self, n, build):
@@ -104,8 +101,6 @@ class GuardedUpdate(updates.Updates):
         self.shop.call("order.transition", id=letter, event="send")
         self.root.call("order.amend", id=letter, reason="a typo", attributes={"name": f"Anne {letter}"})
         self.root.call("resource.put", kind="table", name=letter, capacity=1)
-        if self.root.call("cluster.status")["level"] >= 6:  # Lower levels do not store a default capacity.
-            self.tables.append(letter)
         eventually(lambda: self.consume() >= {(letter, 1), (letter, 2), (letter, 3)}, what="new events")
         if len(self.letters) % 2 == 0:
             self.root.call("order.forget", id=letter, reason="on request")
@@ -128,7 +123,7 @@ class GuardedUpdate(updates.Updates):
         for n in self.cluster.all():
             self.assertEqual(self.cluster.call(n, "cluster.status")["level"], level)
             stored = self.cluster.call(n, "resource.list", kind="table", consistency="local")["resources"]
-            self.assertEqual([resource["name"] for resource in stored], sorted(self.tables))
+            self.assertEqual([resource["name"] for resource in stored], sorted(self.letters))
 
     def is_removed(self, order):
         try:
@@ -151,7 +146,7 @@ class GuardedUpdate(updates.Updates):
         self.root.call("consumer.start", name="mail")
 
     def test_there_and_back_and_there_again(self):
-        old = old_build(self.release)
+        old = LAST_BUILD
         self.use_features()
         for n, build in (1, BUILD), (2, BUILD), (3, BUILD), (1, old), (2, old), (3, old), (3, BUILD):
             walker = harness.Walker(self.cluster, f"w{len(self.letters)}", 4, self.rng.random(), window=4)
@@ -163,11 +158,11 @@ class GuardedUpdate(updates.Updates):
                 harness.load([walker], 20)
             finally:
                 walker.finish()
-            self.check_members(self.release_level)
+            self.check_members(LAST_LEVEL)
             walker.check(self.cluster, n)
         self.assertEqual(self.refused(100, self.cluster.call, 3, "cluster.upgrade")["field"], "level")
         self.release_letters()  # Members of both builds execute the removal.
-        self.check_members(self.release_level)
+        self.check_members(LAST_LEVEL)
         self.hold_letters()
         for n in 2, 1:
             self.replace(n, BUILD)
@@ -187,4 +182,4 @@ class GuardedUpdate(updates.Updates):
         self.cluster.caught_up()
 
 
-pytestmark = updates.needs(updates.LAST)
+pytestmark = updates.MARKS

@@ -6,11 +6,10 @@ Method: this build recovers one member of a cluster of the last release, while t
 import harness
 from release import updates
 
-pytestmark = updates.needs(updates.LAST)
+pytestmark = updates.MARKS
 
 
 class OldMembers(updates.Updates):
-    release = updates.LAST
     machines = (harness.TOGGLE,)
     exit_statuses = (harness.REMOVED,)
 
@@ -32,6 +31,6 @@ class OldMembers(updates.Updates):
         with self.cluster.at(3) as client:
             client.call("order.create", id="o", machine="toggle", request_id="1")
         self.cluster.kill(3)
-        for program in updates.old_build(self.release) / "src/server/quorderd", harness.SERVER:
+        for program in updates.LAST_BUILD / "src/server/quorderd", harness.SERVER:
             done = harness.run([program, "--data", self.cluster.data(1)], timeout=harness.HANG)
             self.assertEqual(done.returncode, harness.REMOVED)

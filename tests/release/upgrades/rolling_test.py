@@ -4,7 +4,7 @@ the leader is updated first or last. It keeps its level, and can return to that 
 `quorderctl cluster upgrade`. Nodes restart as in docs/operate/runbooks/restart-all-in-turn.md.
 Method: during each update, clients write, and each node has a client that reads only from that node. Every
 linearizable read must show the writes that were acknowledged before it. Between the two updates, the
-members return to the last release.
+members return to the last release. After `cluster upgrade`, that release must refuse to start.
 """
 
 import signal
@@ -14,7 +14,7 @@ import time
 import harness
 from harness import BUILD, UNSETTLED, Gone, Refused, eventually
 from release import updates
-from release.updates import LAST_LEVEL, LEVEL, Updates, old_build
+from release.updates import LAST_BUILD, LAST_LEVEL, LEVEL, Updates
 
 # Time limit of a request with all its repeats: the default of libquorder.
 DEADLINE = 30.0
@@ -77,7 +77,6 @@ class Reader(threading.Thread):
 
 
 class Rolling(Updates):
-    release = updates.LAST
     flags = harness.CALM
     machines = (harness.TOGGLE,)
 
@@ -133,7 +132,7 @@ class Rolling(Updates):
         try:
             self.check_load()
             self.update_all(BUILD, leader_first=True)
-            self.update_all(old_build(self.release), leader_first=False)
+            self.update_all(LAST_BUILD, leader_first=False)
             self.update_all(BUILD, leader_first=False)
             eventually(lambda: self.run_upgrade().returncode == 0, what="an upgrade of the level")
             eventually(lambda: self.levels() == {LEVEL}, what="the level on all members")
@@ -147,6 +146,14 @@ class Rolling(Updates):
             for walker in self.walkers:
                 walker.check(self.cluster, n)
         self.cluster.digests()
+        self.check_no_rollback()
+
+    def check_no_rollback(self):
+        self.cluster.stop()
+        for n in self.cluster.all():
+            done = harness.run([LAST_BUILD / "src/server/quorderd", "--data", self.cluster.data(n)],
+                               capture_output=True, text=True, timeout=harness.HANG)
+            self.assertEqual(done.returncode, 17, done.stderr)
 
 
-pytestmark = updates.needs(updates.LAST)
+pytestmark = updates.MARKS

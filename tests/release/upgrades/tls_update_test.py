@@ -33,7 +33,6 @@ class TokenClient(harness.Client):
 
 
 class TlsUpdate(updates.Updates):
-    release = updates.LAST
     machines = (harness.TOGGLE,)
 
     def test_member_by_member(self):
@@ -94,4 +93,4 @@ class TlsUpdate(updates.Updates):
             self.refused(102, stranger.call, "order.get", id="s-0")
 
 
-pytestmark = updates.needs(updates.LAST)
+pytestmark = updates.MARKS

@@ -6,6 +6,7 @@ import inspect
 import os
 import re
 import shutil
+import sys
 import unittest
 import uuid
 
@@ -33,7 +34,8 @@ def pytest_configure(config):
     threads.watch()
     recordings.Recording.is_enabled = True
     os.environ["QUORDER_BUILD"] = str(harness.BUILD)
-    os.environ["PATH"] += ":/usr/sbin:/sbin"  # Only root has these in its PATH.
+    # Scripts get the same Python as the tests. Only root has the last two folders in its PATH.
+    os.environ["PATH"] = f"{os.path.dirname(sys.executable)}:{os.environ['PATH']}:/usr/sbin:/sbin"
     os.environ.setdefault("QO_RUN", uuid.uuid4().hex)
 
 
@@ -137,11 +139,3 @@ def end_processes():
     finally:
         harness.Cluster.end_all()
     processes.fail_with(threads.take_failures() + openapi.take_violations())
-
-
-@pytest.fixture(scope="class", autouse=True)
-def report_class_cleanups(request):
-    """pytest 7 ignores the exceptions of the functions of addClassCleanup()."""
-    yield
-    for _, error, _ in getattr(request.cls, "tearDown_exceptions", ()):
-        raise error

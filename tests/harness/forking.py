@@ -11,6 +11,7 @@ import multiprocessing
 import os
 import signal
 import traceback
+import unittest
 
 import pytest
 from _pytest.runner import runtestprotocol
@@ -21,6 +22,17 @@ from harness import processes
 def unit(item):
     """Returns the node of pytest that has a process of its own."""
     return item.getparent(pytest.Class) or item
+
+
+@contextlib.contextmanager
+def sub_test(_, msg=None, **params):
+    """Replaces TestCase.subTest(): the first failure ends the test. pytest would report each subtest from
+    the child, where the report is lost, and would let the test itself pass."""
+    try:
+        yield
+    except Exception as error:
+        error.add_note(f"in the subtest {params if msg is None else msg}")
+        raise
 
 
 class ForkPerClass:
@@ -94,6 +106,7 @@ class ForkPerClass:
             signal.signal(number, signal.default_int_handler)
         processes.prctl(processes.PR_SET_PDEATHSIG, signal.SIGTERM)
         atexit._clear()  # These handlers belong to the parent.
+        unittest.TestCase.subTest = sub_test
         with open(first.config.inipath, "rb") as lock, contextlib.ExitStack() as cleanups:
             cleanups.callback(atexit._run_exitfuncs)
             cleanups.callback(first.session._setupstate.teardown_exact, None)

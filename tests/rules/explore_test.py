@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S sh -c 'exec "${0%/*}/../support/python" "$0" "$@"'
 """Compares `explore` with an independent search, on small random definitions.
 
     explore_test.py [--ctl PROGRAM] [--scenes N] [--seed N]

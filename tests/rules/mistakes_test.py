@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S sh -c 'exec "${0%/*}/../support/python" "$0" "$@"'
 """Measures how many small mistakes in the shipped definitions `explore` finds.
 
     mistakes_test.py [--ctl PROGRAM] [--mistakes N] [--seed N]

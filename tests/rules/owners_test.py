@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S sh -c 'exec "${0%/*}/../support/python" "$0" "$@"'
 """
 Goal: an owner's role counts only for that owner's orders, at the moment of each command.
 Method: random versions with random `owners` and `roles`, and log entries with several commands of clients

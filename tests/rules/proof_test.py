@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S sh -c 'exec "${0%/*}/../support/python" "$0" "$@"'
 """Tests with random definitions that no order gets stuck because its timeout is always refused.
 
     proof_test.py [--stage PROGRAM] [--definitions N | --full] [--seed N] [--keep-going]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env -S sh -c 'exec "${0%/*}/../support/python" "$0" "$@"'
 """Compares Quorder with a plain model of the rules, using random definitions and commands.
 
     rules_test.py [--stage PROGRAM] [--commands N | --full] [--seed N [--scenes N]] [--shrink]

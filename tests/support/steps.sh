@@ -39,8 +39,8 @@ export QUORDER_POINTER=$logs/pointer
 export QO_RUN=$$-$EPOCHSECONDS
 # Without cached bytecode, each of pytest's workers compiles all tests again.
 unset PYTHONDONTWRITEBYTECODE
-# Only root has these in its PATH.
-export PATH=$PATH:/usr/sbin:/sbin
+# cluster/venv installs Python and its linters in the first folder. Only root has the last two in its PATH.
+export PATH=$PWD/build/venv/bin:$PATH:/usr/sbin:/sbin
 
 usage() {
     sed -n '2,/^set/p' "$script" | sed -n 's/^# \{0,1\}//p'
@@ -195,7 +195,7 @@ run_tests() { # preset, number of parallel tests, options of ctest that select t
 run_pytest() { # preset, number of parallel tests, further options of pytest
     local status workers=$2
     [[ $pattern != *::* ]] || workers=1
-    QUORDER_BUILD=build/$1 /usr/bin/python3 -u -m pytest tests -v -n "$workers" --step "$current" \
+    QUORDER_BUILD=build/$1 tests/support/python -u -m pytest tests -v -n "$workers" --step "$current" \
         --match "$pattern" --junitxml "$logs/$current.pytest.xml" --cpu-file="$logs/$current.cpu" "${@:3}"
     status=$?
     ((status == 0)) || stop_abandoned_clusters

@@ -71,6 +71,9 @@ class Samples(unittest.TestCase):
     def test_a_failed_cleanup(self):
         self.fails("FailedCleanup", "invalid literal")
 
+    def test_a_failed_subtest(self):
+        self.fails("FailedSubtest", "2 != 1\n.*in the subtest {'number': 2}")
+
     def test_a_time_limit(self):
         self.fails("Hanging", "Timeout")
 

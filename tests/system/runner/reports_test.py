@@ -36,8 +36,8 @@ def pytest_collection_modifyitems(config, items):
     items[:] = [item for item in items if config.getoption("match") in item.nodeid]
 """
 CTEST = """
-add_test(passes /usr/bin/python3 cases.py Cases.test_orders_are_skipped)
-add_test(skips_a_case /usr/bin/python3 cases.py)
+add_test(passes python3 cases.py Cases.test_orders_are_skipped)
+add_test(skips_a_case python3 cases.py)
 add_test(skips_in_cmocka echo "[  SKIPPED ] a_case")
 add_test(skips sh -c "exit 77")
 set_tests_properties(skips PROPERTIES SKIP_RETURN_CODE 77)

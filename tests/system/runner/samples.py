@@ -140,6 +140,13 @@ class FailedCleanup(unittest.TestCase):
         self.addClassCleanup(int, "not a number")
 
 
+class FailedSubtest(unittest.TestCase):
+    def test(self):
+        for number in 1, 2:
+            with self.subTest(number=number):
+                self.assertEqual(number, 1)
+
+
 class Exiting(unittest.TestCase):
     def test(self):
         os._exit(0)

@@ -31,7 +31,6 @@ def claim(data: Path, name: str) -> None:
         fcntl.flock(os.open(mark, os.O_CREAT, 0o600), fcntl.LOCK_EX | fcntl.LOCK_NB)
     except BlockingIOError as error:
         raise DemoError(f"this demo is already running in {data}") from error
-    mark.write_text("2\n")  # The format of the directory, for cluster/demo. Up to 0.6.0, the file was empty.
 
 
 async def perform(hosts: Hosts, outside: Outside, people: play.People) -> str:

@@ -21,7 +21,7 @@ machine: guest
 version: 2
 description: A person who orders meals, at most five an hour
 initial: ACTIVE
-keep: 400d                         # removes older events, but never the guest; needs cluster level 5
+keep: 400d                         # removes older events, but never the guest
 attributes:
   name:      {type: string, personal: true}
   meals:     {type: integer}       # ordered in this hour

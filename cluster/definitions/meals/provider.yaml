@@ -25,7 +25,7 @@ machine: provider
 version: 2
 description: A circuit breaker for a payment provider
 initial: UP
-keep: 30d                          # needs cluster level 5; the provider stays, its old events do not
+keep: 30d                          # the provider stays, its old events do not
 attributes: {failures: {type: integer}}
 states:
   UP:      {}

@@ -52,7 +52,7 @@ machine: notice
 version: 1
 description: A message to a customer, with repeated attempts
 initial: DUE
-keep: 90d                     # needs cluster level 5
+keep: 90d
 
 attributes:
   about:    {type: string, required: true, immutable: true, indexed: true}    # the id of an order

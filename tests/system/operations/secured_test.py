@@ -18,7 +18,8 @@ import harness
 from harness import collector
 from harness import CTL
 
-BENCH = harness.ROOT / "cluster" / "machines" / "bench.yaml"
+BENCH = harness.definition("bench")
+QUICKSTART = harness.ROOT / "cluster" / "quickstart"
 
 
 class Hook(http.server.BaseHTTPRequestHandler):
@@ -104,17 +105,21 @@ class Secured(unittest.TestCase):
         self.assertIn("node 1 exited", self.call(harness.LOCAL, "restart", "1", *other, status=1))
 
     def test_the_commands_of_the_quickstart(self):
-        quickstart = harness.ROOT / "cluster" / "quickstart"
-        printed = self.call(quickstart, *self.place)
+        printed = self.call(QUICKSTART, *self.place)
         trying, _, securing = printed.partition("Try these commands")[2].partition("To stop the cluster")
         trying, securing = ([line for line in text.splitlines()[1:] if line.startswith("  ")]
                             for text in (trying, securing))
         self.assertIn("pay", self.paste(*trying))
-        self.assertNotIn("cluster/machines", printed)
-        self.call(harness.CTL, "--endpoints", f"127.0.0.1:{self.base + 1}", "machine", "put",
-                  *harness.ROOT.glob("cluster/machines/*.yaml"))
         self.assertEqual(len(securing), 3)
         reading = [line for line in trying if " order " not in line or " history " in line]
         self.assertIn("pay", self.paste(*securing, *reading))
         self.paste(*reading, status=7)
-        self.assertIn("QUORDER_TOKEN_FILE", self.call(quickstart, *self.place, status=1))
+        self.assertIn("QUORDER_TOKEN_FILE", self.call(QUICKSTART, *self.place, status=1))
+
+    def test_the_quickstart_names_missing_versions(self):
+        self.call(harness.LOCAL, "start", "--secret", *self.place)
+        put = (harness.CTL, "--endpoints", f"127.0.0.1:{self.base + 1}", "machine", "put")
+        self.call(*put, harness.definition("order@1"))
+        self.assertIn("0.9.0/cluster/machines/*.yaml", self.call(QUICKSTART, *self.place, status=1))
+        self.call(*put, harness.definition("order@2"), harness.definition("order@3"))
+        self.assertIn("The cluster is running", self.call(QUICKSTART, *self.place))

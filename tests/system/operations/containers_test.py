@@ -71,7 +71,7 @@ class Containers(unittest.TestCase):
         return harness.ctl("--timeout", f"{HANG:.0f}s", *words, **{"endpoints": self.endpoints, **options})
 
     def create_order(self):
-        self.ctl("machine", "put", ROOT / "cluster/machines/bench.yaml")
+        self.ctl("machine", "put", ROOT / "cluster/definitions/bench.yaml")
         self.ctl("order", "create", "o-1", "bench")
 
 

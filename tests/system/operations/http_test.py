@@ -13,7 +13,7 @@ from harness import eventually
 
 CLUSTER = harness.ROOT / "cluster"
 MONITORING = CLUSTER / "monitoring"
-ORDER = (CLUSTER / "machines" / "order.yaml").read_text()
+ORDER = harness.definition("order@1").read_text()
 SHOP = {"customer_id": "c-7", "total_cents": 1999, "currency": "EUR"}
 
 BLINK = """

@@ -17,7 +17,7 @@ QUICKSTART = "127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403"
 
 
 class Pages(harness.Test):
-    machines = ((ROOT / "cluster" / "machines" / "order@2.yaml").read_text(),)
+    machines = [path.read_text() for path in sorted(ROOT.glob("cluster/definitions/*.yaml"))]
 
     def setUp(self):
         held = tempfile.TemporaryDirectory()

@@ -15,7 +15,6 @@ import harness
 from harness import CTL
 
 QUORDERD = harness.BUILD / "src" / "server" / "quorderd"
-MACHINES = harness.ROOT / "cluster" / "machines"
 FILES = {
     "parcel.yaml": """
 machine: parcel
@@ -134,14 +133,14 @@ class Operator(harness.Test):
         pages = "".join(path.read_text() for folder in ("cluster", "docs")
                         for path in sorted((harness.ROOT / folder).rglob("*.md")))
         token = self.enter(re.search(r"quorderctl (access put billing .*--role .*)", pages)[1]).stdout.strip()
-        self.enter(f"machine put '{MACHINES / 'order.yaml'}'")
+        self.enter(f"machine put '{harness.definition('order')}'")
         self.enter("order create o-1 order -a customer_id=c -a total_cents:=1 -a currency=EUR")
         self.enter("order transition o-1 pay -a payment_id=p", token)
 
     def test_the_example_erp_can_book_but_not_amend(self):
         page = (harness.ROOT / "docs/operate/security.md").read_text()
         token = self.enter(re.search(r"`quorderctl (access put erp [^`]*)`", page)[1]).stdout.strip()
-        self.enter(f"machine put '{MACHINES / 'stock.yaml'}'")
+        self.enter(f"machine put '{harness.definition('stock')}'")
         self.write("count.csv", "name,capacity\nmug,7\n")
         self.enter("resource put count.csv --kind stock --book counted --id march", token)
         self.assertIn("march-1", self.enter("resource history stock/mug").stdout)

@@ -339,7 +339,7 @@ class Access(harness.Test):
         mugs = {"kind": "stock", "name": "mug"}
         booking = {"id": "mugs", "machine": "stock", "reason": "late", "attributes": {"received": {"mug": 2}}}
         with self.root() as root:
-            root.call("machine.put", source=(harness.ROOT / "cluster/machines/stock.yaml").read_text())
+            root.call("machine.put", source=harness.definition("stock").read_text())
             root.call("resource.put", capacity=1, **mugs)
         self.turn_on()
         with self.shown(till) as client:

@@ -1,23 +1,16 @@
 """
-Goal: `order amend` migrates live orders to a new version of their machine under load. The dry run
-lists exactly the orders that will be rejected, an interrupted run can be continued, and no order is
-amended twice.
-Method: run quorderctl while a client changes the same orders. Kill quorderctl three times and the
-leader once.
+Goal: `machine migrate` amends each live order once under load, and its dry run counts the orders that will
+be rejected. `order amend` needs a reason, except for a dry run.
+Method: run quorderctl while a client changes the same orders. versions/cluster_test.py covers interruptions.
 """
 
-import contextlib
 import json
-import select
-import socket
-import socketserver
-import subprocess
 import threading
 
 import pytest
 
 import harness
-from harness import CTL, Refused, eventually, scale
+from harness import Refused, scale
 
 MACHINE = """
 machine: crate
@@ -36,14 +29,12 @@ events:
   go:   {{from: MOVING, to: GONE}}
 """
 FIRST = MACHINE.format(version=1, first="NEW", most="")
-SECOND = MACHINE.format(version=2, first="STORED", most=", max: 50")
+SECOND = MACHINE.format(version=2, first="STORED", most=", max: 50") + "migrate: {states: {NEW: STORED}}\n"
 ORDERS = scale(300, 3000, 100000)
-LINE = ("order", "amend", "--machine", "crate", "--from-version", "1", "--to-version", "2",
-        "--state", "NEW=STORED", "-o", "json")
 
 
 @pytest.mark.smoke
-class Amend(harness.Test):
+class Migration(harness.Test):
     nodes = 3
     machines = (FIRST, SECOND)
 
@@ -61,13 +52,8 @@ class Amend(harness.Test):
                 client.call("order.transition", id=f"c-{n}", event="go")
         self.heavy = {f"c-{n}" for n in range(ORDERS) if self.weights[n] > 50 and n % 49}
 
-    def command(self, *more):
-        return [CTL, *LINE, *more, "-e", ",".join(self.cluster.addresses())]
-
-    def answer(self, *more):
-        done = harness.run(self.command(*more), capture_output=True, text=True,
-                           check=False)
-        self.assertEqual(done.returncode, 1 if self.heavy else 0, done.stderr)
+    def migrate(self, *more):
+        done = self.ctl("machine", "migrate", "crate", "--accept", "rules", "-o", "json", *more, status=4)
         return json.loads(done.stdout)
 
     def mark(self, stop):
@@ -86,30 +72,21 @@ class Amend(harness.Test):
             return client.call("order.get", id=f"c-{n}")["machine_version"]
 
     def test_all_live_orders_under_load(self):
-        tried = self.answer("--dry-run")
-        self.assertEqual({row["id"] for row in tried["refused"]}, self.heavy)
+        tried = self.migrate("--dry-run")
+        (refused,) = (hazard for hazard in tried["hazards"] if hazard["kind"] == "refused")
+        self.assertEqual((tried["left"], refused["orders"]), (len(self.heavy), len(self.heavy)))
+        self.assertLessEqual(set(refused["examples"]), self.heavy)
         self.assertEqual(self.version(1), 1)
 
         stop = threading.Event()
         marking = threading.Thread(target=self.mark, args=(stop,))
         marking.start()
         try:
-            light = [n for n in range(ORDERS) if n % 7 and self.weights[n] <= 50]
-            for part in (1, 2, 3):
-                with harness.Process(self.command(), stdout=subprocess.DEVNULL,
-                                     stderr=subprocess.DEVNULL) as run:
-                    eventually(lambda at=light[len(light) * part // 5]: self.version(at) == 2,
-                               what="migration of a part of the orders")
-                    run.kill()
-                if part == 2:
-                    leader = self.cluster.leader()
-                    self.cluster.kill(leader)
-                    self.cluster.restart(leader)
-            done = self.answer()
+            done = self.migrate()
         finally:
             stop.set()
             marking.join()
-        self.assertEqual({row["id"] for row in done["refused"]}, self.heavy)
+        self.assertEqual((done["migrated"], done["left"]), (tried["migrated"], tried["left"]))
         self.check_orders()
 
     def check_orders(self):
@@ -120,7 +97,7 @@ class Amend(harness.Test):
                 amended = f"c-{n}" not in self.heavy and n % 49 != 0
                 self.assertEqual(len(amendments), 1 if amended else 0, f"c-{n}")
                 if amended:
-                    self.assertEqual(amendments[0]["reason"], "version 1 to 2")
+                    self.assertEqual(amendments[0]["reason"], "migration to version 2")
                     self.assertEqual((amendments[0]["from"], amendments[0]["to"]),
                                      ("MOVING", "MOVING") if n % 7 == 0 else ("STORED", "STORED"))
                     self.assertEqual(amendments[0].get("renamed_from"), None if n % 7 == 0 else "NEW")
@@ -129,80 +106,13 @@ class Amend(harness.Test):
         self.assertEqual(counts["states"]["GONE"], len(range(0, ORDERS, 49)))
 
 
-BOX = """
-machine: box
-version: 1
-initial: PACKED
-attributes: {note: {type: string}}
-states: {PACKED: {}, SENT: {}, GONE: {final: true}}
-events: {send: {from: PACKED, to: SENT}, go: {from: SENT, to: GONE}}
-"""
-PLAIN_BOX = """
-machine: box
-version: 2
-initial: READY
-states: {READY: {}, SENT: {}, GONE: {final: true}}
-events: {send: {from: READY, to: SENT}, go: {from: SENT, to: GONE}}
-"""
-
-
-class Refusals(harness.Test):
-    """The reason for each rejection names the option of `order amend` that avoids the rejection.
-    With these options, all orders migrate."""
-
+class ByHand(harness.Test):
     nodes = 1
-    machines = (BOX, PLAIN_BOX)
-
-    def setUp(self):
-        self.client = self.enterContext(self.cluster.client())
-
-    def amend(self, status, *more):
-        line = [CTL, "-e", self.cluster.address(1), "order", "amend", "--machine", "box",
-                "--from-version", "1", "--to-version", "2", *more]
-        done = harness.run(line, capture_output=True, text=True, timeout=harness.HANG, check=False)
-        self.assertEqual(done.returncode, status, done.stderr)
-        return done.stdout
-
-    def test_reasons_name_the_missing_options(self):
-        for name in "b-1", "b-2":
-            self.client.call("order.create", id=name, machine="box", machine_version=1,
-                             attributes={"note": "fragile"})
-        self.client.call("order.transition", id="b-2", event="send")
-        output = self.amend(1, "--dry-run")
-        self.assertIn("--state PACKED=...", output)
-        self.assertIn("-a note:=null", output)
-        self.amend(0, "--state", "PACKED=READY", "-a", "note:=null")
-        self.assertEqual(self.client.call("order.get", id="b-1")["state"], "READY")
-
-    def interfere(self, tool, *_):
-        """Forwards a connection to the node, and changes the order `busy` before each `order.amend`."""
-        address = self.cluster.address(1).split(":")
-        with socket.create_connection(address) as node, contextlib.suppress(ConnectionError):
-            while data := (source := select.select([tool, node], [], [])[0][0]).recv(1 << 16):
-                if source is tool and b"order.amend" in data:
-                    self.client.call("order.transition", id="busy", event="mark")
-                (node if source is tool else tool).sendall(data)
-
-    def test_an_order_that_keeps_changing_is_reported(self):
-        for version in 1, 2:
-            self.client.call("machine.put", source=MACHINE.format(version=version, first="NEW", most=""))
-        self.client.call("order.create", id="busy", machine="crate", machine_version=1, attributes={"weight": 1})
-        with socketserver.ThreadingTCPServer(("127.0.0.1", 0), self.interfere) as proxy:
-            threading.Thread(target=proxy.serve_forever, args=(0.05,), daemon=True).start()
-            line = [CTL, *LINE[:8], "-o", "json", "--node", f"127.0.0.1:{proxy.server_address[1]}"]
-            done = harness.run(line, capture_output=True, text=True, timeout=harness.HANG, check=False)
-            proxy.shutdown()
-        self.assertEqual(self.client.call("order.get", id="busy")["machine_version"], 1)
-        self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
-        self.assertEqual([(row["id"], row["code"]) for row in json.loads(done.stdout)["refused"]],
-                         [("busy", "version_conflict")])
+    machines = (FIRST,)
 
     def test_dry_run_needs_no_reason(self):
-        self.client.call("order.create", id="r-1", machine="box", machine_version=1)
-        line = [CTL, "-e", self.cluster.address(1), "order", "amend", "r-1", "--state", "GONE"]
-        for words, status, output in ((["--dry-run"], 0, "GONE"), ([], 2, "requires a --reason")):
-            done = harness.run([*line, *words], capture_output=True, text=True,
-                               timeout=harness.HANG, check=False)
-            self.assertEqual(done.returncode, status, done.stderr)
-            self.assertIn(output, done.stdout + done.stderr)
-        self.assertEqual(self.client.call("order.get", id="r-1")["state"], "PACKED")
+        self.ctl("order", "create", "c-1", "crate", "-a", "weight:=1")
+        amend = ("order", "amend", "c-1", "--state", "GONE")
+        self.assertIn("GONE", self.ctl(*amend, "--dry-run").stdout)
+        self.assertIn("requires a --reason", self.ctl(*amend, status=2).stderr)
+        self.assertEqual(self.cluster.at(1).call("order.get", id="c-1")["state"], "NEW")

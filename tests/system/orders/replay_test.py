@@ -20,7 +20,7 @@ from harness import BUILD, Gone, Refused, check_feed, scale
 from system.orders.feed_test import Reader
 
 REPLAY = BUILD / "tools" / "replay" / "quorder-replay"
-MACHINE = (harness.ROOT / "cluster" / "machines" / "marketplace.yaml").read_text()
+MACHINE = harness.definition("marketplace").read_text()
 REAL = os.environ.get("QO_ORDERS")
 ORDERS = scale(300, 2000, 2000)
 # RATE is in events per second. A slow host needs seconds for a kill, an election and a start, and all

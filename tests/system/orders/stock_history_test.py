@@ -14,7 +14,7 @@ from typing import Any
 import harness
 from harness import BUILD, HANG, Refused, eventually
 
-STOCK = (harness.ROOT / "cluster/machines/stock.yaml").read_text()
+STOCK = harness.definition("stock").read_text()
 SALE = """
 machine: sale
 version: 1

@@ -17,8 +17,8 @@ NOTES = (harness.ROOT / "docs/reference/upgrade-notes.md").read_text()
 MIGRATE, FROM_DIRECT, FROM_INCOMING, TO_REPORTS = (
     block for title in ("### Payment handlers", "### Disputes and failed refunds")
     for _, block in blocks_of(NOTES.partition(title)[2].partition("\n#")[0]))
-PURCHASE, REFUND, REMITTANCE = ((harness.ROOT / f"cluster/machines/shop/{name}.yaml").read_text()
-                                for name in ("purchase@2", "refund@2", "remittance"))
+PURCHASE, REFUND, REMITTANCE = (harness.definition(name).read_text()
+                                for name in ("purchase@2", "refund@2", "remittance@1"))
 INCOMING = """
 machine: incoming
 version: 1

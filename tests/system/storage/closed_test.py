@@ -1,5 +1,5 @@
 """
-Goal: a closed cluster serves no client and removes nothing, after restarts, on joiners and at old levels.
+Goal: a closed cluster serves no client and removes nothing, after restarts, on joiners and with old data.
 Method: restores and recovers real nodes, and calls them with and without the secret.
 """
 
@@ -110,14 +110,15 @@ class Retention(Restoring):
 
 
 class OldLevel(Restoring):
-    def test_a_level_without_access_control(self):
+    def test_the_level_rises_while_the_cluster_is_closed(self):
+        """The backup has level 4, which has neither access control nor holds."""
         with tarfile.open(harness.ROOT / "tests/compat/data/0.1.0-1c09339/followed.tar.xz") as archive:
             archive.extractall(self.cluster.directory)
         self.backup = self.cluster.directory / "followed"
         self.restore("--closed")
         self.assert_closed(self.connect())
+        self.assertEqual(self.call("cluster.status")["level"], 13)
         self.open()
-        self.assertEqual(self.connect().call("cluster.status")["level"], 4)
         self.assertEqual(self.connect().call("backup.log")["lineage"], 0)
 
         self.backup = self.cluster.directory / "backup"
@@ -127,7 +128,6 @@ class OldLevel(Restoring):
         self.call("keep.hold", name="lawsuit")
         self.finish_backup()
         self.restore("--closed", "--until", until)
-        self.assertIn("need `quorderctl cluster upgrade`", self.open(status=1).stderr)
-        self.run_printed(self.plan()["commands"][0])
         self.open()
+        self.assertEqual(self.call("cluster.status")["level"], 13)
         self.assertEqual(list(self.holds()), ["lawsuit"])

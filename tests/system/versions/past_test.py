@@ -61,8 +61,7 @@ class Past(bags.Test):
         self.assertEqual(reasons(fired, 4), skipped)  # It has had only the first of two reminders.
         self.assertEqual([reasons(fired, 3), reasons(pending, 3), reasons(entering, 3, state="PACKED"),
                           reasons(overdue, 3, migration=True)], [[]] * 4)
-        amended = self.ctl("order", "amend", overdue, "--to-version", "3", "--reason", "test")
-        self.assertIn(skipped[0], amended.stderr)
+        self.call("order.amend", id=overdue, reason="test", machine_version=3)
         order = self.get(overdue)
         self.assertEqual(order["deadline"]["at"], order["entered_at"] + 72 * HOUR * 10**6)
 
@@ -149,7 +148,5 @@ class Past(bags.Test):
         plan = self.plan(2, body, f"default: {{{', '.join(f'{name}: 1' for name in names)}}}", status=0)
         self.assertEqual(len(plan["machines"][0]["samples"]), 32)
 
-    def test_help_offers_one_way(self):
-        text = self.ctl("order", "amend", "--help").stdout
-        self.assertIn("machine migrate", text)
-        self.assertNotRegex(text, "--machine|--to-version|--from-version")
+    def test_help_of_amend_names_the_migration(self):
+        self.assertIn("machine migrate", self.ctl("order", "amend", "--help").stdout)

@@ -37,9 +37,7 @@ class Uploads(bags.Test):
         self.put(2, holding)
         accept = ("--accept", "rules,stock")
         self.assertIn("checked alone", self.migrate(*accept, "--dry-run")["unchecked"][0])
-        for words in (("machine", "migrate", self.name, *accept),
-                      ("order", "amend", "--machine", self.name, "--from-version", "1", "--to-version", "2")):
-            self.assertIn("checked alone", self.ctl(*words, "--dry-run", status=None).stderr)
+        self.assertIn("checked alone", self.ctl("machine", "migrate", self.name, *accept, "--dry-run").stderr)
         self.assertEqual(self.migrate(*accept, status=4)["left"], 2)
 
     def test_releases_do_not_compete(self):
@@ -237,6 +235,9 @@ class Migrations(bags.Test):
         self.cluster.advance(62 * HOUR)
         self.assertEqual([event["event"] for event in self.history(order)[2:]], ["wave", "@amend", "no_show"])
 
+    def amend(self, order, version, **params):
+        return self.call("order.amend", id=order, reason="r", machine_version=version, explain=True, **params)
+
     def test_amendments(self):
         order = self.bag(1, "pack", note="n", goods={"mug": 2})
         self.cluster.advance(50 * HOUR)
@@ -246,12 +247,10 @@ class Migrations(bags.Test):
         self.put(3, SHORTER)
         self.assertRegex(self.ctl("order", "amend", order, "--state", "DONE", "-a", "note=m", "--dry-run")
                          .stderr, "(?s)releases 2 of `stock/mug`.*`note` is replaced")
-        self.assertEqual(counts(self.json("order", "amend", order, "--to-version", 3, "--dry-run")),
-                         {"timeout": 1})
-        amend = ("order", "amend", "--machine", self.name, "--from-version", 1, "--to-version")
-        self.assertEqual(counts(self.json(*amend, 3, "-a", "goods:=null", "--dry-run")),
-                         {"timeout": 1, "enters": 1, "stock": 1, "values": 1})
-        self.ctl(*amend, 2, "--state", "PACKED=READY")
+        self.assertEqual(counts(self.amend(order, 3, dry_run=True)), {"timeout": 1})
+        emptied = self.amend(order, 3, migration=True, attributes={"goods": None}, dry_run=True)
+        self.assertEqual(counts(emptied), {"timeout": 1, "enters": 1, "stock": 1, "values": 1})
+        self.amend(order, 2, migration=True, state="READY")
         after = self.get(order)
         self.assertEqual((after["entered_at"], after["deadline"]), (before["entered_at"], before["deadline"]))
         self.assertEqual(self.history(order)[-1]["renamed_from"], "PACKED")
@@ -262,12 +261,10 @@ class Migrations(bags.Test):
     def test_one_order_by_hand(self):
         order = self.bag(1, total=8)
         self.put(2, BAG, "set: {total: total * 100}")
-        self.assertIn("is skipped", str(self.call("order.amend", id=order, reason="r", machine_version=2,
-                                                  dry_run=True, explain=True)["hazards"]))
-        amend = ("order", "amend", order, "--reason", "r", "--to-version")
-        self.ctl(*amend, 2)
+        self.assertIn("is skipped", str(self.amend(order, 2, dry_run=True)["hazards"]))
+        self.amend(order, 2, migration=True)
         self.assertEqual(self.get(order)["attributes"], {"total": 800})
-        self.assertIn("not reverted", self.ctl(*amend, 1).stderr)
+        self.assertIn("not reverted", str(self.amend(order, 1)["hazards"]))
 
     def test_repeats_and_cuts(self):
         ids = self.fill(1000, note="n" * 3000)  # Several pages of a plan, and several entries.

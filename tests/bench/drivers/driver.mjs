@@ -5,7 +5,7 @@ import { randomInt, randomUUID } from 'node:crypto';
 import { createRequire } from 'node:module';
 import { createInterface } from 'node:readline';
 
-import { Client } from '../../../src/client/node/lib/esm/index.mjs';
+import { Client } from '../../../src/client/node/lib/index.js';
 
 const pg = createRequire(import.meta.url)('pg'); // `import` ignores NODE_PATH.
 

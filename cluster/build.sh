@@ -35,18 +35,21 @@ require_supported_system() {
     *) cannot_build "it needs Linux, and this is $(uname -s)" ;;
     esac
 
-    version=$(available_version cmake cmake --version)
-    oldest=$(sed -n 's/^cmake_minimum_required(VERSION \(.*\))/\1/p' CMakeLists.txt)
-    if [[ -n $version ]] && is_older "$version" "$oldest"; then
-        cannot_build "it needs CMake $oldest or later, and this system has $version"
-    fi
-
     version=$(available_version librocksdb-dev pkg-config --modversion rocksdb)
     oldest=$(sed -n 's/^set(rocksdb_oldest \(.*\))/\1/p' src/rocksdb.cmake)
     rejected=$(sed -n 's/^set(rocksdb_first_rejected \(.*\))/\1/p' src/rocksdb.cmake)
     if [[ -n $version ]] && { is_older "$version" "$oldest" || ! is_older "$version" "$rejected"; }; then
         cannot_build "it needs RocksDB $oldest or later, but below $rejected, and this system has $version"
     fi
+}
+
+cmake_version() {
+    cmake --version | sed -n '1s/.* //p'
+}
+
+# Puts a current CMake on the PATH.
+provide_cmake() {
+    cluster/cmake && export PATH=$PWD/build/cmake/bin:$PATH
 }
 
 # Reads lines "BUILT TOTAL". Without a terminal, prints only the steps from 10 % to 90 %, to keep logs short.
@@ -63,11 +66,16 @@ show_progress() {
 
 # Builds the programs in build/release, but not the tests that tests/run may have added there.
 build_programs() { # log file
+    local configure=(cmake --preset release)
+    provide_cmake || cannot_build "CMake is missing or too old"
     mkdir -p run
     echo "Building a release. The compiler output is in $1."
     {
         flock 0 # Several demos may start at once.
-        { [[ -f build/release/build.ninja ]] || cmake --preset release -DBUILD_TESTING=OFF; } &&
+        [[ -f build/release/build.ninja ]] || configure+=(-DBUILD_TESTING=OFF)
+        # A build would regenerate itself with the CMake that configured it, which may be too old by now.
+        { [[ -f build/release/build.ninja && -d build/release/CMakeFiles/$(cmake_version) ]] ||
+            "${configure[@]}"; } &&
             NINJA_STATUS='[%f/%t] ' cmake --build --preset release --target src/all tools/all
     } <CMakePresets.json 2>&1 | tee "$1" |
         sed -unE 's|^\[([0-9]*[02468]0)/([0-9]+)\].*|\1 \2|p' | show_progress && return

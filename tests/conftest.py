@@ -15,12 +15,18 @@ import pytest
 import harness
 from harness import forking, namespaces, needs, openapi, processes, recordings, settings, threads
 
+# The tests that have AddressSanitizer in each .ci/run, in addition to those with the marker `smoke`. They
+# send unusual input. With --thorough, all tests have it.
+SANITIZED = ("system/files/", "system/gate/access/", "system/gate/api/", "system/gate/server/",
+             "system/gate/streams/", "system/members/port_test.py", "system/orders/bytes_test.py",
+             "system/orders/errors_test.py", "system/storage/flips_test.py")
+
 failed = []  # The failed tests of this process, which runs one class.
 
 
 def pytest_addoption(parser):
     parser.addoption("--step", help="run only the tests of this step of tests/run or .ci/run")
-    parser.addoption("--thorough", action="store_true", help="ignore the markers long and slow_sanitized")
+    parser.addoption("--thorough", action="store_true", help="run long tests too, and sanitize all tests")
     parser.addoption("--cpu-file", default=os.devnull, help="append the processor time of each class to it")
     parser.addoption("--match", default="", help="run only tests whose id contains this regular expression")
 
@@ -69,11 +75,11 @@ def pytest_itemcollected(item):
 def steps_of(item):
     if step := item.get_closest_marker("step"):
         return step.args
-    is_too_slow = has(item, "slow_sanitized") and not item.config.getoption("thorough")
-    is_sanitized = not has(item, "no_asan") and not is_too_slow
+    is_chosen = item.config.getoption("thorough") or has(item, "smoke") or item.nodeid.startswith(SANITIZED)
+    is_sanitized = is_chosen and not has(item, "no_asan")
     modules = map(inspect.getmodule, item.cls.__mro__) if item.cls else [item.module]
     runs = {"system": True, "smoke": has(item, "smoke") and not has(item, "needs"),
-            "asan": is_sanitized, "no_asan": not is_sanitized, "tsan": has(item, "tsan") and not is_too_slow,
+            "asan": is_sanitized, "no_asan": not is_sanitized, "tsan": has(item, "tsan"),
             "counts": is_sanitized and any(map(has_counts, modules))}
     return [name for name in runs if runs[name]]
 

@@ -42,10 +42,7 @@ jobs:
           init-shell: none
           generate-run-shell: false
           post-cleanup: none
-      # The tests need newer releases of these languages than Debian's.
-      - run: |
-          micromamba create --yes --quiet --prefix /opt/languages --channel conda-forge nodejs=26 openjdk=25 maven
-          for name in node npm npx java javac jar mvn; do ln -sf "/opt/languages/bin/$name" /usr/local/bin; done
+      - run: .github/install-languages
       - run: $COMMAND
         env:
           COMMAND: ${{ inputs.command }}

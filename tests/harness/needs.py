@@ -49,11 +49,22 @@ def build_node():
     passes(SUPPORT / "with-node", SUPPORT / "npm-install", cwd=NODE)
 
 
+def require_java():
+    """Skips the test if the JDK or Maven is missing or too old."""
+    for name, program, oldest in ("Java", "javac", "25"), ("Maven", "mvn", "3.10"):
+        printed = processes.run(["sh", "-c", f"{program} --version || true"], capture_output=True, text=True)
+        found = re.search(r"\d+(\.\d+)*", printed.stdout)
+        if not found or [*map(int, found[0].split("."))] < [*map(int, oldest.split("."))]:
+            pytest.skip(f"this test needs {name} {oldest} or later")
+
+
 @functools.cache
 def provide(name):
     if name == "go":
         settings = passes(SUPPORT / "with-go", "env")
-        os.environ.update(re.findall(r"^(PATH|GOROOT|GOFLAGS)=(.*)", settings, re.M), QUORDERD=str(SERVER))
+        os.environ.update(re.findall(r"^(PATH|GOFLAGS)=(.*)", settings, re.M), QUORDERD=str(SERVER))
+    if name in ("java", "mvn"):
+        require_java()
     if build := {"go": build_go, "java": jvm.build_java, "node": build_node}.get(name):
         once(build)
     elif not shutil.which(name):

@@ -1,6 +1,6 @@
 """A client of the protocol.
 
-The client is written from include/PROTOCOL.md and uses only Debian's python3-msgpack. It shares no
+The client is written from include/PROTOCOL.md and uses only the library msgpack. It shares no
 code with libquorder or the server, so that a mistake in their encoder cannot remain hidden.
 
 Two exceptions report failures. Refused is an error answer of a node. Gone means that the connection was

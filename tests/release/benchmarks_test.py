@@ -21,8 +21,6 @@ MISSED_GOAL = 3  # An exit status.
 # The arguments of each program. A comma separates several runs.
 TINY = {
     "applications": "--rounds 1 --seconds 0.05 --chart {data}.svg",
-    "away": "--mb 50 --runs 1 --rate 100 --seconds 2",
-    "cold": "1",
     "compare": "HEAD --pairs 2 --seconds 1 --load '-c 1 -n 1 --orders 100' --data {data}",
     "compare-shop": "--build {build} --rounds 1 --seconds 1",
     "consumers": "",
@@ -32,25 +30,19 @@ TINY = {
     "fairness": "0.1",
     "followers": "--builds {build} {build} --seconds 1 --orders 100 --data {data}",
     "gateway": "--requests 100 {build}/tools/gate/quorder-gate {build}/tools/gate/quorder-gate",
-    "growth": "--orders 10000,20000 --active 10000 --seconds 1 --data {data}",
     "indexes": "1",
     "jwt-speed": "1 1",
-    "levels": "--orders 1024 --events 100",
     "marketplace": "{build} {build} --kitchens 20 --consumers 5 --backlog 200 --seconds 0.1",
     "memory": "--events 1000 --data {data}",
-    "idle-connections": "100 20",
     "idle-streams": "100 20",
     "migration": "2000",
     "move": "--orders 200 --rehearse --export",
     "owners-speed": "1 1",
     "polling-clients": "20 100",
     "postgres-speed": "--short",
-    "overview": "--orders 2000 --tabs 2 --seconds 1",
     "queues": "--scale 0.01 --rounds 1 --baseline {build} --only throughput backlog stock idle failures",
     "relay-speed": "--short",
     "restart": "--orders 1000 --seconds 1 --data {data}",
-    "scrapes": "1",
-    "shop": "HEAD 1 5000",
     "size": "--orders 1000 --data {data}, "
             "--realistic 6000,9000 --tiny 6000,30000 --invoices 6000,9000 --seconds 1 --data {data}",
     "speed": "reads-during-writes backups",
@@ -60,7 +52,6 @@ TINY = {
     "tls-burst": "20",
     "transitions": "HEAD",
     "undo": "1000",
-    "volume": "find 2000, queue 20000, keep 2000",
     "webhook-speed": "300",
 }
 

@@ -8,8 +8,9 @@ from isolation import ROOT, run
 
 CODENAMES = {12: "bookworm", 13: "trixie"}
 SOURCE = "/usr/src/quorder"  # The test of the runbooks hides /srv.
-ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root", "LANG": "C.UTF-8",
-               "DEBIAN_FRONTEND": "noninteractive", "CMAKE_BUILD_PARALLEL_LEVEL": str(os.cpu_count()),
+ENVIRONMENT = {"PATH": f"{SOURCE}/build/cmake/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root",
+               "LANG": "C.UTF-8", "DEBIAN_FRONTEND": "noninteractive",
+               "CMAKE_BUILD_PARALLEL_LEVEL": str(os.cpu_count()),
                **{name: value for name, value in os.environ.items() if name.lower().endswith("_proxy")},
                **dict.fromkeys(("NODE_EXTRA_CA_CERTS", "PIP_CERT"), "/etc/ssl/certs/ca-certificates.crt")}
 # The settings with which the host reaches package registries.

@@ -255,7 +255,7 @@ class LostVolume(Pods):
         pods = {f"quorder-{n}": self.start_pod(f"quorder-{n}") for n in range(NODES["spec"]["replicas"])}
         for process in pods.values():
             self.wait_until_ready(process)
-        self.ctl(f"machine put {ROOT / 'cluster/machines/payment.yaml'}")
+        self.ctl(f"machine put {ROOT / 'cluster/definitions/payment.yaml'}")
         self.ctl("order create p-1 payment -a amount_cents:=100 -a currency=EUR -a customer_id=c-1")
         self.ctl("access put ann --may admin")
         self.ctl("access on")

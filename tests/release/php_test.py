@@ -8,7 +8,7 @@ import shlex
 
 import pytest
 
-from harness import ROOT, gate, jvm
+from harness import ROOT, definition, gate, jvm
 from system.gate.api.description_test import SEAT
 from system.gate.issuer import Company
 from system.manual import page, reader
@@ -21,7 +21,7 @@ PROGRAM = pathlib.Path(__file__).with_name("orders.php")
 def test_a_generated_client() -> None:
     company = Company("php")
     gateway = gate.Gate(company.cluster, port=reader.PORTS[7480])
-    for source in SEAT, *(path.read_text() for path in sorted(gate.MACHINES.glob("order@*.yaml"))):
+    for source in SEAT, definition("order").read_text():
         stored = gateway.ask("PUT", "/machines", source, Authorization=f"Bearer {company.administrator}")
         assert stored.status == 200, stored
     token = company.ctl("access", "put", "shop", "--may", "read,write", "--role", "payments").stdout.strip()

@@ -45,16 +45,16 @@ def is_built():
     return (LAST_BUILD / "complete").exists()
 
 
-def make_build():
-    """Builds all programs of the last release, so that `cmake --install` works."""
-    source = LAST_BUILD / "source"
+def make_build(commit=LAST, build=LAST_BUILD):
+    """Builds all programs of a release, so that `cmake --install` works."""
+    source = build / "source"
     source.mkdir(parents=True, exist_ok=True)
-    run("tar", "-x", "-C", source, input=run("git", "archive", LAST).stdout)
+    run("tar", "-x", "-C", source, input=run("git", "archive", commit).stdout)
     # -O0 compiles fastest, and the speed of the release does not matter here.
-    run("cmake", "-S", source, "-B", LAST_BUILD, "-G", "Ninja", "-DBUILD_TESTING=OFF",
+    run("cmake", "-S", source, "-B", build, "-G", "Ninja", "-DBUILD_TESTING=OFF",
         "-DCMAKE_BUILD_TYPE=None", "-DCMAKE_C_FLAGS=-O0 -w")
-    run("cmake", "--build", LAST_BUILD)
-    (LAST_BUILD / "complete").touch()
+    run("cmake", "--build", build)
+    (build / "complete").touch()
 
 
 # The markers of tests that run the programs of the last release.

@@ -60,7 +60,7 @@ def scenes_of(sources: list[str]) -> Iterator[Scene]:
 
 
 def shipped_scenes() -> list[Scene]:
-    paths = sorted((ROOT / "cluster" / "machines").rglob("*.yaml"))
+    paths = sorted((ROOT / "cluster" / "definitions").rglob("*.yaml"))
     readme = re.findall(r"```yaml\n(.*?)```", (ROOT / "README.md").read_text(), re.DOTALL)
     return list(scenes_of([path.read_text() for path in paths] + readme[:1]))
 

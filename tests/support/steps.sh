@@ -39,8 +39,8 @@ export QUORDER_POINTER=$logs/pointer
 export QO_RUN=$$-$EPOCHSECONDS
 # Without cached bytecode, each of pytest's workers compiles all tests again.
 unset PYTHONDONTWRITEBYTECODE
-# cluster/venv installs Python and its linters in the first folder. Only root has the last two in its PATH.
-export PATH=$PWD/build/venv/bin:$PATH:/usr/sbin:/sbin
+# cluster/venv and cluster/cmake fill the first two folders. Only root has the last two in its PATH.
+export PATH=$PWD/build/venv/bin:$PWD/build/cmake/bin:$PATH:/usr/sbin:/sbin
 
 usage() {
     sed -n '2,/^set/p' "$script" | sed -n 's/^# \{0,1\}//p'

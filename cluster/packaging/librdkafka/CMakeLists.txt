@@ -3,7 +3,7 @@
 #
 # The result replaces the system's librdkafka.so.1, so the relay is not compiled again. cluster/archive
 # installs it, and the image gets a Debian package from `cpack`.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(librdkafka VERSION 2.8.0 LANGUAGES C)
 
 set(debian_version ${PROJECT_VERSION}-1)

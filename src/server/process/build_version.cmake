@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 # Writes the header OUT with the version of this build, unless it has not changed: the version of the
 # project and the commit, as in 0.1.0+1a2b3c4d5. Without a commit it is the version alone.
 if(COMMIT STREQUAL "" AND EXISTS "${SOURCE}/.git")

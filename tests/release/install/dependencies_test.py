@@ -25,7 +25,7 @@ from harness import ROOT
 pytestmark = pytest.mark.step("packages")
 
 PROJECT = """
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(stranger C)
 find_package(PkgConfig REQUIRED)
 include("{root}/src/{module}.cmake")
@@ -149,7 +149,7 @@ class FindPackage(Base):
         (package / "quorder-config.cmake").touch()  # The real one needs the compiled library.
         for wanted, status in ("0.1", 0), ("1.0", 0), ("7.1", 0), ("7.2", 1):
             (self.folder / "CMakeLists.txt").write_text(
-                "cmake_minimum_required(VERSION 3.25)\nproject(stranger NONE)\n"
+                "cmake_minimum_required(VERSION 4.4)\nproject(stranger NONE)\n"
                 f'find_package(quorder {wanted} REQUIRED PATHS "{package}" NO_DEFAULT_PATH)\n')
             result = self.run_program("cmake", "-S", self.folder, "-B", self.folder / wanted, "-G", "Ninja")
             self.expect(result, status, "version: 7.1.0" if status else "Configuring done")

@@ -32,16 +32,15 @@ CLIENT_NEEDS = ("libisal", "libssl", "libcrypto", "libxxhash", "msgpack", "msgpa
 ADDRESS = f"127.0.0.1:{ports.reserve()}"
 
 RELEASE = os.environ.get("QUORDER_RELEASE")
-# Up to 0.4.0, SETTINGS is a conffile of the package.
-EARLIER = {"0.3.0": "67f8a2dc", "0.4.0": "ec3dee1d", "0.5.0": "c886e4b0", "0.6.0": "7cb9c5e1",
-           "0.7.0": "290362cf", "0.8.0": "96caf32f"}
+# The last release, and the last one in which SETTINGS is a conffile (see cluster/packaging/preinst).
+EARLIER = {"0.9.0": updates.LAST, "0.4.0": "ec3dee1d"}
 SETTINGS = "/etc/quorder/quorderd.yaml"
 EARLIER_UNITS = ("quorderd", "quorder-gate", "quorder-relay@archive")
 UNITS = (*EARLIER_UNITS, "quorder-backup-follow")
 TIMER = "quorder-backup-drill.timer"
 
 PROJECT = """
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(stranger C)
 {how}
 add_executable(move_order "{root}/src/client/c/examples/move_order.c")
@@ -75,11 +74,9 @@ def copy_source(copy):
 
 def earlier_packages(commit):
     """Returns the folder with the packages of an earlier release. Builds them once."""
-    build = updates.old_build(commit)
+    build = ROOT / "build" / f"release-{commit}"  # For the last release, this is updates.LAST_BUILD.
     if not (build / "packages").exists():
-        if not updates.is_built(commit):
-            updates.make_build(commit)
-        run("cmake", "--build", build)  # Of older releases, updates.py builds only two programs.
+        updates.make_build(commit, build)
         run("cpack", "--config", build / "CPackConfig.cmake", "-B", build / "packing")
         shutil.rmtree(build / "packing/_CPack_Packages")
         (build / "packing").rename(build / "packages")
@@ -119,7 +116,7 @@ class Client(Folders):
         cls.addClassCleanup(node.wait, 60)
         cls.addClassCleanup(node.terminate)
         run(ROOT / BUILD / "tools/ctl/quorderctl", "--endpoints", ADDRESS, "--timeout", "30s",
-            "machine", "put", ROOT / "cluster/machines/bench.yaml")
+            "machine", "put", ROOT / "cluster/definitions/bench.yaml")
 
     def build(self, source, build, *options):
         run("cmake", "-S", source, "-B", build, "-G", "Ninja", *options, env=self.environment)
@@ -211,17 +208,13 @@ class Debian(unittest.TestCase):
             self.check_relay()
         self.check_reinstallation()
         self.check_linked_settings()
-        for version in "0.8.0", "0.7.0", "0.6.0":
-            self.check_update(version, UNITS)
-            self.check_return(version)
-        self.check_update("0.5.0")
-        self.check_return("0.5.0")
+        self.check_update("0.9.0", UNITS)
+        self.check_return("0.9.0")
         self.check_update("0.4.0")
         self.check_unedited_settings("0.4.0")
         self.check_update_after_removal("0.4.0")
         self.check_aborted_update("0.4.0")
         self.check_return("0.4.0")
-        self.check_update("0.3.0")
         self.assertTrue((self.debian / "var/lib/quorder/node/identity").exists(), "orders were deleted")
 
     def check_image(self):
@@ -275,7 +268,7 @@ class Debian(unittest.TestCase):
         user = "{uid}:{gid}".format(**self.process["user"])
         line = ["chroot", f"--userspec={user}", self.debian, "env", "-i", *self.process["env"], *settings,
                 *self.process["args"]]
-        machines = [f"/usr/share/quorder/machines/{name}.yaml" for name in ("order", "marketplace")]
+        machines = [f"/usr/share/quorder/definitions/{name}.yaml" for name in ("order", "marketplace")]
         with harness.Process(line, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as node:
             try:
                 self.inside("quorderctl", "--endpoints", ADDRESS, "--timeout", "30s", "machine",

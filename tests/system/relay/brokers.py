@@ -24,7 +24,7 @@ from harness import pki
 from harness.relay import HANG, Message, dying_with_parent, eventually
 
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "quorder"
-KAFKA_VERSION = "4.1.1"
+KAFKA_VERSION = "4.4.0"
 USER, PASSWORD = "relay", "open sesame"
 SCRAM = ("SCRAM-SHA-256", "SCRAM-SHA-512")
 
@@ -36,7 +36,7 @@ POM = f"""<project>
       <groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><version>{KAFKA_VERSION}</version>
     </dependency>
     <dependency>
-      <groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>1.7.36</version>
+      <groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>2.0.20</version>
     </dependency>
   </dependencies>
 </project>

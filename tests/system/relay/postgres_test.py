@@ -1204,7 +1204,7 @@ class Kills(Base):
 
 class Reports(Base):
     make_cluster = harness.TemporaryNode
-    machines = (SLIP, (ROOT / "cluster/machines/marketplace@3.yaml").read_text())
+    machines = (SLIP, (ROOT / "cluster/definitions/marketplace.yaml").read_text())
 
     def test_page(self):
         server.run("CREATE DATABASE reports")

@@ -15,7 +15,7 @@ from system.relay import brokers
 
 pytestmark = pytest.mark.step("brokers")
 
-DUCKDB_VERSION = "1.1.3"
+DUCKDB_VERSION = "2.0.1"
 
 
 def install(directory):

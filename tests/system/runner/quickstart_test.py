@@ -13,6 +13,10 @@ import harness
 from harness import ROOT
 
 ABSENT = "exit 127"
+CURRENT = '[ "$1" != --version ] || exec echo cmake version 4.4.0\n'
+# Replaces `python3 -m pip install --target build/cmake/package cmake`.
+PIP = """bin=build/cmake/package/cmake/data/bin && mkdir -p $bin && echo pip >&2
+printf '#!/bin/sh\\necho cmake version 4.4.0\\n' >$bin/cmake && chmod 755 $bin/cmake"""
 
 
 class Quickstart(unittest.TestCase):
@@ -20,7 +24,8 @@ class Quickstart(unittest.TestCase):
         self.folder = harness.directory("quickstart")
         shutil.copytree(ROOT / "cluster", self.folder / "cluster", symlinks=True)
         shutil.copytree(ROOT / "tests", self.folder / "tests", copy_function=os.symlink)
-        for name in "CMakeLists.txt", "CMakePresets.json", "LICENSE", "docs", "include", "src", "tools":
+        for name in (".python-version", "CMakeLists.txt", "CMakePresets.json", "LICENSE", "docs", "include",
+                     "src", "tools"):
             (self.folder / name).symlink_to(ROOT / name)
         (self.folder / "cluster/packages").write_text("#!/bin/sh\necho Installing\n")
 
@@ -46,7 +51,6 @@ class Quickstart(unittest.TestCase):
         systems = {"this is macOS": {"uname": "echo Darwin arm64"},
                    "this is FreeBSD": {"uname": "echo FreeBSD"},
                    "own libraft": {"uname": "echo Linux riscv64", "pkg-config": "echo 0.22.1"},
-                   "has 3.22.1": {"cmake": ABSENT, "apt-cache": "echo Candidate: 3.22.1-1ubuntu1.22.04.2"},
                    "has 6.11.4": {"pkg-config": ABSENT, "apt-cache": "echo Candidate: 6.11.4-3"},
                    "has 99.0.0": {"pkg-config": "echo 99.0.0"}}
         for reason, programs in systems.items():
@@ -57,15 +61,34 @@ class Quickstart(unittest.TestCase):
         (self.folder / "cluster/packages").write_text("#!/bin/sh\nexit 1\n")
         self.expect_failure("packages are missing", {"cmake": ABSENT, "pkg-config": ABSENT, "apt-cache": ""})
 
+    def test_an_old_cmake_is_replaced_once(self):
+        old = {"cmake": "echo cmake version 3.25.1; exit 1"}
+        self.expect_failure("install CMake 4.4 or later", old | {"python3": ABSENT})
+        for installations in 1, 0:
+            errors = self.call("cluster/quickstart", old | {"python3": PIP}).stderr
+            self.assertIn("no quorderctl", errors)
+            self.assertEqual(errors.splitlines().count("pip"), installations)
+
+    def test_old_languages_are_named(self):
+        programs = {"python3": '[ "$1" = --version ] && echo Python 3.11.2', "python3.15": ABSENT,
+                    "go": "echo go1.19.8", "node": "echo v18.20.4"}
+        lines = {"cluster/demo shop": "Python 3.15", "tests/run --only install": "Python 3.15",
+                 "tests/support/with-go true": "Go 1.27", "tests/support/with-node true": "Node.js 26"}
+        for line, language in lines.items():
+            done = self.call(line, programs)
+            self.assertNotEqual(done.returncode, 0)
+            self.assertIn(f"{language} or later", done.stdout + done.stderr)
+
     def test_progress_and_failure_of_a_build(self):
-        cmake = '[ "$1" != --build ] || { seq -f "[%g/99] Building" 45; echo no space left; exit 1; }'
+        cmake = CURRENT + '[ "$1" != --build ] || { seq -f "[%g/99] Building" 45; echo no space left; exit 1; }'
         printed = self.expect_failure("no space left", {"cmake": cmake})
         self.assertTrue(printed.endswith(".log.\n  20 of 99 files\n  40 of 99 files\n"), printed)
 
     def test_at_most_ten_lines_of_progress_without_a_terminal(self):
         for total in 860, 5001:
             build = f'echo "[1/2] Re-running CMake"; seq -f "[%g/{total}] Building" {total}'
-            done = self.call("cluster/quickstart", {"cmake": f'[ "$1" != --build ] || {{ {build}; }}'})
+            cmake = f'{CURRENT}[ "$1" != --build ] || {{ {build}; }}'
+            done = self.call("cluster/quickstart", {"cmake": cmake})
             self.assertIn("no quorderctl", done.stderr)
             lines = done.stdout.split("== Building")[1].splitlines()[1:]
             self.assertLessEqual(len(lines), 10, lines)

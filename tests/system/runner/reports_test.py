@@ -184,6 +184,7 @@ class Commands(InFolder):
         tests, ci, release = map(self.steps, ("tests/run --all", ".ci/run", ".ci/run --release"))
         self.assertEqual(set(tests) - set(ci), {"unit", "system"})
         self.assertTrue({"asan", "no_asan"} < set(ci) < set(release))
+        self.assertIn("soak", set(self.steps(".ci/run --thorough")) - set(ci))
         scripts = (self.folder / "tests/run").read_text() + (self.folder / ".ci/run").read_text()
         self.assertCountEqual({*release, *tests, "counts", *self.steps("tests/run")},
                               re.findall(r"^step_(\w+)\(\)", scripts, re.M))
@@ -200,15 +201,16 @@ class Commands(InFolder):
     def test_a_step_follows_the_builds_that_it_needs(self):
         self.assertEqual(self.steps("tests/run --quick"),
                          ["install", "configure", "build", "build_tests", "unit"])
-        self.assertEqual(self.steps(".ci/run --only brokers lint"),
-                         ["configure", "lint", "build", "build_asan", "brokers"])
+        self.assertEqual(self.steps(".ci/run --only brokers lint"), ["configure", "lint", "build", "brokers"])
+        self.assertEqual(self.steps(".ci/run --thorough --only brokers"),
+                         ["configure", "build", "build_asan", "brokers"])
 
     def test_a_step_in_the_background_can_fail_the_run(self):
         self.assertCountEqual(self.steps(".ci/run", status=1, broken="random"), self.steps(".ci/run"))
 
     def test_a_step_can_need_one_in_the_background(self):
         ran = self.steps(".ci/run --keep-going", status=1, broken="build_asan")
-        self.assertEqual(set(self.steps(".ci/run")) - set(ran), {"brokers", "asan"})
+        self.assertEqual(set(self.steps(".ci/run")) - set(ran), {"asan"})
 
     def test_a_failure_skips_only_the_steps_that_need_the_step(self):
         self.assertEqual(self.steps(".ci/run --keep-going --only mutants tsan", status=1, broken="build"),

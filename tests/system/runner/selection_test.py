@@ -1,5 +1,6 @@
 """
-Goal: .ci/run runs each system test once, and a test avoids AddressSanitizer only for a stated reason.
+Goal: .ci/run runs each system test once. With --thorough, a test avoids AddressSanitizer only for a stated
+reason.
 Method: let pytest collect a file that has a test with each marker.
 """
 
@@ -8,14 +9,16 @@ import sys
 import unittest
 
 import harness
+from conftest import SANITIZED
 
 CASES = """
 import pytest
 def test_usual(): pass
-@pytest.mark.slow_sanitized
-def test_slow(): pass
+@pytest.mark.smoke
+def test_smoke(): pass
 @pytest.mark.long
 def test_long(): pass
+@pytest.mark.smoke
 @pytest.mark.no_asan{}
 def test_marked(): pass
 """
@@ -33,10 +36,14 @@ class Selection(unittest.TestCase):
         return re.findall(r"::test_(\w+)", self.collect('("a reason")', "--step", *options).stdout)
 
     def test_each_test_is_in_one_step(self):
-        self.assertEqual(self.selected("asan"), ["usual"])
-        self.assertEqual(self.selected("no_asan"), ["slow", "marked"])
-        self.assertEqual(self.selected("asan", "--thorough"), ["usual", "slow", "long"])
-        self.assertEqual(self.selected("system"), ["usual", "slow", "long", "marked"])
+        self.assertEqual(self.selected("asan"), ["smoke"])
+        self.assertEqual(self.selected("no_asan"), ["usual", "marked"])
+        self.assertEqual(self.selected("no_asan", "--thorough"), ["marked"])
+        self.assertEqual(self.selected("asan", "--thorough"), ["usual", "smoke", "long"])
+        self.assertEqual(self.selected("system"), ["usual", "smoke", "long", "marked"])
+
+    def test_the_sanitized_paths_exist(self):
+        self.assertEqual([path for path in SANITIZED if not (harness.ROOT / "tests" / path).exists()], [])
 
     def test_a_missing_reason_fails_the_collection(self):
         done = self.collect("")

@@ -1,6 +1,6 @@
 # Joins the modules in script/ into one classic script, so that the gateway serves one page with one script hash
 # (README.md). The linter runs this file alone: cmake -DOUTPUT=FILE -P join.cmake
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 # Appends `file` to `page_script`, after the modules that it imports, and lists them all in `page_modules`. This
 # removes `import` and `export`, whose forms tests/lint restricts.

@@ -80,8 +80,8 @@ class Quickstart(unittest.TestCase):
             self.assertIn(f"{language} or later", done.stdout + done.stderr)
 
     def test_progress_and_failure_of_a_build(self):
-        cmake = CURRENT + '[ "$1" != --build ] || { seq -f "[%g/99] Building" 45; echo no space left; exit 1; }'
-        printed = self.expect_failure("no space left", {"cmake": cmake})
+        cmake = '[ "$1" != --build ] || { seq -f "[%g/99] Building" 45; echo no space left; exit 1; }'
+        printed = self.expect_failure("no space left", {"cmake": CURRENT + cmake})
         self.assertTrue(printed.endswith(".log.\n  20 of 99 files\n  40 of 99 files\n"), printed)
 
     def test_at_most_ten_lines_of_progress_without_a_terminal(self):
